@@ -6,7 +6,7 @@
 import { assert } from '@fleetmq/shared';
 
 export interface Scheduled {
-  /** Idempotent; after it the event does not run. */
+  /** Prevents the event from running. Idempotent. */
   cancel(): void;
 }
 
@@ -30,14 +30,16 @@ export class VirtualTime {
   readonly #heap: QueuedEvent[] = [];
   #nowMs = 0;
   #order = 0;
-  /** How long all machines have been suspended. That time passes on wall clocks, but not on monotonic clocks or timers. */
+  /**
+   * How long all machines have been suspended. That time passes on wall clocks, but not on monotonic clocks or timers.
+   */
   suspendedMs = 0;
 
   get nowMs(): number {
     return this.#nowMs;
   }
 
-  /** Cancelled ones included. */
+  /** The number of queued events, including cancelled ones. */
   get length(): number {
     return this.#heap.length;
   }
@@ -47,12 +49,12 @@ export class VirtualTime {
     return this.at(this.#nowMs + delayMs, run);
   }
 
-  /** Resolves so much later. */
+  /** Resolves after `delayMs` of virtual time. */
   pass(delayMs: number): Promise<void> {
     return new Promise((resolve) => this.after(delayMs, resolve));
   }
 
-  /** Events of one time run in the order in which they were scheduled. */
+  /** Events with the same time run in the order in which they were scheduled. */
   at(timeMs: number, run: () => void): Scheduled {
     assert(timeMs >= this.#nowMs, () => `time ${timeMs} is in the past: it is now ${this.#nowMs}`);
     const event = new QueuedEvent(timeMs, this.#order++, run);
@@ -60,7 +62,10 @@ export class VirtualTime {
     return event;
   }
 
-  /** Moves to the next event and returns what it does. Undefined when none is left before `untilMs`: that is the time then. */
+  /**
+   * Advances to the next event and returns its callback. If none is due by `untilMs`, advances to that time and returns
+   * undefined.
+   */
   next(untilMs: number): (() => void) | undefined {
     for (let first = this.#heap[0]; first !== undefined && first.timeMs <= untilMs; first = this.#heap[0]) {
       this.#pop();

@@ -11,12 +11,12 @@ export class Counts {
     return this.#counts.get(name) ?? 0;
   }
 
-  /** Takes over another's. */
+  /** Adds the counts of `other` to these. */
   merge(other: Counts): void {
     for (const [name, count] of other.#counts) this.add(name, count);
   }
 
-  /** By name. */
+  /** Sorted by name. */
   entries(): readonly (readonly [string, number])[] {
     return [...this.#counts].sort(([left], [right]) => (left < right ? -1 : 1));
   }

@@ -32,7 +32,7 @@ function open(state: DiskState = healthyDisk()) {
 }
 
 describe('simulated disks', () => {
-  test('a write waits for nothing, a sync takes time', async () => {
+  test('a write is immediate, and a sync takes time', async () => {
     const { disk, run, scheduler, counters } = open({ ...healthyDisk(), syncMs: 5, syncSpreadMs: 0 });
     const file = await disk.open('f', 'create');
     await file.write([bytes(3)], 0);
@@ -41,7 +41,7 @@ describe('simulated disks', () => {
     assert.deepEqual([scheduler.time.nowMs, counters.syncs], [5, 1]);
   });
 
-  test('a crash during a sync takes or tears what is not durable, a kill leaves it', async () => {
+  test('a power loss during a sync loses or tears unsynced data, and a kill preserves it', async () => {
     const survivors = new Set<number>();
     for (let seed = 1; seed <= 20; seed++) {
       const { disk, run, process, memory } = open({ ...healthyDisk(), syncMs: 100 });
@@ -61,7 +61,7 @@ describe('simulated disks', () => {
     assert.equal(diskAfterCrash(memory, 'kill', seededRandom(1), 0).peek('f')?.length, 2_048);
   });
 
-  test('what a failed sync was to keep is never durable, whatever is synced later (P21)', async () => {
+  test('data from a failed sync never becomes durable, even after a later sync (P21)', async () => {
     const state = healthyDisk();
     const { disk, run, memory, process } = open(state);
     const file = await disk.open('f', 'create');
@@ -76,7 +76,7 @@ describe('simulated disks', () => {
     assert.equal(diskAfterCrash(memory, 'power-loss', seededRandom(1), 1).peek('f')?.length, 0);
   });
 
-  test('a name is as durable as its folder was made', async () => {
+  test('a file name is durable only once its directory is synced', async () => {
     const { disk, run, memory, process } = open();
     await run(disk.writeFileAtomic('kept', bytes(10)));
     const lost = await disk.open('lost', 'create');
@@ -87,7 +87,7 @@ describe('simulated disks', () => {
     assert.deepEqual(left.paths(), ['kept']);
   });
 
-  test('with too many open files what is open works, and nothing has changed where another one was wanted', async () => {
+  test('at the open file limit, open files keep working and failed opens change nothing', async () => {
     const state = healthyDisk();
     const { disk, run, memory } = open(state);
     const file = await disk.open('f', 'create');
@@ -100,7 +100,7 @@ describe('simulated disks', () => {
     assert.deepEqual(memory.paths(), ['f']);
   });
 
-  test('a full one, a failing one, one that lies, and one whose process is dead', async () => {
+  test('a disk can fill up, fail and lie about syncs, and never responds to a dead process', async () => {
     const state = healthyDisk();
     const { disk, run, memory, process, counters } = open(state);
     const file = await disk.open('f', 'create');

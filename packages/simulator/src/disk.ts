@@ -11,28 +11,28 @@ import { MemoryDisk } from '@fleetmq/log/testing';
 import { type Disk, type DiskFile, DomainError, type OpenMode, type OpenOptions, type Random } from '@fleetmq/shared';
 import type { SimProcess } from './process.ts';
 
-/** What can be wrong with a disk. One object per node; it outlives crashes. */
+/** A disk's fault settings. Each node has one such object, which survives crashes. */
 export interface DiskState {
-  /** Of a sync, in milliseconds: the least, and what chance adds. */
+  /** A sync's minimum duration, and the maximum random addition to it. */
   syncMs: number;
   syncSpreadMs: number;
-  /** How often a write or sync fails, of 1. */
+  /** The probability that a write or sync fails. */
   failureRate: number;
-  /** How often a read fails, of 1; nothing else is wrong then. */
+  /** The probability that a read fails. The failure has no other effect. */
   readFailureRate: number;
-  /** How often there are too many open files to open one more, of 1. What is open works. */
+  /** The probability that an open fails with EMFILE. Files that are already open keep working. */
   refusedOpenRate: number;
-  /** How often that was so. */
+  /** The number of opens that have failed with EMFILE. */
   refusedOpens: number;
-  /** Files that ask for it have durable writes: each takes as long as a sync. */
+  /** Whether files can be opened for durable writes, each of which takes as long as a sync. */
   hasDurableWrites: boolean;
-  /** Free bytes: what is reported, and what writes that make a file longer may use. Infinity: no bound. */
+  /** The free space that is reported and available to writes that extend a file. Infinity means no limit. */
   freeBytes: number;
-  /** Whether a write to this path lands elsewhere in its file: at this part of its length, from 0 to 1. Undefined: it does not. */
+  /** Returns where a misdirected write lands, as a fraction of the file's length, or undefined for a normal write. */
   misdirects: ((path: string) => number | undefined) | undefined;
   /** The next write to this path does not fail, and is durable at once. */
   mustKeep: string | undefined;
-  /** Syncs of these paths do nothing although they say so: for mutants. */
+  /** For mutants: syncs of these paths report success but do nothing. */
   liesAbout: ((path: string) => boolean) | undefined;
 }
 
@@ -52,7 +52,7 @@ export function healthyDisk(): DiskState {
   };
 }
 
-/** No fault of the disk is left. What it is, and the mutants in it, stay. */
+/** Clears the disk's faults, but keeps its capabilities and mutants. */
 export function repairDisk(disk: DiskState): void {
   const { liesAbout, hasDurableWrites, refusedOpens } = disk;
   Object.assign(disk, healthyDisk(), { liesAbout, hasDurableWrites, refusedOpens });
@@ -60,7 +60,7 @@ export function repairDisk(disk: DiskState): void {
 
 const pieceBytes = 512;
 
-/** So long an open waits for another file to be closed, as on a real disk, before it is refused. */
+/** How long an open waits for another file to be closed before it fails, as with a real disk. */
 const openWaitMs = 500;
 
 export type CrashKind = 'kill' | 'power-loss';
@@ -133,7 +133,7 @@ export class SimDisk implements Disk {
     await file.sync();
     await file.close();
     await this.rename(temporary, path);
-    // On a real disk the folder is open before anything changes.
+    // The real disk opens the directory before it changes anything, so this step cannot hit the open file limit.
     await this.#syncFolder(path.includes('/') ? path.slice(0, path.lastIndexOf('/')) : '');
   }
 
@@ -178,7 +178,7 @@ export class SimDisk implements Disk {
     await file.sync();
   }
 
-  /** LIMIT_EXCEEDED for one more file, before anything has changed; undefined: it may be opened. */
+  /** Rejects an open with LIMIT_EXCEEDED before anything changes, or returns undefined to allow it. */
   #refusal(): Promise<never> | undefined {
     const { process, state, random } = this.#options;
     if (state.refusedOpenRate === 0 || random.next() >= state.refusedOpenRate) return undefined;
@@ -216,7 +216,7 @@ export class SimDisk implements Disk {
     try {
       await this.#enter('sync');
     } catch (error) {
-      // As on Linux, what it was to keep counts as written from then on, and goes with the power.
+      // As on Linux, the unsynced data is now marked clean, and a power loss will discard it.
       memory.giveUpUnsynced(path);
       throw error;
     }
@@ -229,7 +229,7 @@ function byteLengthOf(buffers: readonly Uint8Array[]): number {
   return buffers.reduce((total, { length }) => total + length, 0);
 }
 
-/** What the next process finds. After a power loss each unsynced piece is there or not; `kept` of 1 is how many are. */
+/** The disk that the next process sees. Each unsynced sector survives a power loss with probability `kept`. */
 export function diskAfterCrash(memory: MemoryDisk, kind: CrashKind, random: Random, kept: number): MemoryDisk {
   if (kind === 'kill') return memory.afterKill();
   return memory.afterPowerLoss(() => random.next() < kept);

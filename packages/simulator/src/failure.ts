@@ -7,7 +7,7 @@ export const exitCodes: Readonly<Record<FailureKind, number>> = { crash: 10, saf
 
 export interface Failure {
   readonly kind: FailureKind;
-  /** Of the invariant, in a few words; the same for every seed. */
+  /** The invariant's short name, which is the same for every seed. */
   readonly name: string;
   readonly text: string;
   readonly atMs: number;

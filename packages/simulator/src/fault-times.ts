@@ -4,9 +4,9 @@ import { exponential } from '@fleetmq/testkit/harness';
 import type { RunWorld, WorldSeed } from './run-world.ts';
 
 interface FaultSeed extends WorldSeed {
-  /** Between two faults, in the mean. */
+  /** The mean interval between faults. */
   readonly faultEveryMs: number;
-  /** What is undone is, after so long in the mean. */
+  /** The mean duration of a temporary fault. */
   readonly faultLastsMs: number;
 }
 
@@ -20,12 +20,12 @@ export class FaultTimes {
     this.#random = random;
   }
 
-  /** Injects again and again, for the first time by then. */
+  /** Injects faults repeatedly, the first no later than `firstByMs`. */
   start(firstByMs: number, inject: () => void): void {
     this.#next(Math.min(firstByMs, this.exponential(this.#world.seed.faultEveryMs)), inject);
   }
 
-  /** No more of them; and what waits to be undone is left to whoever heals. */
+  /** Stops injecting faults. The caller must undo those that are still active. */
   end(): void {
     this.#isOver = true;
   }
@@ -35,8 +35,8 @@ export class FaultTimes {
   }
 
   /**
-   * Restarts a node after a random outage, or immediately if healing has begun. Healing cannot start a node that is still
-   * in a controlled stop, and the liveness deadlines assume that no outage begins after it.
+   * Restarts a node after a random outage, or immediately if healing has begun. Healing cannot start a node that is
+   * still in a controlled stop, and the liveness deadlines assume that no outage begins after it.
    */
   restartLater(start: () => void): void {
     this.#world.scheduler.time.after(this.#isOver ? 0 : this.#lasts(), start);
@@ -46,7 +46,7 @@ export class FaultTimes {
     this.undoLater(() => this.#world.network.healAll());
   }
 
-  /** Unless all is over by then. */
+  /** Schedules `run`, which is skipped if the fault phase has ended by then. */
   after(delayMs: number, run: () => void): void {
     this.#world.scheduler.time.after(delayMs, () => {
       if (!this.#isOver) run();

@@ -10,7 +10,7 @@ interface Meta {
 }
 
 export async function openSimFolder(disk: Disk, random: Random): Promise<DataFolder> {
-  // As the real one, which writes its owner into the folder at each start.
+  // The real implementation also syncs the directory, when it records its owner at each start.
   await disk.syncFolder('');
   const bytes = await disk.readFile(path);
   const fresh = bytes === undefined;

@@ -11,7 +11,7 @@ function listenedTo(): AbortSignal {
   return joined;
 }
 
-test('nobody listens to the joined signals of a run that is over, and others are left alone', () => {
+test("the listeners of a finished run's joined signals are removed, and other signals keep theirs", () => {
   const before = listenedTo();
   const first = watchJoinedSignals();
   const second = watchJoinedSignals();

@@ -9,7 +9,7 @@ const made = new Set<AbortSignal>();
 const joinAny = AbortSignal.any;
 let runs = 0;
 
-/** To be disposed of when the run is over. Runs may overlap: the last one tidies up. */
+/** Dispose of the result when the run ends. Runs may overlap, in which case the last one cleans up. */
 export function watchJoinedSignals(): Disposable {
   if (runs++ === 0) AbortSignal.any = joinAndNote;
   return {

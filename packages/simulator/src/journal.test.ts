@@ -18,7 +18,7 @@ function done(seed: number, failure?: Failure): SeedDone {
   return { task: task(seed), traceHash: 'ab', failure, counts: [['µs', 1]], virtualMs: 1, events: 1, processorMs: 1 };
 }
 
-test('a seed has passed for the very task that was run', () => {
+test('a seed counts as passed only for the exact task that was run', () => {
   const path = join(folder, 'tasks');
   new Journal(path, 'first').append(done(1));
   const journal = new Journal(path, 'second');
@@ -28,7 +28,7 @@ test('a seed has passed for the very task that was run', () => {
   }
 });
 
-test('a seed that failed is owed until it has passed', () => {
+test('a failed seed is retried until it passes', () => {
   const path = join(folder, 'failed');
   new Journal(path, 'first').append(done(1, { kind: 'safety', name: 'a rule', text: 'broken', atMs: 1 }));
   const mended = new Journal(path, 'second');
@@ -37,7 +37,7 @@ test('a seed that failed is owed until it has passed', () => {
   assert.equal(new Journal(path, 'third').passed(task(1))?.commit, 'second');
 });
 
-test('cut at any byte, it keeps its whole lines and takes further ones', () => {
+test('a journal truncated at any byte keeps its complete lines and accepts new ones', () => {
   const path = join(folder, 'torn');
   for (const seed of [1, 2]) new Journal(path, 'first').append(done(seed));
   const whole = readFileSync(path);
@@ -50,7 +50,7 @@ test('cut at any byte, it keeps its whole lines and takes further ones', () => {
   }
 });
 
-test('any other file is refused and left as it is', () => {
+test('a file that is not a journal is rejected and left unchanged', () => {
   const path = join(folder, 'other');
   for (const text of ['notes', 'notes\nand more', '{"name":"fleetmq"}\n', 'null\n']) {
     writeFileSync(path, text);

@@ -7,7 +7,7 @@ import { appendFileSync, readFileSync, truncateSync } from 'node:fs';
 import type { SeedDone, SeedTask } from './tasks.ts';
 
 export interface JournalEntry extends SeedDone {
-  /** Of the code that ran, as `currentCommit` gives it. */
+  /** The commit of the code that ran, from `currentCommit`. */
   readonly commit: string;
 }
 
@@ -16,10 +16,10 @@ const lineStart = '{"commit":';
 export class Journal {
   readonly #path: string;
   readonly #commit: string;
-  /** The last one of each task. */
+  /** The latest entry of each task. */
   readonly #entries = new Map<string, JournalEntry>();
 
-  /** Makes the file, or reads it and drops a torn last line. Throws, and changes nothing, if it holds anything else. */
+  /** Creates the file, or reads it and drops a torn last line. Throws without changing it if it is not a journal. */
   constructor(path: string, commit: string) {
     this.#path = path;
     this.#commit = commit;
@@ -35,7 +35,7 @@ export class Journal {
     truncateSync(path, bytes.lastIndexOf('\n') + 1);
   }
 
-  /** Undefined unless this very task has passed in an earlier run: what has failed is to be tried again. */
+  /** Returns the entry only if this exact task passed in an earlier run, so that failed tasks are retried. */
   passed(task: SeedTask): JournalEntry | undefined {
     const entry = this.#entries.get(keyOf(task));
     return entry?.failure === undefined ? entry : undefined;
@@ -46,7 +46,7 @@ export class Journal {
   }
 }
 
-/** Of this checkout, abbreviated; ends in `-dirty` when files are changed. `unknown` without Git. */
+/** The abbreviated commit of this checkout, with `-dirty` if files are modified, or `unknown` without Git. */
 export function currentCommit(): string {
   try {
     const options = { cwd: import.meta.dirname, encoding: 'utf8', stdio: 'pipe' } as const;

@@ -9,7 +9,7 @@ function simulate(...flags: readonly string[]) {
   return spawnSync(process.execPath, [join(import.meta.dirname, 'main.ts'), ...flags], { encoding: 'utf8' });
 }
 
-test('a run with a journal goes on where the last one ended, and reports on both', (t) => {
+test('a run with a journal resumes where the last one ended, and reports on both', (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'fleetmq-sim-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const path = join(folder, 'seeds.jsonl');
@@ -22,7 +22,7 @@ test('a run with a journal goes on where the last one ended, and reports on both
   assert.deepEqual(report.earlierSeeds, { [first.commit]: 1 });
 });
 
-test('a count of seeds that is no number does not pass as a run of none', () => {
+test('a non-numeric seed count is rejected instead of passing as an empty run', () => {
   const { status, stderr } = simulate('--seeds', '20,000');
   assert.equal(status, 2);
   assert.match(stderr, /--seeds takes a whole number of 1 or more, not "20,000"/);

@@ -47,7 +47,8 @@ const mutantSeedsMax = 2_000;
 /** The interval between progress lines when stderr is not a terminal. */
 const progressEveryMs = 30_000;
 
-// Every run creates many errors, and capturing their stacks costs more than all the checks. A replay with --trace keeps them.
+// Every run creates many errors, and capturing their stacks costs more than all the checks. A replay with --trace keeps
+// them.
 if (!values.trace) Error.stackTraceLimit = 0;
 
 const isJson = values.output === 'json';
@@ -113,7 +114,7 @@ function* seedTasks(journal: Journal | undefined, report: Report): Generator<See
   }
 }
 
-/** True when all are caught. */
+/** Returns true if all mutants are caught. */
 async function catchMutants({ name: scenario, mutants }: Scenario): Promise<boolean> {
   const names = positionals.flatMap((text) => text.split(','));
   const unknown = names.filter((name) => !mutants.some((mutant) => mutant.name === name));

@@ -5,17 +5,17 @@
 import { Worker } from 'node:worker_threads';
 import { type Done, perform, type Task } from './tasks.ts';
 
-/** Nearly all that a run makes is garbage soon: with more room for what is young, less of it is copied. */
+/** Nearly all of a run's allocations are short-lived, so a larger young generation reduces copying. */
 const youngMebibytes = 96;
 
 export interface PoolOptions {
   readonly workers: number;
-  /** Called after each task. False: no further one is begun. */
+  /** Called after each task. Return false to start no more tasks. */
   readonly onDone: (done: Done) => boolean;
   readonly print?: ((line: string) => void) | undefined;
 }
 
-/** Resolves when all that was begun is done. Rejects when a task threw. */
+/** Resolves when all started tasks have finished. Rejects if a task throws. */
 export async function performAll(tasks: Iterable<Task>, options: PoolOptions): Promise<void> {
   const { workers, onDone, print } = options;
   const queue = tasks[Symbol.iterator]();
@@ -30,7 +30,7 @@ export async function performAll(tasks: Iterable<Task>, options: PoolOptions): P
     await work((task) => perform(task, print));
     return;
   }
-  // One worker for all of its tasks: the code gets faster for the first hundred of them.
+  // Workers are reused, because the JIT keeps speeding up the code over the first hundred tasks.
   const threads = Array.from({ length: workers }, newWorker);
   try {
     await Promise.all(threads.map((thread) => work((task) => answerOf(thread, task))));

@@ -10,9 +10,9 @@ import type { Scheduled, VirtualTime } from './clock.ts';
 export interface ProcessOptions {
   readonly name: string;
   readonly time: VirtualTime;
-  /** Its seconds per real second. Default 1. */
+  /** The speed of the process's clock relative to the run's time. Default 1. */
   readonly rate?: number;
-  /** What its monotonic clock shows at the start. Default 0. */
+  /** The initial value of its monotonic clock. Default 0. */
   readonly originMs?: number;
 }
 
@@ -45,12 +45,12 @@ export class SimProcess {
     return this.#isPaused;
   }
 
-  /** How often something has run in it: where this is the same as before, nothing has changed. */
+  /** The number of callbacks that have run in the process. While it stays the same, so does the process's state. */
   get turns(): number {
     return this.#turns;
   }
 
-  /** Runs in this process after `delayMs` of real time. */
+  /** Schedules work in this process after `delayMs` of the run's time, regardless of clock drift. */
   after(delayMs: number, run: () => void): Scheduled {
     let isCancelled = false;
     const fire = (): void => {
@@ -65,7 +65,7 @@ export class SimProcess {
     };
   }
 
-  /** Now, or when the process is resumed. */
+  /** Runs `work` now or, if the process is paused, when it resumes. */
   run(work: () => void): void {
     if (!this.#isAlive) return;
     if (this.#isPaused) {
@@ -80,7 +80,7 @@ export class SimProcess {
     this.#isPaused = true;
   }
 
-  /** What was held up runs now, in its order, each as an event of its own. */
+  /** Runs the deferred work in order, each item as a separate event. */
   resume(): void {
     this.#isPaused = false;
     const held = this.#held;
@@ -88,7 +88,7 @@ export class SimProcess {
     for (const work of held) this.#time.after(0, () => this.run(work));
   }
 
-  /** For good. */
+  /** Stops the process permanently. */
   kill(): void {
     this.#isAlive = false;
     this.#held = [];
@@ -98,7 +98,7 @@ export class SimProcess {
     this.#wallSkewMs += byMs;
   }
 
-  /** The wall clock is wrong by this much; what it has jumped before counts no more. */
+  /** Sets the wall clock's skew, replacing any earlier jumps. */
   setWallClock(skewMs: number): void {
     this.#wallSkewMs = skewMs;
   }
@@ -123,7 +123,7 @@ export class SimProcess {
   };
 }
 
-/** A rest of a wait that is less than what the clock can show would never be over. */
+/** A remaining delay below the clock's resolution would never elapse. */
 function atLeast(delayMs: number): number {
   return delayMs > 0 ? Math.max(delayMs, 1e-3) : delayMs;
 }

@@ -23,7 +23,7 @@ export class Report {
   #events = 0;
   #processorMs = 0;
 
-  /** How it failed, if it did. */
+  /** Adds a seed's result, and returns its failure, if any. */
   add({ task, failure, traceHash, counts, virtualMs, events, processorMs }: SeedDone): FailedSeed | undefined {
     for (const [name, count] of counts) this.#counts.add(name, count);
     this.#seeds++;
@@ -36,13 +36,13 @@ export class Report {
     return failed;
   }
 
-  /** One that has passed in an earlier run: it counts for all but the seeds per second. */
+  /** Adds a seed that passed in an earlier run. It counts toward everything except seeds per second. */
   addEarlier(entry: JournalEntry): void {
     this.add(entry);
     this.#earlier.add(entry.commit);
   }
 
-  /** 0, or what was found first. */
+  /** The exit code of the first failure, or 0. */
   get exitCode(): number {
     const first = this.failures[0];
     return first === undefined ? 0 : exitCodes[first.kind];
@@ -53,7 +53,7 @@ export class Report {
     return `${seeds} seeds in ${seconds.toFixed(0)} s, ${seedsPerSecond.toFixed(1)} seeds/s, ${this.failures.length} failed`;
   }
 
-  /** Coverage, rates, the seeds that failed (coverage fills several screens), and last how many passed and failed. */
+  /** Lists coverage, rates, failed seeds and totals. Failures come after the coverage, which fills several screens. */
   lines(): readonly string[] {
     const { seeds, seconds, seedsPerSecond } = this.#rates();
     const failed = this.failures.length;

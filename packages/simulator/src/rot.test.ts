@@ -6,7 +6,7 @@ import { chooseDamage, type DamageKind, damaged, reachOf } from './rot.ts';
 
 describe('bit rot', () => {
   for (const kind of ['flip', 'zero', 'cut', 'lost'] as readonly DamageKind[]) {
-    test(`${kind} touches what it says, and nothing else`, () => {
+    test(`${kind} changes only the range that it reports`, () => {
       const random = seededRandom(5);
       for (let round = 0; round < 200; round++) {
         const length = 1 + Math.floor(random.next() * 2_000);
@@ -24,7 +24,7 @@ describe('bit rot', () => {
     });
   }
 
-  test('shows in what is durable and in what is read, also through a file that is open', async () => {
+  test('corruption appears in durable data and in reads, even through an open file', async () => {
     const disk = new MemoryDisk();
     const file = await disk.open('f', 'create');
     await file.write([new Uint8Array(10)], 0);

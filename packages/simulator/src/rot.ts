@@ -14,12 +14,12 @@ export type Damage =
   | { readonly kind: 'cut'; readonly size: number }
   | { readonly kind: 'lost' };
 
-/** Of a file with `length` bytes, which is not empty. */
+/** Chooses the corruption for a non-empty file of `length` bytes. */
 export function chooseDamage(kind: DamageKind, length: number, random: Random): Damage {
   const below = (end: number): number => Math.floor(random.next() * end);
   switch (kind) {
     case 'flip': {
-      // Mostly one bit, or several of neighbouring bytes.
+      // Flip either one bit, or several in neighboring bytes.
       const first = below(length * 8);
       const count = random.next() < 0.5 ? 1 : 2 + below(7);
       const near = Array.from({ length: count - 1 }, () => Math.min(length * 8 - 1, first + below(64)));
@@ -36,7 +36,7 @@ export function chooseDamage(kind: DamageKind, length: number, random: Random): 
   }
 }
 
-/** The bytes that it touches: from, and up to without. */
+/** The affected byte range. `to` is exclusive. */
 export function reachOf(damage: Damage, length: number): { readonly from: number; readonly to: number } {
   switch (damage.kind) {
     case 'flip':
@@ -50,7 +50,7 @@ export function reachOf(damage: Damage, length: number): { readonly from: number
   }
 }
 
-/** What is left of the bytes; a file that is lost is not there any more, which is not done here. */
+/** Returns a corrupted copy of the bytes. For a lost file, the caller must remove the file instead. */
 export function damaged(bytes: Uint8Array, damage: Damage): Uint8Array {
   if (damage.kind === 'cut') return bytes.slice(0, damage.size);
   const after = bytes.slice();

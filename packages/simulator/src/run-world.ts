@@ -25,7 +25,7 @@ export interface RunWorld<Seed extends WorldSeed = WorldSeed> {
   readonly trace: Trace;
   readonly counts: Counts;
   readonly random: (name: string) => Random;
-  /** The first one counts. */
+  /** Only the first failure is kept. */
   fail(kind: FailureKind, name: string, text: string): void;
   readonly failure: Failure | undefined;
 }
@@ -69,7 +69,7 @@ export function newWorld<Seed extends WorldSeed>(
   };
 }
 
-/** Runs, and takes a promise that is rejected meanwhile, with nobody to hear of it, for a failure of the run. */
+/** Calls `run`, and treats any unhandled promise rejection during it as a failure of the run. */
 export async function watchingRejections<Result>(world: RunWorld, run: () => Promise<Result>): Promise<Result> {
   const onRejection = (error: unknown): void => {
     world.fail('crash', 'unhandled promise rejection', describeError(error));
@@ -84,7 +84,7 @@ export async function watchingRejections<Result>(world: RunWorld, run: () => Pro
   }
 }
 
-/** Ends the count. A seed in which nothing happens, or nothing of what is `needed`, tests nothing and has failed. */
+/** Builds the run's result. A seed fails if it had no fault or lacks a `needed` event, because it tested nothing. */
 export function resultOf(world: RunWorld, needed: readonly string[]): RunResult {
   const { seed, scheduler, counts, network, trace } = world;
   for (const [name, count] of Object.entries(network.counters)) counts.add(`network: ${name}`, count);

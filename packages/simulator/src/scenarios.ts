@@ -18,7 +18,7 @@ import type { RunResult } from './run-result.ts';
 
 export interface ScenarioRun {
   readonly seed: number;
-  /** Length of the phase with faults; undefined: that of the seed. */
+  /** The length of the fault phase. Defaults to the seed's value. */
   readonly faultsMs: number | undefined;
   /** Prints every event. */
   readonly print: ((line: string) => void) | undefined;
@@ -27,7 +27,7 @@ export interface ScenarioRun {
 export interface Scenario {
   readonly name: string;
   readonly run: (options: ScenarioRun) => Promise<RunResult>;
-  /** Each with a seed that is known to catch it. */
+  /** Each mutant names a seed that is known to catch it. */
   readonly mutants: readonly { readonly name: string; readonly seed?: number }[];
   readonly catchMutant: (name: string, options: CatchOptions) => Promise<CatchResult>;
 }
@@ -77,7 +77,7 @@ export const scenarios: readonly Scenario[] = [
   },
 ];
 
-/** Undefined when there is none of this name. */
+/** Returns undefined for an unknown name. */
 export function scenarioOf(name: string): Scenario | undefined {
   return scenarios.find((each) => each.name === name);
 }

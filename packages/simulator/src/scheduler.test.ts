@@ -7,7 +7,7 @@ import { Trace } from './trace.ts';
 const never = (): boolean => false;
 
 describe('virtual time', () => {
-  test('events run by time, and in the order of their scheduling within one moment', async () => {
+  test('events run in time order, and simultaneous ones in scheduling order', async () => {
     const scheduler = new Scheduler();
     const seen: string[] = [];
     for (const [delayMs, name] of [
@@ -24,7 +24,7 @@ describe('virtual time', () => {
     assert.deepEqual([scheduler.time.nowMs, scheduler.events], [10, 4]);
   });
 
-  test('all that follows from an event is done before the next one, however long the chain of promises', async () => {
+  test('all promises from an event settle before the next event, however long their chain', async () => {
     const scheduler = new Scheduler();
     let depth = 0;
     const dig = async (): Promise<void> => {
@@ -39,7 +39,7 @@ describe('virtual time', () => {
     assert.equal(scheduler.events, 2);
   });
 
-  test('stops when the check says so, and when time stands still', async () => {
+  test('a run stops when the check returns true, and fails when time is stuck', async () => {
     const scheduler = new Scheduler();
     scheduler.time.after(1, () => undefined);
     scheduler.time.after(2, () => assert.fail('not reached'));
@@ -52,7 +52,7 @@ describe('virtual time', () => {
 });
 
 describe('simulated processes', () => {
-  test('a paused one does nothing until it is resumed, and catches up on a repeated timer once', async () => {
+  test('a paused process does nothing until it resumes, and then fires a missed periodic timer once', async () => {
     const scheduler = new Scheduler();
     const process = new SimProcess({ name: 'p', time: scheduler.time });
     const seen: number[] = [];
@@ -64,7 +64,7 @@ describe('simulated processes', () => {
     assert.deepEqual(seen, [10, 57, -57, 67]);
   });
 
-  test('what was held up is a turn like any other, and waits again in a process that is paused again', async () => {
+  test('deferred work counts as a turn, and is deferred again if the process pauses again', async () => {
     const scheduler = new Scheduler();
     const process = new SimProcess({ name: 'p', time: scheduler.time });
     const seen: number[] = [];
@@ -82,7 +82,7 @@ describe('simulated processes', () => {
     assert.deepEqual(seen, [1, 2]);
   });
 
-  test('a dead one does nothing any more; clocks may run fast', async () => {
+  test('a dead process runs nothing, and a clock may run fast', async () => {
     const scheduler = new Scheduler();
     const process = new SimProcess({ name: 'p', time: scheduler.time, rate: 2, originMs: 100 });
     const seen: number[] = [];
@@ -93,7 +93,7 @@ describe('simulated processes', () => {
   });
 });
 
-test('a trace tells runs apart by what happened, when, and in which order', () => {
+test("a trace's hash depends on the values and order of its events", () => {
   const hashOf = (...notes: readonly (readonly [string, number])[]): string => {
     const trace = new Trace(() => 1);
     for (const [label, value] of notes) trace.note(label, [value]);

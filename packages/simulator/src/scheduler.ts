@@ -9,10 +9,10 @@
 import { assert } from '@fleetmq/shared';
 import { VirtualTime } from './clock.ts';
 
-/** Events between two turns of the event loop, so that signals and output of the process get their chance. */
+/** The number of events per event loop turn. Yielding lets the real process handle signals and output. */
 const eventsPerTurn = 2_000;
 
-/** More events of one moment than that are no progress: something answers itself without end. */
+/** More events than this at one virtual instant indicate an infinite loop. */
 const eventsPerMomentMax = 200_000;
 
 const runMicrotasks = (process as { _tickCallback?: () => void })._tickCallback?.bind(process);
@@ -28,15 +28,15 @@ export class Scheduler {
   }
 
   /**
-   * Runs until the time is reached, or `check`, which sees the world after every event, returns true: that is the result.
-   * What an event or `check` throws ends the run.
+   * Runs until `untilMs`, or until `check` returns true, and returns whether it did. `check` is called after every
+   * event. An exception from an event or from `check` ends the run.
    */
   async run(untilMs: number, check: () => boolean): Promise<boolean> {
     for (;;) {
-      // Also what the turn before left undone.
+      // This also covers any microtasks that the previous turn left pending.
       if (check()) return true;
       const outcome = await new Promise<'found' | 'time' | 'turn'>((resolve, reject) => {
-        // From here on no microtask is on the stack, so that those of each event can be run to their end.
+        // This callback runs outside any microtask, so each event's microtasks can be drained completely.
         setImmediate(() => {
           try {
             resolve(this.#runTurn(untilMs, check));

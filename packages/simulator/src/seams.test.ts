@@ -29,7 +29,7 @@ async function readAll(client: Client): Promise<number[]> {
 
 const numbers = (count: number): number[] => Array.from({ length: count }, (_, index) => index);
 
-/** Two brokers, a topic on both, records through the gateway and past it; how much happened. */
+/** Sends records to two brokers, through the gateway and directly. Returns the event count and elapsed time. */
 async function runOnce(): Promise<{ readonly events: number; readonly nowMs: number }> {
   const fleet = await startFleet(2);
   const viaGateway = fleet.client('gateway');
@@ -46,15 +46,15 @@ async function runOnce(): Promise<{ readonly events: number; readonly nowMs: num
   return { events, nowMs: time.nowMs };
 }
 
-describe('nodes of production code on virtual time', () => {
-  test('records go from a client through a gateway and brokers to a client, the same way every time', async () => {
+describe('production nodes on virtual time', () => {
+  test('records flow deterministically from a producer through a gateway and brokers to a consumer', async () => {
     const realMs = performance.now();
     const first = await runOnce();
     assert.deepEqual(await runOnce(), first);
     assert.ok(performance.now() - realMs < 30_000, 'no real timer is waited for');
   });
 
-  test('brokers that have nothing to do set few timers', async () => {
+  test('idle brokers set few timers', async () => {
     const fleet = await startFleet(2);
     const client = fleet.client('gateway');
     await fleet.run(client.admin.createTopic('t', { partitions: 10, replicationFactor: 2 }));
@@ -69,7 +69,7 @@ describe('nodes of production code on virtual time', () => {
     }
   });
 
-  test('a broker that loses its power comes back with what it acknowledged; one that stops hands over', async () => {
+  test('a broker keeps its acknowledged records after a power loss, and transfers leadership when it stops', async () => {
     const fleet = await startFleet(3);
     const client = fleet.client('gateway');
     await fleet.run(client.admin.createTopic('t', { partitions: 1, assignments: [[1, 2, 3]] }));

@@ -41,7 +41,7 @@ export interface ControllersSeed {
   /** The `security.mode` of all nodes. Default: open. */
   readonly securityMode?: 'open' | 'secured';
   readonly seed: number;
-  /** First voters. */
+  /** The number of initial voters. */
   readonly controllers: number;
   /** Controllers that may be added. */
   readonly spares: number;
@@ -54,11 +54,11 @@ export interface ControllersSeed {
   readonly sessionTimeoutMs: number;
   readonly brokerHeartbeatMs: number;
   readonly network: NetworkConditions;
-  /** Clocks run between 1 - this and 1 + this. */
+  /** Clock rates range from 1 - clockDrift to 1 + clockDrift. */
   readonly clockDrift: number;
-  /** All controllers begin in the same moment, on clocks and links that are all alike. */
+  /** All controllers start simultaneously, with identical clocks and links. */
   readonly lockstep: boolean;
-  /** Faults that this seed has. */
+  /** The kinds of fault that this seed enables. */
   readonly faults: readonly FaultKind[];
   /** Mean time between faults. */
   readonly faultEveryMs: number;
@@ -66,19 +66,19 @@ export interface ControllersSeed {
   readonly faultLastsMs: number;
   /** Mean time between the operations of one client. */
   readonly operationEveryMs: number;
-  /** What operators do about the members: change them, replace those whose disks are gone, or nothing. */
+  /** Whether operators change the membership, only replace members that lost their disks, or do nothing. */
   readonly operators: 'change' | 'replace' | 'none';
-  /** Mean time between two things that operators do. */
+  /** Mean time between operator actions. */
   readonly memberChangeEveryMs: number;
-  /** Of each unsynced piece, how many survive a power loss. */
+  /** The probability that an unsynced sector survives a power loss. */
   readonly keptOnPowerLoss: number;
-  /** Length of the phase with faults. */
+  /** The length of the fault phase. */
   readonly faultsMs: number;
-  /** Everything must be well again so long after the last fault was healed. */
+  /** The time limit for convergence after the last fault is healed. */
   readonly healMs: number;
 }
 
-/** Some of it, chosen by hand. */
+/** Overrides for some of a seed's values. */
 export type SeedPart = Partial<Omit<ControllersSeed, 'seed'>>;
 
 export function controllersSeed(seed: number): ControllersSeed {
@@ -108,14 +108,14 @@ export function controllersSeed(seed: number): ControllersSeed {
     network: lockstep ? calmNetwork(2, 0) : someNetwork(chance, pick),
     clockDrift: lockstep || chance(0.5) ? 0 : pick(0.01, 0.1),
     lockstep,
-    // A seed without any fault would show nothing: then the leader is cut off.
+    // A seed without faults would prove nothing, so fall back to isolating the leader.
     faults: faults.length === 0 ? ['isolate-leader'] : faults,
     faultEveryMs: pick(500, 1_000, 2_000, 4_000),
     faultLastsMs: pick(300, 1_000, 3_000),
     operationEveryMs: pick(200, 500, 1_000),
     keptOnPowerLoss: pick(0, 0.1, 0.5, 0.9, 1),
     faultsMs: 30_000,
-    // A broker may ask one removed controller after the other, each with some patience, before it finds a member.
+    // A broker may time out on several removed controllers in turn before it finds a member.
     healMs: operators === 'none' ? 40_000 : 80_000,
   };
 }

@@ -8,9 +8,9 @@ export interface SeedTask {
   readonly kind: 'seed';
   readonly scenario: string;
   readonly seed: number;
-  /** Runs it again and compares the traces. */
+  /** Runs the seed twice and compares the traces. */
   readonly twice: boolean;
-  /** Length of the phase with faults; undefined: that of the seed. */
+  /** The length of the fault phase. Defaults to the seed's value. */
   readonly faultsMs: number | undefined;
 }
 
@@ -20,7 +20,7 @@ export interface MutantTask {
   readonly name: string;
   readonly from: number;
   readonly seedsMax: number;
-  /** By the wall clock: no seed begins later. */
+  /** The wall-clock time after which no seed starts. */
   readonly untilMs: number;
 }
 
@@ -33,7 +33,7 @@ export interface SeedDone {
   readonly counts: readonly (readonly [string, number])[];
   readonly virtualMs: number;
   readonly events: number;
-  /** That its thread has spent on one run of it. */
+  /** The thread's CPU time for one run of the seed. */
   readonly processorMs: number;
 }
 

@@ -24,7 +24,7 @@ export class Trace {
     return this.#notes;
   }
 
-  /** `values` must be whole numbers; `words` adds what only people read. */
+  /** `values` must be integers. `words` adds text that is printed but not hashed. */
   note(label: string, values: readonly number[] = [], words?: () => string): void {
     this.#notes++;
     this.#fold(this.#label(label));

@@ -2,10 +2,10 @@
 import { parentPort } from 'node:worker_threads';
 import { perform, type Task } from './tasks.ts';
 
-// Errors are part of every run, and their stacks cost more than all that is compared.
+// Every run creates many errors, and capturing their stacks costs more than all the checks.
 Error.stackTraceLimit = 0;
 
 parentPort?.on('message', (task: Task) => {
-  // What it throws ends the worker, which the other side hears of.
+  // A rejection ends the worker, and the parent thread receives the error.
   void perform(task).then((done) => parentPort?.postMessage(done));
 });

@@ -14,7 +14,7 @@ import type { Reference } from './reference.ts';
 import { brokerAddress, callOptions, type World } from './world.ts';
 
 const version = apiVersion;
-/** Every so many changes a watcher's metadata are compared as a whole. */
+/** The number of changes between full comparisons of a watcher's metadata. */
 const compareEvery = 4;
 
 interface BrokerLife {
@@ -29,7 +29,7 @@ interface BrokerLife {
 export interface SimBrokerParts {
   readonly reference: Reference;
   readonly history: History;
-  /** All that may ever be members: what a broker is configured with must outlive those of today. */
+  /** Every controller that may ever be a member, because a broker's configuration must survive membership changes. */
   readonly controllerIds: readonly number[];
 }
 
@@ -42,9 +42,9 @@ export class SimBroker {
   readonly brokerId: number;
   #life: BrokerLife | undefined;
   #lives = 0;
-  /** Of an earlier life: a process that does not know that it was replaced still uses it. */
+  /** The epoch of an earlier incarnation, which a zombie process would still use. */
   #oldEpoch = 0n;
-  /** As this broker saw it some time ago. */
+  /** A stale view of a partition that this broker led. */
   #oldPartition: PartitionImage | undefined;
   #isCalm = false;
 
@@ -61,7 +61,7 @@ export class SimBroker {
     return brokerAddress + this.brokerId;
   }
 
-  /** Of its watch; 0 while it is down. */
+  /** The metadata version of the broker's watch, or 0 while the broker is down. */
   get version(): number {
     return this.#life?.watch.version ?? 0;
   }
@@ -92,7 +92,7 @@ export class SimBroker {
     this.#world.network.ended(life.process, this.#random.next() < 0.5);
   }
 
-  /** Only heartbeats from now on. */
+  /** Stops all activity except heartbeats. */
   rest(): void {
     this.#isCalm = true;
   }
@@ -169,7 +169,7 @@ export class SimBroker {
     );
   }
 
-  /** As a broker tells them whose logs are all open. */
+  /** The log end offsets that a broker reports when all its logs are open. */
   #logEnds(own: readonly PartitionImage[]) {
     const id = this.brokerId as BrokerId;
     return own
@@ -182,7 +182,7 @@ export class SimBroker {
       });
   }
 
-  /** One of the partitions that it leads gets another ISR, or ids for producers are fetched. */
+  /** Changes the ISR of a partition that this broker leads, or allocates producer IDs. */
   async #lead(life: BrokerLife): Promise<void> {
     if (this.#isCalm || life.epoch === 0n) return;
     try {
@@ -212,7 +212,7 @@ export class SimBroker {
     if (this.#random.next() < 0.3) this.#oldPartition = chosen;
     const members = this.#proposal(partition);
     const { topicId, leaderEpoch, partitionEpoch } = partition;
-    // A proposal that waits is how a leader with old epochs comes about.
+    // Delaying the proposal simulates a leader with stale epochs.
     if (this.#random.next() < 0.3) await new Promise<void>((done) => this.#life?.process.after(800, done));
     const { metadataVersion } = await calls.unary(
       BrokerReplicationService.method.updateISR,
@@ -235,12 +235,12 @@ export class SimBroker {
     this.#world.counts.add('changes of the ISR answered');
   }
 
-  /** Mostly that of this life. */
+  /** Usually returns the current broker epoch, and sometimes a stale one. */
   #anyEpoch(epoch: bigint): bigint {
     return this.#oldEpoch !== 0n && this.#random.next() < 0.1 ? this.#oldEpoch : epoch;
   }
 
-  /** Everybody, or everybody but one. */
+  /** Proposes an ISR of all replicas, or all but one. */
   #proposal({ replicas }: PartitionImage): readonly number[] {
     const others = replicas.filter((id) => id !== this.brokerId);
     const dropped = this.#random.next() < 0.5 ? others[Math.floor(this.#random.next() * others.length)] : undefined;

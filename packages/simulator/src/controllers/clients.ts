@@ -21,9 +21,9 @@ const version = apiVersion;
 const timeoutMs = 4_000;
 
 export interface SimClientOptions {
-  /** From 1. */
+  /** Starts at 1. */
   readonly number: number;
-  /** All that may ever be members. */
+  /** Every controller that may ever be a member. */
   readonly controllerIds: readonly number[];
 }
 
@@ -51,19 +51,19 @@ export class SimClient {
     this.#later();
   }
 
-  /** Begins nothing more. */
+  /** Stops starting new operations. */
   rest(): void {
     this.#isIdle = true;
   }
 
-  /** Writes, and reads what was written. Whether both were answered. */
+  /** Writes a value and reads it back. Resolves with true if both calls succeed. */
   async probe(): Promise<boolean> {
     await this.write();
     await this.#readSettings();
     return true;
   }
 
-  /** Writes a value that nobody else writes. */
+  /** Writes a unique value. */
   async write(): Promise<void> {
     const value = String(1_000_000 + this.#number * 100_000 + this.#nextValue++);
     const answer = await this.#calls.unary(
@@ -122,7 +122,7 @@ export class SimClient {
   }
 
   async #deleteTopic(): Promise<void> {
-    // Topics that live a little are of more use than topics that are always gone.
+    // Skip most deletions, so that topics exist long enough to be used.
     if (this.#random.next() < 0.6) return;
     const { metadataVersion } = await this.#calls.unary(
       AdminService.method.deleteTopic,

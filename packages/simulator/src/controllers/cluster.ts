@@ -38,7 +38,7 @@ export class SimCluster {
   readonly #configs = new Map<string, ControllerConfig>();
   readonly seats: readonly Seat[];
   readonly diskCounters: DiskCounters = { syncs: 0, failures: 0, full: 0 };
-  /** Called when a leader has asked its core for a change of the members. */
+  /** Called when a leader has proposed a membership change to its Raft core. */
   onMemberChange: ((leader: Seat) => void) | undefined;
 
   constructor(world: World, invariants: Invariants, options: { twists: ClusterTwists; logger: Logger }) {
@@ -55,7 +55,7 @@ export class SimCluster {
     });
   }
 
-  /** Running, with a node that has started. */
+  /** The nodes that have started and are still running. */
   get nodes(): readonly ControllerNode[] {
     const nodes: ControllerNode[] = [];
     for (const { life } of this.seats) if (life?.node !== undefined) nodes.push(life.node);
@@ -66,12 +66,12 @@ export class SimCluster {
     return this.seats[id - 1] as Seat;
   }
 
-  /** The seat of a node that believes to lead, if any. */
+  /** The seat of a node that considers itself the leader, if any. */
   get leaderSeat(): Seat | undefined {
     return this.seats.find(({ life }) => life?.node?.leadership.isLeader === true);
   }
 
-  /** Nothing happens where a node runs already, or nobody wants one. */
+  /** Does nothing if the seat already has a running node or is not in use. */
   start(seat: Seat): void {
     const { trace, counts, scheduler, seed } = this.#world;
     if (seat.life !== undefined || !seat.isInUse) return;
@@ -91,7 +91,7 @@ export class SimCluster {
     });
   }
 
-  /** Now, in the middle of whatever it does. */
+  /** Crashes the node immediately, whatever it is doing. */
   crash(seat: Seat, kind: CrashKind): void {
     const { life } = seat;
     if (life === undefined) return;
@@ -108,7 +108,7 @@ export class SimCluster {
     this.#invariants.ended(seat.id);
   }
 
-  /** Runs to its end, in virtual time; then the seat is down. */
+  /** Shuts the node down cleanly in virtual time, and leaves the seat down. */
   async stop(seat: Seat): Promise<void> {
     const { life } = seat;
     if (life?.node === undefined) return;
@@ -125,7 +125,7 @@ export class SimCluster {
     if (seat.life === life) this.crash(seat, 'kill');
   }
 
-  /** Its disk is gone; what starts on a new one is a stranger to the others. `joins`: it waits to be added. */
+  /** Replaces the disk with an empty one that the peers do not recognize. With `joins`, the node waits to be added. */
   wipe(seat: Seat, joins: boolean): void {
     this.crash(seat, 'power-loss');
     seat.memory = emptyDisk();
@@ -135,14 +135,14 @@ export class SimCluster {
     seat.joins = joins;
   }
 
-  /** An operator gives it a new disk, to be added to the quorum: nobody counts on the one before any more. */
+  /** Restarts the node on a new disk, ready to be added. The quorum must no longer depend on the old disk. */
   renew(seat: Seat): void {
     this.wipe(seat, true);
     seat.isInUse = true;
     this.start(seat);
   }
 
-  /** For good, until it is renewed. */
+  /** Keeps the node down until the seat is renewed. */
   async retire(seat: Seat): Promise<void> {
     seat.isInUse = false;
     await this.stop(seat);
@@ -192,7 +192,7 @@ export class SimCluster {
     return this.#twists.ports?.(ports) ?? ports;
   }
 
-  /** One for each address, as connections are pooled. */
+  /** Creates one transport per address, like a connection pool. */
   #transports(seat: Seat, { process }: Life): (address: { readonly port: number }) => Transport {
     const transports = new Map<number, Transport>();
     return ({ port }) => {
@@ -213,7 +213,7 @@ export class SimCluster {
     };
   }
 
-  /** Undefined goes on; what never resolves is the end of this life. */
+  /** Returns undefined to continue, or a promise that never resolves if this incarnation has crashed. */
   #reach(seat: Seat, life: Life, point: Failpoint): undefined | Promise<void> {
     const { armed } = seat;
     if (!life.process.isAlive) return new Promise(() => undefined);
@@ -224,7 +224,7 @@ export class SimCluster {
     return new Promise(() => undefined);
   }
 
-  /** The node gave up by itself. Failing and damaged disks may do that; anything else is a bug. */
+  /** Handles a node's fatal error. A failing or corrupt disk may cause one, and anything else is a bug. */
   #ended(seat: Seat, error: unknown): void {
     const errors = errorsIn(error);
     seat.isBroken = seat.isDamaged && errors.some((each) => isDomainError(each) && each.code === 'CORRUPT_LOG');
@@ -237,7 +237,7 @@ export class SimCluster {
     }
     for (const each of errors) this.#world.counts.add(`gave up: ${isDomainError(each) ? each.code : 'bug'}`);
     this.crash(seat, 'kill');
-    // Who refuses what it finds is mostly left alone.
+    // A node that refused to start on a corrupt disk usually stays down.
     if (!seat.isBroken || this.#random.next() < 0.3) this.#restartSoon(seat);
   }
 
@@ -274,7 +274,7 @@ export class SimCluster {
   }
 }
 
-/** An error, and those that came up while everything was closed because of it. */
+/** Returns an error together with those thrown during the cleanup that it triggered. */
 function errorsIn(error: unknown): readonly unknown[] {
   return error instanceof SuppressedError ? [...errorsIn(error.error), ...errorsIn(error.suppressed)] : [error];
 }

@@ -43,8 +43,8 @@ function coreWith(confState: ConfState): Raft {
   });
 }
 
-describe('configurations as the invariants see them', () => {
-  test('follow from each other as in the core, joint ones as well', () => {
+describe("the invariants' model of configurations", () => {
+  test('derives the same configurations as the core, including joint ones', () => {
     const random = seededRandom(7);
     const pick = <Value>(values: readonly Value[]): Value => values[Math.floor(random.next() * values.length)] as Value;
     let compared = 0;
@@ -66,7 +66,7 @@ describe('configurations as the invariants see them', () => {
         try {
           next = core.applyConfChange(change, index as LogIndex);
         } catch {
-          // It does not fit: more than one voter without joint consensus, or nobody is left.
+          // The change is invalid: it changes several voters without joint consensus, or leaves none.
           break;
         }
         const before = confState;
@@ -80,7 +80,7 @@ describe('configurations as the invariants see them', () => {
     assert.ok(compared > 500 && joint > 100, `${compared} changes, ${joint} joint`);
   });
 
-  test('decide by a majority of each half', () => {
+  test('a quorum needs a majority of each half', () => {
     const one = { voters: [1, 2, 3], votersOutgoing: [] };
     const joint = { voters: [1, 4, 5], votersOutgoing: [1, 2, 3] };
     const among =

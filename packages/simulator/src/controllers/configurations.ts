@@ -16,10 +16,10 @@ import {
 export type Membership = StateMachine['membership'];
 
 export interface Configuration {
-  /** Of the entry that brought it. */
+  /** The index of the entry that introduced this configuration. */
   readonly index: number;
   readonly confState: ConfState;
-  /** Addresses, disks, and who is to be promoted, as of this entry. */
+  /** The addresses, disks and pending promotions as of this entry. */
   readonly membership: Membership;
 }
 
@@ -38,19 +38,19 @@ export class Configurations {
     return this.#chain.length;
   }
 
-  /** A change is committed. `membership`: as of after it. */
+  /** Records a committed change. `membership` is the state after it. */
   add(index: number, change: ConfChange, membership: Membership): Configuration {
     const next = { index, confState: nextConfState(this.newest.confState, change), membership };
     this.#chain.push(next);
     return next;
   }
 
-  /** By position, from 0. */
+  /** Positions start at 0. */
   get(position: number): Configuration | undefined {
     return this.#chain[position];
   }
 
-  /** Of the newest configuration at or before this entry of the log. */
+  /** The position of the latest configuration at or before this log index. */
   positionAt(index: number): number {
     let position = this.#chain.length - 1;
     while (position > 0 && (this.#chain[position] as Configuration).index > index) position--;
@@ -61,7 +61,7 @@ export class Configurations {
     return this.#chain[this.positionAt(index)] as Configuration;
   }
 
-  /** That of `index`, and all later ones. */
+  /** The configuration in force at `index`, and all later ones. */
   since(index: number): readonly Configuration[] {
     return this.#chain.slice(this.positionAt(index));
   }
@@ -75,7 +75,10 @@ export function membersOf({ voters, votersOutgoing, learners, learnersNext }: Co
   return sorted(new Set([...voters, ...votersOutgoing, ...learners, ...learnersNext]));
 }
 
-/** Dissertation, sections 4.1 and 4.3; the forms of a change are those of packages/raft/src/membership/conf-change.ts. */
+/**
+ * Follows sections 4.1 and 4.3 of the dissertation. packages/raft/src/membership/conf-change.ts defines the kinds of
+ * change.
+ */
 export function nextConfState(before: ConfState, change: ConfChange): ConfState {
   const joint = asJointChange(change);
   if (leavesJoint(joint)) {
@@ -93,7 +96,7 @@ export function nextConfState(before: ConfState, change: ConfChange): ConfState 
     learners.delete(nodeId);
     learnersNext.delete(nodeId);
     if (type === 'ConfChangeAddNode') voters.add(nodeId);
-    // Nobody is voter and learner at once: one that still votes in the outgoing half waits.
+    // A node cannot be both voter and learner, so one that still votes in the outgoing half has to wait.
     else if (type === 'ConfChangeAddLearnerNode') (outgoing.has(nodeId) ? learnersNext : learners).add(nodeId);
   }
   return {
@@ -109,7 +112,7 @@ export function isSameConfState(left: ConfState, right: ConfState): boolean {
   return describeConfState(left) === describeConfState(right);
 }
 
-/** `1 2 3`, and `1 2 + 1 3 (learners 4)` for what is joint or has learners. */
+/** Formats as `1 2 3`, or as `1 2 + 1 3 (learners 4)` for a joint configuration with learners. */
 export function describeConfState({ voters, votersOutgoing, learners, learnersNext, autoLeave }: ConfState): string {
   const outgoing = votersOutgoing.length === 0 ? '' : ` + ${sorted(votersOutgoing).join(' ')}`;
   const learning = learners.length === 0 ? '' : ` (learners ${sorted(learners).join(' ')})`;

@@ -7,7 +7,7 @@ import { catchMutant } from './catch-mutant.ts';
 import { runControllers } from './run.ts';
 
 describe('simulation of the controllers', () => {
-  test('30 seeds keep every invariant, show something, and are the same when they are run again', async () => {
+  test('30 seeds satisfy every invariant, exercise the faults and are deterministic', async () => {
     const counts = new Counts();
     const faultsMs = 12_000;
     const { stackTraceLimit } = Error;
@@ -27,7 +27,7 @@ describe('simulation of the controllers', () => {
     for (const name of shown) assert.ok(counts.get(name) > 0, `no seed has shown "${name}"`);
   });
 
-  test('the seeds have all faults between them, and each seed has some', () => {
+  test('each seed has at least one kind of fault, and together they cover all kinds', () => {
     const faults = new Set<string>();
     for (let seed = 1; seed <= 100; seed++) {
       const drawn = controllersSeed(seed);
@@ -42,7 +42,7 @@ describe('simulation of the controllers', () => {
     assert.ok(canary !== undefined);
     const { caught } = await catchMutant(canary, { from: 1, seedsMax: 20, hasTime: () => true });
     assert.equal(caught?.failure.kind, 'safety');
-    // And it is gone afterwards.
+    // The mutant is reverted afterwards.
     assert.equal((await runControllers({ seed: 1 })).failure, undefined);
   });
 });

@@ -13,7 +13,7 @@ import type { Seat } from './seat.ts';
 import { batchesOf, endPath, notedEnd, segmentsOf, walFolder } from './wal-layout.ts';
 import type { World } from './world.ts';
 
-/** What there is, each as often as it is likely. */
+/** The files to corrupt. A pattern is repeated to make it more likely. */
 const targets: readonly RegExp[] = [
   /^raft\/wal\/.*\.wal$/,
   /^raft\/wal\/.*\.wal$/,
@@ -26,7 +26,7 @@ const targets: readonly RegExp[] = [
   /^raft\/format$/,
 ];
 
-/** What may happen to a file while a node has it open. */
+/** The kinds of corruption that can hit a file while a node has it open. */
 const whileOpen: readonly DamageKind[] = ['flip', 'zero'];
 
 export class DiskDamage {
@@ -38,7 +38,7 @@ export class DiskDamage {
     this.#random = world.random('damage');
   }
 
-  /** One file of the seat's disk, in one of these ways. Whoever calls has seen to it that the disk may go. */
+  /** Corrupts one file in one of the given ways. The caller must ensure that the quorum can lose this disk. */
   damage(seat: Seat, kinds: readonly DamageKind[]): void {
     const possible = seat.life === undefined ? kinds : kinds.filter((kind) => whileOpen.includes(kind));
     const kind = this.#pick(possible);
@@ -56,7 +56,7 @@ export class DiskDamage {
     this.#note(seat, path, kind);
   }
 
-  /** One of the next writes lands at another place of its file. */
+  /** Makes an upcoming write land at the wrong position in its file. */
   misdirect(seat: Seat): void {
     const target = this.#pick(targets) as RegExp;
     seat.isDamaged = true;
@@ -64,7 +64,7 @@ export class DiskDamage {
       if (!target.test(path) || (isOfLog(path) && seat.isLogDamaged)) return undefined;
       seat.disk.misdirects = undefined;
       this.#note(seat, path, 'misdirected write');
-      // What a log that ends there can know, it knows from this file.
+      // If this is the log's last write, only the `end` file can reveal the loss.
       seat.disk.mustKeep = isOfLog(path) ? endPath : undefined;
       return this.#random.next();
     };
@@ -92,7 +92,10 @@ function isOfLog(path: string): boolean {
   return path.startsWith(`${walFolder}/`);
 }
 
-/** What is left to prove that something durable is damaged: the segments, or the file `end` alone. Undefined: nothing. */
+/**
+ * Returns what would reveal this corruption of durable data: the segments, or only the `end` file. Returns undefined if
+ * it would be undetectable.
+ */
 function proofOf({ memory, life }: Seat, path: string, damage: Damage): 'segments' | 'end' | undefined {
   const segments = segmentsOf(memory);
   if (path !== segments[segments.length - 1]) return 'segments';
@@ -102,6 +105,6 @@ function proofOf({ memory, life }: Seat, path: string, damage: Damage): 'segment
   const first = batches.find(({ end }) => end > from);
   const last = batches[batches.length - 1];
   if (first === undefined || last === undefined || to <= last.start) return 'segments';
-  // While a node runs the note may be lost with the power.
+  // While the node is running, a power loss may discard the last update of the `end` file.
   return life === undefined && notedEnd(memory) >= first.number ? 'end' : undefined;
 }

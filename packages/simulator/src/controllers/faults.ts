@@ -24,10 +24,10 @@ const failpoints: readonly Failpoint[] = [
   'after-apply',
 ];
 
-/** A run without a fault shows nothing. */
+/** The deadline for the first fault, because a run without faults proves nothing. */
 const firstFaultByMs = 5_000;
 
-/** What follows the proposal of a change comes so soon, in the mean. */
+/** The mean delay between a proposed membership change and the fault that targets it. */
 const inChangeMs = 15;
 
 export interface FaultParts {
@@ -44,7 +44,7 @@ export class Faults {
   readonly #damage: DiskDamage;
   readonly #random: Random;
   readonly #times: FaultTimes;
-  /** Waits for a leader to propose a change of the members. */
+  /** The fault to inject when a leader next proposes a membership change. */
   #inChange: ((leader: Seat) => void) | undefined;
 
   constructor(world: World, { cluster, brokers, survival }: FaultParts) {
@@ -65,7 +65,7 @@ export class Faults {
     });
   }
 
-  /** Everything works from now on, and whoever is down comes back. */
+  /** Ends all faults and restarts every node that is down. */
   heal(): void {
     const { network, seed, trace } = this.#world;
     trace.note('heal');
@@ -187,7 +187,7 @@ export class Faults {
     this.#times.healLater();
   }
 
-  /** Two halves that see each other through one node alone. */
+  /** Splits the controllers into two halves that are connected only through this node. */
   #bridge(id: number): void {
     const others = this.#cluster.seats.filter((seat) => seat.id !== id);
     const half = others.length / 2;
@@ -206,7 +206,7 @@ export class Faults {
 
   #wipe(seat: Seat): void {
     if (!seat.isInUse || this.#survival.isLost(seat)) return;
-    // Some operators bring the node back as it was configured, others have it wait to be added.
+    // Some operators restart the node with its old configuration, and others make it wait to be added.
     const joins = !seat.isFirst || this.#random.next() < 0.5;
     if (this.#survival.isFree(seat)) {
       this.#cluster.renew(seat);
@@ -220,7 +220,7 @@ export class Faults {
 
   #damageDisk(seat: Seat, kinds: readonly DamageKind[]): void {
     if (!this.#survival.mayDamage(seat)) return;
-    // Some of it happens under a node that runs, and shows when it starts the next time.
+    // Some corruption hits a running node, and surfaces at its next start.
     if (kinds.includes('lost') || this.#random.next() < 0.6) {
       this.#crash(seat, this.#random.next() < 0.5 ? 'kill' : 'power-loss');
     }
@@ -258,7 +258,7 @@ export class Faults {
     return id === undefined ? undefined : this.#cluster.seat(id);
   }
 
-  /** Where somebody runs, or should. */
+  /** Picks a seat that is in use, whether or not its node is up. */
   #anySeat(): Seat {
     const seats = this.#cluster.seats.filter(({ isInUse }) => isInUse);
     return seats[Math.floor(this.#random.next() * seats.length)] as Seat;

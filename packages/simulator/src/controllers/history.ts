@@ -8,7 +8,7 @@ import type { World } from './world.ts';
 export class History {
   readonly #world: World;
   readonly #reference: Reference;
-  /** Highest version in the answer of a write. */
+  /** The highest version that a write has returned. */
   #answered = 0;
 
   constructor(world: World, reference: Reference) {
@@ -16,7 +16,7 @@ export class History {
     this.#reference = reference;
   }
 
-  /** To be kept by a read until its answer. */
+  /** Returns the version that a read starting now must cover. */
   begin(): number {
     return this.#answered;
   }
@@ -28,7 +28,7 @@ export class History {
     }
   }
 
-  /** A unique value was set, and the answer names this version. */
+  /** Records that a unique value was set and acknowledged at this version. */
   wroteSetting(value: string, version: bigint): void {
     this.wrote(version);
     const index = this.#reference.indexOfSetting(value);

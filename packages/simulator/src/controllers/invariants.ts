@@ -28,9 +28,9 @@ import type { MemberHistory } from './member-history.ts';
 import { Reference } from './reference.ts';
 import type { World } from './world.ts';
 
-/** Every so many events one node's commit index is looked at. */
+/** The number of events between checks of one node's commit index. */
 const commitLookEvery = 8;
-/** Every so many entries a node's whole state is compared. */
+/** The number of entries between comparisons of a node's full state. */
 const stateLookEvery = 8;
 
 export class Invariants {
@@ -89,7 +89,7 @@ export class Invariants {
     this.disks.ended(id);
   }
 
-  /** After every event. */
+  /** Called after every event. */
   look(): void {
     this.#looks++;
     for (const seen of this.disks.running) {
@@ -159,7 +159,7 @@ export class Invariants {
     this.#replication.acknowledged(seen, response);
   }
 
-  /** What counts is the entry in the log, not what the state machine took for it. */
+  /** Checks the entry as stored in the log, rather than the one that the state machine reports. */
   #applied(seen: Observed, node: ControllerNode, index: LogIndex): void {
     this.#replication.moved(seen, node);
     const isStored = index > node.storage.currentSnapshot().index || index >= node.storage.firstIndex();
@@ -199,7 +199,7 @@ export class Invariants {
     };
   }
 
-  /** A write begins. */
+  /** Called when a write begins. */
   #writes(seen: Observed, node: ControllerNode, writes: readonly StorageWrite[]): void {
     for (const { snapshot } of writes) {
       if (snapshot !== undefined) this.#members.goesBy(seen, snapshot.confState, snapshot.index);

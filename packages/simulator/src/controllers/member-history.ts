@@ -12,13 +12,13 @@ export type MemberRequestKind = 'add' | 'remove';
 export interface MemberRequest {
   readonly kind: MemberRequestKind;
   readonly controllerId: number;
-  /** What was committed when it was made. */
+  /** The commit index when the request was sent. */
   readonly begin: number;
-  /** Until then it may arrive, or be carried out. */
+  /** The request may arrive or take effect until this time. */
   openUntilMs: number;
 }
 
-/** After a caller has given up, a leader may still be about to propose. */
+/** How long after the caller's timeout a leader may still propose the change. */
 const graceMs = 8_000;
 
 export class MemberHistory {
@@ -37,7 +37,7 @@ export class MemberHistory {
     return request;
   }
 
-  /** It was answered (`isKnown`), or nobody knows what became of it. */
+  /** Records the end of the call. `isKnown` is false if its outcome is unknown. */
   ended(request: MemberRequest, isKnown: boolean): void {
     const { seed, scheduler } = this.#world;
     const { duplicateRate, straggleRate, straggleMs } = seed.network;
@@ -45,7 +45,7 @@ export class MemberHistory {
     request.openUntilMs = scheduler.time.nowMs + (isKnown && duplicateRate === 0 ? 0 : lateMs);
   }
 
-  /** Those that may still be carried out. */
+  /** The requests that may still take effect. */
   get open(): readonly MemberRequest[] {
     const { nowMs } = this.#world.scheduler.time;
     this.#requests = this.#requests.filter(({ openUntilMs }) => openUntilMs > nowMs);
@@ -56,7 +56,7 @@ export class MemberHistory {
     return this.#asked.has(`${kind} ${controllerId}`);
   }
 
-  /** It was answered with success. */
+  /** Called when the request is acknowledged. */
   succeeded({ kind, controllerId, begin }: MemberRequest, configurations: Configurations): void {
     const isThere = (each: Configuration): boolean => isMemberOf(each, controllerId) === (kind === 'add');
     if (configurations.since(begin).some(isThere)) return;

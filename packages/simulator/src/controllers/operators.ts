@@ -19,9 +19,9 @@ import { callOptions, operatorAddress, type World } from './world.ts';
 
 const version = apiVersion;
 const timeoutMs = 6_000;
-/** A controller that was just started needs as long until it answers. */
+/** How long a newly started controller takes to respond. */
 const startMs = 300;
-/** Between two looks at whether a disk is gone. */
+/** The mean interval between checks for lost disks. */
 const restMs = 300;
 
 export interface OperatorParts {
@@ -54,12 +54,12 @@ export class SimOperator {
     this.#later();
   }
 
-  /** Changes nothing any more, but for controllers whose disks are gone: these are replaced. */
+  /** Stops all changes, except for replacing controllers that have lost their disks. */
   rest(): void {
     this.#isResting = true;
   }
 
-  /** Nothing is left to be done. */
+  /** Whether the operator has no work left. */
   get isDone(): boolean {
     return !this.#isBusy && this.#parts.survival.lost.length === 0;
   }
@@ -86,7 +86,7 @@ export class SimOperator {
     this.#later();
   }
 
-  /** Each as likely as the next. False: there was nothing to do. */
+  /** All operations are equally likely. Each resolves with false if it had nothing to do. */
   readonly #operations: Record<string, () => Promise<boolean>> = {
     add: async () => this.#add(this.#pick(await this.#outsiders())),
     addSpare: async () => this.#add((await this.#outsiders()).find(({ isInUse }) => !isInUse)),
@@ -101,7 +101,7 @@ export class SimOperator {
     replaceLost: () => this.#replaceLost(),
   };
 
-  /** Of those that lead as far as the quorum knows. */
+  /** The quorum's members, according to its leader. */
   async #members(): Promise<readonly ControllerStatus[]> {
     const { controllers } = await this.#calls.unary(
       AdminService.method.listControllers,
@@ -116,13 +116,13 @@ export class SimOperator {
     return this.#parts.cluster.seats.filter(({ id }) => members.every(({ controllerId }) => controllerId !== id));
   }
 
-  /** With a new disk, unless it waits to be added already. */
+  /** Adds the controller with a new disk, unless it is already waiting to join. */
   async #add(seat: Seat | undefined, { learnerOnly = false } = {}): Promise<boolean> {
     if (seat === undefined || !(await this.#prepare(seat))) return false;
     return this.#ask('add', seat, () => this.#addController(seat, learnerOnly));
   }
 
-  /** It waits to be added. */
+  /** Makes the seat's controller wait to be added. Resolves with false if that is not possible. */
   async #prepare(seat: Seat): Promise<boolean> {
     const { cluster, survival } = this.#parts;
     if (seat.isInUse && !seat.isDamaged && seat.life?.node?.memberStatus.state === 'joining') return true;
@@ -132,7 +132,7 @@ export class SimOperator {
     return !seat.isDamaged;
   }
 
-  /** By another controller, in one step. */
+  /** Replaces a member with another controller in one step. */
   async #replace(member: ControllerStatus | undefined): Promise<boolean> {
     const { cluster, survival, history, reference } = this.#parts;
     const newcomer = this.#pick(await this.#outsiders());
@@ -143,12 +143,12 @@ export class SimOperator {
     try {
       return await this.#ask('add', newcomer, () => this.#replaceController(replaced, newcomer));
     } finally {
-      // From its answer on the removal is a wish of the members themselves.
+      // After the response, the removal is pending in the quorum's own membership state.
       history.ended(removal, false);
     }
   }
 
-  /** Whatever disk it has: one that was removed must be refused. */
+  /** Adds the controller with its current disk. The quorum must reject a disk that was removed. */
   async #addAsItIs(seat: Seat | undefined): Promise<boolean> {
     if (seat === undefined || !seat.isInUse || seat.isDamaged) return false;
     return this.#ask('add', seat, () => this.#addController(seat, false));
@@ -167,12 +167,12 @@ export class SimOperator {
     if (!survival.mayRemove(seat)) return false;
     const force = this.#random.next() < 0.1;
     await this.#ask('remove', seat, () => this.#removeController(seat, force));
-    // Some are stopped, others are left to find out by themselves.
+    // Some removed controllers are stopped, and the others have to discover their removal.
     if (this.#random.next() < 0.4 && survival.isFree(seat)) void cluster.retire(seat);
     return true;
   }
 
-  /** Removed, and added anew with a new disk. */
+  /** Removes a controller that has lost its disk, and adds it again with a new one. */
   async #replaceLost(): Promise<boolean> {
     const { cluster, survival, reference } = this.#parts;
     const seat = this.#pick(survival.lost);

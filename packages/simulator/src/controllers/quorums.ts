@@ -19,19 +19,19 @@ export function votersOf(configuration: Voters): readonly number[] {
   return [...new Set(halvesOf(configuration).flat())].sort((left, right) => left - right);
 }
 
-/** Whether those of whom `holds` is true can decide. */
+/** Whether the controllers that satisfy `holds` form a quorum. */
 export function isQuorum(configuration: Voters, holds: (controllerId: number) => boolean): boolean {
   return halvesOf(configuration).every((half) => {
     return half.length > 0 && half.filter(holds).length >= quorumOf(half.length);
   });
 }
 
-/** Whether those of whom `holds` is true keep all others from deciding. */
+/** Whether the controllers that satisfy `holds` prevent the rest from forming a quorum. */
 export function isBlocking(configuration: Voters, holds: (controllerId: number) => boolean): boolean {
   return !isQuorum(configuration, (controllerId) => !holds(controllerId));
 }
 
-/** The largest number that a majority reaches, or is above. */
+/** The largest number that a majority has reached or exceeded. */
 export function reachedByQuorum(configuration: Voters, numberOf: (controllerId: number) => number): number {
   const reached = halvesOf(configuration).map((half) => {
     const numbers = half.map(numberOf).sort((left, right) => right - left);
@@ -40,7 +40,7 @@ export function reachedByQuorum(configuration: Voters, numberOf: (controllerId: 
   return Math.min(...reached);
 }
 
-/** Whether no two decisions, one of each configuration, can be made by different controllers. */
+/** Whether every quorum of one configuration overlaps every quorum of the other. */
 export function quorumsIntersect(left: Voters, right: Voters): boolean {
   const ids = [...new Set([...votersOf(left), ...votersOf(right)])];
   for (let subset = 0; subset < 2 ** ids.length; subset++) {

@@ -25,7 +25,7 @@ type Outcome = Parameters<NonNullable<Parameters<StateMachine['addListener']>[0]
 
 const firstIndex = 1;
 
-/** The metadata of one moment, whose values nobody changes; checksums are made when somebody asks. */
+/** An immutable snapshot of the metadata. Checksums are computed lazily. */
 class State {
   readonly version: number;
   readonly membership: Membership;
@@ -39,13 +39,13 @@ class State {
     this.#snapshot = image.snapshot();
   }
 
-  /** Of all that is in a snapshot of the controllers. */
+  /** The checksum of everything in a controller snapshot. */
   get crc(): number {
     this.#crc ??= nodeChecksum.crc32(encodeImage({ snapshot: () => this.#snapshot }, this.membership));
     return this.#crc;
   }
 
-  /** Of what watchers see. */
+  /** The checksum of the part that watchers see. */
   get imageCrc(): number {
     this.#imageCrc ??= nodeChecksum.crc32(encodeImage({ snapshot: () => this.#snapshot }));
     return this.#imageCrc;
@@ -65,7 +65,7 @@ export class Reference {
   readonly #fail: Fail;
   readonly #machine: StateMachine;
   readonly #entries: Entry[] = [];
-  /** After each index, and of each version. */
+  /** The state after each index, and at each version. */
   readonly #states: State[] = [];
   readonly #statesOfVersions = new Map<number, State>();
   readonly #settings = new Map<string, number>();
@@ -100,7 +100,7 @@ export class Reference {
     return this.#machine.image;
   }
 
-  /** Undefined for what is not known to be committed. */
+  /** Undefined if the index is not known to be committed. */
   termAt(index: number): number | undefined {
     return index <= firstIndex ? 1 : this.#entries[index - firstIndex - 1]?.term;
   }
@@ -110,7 +110,7 @@ export class Reference {
     return this.#settings.get(value);
   }
 
-  /** A node has applied this entry. True when it is the first one. */
+  /** Records that a node applied this entry. Returns true if it is the first node to do so. */
   applied(controllerId: number, entry: Entry): boolean {
     const known = this.#entries[entry.index - firstIndex - 1];
     if (known !== undefined) {
@@ -129,7 +129,7 @@ export class Reference {
     return true;
   }
 
-  /** The state of a node after `index`, as the bytes of its snapshot. */
+  /** Compares a node's snapshot bytes with the reference state at its applied index. */
   compareNode(node: ControllerNode, name: string): void {
     const index = node.stateMachine.appliedIndex;
     const actual = nodeChecksum.crc32(node.stateMachine.snapshotBytes());
@@ -171,7 +171,7 @@ export class Reference {
     this.#noteResult(command, entry.index, outcome.result);
   }
 
-  /** What the listener was told. */
+  /** The outcome that the listener received. */
   #taken(): Outcome {
     return this.#outcome;
   }
@@ -217,7 +217,7 @@ export class Reference {
     for (const { brokerId, brokerEpoch } of command.inSyncReplicas) {
       const broker = before.broker(brokerId);
       const joins = !partition.inSyncReplicas.includes(brokerId);
-      // An operator who drains a broker wants it to follow; one that is about to stop does not come back.
+      // A drained broker should keep replicating, but one that is shutting down must not rejoin the ISR.
       const isDrained = broker?.state === 'draining' && broker.drained === true && broker.stopping === undefined;
       const mayJoin = broker?.state === 'active' || isDrained;
       if (broker?.brokerEpoch === brokerEpoch && (!joins || mayJoin)) continue;
@@ -239,7 +239,7 @@ export class Reference {
     }
     if (leaderId !== old.leaderId) {
       if (after.leaderEpoch === old.leaderEpoch) this.#fail('one leader per leader epoch', name);
-      // A move may end with the very change of the ISR that completes it: then one of those who joined leads.
+      // An ISR change can complete a reassignment, and a replica that has just joined may then become leader.
       const joins = command.kind === 'change-isr' && old.move !== undefined ? command.inSyncReplicas : [];
       const joined = joins.map(({ brokerId }) => brokerId);
       const possible = [...old.inSyncReplicas, ...(old.eligibleReplicas ?? []), ...joined];
@@ -248,7 +248,7 @@ export class Reference {
     this.#checkEligible(after, old, name);
   }
 
-  /** KIP-966: they have left the ISR, and nothing can be committed since. */
+  /** KIP-966: eligible replicas have left the ISR, and nothing can have been committed since. */
   #checkEligible(after: PartitionImage, old: PartitionImage, name: string): void {
     const { inSyncReplicas, eligibleReplicas = [], replicas, move, topicId } = after;
     if (eligibleReplicas.length === 0) return;

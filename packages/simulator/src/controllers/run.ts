@@ -26,7 +26,7 @@ export interface RunOptions {
   readonly logger?: Logger | undefined;
   /** What a mutant changes. */
   readonly twists?: ClusterTwists;
-  /** Instead of what the seed draws. */
+  /** Overrides the values drawn from the seed. */
   readonly fixed?: SeedPart | undefined;
 }
 
@@ -108,7 +108,7 @@ class Run {
     }
   }
 
-  /** A write and a read that nobody disturbs are answered. */
+  /** Retries until a write and a read succeed in the healed cluster. */
   async #probe(): Promise<void> {
     const client = this.#clients[0] as SimClient;
     while (!this.#isProbed && this.world.failure === undefined) {
@@ -123,7 +123,7 @@ class Run {
     return this.#wants() === undefined;
   }
 
-  /** What is not well yet. */
+  /** Describes the first unmet convergence condition. */
   #wants(): string | undefined {
     if (!this.#isProbed) return 'a write has no response';
     const leaders = this.#cluster.nodes.filter(({ leadership }) => leadership.isReady);

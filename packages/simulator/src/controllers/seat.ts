@@ -7,39 +7,39 @@ import type { MemoryDisk } from '@fleetmq/log/testing';
 import { type CrashKind, type DiskState, emptyDisk, healthyDisk } from '../disk.ts';
 import type { SimProcess } from '../process.ts';
 
-/** One process with a node of the production code in it. */
+/** An incarnation: one process that runs a production node. */
 export interface Life {
   readonly process: SimProcess;
-  /** Undefined while it starts, and once it stops. */
+  /** Undefined during startup and once shutdown begins. */
   node: ControllerNode | undefined;
   readonly stopping: AbortController;
 }
 
 export interface Seat {
   readonly id: number;
-  /** It belongs to the first voters, and is configured so. */
+  /** Whether the seat is configured as an initial voter. */
   readonly isFirst: boolean;
   memory: MemoryDisk;
-  /** Of its disk; undefined until somebody has run on it. */
+  /** Undefined until a node has run on the disk. */
   diskId: string | undefined;
   readonly disk: DiskState;
-  /** Undefined while it is down. */
+  /** Undefined while the node is down. */
   life: Life | undefined;
-  /** Somebody has started it, and nobody has shut it down: it comes back after a crash. */
+  /** The controller was started and has not been retired, so it restarts after a crash. */
   isInUse: boolean;
   /** Its `quorum.join`. */
   joins: boolean;
-  /** The disk that it began with is gone. */
+  /** The original disk is lost. */
   isWiped: boolean;
-  /** Something on its disk is not what was written there, or may come to be. */
+  /** The disk is corrupt, or is about to become corrupt. */
   isDamaged: boolean;
-  /** And that is the write-ahead log. */
+  /** The corruption is in the write-ahead log. */
   isLogDamaged: boolean;
-  /** Nothing but the file `end` proves that damage, and no node has refused the log yet: till then the file outlasts the power. */
+  /** Only the `end` file reveals the corruption, so that file survives power losses until a node rejects the log. */
   isEndKept: boolean;
-  /** Its node has refused to start with what it found. */
+  /** The node refused to start on this disk. */
   isBroken: boolean;
-  /** A crash that waits for its moment. */
+  /** A crash that is waiting for its failpoint. */
   armed: { readonly point: Failpoint; left: number; readonly kind: CrashKind } | undefined;
 }
 
@@ -62,7 +62,7 @@ export function newSeat(id: number, isFirst: boolean): Seat {
   };
 }
 
-/** It would begin a quorum of its own, if only enough others did the same. */
+/** Whether the node would bootstrap a separate quorum if enough others did the same. */
 export function isStranger({ isWiped, joins }: Seat): boolean {
   return isWiped && !joins;
 }

@@ -14,7 +14,7 @@ export interface SettlementParts {
   readonly cluster: SimCluster;
   readonly invariants: Invariants;
   readonly survival: Survival;
-  /** Undefined: nobody changes the members. */
+  /** Undefined if the run has no membership changes. */
   readonly operator: SimOperator | undefined;
 }
 
@@ -25,7 +25,7 @@ export class Settlement {
     this.#parts = parts;
   }
 
-  /** What is not well yet; undefined: nothing. */
+  /** Describes the first unmet condition, or returns undefined if all are met. */
   wants(): string | undefined {
     return this.#wantsOfMembers() ?? this.#wantsOfOthers();
   }
@@ -38,7 +38,7 @@ export class Settlement {
     if (newest.confState.votersOutgoing.length > 0) return 'the configuration is joint';
     for (const id of membersOf(newest.confState)) {
       const seat = cluster.seat(id);
-      // Nobody replaces it.
+      // No operator will replace this member.
       if (survival.isLost(seat) || seat.isBroken) continue;
       const { node, appliedIndex = 0 } = disks.holderOf(id, newest) ?? {};
       if (node === undefined) return `controller ${id} is down`;
@@ -49,7 +49,7 @@ export class Settlement {
     return waiting.length === 0 ? undefined : `controller ${waiting.join(', ')} is not promoted`;
   }
 
-  /** Who was removed does not lead, and knows that it was, if anybody whom it can ask can tell. */
+  /** A removed node must not lead, and must know of its removal if any of its peers can inform it. */
   #wantsOfOthers(): string | undefined {
     const { cluster, invariants } = this.#parts;
     const { newest } = invariants.reference.configurations;
@@ -63,7 +63,7 @@ export class Settlement {
     return undefined;
   }
 
-  /** Its disk is among the removed ones, and of those whom it knows somebody is a member still, with the same disk. */
+  /** Whether the node's disk was removed, and one of its known peers is still a member with the same disk. */
   #canHear({ controllerId, driver, identity }: ControllerNode): boolean {
     const { reference, disks } = this.#parts.invariants;
     const { newest } = reference.configurations;

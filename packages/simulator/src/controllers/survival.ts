@@ -27,26 +27,29 @@ export class Survival {
     return this.#invariants.reference.configurations.newest;
   }
 
-  /** Members whose disk is gone, or so damaged that nobody can start on it. */
+  /** Members whose disk is lost, or too corrupt to start from. */
   get lost(): readonly Seat[] {
     return membersOf(this.#newest.confState)
       .map((id) => this.#cluster.seat(id))
       .filter((seat) => this.isLost(seat) || seat.isBroken);
   }
 
-  /** It is a member, and what is in its place is not the disk that the others know. */
+  /** Whether the seat is a member but no longer has the disk that its peers know. */
   isLost({ id, diskId, isWiped }: Seat): boolean {
     if (!isMemberOf(this.#newest, id)) return false;
     const holder = this.#invariants.disks.holderOf(id, this.#newest);
     return holder === undefined ? isWiped : holder.diskId !== diskId;
   }
 
-  /** Whether nothing is under way that could still change the members. */
+  /** Whether no membership change is in flight. */
   get isSettled(): boolean {
     return this.#history.open.length === 0 && this.#openChanges().length === 0;
   }
 
-  /** The disk of a member may go. One that has not spoken to all others yet may not: the first that speaks counts. */
+  /**
+   * Whether a member may lose its disk. It must have contacted all its peers, because they trust the first disk that
+   * they see.
+   */
   mayLose(seat: Seat, { joins }: { readonly joins: boolean }): boolean {
     return this.mayDamage(seat) && this.#isKnown(seat) && (joins || this.#mayBeStranger(seat));
   }
@@ -59,7 +62,7 @@ export class Survival {
     return this.#survives({ removed: seat });
   }
 
-  /** Its disk is nobody's: it may be replaced at any time. */
+  /** Whether no configuration depends on the seat's disk, so that it can be replaced at any time. */
   isFree({ id }: Seat): boolean {
     const isAsked = this.#history.open.some(({ controllerId }) => controllerId === id);
     const isInLog = this.#openChanges().some(({ nodeIds }) => nodeIds.includes(id));
@@ -88,7 +91,9 @@ export class Survival {
     });
   }
 
-  /** What voters still go by who have not applied the newest one: with nobody to tell them, they ask for votes by that. */
+  /**
+   * The older configurations that lagging voters still use. Without a leader to update them, they campaign under those.
+   */
   #olderOf(isHealthy: (id: number) => boolean): readonly ConfState[] {
     const { reference, disks } = this.#invariants;
     const newest = this.#newest;
@@ -102,7 +107,7 @@ export class Survival {
     return known.filter((each) => each !== newest).map(({ confState }) => confState);
   }
 
-  /** Design of RaftIdentity: a wiped disk is kept out by those who know the one before. */
+  /** RaftIdentity relies on peers that know the previous disk to reject a wiped one. */
   #isKnown(seat: Seat): boolean {
     return this.#cluster.seats.every(({ isInUse, life }) => {
       if (!isInUse) return true;
@@ -112,14 +117,14 @@ export class Survival {
     });
   }
 
-  /** A majority of first voters without their disks would be a quorum of their own: their operator must not do that. */
+  /** A majority of wiped initial voters would form a separate quorum, which an operator must not allow. */
   #mayBeStranger(seat: Seat): boolean {
     const first = this.#cluster.seats.filter(({ isFirst }) => isFirst);
     const strangers = first.filter((each) => each === seat || isStranger(each)).length;
     return seat.isFirst && first.length - strangers >= quorumOf(first.length);
   }
 
-  /** Changes that stand in some log and are not known to be committed. */
+  /** Changes that appear in some log and are not known to be committed. */
   #openChanges(): readonly { readonly nodeIds: readonly number[] }[] {
     const { appliedIndex } = this.#invariants.reference;
     return this.#invariants.disks.all.flatMap(({ storage }) => {

@@ -21,12 +21,12 @@ const headBytes = 8;
 const lastOfBatch = 128;
 const endSlotBytes = 16;
 
-/** Paths of the segments, by number. */
+/** The segments' paths, in numerical order. */
 export function segmentsOf(memory: MemoryDisk): readonly string[] {
   return memory.paths().filter((path) => path.startsWith(`${walFolder}/`) && path.endsWith('.wal'));
 }
 
-/** Whole ones, in order; what follows the last is torn. */
+/** The intact batches, in order. Anything after the last one is a torn write. */
 export function batchesOf(bytes: Uint8Array): readonly Batch[] {
   const batches: Batch[] = [];
   const view = viewOf(bytes);
@@ -44,7 +44,7 @@ export function batchesOf(bytes: Uint8Array): readonly Batch[] {
   return batches;
 }
 
-/** Number of the last batch that is noted as durable; 0: none. */
+/** The number of the last batch that is recorded as durable, or 0 if there is none. */
 export function notedEnd(memory: MemoryDisk): number {
   const bytes = memory.peek(endPath) ?? new Uint8Array(0);
   const slots = [0, endSlotBytes].map((start) => {

@@ -6,12 +6,12 @@ import type { ControllersSeed } from '../seed.ts';
 
 export interface World extends RunWorld<ControllersSeed> {}
 
-/** Addresses: controllers have their ids, the others begin here. */
+/** A controller's address is its ID. The other address ranges start at these values. */
 export const brokerAddress = 100;
 export const clientAddress = 200;
 export const operatorAddress = 300;
 
-/** How one who is not a controller reaches the controllers: for `ControllerCalls` and `MetadataWatch`. */
+/** The options with which a non-controller's `ControllerCalls` and `MetadataWatch` reach the controllers. */
 export function callOptions(
   { network }: World,
   who: {

@@ -4,14 +4,14 @@ import type { MemoryDisk } from '@fleetmq/log/testing';
 import { type DiskState, emptyDisk, healthyDisk } from '../disk.ts';
 import type { SimProcess } from '../process.ts';
 
-/** One process with a node of the production code in it. */
+/** An incarnation: one process that runs a production node. */
 export interface BrokerLife {
   readonly process: SimProcess;
-  /** Undefined while it starts. */
+  /** Undefined during startup. */
   node: BrokerNode | undefined;
-  /** Ends its start. */
+  /** Aborts the startup. */
   readonly ending: AbortController;
-  /** Its listeners begin to close. */
+  /** Aborted when the listeners start to close. */
   readonly draining: AbortController;
   isStopping: boolean;
 }
@@ -20,11 +20,11 @@ export interface BrokerSeat {
   readonly id: number;
   memory: MemoryDisk;
   readonly disk: DiskState;
-  /** Undefined while it is down. */
+  /** Undefined while the broker is down. */
   life: BrokerLife | undefined;
-  /** Something on its disk is not what was written there. */
+  /** The disk is corrupt. */
   isDamaged: boolean;
-  /** It has had another disk before, which an operator may bring back. */
+  /** The disk was replaced. An operator may bring the old one back. */
   isWiped: boolean;
   oldMemory: MemoryDisk | undefined;
 }

@@ -29,7 +29,7 @@ export interface FleetTwists {
   readonly disk?: (state: DiskState) => void;
 }
 
-/** Told of lives as they begin and end. */
+/** Notified when an incarnation starts or ends. */
 export interface BrokerWatcher {
   started(seat: BrokerSeat, node: BrokerNode): void;
   ended(seat: BrokerSeat): void;
@@ -76,7 +76,7 @@ export class SimBrokers {
     return this.seats[id - 1] as BrokerSeat;
   }
 
-  /** Nothing happens where one runs already. */
+  /** Does nothing if the broker is already running. */
   start(seat: BrokerSeat): void {
     if (seat.life !== undefined) return;
     const { trace, counts, scheduler, seed } = this.#world;
@@ -99,7 +99,7 @@ export class SimBrokers {
     this.#open(seat, life).catch((error: unknown) => this.#ended(seat, life, error, expectedOfStart));
   }
 
-  /** Now, in the middle of whatever it does. */
+  /** Crashes the broker immediately, whatever it is doing. */
   crash(seat: BrokerSeat, kind: CrashKind): void {
     const { life } = seat;
     if (life === undefined) return;
@@ -113,14 +113,14 @@ export class SimBrokers {
     seat.memory = diskAfterCrash(seat.memory, kind, this.#random, seed.keptOnPowerLoss);
   }
 
-  /** Its disk is gone, and it comes back with an empty one. */
+  /** Crashes the broker and replaces its disk with an empty one. */
   wipe(seat: BrokerSeat): void {
     this.crash(seat, 'power-loss');
     Object.assign(seat, { oldMemory: seat.memory, memory: emptyDisk(), isWiped: true });
     seat.disk.misdirects = undefined;
   }
 
-  /** Hands over its leaderships, and ends; in virtual time. */
+  /** Performs a controlled shutdown in virtual time, transferring leadership first. */
   async stop(seat: BrokerSeat): Promise<void> {
     const { life } = seat;
     if (life?.node === undefined || life.isStopping) return;
@@ -133,7 +133,7 @@ export class SimBrokers {
       await life.node[Symbol.asyncDispose]();
       this.#world.counts.add('broker stops');
     } catch (error) {
-      // A failing disk may fail the last write, too; and where no file can be opened the mark of a stop in order is not left.
+      // A failing disk may also fail the last write, and the open file limit may block the clean-shutdown marker.
       if (!isDiskError(error) && !(isDomainError(error) && error.code === 'LIMIT_EXCEEDED')) throw error;
     }
     if (seat.life === life) this.crash(seat, 'kill');
@@ -181,10 +181,14 @@ export class SimBrokers {
     return this.#twists.ports?.(ports) ?? ports;
   }
 
-  /** The node gave up by itself: another life of it has begun as the controllers see it, or its disk fails. Others are bugs. */
+  /**
+   * Handles a node's fatal error. It is expected if the disk is failing or the controllers have registered another
+   * incarnation, and anything else is a bug.
+   */
   #ended(seat: BrokerSeat, life: BrokerLife, error: unknown, expected = expectedEnds): void {
     if (seat.life !== life || !life.process.isAlive || life.isStopping) return;
-    // It would lead with an empty disk, where another change of the in-sync replicas was under way when it was wiped.
+    // The controllers reject a broker that would lead with an empty disk, which can happen if an ISR change was in
+    // flight during the wipe.
     const isRefused = seat.oldMemory !== undefined && isDomainError(error) && error.code === 'INVALID_REQUEST';
     const isExpected = isDomainError(error) && (isDiskError(error) || expected.has(error.code) || isRefused);
     if (!isExpected) {
@@ -245,10 +249,10 @@ export class SimBrokers {
   }
 }
 
-/** A lost answer of a registration, or a second one: the process goes, and comes back. */
+/** Errors from a lost registration response or a duplicate registration. The process exits and is restarted. */
 const expectedEnds: ReadonlySet<string> = new Set(['STALE_BROKER_EPOCH', 'DUPLICATE_REQUEST', 'BROKER_NOT_FOUND']);
 
-/** A broker that can open no file does not begin; one that runs goes on without. */
+/** The open file limit may make startup fail, but must not stop a running broker. */
 const expectedOfStart: ReadonlySet<string> = new Set([...expectedEnds, 'LIMIT_EXCEEDED']);
 
 function isDiskError(error: unknown): boolean {

@@ -1,10 +1,10 @@
-/** Apart from the other runs of fleets, which take long enough. */
+/** This test has its own file because the other fleet tests are already slow. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runFleet } from './run.ts';
 import { changeKinds } from './seed.ts';
 
-test('operators change a topic, its replicas and the brokers, and make another topic anew, while everything runs', async () => {
+test('operators change a topic, its replicas and the brokers, and recreate another topic, under load', async () => {
   const changes = {
     changes: changeKinds,
     changeEveryMs: 1_000,

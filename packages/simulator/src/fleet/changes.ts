@@ -16,7 +16,7 @@ import type { ChangeKind } from './seed.ts';
 import { callsLastMs, clientNumberOf, type FleetWorld, topicName } from './world.ts';
 
 const timeoutMs = 5_000;
-/** Between two attempts to let a broker serve again when all is healed. */
+/** The delay between attempts to cancel a drain after healing. */
 const retryMs = 500;
 
 export interface ChangeParts {
@@ -29,7 +29,7 @@ export class LiveChanges {
   readonly #parts: ChangeParts;
   readonly #random: Random;
   readonly #client: Client;
-  /** Brokers that were told to hand over what they have. */
+  /** The brokers that were asked to drain. */
   readonly #drained = new Set<number>();
   readonly #everDrained = new Set<number>();
   #isOver = false;
@@ -49,11 +49,11 @@ export class LiveChanges {
     });
   }
 
-  /** Nothing is changed any more, and all brokers serve again. */
+  /** Stops making changes and returns all brokers to service. */
   rest(): void {
     this.#isOver = true;
     void this.#serveAgain();
-    // An attempt to drain may arrive behind the call that takes it back.
+    // A delayed drain request may arrive after its cancellation.
     this.#world.scheduler.time.after(callsLastMs, () => {
       for (const id of this.#everDrained) this.#drained.add(id);
       void this.#serveAgain();
@@ -90,7 +90,7 @@ export class LiveChanges {
       const [drained] = this.#drained;
       if (drained !== undefined) return this.#cancelDrain(drained);
       const id = 1 + Math.floor(this.#random.next() * this.#world.seed.brokers);
-      // Also when no answer comes: it may have been done.
+      // Record the drain first, because it may take effect even without a response.
       this.#drained.add(id);
       this.#everDrained.add(id);
       return this.#client.admin.drainBroker(id, { moveReplicas: this.#random.next() < 0.5, timeoutMs });
@@ -102,7 +102,7 @@ export class LiveChanges {
     },
   };
 
-  /** Of the topic, or of all that do not say otherwise, as coordinators' logs; then the topic may go by that, too. */
+  /** Changes the cluster default, which coordinator logs use, or sets or removes the topic's override. */
   #changeMinInsync(): Promise<unknown> {
     const { admin } = this.#client;
     const name = 'min.insync.replicas';
@@ -116,7 +116,7 @@ export class LiveChanges {
     this.#drained.delete(id);
   }
 
-  /** Segments become longer or shorter; records begin to go, or stay from now on. */
+  /** Changes the segment size, and turns retention and compaction on or off. */
   #changeCleanup(): Promise<unknown> {
     const { cleanup, retentionBytes } = this.#world.seed;
     const policy =
@@ -129,7 +129,7 @@ export class LiveChanges {
     return this.#client.admin.alterTopicConfig(topicName, { set }, { timeoutMs });
   }
 
-  /** To two brokers or more. What moves already is called off, and planned anew. */
+  /** Reassigns the partition to two or more brokers, after cancelling any reassignment in progress. */
   async #move(place: WatchedPartition | undefined): Promise<void> {
     if (place === undefined) return;
     const { reassignments } = this.#client.admin;

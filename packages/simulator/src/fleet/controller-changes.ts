@@ -45,7 +45,10 @@ export class ControllerChanges {
     this.#operator.rest();
   }
 
-  /** Who was away while all controllers were replaced has nobody to ask: an operator starts it again with today's (docs/operating/runbooks.md). */
+  /**
+   * A node that was unreachable while all controllers were replaced cannot find the quorum. An operator restarts it
+   * with the current addresses (docs/operating/runbooks.md).
+   */
   restartStranded(): void {
     const { brokers, gateway } = this.#parts;
     const { counts } = this.#world;
@@ -60,17 +63,17 @@ export class ControllerChanges {
     gateway.start();
   }
 
-  /** It knows no member, and could not: none of them was one at the version that it has. */
+  /** Whether the node knows no current member and could not, because none was a member at its metadata version. */
   #isStranded(watch: MetadataWatch | undefined): boolean {
     if (watch === undefined) return false;
     const { configurations } = this.#parts.invariants.reference;
     const told = watch.version === 0 ? [] : membersOf(configurations.at(watch.version).confState);
-    // Here the port of a controller is its id.
+    // In the simulator, a controller's port is its ID.
     const known = [...told, ...watch.controllers.map(({ port }) => port)];
     return !known.some((id) => isMemberOf(configurations.newest, id));
   }
 
-  /** What is not well yet. */
+  /** Describes the first unmet condition. */
   wants(): string | undefined {
     const { brokers, gateway } = this.#parts;
     const ofBrokers = brokers.seats.map(({ id, life }) => this.#wantsOf(`broker ${id}`, life?.node?.watch));

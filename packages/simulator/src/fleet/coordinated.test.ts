@@ -1,9 +1,9 @@
-/** Apart from the other runs of fleets, which take long enough. */
+/** This test has its own file because the other fleet tests are already slow. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runFleet } from './run.ts';
 
-test('transactions, a group, and both together, with the same trace when they are run again', async () => {
+test('a run with transactions, a group and an exactly-once pipeline passes and is deterministic', async () => {
   const fixed = { faultsMs: 10_000, transactionalIds: 1, groupMembers: 2, transforms: true, partitions: 2 };
   const { failure, counts, traceHash } = await runFleet({ seed: 1, fixed });
   assert.equal(failure, undefined, JSON.stringify(failure));

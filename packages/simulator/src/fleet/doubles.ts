@@ -1,7 +1,7 @@
 /**
  * Duplicates calls up to a few seconds later, after whatever has happened since, as a proxy or client does when it
- * retries a request that it believes was lost. Only transaction, group and queue calls and appends are duplicated, since
- * all of them promise to be safe to retry.
+ * retries a request that it believes was lost. Only transaction, group and queue calls and appends are duplicated,
+ * since all of them promise to be safe to retry.
  */
 import type { LaneTransport } from '@fleetmq/shared/runtime';
 import type { SimProcess } from '../process.ts';
@@ -17,10 +17,10 @@ const repeatable: ReadonlySet<string> = new Set([
   'RetryJobs',
   'Append',
 ]);
-/** Most come soon, and some when much has changed. */
+/** Most duplicates arrive soon, but some only after the state has changed considerably. */
 const lateMaxMs = 10_000;
 
-/** A commit without a member has no epoch: once the group is empty nothing tells it from a new one. */
+/** A commit without a member has no epoch, so an empty group cannot tell its duplicate from a new commit. */
 function isRepeatable(method: string, request: object): boolean {
   const isPlainCommit = method === 'CommitOffsets' && 'memberId' in request && request.memberId === '';
   return repeatable.has(method) && !isPlainCommit;

@@ -24,13 +24,13 @@ export interface FleetFaultParts {
   readonly invariants: FleetInvariants;
 }
 
-/** The last one is drawn apart. */
+/** The seed enables the last two kinds separately. */
 type SomeFaultKind = FleetFaultKind | 'too-many-files' | 'suspend';
 
-/** A run without a fault shows nothing. */
+/** The deadline for the first fault, because a run without faults proves nothing. */
 const firstFaultByMs = 8_000;
 
-/** Days: brokers that run follow a jump slowly, and one that starts finds the right time. */
+/** Jumps can span days, because a running broker follows them slowly and a restarted one gets the correct time. */
 const clockSkewMaxMs = 3 * 86_400_000;
 /** Far longer than the topic's retention, but all suspends of a run together expire no producer or group. */
 const suspendMaxMs = 600_000;
@@ -59,7 +59,7 @@ export class FleetFaults {
     this.#times.start(firstFaultByMs, () => this.#inject(this.#any(kinds) as SomeFaultKind));
   }
 
-  /** Everything works from now on, and whoever is down comes back. */
+  /** Ends all faults and restarts every node that is down. */
   heal(): void {
     const { network, seed, trace } = this.#world;
     trace.note('heal');
@@ -147,7 +147,7 @@ export class FleetFaults {
       life?.process.setWallClock((2 * this.#random.next() - 1) * clockSkewMaxMs);
       this.#times.undoLater(() => life?.process.setWallClock(0));
     },
-    // The restarted broker trusts the wall clock, and measures the age of what was written since the wake by it.
+    // The restarted broker trusts the wall clock, and uses it to age the records written since the machine woke up.
     suspend: (seat) => {
       this.#world.scheduler.time.suspendedMs += Math.round(this.#random.next() * suspendMaxMs);
       this.#times.undoLater(() => this.#crash(seat, 'kill'));
@@ -184,7 +184,10 @@ export class FleetFaults {
     this.#restartLater(seat);
   }
 
-  /** Once in a run, unless it has the last copy of something: an operator may have to bring the old disk back. */
+  /**
+   * Wipes a disk at most once per run, and never if it has a partition's last copy. An operator may still have to bring
+   * the old disk back.
+   */
   #wipe(seat: BrokerSeat): void {
     if (seat.isWiped || !this.#damage.isSpared(seat)) return;
     this.#world.counts.add('disks wiped');
@@ -255,7 +258,7 @@ export class FleetFaults {
     return leader ?? (this.#any(cluster.seats) as Seat);
   }
 
-  /** Of some partition. */
+  /** The leader of a random partition. */
   #anyLeader(): BrokerSeat | undefined {
     const id = this.#any(this.#parts.invariants.partitions)?.leaderId ?? 0;
     return id === 0 ? undefined : this.#parts.brokers.seat(id);

@@ -6,8 +6,8 @@ import { catchFleetMutant } from './catch-mutant.ts';
 import { runFleet } from './run.ts';
 import { fleetFaultKinds, fleetSeed } from './seed.ts';
 
-describe('simulation of a fleet', () => {
-  test('seeds keep every invariant, show something, and are the same when they are run again', async () => {
+describe('simulation of a cluster', () => {
+  test('seeds satisfy every invariant, exercise failover and are deterministic', async () => {
     const counts = new Counts();
     const { stackTraceLimit } = Error;
     Error.stackTraceLimit = 0;
@@ -27,7 +27,7 @@ describe('simulation of a fleet', () => {
     for (const name of shown) assert.ok(counts.get(name) > 0, `no seed has shown "${name}"`);
   });
 
-  test('the seeds have all faults between them, and each seed has some', () => {
+  test('each seed has at least one kind of fault, and together they cover all kinds', () => {
     const faults = new Set<string>();
     for (let seed = 1; seed <= 100; seed++) {
       const { fleetFaults } = fleetSeed(seed);

@@ -46,7 +46,7 @@ export class SimGateway {
     return this.#kafka;
   }
 
-  /** Nothing happens where it runs already. */
+  /** Does nothing if the gateway is already running. */
   start(): void {
     if (this.#process !== undefined) return;
     const { scheduler, network, random, trace, seed } = this.#world;

@@ -1,9 +1,9 @@
-/** Apart from the other runs of fleets, which take long enough. */
+/** This test has its own file because the other fleet tests are already slow. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runFleet } from './run.ts';
 
-test('static members have doubles and come back, find a topic that comes late, and go on from where an operator has set them', async () => {
+test('static members are replaced, rejoin, discover a new topic and resume from reset offsets', async () => {
   const habits = { hasStaticMembers: true, subscribesByPattern: true, resetsOffsets: true };
   const fixed = { ...habits, faultsMs: 40_000, groupMembers: 3, transforms: false, transactionalIds: 0 };
   const { failure, counts } = await runFleet({ seed: 1, fixed });

@@ -26,7 +26,7 @@ export class LogDamage {
     return 1 + (seed % brokers);
   }
 
-  /** Whether nothing is lost with its whole disk. */
+  /** Whether the broker could lose its whole disk without data loss. */
   isSpared(seat: BrokerSeat): boolean {
     return this.#spared(seat).length === this.#invariants.partitions.length;
   }
@@ -57,7 +57,7 @@ export class LogDamage {
     };
   }
 
-  /** Partitions that lose nothing with this broker. */
+  /** The partitions that would lose no data if this broker were lost. */
   #spared({ id }: BrokerSeat) {
     return this.#invariants.partitions.filter(
       ({ inSyncReplicas }) => inSyncReplicas.length > 1 || !inSyncReplicas.some((each) => each === id),

@@ -25,42 +25,45 @@ export interface MoveTrialParts {
 
 const timeoutMs = 5_000;
 const pauseMs = 200;
-/** Between two writes, or reads of everything, beside a move. */
+/** The pause between writes, and between full reads, during the reassignment. */
 const restMs = 500;
 
-/** Records that are written before, so that a log is more than one message. */
+/** The number of records to write beforehand, so that replicating the log takes more than one message. */
 const recordCount = 600;
-/** Of the move that is called off: it would take minutes. */
+/** The throttle of the cancelled reassignment, which would take minutes to finish. */
 const slowBytesPerSecond = 500;
 const slowLastsMs = 2_000;
-/** The other one has a bound by which it takes so long, or less: a bound below what is written meanwhile would never let it end. */
+/**
+ * The measured reassignment is throttled to take at most this long. It needs a minimum rate, because it would never
+ * finish with a throttle below the write rate.
+ */
 const wantedMs = 6_000;
 const rateMin = 4_096;
-/** To begin, to join the in-sync replicas, and to tell. */
+/** The time allowed for starting, joining the ISR and reporting completion. */
 const slackMs = 6_000;
-/** Bytes that go ahead of their time: one message, and what a tenth of a second allows. */
+/** The burst that may exceed the throttle: one message plus 100 ms of quota. */
 const aheadBytes = 24 * 1_024;
-/** No write, and no read of everything, takes longer meanwhile. */
+/** The time limit for a write or a full read during the reassignment. */
 const standsStillMs = 4_000;
 
-/** What moves, and where from and to. */
+/** The partition to reassign, with its source and target brokers. */
 interface Route {
   readonly place: WatchedPartition;
   /** A follower. */
   readonly sourceId: number;
-  /** Undefined: every broker has a replica. */
+  /** Undefined if every broker has a replica. */
   readonly targetId: number | undefined;
 }
 
 export class MoveTrial {
   readonly #world: FleetWorld;
   readonly #parts: MoveTrialParts;
-  /** The one that moves. */
+  /** The partition to reassign. */
   readonly #partition: number = 0;
   readonly #client: Client;
   #step = 'records are written';
   #isOver = false;
-  /** Of the brokers, when it began. */
+  /** The brokers' incarnations at the start of the trial. */
   #lives: readonly unknown[] = [];
 
   constructor(world: FleetWorld, parts: MoveTrialParts) {
@@ -69,15 +72,15 @@ export class MoveTrial {
     this.#client = openClient(world, clientNumberOf('move trial'), true);
   }
 
-  /** What it is at; undefined: it is over. */
+  /** The current step, or undefined once the trial is over. */
   get step(): string | undefined {
     return this.#isOver ? undefined : this.#step;
   }
 
-  /** Once all replicas are in sync. Nothing is tried where no whole copy is left. */
+  /** Call this once all replicas are in sync. The trial is skipped if any partition is lost. */
   async run(): Promise<void> {
     const { producer, invariants, brokers } = this.#parts;
-    // Calls of other operators, begun before the healing, may still move the partition.
+    // Requests that other operators sent before healing may still reassign the partition.
     await this.#world.scheduler.time.pass(timeoutMs);
     await this.#until(() => invariants.lost.size > 0 || this.#route.place.move === undefined);
     this.#isOver = invariants.lost.size > 0;
@@ -132,13 +135,13 @@ export class MoveTrial {
     await Promise.all(load);
     const copied = Math.min(bytes, this.#bytesOn(targetId));
     const leastMs = ((copied - aheadBytes) * 1_000) / rate;
-    // Each leader begins with a message of its own.
+    // Each new leader gets its own initial burst.
     const isBound = leastMs > 0 && this.#route.place.leaderEpoch === place.leaderEpoch;
     if (isBound) this.#world.counts.add('move trial: held up by its bound');
     if (this.#isLate(tookMs, wantedMs + slackMs) || (isBound && tookMs < leastMs)) this.#fail(`it took ${tookMs} ms`);
   }
 
-  /** Until the partition has moved; asked of the broker that gets it. */
+  /** Calls MigratePartition on the target broker, and waits until the reassignment completes. */
   async #migrate(move: {
     readonly sourceId: number;
     readonly targetId: number;
@@ -153,7 +156,7 @@ export class MoveTrial {
     }
   }
 
-  /** Again and again; none of it may take long. */
+  /** Repeats `work`, and fails the run if any call takes too long. */
   async #goOn(what: string, isWanted: () => boolean, work: () => Promise<unknown>): Promise<void> {
     const { time } = this.#world.scheduler;
     while (isWanted() && this.#isRunning) {
@@ -186,7 +189,10 @@ export class MoveTrial {
     return node?.partitions.byName(topicName, this.#partition)?.log?.sizeBytes ?? 0;
   }
 
-  /** Damage may show only now. A broker that an operator kills for it is away for a session, which is not the move's doing. */
+  /**
+   * Corruption may surface only now. Each broker that the operator kills because of it is unavailable for a session
+   * timeout, which does not count against the reassignment.
+   */
   #isLate(tookMs: number, limitMs: number): boolean {
     const restarts = this.#parts.brokers.seats.filter(({ life }) => !this.#lives.includes(life)).length;
     const { sessionTimeoutMs, brokerHeartbeatMs } = this.#world.seed;

@@ -2,21 +2,21 @@
 import { type ErrorName, isDomainError, type Random } from '@fleetmq/shared';
 import type { FleetWorld } from './world.ts';
 
-/** Between two attempts of who insists. */
+/** The delay between the attempts of `insist`. */
 const retryMs = 300;
 
-/** There has to be one. */
+/** `values` must not be empty. */
 export function oneOf<Value>(random: Random, values: readonly Value[]): Value {
   return values[Math.floor(random.next() * values.length)] as Value;
 }
 
-/** All brokers, in any order. */
+/** All broker IDs, in random order. */
 export function shuffledBrokers({ seed }: FleetWorld, random: Random): readonly number[] {
   const ids = Array.from({ length: seed.brokers }, (_, index) => ({ id: index + 1, rank: random.next() }));
   return ids.sort((left, right) => left.rank - right.rank).map(({ id }) => id);
 }
 
-/** Again and again, until it is done or the run has failed. `doneCode`: the refusal of who was asked before, and has done it. */
+/** Retries until `work` succeeds or the run fails. The error `doneCode` means that an earlier attempt succeeded. */
 export async function insist(world: FleetWorld, work: () => Promise<unknown>, doneCode?: ErrorName): Promise<void> {
   while (world.failure === undefined) {
     try {
@@ -30,7 +30,7 @@ export async function insist(world: FleetWorld, work: () => Promise<unknown>, do
   }
 }
 
-/** Counted as `what`, or as `what: CODE` when the fleet has refused it or nobody has answered. */
+/** Counts a success as `what`, and a rejection or timeout as `what: CODE`. */
 export async function attempt({ counts }: FleetWorld, what: string, work: () => Promise<unknown>): Promise<void> {
   try {
     await work();

@@ -13,7 +13,7 @@ import { attempt, shuffledBrokers } from './operations.ts';
 import type { FleetSeed } from './seed.ts';
 import { clientAddress, type FleetWorld, outputName, type PartitionId, topicName } from './world.ts';
 
-/** Beside those of the load. */
+/** A client number that the workload does not use. */
 const operatorClient = 40;
 
 export class FleetOperator {
@@ -55,7 +55,7 @@ export class FleetOperator {
     if (this.#world.seed.transforms) await admin.createTopic(outputName, { ...options, config });
   }
 
-  /** From then on the group is there for good, and its epochs never begin anew. */
+  /** Commits initial offsets, so that the group exists permanently and its epochs never restart. */
   async createGroup(): Promise<void> {
     const process = new SimProcess({ name: 'group operator', time: this.#world.scheduler.time });
     const calls = new GroupCalls(openCoordinatorCalls(this.#world, operatorClient, true, process));
@@ -65,7 +65,7 @@ export class FleetOperator {
     }
   }
 
-  /** One partition gets another leader, if it may; or its preferred one. */
+  /** Tries to transfer a partition's leadership to a random broker or to its preferred leader. */
   transfer(topicPartition: PartitionId = this.#anyPlace()): void {
     const targetId = Math.floor(this.#random.next() * (this.#world.seed.brokers + 1));
     const request = { version: apiVersion, topicPartition, targetId };
@@ -74,7 +74,7 @@ export class FleetOperator {
     );
   }
 
-  /** Some of what is committed, of one partition. */
+  /** Deletes a random prefix of a partition's committed records. */
   deleteRecords({ topic, partition }: PartitionId, committedEnd: number): void {
     const start = this.#deletions.allowedStart({ topic, partition });
     const beforeOffset = start + Math.floor(this.#random.next() * (committedEnd - start + 1));
@@ -86,7 +86,10 @@ export class FleetOperator {
     });
   }
 
-  /** One partition goes to other brokers, or to the same ones in another order. One move at a time; some are called off. */
+  /**
+   * Reassigns a partition to other brokers, or reorders its replicas. Only one request is in flight at a time, and some
+   * reassignments are cancelled.
+   */
   reassign(): void {
     const { partitions, replicationFactor } = this.#world.seed;
     const partition = Math.floor(this.#random.next() * partitions);
@@ -95,7 +98,7 @@ export class FleetOperator {
     this.move(partition, replicas.slice(0, replicationFactor), isCalledOff);
   }
 
-  /** To these brokers; nothing happens while another move is being asked for. */
+  /** Reassigns the partition to these brokers. Does nothing while another such request is in flight. */
   move(partition: number, replicas: readonly number[], isCalledOff = false): void {
     this.#moving ??= this.#try('reassign', async () => {
       const { reassignments } = this.#client.admin;
@@ -106,7 +109,7 @@ export class FleetOperator {
     });
   }
 
-  /** The topic has so many partitions then. */
+  /** `partitions` is the topic's new total. */
   addPartitions(partitions: number): void {
     void this.#try('add partitions', () =>
       this.#client.admin.addPartitions(topicName, partitions, { timeoutMs: 5_000 }),

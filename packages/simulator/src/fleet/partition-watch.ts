@@ -5,7 +5,7 @@ import { type FleetWorld, partitionName } from './world.ts';
 
 export interface WatchedPartition extends PartitionImage {
   readonly topic: string;
-  /** When it was last seen to move to other replicas, or back; -Infinity: never. */
+  /** When a reassignment or its rollback was last observed, or -Infinity if never. */
   readonly movedAtMs: number;
 }
 
@@ -21,7 +21,7 @@ export class PartitionWatch {
     this.#reference = reference;
   }
 
-  /** Whether the metadata have changed since the last look. */
+  /** Returns whether the metadata has changed since the last call. */
   look(): boolean {
     const { image } = this.#reference;
     if (image.version === this.#version) return false;

@@ -55,15 +55,15 @@ export interface FleetRunOptions {
   readonly logger?: Logger | undefined;
   /** What a mutant changes. */
   readonly twists?: FleetTwists;
-  /** Instead of what the seed draws. */
+  /** Overrides the values drawn from the seed. */
   readonly fixed?: Partial<QueuesSeedPart & TablesSeedPart> | undefined;
-  /** Instead of the faults that the seed draws. */
+  /** Replaces the seed's random faults. */
   readonly script?: FleetScript | undefined;
 }
 
-/** Until then the topic has to be there; no fault begins before. */
+/** The deadline for creating the topic. Faults start only once it exists. */
 const topicByMs = 30_000;
-/** In virtual time: a script that waits for ever ends then. */
+/** The timeout of a script, in virtual time. */
 const scriptMaxMs = 3_600_000;
 
 export async function runFleet(options: FleetRunOptions): Promise<RunResult> {
@@ -72,7 +72,7 @@ export async function runFleet(options: FleetRunOptions): Promise<RunResult> {
     try {
       return await run.run(options.print);
     } catch (error) {
-      // An assertion in an event: also that time stands still.
+      // An assertion failed during an event, or virtual time is stuck.
       run.world.fail('crash', 'an assertion failed', describeError(error));
       return run.result();
     }
@@ -183,7 +183,7 @@ class FleetRun {
     );
     const hasGroup = seed.groupMembers + seed.groupPrograms > 0;
     this.#lateTopic = seed.subscribesByPattern && hasGroup ? new LateTopic(world, this.#history) : undefined;
-    // What is read again would be written again.
+    // With transforms, a reset would duplicate the output of the records that are read again.
     const hasResets = seed.resetsOffsets && seed.groupMembers > 0 && !seed.transforms;
     this.#resets = hasResets ? new OffsetResets(world, this.#group, this.#members) : undefined;
     this.#secured = isSecured ? new SecuredWorkload(world, { ...watchers, reference }) : undefined;
@@ -207,7 +207,7 @@ class FleetRun {
     return [...clients, ...auditors, ...watchers, ...others, ...scenarios].filter((each) => each !== undefined);
   }
 
-  /** Those who change what is there. */
+  /** The parts that change the cluster during the fault phase. */
   get #operators(): readonly { start(): void; rest(): void }[] {
     return [this.#changes, this.#controllerChanges, this.#throttledMoves, this.#store].filter(
       (each) => each !== undefined,
@@ -279,7 +279,7 @@ class FleetRun {
     for (const each of this.#load) each.start();
   }
 
-  /** Runs on; whether it came to pass before that time, and before anything failed. */
+  /** Continues the run. Returns whether `isDone` became true before `untilMs` and before any failure. */
   async #until(untilMs: number, isDone: () => boolean): Promise<boolean> {
     const { world } = this;
     let isPassed = false;

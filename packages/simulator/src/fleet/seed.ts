@@ -41,7 +41,7 @@ export const fleetFaultKinds = [
 
 export type FleetFaultKind = (typeof fleetFaultKinds)[number];
 
-/** What operators change while everything runs. */
+/** The changes that operators make to a running cluster. */
 export const changeKinds = [
   'min-insync-replicas',
   'cleanup',
@@ -68,11 +68,11 @@ export interface FleetSeed extends ControllersSeed {
   readonly cleanup: Cleanup;
   readonly retentionBytes: number;
   readonly retentionMs: number;
-  /** Different ones of one partition, where it is compacted. */
+  /** The number of distinct keys per partition, if the topic is compacted. */
   readonly keys: number;
-  /** How long tombstones stay there. */
+  /** How long a compacted topic retains tombstones. */
   readonly tombstonesMs: number;
-  /** One producer for each. */
+  /** One entry per producer. */
   readonly producers: readonly {
     readonly acks: SimAcks;
     readonly viaGateway: boolean;
@@ -81,53 +81,53 @@ export interface FleetSeed extends ControllersSeed {
   readonly consumers: readonly { readonly viaGateway: boolean }[];
   /** Mean time between two bursts of one producer. */
   readonly sendEveryMs: number;
-  /** Records of a burst, at most. */
+  /** The maximum number of records in a burst. */
   readonly burstMax: number;
-  /** Mean time after which a consumer begins anew. */
+  /** Mean time until a consumer restarts. */
   readonly consumerLastsMs: number;
   readonly lagTimeMaxMs: number;
-  /** Bytes that may be under way in one direction of a stream. */
+  /** The maximum bytes in flight in one direction of a stream. */
   readonly streamBytes: number;
-  /** Writes of the logs are durable when they are done, as on Linux; else a sync follows. */
+  /** Whether log writes are durable on completion, as on Linux. Otherwise a sync follows them. */
   readonly durableWrites: boolean;
   /** The brokers' `journal.*` settings. */
   readonly journal: { readonly writeBytes: number; readonly checkpointBytes: number; readonly checkpointMs: number };
-  /** Silent peers are found out after this. */
+  /** How long it takes to detect a silent peer. */
   readonly keepaliveMs: number;
-  /** Producers with transactions, each with an id of its own. */
+  /** The number of transactional producers, each with its own ID. */
   readonly transactionalIds: number;
-  /** So long a transaction may be open. */
+  /** How long a transaction may stay open. */
   readonly transactionTimeoutMs: number;
   /** Consumers that share the topic as one group. */
   readonly groupMembers: number;
-  /** The same by the client's own consumer, as another group. */
+  /** The size of a second group, which uses the client's own group consumer. */
   readonly groupPrograms: number;
   /** Members write what they read to another topic, in transactions. */
   readonly transforms: boolean;
-  /** A member that says nothing for so long is removed. */
+  /** A member is removed after being silent for this long. */
   readonly groupSessionMs: number;
-  /** How many of the calls about transactions and groups come a second time, up to some seconds later, of 1. */
+  /** The fraction of the retriable calls in `doubles.ts` that are duplicated, up to several seconds later. */
   readonly doubledRate: number;
   readonly changes: readonly ChangeKind[];
-  /** Mean time between two of them. */
+  /** Mean time between changes. */
   readonly changeEveryMs: number;
-  /** Partitions that the topic begins with; the others are added to it. */
+  /** The topic's initial partition count. The remaining partitions are added later. */
   readonly firstPartitions: number;
-  /** Brokers have too many open files now and then. */
+  /** Brokers occasionally hit the open file limit. */
   readonly runsOutOfFiles: boolean;
   /** All machines are suspended now and then, and a broker restarts soon after they wake. */
   readonly suspends: boolean;
-  /** There is another topic, which is deleted and made anew again and again. */
+  /** A second topic is repeatedly deleted and recreated. */
   readonly remakesTopic: boolean;
-  /** Somebody sends records with idempotency keys. */
+  /** A client sends records with idempotency keys. */
   readonly hasKeyedCaller: boolean;
-  /** Replicas move under a bound of bytes per second. */
+  /** An operator starts throttled reassignments. */
   readonly throttlesMoves: boolean;
-  /** Members of groups have instance ids, come back under them, and have doubles now and then. */
+  /** Group members have instance IDs and rejoin with them. Sometimes two processes use the same one. */
   readonly hasStaticMembers: boolean;
-  /** They subscribe by a pattern, which a topic matches that is made later. */
+  /** Members subscribe with a pattern, which also matches a topic that is created later. */
   readonly subscribesByPattern: boolean;
-  /** An operator moves the offsets of the group that reads alone, while it has no members. */
+  /** An operator resets the group's offsets while it is empty, unless its members transform records. */
   readonly resetsOffsets: boolean;
   /** Set only in the "kafka" scenario. */
   readonly kafkaClients?: KafkaClientSeed;
@@ -157,10 +157,10 @@ export interface KafkaClientSeed {
   readonly misroutedApis: readonly string[];
 }
 
-/** Longer than any run, or so short that most of them go. */
+/** Either longer than any run, or short enough that most tombstones expire. */
 export const tombstonesMs = { long: 86_400_000, short: 5_000 };
 
-/** Some of it, chosen by hand. */
+/** Overrides for some of a seed's values. */
 export type FleetSeedPart = Partial<Omit<FleetSeed, 'seed'>>;
 
 /** Turns a fleet seed into one of the "secured" scenario. Its guests add load, so the fault phase is shorter. */
@@ -234,7 +234,9 @@ export function fleetSeed(seed: number): FleetSeed {
 /** Every append goes straight to its segment. */
 export const noJournal: FleetSeed['journal'] = { writeBytes: 0, checkpointBytes: 4_096, checkpointMs: 5_000 };
 
-/** The smaller write limits mix journaled and direct appends in one segment. The rest of a seed does not depend on this. */
+/**
+ * The smaller write limits mix journaled and direct appends in one segment. The rest of a seed does not depend on this.
+ */
 function journalSettings(seed: number): FleetSeed['journal'] {
   const random = seededRandom(seed ^ 0x10c4a1);
   const pick = (...values: readonly number[]): number => values[Math.floor(random.next() * values.length)] as number;
@@ -258,8 +260,8 @@ type CoordinatedWork = Pick<
 >;
 
 /**
- * What needs coordinators: a quarter of the seeds has none of it. The others have faults for a half or a quarter of the time, so that each costs
- * about the same. Drawn apart: the rest of a seed does not depend on it.
+ * Draws the load that needs coordinators, which about a fifth of the seeds lack. The other seeds get a half or a
+ * quarter of the fault phase, so that all cost about the same. The rest of a seed does not depend on this.
  */
 function coordinatedWork(seed: number): CoordinatedWork {
   const random = seededRandom(seed ^ 0x7a45ac);
@@ -291,7 +293,7 @@ type ThrottledMoves = Pick<FleetSeed, 'throttlesMoves'>;
 
 type GroupHabits = Pick<FleetSeed, 'hasStaticMembers' | 'subscribesByPattern' | 'resetsOffsets'>;
 
-/** Without all that most seeds do not have. */
+/** Disables all the features that only a few seeds have. */
 export const unchanged: LiveChanges & MemberChanges & ThrottledMoves & GroupHabits = {
   changes: [],
   changeEveryMs: 0,
@@ -309,7 +311,10 @@ export const unchanged: LiveChanges & MemberChanges & ThrottledMoves & GroupHabi
   resetsOffsets: false,
 };
 
-/** Turns a fleet seed into one of the "kafka" scenario, whose clients take the place of the native groups and transactions. */
+/**
+ * Turns a fleet seed into one of the "kafka" scenario, whose clients take the place of the native groups and
+ * transactions.
+ */
 export const kafka: FleetSeedPart = {
   ...unchanged,
   kafkaClients: {
@@ -322,7 +327,9 @@ export const kafka: FleetSeedPart = {
   groupPrograms: 0,
 };
 
-/** Turns a fleet seed into one of the "backup" scenario, in which more is written, deleted and compacted in less time. */
+/**
+ * Turns a fleet seed into one of the "backup" scenario, in which more is written, deleted and compacted in less time.
+ */
 export function backup(seed: number): FleetSeedPart & { readonly backup: BackupSeed } {
   const random = seededRandom(seed ^ 0xbac4b);
   const pick = <Value>(...values: readonly Value[]): Value =>
@@ -348,7 +355,10 @@ export function backup(seed: number): FleetSeedPart & { readonly backup: BackupS
   };
 }
 
-/** In a third of the seeds operators change things; each of the others is in a fifth of them. Drawn apart, too. */
+/**
+ * Operators make changes in a third of the seeds, and each other feature is in 15% to 20% of them. The rest of a seed
+ * does not depend on this.
+ */
 function liveChanges(seed: number): LiveChanges {
   const random = seededRandom(seed ^ 0x11fe3c);
   const hasChanges = random.next() < 0.33;
@@ -364,7 +374,7 @@ function liveChanges(seed: number): LiveChanges {
   };
 }
 
-/** In a tenth of the seeds the controllers' members change. Drawn apart, as the rest of them. */
+/** The controller quorum changes in 10% of the seeds. The rest of a seed does not depend on this. */
 function memberChanges(seed: number): MemberChanges {
   const random = seededRandom(seed ^ 0x3c0b57);
   const hasChanges = random.next() < 0.1;
@@ -379,7 +389,7 @@ function throttledMoves(seed: number): ThrottledMoves {
   return { throttlesMoves: seededRandom(seed ^ 0x7407e5).next() < 0.1 };
 }
 
-/** Each in a fifth of the seeds; they matter where there is a group. Drawn apart, too. */
+/** Each feature is in 20% of the seeds, and matters only with a group. The rest of a seed does not depend on this. */
 function groupHabits(seed: number): GroupHabits {
   const random = seededRandom(seed ^ 0x57a71c);
   return {

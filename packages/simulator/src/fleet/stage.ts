@@ -43,7 +43,7 @@ export class Stage {
     this.#parts = parts;
   }
 
-  /** The first partition, as the controllers have it. */
+  /** The first partition, according to the controllers. */
   get partition(): PartitionImage {
     const found = this.#parts.invariants.partitions.find(
       ({ topic, partition }) => topic === topicName && partition === 0,
@@ -52,17 +52,17 @@ export class Stage {
     return found;
   }
 
-  /** Of the first partition; 0: nobody. */
+  /** The first partition's leader, or 0 if it has none. */
   get leader(): number {
     return this.partition.leaderId;
   }
 
-  /** Of the first partition, as the leaders have told it. */
+  /** The first partition's committed end offset, according to its leaders. */
   get committedEnd(): number {
     return this.#parts.invariants.committedEnd(this.partition.topicId, 0);
   }
 
-  /** Other replicas of the first partition than its leader. */
+  /** The first partition's followers. */
   get followers(): readonly number[] {
     return this.partition.replicas.filter((id) => id !== this.leader);
   }
@@ -75,7 +75,7 @@ export class Stage {
     return this.#parts.cluster.seats;
   }
 
-  /** Of the first partition on this broker; undefined while that does not run. */
+  /** This broker's replica of the first partition, or undefined while the broker is down. */
   replicaOf(id: number) {
     return this.broker(id).life?.node?.partitions.find(this.partition.topicId, 0);
   }
@@ -89,7 +89,7 @@ export class Stage {
     return this.world.scheduler.time.pass(ms);
   }
 
-  /** Rejects when it has not come to pass in virtual time. */
+  /** Rejects if the condition does not hold within `withinMs` of virtual time. */
   async until(what: string, holds: () => boolean, withinMs = 30_000): Promise<void> {
     const { time } = this.world.scheduler;
     for (const endMs = time.nowMs + withinMs; !holds(); await this.pass(lookEveryMs)) {
@@ -105,7 +105,7 @@ export class Stage {
     this.#crash('power-loss', ids);
   }
 
-  /** Those of the first partition, in one moment: no leader has the time to take one of them out of the in-sync replicas. */
+  /** Fails the first partition's logs on these brokers simultaneously, before a leader can shrink the ISR. */
   failLogs(...ids: readonly number[]): void {
     this.#count('failed logs');
     for (const id of ids) this.replicaOf(id)?.onLogFailure(new DomainError('STORAGE_FAILED', 'EIO'));
@@ -129,7 +129,7 @@ export class Stage {
     for (const id of ids) this.broker(id).life?.process.resume();
   }
 
-  /** From everybody that is named, in both directions; without names from all other nodes. */
+  /** Cuts the broker's links to `others` in both directions. The default is all other nodes. */
   cutOff(id: number, others: readonly number[] = this.#otherNodes(id)): void {
     this.#count('cut');
     const { network } = this.world;
@@ -141,7 +141,7 @@ export class Stage {
     }
   }
 
-  /** What producers send arrives, and they hear nothing. */
+  /** Drops all responses to producers, whose requests still arrive. */
   muteForProducers(): void {
     this.#count('answers cut');
     const { network, seed } = this.world;
@@ -151,12 +151,12 @@ export class Stage {
     }
   }
 
-  /** All links. */
+  /** Restores all links. */
   reconnect(): void {
     this.world.network.healAll();
   }
 
-  /** What comes to it meanwhile waits, and so do the connections to it. */
+  /** Incoming messages queue up during the pause, and connections stay open. */
   pauseController({ life }: Seat): void {
     this.#count('controller pause');
     life?.process.pause();

@@ -9,10 +9,10 @@ import { clientNumberOf, type FleetWorld, topicName } from './world.ts';
 
 const timeoutMs = 5_000;
 const moveEveryMs = 8_000;
-/** Of 1, and after how long. */
+/** The fraction of reassignments that are cancelled, and the mean delay before that. */
 const callOffRate = 0.4;
 const callOffAfterMs = 2_000;
-/** Bytes per second: whatever a run writes is copied soon when it is over. */
+/** Throttles in bytes per second, high enough to copy all of a run's data soon after the faults end. */
 const rates = [32_768, 131_072] as const;
 
 export class ThrottledMoves {

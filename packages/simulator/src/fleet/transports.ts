@@ -4,7 +4,7 @@ import type { SimProcess } from '../process.ts';
 import { withDoubles } from './doubles.ts';
 import type { FleetWorld } from './world.ts';
 
-/** The ways of one process to everybody, one per address, as connections are pooled. */
+/** Creates a process's transports, one per address, like a connection pool. */
 export function transportsOf(
   world: FleetWorld,
   process: SimProcess,

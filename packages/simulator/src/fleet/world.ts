@@ -8,7 +8,7 @@ export interface FleetWorld extends World {
   readonly seed: FleetSeed;
 }
 
-/** Addresses: controllers have their ids, listeners of brokers begin here, each `clientListener` or `internalListener` and its id. */
+/** A controller's address is its ID. A broker's addresses are its ID plus `clientListener` or `internalListener`. */
 export const clientListener = 100;
 export const internalListener = 120;
 export const gatewayAddress = 150;
@@ -16,19 +16,19 @@ export const gatewayAddress = 150;
 export const secondGatewayAddress = 151;
 export const clientAddress = 200;
 
-/** A call that nobody has heard the answer of may take effect so late. */
+/** How late a call that got no response may still take effect. */
 export const callsLastMs = 10_000;
 
-/** Of the load. */
+/** The main topic of the workload. */
 export const topicName = 't';
 
-/** What members make of it. */
+/** The topic to which group members write their output. */
 export const outputName = 'out';
 
-/** It is made when groups are there already whose pattern it matches. */
+/** A topic that is created after the groups whose pattern matches it. */
 export const lateName = 'late';
 
-/** Deleted and made anew, again and again. */
+/** A topic that is repeatedly deleted and recreated. */
 export const remadeName = 'again';
 
 /** The job queue of the "queues" scenario. */
@@ -43,7 +43,7 @@ export interface PartitionId {
   readonly partition: number;
 }
 
-/** As histories name it. */
+/** The name of a partition in histories. */
 export function partitionName({ topic, partition }: PartitionId): string {
   return `${topic}/${partition}`;
 }
@@ -54,7 +54,7 @@ export function urlOf(address: number): string {
   return `http://node:${address}`;
 }
 
-/** What a broker or gateway that starts now has configured: the controllers that are members. From then on it has to learn of others. */
+/** The `controllers` setting of a broker or gateway that starts now. It has to discover any later members. */
 export function configuredControllers({ configurations }: Pick<Reference, 'configurations'>): string {
   return membersOf(configurations.newest.confState)
     .map((id) => `node:${id}`)
@@ -66,12 +66,12 @@ export function addressesOfBroker(id: number): readonly number[] {
   return [clientListener + id, internalListener + id];
 }
 
-/** Numbers of the clients that have transactions, or are members of a group; those of the others begin at 1. */
+/** The first client numbers of transactional producers and group members. Plain clients start at 1. */
 export const firstTransactor = 20;
 export const firstMember = 30;
 export const firstProgram = 40;
 
-/** Who else has a client. Their numbers come from their places here, so that each has an address of its own; a new one goes to the end. */
+/** All other clients. Each gets a unique number and address from its position here, so add new ones at the end. */
 const others = [
   'changes',
   'remade topic: owner',
@@ -107,7 +107,7 @@ export function clientNumberOf(who: (typeof others)[number]): number {
   return firstOther + others.indexOf(who);
 }
 
-/** Of all clients that make the load. */
+/** The addresses of all clients that generate the load. */
 export function addressesOfClients({
   producers,
   consumers,

@@ -17,7 +17,7 @@ function forgetRecords(forgotten: 'reset' | 'commit'): () => void {
   );
 }
 
-/** What is there is not written once more when the log is opened. */
+/** Skips rewriting the existing data when the log is opened. */
 function trustPageCache(): () => void {
   return patch(
     RaftWal,

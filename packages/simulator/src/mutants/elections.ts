@@ -96,7 +96,7 @@ export const electionMutants: readonly Mutant[] = [
   },
 ];
 
-/** For as long as the hand-over begins, the log seems to end where that of the other one ends. */
+/** While a leadership transfer starts, makes the leader's log appear to end where the target's does. */
 function applyHastyTransfer(): () => void {
   let end: LogIndex | undefined;
   return together(

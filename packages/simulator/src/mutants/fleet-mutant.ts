@@ -5,6 +5,6 @@ import type { MutantBase } from './mutant.ts';
 
 export interface FleetMutant extends MutantBase {
   readonly twists?: FleetTwists;
-  /** What brings it out, instead of what the seed draws. */
+  /** Seed overrides that expose the mutant. */
   readonly fixed?: FleetSeedPart;
 }

@@ -6,12 +6,12 @@ import type { LogIndex } from '@fleetmq/shared';
 import type { SeedPart } from '../seed.ts';
 import { type Mutant, method, patch, patchGetter, together, twist } from './mutant.ts';
 
-/** What a majority of these has acknowledged. */
+/** The highest index that a majority of `voters` has acknowledged. */
 function committedBy(voters: ReadonlySet<NodeId>, { progress }: Tracker): LogIndex {
   return majorityCommitted(voters, (id) => progress.get(id)?.match) as LogIndex;
 }
 
-/** The votes of these decide. */
+/** Makes only the given voters count in elections. */
 function decideElections(votersOf: (tracker: Tracker) => ReadonlySet<NodeId>): () => void {
   const votes = new WeakMap<Tracker, Map<NodeId, boolean>>();
   return together(
@@ -39,7 +39,7 @@ function decideElections(votersOf: (tracker: Tracker) => ReadonlySet<NodeId>): (
   );
 }
 
-/** The change before is forgotten for as long as the next one is proposed. */
+/** Hides the pending change while the next one is being proposed. */
 function forgetOpenChange(): () => void {
   let isProposing = false;
   return together(
@@ -62,7 +62,7 @@ function forgetOpenChange(): () => void {
   );
 }
 
-/** The members change all the time, and some of them are slow or away. */
+/** The membership changes constantly, and some members are slow or unreachable. */
 const restless: SeedPart = {
   operators: 'change',
   controllers: 3,
@@ -149,7 +149,7 @@ export const memberMutants: readonly Mutant[] = [
     fixed: restless,
     apply: () =>
       method(RaftDriver.prototype, 'status').withAnswer((known) => {
-        // Each status has copies of its own.
+        // This mutation is safe, because each status has its own copies.
         for (const progress of known.progress.values()) if (progress.isLearner) progress.match = known.lastIndex;
         return known;
       }),

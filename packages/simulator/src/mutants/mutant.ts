@@ -1,7 +1,7 @@
 /**
- * A mutant is a deliberate bug that shows whether the simulator's checks work. The product has no switch for any of them:
- * a mutant either patches methods of classes or wraps the ports of a node. Patches affect the whole thread until they are
- * undone, so a thread runs one mutant at a time.
+ * A mutant is a deliberate bug that shows whether the simulator's checks work. The product has no switch for any of
+ * them: a mutant either patches methods of classes or wraps the ports of a node. Patches affect the whole thread until
+ * they are undone, so a thread runs one mutant at a time.
  */
 import { type NodePorts, StateMachine } from '@fleetmq/controller/sim';
 import type { Entry } from '@fleetmq/raft';
@@ -26,13 +26,13 @@ export interface MutantBase {
 
 export interface Mutant extends MutantBase {
   readonly twists?: ClusterTwists;
-  /** What brings it out, instead of what the seed draws: for what needs a rare order of rare events. */
+  /** Seed overrides that expose the mutant, if it needs a rare sequence of rare events. */
   readonly fixed?: SeedPart;
 }
 
 type Method = (this: never, ...args: never[]) => unknown;
 
-/** Replaces a method of a class until the result is called. `make` gets the real one. */
+/** Replaces a method of a class, and returns a function that restores it. `make` receives the original. */
 export function patch<Instance extends object, Name extends keyof Instance>(
   prototype: Instance,
   name: Name,
@@ -51,11 +51,11 @@ type AnswerOf<Member> = Member extends (...args: never[]) => infer Answer ? Answ
 interface RealMethod<Instance, Arguments extends unknown[], Answer> {
   withArguments(change: (args: Arguments, instance: Instance) => Arguments): () => void;
   withAnswer(change: (answer: Answer, instance: Instance) => Answer): () => void;
-  /** For an answer that is waited for. */
+  /** Changes the value that an async method resolves with. */
   withAwaited(change: (answer: Awaited<Answer>, args: Arguments) => Awaited<Answer>): () => void;
 }
 
-/** Lets a method of a class do its work, but with other arguments or with another answer, until the result is called. */
+/** Wraps a method of a class to change its arguments or its result. Each wrapper returns an undo function. */
 export function method<Instance extends object, Name extends keyof Instance>(
   prototype: Instance,
   name: Name,
@@ -76,7 +76,7 @@ export function method<Instance extends object, Name extends keyof Instance>(
   };
 }
 
-/** Replaces a getter of a class until the result is called. `make` gets what the real one says. */
+/** Replaces a getter of a class, and returns a function that restores it. `make` receives the original value. */
 export function patchGetter<Instance extends object, Name extends keyof Instance>(
   prototype: Instance,
   name: Name,
@@ -92,14 +92,14 @@ export function patchGetter<Instance extends object, Name extends keyof Instance
   return () => Object.defineProperty(prototype, name, real);
 }
 
-/** Several patches as one. */
+/** Combines the undo functions of several patches. */
 export function together(...undos: readonly (() => void)[]): () => void {
   return () => {
     for (const undo of undos) undo();
   };
 }
 
-/** Each entry is changed before it is applied, on every node alike. */
+/** Changes each command entry before it is applied, identically on every node. */
 export function patchCommands(change: (entry: Entry, machine: StateMachine) => Entry): () => void {
   return method(StateMachine.prototype, 'apply').withArguments(([entry], machine) => {
     const hasCommand = entry.type === 'EntryNormal' && entry.data.length > 0;

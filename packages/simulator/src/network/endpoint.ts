@@ -27,7 +27,7 @@ import { answersToFirst, mapped } from './queue.ts';
 export interface CallFacts {
   /** Aborts when the caller is gone. */
   readonly signal: AbortSignal;
-  /** Milliseconds that are left now. */
+  /** The remaining time in milliseconds. */
   readonly deadlineMs: number | undefined;
   /** The same object throughout a call. */
   readonly connection: PeerConnection;
@@ -50,14 +50,14 @@ export class Endpoint {
     for (const each of routes) this.#add(each);
   }
 
-  /** UNIMPLEMENTED for a call that is not served here. */
+  /** Throws UNIMPLEMENTED if the method is not served here. */
   unary(method: DescMethod): Handler {
     const handler = this.#unary.get(method);
     if (handler === undefined) throw notServed(method);
     return handler;
   }
 
-  /** As `unary`. */
+  /** Throws like `unary`. */
   stream(method: DescMethod): StreamHandler {
     const handler = this.#streams.get(method);
     if (handler === undefined) throw notServed(method);
@@ -93,7 +93,7 @@ export class Endpoint {
   }
 }
 
-/** What costs something is made for those who ask for it. */
+/** Creates its expensive members lazily. */
 class SimRawContext implements RawContext {
   readonly method: DescMethod;
   readonly draining: AbortSignal;
@@ -118,7 +118,7 @@ class SimRawContext implements RawContext {
     return this.#facts.deadlineMs;
   }
 
-  /** Taken off the context by some handlers. */
+  /** An arrow function, because some handlers destructure it from the context. */
   readonly header = (name: string): string | undefined => this.#facts.headers[name];
 
   get connection(): PeerConnection {
@@ -144,7 +144,7 @@ export function plainConnection(from: number): PeerConnection {
   };
 }
 
-/** A copy, as a socket makes one: senders use their memory again. */
+/** Copies the bytes as a socket would, because senders reuse their buffers. */
 export function bytesOf(message: RawMessage): Uint8Array {
   if (message instanceof Uint8Array) return new Uint8Array(message);
   if (!('pieces' in message)) return concatBytes(message);
@@ -153,7 +153,7 @@ export function bytesOf(message: RawMessage): Uint8Array {
   return bytes;
 }
 
-/** Of what Connect tells its handlers, that which ours ask for. */
+/** The subset of Connect's handler context that our handlers use. */
 class SimTypedContext {
   readonly #facts: CallFacts;
   #values: ContextValues | undefined;
@@ -222,7 +222,7 @@ function notServed(method: DescMethod): DomainError {
   return new DomainError('UNIMPLEMENTED', `${method.name} is not served here`);
 }
 
-/** An error as the caller gets it: what the status and its detail carry. */
+/** The error as the caller receives it, with only the fields that the status and its detail carry. */
 export function overTheWire(error: unknown): DomainError {
   if (!isDomainError(error)) return new DomainError('UNKNOWN_ERROR', String(error));
   const { code, message, retriable, leaderHint, retryAfterMs } = error;

@@ -4,11 +4,11 @@
  */
 
 export interface FlowOptions {
-  /** Infinity: none. */
+  /** Infinity disables flow control. */
   readonly windowBytes: number;
-  /** Puts a message on its way. */
+  /** Sends a message over the link. */
   readonly transmit: (message: Uint8Array) => void;
-  /** Tells the sender that so many bytes were taken. */
+  /** Tells the sender how many bytes were consumed. */
   readonly returnCredit: (bytes: number) => void;
 }
 
@@ -25,7 +25,7 @@ export class Flow {
     this.#options = options;
   }
 
-  /** Bytes that have not left. */
+  /** The bytes still buffered at the sender. */
   get waitingBytes(): number {
     return this.#heldBytes;
   }
@@ -36,13 +36,13 @@ export class Flow {
     this.#push();
   }
 
-  /** Calls `end` once all that was sent is on its way. */
+  /** Calls `end` once all buffered messages have been transmitted. */
   finish(end: () => void): void {
     this.#end = end;
     this.#push();
   }
 
-  /** The reader has taken a message. Credit goes back for half a window at once. */
+  /** Called when the reader consumes a message. Credit is returned half a window at a time. */
   taken(message: Uint8Array): void {
     const { windowBytes, returnCredit } = this.#options;
     if (windowBytes === Number.POSITIVE_INFINITY) return;
@@ -53,18 +53,18 @@ export class Flow {
     returnCredit(bytes);
   }
 
-  /** At the sender. */
+  /** Called when credit reaches the sender. */
   onCredit(bytes: number): void {
     this.#underWay -= bytes;
     this.#push();
   }
 
-  /** Resolves when at most so many bytes wait here, or the stream is over. */
+  /** Resolves when at most `bytes` are buffered, or the stream has ended. */
   async drained(bytes: number): Promise<void> {
     while (this.#heldBytes > bytes) await new Promise<void>((resolve) => this.#wake.push(resolve));
   }
 
-  /** Nothing is sent any more. */
+  /** Discards everything that has not been transmitted. */
   drop(): void {
     this.#held.length = 0;
     this.#heldBytes = 0;

@@ -12,7 +12,7 @@ import { SimNetwork } from './network.ts';
 const { produce, produceStream } = ProducerService.method;
 const { subscribe } = ConsumerService.method;
 
-/** A client at address 2, and at address 1 a server that doubles bytes, counts, and sends back what it gets. */
+/** Sets up a client at address 2, and a server at address 1 that repeats bytes, streams a count and echoes. */
 function open() {
   const scheduler = new Scheduler();
   const { time } = scheduler;
@@ -66,7 +66,7 @@ function open() {
   network.listen(1, server, [producing, consuming]);
   const lane = network.lane(2, client, 1, { streamBytes: 1_000, sendBufferBytes: 500 });
   const pass = (ms: number) => scheduler.run(time.nowMs + ms, () => false);
-  /** Of work that ends within so many virtual ms; its error's code. */
+  /** Returns the work's result or error code, or 'nothing' if it does not settle in `withinMs` of virtual time. */
   const outcome = async (work: Promise<unknown>, withinMs = 60_000): Promise<unknown> => {
     let result: unknown;
     let isDone = false;
@@ -84,7 +84,7 @@ function open() {
 const bytes = (length: number, value = 1): Uint8Array => new Uint8Array(length).fill(value);
 
 describe('simulated lane', () => {
-  test('a raw call has its answer, its headers, its deadline and its errors', async () => {
+  test('a raw call carries its response, headers, deadline and errors', async () => {
     const { lane, seen, outcome, time } = open();
     const options = { headers: { name: 'x' }, timeoutMs: 1_000 };
     assert.deepEqual(await outcome(lane.rawUnary(produce, bytes(1), options)), new Uint8Array([1, 120, 1]));
@@ -93,7 +93,7 @@ describe('simulated lane', () => {
     assert.equal(error, '3@b:3');
   });
 
-  test('lost answers, nobody there, and a caller who gives up', async () => {
+  test('a call fails if its response is lost, nothing is listening or the caller cancels', async () => {
     const { network, lane, client, outcome, time, bugs } = open();
     network.cut(1, 2);
     assert.equal(await outcome(lane.rawUnary(produce, bytes(1), { timeoutMs: 700 })), 'TIMEOUT');
@@ -107,7 +107,7 @@ describe('simulated lane', () => {
     assert.deepEqual(bugs, []);
   });
 
-  test('a reader who takes nothing stops the sender; who leaves ends the call', async () => {
+  test('an idle reader blocks the sender, and a reader that leaves cancels the call', async () => {
     const { lane, seen, pass } = open();
     const answers = lane.rawServerStream(subscribe, bytes(1));
     await pass(1_000);
@@ -128,7 +128,7 @@ describe('simulated lane', () => {
     assert.equal(seen.ended, 'CANCELLED');
   });
 
-  test('a server that reads nothing stops the client, and is not buried', async () => {
+  test('a server that does not read applies backpressure to the client', async () => {
     const { lane, seen, pass, outcome } = open();
     let read = (): void => undefined;
     seen.reads = new Promise((resolve) => {
@@ -157,7 +157,7 @@ describe('simulated lane', () => {
     await pass(10);
   });
 
-  test('a cut in the middle breaks a stream at both ends', async () => {
+  test('cutting the link breaks an open stream at both ends', async () => {
     const { network, lane, seen, pass, outcome } = open();
     const call = lane.rawBidi(produceStream);
     call.send(bytes(1));
@@ -170,7 +170,7 @@ describe('simulated lane', () => {
     assert.throws(() => call.send(bytes(1)), { code: 'NOT_AVAILABLE' });
   });
 
-  test('half-open connections end by PINGs: no power, a pause, a link that stays cut', async () => {
+  test('PINGs end half-open connections after a power loss, a pause or a lasting cut', async () => {
     const faults: ((opened: ReturnType<typeof open>) => void)[] = [
       ({ network, server }) => {
         server.kill();
@@ -195,7 +195,7 @@ describe('simulated lane', () => {
     }
   });
 
-  test('a killed server resets its streams; a dead client hears nothing', async () => {
+  test('a killed server resets its streams, and a dead client receives nothing', async () => {
     const { network, lane, client, server, pass, outcome, time } = open();
     const call = lane.rawBidi(produceStream);
     await pass(100);

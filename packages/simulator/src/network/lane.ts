@@ -12,9 +12,9 @@ import { bytesOf } from './endpoint.ts';
 import type { Wire, WireStream } from './wire.ts';
 
 export interface LaneWindows {
-  /** Bytes that may be under way in one direction of a stream. Default 1 MiB. */
+  /** The maximum bytes in flight in one direction of a stream. Default 1 MiB. */
   readonly streamBytes: number;
-  /** Request bytes of a stream above which `send` says false; at twice as many it refuses. Default 1 MiB. */
+  /** The buffered request bytes at which `send` returns false. It throws above twice as many. Default 1 MiB. */
   readonly sendBufferBytes: number;
 }
 
@@ -103,7 +103,7 @@ export class SimLane implements LaneTransport {
     };
   }
 
-  /** What is open ends with its process. */
+  /** Does nothing, because open calls end with their process. */
   close(): Promise<void> {
     return Promise.resolve();
   }

@@ -6,13 +6,13 @@
 import type { Random } from '@fleetmq/shared';
 import type { VirtualTime } from '../clock.ts';
 
-/** What the network does to packets now. Rates are of 1. */
+/** The current network conditions. Rates are probabilities from 0 to 1. */
 export interface NetworkConditions {
   delayMs: number;
   delaySpreadMs: number;
   lossRate: number;
   duplicateRate: number;
-  /** A packet that is held back for up to `straggleMs`, behind its sender's timeouts. */
+  /** The fraction of packets that are delayed by up to `straggleMs`, which may exceed their senders' timeouts. */
   straggleRate: number;
   straggleMs: number;
 }
@@ -52,7 +52,7 @@ export class Links {
     this.#cuts.clear();
   }
 
-  /** One packet, for which `deliver` is called at its arrival: once, twice, or never. Returns false if never. */
+  /** Sends one packet. `deliver` is called on arrival, twice if it is duplicated. Returns false if it is dropped. */
   send(from: number, to: number, deliver: () => void): boolean {
     const { time, random, conditions } = this.#options;
     const { counters } = this;
@@ -73,7 +73,7 @@ export class Links {
     return true;
   }
 
-  /** Sends in order; `broken` is called once, when a packet met a cut. */
+  /** Returns a function that sends packets in order. `broken` is called once, when a packet hits a cut link. */
   ordered(from: number, to: number, broken: () => void): (deliver: () => void) => void {
     const { time } = this.#options;
     let lastMs = 0;

@@ -62,7 +62,7 @@ function open(conditions: Partial<NetworkConditions> = {}) {
 }
 
 describe('simulated network', () => {
-  test('a call takes two delays; an error comes across with its hint', async () => {
+  test('a call takes one round trip, and an error keeps its leader hint', async () => {
     const { call, run, scheduler } = open();
     assert.equal(await run(call()), '1');
     assert.equal(scheduler.time.nowMs, 20);
@@ -70,7 +70,7 @@ describe('simulated network', () => {
     assert.equal(await run(call()), 'NOT_LEADER 3@c:3');
   });
 
-  test('a cut works in one direction, and its caller learns of it by the deadline alone', async () => {
+  test('a cut affects one direction, and the caller sees only a timeout', async () => {
     const { call, run, network, scheduler, calls } = open();
     network.cut(1, 2);
     assert.equal(await run(call()), 'TIMEOUT');
@@ -83,14 +83,14 @@ describe('simulated network', () => {
     assert.equal(await run(call()), '2');
   });
 
-  test('a call whose time was over before it began ends at once', async () => {
+  test('a call whose deadline has already passed fails immediately', async () => {
     const { call, run, scheduler, bugs } = open();
     assert.equal(await run(call(-5)), 'TIMEOUT');
     assert.equal(scheduler.time.nowMs, 0);
     assert.deepEqual(bugs, []);
   });
 
-  test('loses, doubles and holds back', async () => {
+  test('packets are lost, duplicated and delayed', async () => {
     const lossy = open({ lossRate: 0.3 });
     let timeouts = 0;
     for (let i = 0; i < 40; i++) if ((await lossy.run(lossy.call())) === 'TIMEOUT') timeouts++;
@@ -105,14 +105,14 @@ describe('simulated network', () => {
     assert.equal(late.calls(), 1);
   });
 
-  test('nobody listens, a server dies by a kill or without a word, a server is paused', async () => {
+  test('a killed server refuses new calls, and a paused one responds after it resumes', async () => {
     const { call, run, network, server, scheduler } = open({ delayMs: 100 });
     const killed = call();
     scheduler.time.after(150, () => {
       server.kill();
       network.ended(server, false);
     });
-    // The answer was on its way already.
+    // The response was already in flight.
     assert.equal(await run(killed), '1');
     assert.equal(await run(call()), 'NOT_AVAILABLE');
     const silent = open({ delayMs: 100 });
@@ -122,7 +122,7 @@ describe('simulated network', () => {
     assert.equal(silent.scheduler.time.nowMs, 600);
   });
 
-  test('a stream keeps its order, and breaks on a cut', async () => {
+  test('a stream keeps its order, and a cut goes unnoticed while it is idle', async () => {
     const { stub, run, network, bugs } = open({ delaySpreadMs: 50 });
     const versions: number[] = [];
     const follow = async (): Promise<string> => {

@@ -21,7 +21,7 @@ import { Links, type LinksOptions, type NetworkCounters } from './links.ts';
 import { mapped } from './queue.ts';
 import { Wire, type WireCall } from './wire.ts';
 
-/** Sees each message of a typed unary call as it leaves its sender, and as it reaches a process that runs. Must not throw. */
+/** Observes each message of a typed unary call when it is sent and when it reaches a live process. Must not throw. */
 export type NetworkObserver = (seen: {
   readonly from: number;
   readonly to: number;
@@ -35,17 +35,17 @@ export interface NetworkOptions extends LinksOptions {
   readonly observe?: NetworkObserver;
   /** What a listener knows about a caller, which stands in for TLS. By default, connections are plaintext. */
   readonly connectionOf?: ((from: number, to: number) => PeerConnection) | undefined;
-  /** Sees what arrives, for the trace. */
+  /** Observes arriving packets for the trace. */
   readonly onPacket?: (from: number, to: number, method: DescMethod, bytes: Uint8Array) => void;
-  /** A handler threw what is no DomainError: a bug. */
+  /** Called when a handler throws anything but a DomainError, which is a bug. */
   readonly onBug: (error: unknown) => void;
-  /** After which a stream over a cut link is given up. Default 2 s. */
+  /** How long a stream over a cut link takes to fail. Default 2 s. */
   readonly breakMs?: number;
-  /** After which PINGs have found out about a peer that says nothing. Default: nobody sends any. */
+  /** How long PINGs take to detect a silent peer. By default, no PINGs are sent. */
   readonly keepaliveMs?: number;
   /**
-   * A call whose request or response is lost fails soon after `keepaliveMs`, as over TCP, where only a broken connection
-   * loses messages. By default, it ends only at its timeout.
+   * A call whose request or response is lost fails soon after `keepaliveMs`, as over TCP, where only a broken
+   * connection loses messages. By default, it ends only at its timeout.
    */
   readonly breaksOnLoss?: boolean;
 }
@@ -105,22 +105,22 @@ export class SimNetwork {
     return this.#links.ordered(from, to, broken);
   }
 
-  /** To be called when a process has ended. `isSilent`: nobody is told; half-open connections end after a while. */
+  /** Call this when a process ends. With `isSilent`, peers are not notified and half-open connections time out. */
   ended(process: SimProcess, isSilent: boolean): void {
     this.#wire.ended(process, isSilent);
   }
 
-  /** To be called when the run is over: what still waits here would keep all of it in memory. */
+  /** Call this when the run ends, because pending calls would keep the whole run in memory. */
   close(): void {
     this.#wire.close();
   }
 
-  /** To be called when a process was paused. */
+  /** Call this when a process is paused. */
   paused(process: SimProcess): void {
     this.#wire.paused(process);
   }
 
-  /** Calls from a process, which has the address `from`, to whoever listens at `to`. */
+  /** Creates a transport from the process at address `from` to the listener at `to`. */
   transport(from: number, process: SimProcess, to: number): Transport {
     return {
       unary: async (method, signal, timeoutMs, header, input) => {
@@ -139,7 +139,7 @@ export class SimNetwork {
     };
   }
 
-  /** The same with raw calls beside the typed ones. */
+  /** Like `transport`, but also supports raw calls. */
   lane(from: number, process: SimProcess, to: number, windows: Partial<LaneWindows> = {}): LaneTransport {
     return new SimLane(this.#wire, { from, to, process, typed: this.transport(from, process, to), windows });
   }

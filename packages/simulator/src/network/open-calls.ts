@@ -8,7 +8,7 @@ import type { VirtualTime } from '../clock.ts';
 import type { SimProcess } from '../process.ts';
 import type { Links } from './links.ts';
 
-/** Who calls whom, and how long the caller waits. */
+/** A call's endpoints and timeout. */
 export interface CallEnds {
   readonly from: number;
   readonly to: number;
@@ -17,7 +17,7 @@ export interface CallEnds {
   readonly timeoutMs: number | undefined;
 }
 
-/** One call. A class of its own, as there are thousands in each run: literals with getters cost several times as much. */
+/** One call. It is a class because a run has thousands, and object literals with getters cost several times more. */
 export class OpenCall {
   readonly client: SimProcess;
   readonly from: number;
@@ -28,7 +28,7 @@ export class OpenCall {
   readonly #onFailure: (error: unknown) => void;
   readonly #onAbort = (): void => this.giveUp(this.#wanted?.reason);
   readonly #timer: Timer | undefined;
-  /** Made when somebody listens. */
+  /** Created on first use. */
   #atServer: AbortController | undefined;
   #gone: DomainError | undefined;
 
@@ -45,7 +45,7 @@ export class OpenCall {
     this.#onFailure = onFailure;
     signal?.addEventListener('abort', this.#onAbort, { once: true });
     if (timeoutMs === undefined) return;
-    // Who has no time left is told so, as by the real transports.
+    // As with the real transports, a deadline that has already passed times out immediately.
     this.#timer = process.timers.after(Math.max(0, timeoutMs), () =>
       this.giveUp(new DomainError('TIMEOUT', `no response within ${timeoutMs} ms`)),
     );
@@ -60,7 +60,7 @@ export class OpenCall {
     return this.#atServer.signal;
   }
 
-  /** The server hears that the caller is gone, if it has the call. */
+  /** Notifies the server that the caller is gone, if the call has reached it. */
   abort(reason: DomainError): void {
     this.server?.run(() => {
       this.#gone ??= reason;
@@ -68,26 +68,26 @@ export class OpenCall {
     });
   }
 
-  /** Ends the call. False when it has ended before. */
+  /** Ends the call. Returns false if it had already ended. */
   settle(): boolean {
     if (!this.#calls.delete(this)) return false;
     this.release();
     return true;
   }
 
-  /** At the client. */
+  /** Fails the call at the client. */
   fail(error: DomainError): void {
     if (this.settle()) this.#onFailure(error);
   }
 
-  /** The caller ends it; the server hears of it, if the news gets through. */
+  /** Cancels the call at the client, and sends the server a notification that may be lost. */
   giveUp(reason: unknown): void {
     if (!this.settle()) return;
     this.#calls.tellServer(this);
     this.#onFailure(reason);
   }
 
-  /** Nobody waits for anything here any more. */
+  /** Removes the call's timer and abort listener. */
   release(): void {
     this.#timer?.cancel();
     this.#wanted?.removeEventListener('abort', this.#onAbort);
@@ -104,7 +104,7 @@ export class OpenCalls {
     this.#time = time;
   }
 
-  /** Undefined when the caller has given up already. */
+  /** Returns undefined if the caller's signal is already aborted. */
   begin(ends: CallEnds, onFailure: (error: unknown) => void): OpenCall | undefined {
     const { signal } = ends;
     if (signal?.aborted === true) {
@@ -116,7 +116,7 @@ export class OpenCalls {
     return open;
   }
 
-  /** False when it is gone already. */
+  /** Returns false if the call was already removed. */
   delete(call: OpenCall): boolean {
     return this.#open.delete(call);
   }
@@ -125,13 +125,16 @@ export class OpenCalls {
     this.#links.send(call.from, call.to, () => call.abort(new DomainError('CANCELLED', 'canceled by the caller')));
   }
 
-  /** Forgets all calls: Node keeps what listens to some kinds of signals for ever, and with it the whole run. */
+  /** Drops all calls. Node retains the listeners of some kinds of signal forever, and with them the whole run. */
   close(): void {
     for (const call of this.#open) call.release();
     this.#open.clear();
   }
 
-  /** To be called when a process has ended. `breakMs`: after which half-open connections end; undefined: all are told. */
+  /**
+   * Call this when a process ends. Half-open connections fail after `breakMs`. If it is undefined, all peers are
+   * notified.
+   */
   ended(process: SimProcess, breakMs: number | undefined): void {
     for (const call of [...this.#open]) {
       if (call.client === process) {
@@ -144,12 +147,12 @@ export class OpenCalls {
     }
   }
 
-  /** Nothing comes from this process any more: whoever waits for it is told. */
+  /** Fails all calls to this unresponsive process. */
   lostServer(process: SimProcess): void {
     this.#lost((call) => call.server === process);
   }
 
-  /** Nothing goes from one address to the other any more, and so no answer the other way either: both ends are told. */
+  /** Fails the calls between two addresses at both ends. A one-way cut blocks either requests or responses. */
   lostLink(from: number, to: number): void {
     this.#lost((call) => (call.from === from && call.to === to) || (call.from === to && call.to === from));
   }

@@ -10,7 +10,7 @@ interface Reader<Value> {
   reject(error: unknown): void;
 }
 
-/** For one reader. */
+/** Supports a single reader. */
 export class AsyncQueue<Value> implements AsyncIterable<Value> {
   readonly #values: Value[] = [];
   readonly #readers: Reader<Value>[] = [];
@@ -33,7 +33,7 @@ export class AsyncQueue<Value> implements AsyncIterable<Value> {
     this.#onTaken?.(value);
   }
 
-  /** After what is queued; with an error, at once. The first end counts. */
+  /** Ends the queue after its pending values, or immediately with an error. Later calls are ignored. */
   end(error?: unknown): void {
     if (this.#end !== undefined) return;
     this.#end = { error };
@@ -66,7 +66,7 @@ export class AsyncQueue<Value> implements AsyncIterable<Value> {
   }
 }
 
-/** Each value as `map` makes it. */
+/** Applies `map` to each value. */
 export function mapped<Source, Target>(
   source: AsyncIterable<Source>,
   map: (value: Source) => Target,
@@ -80,7 +80,7 @@ export function mapped<Source, Target>(
   );
 }
 
-/** What `answer` gives to the first request, once that is there. Nothing when none comes. */
+/** Waits for the first request and yields the responses to it. Yields nothing if no request arrives. */
 export function answersToFirst<Request, Answer>(
   requests: AsyncIterable<Request>,
   answer: (request: Request) => AsyncIterable<Answer>,

@@ -22,13 +22,13 @@ export interface WireOptions {
   readonly links: Links;
   readonly endpointAt: (address: number) => Endpoint | undefined;
   readonly connectionOf: (from: number, to: number) => PeerConnection;
-  /** Sees what arrives, for the trace. */
+  /** Observes arriving packets for the trace. */
   readonly onPacket: ((from: number, to: number, method: DescMethod, bytes: Uint8Array) => void) | undefined;
-  /** A handler threw what is no DomainError: a bug. */
+  /** Called when a handler throws anything but a DomainError, which is a bug. */
   readonly onBug: (error: unknown) => void;
-  /** After which a stream over a cut link is given up. */
+  /** How long a stream over a cut link takes to fail. */
   readonly breakMs: number;
-  /** After which PINGs have found out about a peer that says nothing. Undefined: nobody sends any. */
+  /** How long PINGs take to detect a silent peer, or undefined if no PINGs are sent. */
   readonly keepaliveMs: number | undefined;
   readonly breaksOnLoss: boolean;
 }
@@ -40,28 +40,28 @@ export interface WireCall extends CallEnds {
 
 export interface UnaryWireCall<Answer> extends WireCall {
   readonly bytes: Uint8Array;
-  /** The request has reached a process that runs. */
+  /** Called when the request reaches a running process. */
   readonly onArrival?: () => void;
-  /** What the caller makes of the answer; called once, when the answer leaves. */
+  /** Decodes the response for the caller. Called once, when the response is sent. */
   readonly decode: (bytes: Uint8Array) => Answer;
-  /** The answer has reached the caller. */
+  /** Called when the response reaches the caller. */
   readonly onAnswer?: (answer: Answer) => void;
 }
 
 export interface StreamWireCall extends WireCall {
-  /** Bytes that may be under way in one direction. */
+  /** The maximum bytes in flight in one direction. */
   readonly windowBytes: number;
 }
 
 export interface WireStream {
   readonly answers: AsyncQueue<Uint8Array>;
-  /** Requests. */
+  /** The flow from the client to the server. */
   readonly requests: Flow;
-  /** No request comes after those that were sent. */
+  /** Half-closes the stream after the requests already sent. */
   readonly end: () => void;
-  /** Why it is over, once it is. */
+  /** Why the stream ended, or undefined while it is open. */
   readonly over: { readonly error: DomainError | undefined } | undefined;
-  /** Ends it at the caller; the server hears of it. */
+  /** Cancels the stream at the caller and notifies the server. */
   cancel(reason: DomainError): void;
 }
 
@@ -74,20 +74,20 @@ export class Wire {
     this.#calls = new OpenCalls(options.links, options.time);
   }
 
-  /** The run is over: no call is open any more. */
+  /** Drops all open calls at the end of the run. */
   close(): void {
     this.#calls.close();
   }
 
-  /** To be called when a process has ended. `isSilent`: nobody is told; half-open connections end after a while. */
+  /** Call this when a process ends. With `isSilent`, peers are not notified and half-open connections time out. */
   ended(process: SimProcess, isSilent: boolean): void {
     const { breakMs, keepaliveMs } = this.#options;
     this.#calls.ended(process, isSilent ? breakMs : undefined);
-    // The news of a kill may be lost, too.
+    // The connection reset from a killed process may also be lost.
     if (keepaliveMs !== undefined) this.#later(() => this.#calls.lostServer(process));
   }
 
-  /** A link was cut. Whoever sends PINGs finds out, if it stays so. */
+  /** Called when a link is cut. PINGs detect the cut if it lasts. */
   cut(from: number, to: number): void {
     if (this.#options.keepaliveMs === undefined) return;
     this.#later(() => {
@@ -95,7 +95,7 @@ export class Wire {
     });
   }
 
-  /** The process stands still. Whoever sends PINGs finds out, if it stays so. */
+  /** Called when a process is paused. PINGs detect the pause if it lasts. */
   paused(process: SimProcess): void {
     if (this.#options.keepaliveMs === undefined) return;
     this.#later(() => {
@@ -151,7 +151,7 @@ export class Wire {
     const broken = (): void => this.#break(open);
     const up = links.ordered(from, to, broken);
     const down = links.ordered(to, from, broken);
-    // Until the server takes the stream, what arrives waits in its socket.
+    // Until the server accepts the stream, incoming messages wait in its socket.
     const atServer = (work: () => void): void => {
       if (open?.server === undefined) work();
       else open.server.run(work);
@@ -230,7 +230,7 @@ export class Wire {
     let end: DomainError | undefined;
     try {
       for await (const bytes of endpoint.stream(call.method)(requests, this.#facts(open, call))) {
-        // What was still running when the process died says nothing any more.
+        // A handler that outlives its process must not send anything.
         if (!endpoint.process.isAlive) return;
         answerFlow.send(bytes);
         if (answerFlow.waitingBytes > 0) await answerFlow.drained(0);
@@ -260,7 +260,7 @@ export class Wire {
       this.#refuse(open);
       return;
     }
-    // Who answers PINGs, or does not: also a process that stands still, and may die before it takes the call.
+    // Set the target of PINGs now, because a paused process may die before it accepts the call.
     if (this.#options.keepaliveMs !== undefined) open.server = endpoint.process;
     endpoint.process.run(() => deliver(endpoint));
   }

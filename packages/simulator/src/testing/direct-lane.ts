@@ -1,6 +1,6 @@
 /**
- * A network without a wire, for tests of single nodes: whoever listens is called at once, in the caller's own turn. Messages
- * travel as bytes, deadlines by the caller's timers. It loses nothing, delays nothing and holds nobody back.
+ * A direct network for tests of individual nodes, which calls the listener immediately in the caller's turn. Messages
+ * travel as bytes, and deadlines use the caller's timers. It has no loss, delay or backpressure.
  */
 import { create, type DescMessage, type DescMethod, fromBinary, type MessageShape, toBinary } from '@bufbuild/protobuf';
 import { createContextValues } from '@connectrpc/connect';
@@ -27,7 +27,7 @@ export class DirectNetwork {
     this.#listeners.set(url, { process, routes });
   }
 
-  /** Calls from this process; one transport per address, as connections are pooled. */
+  /** Creates this process's transports, one per address, like a connection pool. */
   transportsOf(caller: SimProcess): (url: string) => LaneTransport {
     const transports = new Map<string, LaneTransport>();
     return (url) => {
@@ -177,7 +177,7 @@ function contextOf(method: DescMethod, signal: AbortSignal, deadlineMs: number |
   };
 }
 
-/** A copy, as a socket makes one: senders use their memory again. */
+/** Copies the bytes as a socket would, because senders reuse their buffers. */
 function bytesOf(message: RawMessage): Uint8Array {
   if (message instanceof Uint8Array) return new Uint8Array(message);
   if (!('pieces' in message)) return concatBytes(message);
@@ -186,7 +186,7 @@ function bytesOf(message: RawMessage): Uint8Array {
   return bytes;
 }
 
-/** The items, until the signal aborts: whoever waits for the next one is told at once. */
+/** Yields the items until the signal aborts, which immediately rejects a pending read. */
 function until<Item>(items: AsyncIterable<Item>, signal: AbortSignal): AsyncIterable<Item> {
   const queue = new AsyncQueue<Item>();
   signal.addEventListener('abort', () => queue.end(reasonOf(signal)), { once: true });

@@ -1,4 +1,4 @@
-/** Plays a case: a small fleet under load on a calm network, with the faults of a script. */
+/** Runs a named case: a small cluster under load on a reliable network, with scripted faults. */
 import assert from 'node:assert/strict';
 import type { Counts } from '../counts.ts';
 import { runFleet } from '../fleet/run.ts';
@@ -31,7 +31,10 @@ const smallFleet: FleetSeedPart = {
   ...unchanged,
 };
 
-/** With the faults of `fixed` where there is no script. Every invariant holds, the fleet converges, and all that was acknowledged is read. What the run has counted. */
+/**
+ * Runs the script or, without one, the faults in `fixed`. Asserts that every invariant holds, the cluster converges and
+ * every acknowledged record is read. Returns the run's counters.
+ */
 export async function play(script: FleetScript | undefined, fixed: FleetSeedPart = {}): Promise<Counts> {
   const { failure, counts } = await runFleet({ seed: 1, fixed: { ...smallFleet, ...fixed }, script });
   assert.equal(failure, undefined, JSON.stringify(failure));

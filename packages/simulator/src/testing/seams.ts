@@ -1,4 +1,4 @@
-/** A whole small fleet in one process on virtual time: one controller, brokers, a gateway, and clients, all of production code. */
+/** A small cluster of production code in one process on virtual time: a controller, brokers, a gateway and clients. */
 import {
   type BrokerNode,
   brokerRoutes,
@@ -21,13 +21,13 @@ import { DirectNetwork } from './direct-lane.ts';
 const open = { security: { mode: 'open' }, log: {} };
 const never = new AbortController().signal;
 
-/** What runs on one disk. */
+/** A broker's disk and its current incarnation. */
 interface BrokerSlot {
   readonly id: number;
   memory: ReturnType<typeof emptyDisk>;
   process: SimProcess;
   node: BrokerNode | undefined;
-  /** Callbacks of timers that the node has set. */
+  /** The number of the node's timer callbacks that have run. */
   timerEvents: number;
 }
 
@@ -60,7 +60,7 @@ export class SmallFleet {
     return outcome.value as Result;
   }
 
-  /** Lets time pass. */
+  /** Advances virtual time. */
   async pass(ms: number): Promise<void> {
     await this.scheduler.run(this.scheduler.time.nowMs + ms, () => false);
   }
@@ -126,7 +126,7 @@ export class SmallFleet {
     return node;
   }
 
-  /** The power goes: what was not synced is there or not. */
+  /** Simulates a power loss, in which unsynced data may or may not survive. */
   crashBroker(id: number): void {
     const place = this.#place(id);
     place.process.kill();
@@ -163,7 +163,7 @@ export class SmallFleet {
     await node.whenReady(never);
   }
 
-  /** Through the gateway, or straight to the brokers. */
+  /** Creates a client that connects through the gateway or directly to the brokers. */
   client(kind: 'gateway' | 'brokers'): Client {
     const process = this.#process('client');
     const urls = [...this.#brokers.keys()].map((id) => `http://broker-${id}:2`);

@@ -37,17 +37,17 @@ function verdict(before: Storage, write: readonly Entry[], after: Storage): stri
   return failed[0];
 }
 
-test('after a crash in a write the log is as before, or has all of the write', () => {
+test('after a crash during a write, the log has all of the write or none of it', () => {
   const lost = 'what was durable survives a crash';
   const cases: readonly [string, Storage, readonly Entry[], Storage, string | undefined][] = [
     ['nothing was written', logOf(1, 1, 2), [], logOf(1, 1, 2), undefined],
     ['nothing was written, and an entry is lost', logOf(1, 1, 2), [], logOf(1, 1), lost],
     ['the write is lost', logOf(1, 1, 2), entriesOf(4, [2, 2]), logOf(1, 1, 2), undefined],
-    ['the write is there', logOf(1, 1, 2), entriesOf(4, [2, 2]), logOf(1, 1, 2, 2, 2), undefined],
-    ['a part of the write is there', logOf(1, 1, 2), entriesOf(4, [2, 2]), logOf(1, 1, 2, 2), lost],
-    ['a conflict was being cut', logOf(1, 1, 2), entriesOf(3, [3]), logOf(1, 1, 3), undefined],
-    ['a longer conflict was being cut', logOf(1, 1, 2, 2), entriesOf(3, [3]), logOf(1, 1, 3), undefined],
-    ['the cut is there, what takes its place is not', logOf(1, 1, 2, 2), entriesOf(3, [3]), logOf(1, 1), lost],
+    ['the write survives', logOf(1, 1, 2), entriesOf(4, [2, 2]), logOf(1, 1, 2, 2, 2), undefined],
+    ['only part of the write survives', logOf(1, 1, 2), entriesOf(4, [2, 2]), logOf(1, 1, 2, 2), lost],
+    ['a conflict was being truncated', logOf(1, 1, 2), entriesOf(3, [3]), logOf(1, 1, 3), undefined],
+    ['a longer conflict was being truncated', logOf(1, 1, 2, 2), entriesOf(3, [3]), logOf(1, 1, 3), undefined],
+    ['the truncation survives without its new entry', logOf(1, 1, 2, 2), entriesOf(3, [3]), logOf(1, 1), lost],
   ];
   for (const [name, before, write, after, expected] of cases)
     assert.equal(verdict(before, write, after), expected, name);

@@ -14,7 +14,7 @@ export class Durability {
     this.#reference = reference;
   }
 
-  /** A node starts on the disk of an earlier life. */
+  /** Called when a node starts on the disk of an earlier incarnation. */
   recovered(seen: Observed, { storage: old, writing }: EarlierLife, storage: Storage): void {
     const before = old.initialState().hardState;
     const after = storage.initialState().hardState;
@@ -51,7 +51,7 @@ export class Durability {
   }
 }
 
-/** Where the log may end after a crash: as it was, or with all of what was being written. */
+/** The valid log ends after a crash: the previous end, or the end of the complete in-flight write. */
 function endsOf(old: Storage, writing: EarlierLife['writing']): readonly EntryId[] {
   const index = old.lastIndex();
   const before = { index, term: old.term(index) ?? old.currentSnapshot().term };

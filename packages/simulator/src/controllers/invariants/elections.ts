@@ -21,9 +21,9 @@ export class Elections {
   readonly #leaders = new Map<number, number>();
   /** (term, disk) -> candidate. */
   readonly #votes = new Map<string, number>();
-  /** Disks whose positive pre-vote was sent, by term and candidate. */
+  /** The disks that have granted a pre-vote, by term and candidate. */
   readonly #preVotes = new Map<string, Set<string>>();
-  /** By index: the term of the node that first knew it to be committed. */
+  /** For each index, the term of the first node that knew it was committed. */
   readonly #knownInTerm: number[] = [];
 
   constructor(world: World, reference: Reference, disks: ObservedDisks) {
@@ -51,7 +51,7 @@ export class Elections {
     if (voteGranted) this.#preVotesOf(candidate, term).add(seen.diskId);
   }
 
-  /** P24: no message leaves under a term that a crash could take back. */
+  /** P24: a node never sends a term that a crash could undo. */
   spoke(seen: Observed, term: bigint): number {
     const number = Number(term);
     const durable = hardStateOf(seen).term;
@@ -70,12 +70,12 @@ export class Elections {
     this.#world.counts.add('terms with a leader');
   }
 
-  /** The first node to apply the entry at this index is in this term. */
+  /** Records the current term of the first node to apply the entry at this index. */
   committed(index: number, term: number): void {
     this.#knownInTerm[index] = term;
   }
 
-  /** What was known to be committed in an earlier term than this one ends here. */
+  /** The last index that was known to be committed before this term. */
   knownBefore(term: number): number {
     let index = this.#reference.appliedIndex;
     while ((this.#knownInTerm[index] ?? 0) >= term) index--;
@@ -93,13 +93,16 @@ export class Elections {
 
   #checkVotes(seen: Observed, node: ControllerNode, term: number): void {
     const own = hardStateOf(seen);
-    // One that decides alone asks nobody.
+    // A sole voter sends no vote requests.
     if (own.term === term && own.vote === seen.id) this.#voted(seen, term, seen.id);
     if (this.#isMajority(node, (diskId) => this.#votes.get(voteKey(term, diskId)) === seen.id)) return;
     this.#fail('a leader has the votes of a majority', `${nameOf(seen)} leads term ${term}`);
   }
 
-  /** One that was held up in its election may be behind later leaders by now; it owes what was committed before its term. */
+  /**
+   * A leader whose election was delayed may already lag its successors, so it needs only the entries committed before
+   * its term.
+   */
   #checkComplete(seen: Observed, { storage }: ControllerNode, term: number): void {
     const index = this.knownBefore(term);
     if (storage.currentSnapshot().index >= index) return;
@@ -109,7 +112,7 @@ export class Elections {
     }
   }
 
-  /** Of the disks that count in the configuration that the node goes by. */
+  /** Whether `holds` is true for a majority of the disks in the node's current configuration. */
   #isMajority({ driver, stateMachine }: ControllerNode, holds: (diskId: string) => boolean): boolean {
     const { membership } = stateMachine;
     return isQuorum(driver.confState, (id) => {

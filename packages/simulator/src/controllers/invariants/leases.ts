@@ -12,25 +12,25 @@ import { reachedByQuorum } from '../quorums.ts';
 import type { World } from '../world.ts';
 import { nameOf, type Observed, type ObservedDisks } from './observed.ts';
 
-/** What one life of a node has heard. */
+/** What one incarnation of a node has received. */
 interface Heard {
-  /** From each controller, when. */
+  /** The time of the last contact with each controller. */
   readonly atMs: Map<number, number>;
-  /** Since then it has had its chance to hear: it was not paused, and did not begin to lead or to count on others. */
+  /** Silence counts from this time, when the node was last paused, became leader or changed its configuration. */
   sinceMs: number;
-  /** The last message of a leader that came. */
+  /** The last message received from a leader. */
   leader: { readonly id: number; readonly term: number; readonly atMs: number } | undefined;
-  /** By call, candidate and the term that it asks for. */
+  /** Vote requests, by method, candidate and requested term. */
   readonly asked: Map<string, Asked>;
 }
 
 interface Asked {
   readonly atMs: number;
-  /** The leader that this node heard when it was asked. */
+  /** The leader that this node was in contact with when the request arrived. */
   readonly lease: { readonly leaderId: number; readonly term: number; readonly untilMs: number } | undefined;
 }
 
-/** A vote leaves when it is durable: so long after a question it may be its answer. */
+/** How long after a request its vote may be sent, since the vote must first become durable. */
 const answerMs = 5_000;
 
 export interface Arrival {
@@ -50,7 +50,7 @@ export class Leases {
     this.#disks = disks;
   }
 
-  /** A message has reached a node. */
+  /** Called when a message reaches a node. */
   arrived(seen: Observed, { from, method, kind, message }: Arrival): void {
     const heard = this.#heardBy(seen);
     if (method === 'appendEntries') {
@@ -61,7 +61,7 @@ export class Leases {
     }
   }
 
-  /** A vote or a pre-vote leaves a node. */
+  /** Called when a node sends a vote or pre-vote response. */
   voted(seen: Observed, candidate: number, method: string, { voteGranted, term: askedTerm }: VoteResponse): void {
     const lease = this.#heardBy(seen).asked.get(`${method} ${candidate} ${askedTerm}`)?.lease;
     if (!voteGranted || lease === undefined || this.#nowMs >= lease.untilMs) return;
@@ -71,7 +71,7 @@ export class Leases {
     this.#fail('no node votes while in contact with a leader', text);
   }
 
-  /** A leader tells this controller to take over. */
+  /** Called when a leader tells `target` to take over. */
   handsOver(seen: Observed, target: number): void {
     const { driver, stateMachine } = seen.node as ControllerNode;
     const holder = this.#disks.holderOf(target, { membership: stateMachine.membership });
@@ -81,7 +81,7 @@ export class Leases {
     this.#fail('leadership goes only to a node with the whole log', text);
   }
 
-  /** It was not its own fault if it has heard nobody until now. */
+  /** Excuses the node for any lack of contact until now. */
   heldUp(seen: Observed): void {
     this.#heardBy(seen).sinceMs = this.#nowMs;
   }
@@ -90,7 +90,7 @@ export class Leases {
     if (driver.leadership.role !== 'StateLeader') return;
     const heard = this.#heardBy(seen);
     const { electionTicks, tickMs } = this.#ticks;
-    // Each check looks at what came since the one before.
+    // Each quorum check considers the messages received since the previous one.
     const limitMs = (2 * electionTicks + 1) * tickMs;
     const heardAtMs = (id: number): number =>
       id === controllerId ? this.#nowMs : Math.max(heard.sinceMs, heard.atMs.get(id) ?? 0);
@@ -112,15 +112,15 @@ export class Leases {
   ): void {
     const key = `${method} ${from} ${request.term}`;
     const before = heard.asked.get(key);
-    // What it was free to promise when it was asked first may still be on its way to the disk.
+    // A vote that was rightly granted to the first request may still be waiting for the disk.
     if (before !== undefined && before.lease === undefined && this.#nowMs - before.atMs < answerMs) return;
     heard.asked.set(key, { atMs: this.#nowMs, lease: this.#leaseAgainst(seen, heard, from, request) });
   }
 
-  /** Why this node must not vote for the candidate now. */
+  /** Returns the lease, if any, that forbids this node to vote for the candidate now. */
   #leaseAgainst(seen: Observed, heard: Heard, candidate: number, request: VoteRequest): Asked['lease'] {
     const { leaderId, term, role } = (seen.node as ControllerNode).driver.leadership;
-    // Who leads may have asked for the vote that made it leader: that vote may be told again.
+    // The request may be the one that elected the current leader, and that vote may be sent again.
     const isRepeated = candidate === leaderId && request.term <= term;
     if (request.leadershipTransfer || leaderId === 0 || isRepeated) return undefined;
     if (role === 'StateLeader') return { leaderId, term, untilMs: Number.POSITIVE_INFINITY };
@@ -131,7 +131,7 @@ export class Leases {
     return { leaderId, term, untilMs: leader.atMs + leaseMs };
   }
 
-  /** At the slowest. */
+  /** The tick settings on the slowest clock. */
   get #ticks(): { readonly electionTicks: number; readonly tickMs: number } {
     const { electionMs, heartbeatMs, clockDrift } = this.#world.seed;
     return { electionTicks: Math.max(2, Math.round(electionMs / heartbeatMs)), tickMs: heartbeatMs / (1 - clockDrift) };
@@ -154,7 +154,7 @@ export class Leases {
   }
 }
 
-/** A message for a disk that this node had before, or of a leader that was removed as this node has applied it. */
+/** Whether the message targets this node's previous disk, or is from a leader whose removal the node has applied. */
 function isRefused({ node, diskId }: Observed, from: number, envelope: RaftEnvelope | undefined): boolean {
   const { senderDiskId = '', targetDiskId = '' } = envelope ?? {};
   const { membership } = (node as ControllerNode).stateMachine;

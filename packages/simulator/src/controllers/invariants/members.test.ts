@@ -19,7 +19,7 @@ function entryOf(index: number, term: number): Entry {
   return { index: index as LogIndex, term: term as Term, type: 'EntryNormal', data: new Uint8Array(0) };
 }
 
-/** All that is committed was so for long when the leader of `term` promotes the learner. */
+/** All committed entries were committed long before the leader of `term` promotes the learner. */
 function verdict(committed: readonly number[], term: number, leader: Storage, learner: Storage): string | undefined {
   const failed: string[] = [];
   const fail: World['fail'] = (_kind, name) => failed.push(name);
@@ -38,16 +38,16 @@ function verdict(committed: readonly number[], term: number, leader: Storage, le
   return failed[0];
 }
 
-test('a learner that is promoted has what is committed and in the log of the leader that asks', () => {
+test('a promoted learner must have every committed entry that the proposing leader has', () => {
   const lags = 'a promoted learner has caught up';
   const cases: readonly [string, readonly number[], number, Storage, Storage, string | undefined][] = [
-    ['it has all', [1, 1, 2], 2, logOf(1, 1, 2), logOf(1, 1, 2), undefined],
-    ['it lacks one', [1, 1, 2], 2, logOf(1, 1, 2), logOf(1, 1), lags],
+    ['it has every entry', [1, 1, 2], 2, logOf(1, 1, 2), logOf(1, 1, 2), undefined],
+    ['it lacks an entry', [1, 1, 2], 2, logOf(1, 1, 2), logOf(1, 1), lags],
     ['it lacks one that is not durable on the leader yet', [1, 1, 2], 2, logOf(1, 1), logOf(1, 1), lags],
-    ['it lacks one of a successor', [1, 2, 3], 2, logOf(1, 2, 2), logOf(1, 2, 2), undefined],
+    ['it lacks an entry from a later leader', [1, 2, 3], 2, logOf(1, 2, 2), logOf(1, 2, 2), undefined],
     ['it lacks an older one that a successor committed', [1, 2, 4], 3, logOf(1, 3), logOf(1, 3), undefined],
-    ['it lacks one of a deposed leader', [1, 2, 3], 2, logOf(1, 2, 2), logOf(1), lags],
-    ['it has gone on with a successor', [1, 2, 3], 2, logOf(1, 2, 2), logOf(1, 2, 3), undefined],
+    ['it lacks an entry from a deposed leader', [1, 2, 3], 2, logOf(1, 2, 2), logOf(1), lags],
+    ['it already follows a later leader', [1, 2, 3], 2, logOf(1, 2, 2), logOf(1, 2, 3), undefined],
   ];
   for (const [name, committed, term, leader, learner, expected] of cases)
     assert.equal(verdict(committed, term, leader, learner), expected, name);

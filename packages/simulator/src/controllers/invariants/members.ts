@@ -21,9 +21,9 @@ export class Members {
   readonly #reference: Reference;
   readonly #disks: ObservedDisks;
   readonly #history: MemberHistory;
-  /** `id disk` of all that were removed. */
+  /** The removed members, as `id disk`. */
   readonly #removed = new Set<string>();
-  /** By index: when it was first known to be committed. */
+  /** For each index, the time when it was first known to be committed. */
   readonly #committedAtMs: number[] = [];
 
   constructor(world: World, parts: { reference: Reference; disks: ObservedDisks; history: MemberHistory }) {
@@ -33,16 +33,19 @@ export class Members {
     this.#history = parts.history;
   }
 
-  /** The node starts, has applied a change, installed or made a snapshot. */
+  /** Called when a node starts, applies a change, or installs or takes a snapshot. */
   goesBy(seen: Observed, confState: ConfState, index: number): void {
     const expected = this.#reference.configurations.at(index).confState;
-    // One that waits to be added has none.
+    // A node that is waiting to be added has no configuration.
     if (isSameConfState(confState, expected) || index === 0) return;
     const text = `${nameOf(seen)} uses ${describeConfState(confState)} at ${index}, not ${describeConfState(expected)}`;
     this.#fail('the configuration is that of the log', text);
   }
 
-  /** Who has applied its removal leads no more; who is a member knows it, or it would never start an election again. */
+  /**
+   * A leader that has applied its own removal must step down. A member must not consider itself removed, or it would
+   * never campaign again.
+   */
   look(seen: Observed, { driver, memberStatus }: ControllerNode): void {
     if (!membersOf(driver.confState).includes(seen.id) && driver.summary().role === 'StateLeader') {
       this.#fail('a removed leader steps down', `${nameOf(seen)} leads ${describeConfState(driver.confState)}`);
@@ -56,7 +59,7 @@ export class Members {
     );
   }
 
-  /** A leader has begun to write a change of its own term, behind `before` of the same write. */
+  /** Called when a leader starts writing a change of its own term. `before` has the write's earlier entries. */
   proposed(seen: Observed, node: ControllerNode, entry: Entry, before: readonly Entry[]): void {
     this.#world.counts.add('changes of members proposed');
     const { commit } = node.driver.status();
@@ -67,7 +70,7 @@ export class Members {
       const text = `${nameOf(seen)} adds ${entry.index} after ${open.index}, with commit index ${commit}`;
       this.#fail('one uncommitted configuration', text);
     }
-    // Followers may have been faster than this disk: then the change is committed already.
+    // The change is already committed if the followers were faster than the leader's disk.
     if (commit >= entry.index) return;
     const written = before.find(({ index }) => index === commit)?.term;
     const commitTerm = node.storage.term(commit) ?? written ?? this.#reference.termAt(commit);
@@ -78,9 +81,10 @@ export class Members {
   }
 
   /**
-   * A leader asks its core for this change. A learner that is to vote has what was committed some time ago: its last round of
-   * catching up was no longer than an election timeout, and it is looked at with every heartbeat. One that was deposed without
-   * knowing it judges by its own log: what its successors alone have is not owed, since its change cannot be committed.
+   * Called when a leader proposes a change to its core. A promoted learner must have all but the most recently
+   * committed entries, because its last catch-up round took at most an election timeout and is checked at every
+   * heartbeat. A leader that was unknowingly deposed decides from its own log. Its change cannot commit, so the learner
+   * does not need entries that only later leaders have.
    */
   asked(seen: Observed, node: ControllerNode, change: ConfChange): void {
     const { driver, stateMachine } = node;
@@ -95,7 +99,10 @@ export class Members {
     }
   }
 
-  /** The last entry committed some time ago that this leader has: durable, or made in its own term and maybe not durable yet. */
+  /**
+   * Returns the last entry in this leader's log that was committed long enough ago. An entry of the leader's own term
+   * counts even if it is not yet durable there.
+   */
   #committedInLogOf({ storage }: Observed, leaderTerm: number): { index: number; term: number } | undefined {
     const { electionMs, heartbeatMs, clockDrift } = this.#world.seed;
     const waitMs = (electionMs + 2 * heartbeatMs) / (1 - clockDrift);
@@ -108,7 +115,10 @@ export class Members {
     return undefined;
   }
 
-  /** It goes by what it has applied; of what follows in its log it may have one change alone, or its majority is too old. */
+  /**
+   * A new leader uses the configuration that it has applied. With more than one unapplied change in its log, its
+   * majority would be too stale.
+   */
   elected(seen: Observed, node: ControllerNode): void {
     const { appliedIndex } = node.stateMachine;
     const open = entriesBehind(node, appliedIndex).filter(({ type }) => type !== 'EntryNormal');
@@ -119,7 +129,7 @@ export class Members {
     this.#fail('a leader has at most one configuration left to apply', text);
   }
 
-  /** An entry is committed. */
+  /** Called when an entry is committed. */
   committed({ index, type }: Entry): void {
     this.#committedAtMs[index] = this.#world.scheduler.time.nowMs;
     if (type === 'EntryNormal') return;
@@ -159,7 +169,7 @@ export class Members {
   }
 }
 
-/** What is durable on the node. */
+/** The node's durable entries after `index`. */
 function entriesBehind({ storage }: ControllerNode, index: number): readonly Entry[] {
   const from = Math.max(index + 1, storage.firstIndex()) as LogIndex;
   const to = (storage.lastIndex() + 1) as LogIndex;

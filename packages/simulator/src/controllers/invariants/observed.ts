@@ -14,28 +14,28 @@ export type Storage = ControllerNode['storage'];
 export interface Observed {
   readonly id: number;
   readonly diskId: string;
-  /** Undefined while it is down. */
+  /** Undefined while the node is down. */
   node: ControllerNode | undefined;
   process: SimProcess | undefined;
-  /** Of the present life, or the last one: what is durable, and counts in good faith when the disk is gone. */
+  /** The durable state of the current or last incarnation. It still counts after the disk is lost. */
   storage: Storage;
-  /** Writes that a crash finds under way. */
+  /** The in-flight writes, which a crash would interrupt. */
   writing: readonly StorageWrite[] | undefined;
   appliedIndex: number;
   commit: number;
   leads: boolean;
   electedAtCommit: number;
-  /** Highest term in a message of this node. */
+  /** The highest term that this node has sent. */
   spokenTerm: number;
 }
 
-/** What a life has left on its disk. */
+/** What an incarnation left on its disk. */
 export type EarlierLife = Pick<Observed, 'storage' | 'writing'>;
 
-/** All disks that ever ran. */
+/** Every disk that a node has ever run on. */
 export class ObservedDisks {
   readonly #bySeat = new Map<number, Observed[]>();
-  /** Those that run. */
+  /** The disks of running nodes. */
   readonly #running = new Map<number, Observed>();
 
   get running(): Iterable<Observed> {
@@ -46,12 +46,12 @@ export class ObservedDisks {
     return [...this.#bySeat.values()].flat();
   }
 
-  /** Undefined while it is down, or starting. */
+  /** Undefined while the node is down or starting. */
   runningAt(id: number): Observed | undefined {
     return this.#running.get(id);
   }
 
-  /** A life begins. Also what was seen of the disk before, if it is not new. */
+  /** Records a new incarnation. Also returns the disk's previous state, unless the disk is new. */
   started(
     node: ControllerNode,
     process: SimProcess,
@@ -80,7 +80,7 @@ export class ObservedDisks {
     this.#running.delete(id);
   }
 
-  /** The disk that counts under this id; for a first voter whose disk is not agreed on yet, the one that it began with. */
+  /** The disk that counts for this ID. For an initial voter with no committed disk ID, that is its first disk. */
   holderOf(id: number, { membership }: Pick<Configuration, 'membership'>): Observed | undefined {
     const agreed = membership.members.find(({ controllerId }) => controllerId === id)?.diskId ?? '';
     const disks = this.#bySeat.get(id) ?? [];
@@ -104,12 +104,12 @@ function newObserved(id: number, diskId: string, storage: Storage): Observed {
   };
 }
 
-/** What is durable, as this life knows. */
+/** The durable hard state, according to this incarnation. */
 export function hardStateOf({ storage }: Observed): HardState {
   return storage.initialState().hardState;
 }
 
-/** Whether this entry, or a snapshot that covers it, is durable there. */
+/** Whether this entry, or a snapshot that covers it, is durable in `storage`. */
 export function hasEntry(
   storage: Storage,
   { index, term }: { readonly index: number; readonly term: number },
@@ -117,7 +117,7 @@ export function hasEntry(
   return storage.currentSnapshot().index >= index || storage.term(index as LogIndex) === term;
 }
 
-/** `controller 3`, and which disk of it. */
+/** Names the controller and its disk. */
 export function nameOf({ id, diskId }: Observed): string {
   return `controller ${id} (disk ${diskId.slice(0, 4)})`;
 }

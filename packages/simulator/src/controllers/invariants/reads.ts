@@ -7,7 +7,7 @@ import { isBlocking } from '../quorums.ts';
 import type { World } from '../world.ts';
 import { hardStateOf, nameOf, type Observed, type ObservedDisks } from './observed.ts';
 
-/** Puts itself before the reads of this life. */
+/** Intercepts the reads of this incarnation. */
 export function watchReads(world: World, disks: ObservedDisks, seen: Observed, node: ControllerNode): void {
   const { driver, reads, stateMachine } = node;
   const { process } = seen;

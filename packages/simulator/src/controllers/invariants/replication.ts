@@ -24,15 +24,15 @@ export class Replication {
   readonly #world: World;
   readonly #reference: Reference;
   readonly #disks: ObservedDisks;
-  /** (term, index) -> the entry's content, and the term of the one before. */
+  /** (term, index) -> the entry's content and the previous entry's term. */
   readonly #entries = new Map<string, { readonly data: Uint8Array; readonly previousTerm: number | undefined }>();
-  /** (term, index) -> position of the configuration that its leader went by. */
+  /** (term, index) -> the position of the configuration that the entry's leader used. */
   readonly #appendedUnder = new Map<string, number>();
 
-  /** The places at which a log has begun, the newest last. */
+  /** The history of each log's first index, newest last. */
   readonly #begins = new WeakMap<Storage, { readonly firstIndex: number; readonly sinceMs: number }[]>();
 
-  /** Where the log ended before entries of a later leader, up to this term, took the place of its end. */
+  /** Where each log ended before a later leader's entries, up to `term`, replaced its tail. */
   readonly #cuts = new WeakMap<Storage, { readonly term: number; readonly end: number }[]>();
 
   constructor(world: World, reference: Reference, disks: ObservedDisks) {
@@ -66,16 +66,16 @@ export class Replication {
   }
 
   /**
-   * What an answer of this term may acknowledge. An entry and what a later leader puts in its place may become durable
-   * together: the answers to both leave then. The first is as true as if the disk had been faster: it is of a term that was
-   * over when the later leader got this node's vote, and it counts in that term only.
+   * The highest index that a response in this term may acknowledge. An entry and a later leader's replacement for it
+   * can become durable together, and both responses are then sent. The first is as valid as it would be with a faster
+   * disk: it counts only in its own term, which was over once the later leader had this node's vote.
    */
   #durableEnd(storage: Storage, term: number): number {
     const cuts = (this.#cuts.get(storage) ?? []).filter((cut) => term < cut.term);
     return Math.max(storage.lastIndex(), ...cuts.map(({ end }) => end));
   }
 
-  /** Writes have become durable together, on a log that ended at `end`. */
+  /** Called when writes become durable together. The log previously ended at `end`. */
   persisted(storage: Storage, writes: readonly StorageWrite[], end: number): void {
     let last = end;
     for (const { entries, snapshot } of writes) {
@@ -89,7 +89,10 @@ export class Replication {
     }
   }
 
-  /** Where the log began an election timeout ago, or later: answers to what came before a snapshot may leave after it. */
+  /**
+   * The log's lowest first index within the last election timeout. A request that arrived before a snapshot may get its
+   * response after it.
+   */
   #firstIndexOf(storage: Storage): number {
     const nowMs = this.#world.scheduler.time.nowMs;
     const firstIndex = storage.firstIndex();
@@ -109,7 +112,7 @@ export class Replication {
     this.#firstIndexOf(seen.storage);
   }
 
-  /** The state machine went on, by an entry or a snapshot. */
+  /** Called when the state machine has applied an entry or a snapshot. */
   moved(seen: Observed, node: ControllerNode): void {
     const { appliedIndex } = node.stateMachine;
     if (appliedIndex <= seen.appliedIndex) {
@@ -118,7 +121,7 @@ export class Replication {
     seen.appliedIndex = appliedIndex;
   }
 
-  /** A leader has begun to write this entry of its own term. */
+  /** Called when a leader starts writing an entry of its own term. */
   appendedByLeader(node: ControllerNode, { index, term }: Entry): void {
     const { configurations } = this.#reference;
     const key = entryKey(term, index);
@@ -127,7 +130,7 @@ export class Replication {
     }
   }
 
-  /** `term`: of the node that first knows it. */
+  /** `term` is the current term of the first node to learn of the commit. */
   committed(entry: Entry, term: number): void {
     const { configurations } = this.#reference;
     const newest = configurations.positionAt(entry.index - 1);
@@ -154,7 +157,7 @@ export class Replication {
     return holders.map(nameOf).join(', ') || 'no disk';
   }
 
-  /** Log matching: an entry's index and term name its content and, through the term before it, all that precedes it. */
+  /** Log matching: index and term determine an entry's content and, through the previous term, all earlier entries. */
   wrote(seen: Observed, storage: Storage, { entries }: StorageWrite, isLast: boolean): void {
     for (const [position, entry] of entries.entries()) {
       const before = entries[position - 1]?.term;

@@ -27,7 +27,9 @@ const permanentRules: readonly AclRule[] = [
   ...guestGrants.map((grant) => allow(eve.principal, grant, bob.host)),
 ];
 
-/** The rules that allow ann and bob everything. Those of bob name his address, which the gateway must therefore forward. */
+/**
+ * The rules that allow ann and bob everything. Those of bob name his address, which the gateway must therefore forward.
+ */
 const broadRules = guestGrants.flatMap((grant) => [allow(ann.principal, grant), allow(bob.principal, grant, bob.host)]);
 const denyRules = broadRules.map((rule) => ({ ...narrowed(rule, 'a'), allow: false }));
 const changingRules = [...broadRules, ...denyRules, ...broadRules.map((rule) => narrowed(rule, 'b'))];
@@ -44,7 +46,9 @@ export class AclOperator {
     this.#admin = openClient(world, clientNumberOf('acl operator'), true).admin;
   }
 
-  /** Creates the first ACLs at the controllers, because no client is allowed anything yet, and then the guests' topics. */
+  /**
+   * Creates the first ACLs at the controllers, because no client is allowed anything yet, and then the guests' topics.
+   */
   async prepare(): Promise<void> {
     const world = this.#world;
     const { controllers, replicationFactor } = world.seed;

@@ -1,7 +1,7 @@
 /**
- * What a guest can do during a visit. Each activity reports what it achieves to the ledger, and continues until the visit
- * ends or a call fails. Some use the production client. The others call RPCs directly, as a foreign client would, and
- * always send the header in which a gateway would forward the workload's principal.
+ * What a guest can do during a visit. Each activity reports what it achieves to the ledger, and continues until the
+ * visit ends or a call fails. Some use the production client. The others call RPCs directly, as a foreign client would,
+ * and always send the header in which a gateway would forward the workload's principal.
  */
 import { createClient } from '@connectrpc/connect';
 import type { Client, Consumer } from '@fleetmq/client';
@@ -23,7 +23,7 @@ export interface Visit extends Actor {
   readonly transactionalId: string;
   readonly token: string | undefined;
   readonly client: Client;
-  /** Leads to the gateway, or to a listener of the topic's leader. */
+  /** Connects to the gateway, or to a listener of the topic's leader. */
   readonly transport: LaneTransport;
   /** Aborts when the visit ends. */
   readonly signal: AbortSignal;
@@ -103,7 +103,7 @@ async function transact(visit: Visit): Promise<void> {
   const producer = client.transactionalProducer({ ...timeouts, transactionalId, transactionTimeoutMs: 4_000 });
   while (!visit.signal.aborted) {
     await producer.transaction(async (transaction) => {
-      // The pauses let a permission go away in the middle of the transaction.
+      // The pauses allow a permission to be revoked in the middle of the transaction.
       for (let count = 0; count < 2; count++, await visit.pause()) {
         const write = ledger.sends(visit, topic, transactionalId);
         await transaction.send(topic, write.value);

@@ -1,6 +1,6 @@
 /**
- * The identities of a secured run. There is no TLS, so a caller's address determines the certificate that a listener sees.
- * All clients of the ordinary workload share one principal. Guests have their own, and their own resources.
+ * The identities of a secured run. There is no TLS, so a caller's address determines the certificate that a listener
+ * sees. All clients of the ordinary workload share one principal. Guests have their own, and their own resources.
  */
 import type { Grant } from '@fleetmq/metadata';
 import type { NodeIdentity, PeerConnection } from '@fleetmq/shared/runtime';
@@ -24,7 +24,7 @@ export const workloadPrincipal = 'User:CN=workload';
 export const prefixes = { topic: 'vault-', group: 'club-', transactional_id: 'desk-' } as const;
 export const guestTopics: readonly string[] = [`${prefixes.topic}a`, `${prefixes.topic}b`];
 
-/** All that a guest can be allowed to do. */
+/** Every permission that a guest can be granted. */
 export const guestGrants: readonly Grant[] = [
   { operation: 'READ', resourceType: 'topic', resourceName: prefixes.topic, prefixed: true },
   { operation: 'WRITE', resourceType: 'topic', resourceName: prefixes.topic, prefixed: true },
@@ -44,7 +44,7 @@ export const browser: Guest = {
 };
 export const guests: readonly Guest[] = [ann, bob, eve, browser];
 
-/** Later than any clock jump reaches. */
+/** Far enough in the future that no clock jump reaches it. */
 const certificateExpiresAtMs = wallStartMs + 365 * 86_400_000;
 
 /** Returns the `connectionOf` of one run. Connections are reused, as real ones are, because the gate caches by them. */

@@ -1,7 +1,7 @@
 /**
  * Checks that guests achieve only what they were allowed to. ACL changes reach the nodes at different times, and a node
- * that is cut off rightly keeps its old ones. An access is therefore legitimate if any broker or the gateway had ACLs that
- * allow it at some time since it can have begun. For a record, that is no earlier than when it was sent.
+ * that is cut off rightly keeps its old ones. An access is therefore legitimate if any broker or the gateway had ACLs
+ * that allow it at some time since it can have begun. For a record, that is no earlier than when it was sent.
  *
  * The rules are evaluated here, without the code under test.
  */
@@ -21,7 +21,7 @@ export interface SecuredParts {
   readonly reference: Reference;
 }
 
-/** A guest with its credentials of the moment. */
+/** A guest with its current credentials. */
 export interface Actor {
   readonly guest: Guest;
   /** The ID of its token, if it has one. */

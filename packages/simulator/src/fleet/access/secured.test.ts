@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { runFleet } from '../run.ts';
 import { secured } from '../seed.ts';
 
-test('a secured seed serves and denies guests while ACLs change, and is the same when it is run again', async () => {
+test('a secured seed serves and denies guests while ACLs change, and is deterministic', async () => {
   const options = { seed: 1, fixed: { ...secured, faultsMs: 10_000 } };
   const { failure, counts, traceHash } = await runFleet(options);
   assert.equal(failure, undefined, JSON.stringify(failure));

@@ -1,6 +1,7 @@
 /**
- * What a secured run adds to the fleet's workload. During the faults, guests make random visits while an operator changes
- * their ACLs, and a feeder keeps writing to their topics. After healing, every activity must work for allowed guests.
+ * What a secured run adds to the fleet's workload. During the faults, guests make random visits while an operator
+ * changes their ACLs, and a feeder keeps writing to their topics. After healing, every activity must work for allowed
+ * guests.
  */
 import type { Random } from '@fleetmq/shared';
 import type { Phase } from '../checks/convergence.ts';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { runFleet } from '../run.ts';
 import { backup, unchanged } from '../seed.ts';
 
-test('a backup seed uploads, expires and restores, and is the same when it is run again', async () => {
+test('a backup seed uploads, expires and restores, and is deterministic', async () => {
   const drawn = backup(1);
   const fixed = {
     ...drawn,

@@ -56,7 +56,10 @@ export async function restoreDisasters(
   if (restored !== undefined) judge.judge(restored, { ...expected, name: `${expected.name}, in a second cluster` });
 }
 
-/** Undefined stands for the end of the backup. Times just after a point or at a commit marker are the likeliest to split a transaction. */
+/**
+ * Undefined stands for the end of the backup. Times just after a point or at a commit marker are the likeliest to split
+ * a transaction.
+ */
 function timesOf(
   { history, newest }: ClusterBackup,
   { reportedMs, atMs }: Disaster,

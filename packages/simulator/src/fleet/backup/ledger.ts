@@ -51,7 +51,7 @@ export class Ledger {
   readonly #world: FleetWorld;
   readonly #seats: readonly BrokerSeat[];
   readonly #reference: Reference;
-  /** Each broker's turns at the last look. */
+  /** Each broker's turn count at the last check. */
   readonly #turns: number[] = [];
   #version = 0;
 

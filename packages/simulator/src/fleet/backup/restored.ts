@@ -1,6 +1,7 @@
 /**
  * Judges what a restore has produced against the ledger of the original cluster. It knows nothing of how a cut is
- * found: a transaction has committed if its coordinator's log says so, and is restored if any of its records is visible.
+ * found: a transaction has committed if its coordinator's log says so, and is restored if any of its records is
+ * visible.
  */
 import { decodeGroupRecord, decodeTransactionRecord } from '@fleetmq/coordinator';
 import type { RestorePlan } from '@fleetmq/gen/broker/archive';
@@ -177,7 +178,10 @@ function pairOf(log: LedgerLog, { logs, plan }: Restored, fail: (name: string, t
   return { log, startOffset, endOffset: Number(range?.endOffset ?? 0), visible };
 }
 
-/** Returns the offsets that took effect, in order. A transaction's offset directly precedes the removal of its staged one. */
+/**
+ * Returns the offsets that took effect, in order. A transaction's offset directly precedes the removal of its staged
+ * one.
+ */
 export function offsetCommits(ledger: Ledger): OffsetCommit[] {
   const staged = new Map<string, string>();
   return framesOfTopic(ledger, groupsTopic).flatMap(({ records, committedAtMs }) => {

@@ -1,6 +1,6 @@
 /**
- * An object store in memory. Requests are slow, fail, and meet outages. A write takes effect independently of its
- * response, so it may succeed although it has failed, and may land long after its broker was killed or deposed.
+ * An in-memory object store with slow requests, failures and outages. A write takes effect independently of its
+ * response, so it may be applied despite an error, and may land long after its broker was killed or deposed.
  */
 import type { ListOptions, ObjectStore, StoredObject } from '@fleetmq/broker/sim';
 import { concatBytes, DomainError, type Random } from '@fleetmq/shared';

@@ -40,7 +40,7 @@ const slewRatio = 0.05;
 export class BackupWatch implements StoreWatcher {
   readonly ledger: Ledger;
   readonly disasters: Disaster[] = [];
-  /** Every point that has been stored, with the true time of that. */
+  /** Every stored point, with the true time at which it was stored. */
   readonly points: (PointName & { readonly storedAtMs: number })[] = [];
   readonly #world: FleetWorld;
   readonly #parts: BackupParts;

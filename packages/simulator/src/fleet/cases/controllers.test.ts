@@ -1,4 +1,4 @@
-/** Defects that other systems had (docs/internals/named-cases.md): what controllers answer while their leaders change. */
+/** Bugs from other systems (docs/internals/named-cases.md): controller reads during leader changes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isDomainError } from '@fleetmq/shared';
@@ -6,22 +6,22 @@ import type { Seat } from '../../controllers/seat.ts';
 import { play } from '../../testing/play.ts';
 import type { Stage } from '../stage.ts';
 
-test('J22: a leader is paused with a read in hand, leaders change, it resumes: no answer is older than a finished write', async () => {
+test('J22: a paused controller leader that resumes after being deposed serves no stale read', async () => {
   await play(async (stage) => {
     for (let round = 1; round <= 6; round++) {
       const old = await leaderBut(stage, undefined);
       const { reads } = old.node;
-      /** Undefined: it was refused. */
+      /** Resolves with undefined if the read is rejected. */
       const read = (): Promise<number | undefined> =>
         reads.read().catch((error: unknown) => {
           if (!isDomainError(error)) throw error;
           return undefined;
         });
-      // Its question has left; most of the answers will find it paused, and wait for it.
+      // The leader requests confirmation of this read, and most responses queue up while it is paused.
       void read();
       await stage.pass(round / 2);
       stage.pauseController(old.seat);
-      // The first that it takes when it goes on, before it hears of another leader.
+      // On resuming, it handles these reads first, before it learns of the new leader.
       const late: Promise<number | undefined>[] = [];
       for (let i = 0; i < 3; i++) old.process.after(0, () => late.push(read()));
       await stage.pass(1);
@@ -42,7 +42,7 @@ test('J22: a leader is paused with a read in hand, leaders change, it resumes: n
   });
 });
 
-/** Who leads and is not this controller. */
+/** Waits for a leader other than `other`. */
 async function leaderBut(stage: Stage, other: Seat | undefined) {
   const find = () => stage.controllers.find((seat) => seat !== other && seat.life?.node?.leadership.isReady === true);
   await stage.until('a controller leads', () => find() !== undefined);

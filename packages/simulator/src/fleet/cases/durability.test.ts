@@ -1,4 +1,4 @@
-/** Defects that other systems had (docs/internals/named-cases.md): nodes that die, in turn or all at once, while clients write. */
+/** Bugs from other systems (docs/internals/named-cases.md): nodes die in turn or together while clients write. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Seat } from '../../controllers/seat.ts';
@@ -9,12 +9,12 @@ import { addressesOfBroker } from '../world.ts';
 
 const all = [1, 2, 3, 4, 5];
 
-test('J2: the last in-sync replica comes back from a power loss with a shorter log, and nobody is cut to it', async () => {
+test('J2: no replica truncates when the last in-sync replica returns from a power loss with a shorter log', async () => {
   await play(async (stage) => {
     const last = stage.leader;
     const others = stage.followers;
     await stage.until('records are committed', () => stage.committedEnd > 50);
-    // What the others have by now is not durable on the leader, and never will be.
+    // From now on, the records that the followers receive never become durable on the leader.
     Object.assign(stage.broker(last).disk, { syncMs: 60_000 });
     const longest = () => Math.max(...others.map((id) => stage.logOf(id)?.durableEndOffset ?? 0));
     await stage.until('the others have more', () => longest() > (stage.logOf(last)?.durableEndOffset ?? 0));
@@ -32,7 +32,7 @@ test('J2: the last in-sync replica comes back from a power loss with a shorter l
   });
 });
 
-test('J3: all nodes are killed in turn and started again: the topic is there and takes writes', async () => {
+test('J3: a topic still exists and accepts writes after all nodes are killed in turn and restarted', async () => {
   await play(async (stage) => {
     const { topicId } = stage.partition;
     for (const id of [1, 2, 3]) {
@@ -48,7 +48,7 @@ test('J3: all nodes are killed in turn and started again: the topic is there and
   });
 });
 
-test('J4: all nodes lose their power while clients write, again and again: nothing acknowledged is lost', async () => {
+test('J4: no acknowledged record is lost when all nodes repeatedly lose power during writes', async () => {
   const counts = await play(async (stage) => {
     for (let round = 0; round < 4; round++) {
       const end = stage.committedEnd;
@@ -63,7 +63,7 @@ test('J4: all nodes lose their power while clients write, again and again: nothi
   assert.ok(counts.get('records acknowledged: all') > 100);
 });
 
-test('J5: five replicas, two paused and one without power, then two others paused: there is one history', async () => {
+test('J5: five replicas share one history when one loses power and the others are paused in pairs', async () => {
   await play(
     async (stage) => {
       const { leader } = stage;
@@ -85,7 +85,7 @@ test('J5: five replicas, two paused and one without power, then two others pause
   );
 });
 
-test('J7: the snapshots of one controller are damaged, and all restart: no log is taken for an orphan, and the quorum stays', async () => {
+test('J7: a full restart with corrupt snapshots on one controller orphans no log and keeps the quorum', async () => {
   const snapshots = /^raft\/snapshots\/.*\.snapshot$/;
   await play(
     async (stage) => {
@@ -115,7 +115,7 @@ test('J7: the snapshots of one controller are damaged, and all restart: no log i
   );
 });
 
-test('J8: of five brokers one is cut off, three are killed, one is taken out of the replicas: nothing acknowledged is lost', async () => {
+test('J8: no acknowledged record is lost when one of five replicas is isolated, three are killed and one is removed', async () => {
   await play(
     async (stage) => {
       await grow(stage);
@@ -137,13 +137,13 @@ test('J8: of five brokers one is cut off, three are killed, one is taken out of 
   );
 });
 
-/** Clients write on. */
+/** Waits until more records are committed. */
 async function grow(stage: Stage): Promise<void> {
   const end = stage.committedEnd;
   await stage.until('more records are committed', () => stage.committedEnd > end + 20);
 }
 
-/** The broker's disk fails until its log of the first partition has. */
+/** Fails the broker's disk until its log of the first partition has failed. */
 async function failLog(stage: Stage, id: number): Promise<void> {
   const { disk } = stage.broker(id);
   disk.failureRate = 1;
@@ -153,7 +153,7 @@ async function failLog(stage: Stage, id: number): Promise<void> {
 
 for (const isKilled of [false, true]) {
   const what = isKilled ? 'killed' : 'cut off';
-  test(`a leader whose log is dead gives way to the eligible replica, which was ${what} meanwhile`, async () => {
+  test(`a leader whose log has failed yields to the eligible replica, which was ${what} meanwhile`, async () => {
     const options = { replicationFactor: 2, minInsyncReplicas: 2, sendEveryMs: 300 };
     await play(async (stage) => {
       const { leader } = stage;
@@ -172,7 +172,7 @@ for (const isKilled of [false, true]) {
   });
 }
 
-test('P25: of three in-sync replicas the logs of the first two fail together: the third one leads', async () => {
+test('P25: the third in-sync replica becomes leader when the logs of the first two fail together', async () => {
   await play(async (stage) => {
     const [first, second, third] = stage.partition.replicas as readonly number[] as [number, number, number];
     await grow(stage);
@@ -182,7 +182,7 @@ test('P25: of three in-sync replicas the logs of the first two fail together: th
   });
 });
 
-test('P14: a replica that is eligible, and has not heard of it, keeps its failed log', async () => {
+test('P14: a replica that does not yet know it is eligible keeps its failed log', async () => {
   await play(
     async (stage) => {
       const [unaware, other] = stage.followers as [number, number];

@@ -1,4 +1,4 @@
-/** Defects that other systems had (docs/internals/named-cases.md): what clients see over time, with faults of a few kinds or none. */
+/** Bugs from other systems (docs/internals/named-cases.md): what clients observe over time, with few or no faults. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { play } from '../../testing/play.ts';
@@ -11,13 +11,13 @@ test('J10: brokers are paused and killed, and all readers see one value at each 
   assert.ok(counts.get('leaders elected') > 0 && counts.get('records read') > 500);
 });
 
-test('J11: brokers and controllers are killed while replicas move: every acknowledged record is read', async () => {
+test('J11: every acknowledged record is read when brokers and controllers are killed during reassignments', async () => {
   const fleetFaults = ['kill', 'controller-kill', 'reassign', 'reassign'] as const;
   const counts = await play(undefined, { ...faultsOften, brokers: 4, fleetFaults });
   assert.ok(counts.get('partitions moved') > 0 && counts.get('history: acknowledged') > 200);
 });
 
-test('J19: nothing happens for a long time, then little: no leader moves, nobody leaves, no reader stands still', async () => {
+test('J19: a long quiet period changes no leader or ISR, and a light fault after it stops no consumer', async () => {
   const counts = await play(
     async (stage) => {
       const { leaderEpoch, partitionEpoch } = stage.partition;
@@ -33,12 +33,12 @@ test('J19: nothing happens for a long time, then little: no leader moves, nobody
   assert.equal(counts.entries().filter(([name]) => name.startsWith('consumer ended')).length, 0);
 });
 
-test('J29: batches whose time is over while their requests are under way do not turn up elsewhere', async () => {
+test('J29: batches that time out while in flight do not appear in another partition', async () => {
   const counts = await play(
     async (stage) => {
       await stage.pass(2_000);
       stage.muteForProducers();
-      // Longer than a producer tries.
+      // This exceeds the producers' delivery timeout.
       await stage.pass(17_000);
       stage.reconnect();
       await stage.pass(2_000);

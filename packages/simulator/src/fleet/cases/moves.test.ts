@@ -1,10 +1,10 @@
-/** Replicas that move away and come back, and partitions that come late. */
+/** Replicas that are reassigned away and back, and partitions that are added late. */
 import { test } from 'node:test';
 import { play } from '../../testing/play.ts';
 
 const controllers = [1, 2, 3];
 
-test('a replica that was removed and added again while it was away counts with its new log alone', async () => {
+test('a replica that was removed and added again while unreachable counts only with its new log', async () => {
   await play(
     async (stage) => {
       const { leader } = stage;
@@ -17,7 +17,7 @@ test('a replica that was removed and added again while it was away counts with i
         await stage.until(`it moves to broker ${other}`, () => stage.partition.replicas.some((id) => id === other));
         if (other === spare) await stage.until('it has moved', () => stage.partition.move === undefined);
       }
-      // It hears its leader before the controllers, who will have it remove what it has.
+      // The broker reaches its leader before the controllers, whose metadata will make it delete its old log.
       stage.reconnect();
       stage.cutOff(away, controllers);
       await stage.pass(12_000);
@@ -30,14 +30,14 @@ test('a replica that was removed and added again while it was away counts with i
   );
 });
 
-test('a partition that is added when all is healed has to take writes, too', async () => {
+test('a partition that is added after healing also accepts writes', async () => {
   await play(
     async (stage) => {
       const { leader } = stage;
       stage.pause(leader);
       await stage.pass(500);
       stage.resume(leader);
-      // The script is over before it is there.
+      // The script ends before the partition exists.
       stage.operator.addPartitions(2);
     },
     { partitions: 2, firstPartitions: 1 },

@@ -23,28 +23,28 @@ interface CommittedFrame {
 
 const segmentName = /\/(\d{20})\.log$/;
 
-/** Of one partition. */
+/** The committed log of one partition. */
 export class CommittedLog {
   readonly #frames = new Map<number, CommittedFrame>();
-  /** Who has sent them, by their first offset; of a compacted log. */
+  /** For a compacted log: each batch's producer and sequence, by base offset. */
   readonly #batches = new Map<number, string>();
   readonly #counts: Counts;
   #end = 0;
-  /** Below `#end`, what no replica had any more when it was compared: others may have it still. */
+  /** Ranges below `#end` that were already deleted on the replicas compared so far. Others may still have them. */
   readonly #unknown: { readonly from: number; readonly to: number }[] = [];
-  /** The highest watermark that a leader has had. */
+  /** The greatest high watermark that any leader has had. */
   highWatermark = 0;
 
   constructor(counts: Counts) {
     this.#counts = counts;
   }
 
-  /** How much of it is known by its bytes. */
+  /** The offset up to which the log's bytes are known. */
   get end(): number {
     return this.#end;
   }
 
-  /** When the newest record of these offsets was made, in the time of the run; infinity: not known of all of them. */
+  /** The virtual time at which the newest record in this range was created, or infinity if any time is unknown. */
   madeAtMs(from: number, to: number): number {
     let newestMs = Number.NEGATIVE_INFINITY;
     for (let offset = from; offset < to; ) {
@@ -57,9 +57,9 @@ export class CommittedLog {
   }
 
   /**
-   * Compares what a replica has on its disk from `from` up to its watermark. Returns where the next comparison begins, or
-   * what is wrong. Damaged frames are left out if `isDamaged`: they are the business of who reads them. If `isCompacted`, frames
-   * that have all of their records are compared alone.
+   * Compares a replica's stored frames from `from` up to its high watermark. Returns the offset at which to resume, or
+   * a description of the mismatch. With `isDamaged`, it stops at a corrupt frame, which the broker must detect on
+   * reading. With `isCompacted`, it compares only frames that still have all their records.
    */
   compare(
     replica: Replica,
@@ -72,7 +72,7 @@ export class CommittedLog {
     let compared = from;
     let next: number | undefined;
     for (const path of segmentsOf(memory, replica, from)) {
-      // One that takes the place of several is there before the others go.
+      // A merged segment appears before the segments that it replaces are deleted.
       if (isCompacted && startOfSegment(path) < (next ?? 0)) continue;
       if (next !== undefined && next !== startOfSegment(path)) {
         return isDamaged ? compared : `a segment begins at ${startOfSegment(path)}, the one before it ends at ${next}`;
@@ -87,7 +87,7 @@ export class CommittedLog {
         next = endOffset;
         if (baseOffset < from) continue;
         const crc = nodeChecksum.crc32(cursor.bytes.subarray(cursor.start, cursor.end));
-        // Markers of transactions have no records.
+        // Transaction markers have no records.
         const isWhole = !isCompacted || recordCount === endOffset - baseOffset;
         if (!isWhole) this.#counts.add('compacted batches seen');
         const frame = { endOffset, leaderEpoch, crc, madeAtMs: madeAtMsOf(cursor) };
@@ -117,7 +117,7 @@ export class CommittedLog {
   }
 }
 
-/** Files of a replica's log that may reach above `from`, in order. */
+/** The paths of a replica's segments that may extend past `from`, in order. */
 export function segmentsOf(
   memory: MemoryDisk,
   replica: Pick<Replica, 'topicId' | 'partition'>,
@@ -138,7 +138,7 @@ export function* recordsOf(
 ): Generator<RecordView, void, undefined> {
   let next = 0;
   for (const path of segmentsOf(memory, replica)) {
-    // One that takes the place of several is there before the others go.
+    // A merged segment appears before the segments that it replaces are deleted.
     if (startOfSegment(path) < next) continue;
     const cursor = new FrameCursor(storedSegment(memory, path));
     while (cursor.next() === 'frame') {
@@ -149,7 +149,10 @@ export function* recordsOf(
   }
 }
 
-/** By the clock of its producer, which is right. Infinity where a broker has made the batch: its clock is what is tested. */
+/**
+ * The batch's creation time by its producer's clock, which is correct. Returns infinity for a batch that a broker
+ * built, because the broker's clock is under test.
+ */
 function madeAtMsOf({ bytes, batchStart, end }: FrameCursor): number {
   const { producerId, attributes, maxTimestampMs } = readBatchHeader(bytes, batchStart, end);
   const isOfProducer = producerId !== 0n && (attributes & attribute.control) === 0 && maxTimestampMs > 0;

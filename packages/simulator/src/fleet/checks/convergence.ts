@@ -21,10 +21,10 @@ import type { FleetInvariants } from './invariants.ts';
 
 export interface Phase {
   readonly name: string;
-  /** Since the end of the faults. */
+  /** Measured from the end of the faults. */
   readonly withinMs: number;
   begin(): void;
-  /** What is not well yet. */
+  /** Describes the first unmet condition. */
   wants(): string | undefined;
 }
 
@@ -36,18 +36,18 @@ export interface ConvergenceParts {
   readonly keyedCaller: KeyedCaller | undefined;
   readonly transactors: readonly { readonly isIdle: boolean }[];
   readonly remade: RemadeTopic | undefined;
-  /** Groups read it, too. */
+  /** The groups also consume this topic. */
   readonly lateTopic: LateTopic | undefined;
-  /** Those that have members. */
+  /** The groups that have members. */
   readonly groups: readonly GroupLedger[];
   readonly consumer: SimConsumer;
   readonly direct: SimConsumer;
   readonly deletions: Deletions;
-  /** Of what members make; undefined: nothing. */
+  /** Reads the members' output topic. Undefined if there is none. */
   readonly output: SimConsumer | undefined;
-  /** Undefined: the controllers' members stay the same. */
+  /** Undefined if the controller quorum does not change. */
   readonly controllerChanges: ControllerChanges | undefined;
-  /** Undefined: no move has a bound. */
+  /** Undefined if no reassignment is throttled. */
   readonly moveTrial: MoveTrial | undefined;
 }
 
@@ -128,7 +128,7 @@ export class Convergence {
     ];
   }
 
-  /** Of what most seeds do not have. */
+  /** The phases that only a few seeds have. */
   #phasesOfFew(withinMs: number): readonly Phase[] {
     const { controllerChanges, moveTrial } = this.#parts;
     const phases: Phase[] = [];
@@ -151,7 +151,7 @@ export class Convergence {
     return this.#partitions().filter(({ topic }) => topic === topicName);
   }
 
-  /** To partitions that nobody has begun to write to: what an operator asked for before may add some now. */
+  /** Starts a write to each partition that has none yet. An earlier operator request may still add partitions. */
   #writeToNew(written: Map<number, boolean>): void {
     for (const each of this.#ofLoad()) {
       if (written.has(each.partition)) continue;
@@ -179,7 +179,10 @@ export class Convergence {
     }
   }
 
-  /** Until nothing was committed meanwhile: members may still work on inputs that retention has taken, and that nobody has waited for. */
+  /**
+   * Rereads the output until no commit happens during a read. Members may still be processing inputs that retention has
+   * deleted, which no earlier phase waited for.
+   */
   async #readOutput(output: SimConsumer): Promise<void> {
     const commits = (): number => this.#parts.groups.reduce((sum, { answeredCommits }) => sum + answeredCommits, 0);
     let before: number;
@@ -189,7 +192,7 @@ export class Convergence {
     } while (commits() !== before);
   }
 
-  /** Starts brokers again that have dead logs, once: they would come back by themselves, but some of them only after a minute. */
+  /** Restarts each broker with a failed log once. The logs would recover automatically, but some take a minute. */
   #operate(looks = 1): void {
     const { scheduler, counts, trace, seed } = this.#world;
     scheduler.time.after(operatorEveryMs, () => {
@@ -209,7 +212,7 @@ export class Convergence {
     });
   }
 
-  /** Partitions whose only in-sync copy is still the one that has rotted: nobody can have the rest of it from there. */
+  /** Marks partitions as lost if their only in-sync copy is still the corrupt one, which cannot be replicated. */
   #giveUpRotten(): void {
     for (const each of this.#partitions()) {
       if (!each.inSyncReplicas.every((id) => this.#parts.brokers.seat(id).isDamaged)) continue;
@@ -222,7 +225,7 @@ export class Convergence {
     const { reference, brokers, producers, keyedCaller, transactors, remade } = this.#parts;
     const away = reference.image.brokers().find(({ state }) => state !== 'active');
     if (away !== undefined) return `broker ${away.brokerId} is ${away.state}`;
-    // The keyed caller tries for as long as the healing may take, also where nobody can answer any more.
+    // The keyed caller retries for the whole healing period, even if its partition is lost.
     const keyed = keyedCaller?.waitsFor;
     const isWaiting =
       (keyed !== undefined && !this.lost.has(partitionName(keyed))) || producers.some(({ isIdle }) => !isIdle);
@@ -241,7 +244,7 @@ export class Convergence {
       if (!ends.flat().every((each) => each === end) || end === undefined || ends.some(({ length }) => length === 0)) {
         return `${this.#describe(image)}: ends and watermarks ${JSON.stringify(ends)}`;
       }
-      // Without the log of its coordinator nobody knows how a transaction is to end.
+      // Without the coordinator's log, a transaction's outcome cannot be determined.
       if (this.lost.has(partitionName({ topic: transactionsTopic, partition: 0 }))) continue;
       const { log } = brokers.seat(image.leaderId).life?.node?.partitions.find(image.topicId, image.partition) ?? {};
       const [open] = log?.openTransactions() ?? [];
@@ -271,7 +274,10 @@ export class Convergence {
     return undefined;
   }
 
-  /** What was read in the end and nobody may delete: members may have come later than retention, or compaction. */
+  /**
+   * The records of the final read that may not be deleted. Retention or compaction may have removed the others before
+   * the members reached them.
+   */
   #inputsOf(partition: number): readonly { readonly offset: number; readonly text: string }[] {
     const { consumer, deletions } = this.#parts;
     const read = consumer.read.get(partition) ?? [];
@@ -280,7 +286,7 @@ export class Convergence {
     return read.filter(({ offset }) => offset >= start);
   }
 
-  /** Each input is in the output once. To be called when all phases are over. */
+  /** Checks that each input appears in the output exactly once. Call this after all phases have ended. */
   judgeOutput(): void {
     const { consumer, output } = this.#parts;
     if (output === undefined || this.lost.size > 0) return;

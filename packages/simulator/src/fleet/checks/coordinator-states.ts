@@ -32,7 +32,7 @@ export class CoordinatorStates {
     this.#seats = seats;
   }
 
-  /** After every event; most of the time nothing is done. */
+  /** Called after every event, but compares only every `lookEveryMs`. */
   look(): void {
     const { nowMs } = this.#world.scheduler.time;
     if (nowMs < this.#lookAtMs) return;
@@ -100,14 +100,14 @@ function replayed(memory: MemoryDisk, log: Log, { take, state }: Replaying): obj
   return state;
 }
 
-/** The same for equal states, whatever the order in which they came about. */
+/** Serializes a state canonically, so that insertion order does not matter. */
 function textOf(state: object): string {
   return JSON.stringify(state, (_, value: unknown) => {
     if (typeof value === 'bigint') return String(value);
     if (value instanceof Set) return [...value].sort();
     if (value instanceof Map) return [...value].sort(byKey);
     if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
-    // What came as a message says so.
+    // Values that came from protobuf messages have an extra `$typeName` field.
     const fields = Object.entries(value).filter(([name]) => name !== '$typeName');
     return Object.fromEntries(fields.sort(byKey));
   });

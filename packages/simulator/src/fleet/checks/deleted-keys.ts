@@ -11,7 +11,7 @@ const decoder = new TextDecoder();
 export class DeletedKeys {
   readonly #world: FleetWorld;
   readonly #seats: () => readonly BrokerSeat[];
-  /** By the name of the place, and by key: where the last tombstone lies. */
+  /** The offset of the latest tombstone, by partition name and key. */
   readonly #tombstones = new Map<string, Map<string, number>>();
 
   constructor(world: FleetWorld, seats: () => readonly BrokerSeat[]) {
@@ -19,14 +19,14 @@ export class DeletedKeys {
     this.#seats = seats;
   }
 
-  /** A tombstone was acknowledged by more than its leader. */
+  /** Records a tombstone that was acknowledged by more than just the leader. */
   deleted(place: PartitionId, key: string, offset: number): void {
     const name = partitionName(place);
     const tombstones = this.#tombstones.get(name) ?? new Map<string, number>();
     this.#tombstones.set(name, tombstones.set(key, Math.max(offset, tombstones.get(key) ?? -1)));
   }
 
-  /** To be called when all replicas are equal. */
+  /** Call this once all replicas are identical. */
   judge(lost: ReadonlySet<string>): void {
     for (const seat of this.#seats()) {
       for (const replica of seat.life?.node?.partitions.all() ?? []) {
@@ -56,7 +56,7 @@ export class DeletedKeys {
   }
 }
 
-/** Offsets by key, from the disk. */
+/** Reads the latest offset of each key from the disk. */
 function newestOf({ memory }: BrokerSeat, replica: Parameters<typeof recordsOf>[1]): ReadonlyMap<string, number> {
   const newest = new Map<string, number>();
   for (const { key, offset } of recordsOf(memory, replica)) {

@@ -8,14 +8,14 @@ import { Deletions } from './deletions.ts';
 
 const unknown = Number.POSITIVE_INFINITY;
 const cases = [
-  { name: 'were made long before their append', madeAtMs: 31_000, goneAtMs: 76_001, isRight: true },
-  { name: 'were made long before, and are not old enough even so', madeAtMs: 31_000, goneAtMs: 76_000, isRight: false },
+  { name: 'were created long before their append', madeAtMs: 31_000, goneAtMs: 76_001, isRight: true },
+  { name: 'were created long before, but are still too young', madeAtMs: 31_000, goneAtMs: 76_000, isRight: false },
   { name: 'have no known time, and may be too young', madeAtMs: unknown, goneAtMs: 84_000, isRight: false },
   { name: 'have no known time, and may be old enough', madeAtMs: unknown, goneAtMs: 84_001, isRight: true },
 ];
 
 for (const { name, madeAtMs, goneAtMs, isRight } of cases) {
-  test(`retention of 45 s ${isRight ? 'may' : 'may not'} take records, appended at 59 s, that ${name}`, () => {
+  test(`retention of 45 s ${isRight ? 'may' : 'may not'} delete records, appended at 59 s, that ${name}`, () => {
     const time = { nowMs: 59_000, suspendedMs: 0 };
     const seed = { cleanup: 'age', retentionMs: 45_000, changes: [] };
     const deletions = new Deletions({ seed, scheduler: { time } } as unknown as FleetWorld, () => []);

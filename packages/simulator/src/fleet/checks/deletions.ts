@@ -9,27 +9,30 @@ import { type CommittedLog, segmentsOf } from './committed.ts';
 import { storedSegment } from './stored-segment.ts';
 
 /**
- * Ages are those of records, which were made before a leader appended them: at most so long, unless their own times show more.
- * A request may wait for a paused broker long after its caller has given up.
+ * A record's age counts from its creation, which is assumed to be at most this long before its append, unless its
+ * timestamp is earlier. A request may wait at a paused broker long after its caller has timed out.
  */
 const deliveryMaxMs = 20_000;
 
 interface Deleted {
-  /** The highest log start that is right. */
+  /** The highest valid log start offset. */
   allowed: number;
   /** The highest offset that DeleteRecords was called with. */
   requested: number;
-  /** Whoever begins to read finds nothing before it. */
+  /** The acknowledged log start offset. A new consumer must find no record before it. */
   answered: number;
   committedEnd: number;
-  /** Ends of logs and when they were first reached, rising. Commitment may come much later, when too few replicas are in sync. */
+  /**
+   * Increasing log end offsets, and when each was first reached. If too few replicas are in sync, the commit may come
+   * much later.
+   */
   readonly appended: { readonly end: number; readonly atMs: number }[];
 }
 
 export class Deletions {
   readonly #world: FleetWorld;
   readonly #seats: () => readonly BrokerSeat[];
-  /** By the names of their places. */
+  /** Keyed by partition name. */
   readonly #partitions = new Map<string, Deleted>();
 
   constructor(world: FleetWorld, seats: () => readonly BrokerSeat[]) {
@@ -37,14 +40,17 @@ export class Deletions {
     this.#seats = seats;
   }
 
-  /** From now on nothing before the offset has to be there. */
+  /** Records a DeleteRecords request. From now on, records before the offset may be missing. */
   asked(place: PartitionId, beforeOffset: number): void {
     const deleted = this.#of(place);
     deleted.allowed = Math.max(deleted.allowed, beforeOffset);
     deleted.requested = Math.max(deleted.requested, beforeOffset);
   }
 
-  /** Nobody is held to it while a leader that was replaced does not know that: it shows on what its successor has deleted. */
+  /**
+   * Records a DeleteRecords response. It is ignored while a deposed leader still considers itself the leader, because
+   * that broker keeps serving the records that its successor has deleted.
+   */
   answered(place: PartitionId, startOffset: number): void {
     if (this.#leaderCount(place) > 1) return;
     const deleted = this.#of(place);
@@ -55,7 +61,7 @@ export class Deletions {
     this.#of(place).committedEnd = end;
   }
 
-  /** A log of this partition ends there now. */
+  /** Records a replica's new log end offset. */
   appended(place: PartitionId, end: number): void {
     const { appended } = this.#of(place);
     if (end > (appended.at(-1)?.end ?? 0)) appended.push({ end, atMs: this.#nowMs });
@@ -73,7 +79,7 @@ export class Deletions {
     return this.#of(place).answered;
   }
 
-  /** What is wrong with the start of this log, which has just moved; undefined: nothing. */
+  /** Checks a log start offset that has just moved. Returns the violation, or undefined if there is none. */
   wrongStart(
     replica: Replica,
     { memory, isDamaged }: BrokerSeat,
@@ -83,7 +89,7 @@ export class Deletions {
     const deleted = this.#of(replica);
     if (start <= deleted.allowed) return undefined;
     const { retentionBytes, retentionMs, changes } = this.#world.seed;
-    // All other topics keep everything, or are compacted, which moves no start.
+    // All other topics retain everything or are compacted, and compaction does not move the log start.
     const cleanup = replica.topic === topicName ? this.#world.seed.cleanup : 'none';
     const isBounded = cleanup === 'bytes' || (replica.topic === topicName && changes.includes('cleanup'));
     const last = deleted.appended.find(({ end }) => end >= start);
@@ -92,7 +98,7 @@ export class Deletions {
       (sum, path) => sum + storedSegment(memory, path).length,
       0,
     );
-    // A write that landed elsewhere in its file has not made it longer: the log counts it still, and cannot know better.
+    // A misdirected write does not extend its file, but the log cannot know that and still counts its bytes.
     const leftBytes = isDamaged ? Math.max(onDisk, replica.log?.sizeBytes ?? 0) : onDisk;
     const madeAtMs = Math.min(last.atMs - deliveryMaxMs, log.madeAtMs(deleted.allowed, start));
     const ageMs = this.#nowMs - madeAtMs;
@@ -109,7 +115,7 @@ export class Deletions {
     return nowMs + suspendedMs;
   }
 
-  /** How many brokers take themselves for the leader. */
+  /** The number of brokers that consider themselves the leader. */
   #leaderCount({ topic, partition }: PartitionId): number {
     return this.#seats().filter(({ life }) => life?.node?.partitions.byName(topic, partition)?.state.leader).length;
   }

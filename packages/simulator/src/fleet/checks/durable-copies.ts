@@ -6,13 +6,13 @@ interface OpenedLog {
   readonly seat: BrokerSeat;
   readonly life: BrokerSeat['life'];
   readonly replica: Replica;
-  /** Kept up to date by whoever looks at the replica. */
+  /** The caller updates this whenever it inspects the replica. */
   readonly seen: { readonly durableEnd: number };
 }
 
 export class DurableCopies {
   readonly #seats: () => readonly BrokerSeat[];
-  /** Durable ends as they were when a broker went down. */
+  /** Each log's durable end offset at the time its broker went down. */
   readonly #left = new Map<string, number>();
   /** By partition. */
   readonly #opened = new Map<string, readonly OpenedLog[]>();
@@ -27,27 +27,27 @@ export class DurableCopies {
     this.#opened.set(key, [...running, { seat, life: seat.life, replica, seen }]);
   }
 
-  /** To be called while the node of the seat is still there. */
+  /** Call this before the node is removed from its seat. */
   ended(seat: BrokerSeat): void {
     for (const { topicId, partition, log } of seat.life?.node?.partitions.all() ?? []) {
       if (log !== undefined) this.#left.set(`${seat.id} ${topicId}/${partition}`, log.durableEndOffset);
     }
   }
 
-  /** A broker that stops has closed this log. */
+  /** Called when a broker closes this log during shutdown. */
   closed({ id }: BrokerSeat, { topicId, partition }: Replica, durableEnd: number): void {
     this.#left.set(`${id} ${topicId}/${partition}`, durableEnd);
   }
 
-  /** Of all records below `end`. */
+  /** Counts the durable copies of all records below `end`. */
   count(topicId: string, partition: number, end: number): number {
-    // A leader whose metadata are late counts what followers have confirmed before a move took their replicas away.
+    // A leader with stale metadata still counts acknowledgments from replicas that a reassignment has since removed.
     const movedAway = this.#opened.get(`${topicId}/${partition}`)?.filter(isMovedAway) ?? [];
     return this.#seats().filter(({ id, life, isWiped }) => {
       if (movedAway.some(({ seat, seen }) => seat.id === id && seen.durableEnd >= end)) return true;
       const now = life?.node?.partitions.find(topicId, partition)?.log?.durableEndOffset;
       const left = this.#left.get(`${id} ${topicId}/${partition}`) ?? 0;
-      // What a disk had that is gone since may have been confirmed before.
+      // A wiped disk may have acknowledged its records before it was lost.
       return (isWiped ? Math.max(now ?? 0, left) : (now ?? left)) >= end;
     }).length;
   }

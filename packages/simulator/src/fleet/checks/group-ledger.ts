@@ -17,30 +17,30 @@ export interface MemberRef {
   readonly memberEpoch: number;
 }
 
-/** Clocks of coordinators may be that fast. */
+/** Allows for a coordinator whose clock runs fast. */
 const clockMargin = 0.95;
 
 interface Owned {
-  /** Members that read it, as they see it, or instances: those keep it while their process is dead. */
+  /** The members that believe they own the partition. A static member's instance keeps it even while it is dead. */
   readonly readers: Set<string>;
-  /** The last one that got it, with its epoch then. */
+  /** The member that was most recently assigned the partition, with its epoch at that time. */
   newest: MemberRef;
   committed: number;
-  /** The highest that anybody has tried. */
+  /** The highest offset that any member has tried to commit. */
   asked: number;
   readonly handled: Set<number>;
-  /** How often an operator has begun to move the offset, or has ended it: odd meanwhile, when nobody knows which one stands. */
+  /** Incremented when an offset reset starts and when it ends. While it is odd, the committed offset is unknown. */
   moves: number;
 }
 
 export class GroupLedger {
   readonly #world: FleetWorld;
   readonly #places = new Map<string, Owned>();
-  /** When the last call was sent that was answered, by member. */
+  /** When each member sent its last successful request. */
   readonly #heardMs = new Map<string, number>();
   readonly #epochs = new Map<number, string>();
   readonly #instances = new Instances();
-  /** Members that have not left and were not refused, and when they were first heard. */
+  /** The members that have not left or been rejected, with the time of their first response. */
   readonly #present = new Map<string, number>();
   #answeredCommits = 0;
 
@@ -56,10 +56,10 @@ export class GroupLedger {
     return this.#world.counts;
   }
 
-  /** A member begins; `instanceId` empty: a dynamic one. `answered`: to be called with all that it may read. */
+  /** Records a JoinGroup. `instanceId` is empty for a dynamic member. Call `answered` with the full assignment. */
   joins(memberId: string, instanceId: string): { readonly answered: (assignment: readonly PartitionId[]) => void } {
     const joining = this.#instances.joins(memberId, instanceId, this.#nowMs);
-    // What its older self had is free from now on, as far as it is not given to this one.
+    // The previous incarnation's partitions are now free, unless they are assigned to this one.
     for (const { readers } of this.#places.values()) readers.delete(instanceId);
     return {
       answered: (assignment) => {
@@ -84,10 +84,10 @@ export class GroupLedger {
       this.#fail('a member epoch belongs to one member', `${memberEpoch}: ${known} and ${memberId}`);
   }
 
-  /** A member learns that it may read a partition. */
+  /** Called when a member learns that it was assigned a partition. */
   granted(member: MemberRef, place: PartitionId): void {
     const owned = this.#of(place);
-    // An answer that was held back for longer than a session is not about now, nor is one to who was replaced meanwhile.
+    // A response is stale if it was delayed past the session timeout, or if its member has since been replaced.
     const isReplaced = this.#instances.mayBeReplaced(member.memberId);
     const others = this.#isAlive(member.memberId) && !isReplaced ? owned.readers : [];
     const name = this.#instances.nameOf(member.memberId);
@@ -101,12 +101,12 @@ export class GroupLedger {
     if (member.memberEpoch > owned.newest.memberEpoch) owned.newest = member;
   }
 
-  /** It has stopped reading. */
+  /** Called when a member stops reading a partition. */
   released(memberId: string, place: PartitionId): void {
     this.#of(place).readers.delete(this.#instances.nameOf(memberId));
   }
 
-  /** Its process is dead, and it had these. An instance keeps them until it comes back, or its session is over. */
+  /** Called when a member dies. A static member keeps `places` until it returns or its session expires. */
   died(memberId: string, places: readonly PartitionId[]): void {
     const name = this.#instances.nameOf(memberId);
     if (name === memberId) return;
@@ -114,19 +114,19 @@ export class GroupLedger {
     for (const place of places) this.#of(place).readers.add(name);
   }
 
-  /** It says that it leaves, or was refused. */
+  /** Called when a member leaves or is rejected. */
   gone(memberId: string): void {
     this.#present.delete(memberId);
   }
 
-  /** A member was told that it is none. */
+  /** Called when a member receives UNKNOWN_MEMBER. */
   removed(memberId: string, reason: string): void {
     this.#counts.add('members removed');
     if (this.#instances.mayBeReplaced(memberId)) this.#counts.add('members replaced');
     else if (this.#isAlive(memberId)) this.#fail('no live member is removed', reason);
   }
 
-  /** `answered`: to be called with the offset that stands. */
+  /** Records a commit request. Call `answered` with the resulting committed offset. */
   commits(member: MemberRef, place: PartitionId, offset: number): { readonly answered: (offset: number) => void } {
     const owned = this.#of(place);
     const { newest, moves } = owned;
@@ -144,7 +144,7 @@ export class GroupLedger {
     };
   }
 
-  /** The group says so now, whose members commit by themselves. */
+  /** Records the current committed offset of a group whose members commit without informing the ledger. */
   stands(place: PartitionId, offset: number): void {
     const owned = this.#of(place);
     const text = `${partitionName(place)}: ${offset}, after ${owned.committed}`;
@@ -152,7 +152,7 @@ export class GroupLedger {
     owned.committed = offset;
   }
 
-  /** Somebody asks where to go on. */
+  /** Records a request for the committed offset. */
   asks(place: PartitionId): { readonly answered: (offset: number) => void } {
     const owned = this.#of(place);
     const { committed, moves } = owned;
@@ -164,13 +164,13 @@ export class GroupLedger {
         if (offset < committed) this.#fail('no committed offset is lost', `${name}: ${offset}, after ${committed}`);
         if (offset > owned.asked)
           this.#fail('a committed offset was asked for', `${name}: ${offset} of ${owned.asked}`);
-        // Of a commit whose answer was lost this is the only word.
+        // This is the only evidence of a commit whose response was lost.
         owned.committed = Math.max(owned.committed, offset);
       },
     };
   }
 
-  /** An operator moves the offset, which a group with members refuses. */
+  /** Records an operator's offset reset, which must be rejected while the group has members. */
   resets(place: PartitionId): { readonly answered: (offset: number) => void } {
     const owned = this.#of(place);
     const beganMs = this.#nowMs;
@@ -181,7 +181,7 @@ export class GroupLedger {
         this.#counts.add(offset < owned.committed ? 'offsets set back' : 'offsets set forward');
         const member = [...this.#present.keys()].find((memberId) => this.#isMember(memberId, beganMs));
         if (member !== undefined) this.#fail('offsets are reset while the group has no members', member);
-        // What is passed over nobody has to get, and what comes again somebody has to get again.
+        // Skipped records need not be delivered, and rewound ones must be delivered again.
         for (let skipped = owned.committed; skipped < offset; skipped++) owned.handled.add(skipped);
         for (const each of owned.handled) if (each >= offset) owned.handled.delete(each);
         owned.committed = offset;
@@ -198,7 +198,10 @@ export class GroupLedger {
     this.#counts.add('records that members got', offsets.length);
   }
 
-  /** What the group has not done yet of what can be read; undefined: nothing. What it has passed over is a violation. */
+  /**
+   * Describes the group's remaining lag on the readable `offsets`, or returns undefined if there is none. Fails the run
+   * if the group has skipped a record.
+   */
   wants(place: PartitionId, offsets: readonly number[]): string | undefined {
     const { committed, handled } = this.#of(place);
     const missed = offsets.find((offset) => offset < committed && !handled.has(offset));
@@ -210,13 +213,13 @@ export class GroupLedger {
       : `${partitionName(place)} is committed up to ${committed}, ${last} can be read`;
   }
 
-  /** Since before `sinceMs`, for certain. */
+  /** Whether it has certainly been a member since before `sinceMs`. */
   #isMember(memberId: string, sinceMs: number): boolean {
     const joinedMs = this.#present.get(memberId) ?? Number.POSITIVE_INFINITY;
     return joinedMs < sinceMs && this.#isAlive(memberId) && !this.#instances.mayBeReplaced(memberId);
   }
 
-  /** A member, or an instance. */
+  /** `name` is a member ID or an instance ID. */
   #isAlive(name: string): boolean {
     return this.#nowMs - (this.#heardMs.get(name) ?? Number.NEGATIVE_INFINITY) < this.#sessionMs;
   }
@@ -225,7 +228,7 @@ export class GroupLedger {
     return this.#world.scheduler.time.nowMs;
   }
 
-  /** At least so long a member counts that says nothing. */
+  /** The minimum time for which a silent member stays in the group. */
   get #sessionMs(): number {
     return this.#world.seed.groupSessionMs * clockMargin;
   }

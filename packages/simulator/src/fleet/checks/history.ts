@@ -8,16 +8,16 @@ import { type FleetWorld, type PartitionId, partitionName, topicName } from '../
 import type { DeletedKeys } from './deleted-keys.ts';
 import type { Deletions } from './deletions.ts';
 
-/** Hears what clients are told. Must not throw. */
+/** Observes the responses that clients receive. Must not throw. */
 export interface ToldClients {
-  /** Partitions, by the names of their places, of which no whole copy is left. */
+  /** The names of the partitions that have no intact copy left. */
   readonly lost: ReadonlySet<string>;
   acknowledged(place: PartitionId, offset: number, acks: SimAcks): void;
-  /** Records of a partition, up to `endOffset`. */
+  /** A client has read the partition up to `endOffset`. */
   read(place: PartitionId, endOffset: number): void;
 }
 
-/** What a consumer hands over. */
+/** A batch that a consumer delivers. */
 export interface ReadBatch {
   readonly partition: number;
   readonly highWatermark: number;
@@ -30,14 +30,14 @@ export interface ReadRecord {
   readonly headers: readonly { readonly value: Uint8Array }[];
 }
 
-/** One record; `value` stands for it. */
+/** One record, identified by `value`. */
 export interface SentRecord extends PartitionId {
   readonly value: string;
   readonly key: string | null;
   readonly isTombstone: boolean;
 }
 
-/** A record without a value has what stands for it in its only header. */
+/** A tombstone has no value, so its only header identifies it. */
 export const tombstoneHeader = 'value';
 
 export interface SendCall {
@@ -46,9 +46,9 @@ export interface SendCall {
 }
 
 export interface TransactionCall {
-  /** Committed, with the offsets of its records. */
+  /** The transaction committed, with its records at these offsets. */
   ok(offsets: readonly number[]): void;
-  /** `error` undefined: its producer has aborted it. */
+  /** `error` is undefined if the producer aborted the transaction. */
   failed(error: DomainError | undefined): void;
 }
 
@@ -61,16 +61,16 @@ export interface ReaderKind {
 export interface PollCall {
   ok(batch: ReadBatch): void;
   failed(error: DomainError): void;
-  /** The reader was closed, or has all that it wanted. */
+  /** The consumer was closed or has reached its end. */
   ended(): void;
 }
 
-/** Of a reader in a partition. */
+/** A consumer's position in one partition. */
 interface Position {
   readonly place: PartitionId;
   watermark: number;
   position: number;
-  /** Before it everything had been deleted when the reader began. */
+  /** All records before this offset had been deleted when the consumer started. */
   readonly deleted: number;
 }
 
@@ -96,7 +96,7 @@ export class FleetHistory {
     });
   }
 
-  /** The number of one more process. */
+  /** Allocates a process number for the history. */
   nextProcess(): number {
     return ++this.#processes;
   }
@@ -109,7 +109,7 @@ export class FleetHistory {
         counts.add(`records acknowledged: ${acks}`);
         trace.note('acknowledged', [process, record.partition, offset]);
         this.#acknowledged(record, offset, acks);
-        // An offset that the leader alone has told binds nobody: an earlier attempt may be what is left (P1).
+        // An offset that only the leader acknowledged is not binding: an earlier attempt may survive instead (P1).
         call.ok({ offsets: [acks === 'leader' ? null : offset] });
       },
       failed: (error) => {
@@ -121,7 +121,7 @@ export class FleetHistory {
     };
   }
 
-  /** What one transaction sends, in this order. */
+  /** Records a transaction that sends these records in order. */
   transacts(process: number, records: readonly SentRecord[]): TransactionCall {
     const { counts, trace } = this.#world;
     const call = this.#recorder.invoke(process, 'txn', { sends: partsOf(records) });
@@ -145,7 +145,7 @@ export class FleetHistory {
     };
   }
 
-  /** One more process that reads all partitions of a topic, from the start or from the end of their logs. */
+  /** Adds a process that reads all partitions of a topic, from the start or the end of their logs. */
   reads({ topic, from, isolation }: ReaderKind): { readonly polls: () => PollCall } {
     const process = this.nextProcess();
     const places = Array.from({ length: this.#world.seed.partitions }, (_, partition) => ({ topic, partition }));
@@ -165,7 +165,7 @@ export class FleetHistory {
     this.#recorder.healed();
   }
 
-  /** The verdict; `lost`: partitions of which no whole copy was left. */
+  /** Checks the history. `lost` has the partitions with no intact copy left. */
   judge(lost: ReadonlySet<string>): void {
     const { counts, fail } = this.#world;
     const { partitions, cleanup, tombstonesMs: stayMs } = this.#world.seed;
@@ -226,7 +226,7 @@ export class FleetHistory {
         call.ok({ polls: [{ partition: name, records: read }] });
       },
       failed: (error) => {
-        // Whoever has read up to an offset may go on there (P9), unless what follows it was deleted, or no whole copy is left.
+        // A consumer's position stays valid (P9), unless the next records were deleted or no intact copy is left.
         const isBehind = positions.some(({ place, position }) => {
           return position < this.#deletions.allowedStart(place) || this.#told.lost.has(partitionName(place));
         });
@@ -239,7 +239,7 @@ export class FleetHistory {
   }
 }
 
-/** What stands for it, without its padding. */
+/** The text that identifies a record, without its padding. */
 export function textOf({ value, headers }: ReadRecord): string {
   if (value === null) return decoder.decode(headers[0]?.value);
   const text = decoder.decode(value);

@@ -7,18 +7,18 @@ import { callsLastMs, type PartitionId, partitionName } from '../world.ts';
 
 interface Joining {
   readonly memberId: string;
-  /** Empty: a dynamic member. */
+  /** Empty for a dynamic member. */
   readonly instanceId: string;
   readonly sentMs: number;
-  /** Until when it may have taken effect. */
+  /** The latest time at which the join may take effect. */
   untilMs: number;
   isAnswered: boolean;
 }
 
-/** What a member had when its process died. */
+/** A member's assignment when its process died. */
 interface Kept {
   readonly places: readonly PartitionId[];
-  /** When its last call was sent that was answered. */
+  /** When the member sent its last successful request. */
   readonly heardMs: number;
 }
 
@@ -26,7 +26,7 @@ export class Instances {
   readonly #joinings: Joining[] = [];
   readonly #kept = new Map<string, Kept>();
 
-  /** The call is sent. To be called again when it is answered. */
+  /** Records a JoinGroup request. Call `answered` when its response arrives. */
   joins(memberId: string, instanceId: string, nowMs: number): { readonly answered: (nowMs: number) => void } {
     const untilMs = nowMs + callsLastMs;
     const joining: Joining = { memberId, instanceId, sentMs: nowMs, untilMs, isAnswered: false };
@@ -38,20 +38,20 @@ export class Instances {
     this.#kept.set(this.nameOf(memberId), kept);
   }
 
-  /** Who has its partitions: the instance, unless another member of it has come since. */
+  /** The owner of the member's partitions: its instance, unless a newer member has joined with that instance ID. */
   nameOf(memberId: string): string {
     const { instanceId = '' } = this.#joiningOf(memberId) ?? {};
     const newest = this.#joinings.findLast((each) => each.instanceId === instanceId);
     return instanceId !== '' && newest?.memberId === memberId ? instanceId : memberId;
   }
 
-  /** Another member of its instance may have joined after it. */
+  /** Whether another member may have joined later with the same instance ID. */
   mayBeReplaced(memberId: string): boolean {
     const own = this.#joiningOf(memberId);
     return own !== undefined && this.#othersOf(own).some(({ untilMs }) => untilMs > own.sentMs);
   }
 
-  /** Who had certainly come in its place before this call was sent. */
+  /** The member, if any, that had certainly replaced this one before `sentMs`. */
   successorOf(memberId: string, sentMs: number): string | undefined {
     const own = this.#joiningOf(memberId);
     if (own?.isAnswered !== true) return undefined;
@@ -62,8 +62,8 @@ export class Instances {
   }
 
   /**
-   * What this member had before it came back, and has not been given again; undefined where others may have it by right. `sinceMs`: who was not heard of since
-   * then may have been removed.
+   * Returns the partitions that a returning member did not get back, or undefined if they may legitimately have been
+   * reassigned. A member that has been silent since `sinceMs` may have expired.
    */
   missing(memberId: string, assignment: readonly PartitionId[], sinceMs: number): readonly string[] | undefined {
     const name = this.nameOf(memberId);

@@ -13,23 +13,23 @@ import { CommittedLog } from './committed.ts';
 import type { Deletions } from './deletions.ts';
 import { DurableCopies } from './durable-copies.ts';
 
-/** Every so many events in-sync replicas are looked at, and the replicas of brokers in which nothing has run. */
+/** The number of events between checks of the ISRs and of the replicas on idle brokers. */
 const thoroughLookEvery = 8;
-/** And so often the disks of all brokers. */
+/** The interval between comparisons of all brokers' disks. */
 const compareEveryMs = 2_000;
-/** An answer may be held back on its way for so long. */
+/** The longest time for which the network may delay a response. */
 const answersLastMs = 10_000;
 
-/** What was seen last of a replica in this life of its broker. */
+/** The last observed state of a replica in its broker's current incarnation. */
 interface SeenReplica {
   startOffset: number;
   highWatermark: number;
   endOffset: number;
   durableEnd: number;
-  /** Up to here it was compared with the committed log. */
+  /** The offset up to which the replica has been compared with the committed log. */
   compared: number;
   epoch: number;
-  /** It led: what it called committed may have grown since, in the very event that ended that. */
+  /** Whether it was the leader. Its high watermark may advance in the same event that ends its leadership. */
   leads: boolean;
   readonly committed: CommittedLog;
 }
@@ -43,7 +43,7 @@ export class FleetInvariants {
   readonly #logs = new Map<string, CommittedLog>();
   readonly #seen = new WeakMap<Replica, SeenReplica>();
   readonly #leaders = new Map<string, number>();
-  /** By broker: its turns when its replicas were looked at. */
+  /** Each broker's turn count when its replicas were last checked. */
   readonly #turns: number[] = [];
   #looks = 0;
   #compareAtMs = compareEveryMs;
@@ -69,28 +69,28 @@ export class FleetInvariants {
 
   started(_seat: BrokerSeat, _node: BrokerNode): void {}
 
-  /** Compared while its memory still says what it had called committed. */
+  /** Compares the broker's logs while their high watermarks are still in memory. */
   ended(seat: BrokerSeat): void {
     this.#compareSeat(seat);
     this.#copies.ended(seat);
   }
 
-  /** Partitions of which no whole in-sync copy is left, because a disk was damaged: nothing more is asked of them. */
+  /** Partitions that disk corruption has left without an intact in-sync copy. They are no longer checked. */
   readonly lost: Set<string> = new Set();
 
-  /** Of all topics, as they are committed at the controllers. */
+  /** The partitions of all topics, as the controllers have committed them. */
   get partitions(): readonly WatchedPartition[] {
     return this.#watch.partitions;
   }
 
-  /** The log of each of them. */
+  /** The committed log of each entry in `partitions`. */
   #committed: readonly CommittedLog[] = [];
 
   committedEnd(topicId: string, partition: number): number {
     return this.#logOf(topicId, partition).highWatermark;
   }
 
-  /** After every event. */
+  /** Called after every event. */
   look(): void {
     this.#looks++;
     if (this.#watch.look()) this.#committed = this.partitions.map((each) => this.#logOf(each.topicId, each.partition));
@@ -108,12 +108,12 @@ export class FleetInvariants {
     this.compare();
   }
 
-  /** What replicas have on their disks below their watermarks. */
+  /** Compares the replicas' stored data below their high watermarks. */
   compare(): void {
     for (const seat of this.#seats()) this.#compareSeat(seat);
   }
 
-  /** A client was told that its record is there. */
+  /** Called when a client receives an acknowledgment. */
   acknowledged(place: PartitionId, offset: number, acks: SimAcks): void {
     if (acks === 'leader') return;
     const image = this.#sound(place);
@@ -123,20 +123,21 @@ export class FleetInvariants {
     if (offset >= end) {
       this.#fail('what is acknowledged is committed', `${partitionName(place)}: ${offset}, committed up to ${end}`);
     }
-    // What a wiped disk had is not known any more, nor what a damaged log had that was begun anew: the answer may have been on its way since then.
+    // The response may have been in flight while a disk was wiped or a corrupt log was rebuilt, and their earlier
+    // contents are unknown.
     const lacking = replicas.filter(({ seat, replica }) => {
       return !seat.isWiped && !seat.isDamaged && (replica.log?.durableEndOffset ?? 0) <= offset;
     }).length;
     const durable = image.replicas.length - lacking;
     const needed = Math.floor(replicationFactorOf(image) / 2) + 1;
-    // It counted among the replicas of that time, if the answer was on its way for long.
+    // A delayed response may refer to the replica set from before a reassignment.
     const isMoved = this.#world.scheduler.time.nowMs - image.movedAtMs < answersLastMs;
     if (acks === 'majority' && durable < needed && !isMoved) {
       this.#fail('what is acknowledged is durable on a majority', `${partitionName(place)}: ${offset} on ${durable}`);
     }
   }
 
-  /** A client has read up to there. */
+  /** Called when a client has read up to `endOffset`. */
   read(place: PartitionId, endOffset: number): void {
     const image = this.#sound(place);
     if (image === undefined) return;
@@ -144,13 +145,13 @@ export class FleetInvariants {
     if (endOffset > end) this.#fail('what is read is committed', `${partitionName(place)}: ${endOffset} of ${end}`);
   }
 
-  /** Undefined for one that is lost, or not known yet. */
+  /** Returns undefined if the partition is lost or not yet known. */
   #sound(place: PartitionId): WatchedPartition | undefined {
     if (this.lost.has(partitionName(place))) return undefined;
     return this.partitions.find(({ topic, partition }) => topic === place.topic && partition === place.partition);
   }
 
-  /** Of a partition, with logs that are open and have not failed. */
+  /** The partition's replicas whose logs are open and have not failed. */
   #replicasOf({
     topicId,
     partition,
@@ -167,7 +168,7 @@ export class FleetInvariants {
 
   #lookAtReplica(seat: BrokerSeat, replica: Replica): void {
     const { log, state } = replica;
-    // Mostly none is lost, and the name would cost as much as the rest of the look.
+    // Usually no partition is lost, and building the name would cost as much as the rest of this check.
     if (this.lost.size > 0 && this.lost.has(partitionName(replica))) return;
     const seen = this.#seen.get(replica);
     if (seen?.leads === true || state.leader !== undefined) {
@@ -246,7 +247,7 @@ export class FleetInvariants {
     }
   }
 
-  /** Logs fail because of their disks; a log that refuses its leader says that committed records are missing. */
+  /** Only disk faults may fail a log. A log that rejects its leader indicates that committed records are missing. */
   #lookAtFailure(seat: BrokerSeat, replica: Replica): void {
     const { failure } = replica;
     if (failure === undefined || this.#seen.get(replica)?.epoch === -1) return;
@@ -258,7 +259,7 @@ export class FleetInvariants {
     this.#fail('no log is corrupt on an intact disk', `${where(seat, replica)}: ${failure.message}`);
   }
 
-  /** A leader calls more committed than any before. */
+  /** Called when a leader's high watermark exceeds all earlier ones. */
   #noteWatermark(committed: CommittedLog, replica: Replica): void {
     const { topic, topicId, partition, state, config } = replica;
     const { highWatermark } = state;
@@ -268,7 +269,7 @@ export class FleetInvariants {
     const { minInsyncReplicas, changes } = this.#world.seed;
     const isFixed = topic === topicName && !changes.includes('min-insync-replicas');
     const needed = isFixed ? minInsyncReplicas : config.minInsyncReplicas;
-    // A leader that does not know that its topic is gone still counts what followers have deleted since.
+    // A leader that is unaware of its topic's deletion still counts copies that followers have since removed.
     const isThere = this.partitions.some((each) => each.topicId === topicId);
     if (copies >= needed || !isThere) return;
     this.#fail(
@@ -277,7 +278,7 @@ export class FleetInvariants {
     );
   }
 
-  /** Whoever may lead next has all that is committed. */
+  /** Checks that every electable replica has all committed records. */
   #lookAtIsrs(): void {
     for (const [position, image] of this.partitions.entries()) {
       const { topicId, partition, inSyncReplicas, eligibleReplicas = [] } = image;
@@ -289,7 +290,8 @@ export class FleetInvariants {
         const { durableEndOffset } = replica.log;
         if (durableEndOffset >= end || this.lost.has(partitionName(image))) continue;
         if (seat.isDamaged) {
-          // Above the last checkpoint a damaged tail looks like a torn one. It matters if nobody else has what it was.
+          // Past the last checkpoint, a corrupt tail looks like a torn write. That matters only if it was the last
+          // copy.
           if (!this.#isAlone(seat, image)) continue;
           this.#world.counts.add('partitions lost with a damaged tail');
           this.lost.add(partitionName(image));
@@ -301,7 +303,7 @@ export class FleetInvariants {
     }
   }
 
-  /** Nobody else is in sync: what its disk has lost is lost. */
+  /** Whether this broker is the only in-sync replica, so that data lost from its disk cannot be recovered. */
   #isAlone({ id }: BrokerSeat, { inSyncReplicas }: WatchedPartition): boolean {
     return inSyncReplicas.every((each) => each === id);
   }

@@ -7,18 +7,18 @@ import type { FrameCursor } from '@fleetmq/record';
 import { attribute, readBatchHeader } from '@fleetmq/record';
 
 export class RememberedBatches {
-  /** Batches that were looked at, by their first offset. */
+  /** The inspected batches, by base offset. */
   readonly #producers = new Map<number, string>();
-  /** Those that any replica has had, where they may have been compacted. */
+  /** For a compacted log: the batches that any replica has ever had. */
   readonly #compacted: Map<number, string> | undefined;
-  /** The newest one of each producer. */
+  /** The newest batch of each producer. */
   readonly #newest = new Map<bigint, { readonly offset: number; readonly epoch: number }>();
 
   constructor(compacted: Map<number, string> | undefined) {
     this.#compacted = compacted;
   }
 
-  /** One more batch of the log, in order. */
+  /** Adds the log's next batch. */
   note({ bytes, batchStart, end, trailer }: FrameCursor): void {
     const { producerId, producerEpoch, baseSequence, attributes } = readBatchHeader(bytes, batchStart, end);
     if (producerId === 0n || (attributes & attribute.control) !== 0) return;
@@ -27,12 +27,12 @@ export class RememberedBatches {
     this.#newest.set(producerId, { offset: trailer.baseOffset, epoch: producerEpoch });
   }
 
-  /** What the log has forgotten, or remembers wrongly, of the producers whose batches were looked at; undefined when nothing. */
+  /** Describes missing or wrong state for the producers of the inspected batches, or returns undefined. */
   wrongIn({ log }: Replica, from: number, upTo: number): string | undefined {
     if (log === undefined || log.isRestoring) return undefined;
     for (const [producerId, { offset: newest, epoch }] of this.#newest) {
       const { producerEpoch = 0, batches = [] } = log.producerState(producerId) ?? {};
-      // Its transaction has ended since: nothing of that epoch can come again.
+      // The transaction has since ended, so no batch of that epoch can be retried.
       if (producerEpoch > epoch) continue;
       const last = batches.at(-1)?.baseOffset ?? -1;
       if (last < newest) return `producer ${producerId} has a batch at ${newest}, the log remembers ${last}`;
@@ -40,8 +40,8 @@ export class RememberedBatches {
         return `a batch of producer ${producerId} at ${last}, the log ends at ${log.endOffset}`;
       for (const { baseOffset, baseSequence } of batches) {
         if (baseOffset < from || baseOffset >= upTo) continue;
-        // Of each producer compaction keeps the last five batches, and those above the watermark count, too: where they are cut off,
-        // an older one is among the last five again that is there no more.
+        // Compaction keeps each producer's last five batches, including those above the high watermark. If those are
+        // truncated, an older batch that was already removed can be among the last five again.
         const found = this.#producers.get(baseOffset) ?? this.#compacted?.get(baseOffset);
         const remembered = keyOf(producerId, baseSequence);
         if (found !== remembered) return `offset ${baseOffset} holds ${found}, the log remembers ${remembered}`;

@@ -10,11 +10,11 @@ import type { SimAcks } from '../seed.ts';
 import { type FleetWorld, topicName } from '../world.ts';
 import { openClient } from './open-client.ts';
 
-/** What it cannot get rid of it gives up after so long. */
+/** How long a producer tries to deliver a record. */
 const deliveryTimeoutMs = 15_000;
-/** Of the records that have keys, so many delete what their key had, of 1. */
+/** The fraction of keyed records that are tombstones. */
 const tombstoneRate = 0.15;
-/** More than that it does not send behind each other. */
+/** The maximum number of records that a producer has in flight. */
 const bufferedMax = 200;
 
 export interface ProducerKind {
@@ -45,7 +45,7 @@ export class SimProducer {
     this.#producer = client.producer({ acks, compression, deliveryTimeoutMs, requestTimeoutMs: 5_000 });
   }
 
-  /** Nothing that it sent waits for its answer. */
+  /** Whether no record is in flight. */
   get isIdle(): boolean {
     return this.#open === 0;
   }
@@ -58,7 +58,7 @@ export class SimProducer {
     this.#isOver = true;
   }
 
-  /** One record to this partition; true when it is acknowledged. */
+  /** Sends one record to this partition, and resolves with true if it is acknowledged. */
   async probe(partition: number): Promise<boolean> {
     return await this.#send(partition);
   }
@@ -103,12 +103,12 @@ export class SimProducer {
 
 interface DrawnRecord {
   readonly record: SentRecord;
-  /** Null: a tombstone. */
+  /** Null for a tombstone. */
   readonly content: string | null;
   readonly headers: Readonly<Record<string, string>> | undefined;
 }
 
-/** With a key where the topic is compacted. */
+/** Generates a record, which has a key if the topic is compacted. */
 export function drawRecord(
   { seed: { cleanup, keys } }: FleetWorld,
   random: Random,
@@ -125,10 +125,10 @@ export function drawRecord(
 
 type Beginning = 'earliest' | 'latest';
 
-/** How many of the consumers that begin anew read everything again, of 1; the others go on with what is new. */
+/** The fraction of restarted consumers that read from the beginning. The others read only new records. */
 const readsAllAgainRate = 0.3;
 
-/** Values are not all alike in length, and several fill a piece of a disk. */
+/** Pads the values, whose lengths vary, so that a few of them fill a disk sector. */
 const padding = 'x'.repeat(90);
 
 export class SimConsumer {
@@ -139,7 +139,7 @@ export class SimConsumer {
   #current: { close(): Promise<void> } | undefined;
   #isOver = false;
   readonly #topic: string;
-  /** What it has read since it began for the last time, by partition. */
+  /** The records read since the last restart, by partition. */
   readonly read: Map<number, { readonly offset: number; readonly text: string }[]> = new Map();
 
   constructor(world: FleetWorld, history: FleetHistory, number: number, viaGateway: boolean, topic = topicName) {
@@ -159,7 +159,7 @@ export class SimConsumer {
     void this.#current?.close();
   }
 
-  /** Everything from its start to its end as of now. Rejects with what ended it before. */
+  /** Reads the topic from its start to its current end. Rejects if an error ends the read early. */
   async readAll(): Promise<void> {
     await this.#read({ from: 'earliest', until: 'end' });
   }
@@ -183,7 +183,7 @@ export class SimConsumer {
   }
 
   async #read(options: { readonly from: Beginning; readonly until?: 'end' }): Promise<void> {
-    // A reader of everything is a judge of what is committed.
+    // A read to the end determines what was committed, so it must use read-committed isolation.
     const isCommitted = options.until === 'end' || this.#world.seed.transactionalIds === 0 || this.#random.next() < 0.6;
     const isolation = isCommitted ? 'committed' : 'uncommitted';
     const reader = this.#history.reads({ topic: this.#topic, from: options.from, isolation: `read-${isolation}` });

@@ -7,7 +7,7 @@ import type { PartitionId } from '../world.ts';
 export interface MemberStatus {
   readonly member: MemberRef;
   readonly heartbeatMs: number;
-  /** All that the member may read; undefined: as before. */
+  /** The member's full assignment, or undefined if it is unchanged. */
   readonly assignment: readonly PartitionId[] | undefined;
 }
 
@@ -16,9 +16,9 @@ interface Duration {
   readonly nanos: number;
 }
 
-/** What a member says of itself when it joins. */
+/** The identity and subscription that a member joins with. */
 export interface MemberKind {
-  /** Empty: a dynamic one. */
+  /** Empty for a dynamic member. */
   readonly instanceId: string;
   readonly topics: readonly string[];
   readonly topicPattern: string;
@@ -26,7 +26,7 @@ export interface MemberKind {
 
 export const groupId = 'g';
 
-/** One attempt and its repetitions take at most so long. */
+/** The timeout of a call, including its retries. */
 const timeoutMs = 6_000;
 const { method } = ConsumerService;
 
@@ -67,7 +67,7 @@ export class GroupCalls {
     );
   }
 
-  /** The offset that stands. */
+  /** Resolves with the resulting committed offset. */
   async commit(member: MemberRef, topicPartition: PartitionId, offset: number): Promise<number> {
     const request = { groupId: this.#groupId, ...member, offsets: [{ topicPartition, offset: BigInt(offset) }] };
     const { offsets } = await this.#calls.call({ timeoutMs }, async (channel, call) =>
@@ -77,7 +77,7 @@ export class GroupCalls {
     return Number(result === undefined ? -1 : checkBody(result, 'commit of an offset').offset);
   }
 
-  /** Where to go on; 0 where nobody has committed. */
+  /** Resolves with the committed offset, or 0 if there is none. */
   async committed(topicPartition: PartitionId): Promise<number> {
     const request = { groupId: this.#groupId, partitions: [topicPartition], requireStable: true };
     const { offsets } = await this.#calls.call({ timeoutMs }, async (channel, call) =>

@@ -17,7 +17,7 @@ import { drawRecord } from './clients.ts';
 
 const attemptMs = 2_000;
 const retryMs = 200;
-/** Below the time for which a partition knows a key, at least. */
+/** Less than the minimum time for which a partition remembers an idempotency key. */
 const giveUpMs = 60_000;
 
 const encoder = new TextEncoder();
@@ -30,7 +30,7 @@ export class KeyedCaller {
   readonly #process: SimProcess;
   readonly #gateway: LaneTransport;
   #isOver = false;
-  /** Where the record goes for whose answer it waits. */
+  /** The partition of the in-flight record. */
   waitsFor: PartitionId | undefined;
 
   constructor(world: FleetWorld, history: FleetHistory) {
@@ -80,7 +80,10 @@ export class KeyedCaller {
     call.failed(new DomainError('TIMEOUT', 'the outcome is unknown'));
   }
 
-  /** Undefined: to be repeated, whether it was written or not; `nowhere`: the partition is still to be added. */
+  /**
+   * Resolves with undefined if the caller must retry, whether or not the record was written, and with `nowhere` if the
+   * partition does not exist yet.
+   */
   async #attempt(partition: number, idempotencyKey: string, record: object): Promise<number | 'nowhere' | undefined> {
     const { counts } = this.#world;
     const topicPartition = { topic: topicName, partition };

@@ -27,7 +27,7 @@ export class LateTopic {
     this.#client = openClient(world, clientNumberOf('late topic'), true);
   }
 
-  /** Of its records; undefined: some are still to come, or were not read yet. */
+  /** The records' offsets, or undefined until all have been written and read. */
   get offsets(): readonly number[] | undefined {
     return this.#isRead ? this.#offsets : undefined;
   }
@@ -37,7 +37,7 @@ export class LateTopic {
     scheduler.time.after(random('late topic').next() * seed.faultsMs, () => void this.#make());
   }
 
-  /** It goes on: its records are owed. */
+  /** Keeps running, because the final checks need its records. */
   rest(): void {}
 
   async #make(): Promise<void> {
@@ -59,7 +59,7 @@ export class LateTopic {
         call.failed(error);
       }
     }
-    // By somebody of no group: of programs nobody knows what they were handed.
+    // A standalone consumer reads them, because the history does not record what the programs receive.
     await insist(this.#world, () =>
       new SimConsumer(this.#world, this.#history, clientNumberOf('late topic: reader'), true, lateName).readAll(),
     );

@@ -4,24 +4,24 @@ import { exponential } from '@fleetmq/testkit/harness';
 import { SimProcess } from '../../process.ts';
 import type { FleetWorld } from '../world.ts';
 
-/** Mean time after which something happens to it. */
+/** The mean time until an incarnation leaves, is killed or is paused. */
 const lastsMs = 15_000;
 
 export interface LivesOptions {
   readonly random: Random;
-  /** For what is counted. */
+  /** The prefix of the counter names. */
   readonly kind: string;
   readonly awayMaxMs: number;
-  /** Begins the next life. */
+  /** Starts the next incarnation. */
   readonly start: () => void;
-  /** Some of those that are paused find somebody else in their place when they go on. */
+  /** Whether a paused incarnation may be replaced before it resumes. */
   readonly hasDoubles: boolean;
 }
 
-/** One of them, as far as what happens to it goes. */
+/** The handle through which faults act on one incarnation. */
 export interface Life {
   readonly process: SimProcess;
-  /** It is to go in order, and says by `later` when it has. */
+  /** Asks it to leave cleanly. It calls `later` once it has left. */
   leave(): void;
   /** Its process is about to be killed. */
   end(): void;
@@ -33,7 +33,7 @@ export class Lives {
   #isCalm = false;
   #newest: SimProcess | undefined;
   #current: Life | undefined;
-  /** `waiting`: it would begin now, but nobody may come. */
+  /** `waiting` means that the next incarnation is due, but `close` has suspended restarts. */
   #next: 'none' | 'due' | 'waiting' = 'none';
   #isClosed = false;
 
@@ -47,17 +47,17 @@ export class Lives {
     return this.#newest;
   }
 
-  /** Nobody has come in its place. */
+  /** Whether no later incarnation has replaced this process. */
   isNewest(process: SimProcess): boolean {
     return process === this.#newest;
   }
 
-  /** From now on nothing happens to it. */
+  /** Stops injecting faults. */
   rest(): void {
     this.#isCalm = true;
   }
 
-  /** To be called when a life begins. */
+  /** Call this when an incarnation starts. */
   befall(life: Life): void {
     const { scheduler, counts, network, seed } = this.#world;
     const { random, kind, hasDoubles } = this.#options;
@@ -91,12 +91,12 @@ export class Lives {
     });
   }
 
-  /** It is over by itself: the next one begins, unless it has. */
+  /** Called when an incarnation exits on its own. Schedules the next one, unless that has already started. */
   ended(process: SimProcess): void {
     if (this.isNewest(process)) this.later();
   }
 
-  /** The next life begins after a while. */
+  /** Starts the next incarnation after a random delay. */
   later(): void {
     const { random, awayMaxMs } = this.#options;
     if (this.#next !== 'none') return;
@@ -107,7 +107,7 @@ export class Lives {
     });
   }
 
-  /** Whoever lives is to go in order, and nobody comes before `open`. */
+  /** Asks the current incarnation to leave cleanly, and suspends restarts until `open` is called. */
   close(): void {
     this.#isClosed = true;
     this.#current?.leave();

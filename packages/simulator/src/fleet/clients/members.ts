@@ -56,7 +56,7 @@ export class SimMember {
     this.#lives.befall({ process, leave: () => membership.leave(), end: () => membership.die() });
   }
 
-  /** It leaves the group, and does not come back before `comeBack`. */
+  /** Leaves the group until `comeBack` is called. */
   withdraw(): void {
     this.#lives.close();
   }
@@ -65,7 +65,7 @@ export class SimMember {
     this.#lives.open();
   }
 
-  /** From now on it goes on reading, and nothing happens to it. */
+  /** Stops injecting faults. The member keeps consuming. */
   rest(): void {
     this.#lives.rest();
   }

@@ -9,10 +9,10 @@ import type { MemberKind, MemberStatus } from './group-calls.ts';
 import { PartitionReader, type ReaderParts } from './partition-reader.ts';
 
 export interface MembershipParts extends Omit<ReaderParts, 'member'> {
-  /** Of the next membership: nobody has had it. */
+  /** Returns a member ID that has never been used. */
   readonly nextMemberId: () => string;
   readonly kind: MemberKind;
-  /** False: somebody else has come with its instance id, and to join again would take that one's place in turn. */
+  /** False if another process has taken over the instance ID, and rejoining would fence that process in turn. */
   readonly isNewest: () => boolean;
   readonly nowMs: () => number;
   readonly count: (what: string) => void;
@@ -30,7 +30,7 @@ export class Membership {
     this.#parts = parts;
   }
 
-  /** Resolves when it has left. */
+  /** Resolves when the member has left. */
   async run(): Promise<void> {
     while (!this.#isLeaving) {
       try {
@@ -52,14 +52,14 @@ export class Membership {
     this.#isLeaving = true;
   }
 
-  /** Its process is dead. */
+  /** Called when the member's process is killed. */
   die(): void {
     const places = [...this.#readers.values()].flatMap(({ place, isStopped }) => (isStopped ? [] : [place]));
     this.end();
     this.#parts.ledger.died(this.#member.memberId, places);
   }
 
-  /** It reads nothing from now on. */
+  /** Stops reading all partitions. */
   end(): void {
     for (const reader of this.#readers.values()) {
       reader.stop();
@@ -91,7 +91,7 @@ export class Membership {
     try {
       return (await this.#told(() => this.#parts.calls.heartbeat(this.#member, owned))).heartbeatMs;
     } catch (error) {
-      // Others say nothing about the membership: it goes on until somebody refuses it.
+      // Other errors say nothing about the membership, which lasts until the coordinator rejects it.
       if (!isDomainError(error) || refusals.has(error.code)) throw error;
       return heartbeatMs;
     }
@@ -122,7 +122,7 @@ export class Membership {
     }
   }
 
-  /** It stays among what the member has until that is committed. */
+  /** The member keeps reporting the partition as owned until its final commit has ended. */
   async #release(name: string, reader: PartitionReader): Promise<void> {
     reader.stop();
     await reader.commit();

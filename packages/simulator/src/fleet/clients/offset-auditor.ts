@@ -10,7 +10,7 @@ import { GroupCalls } from './group-calls.ts';
 import { openCoordinatorCalls } from './open-client.ts';
 
 const askEveryMs = 1_500;
-/** Behind those of the members. */
+/** Comes after the members' addresses. */
 const address = firstMember + 9;
 
 export class OffsetAuditor {
@@ -43,7 +43,7 @@ export class OffsetAuditor {
     const { brokers, partitions } = this.#world.seed;
     const broker = 1 + Math.floor(this.#random.next() * brokers);
     const place = { topic: topicName, partition: Math.floor(this.#random.next() * partitions) };
-    // A new one each time: it would stay with the coordinator that it has found.
+    // Use a new client each time, because a client caches the coordinator that it has found.
     const calls = new GroupCalls(openCoordinatorCalls(this.#world, address, { broker }, this.#process));
     const asked = this.#ledger.asks(place);
     try {

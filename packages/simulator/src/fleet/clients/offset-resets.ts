@@ -36,7 +36,7 @@ export class OffsetResets {
     this.#later();
   }
 
-  /** What has begun is brought to its end. */
+  /** A reset in progress still completes. */
   rest(): void {
     this.#isOver = true;
   }

@@ -6,7 +6,7 @@ import { SimProcess } from '../../process.ts';
 import { transportsOf } from '../transports.ts';
 import { clientAddress, clientListener, type FleetWorld, gatewayUrl, urlOf } from '../world.ts';
 
-/** By default in a process of its own, and identified only by its address. */
+/** By default, the client runs in its own process and is identified only by its address. */
 export function openClient(
   world: FleetWorld,
   number: number,
@@ -32,7 +32,7 @@ export function openObservedClient(
   return createSimClient({ clientId: `client-${number}` }, parts);
 }
 
-/** Through the gateway; to the brokers, any of them first; or to this one first. */
+/** True connects through the gateway, false bootstraps from any broker, and `broker` bootstraps from that one. */
 type Entrance = boolean | { readonly broker: number };
 
 /** Calls to the coordinator of one group. */
@@ -51,7 +51,7 @@ function partsOf(world: FleetWorld, number: number, entrance: Entrance, process:
   const urls = brokers.map((id) => urlOf(clientListener + id));
   const { clock, timers } = process;
   const { next } = world.random(`client ${number}`);
-  // Ids differ from one life of a client to the next.
+  // Each incarnation of a client gets different IDs.
   const { bytes } = world.random(`ids of client ${number} since ${world.scheduler.time.nowMs}`);
   return {
     entrance:

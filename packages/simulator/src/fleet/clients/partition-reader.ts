@@ -16,14 +16,14 @@ export interface ReaderParts {
   readonly ledger: GroupLedger;
   readonly history: FleetHistory;
   readonly random: Random;
-  /** As it is at the moment. */
+  /** Returns the current member ID and epoch. */
   readonly member: () => MemberRef;
   readonly pass: (ms: number) => Promise<void>;
-  /** Undefined: it reads, and commits by itself. */
+  /** Undefined if the member only reads, and commits outside transactions. */
   readonly transformer: Transformer | undefined;
 }
 
-/** After a batch, of 1; what is left is committed when the member calls. */
+/** The probability of a commit after each batch. The rest is committed when the member calls `commit`. */
 const commitRate = 0.5;
 
 export class PartitionReader {
@@ -31,7 +31,7 @@ export class PartitionReader {
   readonly #parts: ReaderParts;
   #consumer: { close(): Promise<void> } | undefined;
   #isStopped = false;
-  /** The next one to read; -1: not known yet. */
+  /** The next offset to read, or -1 if it is not yet known. */
   #position = -1;
   #committed = -1;
   #handling: Promise<unknown> = Promise.resolve();
@@ -45,7 +45,7 @@ export class PartitionReader {
     return this.#isStopped;
   }
 
-  /** Resolves when it was stopped. */
+  /** Resolves once the reader is stopped. */
   async run(): Promise<void> {
     while (!this.#isStopped) {
       try {
@@ -57,13 +57,13 @@ export class PartitionReader {
     }
   }
 
-  /** Nothing is handled any more. */
+  /** Stops processing records. */
   stop(): void {
     this.#isStopped = true;
     void this.#consumer?.close();
   }
 
-  /** What was handled; waits for what is being handled. */
+  /** Waits for the current batch, and commits the offset of the processed records. */
   async commit(): Promise<void> {
     const { calls, ledger, member } = this.#parts;
     await this.#handling;
@@ -105,7 +105,7 @@ export class PartitionReader {
       const handling = this.#handle(batch);
       this.#handling = handling;
       if (await handling) continue;
-      // Where the group stands now, whatever has become of the transaction.
+      // Resume from the group's committed offset, whatever the transaction's outcome was.
       this.#position = -1;
       await consumer.close();
       return;
@@ -115,7 +115,7 @@ export class PartitionReader {
   async #handle(batch: ReadBatch & { readonly nextOffset: number }): Promise<boolean> {
     const { ledger, random, transformer, member } = this.#parts;
     const { nextOffset } = batch;
-    // Also when nobody knows how its transaction has ended: then the output tells.
+    // The records count as delivered even if the transaction's outcome is unknown. The output check covers that case.
     ledger.handled(
       this.place,
       batch.records.map(({ offset }) => offset),

@@ -14,10 +14,10 @@ import { openClient, openCoordinatorCalls } from './open-client.ts';
 
 const groupId = 'programs';
 const awayMaxMs = 4_000;
-/** Of a batch, or of one record among several. */
+/** The maximum processing time of a batch, or of one concurrently processed record. */
 const workMaxMs = 60;
 const lookEveryMs = 1_000;
-/** Behind those of the programs. */
+/** Comes after the programs' addresses. */
 const watcherAddress = firstProgram + 9;
 
 type Way = 'batches' | 'each' | 'run';
@@ -59,7 +59,7 @@ export class SimProgram {
     this.#lives.befall({ process, leave, end: () => undefined });
   }
 
-  /** From now on it goes on reading, and nothing happens to it. */
+  /** Stops injecting faults. The program keeps consuming. */
   rest(): void {
     this.#lives.rest();
   }
@@ -92,7 +92,7 @@ export class SimProgram {
   }
 }
 
-/** Asks the coordinator again and again how far the programs are. */
+/** Polls the coordinator for the programs' committed offsets. */
 export class ProgramWatcher {
   readonly #world: FleetWorld;
   readonly #ledger: GroupLedger;
@@ -110,7 +110,7 @@ export class ProgramWatcher {
     this.#process.after(lookEveryMs, () => void this.#look().then(() => this.start()));
   }
 
-  /** It goes on: who waits for the end of the group hears of it from here. */
+  /** Keeps running, because the convergence check depends on these offsets. */
   rest(): void {}
 
   async #look(): Promise<void> {

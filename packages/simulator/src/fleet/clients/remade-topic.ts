@@ -12,13 +12,13 @@ import { openClient } from './open-client.ts';
 
 const timeoutMs = 5_000;
 const retryMs = 300;
-/** After so long nothing that was sent is on its way any more. */
+/** No record stays in flight for longer than this. */
 const deliveryTimeoutMs = 6_000;
 const lastsMs = 10_000;
-/** Less than a fleet has to become well again: its end is waited for then. */
+/** Shorter than the convergence deadline, because convergence waits for this period to end. */
 const lastsMaxMs = 40_000;
 
-/** Of records that transactions write to it, beside what they write elsewhere. */
+/** The value of the records that transactions write to this topic, in addition to their other writes. */
 export const transactedText = 'transacted';
 
 export class RemadeTopic {
@@ -27,11 +27,11 @@ export class RemadeTopic {
   readonly #owner: Client;
   readonly #writer: ReturnType<Client['producer']>;
   readonly #readers: Client;
-  /** When the newest topic was there for certain; Infinity: it is not. */
+  /** When the latest incarnation of the topic was known to exist, or infinity before the first one. */
   #madeAtMs = Number.POSITIVE_INFINITY;
-  /** When the one before it was still there for certain. */
+  /** The last time at which the previous incarnation certainly existed. */
   #deletedAtMs = Number.NEGATIVE_INFINITY;
-  /** Values in the order in which they were sent, with when that was, and when they were acknowledged. */
+  /** The send and acknowledgment times of each value, in send order. */
   readonly #sent: { readonly sentMs: number; ackedMs: number }[] = [];
   #open = 0;
   #isOver = false;
@@ -58,12 +58,12 @@ export class RemadeTopic {
     this.#isOver = true;
   }
 
-  /** It is there to stay, and all that was sent has its answer. */
+  /** Whether the topic's final incarnation exists and no record is in flight. */
   get isIdle(): boolean {
     return this.#isDone && this.#open === 0;
   }
 
-  /** Reads all of it, and judges that; rejects when it cannot be read. */
+  /** Reads and checks the whole topic. Rejects if it cannot be read. */
   async readAll(): Promise<void> {
     const values: number[] = [];
     const decoder = new TextDecoder();
@@ -72,7 +72,8 @@ export class RemadeTopic {
       if (text !== transactedText) values.push(Number(text));
     }
     const read = new Set(values);
-    // Brokers that have not heard of the new topic take records for the old one: what counts begins with the first that the new one took.
+    // Brokers with stale metadata still accept records for the old topic, so the check starts at the new topic's first
+    // record.
     const [first = Number.POSITIVE_INFINITY] = values;
     const lost = this.#sent.findIndex(
       ({ sentMs, ackedMs }, value) => value > first && sentMs > this.#madeAtMs && ackedMs > 0 && !read.has(value),
@@ -104,7 +105,7 @@ export class RemadeTopic {
     }
   }
 
-  /** Until it is done: whoever asks again hears that it is. */
+  /** Retries until the work is done. TOPIC_NOT_FOUND means that an earlier deletion attempt succeeded. */
   #insist(work: () => Promise<unknown>): Promise<void> {
     return insist(this.#world, work, 'TOPIC_NOT_FOUND');
   }
@@ -133,7 +134,7 @@ export class RemadeTopic {
     this.#open--;
   }
 
-  /** Somebody who wants all that is new. */
+  /** Runs a consumer that follows the topic. */
   async #follow(): Promise<void> {
     while (!this.#isOver) {
       const consumer = this.#readers.consumer({ topic: remadeName, from: 'earliest', heartbeatMs: 5_000 });

@@ -15,20 +15,20 @@ import { drawRecord } from './clients.ts';
 import { openClient } from './open-client.ts';
 import { transactedText } from './remade-topic.ts';
 
-/** How often it happens to a transaction, of 1; all others are to be committed. */
+/** The probability of each fate. All other transactions try to commit. */
 const fates = { aborted: 0.12, overdue: 0.06, killed: 0.06, paused: 0.06, doubled: 0.04 } as const;
 type Fate = keyof typeof fates | 'committed';
 
-/** Between two records of a transaction, of 1. */
+/** The probability of a pause between two records of a transaction. */
 const pauseRate = 0.3;
 const coordinatorMovesRate = 0.05;
-/** Takes in the topic that is deleted again and again, where there is one. */
+/** The fraction of transactions that also write to the repeatedly deleted topic, if the run has one. */
 const wideRate = 0.3;
 
-/** The work of a transaction has come to nothing. */
+/** Thrown to abort a transaction on purpose. */
 class Abandoned extends Error {}
 
-/** After so long nothing of those who had the id before is on its way any more. */
+/** After this long, no request from an earlier holder of the ID is still in flight. */
 const successionMs = 15_000;
 
 interface Life {
@@ -47,7 +47,7 @@ export class SimTransactor {
   readonly #viaGateway: boolean;
   readonly #lives = new Set<Life>();
   #newest: Life | undefined;
-  /** When the last life ended. */
+  /** When an incarnation last ended. */
   #endedAtMs = 0;
   #isOver = false;
 
@@ -81,7 +81,7 @@ export class SimTransactor {
     void this.#live(life).then(() => this.#ended(life));
   }
 
-  /** What is open is brought to its end: by its producer, or, where that one is gone for good, by the cluster. */
+  /** Each open transaction is ended by its producer, or by the cluster if the producer is killed. */
   rest(): void {
     this.#isOver = true;
     for (const life of this.#lives) {
@@ -98,7 +98,7 @@ export class SimTransactor {
     }
   }
 
-  /** False: another producer has the id. */
+  /** Resolves with false if the producer was fenced. */
   async #transact(life: Life, count: number): Promise<boolean> {
     const { seed, counts } = this.#world;
     const drawn = Array.from({ length: 1 + Math.floor(this.#random.next() * (seed.burstMax + 2)) }, (_, index) => {
@@ -124,7 +124,7 @@ export class SimTransactor {
     }
   }
 
-  /** Also an older life may take the id, as long as it has not: whoever asks last has it. */
+  /** An older incarnation that has not yet claimed the ID can still fence a newer one, because the last claim wins. */
   #judgeFencing(life: Life, text: string): void {
     const { scheduler, fail } = this.#world;
     const isAlone = life === this.#newest && this.#lives.size === 1;
@@ -148,7 +148,7 @@ export class SimTransactor {
       if (this.#random.next() < pauseRate) await this.#pass(this.#random.next() * 300, life.process);
       if (this.#random.next() < coordinatorMovesRate) this.#moveCoordinator();
     }
-    // That topic may be gone by the end, which must not keep the others waiting.
+    // That topic may be deleted before the transaction ends, which must not block the other partitions.
     const isWide = seed.remakesTopic && this.#random.next() < wideRate;
     const wide = isWide ? transaction.send(remadeName, transactedText, { partition: 0 }) : undefined;
     if (fate === 'overdue') await this.#pass(seed.transactionTimeoutMs + 3_000, life.process);
@@ -159,7 +159,7 @@ export class SimTransactor {
     return offsets.map(({ offset }) => offset);
   }
 
-  /** What happens to the producer while its transaction is open, or while it is being ended. */
+  /** Schedules the fault that hits the producer while its transaction is open or ending. */
   #befall(fate: Fate, life: Life): void {
     const { time } = this.#world.scheduler;
     const soonMs = this.#random.next() * 400;
@@ -190,7 +190,7 @@ export class SimTransactor {
     if (!this.#isOver) this.#operator.transfer({ topic: transactionsTopic, partition: 0 });
   }
 
-  /** The last one has a successor, after a while. */
+  /** When the last incarnation ends, a successor starts after a delay. */
   #ended(life: Life): void {
     if (!this.#lives.delete(life)) return;
     this.#endedAtMs = this.#world.scheduler.time.nowMs;

@@ -18,7 +18,7 @@ export interface TransformerParts {
   readonly random: Random;
 }
 
-/** Batches whose work comes to nothing, of 1. */
+/** The fraction of batches whose transaction is aborted. */
 const abandonedRate = 0.1;
 
 class Abandoned extends Error {}
@@ -38,8 +38,9 @@ export class Transformer {
   }
 
   /**
-   * False: its offsets are not committed, or nobody knows. `holder` is asked when its turn has come: undefined when the partition was lost
-   * meanwhile, for then it may be in other hands, and the records come again.
+   * Resolves with false if the offsets were not committed or the outcome is unknown. `holder` is called when the
+   * batch's turn comes. It returns undefined if the partition has been revoked, in which case another member may own it
+   * and the records are redelivered.
    */
   handle(
     place: PartitionId,
@@ -59,7 +60,7 @@ export class Transformer {
     const { history, ledger } = this.#parts;
     const { partition } = place;
     const made = records.map((record) => {
-      // Each attempt is another value, and all that comes before the sign is the input.
+      // Each attempt writes a unique value. The part before the `@` identifies the input.
       return {
         topic: outputName,
         partition,

@@ -1,7 +1,7 @@
 /**
- * A Kafka client's connection to a gateway, which carries the real wire protocol. Requests and responses are delayed but
- * stay in order, and the connection can break before or after the gateway has seen a request. The gateway learns at once
- * that the client has closed it, because no server can tell a request that is still pending there from a new one.
+ * A Kafka client's connection to a gateway, which carries the real wire protocol. Requests and responses are delayed
+ * but stay in order, and the connection can break before or after the gateway has seen a request. The gateway learns at
+ * once that the client has closed it, because no server can tell a request that is still pending there from a new one.
  */
 import { type Api, decodeResponse, encodeRequest, type Init } from '@fleetmq/kafka';
 import { concatBytes, DomainError, type Random } from '@fleetmq/shared';

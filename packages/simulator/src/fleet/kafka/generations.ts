@@ -43,7 +43,7 @@ export class Generations {
     }
   }
 
-  /** Call this before a commit is sent, and its result if the commit is accepted. */
+  /** Call this before a commit is sent, and call the returned function if the commit is accepted. */
   commits({ memberId, generation }: Membership): () => void {
     const newest = this.#newest;
     return () => {

@@ -5,7 +5,7 @@ import { catchFleetMutant } from '../catch-mutant.ts';
 import { runFleet } from '../run.ts';
 import { kafka } from '../seed.ts';
 
-test('a kafka seed transforms its inputs in a classic group, and is the same when it is run again', async () => {
+test('a kafka seed transforms its inputs in a classic group, and is deterministic', async () => {
   const options = { seed: 1, fixed: { ...kafka, faultsMs: 10_000 } };
   const { failure, counts, traceHash } = await runFleet(options);
   assert.equal(failure, undefined, JSON.stringify(failure));

@@ -1,6 +1,6 @@
 /**
- * An idempotent Kafka producer that works as librdkafka's does. With a transactional ID it keeps one epoch, and continues
- * its sequence numbers, across transactions. All its writes go into the history.
+ * An idempotent Kafka producer that works as librdkafka's does. With a transactional ID it keeps one epoch, and
+ * continues its sequence numbers, across transactions. All its writes go into the history.
  */
 import type { Api, Init } from '@fleetmq/kafka';
 import {
@@ -157,7 +157,10 @@ export class KafkaProducer {
     return (await this.#coordinator.call(api, request, { expected: epochErrors, ...options })).outcome;
   }
 
-  /** Pipelines the records in several batches, and appends their offsets. After a failure, all later batches are retried too. */
+  /**
+   * Pipelines the records in several batches, and appends their offsets. After a failure, all later batches are retried
+   * too.
+   */
   async #produce(records: readonly SentRecord[], offsets: number[]): Promise<Outcome> {
     const batchSize = Math.max(2, Math.ceil(records.length / inFlightMax));
     const pending = chunksOf(records, batchSize).map((batch) => ({ batch, request: this.#requestOf(batch) }));

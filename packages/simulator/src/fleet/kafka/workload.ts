@@ -1,6 +1,6 @@
 /**
- * What the "kafka" scenario adds to a fleet run: Kafka clients, a second gateway, and the faults that need two gateways.
- * The clients share the fleet's history and group ledger, so the same checks judge them.
+ * What the "kafka" scenario adds to a fleet run: Kafka clients, a second gateway, and the faults that need two
+ * gateways. The clients share the fleet's history and group ledger, so the same checks judge them.
  */
 import { groupsTopic, transactionsTopic } from '@fleetmq/metadata';
 import type { Random } from '@fleetmq/shared';

@@ -1,6 +1,6 @@
 /**
- * A Kafka producer that writes to the input topic, and so meets its retention, compaction and reassignments. A
- * transactional one is sometimes replaced by a new producer with the same ID.
+ * A Kafka producer that writes to the input topic, and is therefore exposed to its retention, compaction and
+ * reassignments. A transactional one is sometimes replaced by a new producer with the same ID.
  */
 import { exponential } from '@fleetmq/testkit/harness';
 import type { FleetHistory, SentRecord } from '../checks/history.ts';

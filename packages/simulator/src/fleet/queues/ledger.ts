@@ -2,8 +2,8 @@
  * Judges a queue by the order of its clients' requests and responses, without looking into the coordinator.
  *
  * A request may take effect at any time after it was sent, and a response may be lost or arrive long after its lease
- * has expired. A rule therefore excuses whatever a request that was merely sent would explain, and holds a lease against
- * the queue only if its request was sent after the response that forbids it had arrived.
+ * has expired. A rule therefore excuses whatever a request that was merely sent would explain, and holds a lease
+ * against the queue only if its request was sent after the response that forbids it had arrived.
  */
 import type { JobPosition } from '@fleetmq/coordinator';
 import type { FleetWorld } from '../world.ts';
@@ -34,7 +34,7 @@ export interface TrackedJob extends JobSpec {
 export interface TrackedLease {
   readonly job: TrackedJob;
   readonly attempt: number;
-  /** When the try was sent whose response had this lease. */
+  /** When the request that returned this lease was sent. */
   readonly requestedMs: number;
   readonly receivedMs: number;
   readonly receivedWallMs: number;
@@ -119,7 +119,7 @@ export class JobLedger {
     return lease;
   }
 
-  /** A try that was sent at `requestedMs` has granted or extended the lease. */
+  /** A request that was sent at `requestedMs` has granted or extended the lease. */
   holds(lease: TrackedLease, requestedMs: number, leaseMs: number): void {
     const { job } = lease;
     const isHeld = (each: TrackedLease): boolean => each.settlement === undefined && each.heldUntilMs > this.#nowMs;

@@ -1,6 +1,6 @@
 /**
- * Reports a worker's PollJobs calls to the ledger from beneath the client, which does not expose the time of each try or
- * the verdict on each report.
+ * Reports a worker's PollJobs calls to the ledger from beneath the client, which does not expose the time of each try
+ * or the verdict on each report.
  */
 import { fromBinary } from '@bufbuild/protobuf';
 import {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { runFleet } from '../run.ts';
 import { queues } from './seed.ts';
 
-test('a queues seed retries, drops and trims jobs, and is the same when it is run again', async () => {
+test('a queues seed retries, drops and trims jobs, and is deterministic', async () => {
   const options = { seed: 1, fixed: { ...queues(1), faultsMs: 15_000 } };
   const { failure, counts, traceHash } = await runFleet(options);
   assert.equal(failure, undefined, JSON.stringify(failure));

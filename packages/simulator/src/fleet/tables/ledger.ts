@@ -1,6 +1,6 @@
 /**
- * Checks the "tables" scenario (P27). A counter's value is the list of its increments, so that a lost one and a repeated one
- * cannot cancel out.
+ * Checks the "tables" scenario (P27). A counter's value is the list of its increments, so that a lost one and a
+ * repeated one cannot cancel out.
  */
 import type { DomainError } from '@fleetmq/shared';
 import type { FleetWorld } from '../world.ts';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { runFleet } from '../run.ts';
 import { tables } from './seed.ts';
 
-test('a tables seed has conflicts, and is the same when it is run again', async () => {
+test('a tables seed has conflicts, and is deterministic', async () => {
   const options = { seed: 1, fixed: { ...tables(1), faultsMs: 10_000 } };
   const { failure, counts, traceHash } = await runFleet(options);
   assert.equal(failure, undefined, JSON.stringify(failure));

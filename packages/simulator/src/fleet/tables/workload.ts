@@ -1,6 +1,6 @@
 /**
- * What the "tables" scenario adds to a fleet run: three clients that race to increment the same counters, and that set and
- * delete other keys, while leaders move and responses get lost.
+ * What the "tables" scenario adds to a fleet run: three clients that race to increment the same counters, and that set
+ * and delete other keys, while leaders move and responses get lost.
  */
 import { isMessage } from '@bufbuild/protobuf';
 import { type Client, codec, isDomainError, type Table } from '@fleetmq/client';

@@ -108,7 +108,7 @@ export const acknowledgmentMutants: readonly FleetMutant[] = [
             function read(this: Fetcher, ...args) {
               isReading = true;
               try {
-                // Up to its first wait: by then it has taken the watermark.
+                // The patch lasts until the first await, by which time the high watermark has been read.
                 return Reflect.apply(real, this, args) as ReturnType<Fetcher['read']>;
               } finally {
                 isReading = false;

@@ -5,7 +5,7 @@ import type { FleetSeedPart } from '../../fleet/seed.ts';
 import type { FleetMutant } from '../fleet-mutant.ts';
 import { method, patch } from '../mutant.ts';
 
-/** Members that write what they read, come and go, and abort now and then. */
+/** Members that transform records, join and leave, and occasionally abort. */
 const busy: FleetSeedPart = {
   transactionalIds: 0,
   groupMembers: 3,

@@ -8,7 +8,7 @@ import { method, patch } from '../mutant.ts';
 
 type Commit = GroupCoordinator['commit'];
 
-/** Members that come and go, and coordinators that change. */
+/** Members join and leave, and coordinators fail over. */
 const busy: FleetSeedPart = {
   transactionalIds: 0,
   groupMembers: 3,
@@ -19,7 +19,7 @@ const busy: FleetSeedPart = {
   faultLastsMs: 2_000,
 };
 
-/** What is asked for, as it is asked for. */
+/** Builds the records for the requested offsets, without validating them. */
 function recordsOf(...[{ groupId, memberEpoch, offsets }, { topics, wallMs }]: Parameters<Commit>): GroupRecord[] {
   return offsets.flatMap((wanted) => {
     const target = { topic: wanted.topic, partition: wanted.partition };
@@ -108,7 +108,7 @@ export const groupMutants: readonly FleetMutant[] = [
       'replaced coordinator returns stale ones (J16)',
     caughtBy: 'no committed offset is lost',
     seed: 16,
-    // Clients still reach who is cut off from all other nodes.
+    // A split leaves a broker reachable by clients even when it is cut off from all other nodes.
     fixed: { ...busy, fleetFaults: ['split'], faultEveryMs: 10_000, faultLastsMs: 9_000 },
     apply: () =>
       patch(

@@ -17,7 +17,7 @@ import { method, patch, patchGetter, together } from '../mutant.ts';
 
 type Message = Parameters<ReplicationReceiver['handle']>[0];
 
-/** Notes the message that a follower has in hand, as long as it does not wait. */
+/** Reports the message that a follower is handling, for the synchronous part of the handler. */
 function whileHandling(note: (message: Message | undefined) => void): () => void {
   return patch(
     ReplicationReceiver.prototype,
@@ -34,7 +34,7 @@ function whileHandling(note: (message: Message | undefined) => void): () => void
   );
 }
 
-/** Epochs of a log that is equal to the leader's wherever the message reaches. */
+/** The epochs of a log that matches the leader's over the whole range of the message. */
 function epochsAsIn({ baseOffset, previousEpoch, batches }: Message): readonly EpochEntry[] {
   const entry = (epoch: number, startOffset: number): EpochEntry => ({
     epoch: epoch as LeaderEpoch,
@@ -170,7 +170,7 @@ export const leadershipMutants: readonly FleetMutant[] = [
     seed: 2,
     apply: () =>
       method(MetadataImage.prototype, 'apply').withArguments(([version, events], image) => {
-        // In place: the pages of the snapshot and the feed are made of the same events.
+        // Mutate the events in place, because the snapshot pages and the feed share them.
         for (const event of events) {
           if (event.kind === 'partition-changed')
             Object.assign(event, { partition: withAnyLeader(image, event.partition) });

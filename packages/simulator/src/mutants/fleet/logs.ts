@@ -28,7 +28,10 @@ const powerLosses: FleetSeedPart = {
   burstMax: 20,
 };
 
-/** All disks are one and whole. From metadata.version 4 on the epoch of the last life would tell them apart. */
+/**
+ * Makes all disks look identical and intact. From metadata.version 4, the previous incarnation's broker epoch would
+ * distinguish them.
+ */
 function withoutDisks(command: MetadataCommand): MetadataCommand {
   if (command.kind === 'set-cluster-id') return { ...command, features: new Map([['metadata.version', 3]]) };
   return command.kind === 'register-broker' ? { ...command, diskId: 'the same', cleanShutdown: true } : command;
@@ -55,7 +58,7 @@ export const logMutants: readonly FleetMutant[] = [
         { acks: 'all', viaGateway: false, compression: 'none' },
       ],
     },
-    // At any moment some write is under way.
+    // Slow syncs ensure that some write is always in flight.
     twists: { disk: (state) => Object.assign(state, { syncMs: 30, syncSpreadMs: 60 }) },
     apply: () => patch(FrameCursor.prototype, 'hasValidChecksum', () => () => true),
   },

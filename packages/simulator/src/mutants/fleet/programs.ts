@@ -4,7 +4,7 @@ import type { FleetSeedPart } from '../../fleet/seed.ts';
 import type { FleetMutant } from '../fleet-mutant.ts';
 import { method } from '../mutant.ts';
 
-/** Programs that come and go, with records in hand. */
+/** Programs that join and leave while they have unprocessed records. */
 const busy: FleetSeedPart = {
   groupPrograms: 4,
   partitions: 3,

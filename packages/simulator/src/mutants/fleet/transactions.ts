@@ -7,7 +7,7 @@ import type { FleetSeedPart } from '../../fleet/seed.ts';
 import type { FleetMutant } from '../fleet-mutant.ts';
 import { method, patch, together } from '../mutant.ts';
 
-/** Many transactions, and coordinators that change. */
+/** Many transactions, with coordinators that fail over. */
 const busy: FleetSeedPart = {
   transactionalIds: 2,
   groupMembers: 0,
