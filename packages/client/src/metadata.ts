@@ -21,7 +21,7 @@ import { sleep, withDeadline, withRetries } from './rpc/retry.ts';
 export type Entrance =
   /** At least one. The client uses the first until it is unreachable, and then the next. */
   | { readonly kind: 'gateway'; readonly urls: readonly string[] }
-  /** Client listeners of some brokers; the others are learnt from them. */
+  /** The client listeners of some brokers, from which the client discovers the others. */
   | { readonly kind: 'brokers'; readonly urls: readonly string[] };
 
 export interface MetadataOptions {
@@ -29,9 +29,9 @@ export interface MetadataOptions {
   readonly pool: ChannelPool;
   readonly ports: ClientPorts;
   readonly clientId: string;
-  /** Bound of one refresh with all its attempts. */
+  /** The timeout of one refresh, including retries. */
   readonly timeoutMs: number;
-  /** Between two refreshes of one topic. Default 100 ms. */
+  /** The minimum interval between refreshes of one topic. Default 100 ms. */
   readonly refreshPauseMs?: number;
   /** Default 10,000. */
   readonly topicsMax?: number;
@@ -39,7 +39,7 @@ export interface MetadataOptions {
 
 export interface PartitionView {
   readonly partition: number;
-  /** 0: nobody leads it at the moment. */
+  /** 0 if the partition currently has no leader. */
   leaderId: number;
   readonly leaderEpoch: number;
 }
@@ -47,9 +47,9 @@ export interface PartitionView {
 export interface TopicView {
   readonly name: string;
   readonly topicId: string;
-  /** By number. */
+  /** Indexed by partition number. */
   readonly partitions: readonly PartitionView[];
-  /** Longer batches are refused. Infinity: not known. */
+  /** The size limit of a batch, or Infinity if it is unknown. */
   readonly batchBytesMax: number;
   /** The topic's `cleanup.policy`. */
   readonly cleanupPolicy: string;
@@ -72,14 +72,14 @@ const dayMs = 86_400_000;
 
 export class Metadata {
   readonly #options: MetadataOptions;
-  /** Undefined: there is none between the client and the brokers. */
+  /** Undefined if the client connects directly to brokers. */
   readonly #gateway: Channel | undefined;
   readonly #topics = new Map<string, TopicView>();
   readonly #brokers = new Map<number, string>();
   readonly #refreshes = new Map<string, Promise<TopicView>>();
   readonly #refreshedAt = new Map<string, number>();
   #version = 0n;
-  /** Whose version it is; empty: not known. */
+  /** The cluster that `#version` belongs to, or empty if it is unknown. */
   #clusterId = '';
   #turn = 0;
 
@@ -97,7 +97,7 @@ export class Metadata {
     return this.#gateway !== undefined;
   }
 
-  /** Any server that answers metadata calls; another one after each `rotate`. */
+  /** Returns a server that handles metadata calls. Each `rotate` selects the next broker. */
   anyChannel(): Channel {
     if (this.#gateway !== undefined) return this.#gateway;
     const { entrance, pool } = this.#options;
@@ -109,12 +109,12 @@ export class Metadata {
     this.#turn++;
   }
 
-  /** Versions that the client has seen elsewhere: what follows must not be older. */
+  /** Records a metadata version that the client saw elsewhere. Later responses must not be older. */
   noteVersion(version: bigint): void {
     if (version > this.#version) this.#version = version;
   }
 
-  /** Which cluster answers. One that was made anew under the same address counts its versions from the first again. */
+  /** Records the responding cluster's ID. A cluster recreated at the same address restarts its metadata versions. */
   noteCluster(clusterId: string): void {
     if (clusterId === '' || clusterId === this.#clusterId) return;
     if (this.#clusterId !== '') this.#version = 0n;
@@ -125,19 +125,22 @@ export class Metadata {
     return this.#topics.get(name);
   }
 
-  /** The topic, from the table, or from the cluster if it is not there with this partition: it may have grown. TOPIC_NOT_FOUND. */
+  /**
+   * Returns the cached topic. It refreshes the metadata if the topic or this partition is missing, since the topic may
+   * have grown. Throws TOPIC_NOT_FOUND.
+   */
   async topic(name: string, bounds: CallBounds = {}, partition = 0): Promise<TopicView> {
     const known = this.#topics.get(name);
     return known !== undefined && partition < known.partitions.length ? known : await this.refresh(name, bounds);
   }
 
-  /** Asks the cluster anew; callers that come while it runs share the answer. */
+  /** Fetches the topic's metadata. Concurrent callers share one request. */
   refresh(name: string, bounds: CallBounds = {}): Promise<TopicView> {
     let running = this.#refreshes.get(name);
     if (running === undefined) {
       running = this.#fetchTopic(name).finally(() => this.#refreshes.delete(name));
       this.#refreshes.set(name, running);
-      running.catch(() => undefined); // Whoever waits gets it; a refresh in the background may have nobody.
+      running.catch(() => undefined); // Callers get the error, but a background refresh may have none.
     }
     return withDeadline(running, `metadata of topic ${name}`, this.ports.timers, bounds);
   }
@@ -152,7 +155,7 @@ export class Metadata {
     if (this.ageMs(name) >= ageMs) this.refresh(name).catch(() => undefined); // The cached metadata stays in use.
   }
 
-  /** Where calls for the partition go; undefined while it has no leader that could be reached. */
+  /** Returns the channel for a partition's calls, or undefined if it has no leader with a known address. */
   route(topic: string, partition: number): Channel | undefined {
     if (this.#gateway !== undefined) return this.#gateway;
     const leaderId = this.#topics.get(topic)?.partitions[partition]?.leaderId ?? 0;
@@ -160,13 +163,13 @@ export class Metadata {
     return url === undefined ? undefined : this.#options.pool.channel(url);
   }
 
-  /** The broker that a hint (`id@host:port`) names; undefined when it is none, or a gateway finds the way. */
+  /** Returns the broker in a hint (`id@host:port`), or undefined if the hint is invalid or a gateway routes calls. */
   hinted(hint: string | undefined): Channel | undefined {
     const broker = this.viaGateway ? undefined : brokerOf(hint);
     return broker && this.#options.pool.channel(this.#urlOf(broker.place));
   }
 
-  /** Takes over a leader hint (`id@host:port`). False when it is none, or of no use here: then refresh. */
+  /** Applies a leader hint (`id@host:port`). Returns false if it is invalid or unhelpful and a refresh is needed. */
   applyHint(topic: string, partition: number, hint: string | undefined): boolean {
     const broker = brokerOf(hint);
     const view = this.#topics.get(topic)?.partitions[partition];
@@ -178,7 +181,7 @@ export class Metadata {
     return true;
   }
 
-  /** Every registered broker, fresh. */
+  /** Fetches the current list of registered brokers. */
   async brokers(bounds: CallBounds = {}): Promise<readonly BrokerMetadata[]> {
     const response = await this.call(
       bounds,
@@ -193,7 +196,10 @@ export class Metadata {
     return response.brokers;
   }
 
-  /** Whom to ask for what each broker knows a part of: all that are in service, or a gateway, which asks them itself. NOT_AVAILABLE. */
+  /**
+   * Returns the channels to query for data that is spread across brokers: every broker in service, or a gateway, which
+   * fans out itself. Throws NOT_AVAILABLE if there is none.
+   */
   async everyPart(bounds: CallBounds = {}): Promise<readonly Channel[]> {
     if (this.viaGateway) return [this.anyChannel()];
     const inService = (await this.brokers(bounds)).filter(({ state }) => state !== BrokerState.FENCED);
@@ -201,7 +207,7 @@ export class Metadata {
     return inService.map(({ broker }) => this.#options.pool.channel(this.#brokers.get(Number(broker?.id)) as string));
   }
 
-  /** A call without side effects to any server: retried, each time on the next one. */
+  /** Sends an idempotent call to any server, and moves to the next server for each retry. */
   call<Result>(
     bounds: CallBounds,
     run: (
@@ -242,7 +248,7 @@ export class Metadata {
     }
   }
 
-  /** Also for names that do not exist; the oldest is forgotten. */
+  /** Records the refresh time, even for a topic that does not exist. The oldest entry is evicted at the limit. */
   #noteRefresh(name: string): void {
     const { topicsMax = topicsMaxDefault } = this.#options;
     this.#refreshedAt.delete(name);
@@ -283,7 +289,7 @@ export class Metadata {
     this.#topics.delete(this.#topics.keys().next().value as string);
   }
 
-  /** All that there are: whoever is not among them has left, and would keep callers waiting. */
+  /** Replaces the broker list. A broker that is missing from it has left, and calls to it would only time out. */
   #learnBrokers(brokers: readonly BrokerMetadata[]): void {
     this.#brokers.clear();
     for (const { broker, endpoints } of brokers) {
@@ -306,7 +312,7 @@ function brokerOf(hint = ''): { readonly leaderId: number; readonly place: strin
   return match === null ? undefined : { leaderId: Number(match[1]), place: match[2] as string };
 }
 
-/** IPv6 addresses stand in brackets in a URL. */
+/** IPv6 addresses need brackets in a URL. */
 function hostOfUrl(host: string): string {
   return host.includes(':') && !host.startsWith('[') ? `[${host}]` : host;
 }

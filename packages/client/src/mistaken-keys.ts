@@ -74,7 +74,7 @@ function lacksSuffix(letters: string, option: string): boolean {
   return letters.length >= 3 && letters === option.replace(/M?s$/, '').toLowerCase();
 }
 
-/** Whether one slip of the finger turns the option into `letters`. The shorter the name, the fewer slips count. */
+/** Whether a single typo turns the option into `letters`. Fewer kinds of typo count for shorter names. */
 function isTypo(letters: string, option: string): boolean {
   const name = option.toLowerCase();
   let at = 0;

@@ -23,10 +23,10 @@ export interface PartitionRef {
 /** A position in a partition: its start, its end, an offset, or the first record at or after a time. */
 export type Position = 'earliest' | 'latest' | number | Date;
 
-/** Most entries that one call takes. */
+/** The maximum number of entries in one call. */
 const entriesMax = 1000;
 
-/** The wire form of a place. INVALID_REQUEST for what is none. */
+/** Converts a position to its wire form. Throws INVALID_REQUEST for an invalid one. */
 export function toStartPosition(position: Position): MessageInitShape<typeof StartPositionSchema> {
   if (position === 'earliest') return { position: { case: 'boundary', value: OffsetBoundary.EARLIEST } };
   if (position === 'latest') return { position: { case: 'boundary', value: OffsetBoundary.LATEST } };
@@ -57,7 +57,7 @@ interface Bounds {
 /** Whether a consumer reads only committed transactions, or open and aborted ones too. Kafka: `isolation.level`. */
 export type Isolation = 'committed' | 'uncommitted';
 
-/** `isolation_level` of requests. */
+/** Returns the value of a request's `isolation_level`. */
 export function isolationLevelOf(isolation: Isolation): IsolationLevel {
   return isolation === 'committed' ? IsolationLevel.READ_COMMITTED : IsolationLevel.READ_UNCOMMITTED;
 }
@@ -105,7 +105,7 @@ export async function listOffsets(
   });
 }
 
-/** Deletes records below the given offsets; answers the new log starts, in the order of the requests. */
+/** Deletes records below the given offsets, and returns the new log start offsets in request order. */
 export async function deleteRecordsBefore(
   metadata: Metadata,
   clientId: string,
@@ -130,7 +130,7 @@ export async function deleteRecordsBefore(
   return results.map(({ logStartOffset }) => toOffset(logStartOffset));
 }
 
-/** Repeats what is retriable for the partitions that failed, until all have an answer. Throws the first final error. */
+/** Retries the partitions with retriable errors until all have a result. Throws the first permanent error. */
 async function askLeaders<Extra, Result extends WireResult>(
   metadata: Metadata,
   questions: readonly Question<Extra>[],
@@ -213,7 +213,7 @@ function groupByChannel<Extra>(
   return groups;
 }
 
-/** Why a partition has no route: there is none of that number, or nobody leads it at the moment. */
+/** Explains why a partition has no route: it does not exist, or it currently has no leader. */
 export function unroutable(metadata: Metadata, topic: string, partition: number): DomainError {
   const known = metadata.cachedTopic(topic);
   if (known !== undefined && known.partitions[partition] === undefined) {

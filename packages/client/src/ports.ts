@@ -7,13 +7,14 @@ import type { TracingHooks } from './tracing/hooks.ts';
 
 export interface ClientPorts {
   readonly clock: Clock;
-  /** May be early by a millisecond, as those of platforms are: who has to be exact looks at the clock. */
+  /** Like platform timers, these may fire a millisecond early. Code that must be exact checks the clock. */
   readonly timers: Timers;
-  /** For delays and sticky choices; nothing here needs a secret. */
+  /** Used for jitter and sticky partitioning. Nothing here needs cryptographic randomness. */
   readonly random: Random;
   /**
-   * Calls a listener when the program is left without a close, as pages are. There is no time to wait for anything then, but what is sent
-   * from the listener still leaves. Returns what takes the listener away. Absent where nobody would tell.
+   * Registers a listener for an exit without `close`, as when a browser leaves a page. The listener cannot wait for
+   * anything, but requests that it starts are still sent. Returns a function that removes it. It is absent on platforms
+   * without such an event.
    */
   readonly onExit?: (listener: () => void) => () => void;
   /** Absent unless the application has turned tracing on. */
@@ -37,7 +38,7 @@ export const ambientPorts: ClientPorts = {
   },
   random: {
     next: seededRandom(crypto.getRandomValues(new Uint32Array(1))[0] as number).next,
-    // Ids must differ among all the clients of a cluster, for which a seed of 32 bits is too little.
+    // IDs must be unique across all clients of a cluster, which needs more than a 32-bit seed.
     bytes: (length) => crypto.getRandomValues(new Uint8Array(length)),
   },
 };

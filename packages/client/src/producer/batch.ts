@@ -11,14 +11,14 @@ import { batchField, looseRecords } from '@fleetmq/record';
 import { assert, type DomainError, fieldTag, type Lease, WireWriter, wireVarint } from '@fleetmq/shared';
 import type { WindowEntry } from './window.ts';
 
-/** Where a batch lies in its partition. */
+/** Where a batch is stored in its partition. */
 export interface BatchPosition {
   readonly baseOffset: number;
   /** Append time at the leader, milliseconds since 1970-01-01 UTC. */
   readonly timestampMs: number;
 }
 
-/** The batches that have taken the place of one: the records up to `first.recordCount`, and the others. */
+/** The two batches that replace a split one. `first` has its leading records, and `second` has the rest. */
 export interface Halves {
   readonly first: ProducerBatch;
   readonly second: ProducerBatch;
@@ -50,9 +50,9 @@ export interface OutgoingRecord {
   readonly timestampMs: number;
   /** Present if the caller chose the partition. */
   readonly partition?: number | undefined;
-  /** What it took of the budget. */
+  /** The bytes that the record reserves in the budget. */
   readonly cost: number;
-  /** What the caller gave along for the delivery report. */
+  /** The caller's value for the delivery report. */
   readonly context: unknown;
 }
 
@@ -91,17 +91,17 @@ export class ProducerBatch {
     return this.#recordCount;
   }
 
-  /** What its records took of the budget. */
+  /** The bytes that the batch's records reserve in the budget. */
   get cost(): number {
     return this.#cost;
   }
 
-  /** What the callers gave along, by record; undefined when nobody did. */
+  /** The callers' contexts by record index, or undefined if no record has one. */
   get contexts(): readonly unknown[] | undefined {
     return this.#contexts;
   }
 
-  /** Records whose callers hold a promise, and so hear of a failure. */
+  /** The number of records whose callers hold a promise, through which they learn of a failure. */
   get awaitedCount(): number {
     return this.#awaited.length;
   }
@@ -110,12 +110,12 @@ export class ProducerBatch {
     return this.#bytes?.length ?? (this.#records ?? this.#builder)?.byteLength ?? 0;
   }
 
-  /** What is to be packed: undefined before the batch is closed, and once it is packed or settled. */
+  /** The records to pack. Undefined before the batch is closed, and after it is packed or settled. */
   get records(): ClosedRecords | undefined {
     return this.#records;
   }
 
-  /** Its turn to be sent, or with a `failure` to be given up, may come. */
+  /** Whether packing has finished, so that the batch can be sent or, if it has a `failure`, rejected. */
   get isPacked(): boolean {
     return this.#bytes !== undefined || this.#failure !== undefined;
   }
@@ -145,7 +145,7 @@ export class ProducerBatch {
     this.#recordCount++;
   }
 
-  /** Fixes the records. The builder is free again afterwards. */
+  /** Seals the records, and returns the builder for reuse. */
   close(): BatchBuilder {
     assert(this.#builder !== undefined, 'a batch is closed twice');
     const builder = this.#builder;
@@ -154,7 +154,7 @@ export class ProducerBatch {
     return builder;
   }
 
-  /** Fixes the bytes, or that there are none. Comes too late when the batch has been settled meanwhile. */
+  /** Stores the packed bytes or the packing error. It has no effect if the batch has already been settled. */
   packed(result: BuiltBatch | DomainError): void {
     if (this.#records === undefined) return;
     this.#records = undefined;
@@ -162,13 +162,13 @@ export class ProducerBatch {
     else this.#failure = result;
   }
 
-  /** What it is packed as. */
+  /** The packed bytes. */
   get bytes(): Uint8Array {
     assert(this.#bytes !== undefined, 'a batch is sent that is not packed');
     return this.#bytes;
   }
 
-  /** The batch as it is sent in this attempt: its bytes, and its identity behind them. */
+  /** Returns the batch as this attempt sends it: the packed bytes, followed by the producer identity. */
   wire(entry: WindowEntry<ProducerBatch>): readonly Uint8Array[] {
     if (entry.identity === undefined) return [this.bytes];
     const identity = WireWriter.transient(32)
@@ -181,12 +181,12 @@ export class ProducerBatch {
     return [this.bytes, identity.finish()];
   }
 
-  /** Its records without their batch; undefined when they are compressed. */
+  /** Returns the records in unbatched form, or undefined if they are compressed. */
   loose(): Uint8Array | undefined {
     return looseRecords(this.bytes);
   }
 
-  /** Its records go on in these two. */
+  /** Replaces this batch with its two halves. */
   halve(before: PackedHalf, behind: PackedHalf): Halves {
     const cost = Math.floor((this.#cost * before.recordCount) / this.#recordCount);
     const halves = {
@@ -195,7 +195,7 @@ export class ProducerBatch {
     };
     this.#release();
     if (this.#settling !== undefined) {
-      // Who waits for it will ask them; by then they may have settled.
+      // The promises are created now, because the halves may settle before this batch's waiters ask for them.
       halves.first.settled();
       halves.second.settled();
       this.#settling.resolve(halves);
@@ -237,8 +237,8 @@ export class ProducerBatch {
   }
 
   /**
-   * Somebody has all of the bytes and nobody will look at them again: their memory may be used for others. Not to be called when
-   * there was more than one attempt, since what was sent in the first one may still be on its way.
+   * Returns the batch's memory to the pool once the server has received all of it. Do not call it after a retry,
+   * because the first attempt may still be sending those bytes.
    */
   giveBack(): void {
     this.#lease?.release();
@@ -250,12 +250,12 @@ export class ProducerBatch {
   settled(): Promise<Outcome> {
     if (this.#settling === undefined) {
       this.#settling = Promise.withResolvers();
-      this.#settling.promise.catch(() => undefined); // Each derived promise reports for itself.
+      this.#settling.promise.catch(() => undefined); // Each derived promise reports its own rejection.
     }
     return this.#settling.promise;
   }
 
-  /** Resolves when none of its records is on its way any more. */
+  /** Resolves when all of the batch's records have settled, even if it was split or moved. */
   async ended(): Promise<void> {
     const settled = await this.settled().catch(() => undefined);
     if (settled === undefined || 'baseOffset' in settled) return;

@@ -7,7 +7,7 @@ const { timers } = ambientPorts;
 const wait = { timeoutMs: 60_000 };
 const later = (run: () => void): void => run();
 
-test('room is bounded in bytes and in records; one oversized record passes when nothing else is there', () => {
+test('limits bytes and records, but accepts one oversized record when empty', () => {
   const budget = new Budget({ bytesMax: 100, recordsMax: 2, timers, later });
   assert.equal(budget.tryTake(1000), true);
   assert.equal(budget.tryTake(1), false);
@@ -17,7 +17,7 @@ test('room is bounded in bytes and in records; one oversized record passes when 
   assert.equal(budget.tryTake(1), false, 'a third record');
 });
 
-test('who waits is served in order, before anybody who comes later, at the very moment', async () => {
+test('serves waiters in order as soon as space is free, ahead of later callers', async () => {
   const budget = new Budget({ bytesMax: 10, recordsMax: 100, timers, later });
   assert.equal(budget.tryTake(10), true);
   const order: string[] = [];
@@ -31,7 +31,7 @@ test('who waits is served in order, before anybody who comes later, at the very 
   await Promise.all([large, small]);
 });
 
-test('who wants room for many records waits once, and gets it piece by piece before anybody else', async () => {
+test('a caller with many records waits once, and gets space for each before later callers', async () => {
   const budget = new Budget({ bytesMax: 10, recordsMax: 100, waitersMax: 2, timers, later });
   const order: string[] = [];
   const many = budget.take({ sizes: [4, 5, 6, 3, 1], ...wait }, (index) => order.push(`${index}`));
@@ -47,7 +47,7 @@ test('who wants room for many records waits once, and gets it piece by piece bef
   assert.deepEqual([budget.usedBytes, budget.usedRecords], [5, 3]);
 });
 
-test('waiting ends with its time, its signal, or a full line, and makes way', async () => {
+test('a wait fails on a timeout, an abort or a full queue, and stops blocking others', async () => {
   const budget = new Budget({ bytesMax: 10, recordsMax: 100, waitersMax: 2, timers, later });
   budget.tryTake(10);
   const abort = new AbortController();
@@ -65,7 +65,7 @@ test('waiting ends with its time, its signal, or a full line, and makes way', as
   assert.equal(budget.tryTake(10), true);
 });
 
-test('room that was given back is handed out later, once for all, and nobody slips in before', async () => {
+test('hands out freed space in one deferred task, and lets no caller jump the queue', async () => {
   const tasks: (() => void)[] = [];
   const budget = new Budget({ bytesMax: 10, recordsMax: 100, timers, later: (run) => tasks.push(run) });
   budget.tryTake(5);

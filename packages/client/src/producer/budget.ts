@@ -11,18 +11,18 @@ import { cancelled } from '../rpc/errors.ts';
 export interface BudgetOptions {
   readonly bytesMax: number;
   readonly recordsMax: number;
-  /** Callers that may wait at once. Default 100,000. */
+  /** The maximum number of waiting callers. Default 100,000. */
   readonly waitersMax?: number;
   readonly timers: Timers;
-  /** Runs the turns of those who wait, after room was given back. */
+  /** Schedules the task that serves waiters after space is freed. */
   readonly later: Later;
 }
 
-/** Runs something soon, behind what is about to be sent: filling batches must not hold up those that are full. */
+/** Defers a task until pending sends have started, so that filling new batches does not delay full ones. */
 export type Later = (run: () => void) => void;
 
 export interface TakeOptions {
-  /** Bytes of each record of this caller, who waits once for all of them. */
+  /** The size of each record in bytes. The caller waits once for all of them. */
   readonly sizes: readonly number[];
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
@@ -30,7 +30,7 @@ export interface TakeOptions {
 
 interface Waiter {
   readonly sizes: readonly number[];
-  /** The record whose turn is next. */
+  /** The index of the next record to admit. */
   next: number;
   readonly onTurn: (index: number) => void;
   isGone: boolean;
@@ -60,7 +60,7 @@ export class Budget {
     return this.#waiters.size > 0;
   }
 
-  /** False, and nothing is taken, when there is no room or others wait. */
+  /** Reserves space for one record. Returns false if there is not enough or other callers are waiting. */
   tryTake(bytes: number): boolean {
     if (this.#waiters.size > 0 || !this.#hasRoom(bytes)) return false;
     this.#bytes += bytes;
@@ -69,8 +69,9 @@ export class Budget {
   }
 
   /**
-   * Gets in line; `onTurn` runs for each record when its room is taken, and the promise resolves after the last. LIMIT_EXCEEDED
-   * after `timeoutMs` or when the line is full, CANCELLED by the signal; then `onTurn` runs no more.
+   * Waits for space. `onTurn` runs for each record once its space is reserved, and the promise resolves after the last.
+   * It rejects with LIMIT_EXCEEDED after `timeoutMs` or if the wait queue is full, and with CANCELLED if the signal
+   * aborts. `onTurn` is not called after that.
    */
   take({ sizes, timeoutMs, signal }: TakeOptions, onTurn: (index: number) => void = () => undefined): Promise<void> {
     let taken = 0;

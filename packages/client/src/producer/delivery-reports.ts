@@ -12,7 +12,7 @@ import type { Accepted } from './record.ts';
 export class DeliveryReports {
   readonly #budget: Budget;
   readonly #onDelivery: ((report: DeliveryReport) => void) | undefined;
-  /** Failures that nobody has heard of yet. */
+  /** The failures that have not been reported to the application. */
   #unreported: { readonly first: DomainError; records: number } | undefined;
 
   constructor(budget: Budget, onDelivery: ((report: DeliveryReport) => void) | undefined) {
@@ -20,7 +20,7 @@ export class DeliveryReports {
     this.#onDelivery = onDelivery;
   }
 
-  /** The record found no batch. */
+  /** Fails a record that could not be added to a batch. */
   refuse(record: Accepted, error: DomainError, onPlaced: TellPlaced | undefined): void {
     this.#budget.give(record.cost, 1);
     onPlaced?.(error);
@@ -38,7 +38,7 @@ export class DeliveryReports {
     this.#report(report, onPlaced === undefined ? 1 : 0);
   }
 
-  /** A property and not a method, so that it may be taken apart from its object. */
+  /** This is an arrow function so that it can be passed as a callback. */
   readonly settle = (batch: ProducerBatch, result: BatchPosition | DomainError): void => {
     const { topic, partition, recordCount } = batch;
     const isFailed = isDomainError(result);
@@ -57,7 +57,7 @@ export class DeliveryReports {
     this.#budget.give(batch.cost, recordCount);
   };
 
-  /** Throws what failed since the last time and was told to nobody. */
+  /** Throws if there have been unreported failures since the last call. */
   throwUnreported(): void {
     const failed = this.#unreported;
     if (failed === undefined) return;
@@ -73,7 +73,7 @@ export class DeliveryReports {
   #report(report: DeliveryReport, unawaitedCount: number): void {
     const onDelivery = this.#onDelivery;
     if (onDelivery !== undefined) {
-      // Not in the middle of our own work: what it throws is the caller's error, uncaught.
+      // The callback is deferred so that it cannot interrupt the producer. If it throws, the exception is uncaught.
       queueMicrotask(() => onDelivery(report));
     } else if (report.error !== undefined && unawaitedCount > 0) {
       this.#unreported ??= { first: report.error, records: 0 };

@@ -11,11 +11,11 @@ import type { Metadata } from '../metadata.ts';
 import { checkBody, toClientError } from '../rpc/errors.ts';
 import type { ProducerIdentity } from './window.ts';
 
-/** Where partitions get their producer ids. */
+/** Supplies producer IDs to partitions. */
 export interface Identities {
   /** Why the last request failed; undefined once one succeeded. */
   readonly lastError: DomainError | undefined;
-  /** The shared identity, or the one that follows on one whose sequence broke. */
+  /** Returns the shared identity, or the successor of an identity whose sequence has broken. */
   acquire(broken: ProducerIdentity | undefined, signal: AbortSignal): Promise<ProducerIdentity>;
 }
 

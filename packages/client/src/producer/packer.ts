@@ -25,7 +25,7 @@ import type { Halves, PackedHalf, ProducerBatch } from './batch.ts';
 export interface PackerOptions {
   readonly build: BuildOptions;
   readonly checksum: Checksum;
-  /** Default 2: a pool of threads has few, and others want some of them; where there are two processors, three would take from the caller. */
+  /** Default 2. The thread pool is small and shared, and on two cores a third job would take CPU from the caller. */
   readonly jobsMax?: number;
 }
 
@@ -45,7 +45,7 @@ export class Packer {
     this.#jobsMax = options.jobsMax ?? 2;
   }
 
-  /** Packs a closed batch. Never throws. `onPacked` runs if that is not done when this returns. */
+  /** Packs a closed batch, and never throws. `onPacked` is called only if packing finishes asynchronously. */
   pack(batch: ProducerBatch, onPacked: () => void): void {
     const { build, checksum } = this.#options;
     const records = batch.records as ClosedRecords;
@@ -62,8 +62,8 @@ export class Packer {
   }
 
   /**
-   * Two packed batches in the place of a packed one, made at once: it is rare. Undefined when that holds a single record, or if the codec fails, which
-   * leaves it as it was.
+   * Splits a packed batch into two packed halves. Splits are rare, so this is synchronous. It returns undefined and
+   * leaves the batch unchanged if it has a single record or the codec fails.
    */
   halve(batch: ProducerBatch): Halves | undefined {
     const { build, checksum } = this.#options;

@@ -14,23 +14,23 @@ import { finalError, InFlightWindow, type WindowEntry } from './window.ts';
 export interface QueueOptions {
   readonly batchBytes: number;
   readonly batchRecords: number;
-  /** Bound of a record that is larger than `batchBytes`: it gets a batch of its own. */
+  /** The size limit for a record that exceeds `batchBytes`, which gets a batch of its own. */
   readonly recordBytesMax: number;
   readonly lingerMs: number;
   readonly deliveryTimeoutMs: number;
   readonly maxInFlight: number;
   readonly idempotent: boolean;
   readonly packer: Packer;
-  /** A batch has been packed after it was closed: it may be its turn. */
+  /** Called when a batch has been packed in the background, and may be ready to send. */
   readonly onPacked: (queue: PartitionQueue) => void;
-  /** `isHeldUp` has become true. */
+  /** Called when `isHeldUp` becomes true. */
   readonly onHeldUp: (queue: PartitionQueue) => void;
   readonly clock: Clock;
-  /** Where batches lie. */
+  /** Supplies the memory for batches. */
   readonly buffers: BufferPool;
 }
 
-/** So long after the end of its linger an open batch counts as held up. */
+/** An open batch counts as stalled this long after its linger time ends. */
 const heldUpAfterMs = 250;
 
 export class PartitionQueue {
@@ -68,7 +68,7 @@ export class PartitionQueue {
     return this.#open === undefined;
   }
 
-  /** Holds from the next batch on. */
+  /** Sets the size limit for subsequent batches. */
   limitBatches(batchBytes: number): void {
     if (batchBytes === this.#batchBytes) return;
     this.#batchBytes = batchBytes;
@@ -91,8 +91,8 @@ export class PartitionQueue {
   }
 
   /**
-   * Adds a record to the open batch, or to a new one, and returns that batch, whose last record it is. `isAwaited`: its caller holds a
-   * promise. RECORD_TOO_LARGE above `recordBytesMax`.
+   * Appends a record to the open batch or a new one, and returns that batch. `isAwaited` means that the caller holds a
+   * promise for it. Throws RECORD_TOO_LARGE above `recordBytesMax`.
    */
   append(record: OutgoingRecord, isAwaited: boolean): ProducerBatch {
     if (this.opensBatchWith(record)) {
@@ -110,7 +110,7 @@ export class PartitionQueue {
     }
   }
 
-  /** What is open goes out without waiting for its linger. */
+  /** Makes the open batch skip its remaining linger time. */
   flush(): void {
     this.#isFlushing = this.#open !== undefined;
   }
@@ -124,12 +124,12 @@ export class PartitionQueue {
         : this.#open.createdAtMs + this.#options.lingerMs;
   }
 
-  /** The open batch should have left long ago, and cannot: what may as well go to another partition should. */
+  /** Whether the open batch is long overdue, in which case keyless records should go to another partition. */
   get isHeldUp(): boolean {
     return this.#isHeldUp;
   }
 
-  /** Sees whether it is held up, once everything that can leave has left; answers when to look again. */
+  /** Updates `isHeldUp` after all sendable batches have been sent, and returns when to check again. */
   watchOpen(nowMs: number): number {
     const { lingerMs, onHeldUp } = this.#options;
     const lateAtMs = (this.#open?.createdAtMs ?? Number.POSITIVE_INFINITY) + lingerMs + heldUpAfterMs;
@@ -139,7 +139,10 @@ export class PartitionQueue {
     return this.#isHeldUp ? Number.POSITIVE_INFINITY : lateAtMs;
   }
 
-  /** The next batch to send (or with its `failure` to give up), if one is due and packed; it stays first until `shiftReady`. */
+  /**
+   * Returns the next batch to send (or to reject, if it has a `failure`), if one is due and packed. It stays at the
+   * front until `shiftReady`.
+   */
   peekReady(nowMs: number, skipsLinger: boolean): ProducerBatch | undefined {
     const first = this.#closed.peek();
     if (first?.isPacked === true) return first;
@@ -149,7 +152,7 @@ export class PartitionQueue {
     return next?.isPacked === true ? next : undefined;
   }
 
-  /** Whether it is time to close the open batch. Those that are being packed will take their room in the window before it. */
+  /** Whether to close the open batch. Batches that are still being packed take window slots before it does. */
   #isOpenDue(nowMs: number, skipsLinger: boolean): boolean {
     if (this.#open === undefined || !this.canTakeOpen) return false;
     const isFull = this.#open.byteLength >= this.#batchBytes;
@@ -177,7 +180,7 @@ export class PartitionQueue {
     if (this.#open !== undefined) yield this.#open;
   }
 
-  /** Takes out the oldest batch that was never sent, if its deadline is over. */
+  /** Removes and returns the oldest unsent batch if its deadline has passed. */
   takeExpired(nowMs: number): ProducerBatch | undefined {
     const first = this.#closed.peek() ?? this.#open;
     if (first === undefined || first.deadlineMs > nowMs) return undefined;
@@ -186,7 +189,7 @@ export class PartitionQueue {
     return first;
   }
 
-  /** Takes out the oldest batch that was never sent. */
+  /** Removes and returns the oldest unsent batch. */
   takeUnsent(): ProducerBatch | undefined {
     return this.takeExpired(Number.POSITIVE_INFINITY);
   }
@@ -205,7 +208,7 @@ export class PartitionQueue {
     }
     const halves = packer.halve(entry.batch);
     if (halves === undefined) return false;
-    // What their callers hear if the time is over before they are sent.
+    // Callers get this error if the halves expire before they are sent.
     const text = `the deadline passed while a refused batch was being split and resent: ${refusal.message}`;
     const unsent = new DomainError('NOT_AVAILABLE', text, { cause: refusal });
     this.window.halve(entry, [halves.first, halves.second], halves.first.recordCount, unsent);
@@ -219,7 +222,7 @@ export class PartitionQueue {
     return !isInFlight && [...this.unsent()].every(({ isPacked }) => isPacked);
   }
 
-  /** Gives up everything that no request carries. */
+  /** Fails every batch that is not in flight. */
   abandon(error: DomainError, onSettled: (batch: ProducerBatch, error: DomainError) => void): void {
     for (const entry of [...this.window.entries]) {
       if (entry.state !== 'waiting') continue;

@@ -9,7 +9,7 @@ function topic(...leaders: number[]): TopicView {
   return { name: 't', topicId: '', partitions, batchBytesMax: Number.POSITIVE_INFINITY };
 }
 
-test('the sticky choice stays until its batch is closed, then takes another, led partition', () => {
+test('the sticky choice lasts until its batch is closed, then moves to another partition with a leader', () => {
   const sticky = new StickyChoice(seededRandom(1));
   const view = topic(1, 0, 2, 3);
   const first = sticky.choose(view, () => true);
@@ -28,7 +28,7 @@ test('the sticky choice stays until its batch is closed, then takes another, led
   assert.deepEqual([...seen].toSorted(), [0, 2, 3]);
 });
 
-test('the sticky choice leaves a partition that is held up, and comes to none if there is another', () => {
+test('the sticky choice leaves a stalled partition, and avoids stalled ones if it can', () => {
   const sticky = new StickyChoice(seededRandom(1));
   const view = topic(1, 1, 0, 1);
   const choose = (...heldUp: number[]) =>
@@ -49,7 +49,7 @@ test('the sticky choice leaves a partition that is held up, and comes to none if
   assert.notEqual(choose(0, 1, 3), 2);
 });
 
-test('with one partition, or with no leader anywhere, there is still a choice', () => {
+test('the sticky choice works with a single partition, or when no partition has a leader', () => {
   const sticky = new StickyChoice(seededRandom(1));
   assert.equal(
     sticky.choose(topic(1), () => true),
@@ -62,7 +62,7 @@ test('with one partition, or with no leader anywhere, there is still a choice', 
   assert.ok(sticky.choose(topic(0, 0, 0), () => true) < 3);
 });
 
-test('a given partition wins over the partitioner, the partitioner over the key', () => {
+test('an explicit partition overrides the partitioner, which overrides the key', () => {
   const view = topic(1, 1, 1, 1);
   const key = new TextEncoder().encode('foobar');
   assert.equal(

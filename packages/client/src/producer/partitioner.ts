@@ -29,7 +29,10 @@ export class StickyChoice {
     this.#random = random;
   }
 
-  /** The current partition; another one if `isUsedUp` says that its batch is closed, and none that `isHeldUp` if there is a choice. */
+  /**
+   * Returns the current partition, or picks another if `isUsedUp` reports that its batch is closed. It avoids
+   * partitions for which `isHeldUp` is true if it can.
+   */
   choose(
     topic: TopicView,
     isUsedUp: (partition: number) => boolean,
@@ -60,7 +63,7 @@ export class StickyChoice {
     return this.#partition;
   }
 
-  /** The next record chooses anew, if this is the current partition. */
+  /** Makes the next record pick a new partition if this is the current one. */
   leave(partition: number): void {
     if (this.#partition === partition) this.#partition = undefined;
   }
@@ -74,7 +77,7 @@ function orElse<Item>(wanted: readonly Item[], others: readonly Item[]): readonl
   return wanted.length > 0 ? wanted : others;
 }
 
-/** The partition that a record's own fields decide, or undefined: then it is the sticky one. */
+/** Returns the partition that the record or the partitioner determines, or undefined to use the sticky choice. */
 export function fixedPartition(
   topic: TopicView,
   record: { readonly key: Uint8Array | undefined; readonly partition: number | undefined },

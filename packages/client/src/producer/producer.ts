@@ -44,7 +44,7 @@ export interface ProducerDeps {
   readonly checksum: Checksum;
   readonly later: Later;
   readonly ports: ClientPorts;
-  /** The producer is that of one transaction. */
+  /** Present if the producer belongs to a single transaction. */
   readonly transaction?: (Identities & { readonly transactionalId: string }) | undefined;
   /** Aborts before the client closes its connections. It ends the producers that transactions and consumers still use. */
   readonly disconnecting?: AbortSignal;
@@ -76,9 +76,9 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
   readonly #sender: Sender;
   readonly #reports: DeliveryReports;
   readonly #queues: TopicQueues;
-  /** Callers that wait for memory; what comes later stands behind them. */
+  /** The calls that are waiting for buffer space. Later calls queue after them. */
   readonly #entering = new Set<Promise<void>>();
-  /** The last flush, for everybody who closes: from its begin on nothing more is taken. */
+  /** The final flush, which all `close` calls share. No records are accepted once it starts. */
   #closing: Promise<void> | undefined;
   #stopListening: (() => void) | undefined;
 
@@ -267,7 +267,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
     if (this.#queues.isEnded) return;
     if (this.#closing === undefined) {
       this.#closing = this.flush();
-      this.#closing.catch(() => undefined); // Whoever waits gets it; there may be nobody any more.
+      this.#closing.catch(() => undefined); // Callers get the error, but they may all have stopped waiting.
     }
     try {
       await withDeadline(this.#closing, 'flush', this.#deps.ports.timers, bounds);
@@ -332,7 +332,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
     return this.#sendNow(record) ?? (this.#sendInTurn([record])[0] as Promise<Receipt>);
   }
 
-  /** Those that find no room wait as one caller: there may be more of them than callers may wait. */
+  /** Records that do not fit in the buffer wait as one caller, because they may outnumber the limit on waiters. */
   #sendMany(records: readonly Accepted[]): Promise<Receipt[]> {
     const receipts: Promise<Receipt>[] = [];
     for (const record of records) {
@@ -343,7 +343,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
     return allReceipts(receipts.concat(this.#sendInTurn(records.slice(receipts.length))));
   }
 
-  /** Undefined: there is no room. */
+  /** Returns undefined if the buffer is full. */
   #sendNow(record: Accepted): Promise<Receipt> | undefined {
     if (!this.#budget.tryTake(record.cost)) return undefined;
     const { tell, receipt } = awaitPlace();
@@ -361,7 +361,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
     return places.map(({ receipt }) => receipt());
   }
 
-  /** `enter` gets each record when it has its room. */
+  /** Calls `enter` for each record once its buffer space is reserved. */
   async #enterInTurn(
     records: readonly Accepted[],
     enter: (record: Accepted) => void,

@@ -8,7 +8,7 @@ import { checkOptions, is, show } from '../check-options.ts';
 import { resemblanceOf } from '../mistaken-keys.ts';
 import { encodeText, isBytes } from '../serde.ts';
 
-/** Brokers do not look into compressed batches, and a reader refuses a whole batch for one record with more. */
+/** Brokers do not inspect compressed batches, and a reader rejects a whole batch if one record has more headers. */
 const { headersMax } = defaultBatchLimits;
 /** The years 1 to 9999. Any other time also makes a batch unreadable. */
 const timestampMsMin = -62_135_596_800_000;
@@ -75,7 +75,7 @@ export function toTimestampMs(timestamp: unknown): number {
   throw invalid(`timestamp is ${show(timestamp)}, expected milliseconds or a Date in the years 1 to 9999`);
 }
 
-/** KafkaJS users pass a string of digits. `Number` alone would also make times of '', true and []. */
+/** KafkaJS users pass a string of digits. `Number` alone would also accept '', true and []. */
 function millisecondsOf(timestamp: unknown): number {
   const isNumeric = typeof timestamp === 'string' ? /^-?\d+$/.test(timestamp) : !Array.isArray(timestamp);
   return isNumeric && ['string', 'bigint', 'object'].includes(typeof timestamp) ? Number(timestamp) : Number.NaN;

@@ -53,7 +53,7 @@ export type RecordInput<Key, Value> = ProducerRecord<Key, Value> | ForwardedReco
  */
 export const jobSerdes: unique symbol = Symbol.for('fleetmq.job');
 
-/** A record with its room in the budget. */
+/** A validated record, with its cost in the budget. */
 export interface Accepted extends OutgoingRecord {
   readonly topic: string;
   readonly partition: number | undefined;
@@ -64,7 +64,7 @@ export interface Accepted extends OutgoingRecord {
 
 /** Bookkeeping per record, on top of its bytes. */
 const recordOverhead = 64;
-/** No server takes a larger request. */
+/** No server accepts a larger request. */
 export const recordBytesMax: number = 3 * 1024 * 1024;
 
 /** `nowMs` is the default timestamp. Throws INVALID_REQUEST, RECORD_TOO_LARGE, or whatever a codec throws. */
@@ -140,12 +140,12 @@ export function keepRecord(record: Accepted): Accepted {
   };
 }
 
-/** Not by `slice`: that of a Buffer is a view. */
+/** This avoids `slice`, which returns a view for a Buffer. */
 function copyOf(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes);
 }
 
-/** An upper bound of what the headers take on the wire. */
+/** Returns an upper bound on the encoded size of the headers. */
 export function sizeOfHeaders(headers: readonly RecordHeader[]): number {
   let bytes = 0;
   for (const { key, value } of headers) bytes += key.length * 3 + value.length + 12;

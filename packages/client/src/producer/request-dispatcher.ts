@@ -41,26 +41,26 @@ export interface RequestDispatcherOptions {
   readonly transactionalId: string | undefined;
   readonly acks: Acks;
   readonly requestTimeoutMs: number;
-  /** Breaks off everything. */
+  /** Aborts all requests. */
   readonly closing: AbortSignal;
-  /** Told once for each part. */
+  /** Either this or `onFailed` is called once for each part. */
   readonly onWritten: (part: Part, place: BatchPosition) => void;
   readonly onFailed: (part: Part, error: DomainError, request: CarriedRequest) => void;
-  /** Told when all parts of a request are. */
+  /** Called after every part of a request has been reported. */
   readonly onEnd: (request: CarriedRequest) => void;
 }
 
 const { produceBatch: produceBatchMethod, produceStream: produceStreamMethod } = ProducerService.method;
-/** Requests up to these sizes go by the stream; above them a call costs next to nothing, and its batches are not copied. */
+/** Requests within these limits use the stream. For larger ones, a unary call adds little and avoids copying. */
 const looseBytesMax = 16 * 1024;
 const loosePartsMax = 8;
-/** The answer may travel this long after the server's own timeout. */
+/** How long the client waits for a response beyond the server's own timeout. */
 const answerMarginMs = 2000;
 
 export class RequestDispatcher {
   readonly #options: RequestDispatcherOptions;
   readonly #streams = new Map<Channel, ProduceStream>();
-  /** Calls under way that carry a batch of the queue. */
+  /** The number of unary calls in flight that carry a batch of each queue. */
   readonly #openCalls = new Map<PartitionQueue, number>();
 
   constructor(options: RequestDispatcherOptions) {
@@ -72,15 +72,15 @@ export class RequestDispatcher {
     void (loose === undefined ? this.#call(request) : this.#stream(request, loose));
   }
 
-  /** The batches as they go by a stream, in the order of the parts; undefined when they have to go by a call. */
+  /** Returns the parts as unbatched records for the stream, in order, or undefined if they need a unary call. */
   #looseParts({ channel, parts, bytes }: CarriedRequest): LoosePart[] | undefined {
     if (channel.rawBidi === undefined || bytes > looseBytesMax || parts.length > loosePartsMax) return undefined;
     if (!this.#streamTo(channel as StreamingChannel).prepare()) return undefined;
-    // In one message, so that the server asks once for all of them whether they may take part.
+    // A single message lets the server check all its partitions against the transaction in one request.
     if (this.#options.transactionalId !== undefined && parts.length > 1) return undefined;
     const loose: LoosePart[] = [];
     for (const { queue, entry } of parts) {
-      // It could overtake the batch in the call, and would be refused for its sequence.
+      // This batch could overtake the one in the unary call, and would then be rejected as out of sequence.
       if (this.#openCalls.has(queue)) return undefined;
       const records = entry.batch.loose();
       if (records === undefined) return undefined;

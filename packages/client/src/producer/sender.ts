@@ -27,7 +27,7 @@ import type { Acks } from './wire.ts';
 
 export interface SenderOptions {
   readonly clientId: string;
-  /** Undefined: what is sent is no part of a transaction. */
+  /** Undefined outside a transaction. */
   readonly transactionalId: string | undefined;
   readonly acks: Acks;
   readonly requestTimeoutMs: number;
@@ -41,7 +41,7 @@ export interface SenderDeps {
   readonly ports: ClientPorts;
   readonly metadata: Metadata;
   readonly identities: Identities;
-  /** Callers wait for memory: do not wait for lingers. */
+  /** Whether callers are waiting for buffer space, in which case batches skip their linger time. */
   readonly isPressed: () => boolean;
   readonly onSettled: (batch: ProducerBatch, result: BatchPosition | DomainError) => void;
   readonly onRetry: ((report: RetryReport) => void) | undefined;
@@ -54,18 +54,18 @@ interface Request extends CarriedRequest {
   bytes: number;
 }
 
-/** Entries that one request takes. */
+/** The maximum number of batches in one request. */
 const partsMax = 1000;
 /**
- * A missing partition is retried for this long, and at least this often: the broker may not know a new topic yet, or the
- * refreshed metadata may show that the records belong in other partitions.
+ * A missing partition is retried for this long, and at least this many times. The broker may not know a new topic yet,
+ * or the refreshed metadata may show that the records belong in other partitions.
  */
 const goneGraceMs = 5000;
 const goneAttemptsMin = 3;
-/** What an attempt should have after a refusal, or a tenth of the delivery timeout if that is less. */
+/** The time that must remain to retry a rejected batch, capped at a tenth of the delivery timeout. */
 const lastAttemptMs = 1000;
 
-/** Errors after which the metadata is asked for anew: another broker leads, the topic takes only shorter batches. */
+/** These errors trigger a metadata refresh, because the leader or the topic's batch size limit may have changed. */
 const staleMetadataCodes: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'NOT_LEADER',
   'NOT_AVAILABLE',
@@ -114,17 +114,17 @@ export class Sender {
     });
   }
 
-  /** Visits the queue once the running code has ended. */
+  /** Schedules a visit to the queue in a microtask. */
   notify(queue: PartitionQueue): void {
     this.#schedule.now(queue);
   }
 
-  /** Visits every queue once the running code has ended. */
+  /** Schedules a visit to every queue in a microtask. */
   wake(): void {
     this.#schedule.allNow();
   }
 
-  /** Breaks off everything: what is not settled stays so, the producer rejects it. */
+  /** Aborts all requests. The producer is responsible for rejecting the batches that are left unsettled. */
   close(): void {
     this.#schedule.close();
     this.#closing.abort(new DomainError('CANCELLED', 'the producer was closed'));
@@ -144,7 +144,7 @@ export class Sender {
     }
   }
 
-  /** Sends what the queue may send now; answers when to look again without an event. */
+  /** Sends the queue's ready batches, and returns when to visit it again if no event comes first. */
   #drainQueue(queue: PartitionQueue, nowMs: number, requests: Request[]): number {
     this.#expire(queue, nowMs);
     if (this.#deps.relocate(queue)) return expiryMs(queue);
@@ -187,7 +187,7 @@ export class Sender {
     return Math.min(window.nextRetryMs ?? expiryMs(queue), openDueMs ?? expiryMs(queue), expiryMs(queue));
   }
 
-  /** Index of a request to this server, at or behind `from`, with room for one more batch. */
+  /** Returns the index of a request to this server, at or after `from`, that can hold one more batch. */
   #reserve(requests: Request[], channel: Channel, from: number, bytes: number): number | undefined {
     for (let i = from; i < requests.length; i++) {
       const request = requests[i] as Request;
@@ -258,7 +258,7 @@ export class Sender {
     this.#deps.onSettled(entry.batch, finalError(entry, entry.lastError as DomainError));
   }
 
-  /** Not in the middle of our own work: what it throws is the caller's error, uncaught. */
+  /** Defers `onRetry` so that it cannot interrupt the sender. If it throws, the exception is uncaught. */
   #tellRetry({ topic, partition }: PartitionQueue, error: DomainError): void {
     const { onRetry } = this.#deps;
     if (onRetry !== undefined) queueMicrotask(() => onRetry({ topic, partition, error }));
@@ -279,7 +279,7 @@ export class Sender {
     }
   }
 
-  /** No leader: ask for one, and look again after a while. */
+  /** Handles a partition without a leader: refreshes the metadata, and returns when to retry. */
   #block(queue: PartitionQueue, nowMs: number, error: DomainError): number {
     if (!queue.hasUnsent && queue.window.nextRetryMs === undefined) return Number.POSITIVE_INFINITY;
     this.#refresh(queue.topic);
@@ -313,7 +313,7 @@ export class Sender {
       });
   }
 
-  /** What can be had later is asked for again; what is refused fails everything that waits. */
+  /** After a retriable error the identity is requested again. A permanent error fails all waiting batches. */
   #withoutIdentity(queue: PartitionQueue, error: DomainError): void {
     if (error.retriable || this.#closing.signal.aborted) return;
     queue.abandon(error, this.#deps.onSettled);
@@ -321,8 +321,9 @@ export class Sender {
 }
 
 /**
- * From when on a batch that has failed with `error` is not sent again. As long as it is certain that nothing was written, that is before its deadline:
- * an attempt with a moment of time would run out of it, and the caller would hear of an unknown outcome instead of the reason.
+ * Returns when to stop retrying a batch that failed with `error`. If the batch was certainly not written, that is
+ * before its deadline: a last-moment attempt would time out, and the caller would get an unknown outcome instead of the
+ * real error.
  */
 function retriesEndMs({ batch, outcomeUnknown }: Part['entry'], error: DomainError): number {
   const { createdAtMs, deadlineMs } = batch;
@@ -330,7 +331,7 @@ function retriesEndMs({ batch, outcomeUnknown }: Part['entry'], error: DomainErr
   return deadlineMs - Math.min(lastAttemptMs, (deadlineMs - createdAtMs) / 10);
 }
 
-/** When the oldest batch that waits gives up. What is under way has the deadline of its request. */
+/** Returns when the oldest waiting batch expires. Batches in flight are limited by their request's deadline instead. */
 function expiryMs(queue: PartitionQueue): number {
   let earliest = Number.POSITIVE_INFINITY;
   for (const { state, batch } of queue.window.entries) {

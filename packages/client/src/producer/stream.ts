@@ -18,7 +18,7 @@ import type { BidiCall, RawMessage, StreamingChannel } from '../rpc/channel.ts';
 import { asRetriable, toClientError } from '../rpc/errors.ts';
 import { decodeProduceResponse, type StreamedResult } from './wire.ts';
 
-/** How often it looks for requests that are too late, and whether it is idle. */
+/** How often the stream checks for expired requests and idleness. */
 const lookEveryMs = 1000;
 const idleMs = 30_000;
 
@@ -45,7 +45,7 @@ export class ProduceStream {
   #usedAtMs = 0;
   #timer: Timer | undefined;
 
-  /** `signal` ends the stream, and everything that waits, with its reason. */
+  /** Aborting `signal` ends the stream, and rejects pending requests with its reason. */
   constructor(channel: StreamingChannel, ports: Pick<ClientPorts, 'clock' | 'timers'>, signal: AbortSignal) {
     this.#channel = channel;
     this.#ports = ports;
@@ -62,14 +62,20 @@ export class ProduceStream {
     return this.#call !== undefined || (this.#channel.hasRoomForBidi?.() ?? true);
   }
 
-  /** Breaks off only what waits: to a server a connection on which many streams are reset is a flood, and each transaction has a stream. */
+  /**
+   * Resets the stream only if requests are pending. Each transaction has its own stream, and a server treats many
+   * resets on one connection as a flood.
+   */
   #close(): void {
     this.#timer?.cancel();
     if (this.#waiters.size > 0) this.#breaking.abort(this.#signal.reason);
     else this.#call?.end();
   }
 
-  /** Sends what `encode` makes of a correlation id. Rejects with the stream's end, or TIMEOUT; both leave the outcome unknown. */
+  /**
+   * Sends the message that `encode` builds for a correlation ID. It rejects if the stream ends or the request times
+   * out, both of which leave the outcome unknown.
+   */
   send(
     encode: (correlationId: number) => RawMessage,
     timeoutMs: number,
@@ -97,7 +103,7 @@ export class ProduceStream {
     return call;
   }
 
-  /** Takes answers until the stream ends. Never rejects. */
+  /** Reads responses until the stream ends. Never rejects. */
   async #read(call: BidiCall): Promise<void> {
     const ended = `${this.#channel.address} has ended the stream`;
     let reason = new DomainError('NOT_AVAILABLE', ended, { outcomeUnknown: true });
@@ -110,7 +116,7 @@ export class ProduceStream {
     } catch (thrown) {
       reason = toClientError(thrown);
     }
-    // A stream that loses one topic also carried others. Each request that is retried gets a verdict of its own.
+    // The stream may have lost access to only one of its topics, so each request is retried and authorized separately.
     if (reason.code === 'UNAUTHORIZED' && wasAdmitted) reason = asRetriable(reason);
     if (this.#call !== call) return;
     this.#call = undefined;
@@ -119,7 +125,7 @@ export class ProduceStream {
     for (const { reject } of waiters) reject(reason);
   }
 
-  /** The answer to a request that was given up already is of no use. */
+  /** Resolves the matching request. A response to a request that has already timed out is ignored. */
   #take(answer: StreamedResult): void {
     const id = Number(answer.correlationId);
     this.#answeredId = Math.max(this.#answeredId, id);

@@ -67,15 +67,15 @@ const refreshAgeMs = 20_000;
 export class TopicQueues {
   readonly #options: CheckedOptions;
   readonly #deps: TopicQueuesDeps;
-  /** Memory of batches: a quarter of what may be buffered waits for its next use. */
+  /** Reusable batch memory. The pool keeps up to a quarter of `bufferBytes` idle. */
   readonly #buffers: BufferPool;
   readonly #topics = new Map<string, TopicState>();
   /** The topics that were found so far. */
   readonly known: ReadonlyMap<string, unknown> = this.#topics;
   readonly #waiting = new Map<string, { readonly records: Waiting[]; readonly done: Promise<void> }>();
-  /** What still comes is refused with it. */
+  /** Once set, later records are rejected with this error. */
   #ended: DomainError | undefined;
-  /** Aborts with `#ended`, for what waits for metadata. */
+  /** Aborts with `#ended` to cancel waits for metadata. */
   readonly #ending = new AbortController();
 
   constructor(options: CheckedOptions, deps: TopicQueuesDeps) {
@@ -88,7 +88,7 @@ export class TopicQueues {
     return this.#ended !== undefined;
   }
 
-  /** The record has its room: into its queue, or in line behind the topic's metadata. */
+  /** Queues a record whose buffer space is reserved, or holds it until its topic's metadata arrives. */
   enter(record: Accepted, onPlaced: TellPlaced | undefined): void {
     const view = this.#deps.metadata.cachedTopic(record.topic);
     const waiting = this.#waiting.size === 0 ? undefined : this.#waiting.get(record.topic);
@@ -127,7 +127,7 @@ export class TopicQueues {
     return true;
   }
 
-  /** Sends out what waits for others, and resolves when everything that came before is settled. */
+  /** Sends lingering batches, and resolves when all earlier records have settled. */
   async flush(): Promise<void> {
     await Promise.all([...this.#waiting.values()].map(({ done }) => done));
     for (const { relocation } of this.#topics.values()) if (relocation !== undefined) await relocation.ended.promise;
@@ -143,7 +143,7 @@ export class TopicQueues {
     await Promise.all(settling);
   }
 
-  /** Gives up everything that is not settled, with this error, and closes the sender. */
+  /** Fails all unsettled records with this error, and closes the sender. */
   end(error: DomainError): void {
     const { sender, reports } = this.#deps;
     this.#ended = error;
@@ -210,7 +210,7 @@ export class TopicQueues {
     const records = [first];
     const { metadata, ports, reports } = this.#deps;
     const bounds = { timeoutMs: this.#options.deliveryTimeoutMs, signal: this.#ending.signal };
-    // One look at the metadata may give up before the record has to.
+    // A single metadata lookup may time out before the record's own deadline, so it is retried.
     const looking = isExpired
       ? this.#refreshOrKeep(topic, bounds)
       : withRetries((left) => metadata.topic(topic, left, first.record.partition), bounds, ports);
@@ -246,7 +246,7 @@ export class TopicQueues {
     else state.relocation.held.push({ record: keepRecord(record), onPlaced });
   }
 
-  /** Returns the batch whose last record it now is, or the error with which it was refused. */
+  /** Returns the batch that the record was appended to, or the error with which it was rejected. */
   #append(state: TopicState, record: Accepted, onPlaced: TellPlaced | undefined): ProducerBatch | DomainError {
     const { metadata, partitioner, budget, sender, reports } = this.#deps;
     try {
@@ -274,7 +274,7 @@ export class TopicQueues {
       if (isFirst || isDue) sender.notify(queue);
       return batch;
     } catch (thrown) {
-      // Also what a caller's partitioner throws: it costs its own record, not those that wait behind it.
+      // This includes an error from the caller's partitioner, which must fail only its own record.
       const error = isDomainError(thrown) ? thrown : unplaced(record, thrown);
       reports.refuse(record, error, onPlaced);
       return error;
@@ -309,7 +309,7 @@ function notAQueue(topic: string): DomainError {
   return new DomainError('INVALID_CONFIG', text);
 }
 
-/** Why records were refused whose topic could not be looked up. A look that took too long says nothing of a write. */
+/** Returns the error for records whose topic lookup failed. TIMEOUT would wrongly suggest that they were sent. */
 function unsent(topic: string, cause: DomainError): DomainError {
   if (cause.code !== 'TIMEOUT') return cause;
   const text = `records for ${topic} were not sent before their deadline: ${cause.message}`;

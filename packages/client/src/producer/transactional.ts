@@ -30,8 +30,8 @@ import {
 import type { ProducerIdentity } from './window.ts';
 
 /**
- * After so long without a transaction the cluster is asked whether it still knows the producer: it forgets those that rest for days
- * (`transactions.idle-max-ms`), and what was sent under such an identity would fail.
+ * After this long without a transaction, the producer checks that the cluster still knows it. Producers that are idle
+ * for days expire (`transactions.idle-max-ms`), and sends under an expired identity would fail.
  */
 const restMaxMs = 3_600_000;
 
@@ -56,13 +56,13 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
   readonly #deps: ProducerDeps;
   readonly #coordinator: CoordinatorCalls;
   #identity: ProducerIdentity | undefined;
-  /** Of all attempts to take the id until one is answered: one that comes late must not fence this producer. */
+  /** All InitTransaction attempts share this ID until one succeeds, so that a late one cannot fence this producer. */
   #incarnationId: string | undefined;
-  /** When the coordinator has given the identity. */
+  /** When the coordinator issued the identity. */
   #identifiedAtMs = 0;
-  /** It is not known that the transaction of this identity is over. */
+  /** Whether this identity's transaction may still be open. */
   #mayBeOpen = false;
-  /** What the coordinator has said, who alone knows: the work may have failed for another producer. */
+  /** Set only from the coordinator's response, because a fencing error from `work` may concern another producer. */
   #fenced: DomainError | undefined;
   #running: Promise<unknown> | undefined;
   #isClosed = false;
@@ -107,7 +107,7 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
       return await running;
     } finally {
       this.#running = undefined;
-      // Unless its end has been told, nothing of it was committed.
+      // If no outcome has been reported yet, nothing was committed.
       position?.end('aborted');
     }
   }
@@ -164,7 +164,7 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
     }
   }
 
-  /** `reason`: why it is not committed. */
+  /** Commits the transaction. If that fails, `reason` holds the error. */
   async #commit(): Promise<{ readonly outcome: TransactionOutcome; readonly reason: unknown }> {
     let reason: unknown;
     try {
@@ -199,7 +199,8 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
     );
     const send = (...record: Parameters<typeof producer.send>): ReturnType<typeof producer.send> => {
       const receipt = producer.send(...record);
-      // Some records never get as far as a delivery. Closing the producer waits for the others, and a list fails a moment later.
+      // Some records fail without a delivery report. Closing the producer waits for the others, but the promise for a
+      // list rejects slightly later.
       const noted = calls.note(receipt);
       if (Array.isArray(record[0])) lists.push(noted);
       return receipt;
@@ -216,32 +217,32 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
       if (calls.failure !== undefined) throw calls.failure;
       return result;
     } catch (error) {
-      // What is still on its way is refused once the epoch is over.
+      // Requests still in flight are rejected once the abort ends the epoch.
       await producer.close({ timeoutMs: 1 }).catch(() => undefined);
       throw error;
     }
   }
 
-  /** What went wrong before is what the caller gets to hear, unless the producer has lost its place since. */
+  /** Tries to abort. The caller gets the original error, unless the producer has since been fenced. */
   async #giveUp(): Promise<TransactionOutcome> {
     if (this.#fenced !== undefined) return 'unknown';
     try {
       return await this.#settle();
     } catch (error) {
       if (!isDomainError(error) || error.code === 'PRODUCER_FENCED') throw error;
-      // The next transaction begins with it.
+      // The next transaction retries the abort first.
       return 'unknown';
     }
   }
 
-  /** Aborts what may be open, unless its commit has come through. */
+  /** Aborts the transaction that may be open, unless its commit has already succeeded. */
   async #settle(): Promise<'committed' | 'aborted'> {
     try {
       await this.#end('abortTransaction');
       return 'aborted';
     } catch (error) {
       if (isDomainError(error) && error.code === 'UNKNOWN_PRODUCER') {
-        // Only who has nothing open is ever forgotten, after days. The next transaction begins with a new identity.
+        // Producers expire only after days with no open transaction. The next transaction gets a new identity.
         this.#identity = undefined;
         this.#mayBeOpen = false;
         return 'aborted';
@@ -258,7 +259,7 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
     if (identity === undefined) return await this.#init();
     if (this.#deps.ports.clock.monotonicMs() - this.#identifiedAtMs < restMaxMs) return identity;
     try {
-      // As who it was: if another producer has the id by now, it is this one that has to stop.
+      // Sending the old identity ensures that this producer is the one fenced if another has taken the ID.
       return await this.#init(identity);
     } catch (error) {
       if (!isDomainError(error) || error.code !== 'UNKNOWN_PRODUCER') throw error;
@@ -277,7 +278,7 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
     );
   }
 
-  /** Whoever is told here that another producer has the id is so for good. */
+  /** Makes a coordinator call that returns an identity. PRODUCER_FENCED from it fences this producer permanently. */
   async #identify(run: (channel: Channel, call: UnaryCall) => Promise<ProducerIdentity>): Promise<ProducerIdentity> {
     try {
       const { producerId, producerEpoch } = await this.#coordinator.call(this.#bounds, run);
@@ -325,9 +326,9 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
 
 type Work<Key, Value, Result> = (transaction: Transaction<Key, Value>) => Promise<Result>;
 
-/** What the work of a transaction has begun. Whoever does not await a call hears of its failure all the same: the transaction fails. */
+/** Tracks the calls that a transaction's work starts. A failed call fails the transaction even if it is not awaited. */
 class CallsOfWork {
-  /** The first one. */
+  /** The first failure. */
   failure: DomainError | undefined;
   readonly #open = new Set<Promise<void>>();
 
@@ -340,7 +341,7 @@ class CallsOfWork {
     );
   }
 
-  /** Has to be over before the commit. */
+  /** Tracks a call that must finish before the commit. */
   follow(call: Promise<void>): Promise<void> {
     const noted = this.note(call);
     this.#open.add(noted);
@@ -354,14 +355,14 @@ class CallsOfWork {
 }
 
 /**
- * The end of a transaction was asked for, and nobody has said which one it was. Also PRODUCER_FENCED leaves that open: an answer may have been lost
- * before another producer came.
+ * Returns the error for a commit whose outcome is unknown. That includes PRODUCER_FENCED, because a successful response
+ * may have been lost before another producer took over.
  */
 function unsure(reason: unknown): unknown {
   return isDomainError(reason) && reason.code === 'TRANSACTION_ABORTED' ? reason : told(reason, true);
 }
 
-/** With `outcomeUnknown` and `retriable` as they are for the transaction: those of a single call in it say nothing to who hears of the whole. */
+/** Returns the error with `outcomeUnknown` and `retriable` set for the whole transaction rather than for one call. */
 function told(reason: unknown, mayCount: boolean): unknown {
   if (!isDomainError(reason) || !(mayCount || reason.outcomeUnknown)) return reason;
   const { code, message } = reason;
@@ -370,7 +371,7 @@ function told(reason: unknown, mayCount: boolean): unknown {
   return new DomainError(code, `${what}: ${message}`, options);
 }
 
-/** The one identity of a transaction. A partition that cannot go on under it cannot be saved. */
+/** A transaction's only identity. A partition whose sequence breaks cannot recover, so the transaction fails. */
 class TransactionIdentity implements Identities {
   readonly transactionalId: string;
   readonly #identity: ProducerIdentity;

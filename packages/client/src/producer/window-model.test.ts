@@ -1,11 +1,11 @@
-/** The window of a producer against a model of a broker's log, in random runs. */
+/** Randomized tests of the producer's window against a model of a broker's log. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DomainError, type ErrorName, errorCatalogue, seededRandom } from '@fleetmq/shared';
 import fc from 'fast-check';
 import { finalError, InFlightWindow, type WindowEntry } from './window.ts';
 
-/** A broker's rules for one partition, with the table that KIP-98 asks for. */
+/** Models a broker's rules for one partition, with the producer state table of KIP-98. */
 class ModelLog {
   readonly records: number[] = [];
   readonly #producers = new Map<bigint, { next: number; recent: { sequence: number; count: number }[] }>();
@@ -29,7 +29,7 @@ class ModelLog {
   }
 }
 
-test('whatever is lost, late or refused: acknowledged records are in the log once and in order, refused ones are not', () => {
+test('under any faults, acknowledged records are in the log once and in order, and rejected ones are absent', () => {
   fc.assert(
     fc.property(fc.integer(), fc.integer({ min: 1, max: 5 }), fc.integer({ min: 0, max: 60 }), (seed, size, faults) => {
       runModel(seed, size, faults / 100);
@@ -38,7 +38,10 @@ test('whatever is lost, late or refused: acknowledged records are in the log onc
   );
 });
 
-/** Random runs: requests arrive in any order, also after their answer was given up, are lost, answered late, or refused; batches run out of time, or are halved. */
+/**
+ * Runs one random scenario. Requests arrive in any order, even after they have timed out, and may be lost, delayed or
+ * rejected. Batches may expire or be split.
+ */
 function runModel(seed: number, maxInFlight: number, faultRate: number): void {
   const random = seededRandom(seed);
   const window = new InFlightWindow<number[]>({ maxInFlight, idempotent: true });

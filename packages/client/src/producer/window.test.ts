@@ -22,7 +22,7 @@ test('sequences count records, per partition, and wrap at 2^31', () => {
   assert.equal(window.take('d', 1).baseSequence, 5);
 });
 
-test('the window is full at its bound, and takes nothing without an identity', () => {
+test('the window is full at maxInFlight, and accepts nothing without an identity', () => {
   const window = new InFlightWindow<string>({ maxInFlight: 2, idempotent: true });
   assert.equal(window.canTake(), false);
   assert.equal(window.needsIdentity, true);
@@ -35,7 +35,7 @@ test('the window is full at its bound, and takes nothing without an identity', (
   assert.throws(() => new InFlightWindow({ maxInFlight: 6, idempotent: true }), /expected 1 to 5/);
 });
 
-test('P15: nothing is sent five batches ahead of one that is not settled, for the broker would not know that one again', () => {
+test('P15: sends nothing five batches ahead of an unsettled one, whose retry the broker would not recognize', () => {
   const window = started();
   const entries = ['a', 'b', 'c', 'd', 'e'].map((name) => window.take(name, 1));
   for (const entry of entries.slice(1)) window.succeed(entry);
@@ -45,7 +45,7 @@ test('P15: nothing is sent five batches ahead of one that is not settled, for th
   assert.equal(window.canTake(), true);
 });
 
-test('while one waits nothing new goes out, and waiting ones go one by one from the front', () => {
+test('sends no new batch while one awaits a retry, and retries one at a time from the front', () => {
   const window = started();
   const [a, b, c] = ['a', 'b', 'c'].map((name) => window.take(name, 1)) as [Entry, Entry, Entry];
   assert.equal(window.fail(b, error('NOT_LEADER'), later), false);
@@ -63,7 +63,7 @@ test('while one waits nothing new goes out, and waiting ones go one by one from 
 
 type Entry = WindowEntry<string>;
 
-test('one that overtook its predecessor waits for it', () => {
+test('a batch that overtook its predecessor waits for it', () => {
   const window = started();
   const [a, b] = [window.take('a', 3), window.take('b', 3)];
   assert.equal(window.fail(b, error('UNKNOWN_PRODUCER'), later), false);
@@ -73,14 +73,14 @@ test('one that overtook its predecessor waits for it', () => {
   assert.equal(b.baseSequence, 3);
 });
 
-test('a refusal of the last batch gives its sequence to the next', () => {
+test('the next batch reuses the sequence number of a rejected last batch', () => {
   const window = started();
   const a = window.take('a', 5);
   assert.equal(window.fail(a, error('RECORD_TOO_LARGE'), later), true);
   assert.equal(window.take('b', 1).baseSequence, 0);
 });
 
-test('P15: a refusal before one that was given up does not give its sequence away: that one may still arrive, behind the next', () => {
+test('P15: a rejected sequence number is not reused if a later, abandoned batch may still arrive', () => {
   const window = started();
   const [a, b] = [window.take('a', 1), window.take('b', 1)];
   window.fail(b, error('TIMEOUT'), final);
@@ -88,7 +88,7 @@ test('P15: a refusal before one that was given up does not give its sequence awa
   assert.equal(window.needsIdentity, true, 'under the next one both are refused');
 });
 
-test('a refusal before others breaks the identity; they are renumbered once all have come back', () => {
+test('a rejected first batch breaks the identity, and the rest are renumbered once all requests return', () => {
   const window = started();
   const [a, b, c] = ['a', 'b', 'c'].map((name) => window.take(name, 2)) as [Entry, Entry, Entry];
   window.fail(a, error('RECORD_TOO_LARGE'), later);
@@ -109,7 +109,7 @@ test('a refusal before others breaks the identity; they are renumbered once all 
   assert.equal(window.dueRetry(10), b);
 });
 
-test('a refusal between others breaks the identity once those before it are settled', () => {
+test('a rejected middle batch breaks the identity once the earlier batches are settled', () => {
   const window = started();
   const [a, b, c] = ['a', 'b', 'c'].map((name) => window.take(name, 1)) as [Entry, Entry, Entry];
   window.fail(b, error('RECORD_TOO_LARGE'), later);
@@ -120,7 +120,7 @@ test('a refusal between others breaks the identity once those before it are sett
   assert.equal(window.dueRetry(10), c);
 });
 
-test('a batch that is given up with unknown outcome leaves the answer to the next one', () => {
+test('after a batch is abandoned with an unknown outcome, the next one reveals whether the sequence is intact', () => {
   for (const wasWritten of [true, false]) {
     const window = started();
     const [a, b] = [window.take('a', 1), window.take('b', 1)];
@@ -139,7 +139,7 @@ test('a batch that is given up with unknown outcome leaves the answer to the nex
   }
 });
 
-test('P15: a batch whose first attempt may still arrive, behind one that was given up, is not sent anew', () => {
+test('P15: a batch is not renumbered if its first attempt may still arrive after an abandoned one', () => {
   const window = started();
   const [a, b] = [window.take('a', 1), window.take('b', 1)];
   window.fail(b, error('TIMEOUT'), later);
@@ -151,7 +151,7 @@ test('P15: a batch whose first attempt may still arrive, behind one that was giv
   assert.equal(window.size, 0);
 });
 
-test('when the broker has forgotten the producer, what was certainly not written goes on', () => {
+test('when the broker has forgotten the producer, only batches that were certainly not written are resent', () => {
   const window = started();
   window.succeed(window.take('x', 1));
   const [a, b, c] = ['a', 'b', 'c'].map((name) => window.take(name, 1)) as [Entry, Entry, Entry];
@@ -164,7 +164,7 @@ test('when the broker has forgotten the producer, what was certainly not written
   assert.deepEqual(window.entries, [b, c], 'c was never stored without b');
 });
 
-test('what may have been written is not to be sent again, whoever has said so', () => {
+test('every error with an unknown outcome is reported as a non-retriable TIMEOUT', () => {
   for (const code of ['TIMEOUT', 'NOT_AVAILABLE', 'NOT_ENOUGH_REPLICAS_AFTER_APPEND'] as const) {
     const window = started();
     const entry = window.take('a', 1);
@@ -174,7 +174,7 @@ test('what may have been written is not to be sent again, whoever has said so', 
   }
 });
 
-test('without idempotence there are no sequences, and retries still go one by one', () => {
+test('without idempotence there are no sequence numbers, but retries are still sent one at a time', () => {
   const window = new InFlightWindow<string>({ maxInFlight: 5, idempotent: false });
   const a = window.take('a', 1);
   assert.equal(a.identity, undefined);
@@ -184,7 +184,7 @@ test('without idempotence there are no sequences, and retries still go one by on
   assert.equal(window.fail(a, error('OUT_OF_ORDER_SEQUENCE'), later), true);
 });
 
-test('a batch that is too large goes on as two with its sequences between them, and those behind keep theirs', () => {
+test('the halves of an oversized batch share its sequence numbers, and later batches keep theirs', () => {
   const window = started();
   const [a, b] = [window.take('abc', 3), window.take('d', 1)];
   window.halve(a, ['a', 'bc'], 1, error('NOT_AVAILABLE'));
@@ -210,7 +210,7 @@ test('a batch that is too large goes on as two with its sequences between them, 
   assert.equal(window.take('e', 1).baseSequence, 4);
 });
 
-test('a half that is refused for good breaks the identity for what is behind it, the other half among it', () => {
+test('a permanently rejected half breaks the identity for later batches, including the other half', () => {
   const window = started();
   const [a, b] = [window.take('aa', 2), window.take('b', 1)];
   window.fail(b, error('RECORD_TOO_LARGE'), later);
@@ -223,7 +223,7 @@ test('a half that is refused for good breaks the identity for what is behind it,
   assert.deepEqual([window.dueRetry(10), second.baseSequence], [second, 0]);
 });
 
-test('what may have been written whole is not sent anew in halves, once the broker has said that it goes on behind it', () => {
+test('the halves of a batch that may have been written are not resent after a sequence error', () => {
   const window = started();
   const a = window.take('aa', 2);
   window.fail(a, error('TIMEOUT'), later);
