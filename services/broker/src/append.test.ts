@@ -77,7 +77,7 @@ test('P27: a record that is not committed is not a conflict, and the append succ
   assert.deepEqual(await append(0, { producerId: 7n }, 2), ['OK', 2]);
 });
 
-test('P9: a deposed leader does not say that an offset is past the end', async () => {
+test('P9: a deposed leader does not report that an offset is past the end', async () => {
   const { fleet, topic, append } = await start([1, 2]);
   await using _ = fleet;
   await fleet.stopBroker(2, { handOver: false });

@@ -19,7 +19,7 @@ describe('one broker', () => {
   });
   after(() => fleet[Symbol.asyncDispose]());
 
-  test('metadata, state and health of the broker', async () => {
+  test('reports its metadata, state and health', async () => {
     const { metadata, partitions, health } = fleet.clients(1, 'internal');
     await topicOf(fleet, 'described');
     const { topics, brokers } = await metadata.getTopicMetadata({ topics: ['described'] });
@@ -41,7 +41,7 @@ describe('one broker', () => {
     );
   });
 
-  test('a broker that an operator has drained says so, until that is cancelled', async () => {
+  test('a drained broker reports that it is drained until the drain is cancelled', async () => {
     const { health } = fleet.clients(1, 'internal');
     const isIn = (state: string) => async () => (await health.getHealth({})).state === state;
     fleet.controller.drained.add(1);
@@ -50,7 +50,7 @@ describe('one broker', () => {
     await waitFor('it is ready', isIn('ready'));
   });
 
-  test('a partition does not move from or to a broker that there is not', async () => {
+  test('a partition cannot be migrated from or to an unknown broker', async () => {
     const { partitions } = fleet.clients(1, 'internal');
     await topicOf(fleet, 'staying');
     const topicPartition = { topic: 'staying', partition: 0 };
@@ -66,7 +66,7 @@ describe('one broker', () => {
     }
   });
 
-  test('commands about a partition are done when they are answered, and refused when the metadata say otherwise', async () => {
+  test('partition commands take effect before they return, and are refused if they contradict the metadata', async () => {
     const { partitions } = fleet.clients(1, 'internal');
     const { topicId } = fleet.controller.createTopic('mine', [1], { config: { 'retention.ms': '60000' } });
     const elsewhere = fleet.controller.createTopic('elsewhere', [2]);
@@ -95,7 +95,7 @@ describe('one broker', () => {
     assert.deepEqual(await logs(), []);
   });
 
-  test('a caller that speaks Connect with JSON is served by the same handlers', async () => {
+  test('Connect calls with JSON are served by the same handlers', async () => {
     await topicOf(fleet, 'json');
     const { host, port } = fleet.broker(1).listeners.client;
     const post = async (method: string, body: unknown) => {
@@ -119,7 +119,7 @@ describe('one broker', () => {
   });
 });
 
-test('P14, P9: a restart keeps what was acknowledged, says how it ended, and serves at once', async () => {
+test('P14, P9: a restarted broker keeps acknowledged records, reports how it stopped, and serves immediately', async () => {
   await using fleet = await TestFleet.start([1]);
   fleet.controller.createTopic('kept', [1]);
   const topicPartition = { topic: 'kept', partition: 0 };
@@ -148,7 +148,7 @@ test('P14, P9: a restart keeps what was acknowledged, says how it ended, and ser
   );
 });
 
-test('KIP-966: a start that is given up before any log was opened leaves the clean stop before it as it was', async () => {
+test('KIP-966: a startup that is aborted before any log opens preserves the previous clean shutdown', async () => {
   await using fleet = await TestFleet.start([1]);
   const { brokerEpoch } = fleet.broker(1);
   await fleet.stopBroker(1);
@@ -163,7 +163,7 @@ test('KIP-966: a start that is given up before any log was opened leaves the cle
   assert.deepEqual([clean, Number(previousEpoch)], [true, brokerEpoch]);
 });
 
-test('with the least memory that may be configured its logs still open', async () => {
+test('logs open with the smallest allowed memory limit', async () => {
   await using fleet = await TestFleet.start([]);
   const mebibyte = 1_048_576;
   const limitsOf = (bytes: number) => ({ limits: { 'pending-bytes': bytes, 'pending-bytes-per-log': bytes } });
@@ -172,7 +172,7 @@ test('with the least memory that may be configured its logs still open', async (
   await topicOf(fleet, 'small');
 });
 
-test('a broker that stops closes a few logs at a time, and writes nothing for those that are as it has found them', async () => {
+test('a stopping broker closes a few logs at a time, and writes nothing for unchanged logs', async () => {
   await using fleet = await TestFleet.start([]);
   let writing = 0;
   let most = 0;
@@ -226,7 +226,7 @@ test('P2: an unsafe flush policy is logged when a log is opened, and when it cha
   ]);
 });
 
-test('settings that change while a log is being opened hold for it', async () => {
+test('settings that change while a log is opening apply to it', async () => {
   await using fleet = await TestFleet.start([]);
   const opening = Promise.withResolvers<void>();
   const mayOpen = Promise.withResolvers<void>();
@@ -251,7 +251,7 @@ test('settings that change while a log is being opened hold for it', async () =>
   assert.equal(replica()?.log?.config.retentionMs, 600_000);
 });
 
-test('J7: a log that the metadata does not know stays in place, and the broker reports it', async () => {
+test('J7: a log that is missing from the metadata stays in place, and the broker reports it', async () => {
   await using fleet = await TestFleet.start([1]);
   await fleet.stopBroker(1);
   const stray = `${'ab'.repeat(16)}-3`;
@@ -262,7 +262,7 @@ test('J7: a log that the metadata does not know stays in place, and the broker r
   assert.deepEqual(problems, ['this broker keeps 1 logs that the metadata does not assign to it']);
 });
 
-test('a request that waits when the broker stops gets an answer', async () => {
+test('a request that is waiting when the broker stops gets a response', async () => {
   await using fleet = await TestFleet.start([1]);
   fleet.controller.createTopic('ending', [1]);
   await waitFor('it leads', () => fleet.broker(1).partitions.byName('ending', 0)?.state.leader?.servable === true);

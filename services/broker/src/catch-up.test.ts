@@ -10,7 +10,7 @@ import { record } from './testing/one-broker.ts';
 const { ACK_ALL } = AcknowledgmentLevel;
 const kibibyte = 1024;
 
-test('catch-up keeps to its throttle and reports its progress', async () => {
+test('catch-up respects its throttle and reports its progress', async () => {
   await using fleet = await TestFleet.start([2, 3]);
   const bytesPerSecond = 1024 * kibibyte;
   const replica = { 'lag-time-max-ms': 1_000, 'catch-up-bytes-per-second': bytesPerSecond };
@@ -78,7 +78,7 @@ test('writes to in-sync replicas do not wait for a throttled catch-up', { timeou
   assert.equal(replicaOf(3, 'moving')?.log?.endOffset, 1);
 });
 
-test('logs that are longer than the window of the link are copied while nobody writes, one move after the other', async () => {
+test('idle logs that are larger than the replication window are copied in consecutive reassignments', async () => {
   await using fleet = await TestFleet.start([2]);
   await fleet.startBroker(1, { replica: { 'link-window-bytes': 64 * kibibyte } });
   const { producer } = fleet.clients(1);

@@ -45,7 +45,7 @@ test('after a suspend, append times are current, and a restart deletes only what
   assert.equal(logOf('after').startOffset, 0);
 });
 
-test('a wrong jump deletes nothing early, and keeps nothing forever', async () => {
+test('an erroneous clock jump deletes nothing early and retains nothing forever', async () => {
   await using fleet = await TestFleet.start([]);
   const { clock, logOf, write, expired, retentionRound } = await brokerWithClock(fleet);
   await write('before', 6 * hourMs);

@@ -104,7 +104,7 @@ describe('a compacted topic', () => {
     assert.match(metrics, /fleetmq_broker_compaction_removed_records(_total)? [1-9]/);
   });
 
-  test('a replica that was away while the leader compacted what it lacks goes on in the middle of a gap', async () => {
+  test('a replica that was down while the leader compacted resumes in the middle of a gap', async () => {
     fleet.controller.createTopic('late', [1, 2], { config: { ...compacted, 'min.insync.replicas': '1' } });
     await waitFor('it is led', () => fleet.broker(1).partitions.byName('late', 0)?.state.leader?.servable === true);
     await write('late', 95, 5);
@@ -126,7 +126,7 @@ describe('a compacted topic', () => {
     assert.deepEqual(stateOf(await stored(2, 'late')), expected);
   });
 
-  test('what was deleted while a replica was away is deleted there, too; only then the tombstone goes', async () => {
+  test('a tombstone is retained until a replica that was down has also deleted the key', async () => {
     fleet.controller.createTopic('away', [1, 2], { config: { ...compacted, 'min.insync.replicas': '1' } });
     await waitFor('it is led', () => fleet.broker(1).partitions.byName('away', 0)?.state.leader?.servable === true);
     await write('away', 95, 5);

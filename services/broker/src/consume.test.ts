@@ -28,7 +28,7 @@ describe('consuming from one broker', () => {
   });
   after(() => fleet[Symbol.asyncDispose]());
 
-  test('loose records keep keys, headers, tombstones and times, and are found by time', async () => {
+  test('unbatched records keep their keys, headers, tombstones and timestamps, and can be found by time', async () => {
     const { producer, consumer } = fleet.clients(1);
     const topicPartition = await topicOf(fleet, 'times');
     const at = (seconds: number) => ({ seconds: BigInt(seconds), nanos: 0 });
@@ -53,7 +53,7 @@ describe('consuming from one broker', () => {
     assert.equal(found.partitions[0]?.timestamp?.seconds, 1_000_100n);
   });
 
-  test('a record without a time is found by that of its append, also behind one that is dated', async () => {
+  test('a record without a timestamp is found by its append time, even after a record that has one', async () => {
     const { producer, consumer } = fleet.clients(1);
     const topicPartition = await topicOf(fleet, 'undated');
     const soonMs = Date.now() - 10_000;
@@ -66,7 +66,7 @@ describe('consuming from one broker', () => {
     assert.equal(found.partitions[0]?.offset, 1n);
   });
 
-  test('what lies outside of the log is OFFSET_OUT_OF_RANGE', async () => {
+  test('an offset outside the log returns OFFSET_OUT_OF_RANGE', async () => {
     const { producer, consumer } = fleet.clients(1);
     const topicPartition = await topicOf(fleet, 'range');
     await producer.produce({ topicPartition, records: [record('a')], acks: ACK_ALL });
@@ -78,7 +78,7 @@ describe('consuming from one broker', () => {
     assert.equal(newer.partitions[0]?.errorCode, ErrorCode.STALE_EPOCH);
   });
 
-  test('a fetch waits for records, and for no longer than it said', async () => {
+  test('a fetch waits for records, up to its maximum wait time', async () => {
     const { producer, consumer } = fleet.clients(1);
     const topicPartition = await topicOf(fleet, 'polled');
     const polling = consumer.fetch({ maxWait: longestWait, partitions: [{ topicPartition }] }, beforeMaxWait());
@@ -93,7 +93,7 @@ describe('consuming from one broker', () => {
     assert.equal(fleet.broker(1).partitions.byName('polled', 0)?.readerCount, 0);
   });
 
-  test('an answer keeps to max_bytes, but for its first batch', async () => {
+  test('a response respects max_bytes, except for its first batch', async () => {
     const { producer, consumer } = fleet.clients(1);
     const topicPartition = await topicOf(fleet, 'bounded');
     for (let i = 0; i < 4; i++) {
@@ -115,7 +115,7 @@ describe('consuming from one broker', () => {
     );
   });
 
-  test('a fetch does not wait for more than its answer has room for', async () => {
+  test('a fetch does not wait for more bytes than its response can hold', async () => {
     const { producer, consumer } = fleet.clients(1);
     const topicPartition = await topicOf(fleet, 'full');
     for (let i = 0; i < 2; i++) {
@@ -126,7 +126,7 @@ describe('consuming from one broker', () => {
     assert.equal(one.partitions[0]?.batches.length, 1);
   });
 
-  test('a batch in a codec is sent as it lies to those who take it, and inflated to others', async () => {
+  test('a compressed batch is sent as stored to clients that accept its codec, and decompressed for the others', async () => {
     const { producer, consumer } = fleet.clients(1);
     const topicPartition = await topicOf(fleet, 'compressed');
     const texts = ['a', 'b', 'c'].map((text) => text.repeat(50));
@@ -149,7 +149,7 @@ describe('consuming from one broker', () => {
     assert.equal(stored?.recordCount, 3);
   });
 
-  test('long and short batches are inflated for many readers at once, each in the order of the log', async () => {
+  test('large and small batches are decompressed for many concurrent readers, in log order', async () => {
     const { producer, consumer } = fleet.clients(1);
     const topicPartition = await topicOf(fleet, 'inflated');
     const noise = (length: number): string =>
@@ -176,7 +176,7 @@ describe('consuming from one broker', () => {
       assert.ok(isDeepStrictEqual(found, expected));
   });
 
-  test('the stored bytes are the answer: a raw fetch holds the very frames of the log', async () => {
+  test("a raw fetch returns the log's frames exactly as stored", async () => {
     const { producer, transport } = fleet.clients(1);
     const topicPartition = await topicOf(fleet, 'raw');
     const request = toBinary(
@@ -204,7 +204,7 @@ describe('consuming from one broker', () => {
     assert.ok(producer !== undefined);
   });
 
-  test('Subscribe sends what is there, what comes, heartbeats, and a cursor to resume from', async () => {
+  test('Subscribe sends existing records, new records, heartbeats and a cursor to resume from', async () => {
     const { producer, consumer } = fleet.clients(1);
     const topicPartition = await topicOf(fleet, 'subscribed');
     await producer.produce({ topicPartition, records: ['a', 'b'].map(record), acks: ACK_ALL });
@@ -240,7 +240,7 @@ describe('consuming from one broker', () => {
     }
   });
 
-  test('Subscribe ends at its age, and tells of partitions that it cannot read', async () => {
+  test('Subscribe ends at its maximum age, and reports partitions that it cannot read', async () => {
     const { consumer } = fleet.clients(1);
     const topicPartition = await topicOf(fleet, 'aged');
     const answers = [];
@@ -312,7 +312,7 @@ describe('consuming from one broker', () => {
     assert.ok(count <= 2 * 40, `${count} reads for 40 batches`);
   });
 
-  test('FetchBatch reads whole topics and goes on from its cursor', async () => {
+  test('FetchBatch reads whole topics and resumes from its cursor', async () => {
     const { producer, consumer } = fleet.clients(1);
     fleet.controller.createTopic('wide', [1], { partitions: 3 });
     await waitFor('led', () =>

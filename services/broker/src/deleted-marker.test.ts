@@ -5,7 +5,7 @@ import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { TestFleet } from './testing/fleet.ts';
 import { record, textsOf, topicOf } from './testing/one-broker.ts';
 
-test('who has read all records that are deleted reads on, though the marker behind the last one was deleted unread', async () => {
+test('a consumer that read every deleted record continues, even if the marker after them was deleted unread', async () => {
   await using fleet = await TestFleet.start([1]);
   const topicPartition = await topicOf(fleet, 'ended');
   const topicId = fleet.controller.image.topicByName('ended')?.topicId as string;

@@ -14,7 +14,7 @@ import { record } from './testing/one-broker.ts';
 
 const { ACK_ALL, ACK_LEADER } = AcknowledgmentLevel;
 
-test('P21: after a failed sync nothing is acknowledged, the controllers are told, and reads go on elsewhere', async () => {
+test('P21: after a failed sync, nothing is acknowledged, the controllers are notified, and reads continue elsewhere', async () => {
   const { fleet, disk } = await fleetWithFaults([1, 2, 3]);
   await using _ = fleet;
   const { topicId } = fleet.controller.image.topicByName('faulty') ?? {};
@@ -40,7 +40,7 @@ test('P21: after a failed sync nothing is acknowledged, the controllers are told
   assert.equal(values?.[0], 'a');
 });
 
-test('a leader whose disk hangs is reported, so that another one leads, and goes on when it is back', async () => {
+test('a leader whose disk hangs is reported and replaced, and resumes when the disk recovers', async () => {
   const { fleet, disk } = await fleetWithFaults([1, 2, 3]);
   await using _ = fleet;
   const { topicId } = fleet.controller.image.topicByName('faulty') ?? {};
@@ -63,7 +63,7 @@ test('a leader whose disk hangs is reported, so that another one leads, and goes
   await waitFor('it has caught up', () => ends()[0] === ends()[1]);
 });
 
-test('P21: a follower whose log fails leaves the ISR and is filled anew by its leader', async () => {
+test('P21: a follower whose log fails leaves the ISR and is rebuilt from its leader', async () => {
   await using fleet = await TestFleet.start([2, 3]);
   const disk = new FaultyDisk();
   await fleet.startBroker(1, {}, { wrapDisk: disk.wrap });
@@ -81,7 +81,7 @@ test('P21: a follower whose log fails leaves the ISR and is filled anew by its l
   assert.equal(fleet.broker(1).partitions.byName('faulty', 0)?.log?.durableEndOffset, 2);
 });
 
-test('P13, P20: a follower that meets damage where it is to cut its log gives it up', async () => {
+test('P13, P20: a follower that finds corruption at its truncation point discards its log', async () => {
   await using fleet = await TestFleet.start([]);
   const { replica, send } = await followByHand(fleet);
   assert.equal((await send(1, 0, [frameOf(0, 1), frameOf(1, 1), frameOf(2, 1)])).durableEndOffset, 3n);
@@ -100,7 +100,7 @@ async function followWithScrubber(fleet: TestFleet, disk = new FaultyDisk()) {
   return { topicId, replicaOf };
 }
 
-test('P20: damage in a log that nobody reads is found, and the replica is filled anew by its leader', async () => {
+test('P20: corruption in an unread log is detected, and the replica is rebuilt from its leader', async () => {
   await using fleet = await TestFleet.start([2, 3]);
   const { topicId, replicaOf } = await followWithScrubber(fleet);
   const { producer } = fleet.clients(2);
@@ -116,7 +116,7 @@ test('P20: damage in a log that nobody reads is found, and the replica is filled
   assert.ok((await readFile(await fleet.segmentOf(1))).includes('precious'));
 });
 
-test('P20, P22: a damaged log for which there is no place aside is not taken for whole', async () => {
+test('P20, P22: a corrupt log that cannot be moved aside on a full disk is not treated as intact', async () => {
   await using fleet = await TestFleet.start([2, 3]);
   const disk = new FaultyDisk();
   const { topicId, replicaOf } = await followWithScrubber(fleet, disk);
@@ -133,7 +133,7 @@ test('P20, P22: a damaged log for which there is no place aside is not taken for
   assert.ok((await readFile(await fleet.segmentOf(1))).includes('precious'));
 });
 
-test('P20: damage that a search by time meets is reported, and another replica takes over', async () => {
+test('P20: corruption found by a timestamp lookup is reported, and another replica takes over', async () => {
   await using fleet = await TestFleet.start([2]);
   await fleet.startBroker(1, { broker: { 'drain-ms': 2_000, 'scrub-bytes-per-second': 0 } });
   fleet.controller.createTopic('faulty', [1, 2]);
@@ -146,7 +146,7 @@ test('P20: damage that a search by time meets is reported, and another replica t
   await waitFor('the controllers know', () => fleet.controller.heartbeats.get(1)?.failed.length === 1);
 });
 
-test('P20: damage that a new coordinator of groups meets is reported, and another replica takes over', async () => {
+test('P20: corruption found by a new group coordinator is reported, and another replica takes over', async () => {
   await using fleet = await TestFleet.start([2]);
   await fleet.startBroker(1, { broker: { 'drain-ms': 2_000, 'scrub-bytes-per-second': 0 } });
   fleet.controller.createTopic('faulty', [2]);
@@ -166,7 +166,7 @@ test('P20: damage that a new coordinator of groups meets is reported, and anothe
   await waitFor('the controllers know', () => fleet.controller.heartbeats.get(1)?.failed.length === 1);
 });
 
-test('P14: a damaged log is not rebuilt while an earlier proposal may still bring it into the ISR', async () => {
+test('P14: a corrupt log is not rebuilt while an earlier proposal may still add it to the ISR', async () => {
   await using fleet = await TestFleet.start([2, 3]);
   const { topicId, replicaOf } = await followWithScrubber(fleet);
   const { producer } = fleet.clients(2);
@@ -190,7 +190,7 @@ test('P14: a damaged log is not rebuilt while an earlier proposal may still brin
   await waitFor('it is back in sync', () => fleet.controller.partition(topicId).inSyncReplicas.length === 3);
 });
 
-test('P20: a last copy that is damaged is reported and serves on, until another replica can take over', async () => {
+test('P20: a corrupt last copy is reported and keeps serving until another replica can take over', async () => {
   await using fleet = await TestFleet.start([2]);
   await fleet.startBroker(1, { broker: { 'drain-ms': 2_000, 'scrub-round-ms': 1_000 } });
   const { topicId } = fleet.controller.createTopic('faulty', [1, 2], { config: { 'min.insync.replicas': '1' } });

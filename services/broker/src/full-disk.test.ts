@@ -14,7 +14,7 @@ import { record, textsOf } from './testing/one-broker.ts';
 
 const { ACK_ALL, ACK_LEADER } = AcknowledgmentLevel;
 
-test('P22: a full disk refuses and undoes, reads go on, and writes go on when there is room again', async () => {
+test('P22: on a full disk, writes are refused and rolled back, reads continue, and writes resume once there is space', async () => {
   const { fleet, disk } = await fleetWithFaults([1]);
   await using _ = fleet;
   assert.equal((await produce(fleet, 'a')).errorCode, ErrorCode.OK);
@@ -31,7 +31,7 @@ test('P22: a full disk refuses and undoes, reads go on, and writes go on when th
 });
 
 for (const code of ['DISK_FULL', 'LIMIT_EXCEEDED'] as const) {
-  test(`P22: a topic whose log could not be made (${code}) is there when there is room again`, async () => {
+  test(`P22: a topic whose log could not be created (${code}) accepts writes once the fault ends`, async () => {
     await using fleet = await TestFleet.start([]);
     const disk = new FaultyDisk();
     disk.fullFor = /checkpoint$/;
@@ -45,7 +45,7 @@ for (const code of ['DISK_FULL', 'LIMIT_EXCEEDED'] as const) {
   });
 }
 
-test('P5, P22: what a full disk undoes after followers were sent it has an unknown outcome, for they may commit it', async () => {
+test('P5, P22: a write that a full disk rolls back after replication has an unknown outcome, as followers may commit it', async () => {
   const { fleet, disk } = await fleetWithFaults([1, 2, 3]);
   await using _ = fleet;
   const { topicId } = fleet.controller.image.topicByName('faulty') ?? {};
@@ -82,7 +82,7 @@ test('P5, P22: what a full disk undoes after followers were sent it has an unkno
   assert.deepEqual(textsOf(partitions[0]?.batches ?? []), ['a', 'b', 'd']);
 });
 
-test('P22: a follower whose disk is full while it cuts its log refuses the message, and takes it later', async () => {
+test('P22: a follower whose disk is full during a truncation refuses the message, and accepts it later', async () => {
   await using fleet = await TestFleet.start([]);
   const disk = new FaultyDisk();
   const { replica, send } = await followByHand(fleet, disk);
@@ -109,7 +109,7 @@ test('P22: a follower whose disk is full while it cuts its log refuses the messa
   await waitFor('the message is taken', isTaken);
 });
 
-test('P22, P25: a leader that undid what followers had, and is then alone, goes on in a new epoch', async () => {
+test('P22, P25: a leader that rolled back replicated records and then lost its followers continues in a new epoch', async () => {
   const { fleet, disk } = await fleetWithFaults([1, 2]);
   await using _ = fleet;
   const topic = fleet.controller.image.topicByName('faulty');
@@ -132,7 +132,7 @@ test('P22, P25: a leader that undid what followers had, and is then alone, goes 
   assert.deepEqual([log?.endOffset, log?.epochs.map(({ startOffset }) => startOffset)], [2, [0, 1]]);
 });
 
-test('P22, P25: a leader that undid what somebody had read ahead of its disk goes on in a new epoch', async () => {
+test('P22, P25: a leader that rolled back records that were read before they were durable continues in a new epoch', async () => {
   const { fleet, disk } = await fleetWithFaults([1]);
   await using _ = fleet;
   const log = fleet.broker(1).partitions.byName('faulty', 0)?.log;
@@ -181,7 +181,7 @@ async function ledOnFullDisk(others: readonly number[]) {
   return { fleet, topicId, replicaOf, send, undo };
 }
 
-test('P1, P6, P22: what comes in the place of records that a new leader undid does not count as confirmed by those who have them', async () => {
+test('P1, P6, P22: acknowledgments of records that a new leader rolled back do not count for their replacements', async () => {
   const { fleet, topicId, replicaOf, send, undo } = await ledOnFullDisk([2, 3]);
   await using _ = fleet;
   await waitFor('broker 3 has confirmed it', () => replicaOf(1)?.state.leader?.durableEndOf(3) === 2);
@@ -197,7 +197,7 @@ test('P1, P6, P22: what comes in the place of records that a new leader undid do
   assert.deepEqual(textsOf(partitions[0]?.batches ?? []), ['a', 'b', 'c']);
 });
 
-test('P22, P25: a new leader that undid what it had not on disk when it was elected goes on in a new epoch', async () => {
+test('P22, P25: a new leader that rolled back records that were not durable at its election continues in a new epoch', async () => {
   const { fleet, topicId, replicaOf, send, undo } = await ledOnFullDisk([2]);
   await using _ = fleet;
   await undo();

@@ -56,7 +56,7 @@ class Case {
   }
 }
 
-test('J16: a coordinator that has not heard of its successor neither takes a commit nor tells an old offset', async () => {
+test('J16: a zombie coordinator neither accepts a commit nor returns a stale offset', async () => {
   await using fleet = await TestFleet.start([1, 2, 3]);
   const one = new Case(fleet);
   await one.electUnnoticed();
@@ -67,7 +67,7 @@ test('J16: a coordinator that has not heard of its successor neither takes a com
   assert.equal(await one.committed(2), 6);
 });
 
-test('a coordinator that has not heard of its successor sends nobody away whom that one knows', async () => {
+test('a zombie coordinator does not report a member that joined its successor as unknown', async () => {
   await using fleet = await TestFleet.start([1, 2, 3]);
   const one = new Case(fleet);
   await one.electUnnoticed();
@@ -81,7 +81,7 @@ test('a coordinator that has not heard of its successor sends nobody away whom t
   assert.equal((await beat(2)).errorCode, ErrorCode.OK);
 });
 
-test('J18: without enough replicas in sync nothing is committed, and no offset is told that could be lost', async () => {
+test('J18: with too few in-sync replicas, nothing is committed, and no offset that could be lost is returned', async () => {
   await using fleet = await TestFleet.start([1, 2, 3]);
   const one = new Case(fleet);
   await one.untilLed(1);
@@ -95,7 +95,7 @@ test('J18: without enough replicas in sync nothing is committed, and no offset i
   assert.equal(await one.committed(1), 5);
 });
 
-test('a coordinator of a group that was replaced unnoticed does not say that the end of a transaction is known', async () => {
+test('a zombie group coordinator does not acknowledge the end of a transaction', async () => {
   await using fleet = await TestFleet.start([1, 2, 3]);
   const one = new Case(fleet);
   await one.untilLed(1);
@@ -106,7 +106,7 @@ test('a coordinator of a group that was replaced unnoticed does not say that the
   assert.notDeepEqual(results, [ErrorCode.OK]);
 });
 
-test('a coordinator of transactions that was replaced unnoticed does not say that one is still open', async () => {
+test('a zombie transaction coordinator does not report that a transaction is still open', async () => {
   await using fleet = await TestFleet.start([1, 2, 3]);
   const one = new Case(fleet);
   const { topicId } = fleet.controller.createTopic(transactionsTopic, [1, 2, 3], {
@@ -123,7 +123,7 @@ test('a coordinator of transactions that was replaced unnoticed does not say tha
   await assert.rejects(enlist(), { code: 'NOT_AVAILABLE' });
 });
 
-test('a coordinator that has not heard of a new partition lets no transaction write there: it would never end it', async () => {
+test('a coordinator refuses to enlist a partition that it does not know yet, because it would never write the marker', async () => {
   await using fleet = await TestFleet.start([1]);
   const { topicId } = fleet.controller.createTopic('orders', [1]);
   fleet.controller.createTopic(transactionsTopic, [1], { config: { 'cleanup.policy': 'compact' } });
@@ -144,7 +144,7 @@ test('a coordinator that has not heard of a new partition lets no transaction wr
   await assert.rejects(enlist(1), { code: 'NOT_AVAILABLE' });
 });
 
-test('a broker that has just become a coordinator lists the transactions that it has got', async () => {
+test('a broker that has just become a coordinator lists the transactions that it inherited', async () => {
   await using fleet = await TestFleet.start([1, 2, 3]);
   const one = new Case(fleet);
   const { topicId } = fleet.controller.createTopic(transactionsTopic, [1, 2, 3], {
@@ -179,7 +179,7 @@ async function startWithSmallBatches(): Promise<TestFleet> {
   return fleet;
 }
 
-test('offsets are committed and reset at once, however many there are, though one batch does not take them', async () => {
+test('one request commits or resets more offsets than fit in a batch', async () => {
   await using fleet = await startWithSmallBatches();
   const { consumer } = fleet.clients(1);
   const offsets = Array.from({ length: 100 }, (_, partition) => {
@@ -193,7 +193,7 @@ test('offsets are committed and reset at once, however many there are, though on
   assert.deepEqual(await committed(), Array(100).fill(0n));
 });
 
-test('members come and go, though one batch does not take all that changes for the others', async () => {
+test('members join and leave even if the resulting changes do not fit in one batch', async () => {
   await using fleet = await startWithSmallBatches();
   const { consumer } = fleet.clients(1);
   const topics = ['wide', ...Array.from({ length: 40 }, (_, index) => `${index}`.padStart(60, 'long'))];

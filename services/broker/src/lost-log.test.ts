@@ -8,7 +8,7 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { TestFleet } from './testing/fleet.ts';
 import { record } from './testing/one-broker.ts';
 
-test('P14: a log that is gone is not taken for a new one, and comes back from another replica', async () => {
+test('P14: a lost log is not mistaken for a new one, and is restored from another replica', async () => {
   await using fleet = await TestFleet.start([1, 2]);
   const { topicId } = fleet.controller.createTopic('lost', [1, 2]);
   const replicaOf = (id: number) => fleet.broker(id).partitions.byName('lost', 0);

@@ -31,7 +31,7 @@ async function start() {
   return { fleet, topic, replicaOf, send, leaveWriteWaiting };
 }
 
-test('P4: fewer in-sync replicas and a larger minimum, heard of together, commit nothing', async () => {
+test('P4: a smaller ISR and a higher min.insync.replicas that arrive together commit nothing', async () => {
   const { fleet, topic, replicaOf, leaveWriteWaiting } = await start();
   await using _ = fleet;
   const { topicId } = topic;
@@ -48,7 +48,7 @@ test('P4: fewer in-sync replicas and a larger minimum, heard of together, commit
   assert.equal(errorCode, ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND, errorMessage);
 });
 
-test('P13: who leads no more and hears of a smaller minimum at the same time does not take its tail for committed', async () => {
+test('P13: a leader that is deposed in the update that lowers min.insync.replicas does not commit its tail', async () => {
   const { fleet, topic, replicaOf, send } = await start();
   await using _ = fleet;
   assert.equal((await send(1, 'a', ACK_ALL)).errorCode, ErrorCode.OK);
@@ -68,7 +68,7 @@ test('P13: who leads no more and hears of a smaller minimum at the same time doe
   assert.equal(replicaOf(1)?.failure, undefined);
 });
 
-test('P4: who hears in one message that it was alone, that another leads, and of a smaller minimum, acknowledges nothing', async () => {
+test('P4: a leader acknowledges nothing when one update shrinks the ISR to itself, deposes it and lowers the minimum', async () => {
   const { fleet, topic, replicaOf, leaveWriteWaiting } = await start();
   await using _ = fleet;
   const { controller } = fleet;
@@ -82,7 +82,7 @@ test('P4: who hears in one message that it was alone, that another leads, and of
   assert.deepEqual([replicaOf(1)?.state.leaderId, replicaOf(1)?.state.highWatermark], [2, 0]);
 });
 
-test('P4: a partition that gets more replicas takes writes while these are copied', async () => {
+test('P4: a partition accepts writes while its added replicas catch up', async () => {
   await using fleet = await TestFleet.start([1]);
   const { topicId } = fleet.controller.createTopic('m', [1]);
   const leader = () => fleet.broker(1).partitions.byName('m', 0)?.state.leader;

@@ -75,7 +75,7 @@ test('J1: a leader whose followers are gone acknowledges nothing below min.insyn
   assert.deepEqual(await one.read(1), ['a', 'd']);
 });
 
-test('J6: one flipped bit in one of five logs loses nothing and leaves no hole', async () => {
+test('J6: one flipped bit in one of five logs loses nothing and leaves no gap', async () => {
   await using fleet = await TestFleet.start([2, 3, 4, 5]);
   await fleet.startBroker(1, readsFromDisk);
   const one = new Case(fleet, [1, 2, 3, 4, 5]);
@@ -118,7 +118,7 @@ test('J9: a retry after the leader was lost is stored once', async () => {
   assert.deepEqual(await one.read(2), ['a', 'b', 'c', 'd']);
 });
 
-test('J9, P23: also by a new leader that has started with a clock that is days ahead', async () => {
+test('J9, P23: a retry is stored once even if the new leader started with a clock that is days ahead', async () => {
   await using fleet = await TestFleet.start([1, 3]);
   const clock = { monotonicMs: nodeClock.monotonicMs, wallMs: () => nodeClock.wallMs() + 3 * 24 * 3_600_000 };
   await fleet.startBroker(2, {}, { clock });
@@ -137,7 +137,7 @@ test('J9, P23: also by a new leader that has started with a clock that is days a
   assert.deepEqual(await one.read(2), ['numbered', 'keyed']);
 });
 
-test('J18: a record above the high watermark reaches no reader in any way, and is gone with its leader', async () => {
+test('J18: a record above the high watermark is invisible on every read path, and is lost with its leader', async () => {
   await using fleet = await TestFleet.start([1, 2, 3]);
   const one = new Case(fleet, [1, 2, 3]);
   await one.untilLed(1);
@@ -175,7 +175,7 @@ test('J18: a record above the high watermark reaches no reader in any way, and i
   assert.deepEqual(await one.read(2), ['a', 'b']);
 });
 
-test('J26: a leader that has not heard of its successor commits nothing more', async () => {
+test('J26: a leader that has not learned of its successor commits nothing more', async () => {
   await using fleet = await TestFleet.start([1, 2, 3]);
   const one = new Case(fleet, [1, 2, 3]);
   await one.untilLed(1);
@@ -194,7 +194,7 @@ test('J26: a leader that has not heard of its successor commits nothing more', a
   assert.equal(one.replicaOf(1)?.state.role, 'follower');
 });
 
-test('J27: what cannot be read is an error and no missing record, and nothing is cut for it', async () => {
+test('J27: a failed read is an error rather than a missing record, and causes no truncation', async () => {
   await using fleet = await TestFleet.start([2, 3]);
   const disk = new FaultyDisk();
   await fleet.startBroker(1, readsFromDisk, { wrapDisk: disk.wrap });

@@ -18,7 +18,7 @@ describe('producing to one broker', () => {
   });
   after(() => fleet[Symbol.asyncDispose]());
 
-  test('what is produced is fetched, in order and byte for byte', async () => {
+  test('produced records are fetched in order, byte for byte', async () => {
     const { producer, consumer } = fleet.clients(1);
     const topicPartition = await topicOf(fleet, 'plain');
     const records = ['a', 'b', 'c'].map(record);
@@ -35,7 +35,7 @@ describe('producing to one broker', () => {
     assert.deepEqual(textsOf(partition?.batches ?? []), ['a', 'b', 'c', 'd']);
   });
 
-  test('ProduceBatch answers each partition in the order of the request', async () => {
+  test('ProduceBatch returns a result for each partition, in request order', async () => {
     const { producer } = fleet.clients(1);
     const topicPartition = await topicOf(fleet, 'batched');
     const answer = await producer.produceBatch({
@@ -58,7 +58,7 @@ describe('producing to one broker', () => {
     );
   });
 
-  test('P15: a repeated batch gets the first answer again, a gap is refused', async () => {
+  test('P15: a retried batch gets its original response, and a sequence gap is refused', async () => {
     const { producer } = fleet.clients(1);
     const topicPartition = await topicOf(fleet, 'idempotent');
     const { producerId } = await producer.initTransaction({});
@@ -81,7 +81,7 @@ describe('producing to one broker', () => {
     assert.equal(bumped.producerEpoch, 1);
   });
 
-  test('an idempotency key gives the first answer again, and refuses other content', async () => {
+  test('a reused idempotency key returns the original response, and is refused with different content', async () => {
     const { producer } = fleet.clients(1);
     const topicPartition = await topicOf(fleet, 'keyed');
     const send = (text: string) =>
@@ -92,7 +92,7 @@ describe('producing to one broker', () => {
     assert.equal((await send('b')).errorCode, ErrorCode.DUPLICATE_REQUEST);
   });
 
-  test('bad input is refused with its own error, and the log is untouched', async () => {
+  test('invalid input is refused with a specific error, and the log is unchanged', async () => {
     const { producer } = fleet.clients(1);
     const topicPartition = await topicOf(fleet, 'strict', { 'max.message.bytes': '2000' });
     const cases: readonly (readonly [string, Partial<RecordBatch>, ErrorCode])[] = [
@@ -124,7 +124,7 @@ describe('producing to one broker', () => {
     assert.equal(endOf(fleet, 'strict'), 0);
   });
 
-  test('requests that are no requests end with a status', async () => {
+  test('malformed requests fail with an error status', async () => {
     const { producer, consumer, transport } = fleet.clients(1);
     const topicPartition = await topicOf(fleet, 'status');
     await assert.rejects(producer.produce({ version: { major: 2 }, topicPartition }), { code: 'UNSUPPORTED_VERSION' });
@@ -141,7 +141,7 @@ describe('producing to one broker', () => {
     assert.equal(endOf(fleet, 'status'), 0);
   });
 
-  test('ProduceStream answers in order per partition, with correlation ids, refusals included', async () => {
+  test('ProduceStream responds in order per partition, with correlation IDs, including for refused requests', async () => {
     const { producer } = fleet.clients(1);
     const topicPartition = await topicOf(fleet, 'streamed');
     const levels = [ACK_ALL, ACK_NONE, ACK_LEADER];
@@ -187,7 +187,7 @@ describe('producing to one broker', () => {
     ]);
   });
 
-  test('a topic whose settings change keeps to the new ones', async () => {
+  test('changed topic settings take effect', async () => {
     const { producer } = fleet.clients(1);
     const topicPartition = await topicOf(fleet, 'tuned');
     const topic = fleet.controller.image.topicByName('tuned');
@@ -201,7 +201,7 @@ describe('producing to one broker', () => {
     assert.equal(answer.errorCode, ErrorCode.RECORD_TOO_LARGE);
   });
 
-  test('a fenced broker takes no records, and goes on when it is back', async () => {
+  test('a fenced broker accepts no records until it is unfenced', async () => {
     const { producer } = fleet.clients(1);
     const topicPartition = await topicOf(fleet, 'fenced');
     fleet.controller.keptFenced.add(1);

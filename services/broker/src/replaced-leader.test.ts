@@ -35,13 +35,13 @@ async function start() {
 
 const { NOT_AVAILABLE, OFFSET_OUT_OF_RANGE, OK } = ErrorCode;
 
-test('who is confirmed as the leader says that an offset is behind the end, or moves it there', async () => {
+test('a confirmed leader reports that an offset is past the end, or resets it to the end', async () => {
   const { fleet, askForTwo } = await start();
   await using _ = fleet;
   assert.deepEqual(await askForTwo(), [OFFSET_OUT_OF_RANGE, OFFSET_OUT_OF_RANGE, OK, undefined]);
 });
 
-test('P9: who was replaced and hears nothing sends no reader back, and serves what it has', async () => {
+test('P9: a deposed, isolated leader rewinds no consumer, and serves the records that it has', async () => {
   const { fleet, topicId, consumer, askForTwo } = await start();
   await using _ = fleet;
   fleet.controller.deaf.add(1);

@@ -44,7 +44,7 @@ describe('three brokers', () => {
   });
   after(() => fleet[Symbol.asyncDispose]());
 
-  test('P1, P7: ACK_ALL is answered once every in-sync replica has the batch, and followers learn the watermark', async () => {
+  test('P1, P7: ACK_ALL returns once every in-sync replica has the batch, and followers learn the high watermark', async () => {
     fleet.controller.createTopic('all', [1, 2, 3]);
     await untilLed(fleet, 1, 'all');
     const answer = await produce(fleet, 1, 'all', ['a', 'b']);
@@ -56,7 +56,7 @@ describe('three brokers', () => {
     assert.deepEqual(await readAll(fleet, 1, 'all'), ['a', 'b']);
   });
 
-  test('a broker that does not lead names the leader, on the listener of the same kind', async () => {
+  test("a non-leader returns the leader's address for the same kind of listener", async () => {
     for (const listener of ['client', 'internal'] as const) {
       const { producer, consumer } = fleet.clients(2, listener);
       const topicPartition = { topic: 'all', partition: 0 };
@@ -71,7 +71,7 @@ describe('three brokers', () => {
     }
   });
 
-  test('P9, P12: after a change of leader everything acknowledged is there, and the old leader takes no more', async () => {
+  test('P9, P12: acknowledged records survive a leader change, and the old leader accepts no more writes', async () => {
     const { topicId } = fleet.controller.createTopic('moving', [1, 2, 3]);
     await untilLed(fleet, 1, 'moving');
     await produce(fleet, 1, 'moving', ['a', 'b', 'c']);
@@ -85,7 +85,7 @@ describe('three brokers', () => {
     await waitFor('the old leader follows', () => replicaOf(fleet, 1, 'moving')?.log?.durableEndOffset === 4);
   });
 
-  test('P4, P10: a follower that is gone leaves the ISR; below min.insync.replicas writes are refused', async () => {
+  test('P4, P10: a follower that is down leaves the ISR, and writes are refused below min.insync.replicas', async () => {
     const { topicId } = fleet.controller.createTopic('shrinking', [1, 2, 3]);
     await untilLed(fleet, 1, 'shrinking');
     await produce(fleet, 1, 'shrinking', ['a']);
@@ -115,7 +115,7 @@ describe('three brokers', () => {
     assert.deepEqual(await readAll(fleet, 1, 'shrinking'), ['a', 'b', 'c', 'e']);
   });
 
-  test('P6, P13: a tail that no in-sync replica has is cut, and the follower ends with the log of its leader', async () => {
+  test("P6, P13: a tail that no in-sync replica has is truncated, and the follower ends up with its leader's log", async () => {
     const { topicId } = fleet.controller.createTopic('diverging', [1, 2, 3]);
     await untilLed(fleet, 1, 'diverging');
     await produce(fleet, 1, 'diverging', ['a', 'b']);
@@ -138,7 +138,7 @@ describe('three brokers', () => {
     assert.deepEqual(await readAll(fleet, 1, 'diverging'), ['a', 'b', 'c']);
   });
 
-  test('P7: a lost answer to an ISR change keeps both sets counting until it is known', async () => {
+  test('P7: if the response to an ISR change is lost, both sets count until the outcome is known', async () => {
     const { topicId } = fleet.controller.createTopic('uncertain', [1, 2, 3]);
     await untilLed(fleet, 1, 'uncertain');
     await produce(fleet, 1, 'uncertain', ['a']);
@@ -180,7 +180,7 @@ describe('three brokers', () => {
     assert.equal(replicaOf(fleet, 1, 'levels')?.log?.endOffset, 3);
   });
 
-  test('a deleted topic takes its logs with it, and a topic of the same name begins anew', async () => {
+  test('deleting a topic deletes its logs, and a new topic with the same name starts empty', async () => {
     const { topicId } = fleet.controller.createTopic('short-lived', [1, 2]);
     await untilLed(fleet, 1, 'short-lived');
     await produce(fleet, 1, 'short-lived', ['a']);
@@ -210,7 +210,7 @@ describe('three brokers', () => {
     assert.equal(gone.partitions[0]?.errorCode, ErrorCode.OFFSET_OUT_OF_RANGE);
   });
 
-  test('GetISR says of each replica what GetPartitionState says', async () => {
+  test('GetISR and GetPartitionState agree on each replica', async () => {
     fleet.controller.createTopic('progress', [1, 2, 3]);
     await untilLed(fleet, 1, 'progress');
     await produce(fleet, 1, 'progress', ['a', 'b']);
@@ -226,7 +226,7 @@ describe('three brokers', () => {
     ]);
   });
 
-  test('GetLeaderEpoch says where an epoch ends, SendHeartbeat who is there; both refuse who is not meant or behind', async () => {
+  test("GetLeaderEpoch returns an epoch's end, SendHeartbeat identifies the broker, and both refuse misdirected or stale calls", async () => {
     const { topicId } = fleet.controller.createTopic('epochs', [1, 2, 3]);
     await untilLed(fleet, 1, 'epochs');
     await produce(fleet, 1, 'epochs', ['a', 'b']);
@@ -257,7 +257,7 @@ describe('three brokers', () => {
   });
 });
 
-test('a new topic of many partitions is no reason to warn', async () => {
+test('creating a topic with many partitions logs no warning', async () => {
   const warnings: string[] = [];
   const logger: Logger = { ...silentLogger, warn: (_, message) => void warnings.push(message), child: () => logger };
   await using fleet = await TestFleet.start([1, 2], logger);

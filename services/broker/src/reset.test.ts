@@ -17,7 +17,7 @@ import { record } from './testing/one-broker.ts';
 const topicPartition = { topic: 'trimmed', partition: 0 };
 const acks = AcknowledgmentLevel.ACK_ALL;
 
-test('P15: after a reset and a change of leader a batch that is sent again is still recognised', async () => {
+test('P15: a retried batch is still deduplicated after a reset and a leader change', async () => {
   await using fleet = await TestFleet.start([1, 2, 3]);
   const { topicId } = fleet.controller.createTopic('trimmed', [1, 2]);
   const replicaOf = (id: number) => fleet.broker(id).partitions.byName('trimmed', 0);
@@ -48,7 +48,7 @@ test('P15: after a reset and a change of leader a batch that is sent again is st
   assert.equal(await send(3, { records: [record('f')], producerId: 7n, producerEpoch: 3, baseSequence: 3 }), 5);
 });
 
-test('all that a log remembers of producers goes into one message, beside the largest batches', () => {
+test("a log's entire producer state fits in one message together with the largest batches", () => {
   const { producerIdsPerLog, idempotencyKeysPerLog } = defaultPartitionLimits;
   const stateBytes = producerIdsPerLog * 140 + idempotencyKeysPerLog * (defaultBatchLimits.idempotencyKeyBytesMax + 30);
   const mebibyte = 1024 * 1024;

@@ -13,7 +13,7 @@ const settings = {
   replica: { 'lag-time-max-ms': 1_000, 'heartbeat-ms': 100, 'heartbeat-timeout-ms': 300 },
 };
 
-test('P25: a follower that is cut off without a word leaves the ISR of an idle partition, and comes back', async () => {
+test('P25: a follower that is silently disconnected leaves the ISR of an idle partition, and later rejoins', async () => {
   using cable = await MuteCable.open();
   await using fleet = await TestFleet.start([3]);
   await fleet.startBroker(2, { advertise: { client: {}, internal: { port: cable.port } } });
@@ -40,7 +40,7 @@ test('P25: a follower that is cut off without a word leaves the ISR of an idle p
   assert.equal(replicaOf(2)?.log?.durableEndOffset, 2);
 });
 
-test('P25: a follower behind a slow line gets a batch that takes longer than it may be silent', async () => {
+test('P25: a follower on a slow link receives a batch that takes longer than the idle timeout', async () => {
   using cable = await MuteCable.open();
   await using fleet = await TestFleet.start([]);
   await fleet.startBroker(2, { advertise: { client: {}, internal: { port: cable.port } } });

@@ -8,7 +8,7 @@ import { Health } from '@fleetmq/gen/grpc/health/v1/health';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { registerBroker, rejectsWith, TestCluster } from './testing/cluster.ts';
 
-describe('brokers at the controllers', { timeout: 120_000 }, () => {
+describe('broker management', { timeout: 120_000 }, () => {
   test('one controller serves brokers from registration to removal', async () => {
     await using cluster = await TestCluster.start({ count: 1, sessionTimeoutMs: 1_500 });
     const brokers = cluster.client(ControllerBrokerService, 1);
@@ -95,7 +95,7 @@ describe('brokers at the controllers', { timeout: 120_000 }, () => {
     await rejectsWith(admin.deleteTopic({ name: 'orders' }), 'TOPIC_NOT_FOUND');
   });
 
-  test('health, readiness and metrics tell of the quorum', async () => {
+  test('health, readiness and metrics reflect the quorum', async () => {
     await using cluster = await TestCluster.start({ count: 1, sessionTimeoutMs: 500 });
     const leader = await cluster.leader();
     await registerBroker(cluster, 1);

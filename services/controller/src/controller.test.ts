@@ -14,7 +14,7 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { registerBroker, rejectsWith, TestCluster } from './testing/cluster.ts';
 
 describe('three controllers', { timeout: 120_000 }, () => {
-  test('agree on a cluster id, brokers and topics; followers name the leader', async () => {
+  test('agree on the cluster ID, brokers and topics, and followers redirect to the leader', async () => {
     await using cluster = await TestCluster.start({ count: 3 });
     const leader = await cluster.leader();
     const leaderId = leader.node.controllerId;
@@ -52,7 +52,7 @@ describe('three controllers', { timeout: 120_000 }, () => {
     assert.equal(described.partitionCount, 6);
   });
 
-  test('P24: a new leader follows one that was killed, and nothing is lost, also across restarts', async () => {
+  test('P24: a killed leader is replaced and nothing is lost, even across restarts', async () => {
     await using cluster = await TestCluster.start({ count: 3 });
     await registerBroker(cluster, 1);
     const first = await cluster.leader();
@@ -74,7 +74,7 @@ describe('three controllers', { timeout: 120_000 }, () => {
     assert.deepEqual(names, ['kept', 'meanwhile']);
   });
 
-  test('a follower that was away too long catches up by a snapshot', async () => {
+  test('a follower that was down for too long catches up from a snapshot', async () => {
     await using cluster = await TestCluster.start({ count: 3, snapshotEntries: 20 });
     await registerBroker(cluster, 1);
     const leader = await cluster.leader();
@@ -92,7 +92,7 @@ describe('three controllers', { timeout: 120_000 }, () => {
     assert.equal(again.node.stateMachine.view.topics().length, 60);
   });
 
-  test('a snapshot that is made in slices, while the metadata change, is the state of its index', async () => {
+  test('a snapshot that is built in slices while the metadata changes holds the state at its index', async () => {
     await using cluster = await TestCluster.start({ count: 1, snapshotEntries: 30 });
     const broker = await registerBroker(cluster, 1);
     using _heartbeats = broker.heartbeats();
@@ -118,7 +118,7 @@ describe('three controllers', { timeout: 120_000 }, () => {
     assert.deepEqual(Buffer.from(again.node.stateMachine.snapshotBytes()), state);
   });
 
-  test('J24: a watch goes on from its version on another controller, without gap or double', async () => {
+  test('J24: a watch resumes from its version on another controller, without gaps or duplicates', async () => {
     await using cluster = await TestCluster.start({ count: 3 });
     await registerBroker(cluster, 1);
     const leader = await cluster.leader();
@@ -158,7 +158,7 @@ describe('three controllers', { timeout: 120_000 }, () => {
     await rejectsWith(stranger.next(), 'WRONG_CLUSTER');
   });
 
-  test('a leader that stops hands over first', async () => {
+  test('a leader transfers leadership before it stops', async () => {
     await using cluster = await TestCluster.start({ count: 3 });
     const leader = await cluster.leader();
     const { term } = leader.node.leadership;
@@ -168,7 +168,7 @@ describe('three controllers', { timeout: 120_000 }, () => {
     assert.ok(cluster.running.every(({ node }) => node.leadership.term === term + 1));
   });
 
-  test('a leadership is moved on request', async () => {
+  test('leadership is transferred on request', async () => {
     await using cluster = await TestCluster.start({ count: 3 });
     const leader = await cluster.leader();
     const target = cluster.ids.find((id) => id !== leader.node.controllerId) as number;
@@ -184,7 +184,7 @@ describe('three controllers', { timeout: 120_000 }, () => {
     assert.ok(configuration.peers.every(({ host }) => host === '127.0.0.1'));
   });
 
-  test('Raft messages of strangers are refused', async () => {
+  test('Raft messages from non-members are refused', async () => {
     await using cluster = await TestCluster.start({ count: 3 });
     await registerBroker(cluster, 1);
     const { node } = await cluster.leader();
@@ -221,7 +221,7 @@ describe('three controllers', { timeout: 120_000 }, () => {
     await rejectsWith(raft.timeoutNow({ term: 1n, envelope: good }), 'UNAUTHORIZED');
   });
 
-  test('P24: a wiped disk under the old id is a stranger: it counts for nothing', async () => {
+  test('P24: a controller with a wiped disk and its old ID does not count as a member', async () => {
     await using cluster = await TestCluster.start({ count: 3 });
     await registerBroker(cluster, 1);
     const leader = await cluster.leader();
@@ -246,7 +246,7 @@ describe('three controllers', { timeout: 120_000 }, () => {
     assert.equal(cluster.one(wiped).node.stateMachine.view.brokers().length, 0);
   });
 
-  test('without a quorum nothing is answered, and with it again everything goes on', async () => {
+  test('requests are not served without a quorum, and succeed again once it returns', async () => {
     await using cluster = await TestCluster.start({ count: 3 });
     await registerBroker(cluster, 1);
     const leader = await cluster.leader();
@@ -264,8 +264,8 @@ describe('three controllers', { timeout: 120_000 }, () => {
   });
 });
 
-describe('one controller that dies', { timeout: 120_000 }, () => {
-  test('J21: at whatever step of the driver, what was answered is there after the restart', async () => {
+describe('a single controller that crashes', { timeout: 120_000 }, () => {
+  test('J21: acknowledged changes survive a crash at any step of the driver', async () => {
     const steps = Array.from({ length: 24 }, (_, position) => position + 1);
     for (let from = 0; from < steps.length; from += 8) await Promise.all(steps.slice(from, from + 8).map(dieAt));
   });

@@ -13,8 +13,8 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { registerBroker, rejectsWith, TestCluster } from './testing/cluster.ts';
 import { adminOf, callsTo, stateOf, TopicLoad, votersOf, votersToBe } from './testing/membership.ts';
 
-describe('members of the quorum', { timeout: 120_000 }, () => {
-  test('P24: from one to three to five and back to one under load, nothing answered is lost', async () => {
+describe('quorum membership', { timeout: 120_000 }, () => {
+  test('P24: resizing from one to three to five controllers and back to one under load loses no acknowledged change', async () => {
     await using cluster = await TestCluster.start({ count: 1, joiners: 4 });
     await registerBroker(cluster, 1);
     const all = [1, 2, 3, 4, 5];
@@ -69,7 +69,7 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
     assert.deepEqual(votersOf(again), left);
   });
 
-  test('a learner stays one on request, and is removed; the removed one finds out without a vote', async () => {
+  test('a learner can be left unpromoted and then removed, and detects its removal without an election', async () => {
     await using cluster = await TestCluster.start({ count: 1, joiners: 1 });
     await registerBroker(cluster, 1);
     const admin = adminOf(cluster, [1]);
@@ -100,7 +100,7 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
     await rejectsWith(admin.add(2), 'INVALID_REQUEST', /was removed from the quorum/);
   });
 
-  test('a removed controller knows no leader, whoever still believes to lead it', async () => {
+  test('a removed controller reports no leader, even if a leader still sends it heartbeats', async () => {
     await using cluster = await TestCluster.start({ count: 3 });
     const admin = adminOf(cluster, [1, 2, 3]);
     const leader = await cluster.leader();
@@ -118,7 +118,7 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
     assert.equal(cluster.one(gone).isReady, false);
   });
 
-  test('the intent to promote is in the log: the next leader carries on', async () => {
+  test('a pending promotion is stored in the log, so the next leader completes it', async () => {
     await using cluster = await TestCluster.start({ count: 3, joiners: 1 });
     await registerBroker(cluster, 1);
     const admin = adminOf(cluster, [1, 2, 3]);
@@ -144,7 +144,7 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
     await admin.create('after');
   });
 
-  test('P24: a wiped disk returns as a new member, and only so', async () => {
+  test('P24: a controller with a wiped disk can rejoin only as a new member', async () => {
     await using cluster = await TestCluster.start({ count: 3 });
     await registerBroker(cluster, 1);
     const admin = adminOf(cluster, [1, 2, 3]);
@@ -175,7 +175,7 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
     await admin.create('with-the-new-disk');
   });
 
-  test('what would leave no majority, what is no member, and a second change at a time are refused', async () => {
+  test('a change is refused if it would lose the majority, names a non-member or overlaps another change', async () => {
     await using cluster = await TestCluster.start({ count: 3, joiners: 2 });
     await registerBroker(cluster, 1);
     const admin = adminOf(cluster, [1, 2, 3]);
@@ -233,7 +233,7 @@ describe('members of the quorum', { timeout: 120_000 }, () => {
     );
   });
 
-  test('a learner is promoted after all; a member moves to another address with its disk', async () => {
+  test('a learner can be promoted later, and a member can move to a new address with its disk', async () => {
     await using cluster = await TestCluster.start({ count: 1, joiners: 3 });
     await registerBroker(cluster, 1);
     const admin = adminOf(cluster, [1, 2, 3]);

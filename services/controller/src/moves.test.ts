@@ -69,8 +69,8 @@ class Fleet implements AsyncDisposable {
 
 const topicPartition = (partition = 0) => ({ topic: 'orders', partition });
 
-describe('moves of replicas', { timeout: 120_000 }, () => {
-  test('are planned, watched from begin to end, and listed with what has ended', async () => {
+describe('reassignments', { timeout: 120_000 }, () => {
+  test('are planned, watched from start to finish, and listed together with finished ones', async () => {
     await using fleet = await Fleet.start(1, 4);
     const admin = await fleet.admin();
     const { topic } = await admin.createTopic({ name: 'orders', partitionCount: 2, replicationFactor: 2 });
@@ -111,7 +111,7 @@ describe('moves of replicas', { timeout: 120_000 }, () => {
     assert.ok(target.includes(moved?.leaderId ?? 0));
   });
 
-  test('tell how many bytes were copied, as the leaders of the partitions say, and keep their throttle', async () => {
+  test('report the bytes copied according to the partition leaders, and keep their throttle', async () => {
     await using fleet = await Fleet.start(1, 4);
     const admin = await fleet.admin();
     const { topic } = await admin.createTopic({ name: 'orders', partitionCount: 2, replicationFactor: 2 });
@@ -150,7 +150,7 @@ describe('moves of replicas', { timeout: 120_000 }, () => {
     assert.equal((await watch.next()).done, true);
   });
 
-  test('go on under the next leader, can be attached to there, and cancelled', async () => {
+  test('continue under the next leader, where they can be watched and cancelled', async () => {
     await using fleet = await Fleet.start(3, 4);
     const admin = await fleet.admin();
     const { topic } = await admin.createTopic({ name: 'orders', partitionCount: 3, replicationFactor: 2 });
@@ -183,7 +183,7 @@ describe('moves of replicas', { timeout: 120_000 }, () => {
     );
   });
 
-  test('empty a broker; what cannot be placed leaves everything as it is', async () => {
+  test('empty a broker, and change nothing if a replica cannot be placed', async () => {
     await using fleet = await Fleet.start(1, 3);
     const admin = await fleet.admin();
     const { topic } = await admin.createTopic({ name: 'orders', partitionCount: 2, replicationFactor: 2 });
@@ -209,7 +209,7 @@ describe('moves of replicas', { timeout: 120_000 }, () => {
     await rejectsWith(admin.drainBroker({ brokerId: 3, moveReplicas: true, cancel: true }), 'INVALID_REQUEST');
   });
 
-  test('asking again for a broker to be drained writes nothing, until something can be handed over', async () => {
+  test('a repeated drain request writes nothing until a leadership can be transferred', async () => {
     await using fleet = await Fleet.start(1, 2);
     const admin = await fleet.admin();
     await admin.createTopic({ name: 'alone', assignments: [{ replicas: [1] }] });
@@ -225,7 +225,7 @@ describe('moves of replicas', { timeout: 120_000 }, () => {
     assert.equal(await drain(), 1);
   });
 
-  test('what makes no sense is refused', async () => {
+  test('invalid requests are refused', async () => {
     await using fleet = await Fleet.start(1, 2);
     const admin = await fleet.admin();
     const brokers = await fleet.brokerService();
@@ -251,7 +251,7 @@ describe('moves of replicas', { timeout: 120_000 }, () => {
 });
 
 describe('failed logs', { timeout: 120_000 }, () => {
-  test('are told with their reason while their broker says so, and lead no more', async () => {
+  test('are listed with their cause while their broker reports them, and lose leadership', async () => {
     await using fleet = await Fleet.start(1, 2);
     const admin = await fleet.admin();
     for (const name of ['orders', 'other']) await admin.createTopic({ name, replicationFactor: 2 });
@@ -285,7 +285,7 @@ describe('failed logs', { timeout: 120_000 }, () => {
 });
 
 describe('leaders', { timeout: 120_000 }, () => {
-  test('are handed over one by one, in the order of the request, and back to the preferred ones', async () => {
+  test('are changed per partition, in request order, and can be moved back to the preferred replicas', async () => {
     await using fleet = await Fleet.start(1, 3);
     const admin = await fleet.admin();
     const { topic } = await admin.createTopic({ name: 'orders', partitionCount: 2, replicationFactor: 2 });
@@ -317,8 +317,8 @@ describe('leaders', { timeout: 120_000 }, () => {
   });
 });
 
-describe('levels of features', { timeout: 120_000 }, () => {
-  test('a new cluster begins with the highest; they are listed with who knows what', async () => {
+describe('feature levels', { timeout: 120_000 }, () => {
+  test('a new cluster starts at the highest levels, which are listed with what each node supports', async () => {
     await using fleet = await Fleet.start(3, 1);
     const admin = await fleet.admin();
     const level = supportedFeatures.get('metadata.version');
@@ -343,7 +343,7 @@ describe('levels of features', { timeout: 120_000 }, () => {
     await rejectsWith(admin.updateFeatures({}), 'NOT_AVAILABLE', new RegExp(`controller ${away} `));
   });
 
-  test('who does not know what is in use may neither register nor watch', async () => {
+  test('a node that does not support the active level can neither register nor watch', async () => {
     await using fleet = await Fleet.start(1, 0);
     const brokers = await fleet.brokerService();
     const admin = await fleet.admin();

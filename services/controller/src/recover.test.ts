@@ -7,7 +7,7 @@ import { recoverQuorum } from './recover.ts';
 import { registerBroker, TestCluster } from './testing/cluster.ts';
 import { adminOf, votersToBe } from './testing/membership.ts';
 
-test('P24: the last of three controllers goes on alone with the metadata, and takes new ones in', {
+test('P24: the last of three controllers recovers alone with the metadata, and accepts new members', {
   timeout: 120_000,
 }, async () => {
   await using cluster = await TestCluster.start({ count: 3 });
@@ -56,7 +56,7 @@ test('P24: the last of three controllers goes on alone with the metadata, and ta
   assert.equal((await cluster.leader()).node.stateMachine.view.topicCount, 2);
 });
 
-test('nothing is recovered from a folder without metadata', async () => {
+test('a directory without metadata cannot be recovered', async () => {
   await using cluster = await TestCluster.start({ count: 1 });
   await cluster.stopOne(1, 'kill');
   await cluster.wipe(1);

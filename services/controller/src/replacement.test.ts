@@ -7,8 +7,8 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { registerBroker, rejectsWith, TestCluster } from './testing/cluster.ts';
 import { adminOf, stateOf, TopicLoad, votersOf, votersToBe } from './testing/membership.ts';
 
-describe('replacement of controllers', { timeout: 120_000 }, () => {
-  test('P24: every voter is replaced under load, the leader too; the quorum is never larger or smaller', async () => {
+describe('controller replacement', { timeout: 120_000 }, () => {
+  test('P24: every voter, including the leader, is replaced under load without changing the quorum size', async () => {
     await using cluster = await TestCluster.start({ count: 3, joiners: 3 });
     await registerBroker(cluster, 1);
     const admin = adminOf(cluster, [1, 2, 3, 4, 5, 6]);
@@ -75,7 +75,7 @@ describe('replacement of controllers', { timeout: 120_000 }, () => {
     assert.equal(cluster.one(2).node.stateMachine.view.topics().length, 2);
   });
 
-  test('the intent to replace is in the log: a leader that dies in the middle of it is followed by one that goes on', async () => {
+  test('a pending replacement is stored in the log, so the next leader completes it after a crash', async () => {
     await using cluster = await TestCluster.start({ count: 3, joiners: 1 });
     await registerBroker(cluster, 1);
     const admin = adminOf(cluster, [1, 2, 3]);

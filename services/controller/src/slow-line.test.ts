@@ -16,7 +16,7 @@ function entryOf(bytes: number): Uint8Array {
   return joinEntryData({ timestampMs: 0, command });
 }
 
-test('a controller behind a slow line catches up', { timeout: 90_000 }, async () => {
+test('a controller on a slow link catches up', { timeout: 90_000 }, async () => {
   await using cluster = await TestCluster.start({ count: 3, joiners: 1 });
   await cluster.leader();
   await cluster.stopOne(3, 'stop');

@@ -10,7 +10,7 @@ import { benchWithTopic, first, record, second, texts } from './testing/gateway-
 const seconds = (value: number) => ({ seconds: BigInt(value) });
 
 describe('fetching through the gateway', () => {
-  test('gathers from all leaders in the order of the request', async () => {
+  test('merges the results of all leaders in request order', async () => {
     await using bench = await benchWithTopic();
     bench.cluster.logs.append(first, [record('a'), record('b')]);
     bench.cluster.logs.append(second, [record('c')]);
@@ -29,7 +29,7 @@ describe('fetching through the gateway', () => {
     assert.equal(answer.partitions[2]?.highWatermark, 2n);
   });
 
-  test('long-polls: the first leader with data answers, the other polls are cancelled', async () => {
+  test('a long poll returns when the first leader has data, and cancels the other polls', async () => {
     await using bench = await benchWithTopic();
     bench.cluster.logs.append(second, [record('old')]);
     const partitions = [
@@ -48,7 +48,7 @@ describe('fetching through the gateway', () => {
     await waitFor('the other poll is cancelled', () => cancelled?.aborted === true);
   });
 
-  test('a read that its leaders refuse as a whole is refused as a whole', async () => {
+  test('a request-level error from the leaders fails the whole fetch', async () => {
     await using bench = await benchWithTopic();
     for (const id of [1, 2]) {
       bench.cluster.broker(id).before = () => {
@@ -66,7 +66,7 @@ describe('fetching through the gateway', () => {
     }
   });
 
-  test('answers with nothing when the wait is over', async () => {
+  test('returns an empty response when the wait expires', async () => {
     await using bench = await benchWithTopic();
     const partitions = [first, second].map((topicPartition) => ({ topicPartition, fetchOffset: 0n }));
     for (const asked of [partitions, partitions.slice(0, 1)]) {
@@ -76,7 +76,7 @@ describe('fetching through the gateway', () => {
     }
   });
 
-  test('answers with nothing when the gateway closes', async () => {
+  test('returns an empty response when the gateway closes', async () => {
     await using bench = await benchWithTopic({ 'drain-ms': 10_000 });
     const polled = [[first], [first, second]].map((places) => {
       const partitions = places.map((topicPartition) => ({ topicPartition, fetchOffset: 0n }));
@@ -91,7 +91,7 @@ describe('fetching through the gateway', () => {
     await stopping;
   });
 
-  test('follows a leader that moves, and never shows NOT_LEADER', async () => {
+  test('follows a leader change, and never returns NOT_LEADER', async () => {
     await using bench = await benchWithTopic();
     bench.cluster.logs.append(first, [record('a')]);
     bench.cluster.move(first, 2, 'late');
@@ -106,7 +106,7 @@ describe('fetching through the gateway', () => {
     assert.equal(answer.partitions[0]?.leaderHint, '');
   });
 
-  test('gives what there is when one of the leaders is gone', async () => {
+  test('returns partial results when one leader is down', async () => {
     await using bench = await benchWithTopic();
     bench.cluster.logs.append(second, [record('c')]);
     bench.cluster.broker(1).cable.cut();
@@ -119,7 +119,7 @@ describe('fetching through the gateway', () => {
     assert.deepEqual(texts(answer.partitions), ['c']);
   });
 
-  test('a long poll takes in a partition that gets its leader meanwhile', async () => {
+  test('a long poll picks up a partition that gets a leader during the wait', async () => {
     await using bench = await benchWithTopic();
     bench.cluster.logs.append(first, [record('a')]);
     bench.cluster.move(first, 0);
@@ -131,7 +131,7 @@ describe('fetching through the gateway', () => {
     assert.deepEqual(texts((await fetched).partitions), ['a']);
   });
 
-  test('refuses a reader that poses as a replica, and passes on what is out of range', async () => {
+  test('refuses a consumer that poses as a replica, and forwards out-of-range errors', async () => {
     await using bench = await benchWithTopic();
     const partitions = [{ topicPartition: first, fetchOffset: 1_000n }];
     await assert.rejects(bench.consumer.fetch({ replicaId: 2, partitions }), { code: 'UNAUTHORIZED' });
@@ -141,7 +141,7 @@ describe('fetching through the gateway', () => {
 });
 
 describe('offsets and whole topics through the gateway', () => {
-  test('ListOffsets and DeleteRecords ask each leader', async () => {
+  test('ListOffsets and DeleteRecords are sent to each leader', async () => {
     await using bench = await benchWithTopic();
     bench.cluster.logs.append(first, [record('a'), record('b')]);
     bench.cluster.logs.append(second, [record('c')]);
@@ -166,7 +166,7 @@ describe('offsets and whole topics through the gateway', () => {
     assert.equal((await deleting).partitions[0]?.logStartOffset, 1n);
   });
 
-  test('FetchBatch reads topics to their ends by its cursor', async () => {
+  test('FetchBatch pages through whole topics with its cursor', async () => {
     await using bench = await benchWithTopic();
     bench.cluster.createTopic('u', [2]);
     await bench.settled();
@@ -191,7 +191,7 @@ describe('offsets and whole topics through the gateway', () => {
     assert.deepEqual(rest.partitions, []);
   });
 
-  test('FetchBatch gives what there is while a partition has no leader, and says so at once', async () => {
+  test('FetchBatch returns partial results and reports a leaderless partition immediately', async () => {
     await using bench = await benchWithTopic();
     bench.cluster.logs.append(second, [record('c')]);
     bench.cluster.move(first, 0);
@@ -210,7 +210,7 @@ describe('offsets and whole topics through the gateway', () => {
     assert.deepEqual(texts((await bench.consumer.fetchBatch({ ...ask, cursor })).partitions), ['a']);
   });
 
-  test('FetchBatch begins where it is told, and at the end of what is new', async () => {
+  test('FetchBatch from the latest offset returns only new records', async () => {
     await using bench = await benchWithTopic();
     bench.cluster.logs.append(first, [record('old')]);
     const start = { position: { case: 'boundary', value: OffsetBoundary.LATEST } } as const;
@@ -220,7 +220,7 @@ describe('offsets and whole topics through the gateway', () => {
     assert.deepEqual(texts((await bench.consumer.fetchBatch({ topics: ['t'], start, cursor })).partitions), ['new']);
   });
 
-  test('FetchBatch takes no foreign cursor, and none of a topic that was made anew', async () => {
+  test('FetchBatch refuses a foreign cursor, or one for a topic that was re-created', async () => {
     await using bench = await benchWithTopic();
     bench.cluster.logs.append(first, [record('a')]);
     await assert.rejects(bench.consumer.fetchBatch({ topics: ['t'], cursor: new Uint8Array(12) }), {

@@ -13,7 +13,7 @@ import { gatewaySchema } from './config.ts';
 import { createGateway, nodePorts } from './gateway.ts';
 import { benchWithTopic, first, record, startBench } from './testing/gateway-bench.ts';
 
-describe('a gateway for everyone', () => {
+describe('a gateway for all clients', () => {
   test('is not ready while it is too old to follow the metadata', async () => {
     await using bench = await startBench();
     const { host, port } = bench.gateway.listeners.ops;
@@ -26,7 +26,7 @@ describe('a gateway for everyone', () => {
     await waitFor('it is ready again', async () => (await readyz()).status === 200);
   });
 
-  test('tells what there is, with addresses for clients alone', async () => {
+  test('returns metadata with client addresses only', async () => {
     await using bench = await startBench();
     bench.cluster.createTopic('t', [1, 2]);
     await bench.settled();
@@ -51,7 +51,7 @@ describe('a gateway for everyone', () => {
     assert.equal(leader.leader?.broker?.id, '2');
   });
 
-  test('passes administration on, and knows a new topic when it has said so', async () => {
+  test('forwards admin calls, and knows a new topic by the time it responds', async () => {
     await using bench = await startBench();
     for (let i = 0; i < 5; i++) {
       await bench.admin.createTopic({ name: `new-${i}` });
@@ -64,7 +64,7 @@ describe('a gateway for everyone', () => {
     assert.deepEqual(bench.cluster.adminCalls.slice(-2), ['DescribeCluster', 'ListQuotas']);
   });
 
-  test('reports its health, and answers unknown methods as gRPC expects it', async () => {
+  test('reports its health, and responds to unknown methods as gRPC specifies', async () => {
     await using bench = await startBench();
     const health = createClient(Health, bench.transport);
     assert.equal((await health.check({})).status, 1);
@@ -90,11 +90,11 @@ describe('a gateway for everyone', () => {
   });
 });
 
-describe('a gateway for pages and curl', () => {
+describe('a gateway for browsers and curl', () => {
   const produce = '/rustmq.client.ProducerService/Produce';
   const json = { 'content-type': 'application/json', 'connect-protocol-version': '1' };
 
-  test('speaks JSON over HTTP/1.1, and GET where nothing changes', async () => {
+  test('serves JSON over HTTP/1.1, and GET for read-only methods', async () => {
     await using bench = await startBench();
     bench.cluster.createTopic('t', [1]);
     await bench.settled();
@@ -111,7 +111,7 @@ describe('a gateway for pages and curl', () => {
     assert.equal((await fetch(`${bench.url + produce}?connect=v1&encoding=json&message=${question}`)).status, 405);
   });
 
-  test('refuses JSON that it does not understand: a misspelt level of acknowledgment would be none', async () => {
+  test('refuses unrecognized JSON, so that a misspelled ack level is not silently dropped', async () => {
     await using bench = await startBench();
     for (const wrong of [{ ack: 'ACK_ALL' }, { acks: 'ALL' }]) {
       const body = JSON.stringify({ topicPartition: first, records: [{ value: 'YQ==' }], ...wrong });
@@ -121,7 +121,7 @@ describe('a gateway for pages and curl', () => {
     }
   });
 
-  test('streams to a page over Connect, and lets go when the page leaves', async () => {
+  test('streams to a browser over Connect, and releases the stream when the browser disconnects', async () => {
     await using bench = await startBench();
     bench.cluster.createTopic('t', [1]);
     await bench.settled();
@@ -143,7 +143,7 @@ describe('a gateway for pages and curl', () => {
     await waitFor('the broker is left', () => broker.calls[0]?.context.signal.aborted === true);
   });
 
-  test('lets pages of this machine in, and no others', async () => {
+  test('allows only localhost origins', async () => {
     await using bench = await startBench();
     const preflight = (origin: string): Promise<Response> =>
       fetch(bench.url + produce, {
@@ -208,7 +208,7 @@ describe('a gateway for pages and curl', () => {
     assert.equal(await status({ 'content-type': 'application/grpc' }), 505);
   });
 
-  test('answers 400 to a request whose host makes no URL', async () => {
+  test('returns 400 for a request whose host is not valid in a URL', async () => {
     await using bench = await startBench();
     const status = await new Promise((resolve, reject) => {
       const headers = { ...json, host: 'a b' };
@@ -221,7 +221,7 @@ describe('a gateway for pages and curl', () => {
     assert.equal(status, 400);
   });
 
-  test('answers /healthz, and 404 for what is not there', async () => {
+  test('serves /healthz, and returns 404 for unknown paths', async () => {
     await using bench = await startBench();
     const healthy = await fetch(`${bench.url}/healthz`);
     assert.deepEqual([healthy.status, await healthy.json()], [200, { status: 'ready' }]);
@@ -236,7 +236,7 @@ describe('a gateway for pages and curl', () => {
   });
 });
 
-describe('the configuration of a gateway', () => {
+describe('gateway configuration', () => {
   const config = (changes: Record<string, unknown>) =>
     gatewaySchema.parse({
       controllers: '127.0.0.1:1',
@@ -250,8 +250,8 @@ describe('the configuration of a gateway', () => {
     });
   const cases: readonly (readonly [string, Record<string, unknown>, string])[] = [
     ['secured mode without certificates', { security: { mode: 'secured' } }, 'INVALID_CONFIG'],
-    ['no address of a controller', { controllers: 'somewhere' }, 'INVALID_CONFIG'],
-    ['an origin that is none', { cors: { origins: ['*'] } }, 'INVALID_CONFIG'],
+    ['no controller address', { controllers: 'somewhere' }, 'INVALID_CONFIG'],
+    ['an invalid origin', { cors: { origins: ['*'] } }, 'INVALID_CONFIG'],
     [
       'a certificate without its key',
       { listen: { client: { port: 0, 'tls-cert': 'x' }, ops: { port: 0 } } },
@@ -264,7 +264,7 @@ describe('the configuration of a gateway', () => {
     });
   }
 
-  test('CORS settings are accepted as people write them', async () => {
+  test('CORS settings are accepted in their common spellings', async () => {
     const cors = { origins: 'https://App.example:443/, http://b.example', headers: ['Sentry-Trace'] };
     await using gateway = await createGateway(config({ cors }), nodePorts(silentLogger));
     const { headers } = await fetch(`${gateway.listeners.client.url}/rustmq.client.ProducerService/Produce`, {
@@ -276,7 +276,7 @@ describe('the configuration of a gateway', () => {
     assert.throws(() => config({ cors: { headers: ['x-id: 1'] } }), /expected a header name/);
   });
 
-  test('without controllers it listens, is not ready, and says so', async () => {
+  test('without controllers, the gateway listens and reports that it is not ready', async () => {
     await using gateway = await createGateway(config({}), nodePorts(silentLogger));
     assert.equal((await fetch(`${gateway.listeners.client.url}/healthz`)).status, 503);
     await using transport = createLaneTransport({ baseUrl: gateway.listeners.client.url });

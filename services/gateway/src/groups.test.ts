@@ -11,7 +11,7 @@ import { type Bench, startBench } from './testing/gateway-bench.ts';
 const groupId = 'g';
 const place = { topic: groupsTopic, partition: partitionOfId(groupId, 2) };
 
-describe('calls of groups', () => {
+describe('group calls', () => {
   let bench: Bench;
 
   before(async () => {
@@ -41,7 +41,7 @@ describe('calls of groups', () => {
     throw new DomainError(code, 'it is not there');
   };
 
-  test('a new member keeps its id when the call is repeated', async () => {
+  test('a new member keeps its ID when the call is retried', async () => {
     const seen = loseAnswer((request) => {
       const { memberId } = fromBinary(JoinGroupRequestSchema, request);
       return toBinary(JoinGroupResponseSchema, create(JoinGroupResponseSchema, { memberId }));
@@ -52,19 +52,19 @@ describe('calls of groups', () => {
     assert.deepEqual(ids, [memberId, memberId]);
   });
 
-  test('who has left already when the call is repeated has left; who was no member is told so', async () => {
+  test('a retried leave succeeds if the member has already left, but a non-member gets an error', async () => {
     loseAnswer(refuse('UNKNOWN_MEMBER'));
     await bench.consumer.leaveGroup({ groupId, memberId: 'm' });
     await assert.rejects(bench.consumer.leaveGroup({ groupId, memberId: 'm' }), { code: 'UNKNOWN_MEMBER' });
   });
 
-  test('the same for a group that is deleted', async () => {
+  test('a retried deletion succeeds if the group is already deleted, but an unknown group gets an error', async () => {
     loseAnswer(refuse('GROUP_NOT_FOUND'));
     await bench.consumer.deleteGroup({ groupId });
     await assert.rejects(bench.consumer.deleteGroup({ groupId }), { code: 'GROUP_NOT_FOUND' });
   });
 
-  test('leaves a coordinator that hangs once another one has taken over', async () => {
+  test('a call abandons a hung coordinator once another has taken over', async () => {
     const { cluster } = bench;
     const [one, hung] = [cluster.broker(1), Promise.withResolvers<void>()];
     const { length } = one.calls;
@@ -78,7 +78,7 @@ describe('calls of groups', () => {
     hung.resolve();
   });
 
-  test('the call follows a coordinator that moves meanwhile', async () => {
+  test('an in-flight call follows a coordinator change', async () => {
     const [one, two] = [bench.cluster.broker(1), bench.cluster.broker(2)];
     one.onGroupCall = () => {
       bench.cluster.move(place, 2);

@@ -25,7 +25,7 @@ const member = { groupId: 'g', memberId: 'm', memberEpoch: 1 };
 const [first, second] = [0, 1].map((partition) => ({ topic: 't', partition })) as [PartitionId, PartitionId];
 type PartitionId = { readonly topic: string; readonly partition: number };
 
-describe('the membership of a subscription', () => {
+describe("a subscription's group membership", () => {
   let bench: Bench;
   let assigned: readonly PartitionId[];
   let beats: GroupHeartbeatRequest[];
@@ -85,7 +85,7 @@ describe('the membership of a subscription', () => {
   const partitionsOf = (answer: FetchResponse | undefined): number[] | undefined =>
     answer?.assignment?.partitions.map(({ partition }) => partition);
 
-  test('begins where the group has committed, and leaves when the reader does', async () => {
+  test("starts at the group's committed offsets, and leaves when the consumer disconnects", async () => {
     const answers = await read({}, (all) => all.flatMap(({ partitions }) => partitions).length === 2);
     // The stream's own heartbeats may come first.
     const first = answers.find(({ assignment }) => assignment !== undefined);
@@ -99,7 +99,7 @@ describe('the membership of a subscription', () => {
     assert.deepEqual(beats[0]?.owned, [], 'it begins anew');
   });
 
-  test('keeps a partition that is taken away for a while, for commits', async () => {
+  test('keeps a revoked partition briefly, so that offsets can be committed', async () => {
     const answers = await read({ releaseDelay: { nanos: 200_000_000 } }, (all) => {
       if (partitionsOf(all.at(-1))?.length === 2) assigned = [second];
       return beats.at(-1)?.owned.length === 1;
@@ -111,7 +111,7 @@ describe('the membership of a subscription', () => {
     assert.ok(owned.filter((count) => count === 2).length > 1, `owned: ${owned}`);
   });
 
-  test('waits for open transactions of the group, whatever records are read', async () => {
+  test("waits for the group's open transactions at any isolation level", async () => {
     const hasRead = (all: readonly FetchResponse[]): boolean => all.some(({ partitions }) => partitions.length > 0);
     for (const isolationLevel of [IsolationLevel.READ_UNCOMMITTED, IsolationLevel.READ_COMMITTED]) {
       isUnstable = true;
@@ -120,7 +120,7 @@ describe('the membership of a subscription', () => {
     }
   });
 
-  test('tells of a topic that was made anew, and reads it from where the group has come to in it', async () => {
+  test("reports a re-created topic, and reads it from the group's offsets in the new topic", async () => {
     const values: string[] = [];
     let [hasTold, isAnew] = [false, false];
     await read({}, (all) => {
@@ -144,8 +144,8 @@ describe('the membership of a subscription', () => {
   });
 
   for (const [how, request] of [
-    ['stays when the time of the stream is over', { maxAge: { nanos: 100_000_000 } }],
-    ['stays when the reader wants it to', { stayMember: true }],
+    ['stays in the group when the stream reaches its maximum age', { maxAge: { nanos: 100_000_000 } }],
+    ['stays in the group when the consumer requests it', { stayMember: true }],
   ] as const) {
     test(how, async () => {
       await read(request, () => !('maxAge' in request));
@@ -156,7 +156,7 @@ describe('the membership of a subscription', () => {
     });
   }
 
-  test('ends soon over HTTP/1.1, where nothing shows that a reader stands still, and stays for the next stream', async () => {
+  test('ends the stream early over HTTP/1.1, which cannot detect a stalled consumer, and stays for the next stream', async () => {
     const message = toBinary(SubscribeRequestSchema, create(SubscribeRequestSchema, member));
     const head = Buffer.alloc(5);
     head.writeUInt32BE(message.length, 1);
@@ -172,7 +172,7 @@ describe('the membership of a subscription', () => {
     assert.ok(!calls.includes('LeaveGroup'));
   });
 
-  test('has no heartbeats when the time of the stream is over, though its reader takes nothing', async () => {
+  test("stops sending heartbeats at the stream's maximum age, even if the consumer is stalled", async () => {
     const windows = { streamBytes: 65_535 };
     await using transport = createLaneTransport({ baseUrl: bench.url, limits: { receiveBufferBytes: 0 }, windows });
     // This is more than all the buffers between the broker and the reader can hold.
@@ -191,7 +191,7 @@ describe('the membership of a subscription', () => {
     await stream.return?.();
   });
 
-  test('has more partitions than one call takes, of a coordinator or of a leader', async () => {
+  test('handles more partitions than fit in one call to a coordinator or a leader', async () => {
     // Most of the assigned partitions are not in the gateway's metadata yet.
     const known = 1_001;
     bench.cluster.createTopic('wide', Array(known).fill(1));
@@ -212,7 +212,7 @@ describe('the membership of a subscription', () => {
     assert.deepEqual(found.toSorted(), [0, known - 1]);
   });
 
-  test('goes on while the state of the group has too few replicas', async () => {
+  test("continues while the group's state has too few replicas", async () => {
     const answer = bench.cluster.broker(1).onGroupCall;
     let refusals = 0;
     bench.cluster.broker(1).onGroupCall = (method, request) => {
@@ -222,7 +222,7 @@ describe('the membership of a subscription', () => {
     await read({}, () => refusals > 3);
   });
 
-  test('ends with what the coordinator refuses it with, and does not leave then', async () => {
+  test("ends with the coordinator's error, without leaving the group", async () => {
     bench.cluster.broker(1).onGroupCall = (method) => {
       calls.push(method);
       throw new DomainError('UNKNOWN_MEMBER', 'it is none');

@@ -9,7 +9,7 @@ import { benchWithTopic, collect, first, type ProduceInit, record, second } from
 describe('a produce stream through the gateway', () => {
   const encode = (init: ProduceInit): Uint8Array => toBinary(ProduceRequestSchema, create(ProduceRequestSchema, init));
 
-  test('answers every request under its number, in order per partition', async () => {
+  test('responds to every request with its correlation ID, in order per partition', async () => {
     await using bench = await benchWithTopic();
     const call = bench.transport.rawBidi(ProducerService.method.produceStream);
     const count = 200;
@@ -36,7 +36,7 @@ describe('a produce stream through the gateway', () => {
     }
   });
 
-  test('keeps the order when the leader moves in between', async () => {
+  test('preserves order across a leader change', async () => {
     await using bench = await benchWithTopic();
     const call = bench.transport.rawBidi(ProducerService.method.produceStream);
     const expected: string[] = [];
@@ -60,7 +60,7 @@ describe('a produce stream through the gateway', () => {
     assert.deepEqual(bench.cluster.logs.values(first), expected);
   });
 
-  test('takes no more than its window while nothing is answered', async () => {
+  test('accepts at most one window of requests while no responses arrive', async () => {
     await using bench = await benchWithTopic({ 'stream-requests': 4 });
     const hung = Promise.withResolvers<void>();
     const asked = (): number => bench.cluster.broker(1).streamed + bench.cluster.broker(2).streamed;
@@ -80,7 +80,7 @@ describe('a produce stream through the gateway', () => {
     assert.equal(asked(), 8);
   });
 
-  test('sends on without waiting for answers', async () => {
+  test('forwards requests without waiting for responses', async () => {
     await using bench = await benchWithTopic();
     const hung = Promise.withResolvers<void>();
     bench.cluster.broker(1).before = () => hung.promise;
@@ -93,8 +93,8 @@ describe('a produce stream through the gateway', () => {
   });
 
   const lost: readonly (readonly [string, bigint, readonly ErrorCode[]])[] = [
-    ['without a producer id those under way end as unknown', 0n, [ErrorCode.OK, ErrorCode.TIMEOUT]],
-    ['with a producer id nobody notices', 7n, [ErrorCode.OK]],
+    ['without a producer ID, in-flight requests have an unknown outcome', 0n, [ErrorCode.OK, ErrorCode.TIMEOUT]],
+    ['with a producer ID, the retry is transparent', 7n, [ErrorCode.OK]],
   ];
   for (const [what, producerId, expected] of lost) {
     test(`when the connection to a leader breaks: ${what}`, async () => {
@@ -123,7 +123,7 @@ describe('a produce stream through the gateway', () => {
     });
   }
 
-  test('the late answer of a former leader disturbs nobody who came since', async () => {
+  test('a late response from a former leader does not affect newer requests', async () => {
     await using bench = await benchWithTopic();
     bench.cluster.createTopic('other', [1]);
     await bench.settled();
@@ -158,7 +158,7 @@ describe('a produce stream through the gateway', () => {
     call.end();
   });
 
-  test('a request that nobody could take by its timeout is answered so, and those behind it go on', async () => {
+  test('a request that no leader accepts before its timeout fails, and later requests continue', async () => {
     await using bench = await benchWithTopic();
     bench.cluster.announce(first, 0);
     await bench.settled();
@@ -184,7 +184,7 @@ describe('a produce stream through the gateway', () => {
     assert.deepEqual(bench.cluster.logs.values(first), ['b']);
   });
 
-  test('answers what came before a malformed request, then fails', async () => {
+  test('responds to the requests before a malformed one, and then fails', async () => {
     await using bench = await benchWithTopic();
     const call = bench.transport.rawBidi(ProducerService.method.produceStream);
     call.send(encode({ topicPartition: first, records: [record('a')], correlationId: 1n }));
@@ -199,7 +199,7 @@ describe('a produce stream through the gateway', () => {
     assert.deepEqual(numbers, [1n]);
   });
 
-  test('ends with SHUTTING_DOWN behind its answers when the gateway closes', async () => {
+  test('ends with SHUTTING_DOWN after its pending responses when the gateway closes', async () => {
     await using bench = await benchWithTopic();
     const call = bench.transport.rawBidi(ProducerService.method.produceStream);
     call.send(encode({ topicPartition: first, records: [record('a')] }));

@@ -6,7 +6,7 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { benchWithTopic, first, type ProduceInit, record, second } from './testing/gateway-bench.ts';
 
 describe('producing through the gateway', () => {
-  test('reaches the leader of each partition, and results keep the order of the request', async () => {
+  test("routes to each partition's leader, and returns results in request order", async () => {
     await using bench = await benchWithTopic();
     const places = [second, first, { topic: 'nope', partition: 0 }, second, { topic: 't', partition: 9 }];
     const { partitions } = await bench.producer.produceBatch({
@@ -30,7 +30,7 @@ describe('producing through the gateway', () => {
     assert.deepEqual(bench.cluster.logs.values(first), ['1']);
   });
 
-  test('follows a leader that has moved before the metadata says so', async () => {
+  test('follows a leader change before the metadata shows it', async () => {
     await using bench = await benchWithTopic();
     bench.cluster.move(first, 2, 'late');
     const produced = bench.producer.produce({ topicPartition: first, records: [record('a')] });
@@ -41,7 +41,7 @@ describe('producing through the gateway', () => {
     assert.deepEqual(bench.cluster.logs.values(first), ['a']);
   });
 
-  test('finds a topic that was made elsewhere a moment ago', async () => {
+  test('finds a topic that was just created through another node', async () => {
     await using bench = await benchWithTopic();
     const { cluster } = bench;
     cluster.isNewsHeld = true;
@@ -54,7 +54,7 @@ describe('producing through the gateway', () => {
     assert.equal((await produced).errorCode, ErrorCode.OK);
   });
 
-  test('asks a leader again that has not heard of the topic yet', async () => {
+  test('retries at a leader that does not know the topic yet', async () => {
     await using bench = await benchWithTopic();
     const broker = bench.cluster.broker(1);
     broker.before = async () => {
@@ -64,7 +64,7 @@ describe('producing through the gateway', () => {
     assert.deepEqual([answer.errorCode, broker.calls.length], [ErrorCode.OK, 2]);
   });
 
-  test('waits for a leader, and at the end says NOT_AVAILABLE without naming internal addresses', async () => {
+  test('waits for a leader, and finally returns NOT_AVAILABLE without revealing internal addresses', async () => {
     await using bench = await benchWithTopic();
     bench.cluster.announce(first, 0);
     await bench.settled();
@@ -83,7 +83,7 @@ describe('producing through the gateway', () => {
     assert.doesNotMatch(errorMessage, /internal|127\.0\.0\.1/);
   });
 
-  test('tries again when a broker cannot be reached', async () => {
+  test('retries when a broker is unreachable', async () => {
     await using bench = await benchWithTopic();
     const { cable } = bench.cluster.broker(1);
     cable.cut();
@@ -94,12 +94,12 @@ describe('producing through the gateway', () => {
   });
 
   const identities: readonly (readonly [string, ProduceInit, ErrorCode, number])[] = [
-    ['nothing to recognise it by', {}, ErrorCode.TIMEOUT, 1],
-    ['a producer id', { producerId: 7n }, ErrorCode.OK, 2],
+    ['no producer ID or idempotency key', {}, ErrorCode.TIMEOUT, 1],
+    ['a producer ID', { producerId: 7n }, ErrorCode.OK, 2],
     ['an idempotency key', { idempotencyKey: 'k' }, ErrorCode.OK, 2],
   ];
   for (const [what, init, errorCode, attempts] of identities) {
-    test(`a write with ${what}, when the connection is lost behind it: ${attempts} attempts, written once`, async () => {
+    test(`a write with ${what} whose connection is lost after sending: ${attempts} attempts, written once`, async () => {
       await using bench = await benchWithTopic();
       const broker = bench.cluster.broker(1);
       broker.afterAppend = () => {
@@ -128,7 +128,7 @@ describe('producing through the gateway', () => {
     });
   }
 
-  test('in a batch each entry decides for itself whether it may be repeated', async () => {
+  test('each entry of a batch is retried only if it is safe to retry', async () => {
     await using bench = await benchWithTopic();
     const broker = bench.cluster.broker(1);
     broker.afterAppend = () => {
@@ -154,7 +154,7 @@ describe('producing through the gateway', () => {
   });
 
   for (const [size, value] of Object.entries({ small: 'a', large: 'a'.repeat(20_000) })) {
-    test(`leaves a leader that hangs once another has taken over, if a ${size} write may be repeated`, async () => {
+    test(`abandons a hung leader once another has taken over, if a ${size} write is safe to retry`, async () => {
       await using bench = await benchWithTopic();
       const hung = Promise.withResolvers<void>();
       const broker = bench.cluster.broker(1);
@@ -169,7 +169,7 @@ describe('producing through the gateway', () => {
     });
   }
 
-  test('passes on what the leader refuses', async () => {
+  test("forwards the leader's errors", async () => {
     await using bench = await benchWithTopic();
     bench.cluster.broker(1).before = () => {
       throw new DomainError('INVALID_ACKS', 'no such level: 77');
@@ -178,7 +178,7 @@ describe('producing through the gateway', () => {
     assert.deepEqual([errorCode, errorMessage], [ErrorCode.INVALID_ACKS, 'no such level: 77']);
   });
 
-  test('passes on deadline, trace context and cancellation', async () => {
+  test('propagates the deadline, trace context and cancellation', async () => {
     await using bench = await benchWithTopic();
     const broker = bench.cluster.broker(1);
     const hung = Promise.withResolvers<void>();
@@ -198,7 +198,7 @@ describe('producing through the gateway', () => {
     hung.resolve();
   });
 
-  test('answers by the deadline what is known, and TIMEOUT for the rest', async () => {
+  test('returns the known results at the deadline, and TIMEOUT for the rest', async () => {
     await using bench = await benchWithTopic();
     const hung = Promise.withResolvers<void>();
     bench.cluster.broker(1).before = () => hung.promise;
@@ -215,14 +215,14 @@ describe('producing through the gateway', () => {
     hung.resolve();
   });
 
-  test('gives out producer ids by any broker that is there', async () => {
+  test('allocates producer IDs through any available broker', async () => {
     await using bench = await benchWithTopic();
     bench.cluster.broker(1).cable.cut();
     const ids = await Promise.all([1, 2, 3].map(async () => (await bench.producer.initTransaction({})).producerId));
     assert.equal(new Set(ids).size, 3);
   });
 
-  test('refuses another version and too many partitions', async () => {
+  test('refuses an unsupported version and too many partitions', async () => {
     await using bench = await benchWithTopic({ 'partitions-per-call': 1 });
     await assert.rejects(bench.producer.produce({ version: { major: 9 }, topicPartition: first }), {
       code: 'UNSUPPORTED_VERSION',

@@ -11,7 +11,7 @@ import { type Bench, benchWithTopic, first, record, second, texts } from './test
 describe('subscribing through the gateway', () => {
   const heartbeatInterval = { nanos: 100_000_000 };
 
-  test('merges the leaders, follows them as they move, and shows each record once and in order', async () => {
+  test("merges the leaders' streams, follows leader changes, and delivers each record once and in order", async () => {
     await using bench = await benchWithTopic();
     const leaving = new AbortController();
     const stream = bench.consumer.subscribe(
@@ -42,7 +42,7 @@ describe('subscribing through the gateway', () => {
     leaving.abort();
   });
 
-  test('survives a broker that goes away', async () => {
+  test('survives the loss of a broker', async () => {
     await using bench = await benchWithTopic();
     bench.cluster.logs.append(first, [record('a')]);
     const seen: string[] = [];
@@ -56,7 +56,7 @@ describe('subscribing through the gateway', () => {
     assert.deepEqual(seen, ['a', 'b']);
   });
 
-  test('sends heartbeats, resumes by its cursor, and ends at its age with status OK', async () => {
+  test('sends heartbeats, resumes from its cursor, and ends at its maximum age with status OK', async () => {
     await using bench = await benchWithTopic();
     const partitions = [first, second].map((topicPartition) => ({ topicPartition }));
     bench.cluster.logs.append(first, [record('a')]);
@@ -78,7 +78,7 @@ describe('subscribing through the gateway', () => {
     assert.deepEqual(seen.sort(), ['b', 'c']);
   });
 
-  test('who resumes behind what retention has left hears of it, and begins anew with the next cursor', async () => {
+  test('reports a cursor that is below the log start, and restarts with the next cursor', async () => {
     await using bench = await benchWithTopic();
     const partitions = [{ topicPartition: first }];
     bench.cluster.logs.append(first, [record('a')]);
@@ -102,7 +102,7 @@ describe('subscribing through the gateway', () => {
     assert.deepEqual(codes, [ErrorCode.OFFSET_OUT_OF_RANGE, ErrorCode.OK]);
   });
 
-  test('begins at the end that there was when it was asked, also behind a change of leaders', async () => {
+  test('starts at the log end as of the request, even after a leader change', async () => {
     await using bench = await benchWithTopic();
     bench.cluster.logs.append(first, [record('old')]);
     const start = { position: { case: 'boundary', value: OffsetBoundary.LATEST } } as const;
@@ -122,7 +122,7 @@ describe('subscribing through the gateway', () => {
     await iterator.return?.();
   });
 
-  test('begins at the end of what it can while a partition has no leader, and at that partition’s end once it has one', async () => {
+  test('starts available partitions at their end, and a leaderless partition at its end once it has a leader', async () => {
     await using bench = await benchWithTopic();
     for (const place of [first, second]) bench.cluster.logs.append(place, [record('old')]);
     bench.cluster.move(first, 0);
@@ -152,7 +152,7 @@ describe('subscribing through the gateway', () => {
     await iterator.return?.();
   });
 
-  test('goes on when a broker has given it up for its memory', async () => {
+  test('resumes after a broker drops its stream to free memory', async () => {
     await using bench = await benchWithTopic();
     bench.cluster.logs.append(first, [record('before')]);
     const stream = bench.consumer.subscribe({ partitions: [{ topicPartition: first }], heartbeatInterval });
@@ -169,7 +169,7 @@ describe('subscribing through the gateway', () => {
     assert.deepEqual(read, ['before', 'after']);
   });
 
-  test('does not read on while its reader does not', async () => {
+  test('stops reading while its consumer is stalled', async () => {
     await using bench = await benchWithTopic({ 'subscription-buffer-bytes': 16_384 });
     const value = 'x'.repeat(50_000);
     const count = 400;
@@ -192,7 +192,7 @@ describe('subscribing through the gateway', () => {
     await waitFor('the broker is left', () => broker.calls[0]?.context.signal.aborted === true);
   });
 
-  test('tells once what cannot be read, and ends when nothing is left', async () => {
+  test('reports each unreadable partition once, and ends when none is left', async () => {
     await using bench = await benchWithTopic();
     const codes: number[] = [];
     const partitions = [
@@ -207,7 +207,7 @@ describe('subscribing through the gateway', () => {
     assert.deepEqual(codes, [ErrorCode.TOPIC_NOT_FOUND, ErrorCode.OFFSET_OUT_OF_RANGE, ErrorCode.TOPIC_NOT_FOUND]);
   });
 
-  test('does not read on in a topic that was made anew', async () => {
+  test('does not continue into a re-created topic', async () => {
     await using bench = await benchWithTopic();
     const topicId = '0123456789abcdef0123456789abcdef';
     for await (const { partitions } of bench.consumer.subscribe({ partitions: [{ topicPartition: first, topicId }] })) {
@@ -218,7 +218,7 @@ describe('subscribing through the gateway', () => {
     }
   });
 
-  test('refuses groups without a member, doubles, and another version', async () => {
+  test('refuses a group without a member, duplicate partitions and an unsupported version', async () => {
     await using bench = await benchWithTopic();
     const refused = async (request: Parameters<Bench['consumer']['subscribe']>[0], code: string): Promise<void> => {
       await assert.rejects(

@@ -90,7 +90,7 @@ describe('a gateway with a certificate', () => {
     );
   });
 
-  test('takes a renewed certificate without a restart', { timeout: 60_000 }, async () => {
+  test('loads a renewed certificate without a restart', { timeout: 60_000 }, async () => {
     const renewed = makeTestCertificate({ commonName: 'renewed' });
     fs.writeFileSync(path.join(folder, 'cert.pem'), renewed.cert);
     fs.writeFileSync(path.join(folder, 'key.pem'), renewed.key);

@@ -6,7 +6,7 @@ import { ListTransactionsResponseSchema } from '@fleetmq/gen/client/producer';
 import { transactionsTopic } from '@fleetmq/metadata';
 import { startBench } from './testing/gateway-bench.ts';
 
-test('transactions are listed of every coordinator, also of one that is drained, or not at all', async () => {
+test('listing transactions either covers every coordinator, including drained ones, or fails', async () => {
   await using bench = await startBench();
   const { cluster, producer } = bench;
   for (const [brokerId, broker] of cluster.brokers) {

@@ -26,7 +26,7 @@ function worst(minutes: number, offsetAt: (minute: number) => number): { ahead: 
   return { ahead, behind: -behind };
 }
 
-test('a clock that is right is taken as it is, one that drifts a little too', () => {
+test('a correct or slightly drifting clock is followed exactly', () => {
   assert.deepEqual(
     worst(600, () => 0),
     { ahead: 0, behind: -0 },
@@ -35,24 +35,24 @@ test('a clock that is right is taken as it is, one that drifts a little too', ()
   assert.ok(drift.ahead <= 600 * 100 && drift.behind === -600 * 100);
 });
 
-test('a jump ahead of an hour, or of years, for ten minutes counts for half a minute', () => {
+test('a ten-minute jump ahead, by an hour or by years, adds at most 30 seconds', () => {
   for (const jump of [hour, 20 * 365 * 24 * hour]) {
     const { ahead } = worst(120, (i) => (i >= 50 && i < 60 ? jump : 0));
     assert.ok(ahead <= minute / 2 && ahead > 0, `${ahead}`);
   }
 });
 
-test('a strobing clock counts for little, and one that goes back is believed', () => {
+test('a strobing clock has little effect, and a backward jump is followed', () => {
   assert.ok(worst(600, (i) => (i % 2) * hour).ahead <= 6 * minute);
   assert.equal(worst(120, (i) => (i > 60 ? -hour : 0)).behind, hour);
 });
 
-test('a jump that stays, because the clock was wrong before, is taken over in the end', () => {
+test('a lasting jump that corrects the clock is eventually adopted', () => {
   const { behind } = worst(60 * 30, (i) => (i === 0 ? -hour : 0));
   assert.equal(behind, -0);
 });
 
-test('P23: whatever the wall clock does, no age is overestimated by more than a twentieth', () => {
+test('P23: whatever the wall clock does, no age is overestimated by more than 5%', () => {
   const step = fc.record({ elapsedMs: fc.nat(hour), offsetMs: fc.integer({ min: -1_000 * hour, max: 1_000 * hour }) });
   fc.assert(
     fc.property(fc.array(step, { minLength: 1, maxLength: 20 }), (steps) => {

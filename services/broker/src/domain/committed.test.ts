@@ -37,7 +37,7 @@ function shown(frames: Uint8Array): string[] {
   });
 }
 
-test('aborted batches become gaps, one for each run and leader epoch; the rest is as it was', () => {
+test('aborted batches become one gap per run and leader epoch, and other batches are unchanged', () => {
   const frames = [
     frame(0, 0),
     frame(2, 7),

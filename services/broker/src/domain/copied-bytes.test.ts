@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { copiedBytes } from './copied-bytes.ts';
 
-test('the bytes that a replica has are its share of the offsets', () => {
+test("a replica's copied bytes are estimated from its share of the offsets", () => {
   const log = { startOffset: 100, endOffset: 200, sizeBytes: 1_001 };
   for (const [durableEnd, bytes] of [
     [-1, 0],

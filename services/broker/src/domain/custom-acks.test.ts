@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { ackLevel, ackPoint, ackRule, needsInsyncReplicas } from './custom-acks.ts';
 import { unconfirmed } from './high-watermark.ts';
 
-test('P3: a custom count outside 1 to the replication factor, and unknown levels, are INVALID_ACKS', () => {
+test('P3: an unknown level, or a custom count outside 1 to the replication factor, fails with INVALID_ACKS', () => {
   for (const [level, count] of [
     [ackLevel.custom, 0],
     [ackLevel.custom, 4],
@@ -39,7 +39,7 @@ test('a committed record waits for the counted replicas too', () => {
   assert.equal(ackPoint(ackRule(ackLevel.custom, 3, 3), shrunk), unconfirmed);
 });
 
-test('P3: the number can only delay an ack, and no rule beyond LEADER passes the watermark', () => {
+test('P3: a custom count can only delay an ack, and no level above LEADER acknowledges past the high watermark', () => {
   const end = fc.integer({ min: -1, max: 50 });
   fc.assert(
     fc.property(fc.array(end, { minLength: 1, maxLength: 7 }), fc.nat(50), (ends, watermark) => {

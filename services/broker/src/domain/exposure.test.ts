@@ -19,7 +19,7 @@ function leaderWith(inSyncReplicas: readonly number[]): LeaderState {
   });
 }
 
-test('a roll-back spoils the epoch when others may have the records, or have followed behind them', () => {
+test('a rollback invalidates the epoch if other replicas may have the records or may have replicated past them', () => {
   const cases = [
     { what: 'nobody was sent anything', isr: [1], sentTo: 110, durableEnd: 110, isSpoilt: false },
     { what: 'they were sent on', isr: [1], sentTo: 111, durableEnd: 110, isSpoilt: true },
@@ -36,7 +36,7 @@ test('a roll-back spoils the epoch when others may have the records, or have fol
   }
 });
 
-test('what was rolled back once does not count as sent on the next time', () => {
+test('rolled-back records do not count as sent in the next rollback', () => {
   const exposure = new Exposure();
   exposure.onSent(120);
   exposure.onRolledBack(110, undefined);

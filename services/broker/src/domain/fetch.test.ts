@@ -12,13 +12,13 @@ const fetches = [
   { ask: { maxBytes: 100, minBytes: 1, maxWaitMs: 20_000 }, callMs: 100, is: [100, 1, 90] },
 ];
 for (const { ask, callMs, is } of fetches) {
-  test(`a fetch of ${JSON.stringify(ask)} in a call of ${callMs} ms`, () => {
+  test(`a fetch of ${JSON.stringify(ask)} with a deadline of ${callMs} ms`, () => {
     const { maxBytes, minBytes, maxWaitMs } = boundFetch(ask, callMs, clientFetchBounds);
     assert.deepEqual([maxBytes, minBytes, maxWaitMs], is);
   });
 }
 
-test('an offset is readable from behind the last deleted record to the watermark', () => {
+test('offsets are readable from just after the last deleted record up to the high watermark', () => {
   const log = { startOffset: 10, deletedEndOffset: 8 };
   const leader = { highWatermark: 20, leaderEpoch: 3 };
   assert.deepEqual(
@@ -36,14 +36,14 @@ test('an offset is readable from behind the last deleted record to the watermark
   );
 });
 
-test('P26: a produce request waits for no longer than its call', () => {
+test('P26: a produce request does not wait past its deadline', () => {
   assert.equal(ackTimeoutMs(undefined, undefined, defaultProduceBounds), 30_000);
   assert.equal(ackTimeoutMs(1e9, undefined, defaultProduceBounds), 600_000);
   assert.equal(ackTimeoutMs(0, undefined, defaultProduceBounds), 30_000);
   assert.equal(ackTimeoutMs(30_000, 5_000, defaultProduceBounds), 4_900);
 });
 
-test('timestamps are held to the bounds of the topic', () => {
+test("timestamps must be within the topic's limits", () => {
   const bounds = { timestampAfterMaxMs: 100, timestampBeforeMaxMs: 1_000 };
   const clock = { earliestMs: 10_000, latestMs: 10_000 };
   for (const time of [0, 9_000, 10_000, 10_100]) assertTimestamp(time, clock, bounds);

@@ -42,7 +42,7 @@ test('batches that continue the log are appended', () => {
 const compactedGap = (leaderEpoch: number, baseOffset: number, endOffset: number): Uint8Array =>
   gapFrame({ baseOffset, endOffset, leaderEpoch, appendTimeMs: 1 }, tableChecksum);
 
-test('of a gap that compaction has made, only the epoch is compared, and a log that ends inside takes the rest', () => {
+test('a compaction gap is compared by epoch only, and a log that ends inside it appends the remainder', () => {
   const gap = compactedGap(2, 3, 20);
   const ask = message({ baseOffset: 3, previousEpoch: 1, batches: gap });
   const cases = [
@@ -64,7 +64,7 @@ test('of a gap that compaction has made, only the epoch is compared, and a log t
   assert.equal(followerStep(ask, logOf([1, 3], [2, 6], [3, 2]), 10).kind, 'halt');
 });
 
-test('a gap, and another epoch before the place, are answered with the end of the own epoch', () => {
+test('on a gap or a mismatched previous epoch, the follower returns the end offset of its own epoch', () => {
   const log = logOf([1, 5], [3, 5]);
   assert.deepEqual(followerStep(message({ baseOffset: 20, previousEpoch: 4 }), log, 0), {
     kind: 'diverged',
@@ -78,14 +78,14 @@ test('a gap, and another epoch before the place, are answered with the end of th
   });
 });
 
-test('P13: a probe never truncates, however much longer the own log is', () => {
+test("P13: a probe never truncates, however much longer the follower's log is", () => {
   const log = logOf([1, 5], [2, 5]);
   const step = followerStep(message({ baseOffset: 5, previousEpoch: 1, leaderEndOffset: 50 }), log, 0);
   assert.ok(step.kind === 'append' && step.truncateTo === undefined && step.batches.length === 0);
   assert.ok(step.kind === 'append' && step.matchedEnd === 5);
 });
 
-test("P13: a tail of an older epoch goes only where the leader's log ends, or where its batch is another", () => {
+test("P13: a tail from an older epoch is truncated only where the leader's log ends or has a different batch", () => {
   const log = logOf([1, 5], [2, 5]);
   const atEnd = followerStep(message({ baseOffset: 5, previousEpoch: 1, leaderEndOffset: 5 }), log, 5);
   assert.ok(atEnd.kind === 'append' && atEnd.truncateTo === 5);
@@ -95,19 +95,19 @@ test("P13: a tail of an older epoch goes only where the leader's log ends, or wh
   assert.ok(conflict.kind === 'append' && conflict.truncateTo === 5 && conflict.matchedEnd === 8);
 });
 
-test('P13: the own tail of the leader\'s epoch is never cut by a late message that says "my log ends here"', () => {
+test("P13: a delayed message with an old log end never truncates a tail from the leader's epoch", () => {
   const log = logOf([1, 5], [9, 5]);
   const step = followerStep(message({ baseOffset: 5, previousEpoch: 1, leaderEndOffset: 5 }), log, 0);
   assert.ok(step.kind === 'append' && step.truncateTo === undefined);
 });
 
-test('P13: below its own watermark a follower stops instead of truncating', () => {
+test('P13: a follower stops instead of truncating below its own high watermark', () => {
   const log = logOf([1, 5], [2, 5]);
   assert.equal(followerStep(message({ baseOffset: 5, previousEpoch: 1, leaderEndOffset: 5 }), log, 6).kind, 'halt');
   assert.equal(followerStep(message({ baseOffset: 5, reset: true, leaderEndOffset: 5 }), log, 6).kind, 'halt');
 });
 
-test('what is there already is skipped, the rest appended', () => {
+test('batches that are already stored are skipped, and the rest are appended', () => {
   const leader = logOf([1, 5], [2, 5], [2, 5]);
   const batches = leader.read(0, 1e6).bytes;
   const step = followerStep(message({ baseOffset: 0, batches }), logOf([1, 5], [2, 5]), 0);
@@ -115,7 +115,7 @@ test('what is there already is skipped, the rest appended', () => {
   assert.deepEqual(step.kind === 'append' && step.batches, leader.batches[2]?.frame);
 });
 
-test('a reset begins anew, and a late one does nothing', () => {
+test('a reset restarts the log, and a delayed reset does nothing', () => {
   const leader = logOf([1, 5], [2, 5], [2, 5]);
   leader.deleteBefore(10);
   const batches = leader.read(10, 1e6).bytes;
@@ -126,7 +126,7 @@ test('a reset begins anew, and a late one does nothing', () => {
   assert.ok(late.kind === 'append' && late.truncateTo === undefined && late.batches.length === 0);
 });
 
-test('before its own log start a follower tells where its log ends', () => {
+test('a follower returns its log end for an offset below its log start', () => {
   const log = new ModelLog();
   log.resetTo(20);
   assert.deepEqual(followerStep(message({ baseOffset: 10, previousEpoch: 1 }), log, 20), {
@@ -199,7 +199,7 @@ function apply(out: LeaderMessage, follower: ModelLog, state: PartitionState) {
   return step;
 }
 
-test('P6, P13: whatever history two replicas share, the follower ends with exactly the log of the leader', () => {
+test("P6, P13: the follower ends up with exactly the leader's log, whatever history they share", () => {
   const batch = fc.record({ jump: fc.nat(2), records: fc.integer({ min: 1, max: 4 }) });
   const tail = fc.array(batch, { maxLength: 6 });
   const noise = fc.array(fc.nat(100), { maxLength: 20 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { IsrState } from './isr.ts';
 
-test('P7: while a proposal is unanswered, old and proposed members count', () => {
+test('P7: while a proposal is pending, both the current and the proposed members count', () => {
   const isr = new IsrState([2, 1], 5);
   assert.deepEqual(isr.committed, [1, 2]);
   const proposal = isr.propose([1, 2, 3]);
@@ -21,7 +21,7 @@ test('a shrink keeps the leaving member until it is committed', () => {
   assert.deepEqual(isr.maximal, [1, 2]);
 });
 
-test('a refusal takes a proposal back only if no attempt before it may have succeeded', () => {
+test('a rejection withdraws a proposal only if no earlier attempt may have succeeded', () => {
   const isr = new IsrState([1, 2], 5);
   const first = isr.propose([1, 2, 3]);
   isr.refuse(first);
@@ -33,14 +33,14 @@ test('a refusal takes a proposal back only if no attempt before it may have succ
   assert.equal(isr.pending, second);
 });
 
-test('a proposal that replaces another keeps the other one counting', () => {
+test('the members of a superseded proposal still count', () => {
   const isr = new IsrState([1, 2], 5);
   isr.propose([1, 2, 3]);
   isr.propose([1, 2]);
   assert.deepEqual(isr.maximal, [1, 2, 3]);
 });
 
-test('what is not newer changes nothing', () => {
+test('an update that is not newer is ignored', () => {
   const isr = new IsrState([1, 2], 5);
   assert.equal(isr.commit([1], 5), false);
   assert.equal(isr.commit([1], 4), false);

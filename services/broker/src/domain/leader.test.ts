@@ -25,7 +25,7 @@ function leaderOf(start: Partial<LeaderStart> = {}): LeaderState {
 
 const live = (): number => 1;
 
-test('P7: the watermark is the minimum of the durable ends over the ISR, and needs all of them', () => {
+test('P7: the high watermark is the smallest durable end in the ISR, and requires a report from every member', () => {
   const leader = leaderOf();
   assert.equal(leader.onFollowerDurable(2, 100, 1, 0), false);
   assert.equal(leader.highWatermark, 90);
@@ -37,7 +37,7 @@ test('P7: the watermark is the minimum of the durable ends over the ISR, and nee
   assert.equal(leader.highWatermark, 110);
 });
 
-test('P14: what a replica had confirmed counts no more once it was removed, or may have been', () => {
+test("P14: a replica's acknowledgments stop counting once it has been, or may have been, removed", () => {
   const leader = leaderOf({ inSyncReplicas: [1, 2] });
   assert.deepEqual([leader.sinceEpochOf(2), leader.sinceEpochOf(3)], [0, 7], 'who was added before has to know it');
   const assign = (partitionEpoch: number, replicas = [1, 2, 3]) =>
@@ -58,7 +58,7 @@ test('P14: what a replica had confirmed counts no more once it was removed, or m
   );
 });
 
-test('P9: a new leader serves readers only once its watermark covers what an older one may have shown', () => {
+test('P9: a new leader serves reads only once its high watermark covers what earlier leaders may have served', () => {
   const leader = leaderOf();
   assert.equal(leader.servable, false);
   leader.onFollowerDurable(2, 92, 1, 0);
@@ -68,13 +68,13 @@ test('P9: a new leader serves readers only once its watermark covers what an old
   assert.equal(leader.highWatermark, 92);
 });
 
-test('P9: a leader whose watermark has reached the end of its log at the election serves at once', () => {
+test('P9: a leader that is elected with its high watermark at its log end serves reads immediately', () => {
   assert.equal(leaderOf({ highWatermark: 100 }).servable, true);
   assert.equal(leaderOf({ replicas: [1], inSyncReplicas: [1], minInsyncReplicas: 1 }).servable, true);
   assert.equal(leaderOf({ replicas: [1], inSyncReplicas: [1], minInsyncReplicas: 1 }).highWatermark, 100);
 });
 
-test('P4: below min.insync.replicas the watermark stands still and acks beyond LEADER are refused before the append', () => {
+test('P4: below min.insync.replicas, the high watermark stalls and acks above LEADER are refused before the append', () => {
   const leader = leaderOf({ inSyncReplicas: [1], highWatermark: 100 });
   leader.onLocalDurable(150);
   assert.equal(leader.highWatermark, 100);
@@ -90,7 +90,7 @@ test('P4: below min.insync.replicas the watermark stands still and acks beyond L
   assert.equal(leader.notEnoughReplicasAfterAppend().code, 'NOT_ENOUGH_REPLICAS_AFTER_APPEND');
 });
 
-test('P10: the ISR changes only when the controllers say so', () => {
+test('P10: only the controllers change the ISR', () => {
   const leader = leaderOf({ highWatermark: 100 });
   leader.onFollowerDurable(2, 100, 1, 0);
   leader.onLocalDurable(120);
@@ -104,7 +104,7 @@ test('P10: the ISR changes only when the controllers say so', () => {
   assert.equal(leader.highWatermark, 120);
 });
 
-test('a follower joins the ISR once it has the watermark, the start of the epoch and that of the log, under its live registration', () => {
+test('a follower joins the ISR once its current incarnation reaches the high watermark, epoch start and log start', () => {
   const leader = leaderOf({ inSyncReplicas: [1, 2], highWatermark: 100 });
   leader.onFollowerDurable(2, 100, 1, 0);
   leader.onFollowerDurable(3, 99, 4, 0);
@@ -136,7 +136,7 @@ test('a follower joins the ISR once it has the watermark, the start of the epoch
   assert.equal(leader.highWatermark, 130);
 });
 
-test('P14: what a follower confirmed in an earlier life does not count', () => {
+test("P14: acknowledgments from a follower's earlier incarnation do not count", () => {
   const leader = leaderOf({ highWatermark: 100 });
   leader.onLocalDurable(120);
   leader.onFollowerDurable(2, 120, 4, 0);
@@ -149,7 +149,7 @@ test('P14: what a follower confirmed in an earlier life does not count', () => {
   assert.equal(leader.highWatermark, 110);
 });
 
-test('a follower that keeps pace a little behind is not removed; one that stands still is', () => {
+test('a follower with a small, steady lag stays in the ISR, and a stalled one is removed', () => {
   const leader = leaderOf({ highWatermark: 100 });
   for (let step = 1; step <= 100; step++) {
     const nowMs = step * 200;
@@ -164,7 +164,7 @@ test('a follower that keeps pace a little behind is not removed; one that stands
   assert.deepEqual(leader.isr.committed, [1, 2]);
 });
 
-test('a leader that stood still does not blame its followers', () => {
+test('a leader does not count its own stall as follower lag', () => {
   const leader = leaderOf({ highWatermark: 100 });
   leader.onFollowerDurable(2, 100, 1, 0);
   leader.onFollowerDurable(3, 100, 1, 0);
@@ -173,7 +173,7 @@ test('a leader that stood still does not blame its followers', () => {
   assert.equal(leader.maintainIsr(60_000, lagMaxMs, live), undefined);
 });
 
-test('a joiner that falls behind again is taken back by another proposal', () => {
+test('a joining follower that falls behind again is withdrawn by a new proposal', () => {
   const leader = leaderOf({ inSyncReplicas: [1, 2], highWatermark: 100 });
   leader.onFollowerDurable(2, 100, 1, 0);
   leader.onFollowerDurable(3, 100, 1, 0);
@@ -188,7 +188,7 @@ test('a joiner that falls behind again is taken back by another proposal', () =>
   assert.deepEqual(leader.isr.maximal, [1, 2, 3]);
 });
 
-test('P7, P9: over any history the watermark never falls, nor passes a durable end of the maximal ISR that counts', () => {
+test('P7, P9: in any history, the high watermark never decreases or passes a valid durable end in the maximal ISR', () => {
   const broker = fc.constantFrom(2, 3);
   const step = fc.oneof(
     fc.record({ kind: fc.constant('local' as const), by: fc.nat(20) }),
@@ -249,7 +249,7 @@ test('P7, P9: over any history the watermark never falls, nor passes a durable e
   );
 });
 
-test('P25: a follower that falls silent leaves the ISR of an idle partition, and is back once it is heard', () => {
+test('P25: an unresponsive follower leaves the ISR of an idle partition, and rejoins once it responds', () => {
   const leader = leaderOf();
   for (const id of [2, 3]) leader.onFollowerDurable(id, 100, 1, 0);
   let nowMs = 0;
@@ -272,7 +272,7 @@ test('P25: a follower that falls silent leaves the ISR of an idle partition, and
   assert.deepEqual(maintainUntil(40_250), [1, 2, 3]);
 });
 
-test('P14, P20: a follower whose log has failed leaves the ISR at once, and counts only with its next log', () => {
+test('P14, P20: a follower whose log has failed leaves the ISR immediately, and counts again only with a new log', () => {
   const leader = leaderOf();
   for (const id of [2, 3]) leader.onFollowerDurable(id, 100, 1, 0);
   leader.onFollowerFailed(3);
@@ -290,7 +290,7 @@ test('P14, P20: a follower whose log has failed leaves the ISR at once, and coun
   assert.deepEqual(leader.maintainIsr(750, lagMaxMs, live)?.members, [1, 2, 3]);
 });
 
-test('P14: a joiner that registers anew before the controllers have answered joins under the registration that had everything, or not', () => {
+test('P14: a follower that re-registers while its join is pending can join only under the broker epoch that caught up', () => {
   const leader = leaderOf({ inSyncReplicas: [1, 2] });
   for (const id of [2, 3]) leader.onFollowerDurable(id, 100, 1, 0);
   const asked = leader.maintainIsr(1, lagMaxMs, live);
@@ -300,7 +300,7 @@ test('P14: a joiner that registers anew before the controllers have answered joi
   assert.deepEqual(leader.isr.maximal, [1, 2, 3], 'the first one may still be carried out');
 });
 
-test('P14: a joiner whose log fails before the controllers have answered is taken back, and waits for that with its rebuild', () => {
+test("P14: if a follower's log fails while its join is pending, the join is withdrawn before the log is rebuilt", () => {
   const leader = leaderOf({ inSyncReplicas: [1, 2] });
   for (const id of [2, 3]) leader.onFollowerDurable(id, 100, 1, 0);
   assert.deepEqual(leader.maintainIsr(1, lagMaxMs, live)?.members, [1, 2, 3]);

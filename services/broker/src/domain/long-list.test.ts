@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LongList } from './long-list.ts';
 
-test('all of a list is told, round after round, also while it gets shorter', () => {
+test('every item of a long list is reported in rotation, even while the list shrinks', () => {
   const list = new LongList(2);
   const told = (all: readonly number[]) => [...list.part(all), list.hasMore];
   assert.deepEqual(told([1, 2]), [1, 2, false]);

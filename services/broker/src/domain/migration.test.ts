@@ -24,7 +24,7 @@ const moving = (sourceReplicas: BrokerId[], targetReplicas: BrokerId[]) => ({
   move: { reassignmentId: 'r', sourceReplicas, targetReplicas },
 });
 
-test('a migration is where the metadata says that it is', () => {
+test("a migration's stage is derived from the metadata", () => {
   for (const [what, change, stage] of [
     ['nothing was asked for', {}, { kind: 'to-start', replicas: ids(1, 4, 3) }],
     ['it runs', { replicas: ids(1, 4, 3, 2), ...moving(ids(1, 2, 3), ids(1, 4, 3)) }, { kind: 'copying' }],
@@ -39,7 +39,7 @@ test('a migration is where the metadata says that it is', () => {
   }
 });
 
-test('what is no such move is refused', () => {
+test('an invalid migration is refused', () => {
   for (const [change, code] of [
     [{ replicas: ids(1, 2, 4) }, 'INVALID_REQUEST'],
     [{ replicas: ids(1, 3) }, 'INVALID_REQUEST'],
@@ -52,7 +52,7 @@ test('what is no such move is refused', () => {
   assert.throws(() => migrationStage(partitionOf({}), same), { code: 'INVALID_REQUEST' });
 });
 
-test('the phase does not go back to the copy when the log grows', () => {
+test('a migration does not return to the copying phase when the log grows', () => {
   for (const [what, kind, copiedBytes, totalBytes, before, phase] of [
     ['nothing is known yet', 'copying', 0, 0, undefined, 'copy'],
     ['some is missing', 'copying', 90, 100, 'copy', 'copy'],
@@ -66,7 +66,7 @@ test('the phase does not go back to the copy when the log grows', () => {
   }
 });
 
-test('what remains is estimated by the pace so far', () => {
+test('the remaining time is estimated from the rate so far', () => {
   assert.equal(remainingMs({ bytes: 300, sinceBytes: 100, elapsedMs: 1_000 }, 700), 2_000);
   assert.equal(remainingMs({ bytes: 700, sinceBytes: 100, elapsedMs: 1_000 }, 700), 0);
   assert.equal(remainingMs({ bytes: 100, sinceBytes: 100, elapsedMs: 1_000 }, 700), undefined);

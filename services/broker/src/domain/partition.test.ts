@@ -23,7 +23,7 @@ test('the assignment decides the role', () => {
   assert.equal(orphan.applyAssignment(assignment({ leaderId: 0 }), facts)?.after, 'offline');
 });
 
-test('what is older than known changes nothing', () => {
+test('a stale assignment is ignored', () => {
   const state = new PartitionState(1, 0);
   state.applyAssignment(assignment(), facts);
   assert.equal(
@@ -35,7 +35,7 @@ test('what is older than known changes nothing', () => {
   assert.equal(state.role, 'leader');
 });
 
-test('P12: a message of a newer leader ends a leadership at once, and the old assignment does not bring it back', () => {
+test('P12: a message from a newer leader ends leadership immediately, and the old assignment does not restore it', () => {
   const state = new PartitionState(1, 0);
   state.applyAssignment(assignment(), facts);
   const change = state.observeLeader(2, 4);
@@ -45,7 +45,7 @@ test('P12: a message of a newer leader ends a leadership at once, and the old as
   assert.equal(state.leaderEpoch, 4);
 });
 
-test('a leader of the same epoch takes a new ISR without beginning anew', () => {
+test('a leader applies a new ISR in the same epoch without resetting its state', () => {
   const state = new PartitionState(1, 0);
   state.applyAssignment(assignment(), facts);
   const { leader } = state;
@@ -55,7 +55,7 @@ test('a leader of the same epoch takes a new ISR without beginning anew', () => 
   assert.deepEqual(state.leader?.isr.committed, [1, 2]);
 });
 
-test('P7: a watermark that was recorded for a log that is gone is not taken for that of the empty one in its place', () => {
+test('P7: the recorded high watermark of a lost log is not applied to its empty replacement', () => {
   const state = new PartitionState(2, 40);
   state.onLogOpened(0);
   state.applyAssignment(assignment(), { ...facts, endOffset: 0, durableEndOffset: 0 });
@@ -67,7 +67,7 @@ test('P7: a watermark that was recorded for a log that is gone is not taken for 
   assert.equal(whole.highWatermark, 40);
 });
 
-test('the watermark survives every change of role', () => {
+test('the high watermark survives every role change', () => {
   const state = new PartitionState(1, 40);
   state.applyAssignment(assignment({ leaderId: 2 }), facts);
   assert.ok(state.onMatch(80, 60));
@@ -83,7 +83,7 @@ test('the watermark survives every change of role', () => {
   assert.equal(state.highWatermark, 100);
 });
 
-test("P7: a follower's watermark does not pass what certainly equals its leader's log, not even in a longer own log", () => {
+test("P7: a follower's high watermark stays within the prefix known to match the leader, even if its log is longer", () => {
   const state = new PartitionState(2, 0);
   state.applyAssignment(assignment({ leaderId: 1 }), facts);
   state.onMatch(30, 90);
@@ -92,7 +92,7 @@ test("P7: a follower's watermark does not pass what certainly equals its leader'
   assert.equal(state.matchedEnd, 0);
 });
 
-test('a stop ends every role', () => {
+test('stopping ends every role', () => {
   const state = new PartitionState(1, 0);
   state.applyAssignment(assignment(), facts);
   assert.deepEqual(state.stop().after, 'offline');

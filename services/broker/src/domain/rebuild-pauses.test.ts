@@ -14,21 +14,21 @@ function rebuiltAt(count: number, lifeMs: (life: number) => number): number[] {
   return times;
 }
 
-test('a log that keeps failing is rebuilt at once, then after pauses that double up to the longest', () => {
+test('a log that keeps failing is rebuilt immediately, and then with capped exponential backoff', () => {
   assert.deepEqual(
     rebuiltAt(7, () => 0),
     [0, 1_000, 3_000, 7_000, 15_000, 23_000, 31_000],
   );
 });
 
-test('a log that has held for long enough is rebuilt at once again', () => {
+test('the backoff resets once a log has been healthy for long enough', () => {
   assert.deepEqual(
     rebuiltAt(5, (life) => (life === 3 ? 20_000 : 0)),
     [0, 1_000, 3_000, 23_000, 24_000],
   );
 });
 
-test('one log does not wait for another', () => {
+test('each log has its own backoff', () => {
   const pauses = new RebuildPauses({ rebuildPauseMs: 1_000, rebuildPauseMaxMs: 8_000 });
   assert.deepEqual(
     ['a', 'a', 'b'].map((folder) => pauses.begin(folder, 5)),

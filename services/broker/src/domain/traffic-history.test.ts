@@ -18,7 +18,7 @@ test('samples cover complete intervals only, and idle ones have a rate of 0', ()
   ]);
 });
 
-test('a slot from an earlier round counts for nothing, also after the clock has stepped back', () => {
+test('a slot from an earlier round is ignored, even after the clock has stepped back', () => {
   const history = new TrafficHistory(3);
   history.at(100_000).recordsIn += 50;
   assert.deepEqual(recordRates(history, 125_000, 1), [[125_000, 0]]);

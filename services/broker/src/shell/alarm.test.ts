@@ -12,7 +12,7 @@ function start(time: HandClock, next: (nowMs: number) => number = () => Number.P
   return { rings, alarm: new Alarm({ clock: time.clock, timers: time.timers, onRing }) };
 }
 
-test('it rings at the earliest time that was asked for, once, and then rests', () => {
+test('the alarm fires once, at the earliest requested time', () => {
   const time = new HandClock();
   const { alarm, rings } = start(time);
   assert.equal(time.timerCount, 0);
@@ -31,7 +31,7 @@ test('it rings at the earliest time that was asked for, once, and then rests', (
   assert.deepEqual(rings, [20, 100], 'a time that is over is now');
 });
 
-test('it rings again when its owner says so, and what is asked for while it rings counts', () => {
+test('the alarm fires again when its callback requests it, and can be set while it is firing', () => {
   const time = new HandClock();
   const { alarm, rings } = start(time, (nowMs) => {
     if (nowMs === 10) alarm.at(15);
@@ -42,7 +42,7 @@ test('it rings again when its owner says so, and what is asked for while it ring
   assert.deepEqual(rings, [10, 15, 25, 35]);
 });
 
-test('after it was disposed of it is never set again', () => {
+test('a disposed alarm is never set again', () => {
   const time = new HandClock();
   const { alarm, rings } = start(time);
   alarm.at(10);

@@ -22,7 +22,7 @@ import {
 
 const target = { topic: 'orders', partition: 3 };
 
-test('a join, a heartbeat and a commit are what their messages say', () => {
+test('join, heartbeat and commit requests are decoded from their messages', () => {
   const names = { groupId: 'g', memberId: 'm', instanceId: 'i', clientId: 'c', rackId: 'r', assignor: 'range' };
   const join = create(JoinGroupRequestSchema, {
     ...names,
@@ -47,14 +47,14 @@ test('a join, a heartbeat and a commit are what their messages say', () => {
   assert.deepEqual(commitFromProto(request), { ...committed, transaction });
 });
 
-test('a reset goes back by a span of time from now', () => {
+test('a reset by duration counts back from the current time', () => {
   const request = create(ResetOffsetsRequestSchema, { groupId: 'g', back: { seconds: 60n }, dryRun: true });
   const { position, ...reset } = resetFromProto(request, 100_500);
   assert.deepEqual(reset, { groupId: 'g', partitions: [], isDryRun: true });
   assert.equal(position.position.case === 'timestamp' && timestampMs(position.position.value), 40_500);
 });
 
-test('an offset, none, and a refusal are told apart', () => {
+test('a committed offset, a missing offset and an error are distinguishable', () => {
   const told = (answer: Parameters<typeof offsetToProto>[0]) => {
     const message = create(OffsetResultSchema, offsetToProto(answer));
     const { offset, errorCode, errorMessage } = fromBinary(OffsetResultSchema, toBinary(OffsetResultSchema, message));
@@ -66,7 +66,7 @@ test('an offset, none, and a refusal are told apart', () => {
   assert.deepEqual(told({ target, error }), [undefined, ErrorCode.STALE_EPOCH, 'not yours']);
 });
 
-describe('what is refused before any group is looked at', () => {
+describe('requests that are refused before the group is looked up', () => {
   const commit = (fields: MessageInitShape<typeof CommitOffsetsRequestSchema>) => () =>
     commitFromProto(create(CommitOffsetsRequestSchema, fields));
   const many = Array.from({ length: 10_001 }, () => ({ topicPartition: target }));
@@ -78,9 +78,9 @@ describe('what is refused before any group is looked at', () => {
     ],
     ['too many partitions in a commit', 'INVALID_REQUEST', commit({ offsets: many })],
     ['too many partitions to look up', 'INVALID_REQUEST', () => partitionsFromProto(many.map(() => target as never))],
-    ['a reset to nowhere', 'INVALID_REQUEST', () => resetFromProto(create(ResetOffsetsRequestSchema), 0)],
+    ['a reset without a target', 'INVALID_REQUEST', () => resetFromProto(create(ResetOffsetsRequestSchema), 0)],
     [
-      'a reset to two places',
+      'a reset with two targets',
       'INVALID_REQUEST',
       () => resetFromProto(create(ResetOffsetsRequestSchema, { position: {}, back: { seconds: 1n } }), 0),
     ],

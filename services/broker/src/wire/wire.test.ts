@@ -36,7 +36,7 @@ const msOf = ({ seconds, nanos }: { seconds: bigint; nanos: number }) => Number(
 
 const join = (pieces: readonly Uint8Array[]): Uint8Array => new Uint8Array(Buffer.concat(pieces));
 
-test('a Produce request is read as the generated code wrote it, and its records are moved without a change', () => {
+test('a Produce request from the generated code is decoded, and its records are passed on unchanged', () => {
   const record = fc.record({
     key: fc.option(bytes, { nil: undefined }),
     value: fc.option(bytes, { nil: undefined }),
@@ -100,7 +100,7 @@ test('a ProduceBatch request keeps the bytes of its batches', () => {
   );
 });
 
-test('answers to produce calls are read by the generated code', () => {
+test('the generated code decodes produce responses', () => {
   const ok = { offset: 2 ** 40, appendTimeMs: 1_700_000_000_123, logStartOffset: 9, leaderId: 3 };
   const answer = fromBinary(ProduceResponseSchema, encodeProduceAnswer(ok, 2n ** 64n - 1n));
   assert.equal(answer.offset, 2n ** 40n);
@@ -131,7 +131,7 @@ test('answers to produce calls are read by the generated code', () => {
   );
 });
 
-test('reading requests are read as the generated code wrote them', () => {
+test('read requests from the generated code are decoded', () => {
   const codecs = fc.uniqueArray(fc.constantFrom<CompressionType>(1, 2, 3), { maxLength: 3 });
   const partition = fc.record({
     topicPartition: target,
@@ -196,7 +196,7 @@ test('reading requests are read as the generated code wrote them', () => {
   assert.deepEqual([asked.heartbeatMs, asked.maxAgeMs, asked.groupId], [2_000, 3_000, '']);
 });
 
-test('answers to reading calls are read by the generated code, stored bytes in between', () => {
+test('the generated code decodes read responses, including the embedded stored bytes', () => {
   const batch = toBinary(RecordBatchSchema, create(RecordBatchSchema, { records: [{ value: new Uint8Array(9) }] }));
   const frames = join([Uint8Array.of(0x32, batch.length), batch, Uint8Array.of(0x32, batch.length), batch]);
   const aborted = [{ producerId: 2n ** 60n, firstOffset: 8 }];
@@ -225,7 +225,7 @@ test('answers to reading calls are read by the generated code, stored bytes in b
   assert.deepEqual(fromBinary(FetchResponseSchema, join(encodeFetchAnswer([]))).partitions, []);
 });
 
-test('replication messages are what the contract says, both ways', () => {
+test('replication messages match the contract in both directions', () => {
   const message = {
     clusterId: 'c',
     leaderId: 1,
@@ -272,7 +272,7 @@ test('replication messages are what the contract says, both ways', () => {
   assert.deepEqual([read.errorCode, read.durableEndOffset, read.diverged], [errorNumber('STALE_EPOCH'), 10n, true]);
 });
 
-test('any bytes are either a request or an error of ours', () => {
+test('arbitrary bytes either decode as a request or fail with a DomainError', () => {
   const decoders = [
     (input: Uint8Array) => decodeProduce(input),
     (input: Uint8Array) => decodeProduceBatch(input, anyCount),

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { id, Machine } from '../testing/machine.ts';
 import { CopyProgress } from './copy-progress.ts';
 
-test('what has arrived was copied as a whole, what went back as far as it had come', () => {
+test('a completed partition counts as fully copied, and a cancelled one keeps its last progress', () => {
   for (const [isCancelled, copiedBytes] of [
     [false, 1_000],
     [true, 300],

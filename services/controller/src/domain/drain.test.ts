@@ -12,8 +12,8 @@ function stop(machine: Machine, broker: number): DrainWork {
 
 const nothing: DrainWork = { ready: 0, awaited: 0 };
 
-describe('a broker that is about to stop', () => {
-  test('hands over and leaves each ISR that is large enough without it, and joins none again', () => {
+describe('a broker in controlled shutdown', () => {
+  test('transfers leadership, leaves each ISR that is large enough without it, and rejoins none', () => {
     const machine = Machine.at(3, 1, 2, 3);
     assert.deepEqual(stop(machine, 1), nothing);
     assert.equal(shape(machine.partition), '2: 2 3');
@@ -24,7 +24,7 @@ describe('a broker that is about to stop', () => {
     assert.equal(machine.changeIsr(2, [1, 2, 3]), 'ok');
   });
 
-  test('stays in an ISR that would be too small, while another replica is on its way, and then goes', () => {
+  test('stays in an ISR that would become too small until another replica has caught up', () => {
     const machine = Machine.at(3, 1, 2, 3);
     machine.fence(3);
     machine.unfence(3);
@@ -37,7 +37,7 @@ describe('a broker that is about to stop', () => {
     assert.equal(shape(machine.partition), '2: 2 3');
   });
 
-  test('does not wait for what cannot come: a single replica, or others that are away', () => {
+  test('does not wait if it is the only replica or the others are down', () => {
     const machine = Machine.at(3, 1, 2);
     machine.do(topicOn([1], 2));
     assert.deepEqual(stop(machine, 1), nothing);
@@ -47,7 +47,7 @@ describe('a broker that is about to stop', () => {
     assert.equal(machine.image.broker(id(1))?.stopping, undefined);
   });
 
-  test('waits for a second in-sync replica where it leads alone', () => {
+  test('waits for a second in-sync replica if it is the only one', () => {
     const machine = Machine.at(3, 1, 2);
     machine.fence(2);
     assert.deepEqual(stop(machine, 1), nothing);
@@ -66,7 +66,7 @@ describe('a broker that an operator has drained', () => {
     return machine;
   };
 
-  test('stays so over restarts, follows and is in sync, and leads only what nobody else can', () => {
+  test('stays drained across restarts, stays in sync, and leads only partitions that no other broker can', () => {
     const machine = drained();
     assert.equal(shape(machine.partition), '2: 1 2 3');
     machine.register(1);
@@ -80,7 +80,7 @@ describe('a broker that an operator has drained', () => {
     assert.equal(shape(machine.partition), '1: 1 (3)');
   });
 
-  test('until that is cancelled, in service or not', () => {
+  test('stays drained until the drain is cancelled, whether or not it is in service', () => {
     const machine = drained();
     const cancel = () => machine.do({ kind: 'unfence-broker', ...machine.life(1), cancelDrain: true });
     cancel();
@@ -97,7 +97,7 @@ describe('a broker that an operator has drained', () => {
     assert.equal(machine.image.broker(id(1))?.state, 'draining');
   });
 
-  test('below metadata.version 3 it is drained until it restarts', () => {
+  test('stays drained only until it restarts, below metadata.version 3', () => {
     const machine = Machine.at(2, 1, 2);
     machine.do({ kind: 'drain-broker', ...machine.life(1), keep: true, stopping: true });
     assert.equal(shape(machine.partition), '2: 1 2');

@@ -26,7 +26,7 @@ function failLog(machine: Machine, broker: number, needsNewEpoch = false): void 
 }
 
 describe('eligible replicas', () => {
-  test('who leaves an ISR that is too small then stays eligible, until it is large enough', () => {
+  test('a replica whose removal leaves the ISR too small stays eligible until the ISR is large enough', () => {
     const machine = Machine.at(level, 1, 2, 3);
     machine.fence(1);
     assert.equal(shape(machine.partition), '2: 2 3');
@@ -39,7 +39,7 @@ describe('eligible replicas', () => {
     assert.equal(shape(machine.partition), '3: 1 3');
   });
 
-  test('the last in-sync replica goes: an eligible one that is in service leads at once', () => {
+  test('when the last in-sync replica is lost, an eligible replica in service is elected immediately', () => {
     const machine = Machine.at(level, 1, 2);
     assert.equal(machine.changeIsr(1, [1]), 'ok');
     assert.equal(shape(machine.partition), '1: 1 (2)');
@@ -51,7 +51,7 @@ describe('eligible replicas', () => {
     assert.equal(shape(machine.partition), '1: 1 (2)');
   });
 
-  test('P14: power loss of all: nobody leads without proof, and whoever has it does, the last one out or not', () => {
+  test('P14: after a total power loss, only a verified replica leads, whether or not it was the last in the ISR', () => {
     const machine = Machine.at(level, 1, 2);
     for (const broker of [1, 2]) machine.register(broker);
     assert.equal(shape(machine.partition), '0: 2 (1)');
@@ -69,7 +69,7 @@ describe('eligible replicas', () => {
     assert.equal(shape(machine.partition), '1: 1 (2)', 'it has a leader');
   });
 
-  test('the last in-sync replica leads without proof after a clean stop alone', () => {
+  test('the last in-sync replica leads without verification only after a clean shutdown', () => {
     for (const clean of [true, false]) {
       const machine = Machine.at(level, 1, 2);
       machine.fence(2);
@@ -79,7 +79,7 @@ describe('eligible replicas', () => {
     }
   });
 
-  test('a member with company in the ISR has been proven, however its life began', () => {
+  test('a replica that shares the ISR with another counts as verified, even after an unclean shutdown', () => {
     const machine = Machine.at(level, 1, 2);
     machine.register(2);
     machine.unfence(2);
@@ -88,7 +88,7 @@ describe('eligible replicas', () => {
     assert.equal(shape(machine.partition), '2: 2 (1)');
   });
 
-  test('the settings decide: a smaller minimum forgets, for the topic and for the cluster', () => {
+  test('lowering min.insync.replicas for the topic or the cluster clears the eligible replicas', () => {
     const machine = Machine.at(level, 1, 2, 3);
     setMinimum(machine, '3');
     machine.fence(3);
@@ -109,7 +109,7 @@ describe('eligible replicas', () => {
     assert.equal(shape(machine.partition), '1: 1');
   });
 
-  test('a disk that was replaced or removed is not eligible, nor a log that has failed', () => {
+  test('a replica is not eligible if its disk was replaced or removed, or its log has failed', () => {
     const machine = Machine.at(level, 1, 2, 3);
     setMinimum(machine, '3');
     machine.fence(3);
@@ -126,7 +126,7 @@ describe('eligible replicas', () => {
     assert.equal(shape(gone.partition), '1: 1');
   });
 
-  test('KIP-966: a clean stop counts if it ended the last life; an older image of the disk is neither in sync nor eligible', () => {
+  test("KIP-966: only the last incarnation's clean shutdown counts, so an older disk image is neither in sync nor eligible", () => {
     const restarted = (at: number, minimum: string, previous?: number) => {
       const machine = Machine.at(at, 1, 2);
       setMinimum(machine, minimum);
@@ -152,7 +152,7 @@ describe('eligible replicas', () => {
     assert.equal(shape(machine.partition), '1: 1');
   });
 
-  test('a leader whose log has failed gives way to an in-sync replica, else to an eligible one', () => {
+  test('a leader whose log has failed is replaced by an in-sync replica, or else by an eligible one', () => {
     const machine = Machine.at(level, 1, 2, 3);
     failLog(machine, 1);
     assert.equal(shape(machine.partition), '2: 1 2 3');
@@ -177,7 +177,7 @@ describe('eligible replicas', () => {
     assert.equal(shape(machine.partition), '1: 1 3', 'another one can');
   });
 
-  test('below metadata.version 3 nothing of it is written', () => {
+  test('are not recorded below metadata.version 3', () => {
     const machine = Machine.at(2, 1, 2);
     machine.fence(2);
     assert.equal(shape(machine.partition), '1: 1');
@@ -297,7 +297,7 @@ class Records {
   }
 }
 
-test('P11, P14: whoever may lead has every committed record, whatever stops, fails, moves and is set', () => {
+test('P11, P14: every electable replica has all committed records after any stops, failures, reassignments and settings', () => {
   const step: fc.Arbitrary<Step> = fc.record({
     action: fc.nat(20),
     broker: fc.integer({ min: 1, max: 4 }),

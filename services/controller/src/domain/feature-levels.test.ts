@@ -10,8 +10,8 @@ const all = [knows('controller 1', own), knows('broker 1', own)];
 const report = (nodes: readonly NodeFeatures[], inUse = 1) =>
   reportFeatures(new Map([[name, inUse]]), nodes).find((each) => each.name === name);
 
-describe('levels that can come into use', () => {
-  test('are those that every node knows; who stands in the way is named', () => {
+describe('available feature levels', () => {
+  test('are those that every node supports, and the nodes that block an upgrade are named', () => {
     assert.deepEqual([report(all)?.supportedLevel, report(all)?.limitedBy, report(all)?.level], [own, [], 1]);
     const old = [...all, knows('broker 2', 1), { node: 'broker 3', features: new Map() }];
     assert.deepEqual([report(old)?.supportedLevel, report(old)?.limitedBy], [1, ['broker 2', 'broker 3']]);
@@ -22,11 +22,11 @@ describe('levels that can come into use', () => {
     );
   });
 
-  test('a newer node than this one does not count for more', () => {
+  test('are capped at what this node supports, even if other nodes are newer', () => {
     assert.equal(report([...all, knows('broker 2', own + 1)])?.supportedLevel, own);
   });
 
-  test('the highest is taken unless one is named; what cannot be is refused with the reason', () => {
+  test('default to the highest, and an unavailable level is refused with the reason', () => {
     const reports = (nodes: readonly NodeFeatures[], inUse = 1) => reportFeatures(new Map([[name, inUse]]), nodes);
     assert.deepEqual(planFeatures(reports(all), new Map()).levels, new Map([[name, own]]));
     assert.deepEqual(planFeatures(reports(all), new Map([[name, 1]])).levels, new Map([[name, 1]]));

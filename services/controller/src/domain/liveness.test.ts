@@ -20,8 +20,8 @@ function broker(brokerId: number, brokerEpoch: number, state: BrokerState = 'act
 const overdue = (liveness: Liveness, brokers: readonly BrokerImage[], nowMs: number): readonly number[] =>
   liveness.overdue(brokers, nowMs).map(({ brokerId }) => brokerId);
 
-describe('liveness of brokers', () => {
-  test('a silent broker is overdue after a session, not before; fenced ones are no news', () => {
+describe('broker liveness', () => {
+  test('a silent broker is overdue only after the session timeout, and fenced brokers are not reported', () => {
     const liveness = new Liveness({ sessionTimeoutMs: 3_000 });
     const brokers = [broker(1, 10), broker(2, 11), broker(3, 12, 'fenced'), broker(4, 13, 'draining')];
     liveness.restart(1_000);
@@ -32,7 +32,7 @@ describe('liveness of brokers', () => {
     assert.deepEqual(overdue(liveness, brokers, 6_000), [1, 2, 4]);
   });
 
-  test('a new leader gives everybody a whole session', () => {
+  test('a new leader gives every broker a full session timeout', () => {
     const liveness = new Liveness({ sessionTimeoutMs: 3_000 });
     liveness.restart(0);
     liveness.heard(broker(1, 10), 100);
@@ -41,7 +41,7 @@ describe('liveness of brokers', () => {
     assert.deepEqual(overdue(liveness, [broker(1, 10)], 13_000), [1]);
   });
 
-  test('a leader may be cut off when several brokers in service are silent together, not when they have stopped', () => {
+  test('a leader suspects that it is isolated when several active brokers go silent together, but not if they stopped', () => {
     const liveness = new Liveness({ sessionTimeoutMs: 3_000 });
     liveness.restart(0);
     const [one, two, three] = [broker(1, 10), broker(2, 11), broker(3, 12, 'fenced')] as const;
@@ -53,7 +53,7 @@ describe('liveness of brokers', () => {
     assert.equal(liveness.isDeaf([one, two, three], 1_500), false);
   });
 
-  test('a heartbeat of an older life does not count', () => {
+  test('a heartbeat from an earlier incarnation is ignored', () => {
     const liveness = new Liveness({ sessionTimeoutMs: 3_000 });
     liveness.restart(0);
     liveness.heard(broker(1, 20), 1_000);

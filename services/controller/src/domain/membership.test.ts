@@ -30,8 +30,8 @@ const member = (controllerId: number, fields: Partial<Member> = {}): Member => (
 });
 const three: Membership = { members: [member(1), member(2), member(3)], promoting: [], retired: [], replacing: [] };
 
-describe('membership of the controllers', () => {
-  test('comes and goes by id; who is to be promoted is remembered, and whose disk is gone', () => {
+describe('controller membership', () => {
+  test('adds and removes members by ID, and tracks pending promotions and retired disks', () => {
     const grown = withMember(withMember(three, member(5), true), member(4), false);
     assert.deepEqual(
       grown.members.map(({ controllerId }) => controllerId),
@@ -47,7 +47,7 @@ describe('membership of the controllers', () => {
     assert.deepEqual(withoutMember(withMember(three, member(6, { diskId: '' }), true), 6).retired, []);
   });
 
-  test('the disks of the first voters are noted as they become known', () => {
+  test('the disk IDs of the initial voters are recorded as they become known', () => {
     const known = new Map([[1, 'disk-1']]);
     const options = { ownId: 1, diskOf: (id: number) => known.get(id) };
     assert.equal(withDisks(noMembership, [1, 2, 3], options), undefined);
@@ -72,7 +72,7 @@ describe('membership of the controllers', () => {
     assert.equal(withDisks(three, [1, 2, 3], options), undefined);
   });
 
-  test('what is retired is bounded, the oldest goes', () => {
+  test('the list of retired disks is bounded, and the oldest is evicted', () => {
     let membership = noMembership;
     for (let id = 1; id <= retiredMax + 5; id++) {
       membership = withoutMember(withMember(membership, member(id), true), id);
@@ -81,7 +81,7 @@ describe('membership of the controllers', () => {
     assert.equal(membership.retired[0]?.controllerId, 6);
   });
 
-  test('travels and is stored as it is', () => {
+  test('round-trips through the wire and storage formats', () => {
     const ids = fc.integer({ min: 1, max: 2 ** 31 - 1 });
     const plain = { noNullPrototype: true } as const;
     const members = fc.record(
@@ -101,7 +101,7 @@ describe('membership of the controllers', () => {
     assert.throws(() => decodeMembership(Uint8Array.of(7, 7, 7)), { code: 'INVALID_REQUEST' });
   });
 
-  test('a learner that is to take the place of a voter is added first; then it leaves no trace but the retired one', () => {
+  test("a voter's replacement is first added as a learner, and only the retired disk is recorded afterwards", () => {
     const voters = [1, 2, 3];
     const added = planReplacement(three, member(4), { replacedId: 3, voters });
     assert.ok(added.kind === 'add');
@@ -135,18 +135,18 @@ describe('membership of the controllers', () => {
   const gone = withoutMember(three, 3);
   const full: Membership = { ...three, members: Array.from({ length: membersMax }, (_, index) => member(index + 10)) };
   const additions: readonly (readonly [string, Membership, Member, RegExp | undefined])[] = [
-    ['a new one', three, member(4), undefined],
-    ['a removed id on another disk', gone, member(3, { diskId: 'new' }), undefined],
+    ['a new controller', three, member(4), undefined],
+    ['a removed ID with another disk', gone, member(3, { diskId: 'new' }), undefined],
     ['a removed disk', gone, member(3), /was removed from the quorum/],
-    ['a removed disk under another id', gone, member(4, { diskId: 'disk-3' }), /was removed from the quorum/],
+    ['a removed disk under another ID', gone, member(4, { diskId: 'disk-3' }), /was removed from the quorum/],
     ['a member with another disk', three, member(2, { diskId: 'new' }), /is already a member.*remove it first/],
     ['the disk of another member', three, member(4, { diskId: 'disk-2' }), /belongs to controller 2/],
     ['the address of another member', three, member(4, { port: 7_002 }), /address of controller 2/],
-    ['an id out of range', three, member(0), /invalid controller ID 0/],
+    ['an ID out of range', three, member(0), /invalid controller ID 0/],
     ['no host', three, member(4, { host: '' }), /not a valid controller address/],
     ['a port out of range', three, member(4, { port: 0 }), /not a valid controller address/],
     ['no disk', three, member(4, { diskId: '' }), /invalid disk ID/],
-    ['one too many', full, member(4), /already has the maximum/],
+    ['a member over the limit', full, member(4), /already has the maximum/],
   ];
   for (const [name, membership, added, reason] of additions) {
     test(`adding ${name}: ${reason === undefined ? 'yes' : 'no'}`, () => {
@@ -160,12 +160,12 @@ describe('membership of the controllers', () => {
   const learning = { ...three, promoting: [3] };
   const again: readonly (readonly [string, Membership, Member, boolean, boolean, readonly number[] | undefined])[] = [
     // Columns: name, membership, member, promote, isVoter, and the resulting `promoting` (undefined if unchanged).
-    ['a voter, just so', three, member(2), true, true, undefined],
-    ['a learner, just so', three, member(3), false, false, undefined],
-    ['a learner, to be promoted after all', three, member(3), true, false, [3]],
-    ['a learner that is to be promoted', learning, member(3), false, false, undefined],
-    ['a voter elsewhere', learning, member(2, { port: 1 }), true, true, [3]],
-    ['a learner elsewhere', three, member(3, { host: 'd' }), false, false, []],
+    ['an unchanged voter', three, member(2), true, true, undefined],
+    ['an unchanged learner', three, member(3), false, false, undefined],
+    ['a learner, now with promotion', three, member(3), true, false, [3]],
+    ['a learner whose promotion is pending', learning, member(3), false, false, undefined],
+    ['a voter at a new address', learning, member(2, { port: 1 }), true, true, [3]],
+    ['a learner at a new address', three, member(3, { host: 'd' }), false, false, []],
   ];
   for (const [name, membership, added, promote, isVoter, promoting] of again) {
     test(`adding again: ${name}`, () => {
@@ -207,7 +207,7 @@ describe('membership of the controllers', () => {
   }
 });
 
-test('a learner is ready when it has gone through a short round, and is alive', () => {
+test('a learner is ready once it is alive and has completed a short catch-up round', () => {
   const at = (nowMs: number, matchIndex: number, lastIndex: number, isActive = true) => ({
     nowMs,
     matchIndex,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parsePeers } from './peers.ts';
 
-test('quorum.peers: each controller once, at an address of its own', () => {
+test('quorum.peers must list each controller once, with a unique address', () => {
   const peers = parsePeers('2@b:7621, 1@[::1]:7621', 1, false);
   assert.deepEqual(
     [...peers.values()].map(({ controllerId, host, port }) => `${controllerId} ${host} ${port}`),

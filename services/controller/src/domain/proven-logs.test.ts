@@ -30,7 +30,7 @@ function powerLoss(): Machine {
   return machine;
 }
 
-describe('P14: of the replicas that come back unclean, the highest (last epoch, end) leads', () => {
+describe('P14: after unclean shutdowns, the replica with the highest (last epoch, end offset) leads', () => {
   const tell = (machine: Machine, logs: ProvenLogs, ends: Readonly<Record<number, LogEnd>>, nowMs = 0): void => {
     for (const [broker, end] of Object.entries(ends)) {
       logs.note(machine.image, machine.life(Number(broker)), [end], nowMs);
@@ -42,7 +42,7 @@ describe('P14: of the replicas that come back unclean, the highest (last epoch, 
     { ends: { 1: endAt(2, 10), 2: endAt(2, 5), 3: endAt(2, 11) }, leader: 3 },
     { ends: { 1: endAt(2, 10), 2: endAt(2, 10), 3: endAt(0, 0) }, leader: 1 },
   ]) {
-    test(`broker ${leader}, once all have told`, () => {
+    test(`broker ${leader} is elected once all replicas have reported`, () => {
       const machine = powerLoss();
       const logs = new ProvenLogs();
       const { 1: first, ...others } = ends;
@@ -59,7 +59,7 @@ describe('P14: of the replicas that come back unclean, the highest (last epoch, 
     });
   }
 
-  test('who never comes back is not waited for longer than that; a line is of one life and counts in service', () => {
+  test('the wait for a missing replica is limited, and a report counts only while its incarnation is in service', () => {
     const machine = powerLoss();
     const logs = new ProvenLogs();
     tell(machine, logs, { 1: endAt(1, 1), 2: endAt(1, 2) });
@@ -75,7 +75,7 @@ describe('P14: of the replicas that come back unclean, the highest (last epoch, 
     assert.deepEqual(logs.due(machine.image, waitMs, waitMs), []);
   });
 
-  test('lines of strangers, and of partitions that are led, are not taken', () => {
+  test('reports from non-replicas, and for partitions that have a leader, are ignored', () => {
     const machine = powerLoss();
     const logs = new ProvenLogs();
     machine.register(4);

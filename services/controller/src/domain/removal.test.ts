@@ -18,7 +18,7 @@ test('a broker that is empty and stopped can be removed', () => {
   assert.throws(() => plan(machine, 3, true), { code: 'BROKER_NOT_FOUND' });
 });
 
-test('one that holds replicas only by force, and never as the last that is in sync', () => {
+test('a broker that holds replicas is removed only by force, and never if it is the last in-sync replica', () => {
   const machine = Machine.with(1, 2);
   machine.fence(2);
   const refused = { code: 'INVALID_REQUEST', message: /holds 1 replica: .*"fleetmq broker drain 2 --move-replicas"/ };

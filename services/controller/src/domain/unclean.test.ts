@@ -29,7 +29,7 @@ function plan({ image, partition }: Machine, target: number, failed: readonly nu
 const elect = (machine: Machine, target: number, failed: readonly number[] = []) =>
   machine.try(plan(machine, target, failed) as ElectUnclean);
 
-test('P11: no unclean election unless it is asked for, and nobody is left who has all records', () => {
+test('P11: an unclean election happens only on request, and only if no replica with all records is left', () => {
   assert.equal(plan(shrunk(), 3, [], false), undefined);
   assert.equal(plan(shrunk({ away: [2] }), 3), undefined, 'the leader works');
   assert.equal(plan(shrunk({ away: [1] }), 3), undefined, 'the eligible one may still prove its log');
@@ -37,7 +37,7 @@ test('P11: no unclean election unless it is asked for, and nobody is left who ha
   assert.equal(elect(shrunk({ away: [2] }), 3, [1]), 'ok');
 });
 
-test('P11: those who were in sync or eligible before do not lead again by that, and the metadata keep the election', () => {
+test('P11: formerly in-sync or eligible replicas lose that status, and the metadata records the unclean election', () => {
   const machine = shrunk();
   const leaderEpoch = machine.partition.leaderEpoch + 1;
   assert.equal(elect(machine, 3), 'ok');
@@ -50,7 +50,7 @@ test('P11: those who were in sync or eligible before do not lead again by that, 
   assert.equal(elect(machine, 4, [1, 2, 4]), 'ok', 'a log that the first election has closed');
 });
 
-test('unclean elections that are refused', () => {
+test('invalid unclean elections are refused', () => {
   assert.throws(() => plan(shrunk({ level: 4 }), 3), { code: 'UNSUPPORTED_VERSION' });
   assert.throws(() => plan(shrunk(), 0), { code: 'INVALID_REQUEST' });
   assert.throws(() => plan(shrunk(), 3, [3]), { code: 'NOT_AVAILABLE' });
@@ -59,7 +59,7 @@ test('unclean elections that are refused', () => {
   assert.equal(elect(shrunk({ away: [1, 2, 3] }), 3), 'NOT_AVAILABLE');
 });
 
-test('a replica with all records that leads again in the last moment stays', () => {
+test('a replica with all records that regains leadership at the last moment keeps it', () => {
   const machine = shrunk();
   const command = plan(machine, 3) as ElectUnclean;
   machine.unfence(1);

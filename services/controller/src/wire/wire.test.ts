@@ -81,7 +81,7 @@ function assertSame(actual: Message, expected: Message): void {
 }
 
 describe('Raft on the wire', () => {
-  test('entries arrive as they were, of every kind', () => {
+  test('entries of every kind round-trip', () => {
     fc.assert(
       fc.property(entries, (entry) => {
         const message = fromBinary(LogEntrySchema, toBinary(LogEntrySchema, entryToProto(entry)));
@@ -127,7 +127,7 @@ describe('Raft on the wire', () => {
     );
   });
 
-  test('appends, heartbeats and their answers', () => {
+  test('appends, heartbeats and their responses', () => {
     const readSequences = fc.integer({ min: 0, max: 1e9 });
     fc.assert(
       fc.property(terms, indexes, terms, indexes, fc.array(entries, { maxLength: 3 }), readSequences, (...values) => {
@@ -158,7 +158,7 @@ describe('Raft on the wire', () => {
     );
   });
 
-  test('what is no entry is refused', () => {
+  test('a malformed entry is refused', () => {
     const decode = (fields) => () => entryFromProto(create(LogEntrySchema, fields));
     assert.throws(decode({ type: 7 }), { code: 'INVALID_REQUEST', message: /has type 7/ });
     assert.throws(decode({ type: 0, data: Uint8Array.of(1) }), { code: 'INVALID_REQUEST', message: /no timestamp/ });
@@ -251,7 +251,7 @@ describe('commands in the log', () => {
     test(command.kind, () => assert.deepEqual(decodeCommand(encodeCommand(command)), command));
   }
 
-  test('a command of a newer version stops the node instead of being skipped', () => {
+  test('a command from a newer version stops the node instead of being skipped', () => {
     assert.throws(() => decodeCommand(new Uint8Array(0)), { code: 'UNSUPPORTED_VERSION' });
   });
 });

@@ -25,7 +25,7 @@ function partition(number: number, leaderId: number): MetadataEvent {
   return { kind: 'partition-changed', partition: value as never };
 }
 
-describe('where a call goes', () => {
+describe('the destination of a call', () => {
   const image = new MetadataImage();
   image.apply(1 as MetadataVersion, [
     broker(1),
@@ -38,16 +38,16 @@ describe('where a call goes', () => {
   ]);
   const at = (number: number, topic = 't') => locate(image, { topic, partition: number });
 
-  test('is the internal listener of the leader', () => {
+  test("is the leader's internal listener", () => {
     assert.deepEqual(at(0), { kind: 'leader', leader: { brokerId: 1, url: 'http://host-1:7611' } });
     assert.deepEqual(at(1), { kind: 'leader', leader: { brokerId: 2, url: 'https://[::1]:1' } });
   });
 
-  test('is nowhere while nobody who can be reached leads', () => {
+  test('is unavailable while there is no reachable leader', () => {
     for (const number of [2, 3, 4]) assert.equal(at(number).kind, 'none');
   });
 
-  test('is an error for what does not exist', () => {
+  test('is an error for an unknown topic or partition', () => {
     const codeOf = (location: ReturnType<typeof locate>) =>
       location.kind === 'missing' ? location.error.code : 'none';
     assert.equal(codeOf(at(5)), 'PARTITION_NOT_FOUND');
@@ -55,20 +55,20 @@ describe('where a call goes', () => {
     assert.equal(codeOf(at(0, '../etc')), 'INVALID_REQUEST');
   });
 
-  test('is not known before the first metadata: that says nothing about what exists', () => {
+  test('is unavailable, rather than not found, before the first metadata arrives', () => {
     const location = locate(new MetadataImage(), { topic: 't', partition: 0 });
     assert.equal(location.kind, 'missing');
     assert.deepEqual([location.error.code, location.error.retriable], ['NOT_AVAILABLE', true]);
   });
 
-  test('for calls that any broker answers, is a broker in service', () => {
+  test('is a broker in service, for calls that any broker can serve', () => {
     assert.deepEqual(
       brokersInService(image).map(({ brokerId }) => brokerId),
       [1, 2],
     );
   });
 
-  test('for calls that any broker answers, is a drained one where there is no other', () => {
+  test('is a drained broker if there is no other, for calls that any broker can serve', () => {
     const drained = new MetadataImage();
     drained.apply(1 as MetadataVersion, [broker(1, { state: 'draining' }), broker(2, { state: 'fenced' })]);
     assert.deepEqual(

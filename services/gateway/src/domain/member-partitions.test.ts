@@ -4,7 +4,7 @@ import { MemberPartitions } from './member-partitions.ts';
 
 const at = (partition: number) => ({ topic: 'orders', partition });
 
-test('a partition that is taken away is not read, and stays with the member until its delay is over', () => {
+test('a revoked partition is no longer read, but stays with the member until its delay expires', () => {
   const partitions = new MemberPartitions(1_000);
   assert.deepEqual(partitions.assign([at(0), at(1)], 0), { gone: [], added: [at(0), at(1)] });
   assert.deepEqual(partitions.ownedAt(0), [], 'nobody has said where they begin');
@@ -17,7 +17,7 @@ test('a partition that is taken away is not read, and stays with the member unti
   assert.equal(partitions.nextReleaseMs, Number.POSITIVE_INFINITY);
 });
 
-test('one that comes back before it was given up begins anew, and is kept', () => {
+test('a partition that is assigned again before it was released is restarted and kept', () => {
   const partitions = new MemberPartitions(1_000);
   partitions.assign([at(0)], 0);
   partitions.begin([at(0)]);

@@ -47,8 +47,8 @@ function outcomes(pipeline: ProducePipeline): (readonly [number, string])[] {
   });
 }
 
-describe('a pipeline of a produce stream', () => {
-  test('sends without waiting, and answers in order', () => {
+describe('a produce stream pipeline', () => {
+  test('sends without waiting, and responds in order', () => {
     const pipeline = newPipeline();
     for (let i = 0; i < 3; i++) pipeline.add(headOf(i, false), 0);
     const sent = sendAll(pipeline, upstream);
@@ -63,7 +63,7 @@ describe('a pipeline of a produce stream', () => {
     assert.equal(pipeline.isEmpty, false);
   });
 
-  test('after a failure waits for what is under way, then sends the failed ones again, in order', () => {
+  test('waits for in-flight requests after a failure, and then resends the failed ones in order', () => {
     const pipeline = newPipeline();
     for (let i = 0; i < 3; i++) pipeline.add(headOf(i, false), 0);
     const sent = sendAll(pipeline, upstream);
@@ -80,7 +80,7 @@ describe('a pipeline of a produce stream', () => {
     );
   });
 
-  test('does not send a request again behind a later one that is written', () => {
+  test('does not resend a request after a later one was written', () => {
     const pipeline = newPipeline();
     for (let i = 0; i < 3; i++) pipeline.add(headOf(i, false), 0);
     const sent = sendAll(pipeline, upstream);
@@ -113,7 +113,7 @@ describe('a pipeline of a produce stream', () => {
     });
   }
 
-  test('a lost connection: what may be repeated is sent again, the rest is unknown', () => {
+  test('resends idempotent requests after a lost connection, and reports an unknown outcome for the rest', () => {
     const pipeline = newPipeline();
     pipeline.add(headOf(0, false), 0);
     pipeline.add(headOf(1, true), 0);
@@ -124,7 +124,7 @@ describe('a pipeline of a produce stream', () => {
     assert.equal(sendAll(pipeline, other).length, 1);
   });
 
-  test('an attempt that was given up does not answer for the next one', () => {
+  test('a response to an abandoned attempt does not settle the next one', () => {
     const pipeline = newPipeline();
     pipeline.add(headOf(0, true), 0);
     const [request] = sendAll(pipeline, upstream) as [PipelinedRequest];
@@ -137,7 +137,7 @@ describe('a pipeline of a produce stream', () => {
     assert.deepEqual(outcomes(pipeline), [[0, 'OK']]);
   });
 
-  test('behind an unknown outcome no answer says that nothing was written', () => {
+  test('after an unknown outcome, no response claims that nothing was written', () => {
     for (const end of ['expire', 'NOT_ENOUGH_REPLICAS'] as const) {
       const pipeline = newPipeline();
       pipeline.add(headOf(0, true), 0);
@@ -150,7 +150,7 @@ describe('a pipeline of a produce stream', () => {
     }
   });
 
-  test('answers what has waited too long, and tells when to look again', () => {
+  test('times out expired requests, and returns the next deadline', () => {
     const pipeline = newPipeline();
     pipeline.add(headOf(0, false), 0);
     sendAll(pipeline, upstream);
@@ -335,7 +335,7 @@ describe('a pipeline under random faults', () => {
   });
 
   for (const isSafe of [false, true]) {
-    test(`${isSafe ? 'recognised' : 'plain'} writes: in order, never twice, and no answer lies`, () => {
+    test(`${isSafe ? 'idempotent' : 'plain'} writes are ordered, never duplicated and correctly reported`, () => {
       fc.assert(
         fc.property(steps, (sequence) => {
           const world = new World(isSafe);

@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import { type ErrorName, errorCatalogue } from '@fleetmq/shared';
 import { failureInBody, isFinal, isOpen, type RetryStep, stepAfter, stepAtLeader } from './retry.ts';
 
-describe('what follows a failed attempt', () => {
+describe('the retry decision after a failed attempt', () => {
   const table: readonly (readonly [ErrorName, boolean, RetryStep, RetryStep])[] = [
     // Columns: code, whether the outcome is unknown, step for a plain write, step for an idempotent write.
     ['NOT_LEADER', false, 'retry', 'retry'],
@@ -16,14 +16,14 @@ describe('what follows a failed attempt', () => {
     ['TIMEOUT', true, 'unknown', 'retry'],
   ];
   for (const [code, outcomeUnknown, plain, safe] of table) {
-    test(`${code}${outcomeUnknown ? ', outcome unknown' : ''}: ${plain}; recognised: ${safe}`, () => {
+    test(`${code}${outcomeUnknown ? ', outcome unknown' : ''}: ${plain}; idempotent: ${safe}`, () => {
       const failure = { code, message: '', outcomeUnknown };
       assert.equal(stepAfter(failure, false), plain);
       assert.equal(stepAfter(failure, true), safe);
     });
   }
 
-  test('every other code is the answer', () => {
+  test('every other code is returned to the caller', () => {
     const listed = new Set(table.map(([code]) => code));
     for (const code of Object.keys(errorCatalogue) as ErrorName[]) {
       if (listed.has(code)) continue;
@@ -31,7 +31,7 @@ describe('what follows a failed attempt', () => {
     }
   });
 
-  test('a leader that does not know its partition is asked again, written or read', () => {
+  test('reads and writes are retried at a leader that does not know its partition yet', () => {
     for (const code of ['TOPIC_NOT_FOUND', 'PARTITION_NOT_FOUND'] as const) {
       assert.equal(stepAtLeader(failureInBody(code, ''), false), 'retry');
     }
@@ -45,13 +45,13 @@ describe('what follows a failed attempt', () => {
     }
   });
 
-  test('a body says by its code whether the outcome is open, a connection by how it was lost', () => {
+  test("whether an outcome is unknown depends on the response's error code, or on how the connection was lost", () => {
     assert.equal(isOpen(failureInBody('TIMEOUT', '')), true);
     assert.equal(isOpen(failureInBody('NOT_LEADER', '')), false);
     assert.equal(isOpen({ code: 'NOT_AVAILABLE', message: '', outcomeUnknown: true }), true);
   });
 
-  test('behind an unknown outcome, only what is final is believed', () => {
+  test('after an unknown outcome, only a definitive error is trusted', () => {
     for (const code of [
       'NOT_ENOUGH_REPLICAS',
       'DISK_FULL',

@@ -34,7 +34,7 @@ function answer(partition: number, nextOffset: number, errorCode: ErrorCode = Er
 }
 
 describe('a subscription', () => {
-  test('forwards what its owner sends, without the broker’s cursor, and remembers where it is', () => {
+  test("forwards responses from the owning upstream without the broker's cursor, and tracks the position", () => {
     const owner = {};
     const state = new SubscriptionState([reader(0, owner), reader(1, owner)], tableChecksum);
     const { fields, lost } = state.accept(readSubscribeResponse(answer(1, 12)).results, owner);
@@ -45,7 +45,7 @@ describe('a subscription', () => {
     assert.deepEqual(decodeCursor(state.cursor(), tableChecksum), [{ topicId, partition: 1, nextOffset: 12 }]);
   });
 
-  test('drops what comes from an upstream that is not the owner any more', () => {
+  test('drops responses from an upstream that is no longer the owner', () => {
     const [old, owner] = [{}, {}];
     const state = new SubscriptionState([reader(0, owner)], tableChecksum);
     for (const [bytes, upstream] of [
@@ -59,7 +59,7 @@ describe('a subscription', () => {
   });
 
   for (const code of [ErrorCode.NOT_LEADER, ErrorCode.NOT_AVAILABLE, ErrorCode.STALE_EPOCH, ErrorCode.SHUTTING_DOWN]) {
-    test(`looks for another leader after ${errorName(code)}, and the reader does not hear of it`, () => {
+    test(`looks for another leader after ${errorName(code)}, without reporting it to the consumer`, () => {
       const owner = {};
       const state = new SubscriptionState([reader(0, owner)], tableChecksum);
       const { fields, lost } = state.accept(readSubscribeResponse(answer(0, 0, code)).results, owner);
@@ -72,7 +72,7 @@ describe('a subscription', () => {
     });
   }
 
-  test('names a partition once that nobody has read for a while, and again after somebody has', () => {
+  test('reports a partition that no upstream has read for a while, once per outage', () => {
     const owner = {};
     const [stuck, read] = [reader(0, undefined), reader(1, owner)];
     const state = new SubscriptionState([stuck, read], tableChecksum);
@@ -90,7 +90,7 @@ describe('a subscription', () => {
     assert.deepEqual([unreadAt(79_999), unreadAt(80_000)], [[], [0]]);
   });
 
-  test('tells the reader once what cannot go on, and is over when nothing is left', () => {
+  test('reports each permanent partition error once, and ends when no partition is left', () => {
     const owner = {};
     const state = new SubscriptionState([reader(0, owner)], tableChecksum);
     assert.equal(
@@ -104,7 +104,7 @@ describe('a subscription', () => {
     assert.equal(state.isOver, true);
   });
 
-  test('never goes back, whoever owns a partition in whatever order answers come', () => {
+  test('never moves backward, for any ownership changes and response order', () => {
     const upstreams = [{}, {}, {}];
     const events = fc.array(fc.tuple(fc.constantFrom('answer', 'move'), fc.nat(2), fc.nat(2), fc.nat(50)), {
       maxLength: 60,

@@ -7,7 +7,7 @@ import { heldAnswer, heldAnswers } from './answers.ts';
 const mebibyte = 1024 * 1024;
 const connection: PeerConnection = { address: 'x', encrypted: false, protocol: 'http2', certificate: undefined };
 
-test('a subscription on a connection that takes nothing begins when something of it has been taken', async () => {
+test('a subscription on a stalled connection starts once the client has read some data', async () => {
   let nowMs = 0;
   const memory = new AnswerMemory({ bytesMax: 64 * mebibyte, patienceMs: 1_000, clock: { monotonicMs: () => nowMs } });
   const call = { connection, signal: new AbortController().signal, draining: new AbortController().signal };
@@ -35,7 +35,7 @@ test('a subscription on a connection that takes nothing begins when something of
   assert.equal(memory.bytes, 0);
 });
 
-test('a subscription that waits for room ends with its call', async () => {
+test('a subscription that is waiting for memory ends with its call', async () => {
   const memory = new AnswerMemory({ bytesMax: 64 * mebibyte, patienceMs: 1_000, clock: { monotonicMs: () => 0 } });
   memory.hold(3 * mebibyte, connection)?.drop();
   memory.hold(3 * mebibyte, connection);
@@ -49,7 +49,7 @@ test('a subscription that waits for room ends with its call', async () => {
   await assert.rejects(heldAnswers(memory, call, answers(), pause).next(), { code: 'CANCELLED' });
 });
 
-test('an answer for which there is no room when it comes is refused, and its memory is free at once', async () => {
+test('a response that exceeds the available memory on arrival is refused and freed immediately', async () => {
   const memory = new AnswerMemory({ bytesMax: 64 * mebibyte, patienceMs: 1_000, clock: { monotonicMs: () => 0 } });
   memory.hold(46 * mebibyte, {});
   const bounds = { bytesDefault: mebibyte, bytesMax: mebibyte, waitMaxMs: 0, partitionsMax: 1 };

@@ -52,8 +52,8 @@ const requests = fc
     }),
   );
 
-describe('a request cut by leader', () => {
-  test('is the same request again when all its parts are joined', () => {
+describe('a request that is split by leader', () => {
+  test('equals the original when its parts are joined', () => {
     fc.assert(
       fc.property(requests, (request) => {
         const split = splitRequest(toBinary(ProduceBatchRequestSchema, request), produceBatchLayout, {
@@ -72,7 +72,7 @@ describe('a request cut by leader', () => {
     );
   });
 
-  test('has for each leader the common fields and its own entries, byte for byte', () => {
+  test('gives each leader the common fields and its own entries, byte for byte', () => {
     fc.assert(
       fc.property(requests, fc.integer({ min: 1, max: 4 }), (request, leaders) => {
         const split = splitRequest(toBinary(ProduceBatchRequestSchema, request), produceBatchLayout, {
@@ -88,7 +88,7 @@ describe('a request cut by leader', () => {
     );
   });
 
-  test('keeps fields that this version does not know, wherever they stand', () => {
+  test('preserves unknown fields in any position', () => {
     const request = toBinary(
       ProduceBatchRequestSchema,
       create(ProduceBatchRequestSchema, { partitions: [{ topicPartition: { topic: 'a' } }] }),
@@ -105,7 +105,7 @@ describe('a request cut by leader', () => {
     }
   });
 
-  test('leaves out what was taken', () => {
+  test('omits the fields that were extracted', () => {
     const request = create(FetchRequestSchema, { minBytes: 5, maxBytes: 6, clientId: 'c', partitions: [{}] });
     const taken: number[] = [];
     const { common } = splitRequest(toBinary(FetchRequestSchema, request), fetchLayout, {
@@ -121,7 +121,7 @@ describe('a request cut by leader', () => {
     );
   });
 
-  test('is refused for none or too many entries, another version, and garbage', () => {
+  test('is refused if it has no entries, too many entries, an unsupported version or invalid bytes', () => {
     const split = (message: Uint8Array, entriesMax = 2) => splitRequest(message, produceBatchLayout, { entriesMax });
     const encode = (init: Parameters<typeof create<typeof ProduceBatchRequestSchema>>[1]): Uint8Array =>
       toBinary(ProduceBatchRequestSchema, create(ProduceBatchRequestSchema, init));
@@ -145,8 +145,8 @@ describe('a request cut by leader', () => {
   });
 });
 
-describe('answers merged', () => {
-  test('come in the order of the request, whoever answered', () => {
+describe('merged responses', () => {
+  test('are in request order, whichever leader responded', () => {
     fc.assert(
       fc.property(
         fc.array(fc.nat(1_000_000), { minLength: 1, maxLength: 12 }),
@@ -183,7 +183,7 @@ describe('answers merged', () => {
     );
   });
 
-  test('carry results that were made here', () => {
+  test('include results that the gateway generated', () => {
     const error = new DomainError('NOT_AVAILABLE', 'nobody leads it', { retryAfterMs: 1_500 });
     const entry = { topic: 'a', partition: 7 };
     const produced = fromBinary(ProducePartitionResponseSchema, errorResult(entry, error, produceBatchLayout));
@@ -198,7 +198,7 @@ describe('answers merged', () => {
     assert.equal(fetched.errorMessage, 'nobody leads it');
   });
 
-  test('carry an error of the whole call', () => {
+  test('include a request-level error', () => {
     const answer = create(FetchResponseSchema, { errorCode: ErrorCode.LIMIT_EXCEEDED, errorMessage: 'full' });
     const { error } = splitAnswer(toBinary(FetchResponseSchema, answer), fetchLayout);
     assert.deepEqual([error?.code, error?.message], ['LIMIT_EXCEEDED', 'full']);

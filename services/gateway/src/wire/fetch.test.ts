@@ -35,7 +35,7 @@ function result(offset: number, batches: readonly number[]): Fetched {
 }
 
 describe('a fetch request', () => {
-  test('has defaults and bounds', () => {
+  test('has defaults and limits', () => {
     const plain = read({ partitions });
     assert.deepEqual([plain.maxWaitMs, plain.minBytes, plain.maxBytes], [0, 1, 1_048_576]);
     const greedy = read({ partitions, maxWait: { seconds: 86_400n }, minBytes: 2 ** 32 - 1, maxBytes: 2 ** 32 - 1 });
@@ -43,7 +43,7 @@ describe('a fetch request', () => {
     assert.deepEqual(plain.entries.map(fetchOffsetOf), [5]);
   });
 
-  test('is refused for a reader that poses as a replica', () => {
+  test('is refused for a consumer that poses as a replica', () => {
     assert.throws(() => read({ partitions, replicaId: 2 }), { code: 'UNAUTHORIZED', message: /replica/ });
   });
 
@@ -57,7 +57,7 @@ describe('a fetch request', () => {
     assert.equal(shareOf({ maxWaitMs: 0, minBytes: 1, maxBytes: 100 }, 10).maxBytes, 100);
   });
 
-  test('carries a budget as the fields of the contract', () => {
+  test("encodes its budget in the contract's fields", () => {
     const request = fromBinary(FetchRequestSchema, encodeBudget({ maxWaitMs: 1_250, minBytes: 3, maxBytes: 4 }));
     assert.deepEqual(
       [request.maxWait?.seconds, request.maxWait?.nanos, request.minBytes, request.maxBytes],
@@ -66,8 +66,8 @@ describe('a fetch request', () => {
   });
 });
 
-describe('one fetch answer out of several', () => {
-  test('a result that is emptied keeps its watermarks and names the asked offset as the next', () => {
+describe('a merged fetch response', () => {
+  test('an emptied result keeps its watermarks and returns the requested offset as the next offset', () => {
     const { content } = result(7, [100, 50]);
     const { batches, abortedTransactions, nextOffset, ...kept } = fromBinary(
       FetchPartitionResponseSchema,
@@ -81,7 +81,7 @@ describe('one fetch answer out of several', () => {
     assert.equal(kept.topicPartition?.topic, 'a');
   });
 
-  test('stays within its size unless a single partition is larger, loses no partition, and gives each its turn', () => {
+  test('respects its size limit unless one partition exceeds it, omits no partition, and serves them in turn', () => {
     const sizes = fc.array(fc.array(fc.integer({ min: 1, max: 400 }), { maxLength: 3 }), {
       minLength: 1,
       maxLength: 8,

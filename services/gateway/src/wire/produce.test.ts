@@ -9,34 +9,34 @@ type Init = Exclude<MessageInitShape<typeof ProduceRequestSchema>, { $typeName: 
 const encode = (init: Init): Uint8Array => toBinary(ProduceRequestSchema, create(ProduceRequestSchema, init));
 const topicPartition = { topic: 'a', partition: 3 };
 
-describe('the head of a produce request', () => {
+describe('the header of a produce request', () => {
   const cases: readonly (readonly [string, Init, boolean])[] = [
-    ['nothing to recognise it by', {}, false],
-    ['a producer id', { producerId: 9n }, true],
-    ['producer id 0, which is none', { producerId: 0n, baseSequence: 5 }, false],
+    ['no producer ID or idempotency key', {}, false],
+    ['a producer ID', { producerId: 9n }, true],
+    ['producer ID 0, which means none', { producerId: 0n, baseSequence: 5 }, false],
     ['an idempotency key', { idempotencyKey: 'k' }, true],
-    ['records that look like anything', { records: [{ value: new Uint8Array([0x50, 1, 0x50, 1]) }] }, false],
+    ['arbitrary record bytes', { records: [{ value: new Uint8Array([0x50, 1, 0x50, 1]) }] }, false],
   ];
   for (const [what, init, isSafe] of cases) {
-    test(`${what}: ${isSafe ? 'may' : 'may not'} be repeated blindly`, () => {
+    test(`${what}: ${isSafe ? 'may' : 'may not'} be retried blindly`, () => {
       assert.equal(readProduce(encode({ ...init, topicPartition })).isSafe, isSafe);
     });
   }
 
-  test('names partition, timeout and correlation id', () => {
+  test('has the partition, timeout and correlation ID', () => {
     const head = readProduce(
       encode({ topicPartition, timeout: { seconds: 1n, nanos: 500_000_000 }, correlationId: 2n ** 64n - 1n }),
     );
     assert.deepEqual([head.topic, head.partition, head.timeoutMs, head.correlationId], ['a', 3, 1_500, 2n ** 64n - 1n]);
   });
 
-  test('waits 30 s when it does not say, and 10 min at most', () => {
+  test('has a default timeout of 30 s and a maximum of 10 min', () => {
     assert.equal(readProduce(encode({})).timeoutMs, 30_000);
     assert.equal(readProduce(encode({ timeout: { seconds: 86_400n } })).timeoutMs, 600_000);
     assert.equal(readProduce(encode({ timeout: { seconds: -5n } })).timeoutMs, 30_000);
   });
 
-  test('is refused for another version', () => {
+  test('is refused for an unsupported version', () => {
     assert.throws(() => readProduce(encode({ version: { major: 9 } })), {
       code: 'UNSUPPORTED_VERSION',
       message: /1\.0\.0/,
@@ -45,7 +45,7 @@ describe('the head of a produce request', () => {
 });
 
 describe('the entries of a batch request', () => {
-  test('say for themselves whether they may be repeated', () => {
+  test('each indicate whether they are safe to retry', () => {
     const batches = [{}, { producerId: 7n }, { idempotencyKey: 'k' }, { baseSequence: 3, recordCount: 15 }, undefined];
     const request = create(ProduceBatchRequestSchema, {
       timeout: { seconds: 2n },
@@ -57,8 +57,8 @@ describe('the entries of a batch request', () => {
   });
 });
 
-describe('a produce response made here', () => {
-  test('has code, text, advice and the correlation id', () => {
+describe('a produce response that the gateway generates', () => {
+  test('has the code, message, advice and correlation ID', () => {
     const head = readProduce(encode({ topicPartition, correlationId: 77n }));
     const error = new DomainError('NOT_AVAILABLE', 'nobody leads it', { retryAfterMs: 250 });
     const answer = produceError(head, error);

@@ -37,7 +37,7 @@ function publish(term, config) {
   return term.publish({ version: 7, cluster, brokers: [], topics: [], partitions: [] }, true, 0, signal);
 }
 
-test('editions never go back, even after a point that landed although its write failed', async () => {
+test('editions never decrease, even after a point was stored although its write failed', async () => {
   const { archive, begin, faults } = setUp();
   const term = await begin();
   await publish(term, {});

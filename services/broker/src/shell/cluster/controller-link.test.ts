@@ -5,7 +5,7 @@ import { nodeClock, nodeTimers } from '@fleetmq/shared/runtime';
 import { TestFleet } from '../../testing/fleet.ts';
 import { ControllerLink, type ControllerLinkOptions } from './controller-link.ts';
 
-test('the controllers hear of every partition that moves, however many there are', async () => {
+test('every partition under reassignment is reported to the controllers, however many there are', async () => {
   const count = 2_500;
   const told = new Set<number>();
   const due: (() => void)[] = [];
@@ -43,7 +43,7 @@ test('a broker that stops together with the controllers does not wait for them',
   await fleet.stopBroker(1);
 });
 
-test('P14: a broker whose place another process has taken does not go on leading until its time to hand over ends', async () => {
+test('P14: a broker that another process has replaced stops leading without waiting for the drain timeout', async () => {
   const replaced = new DomainError('STALE_BROKER_EPOCH', 'planted');
   let wasStopped = false;
   await using link = new ControllerLink({
@@ -73,7 +73,7 @@ test('P14: a broker whose place another process has taken does not go on leading
   assert.equal(await link.drain(600_000), 'registration ended');
 });
 
-test('P25: behind a heartbeat that was lost the next one follows at once, so that one alone does not cost the session', async () => {
+test('P25: a lost heartbeat is retried immediately, so a single loss does not expire the session', async () => {
   let nowMs = 0;
   let tookMs = 100;
   const due: { delayMs: number; run: () => void }[] = [];

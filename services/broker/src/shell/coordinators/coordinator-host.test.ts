@@ -18,7 +18,7 @@ class Machine {
   }
 }
 
-test('where a part of a change is refused, nothing behind it is stored, and the coordinator starts anew', async () => {
+test('if part of a change is refused, nothing after it is stored, and the coordinator reloads', async () => {
   const log = { startOffset: 0, endOffset: 0 };
   const replica = {
     topic: 't',
@@ -57,7 +57,7 @@ test('where a part of a change is refused, nothing behind it is stored, and the 
   assert.deepEqual([host.coordinator.records, log.endOffset, host.isCurrent], [[1], 1, false]);
 });
 
-test('a log whose end is undone while it is read, as by a full disk, is read again', async () => {
+test('a log whose tail is rolled back during loading, as on a full disk, is loaded again', async () => {
   const log = {
     startOffset: 0,
     endOffset: 3,

@@ -51,7 +51,7 @@ async function measure(...groups) {
   return { calls, aged, lags: figures('records'), times: figures('ms') };
 }
 
-test('lag in time is that of the oldest record, and is looked up once for each offset that lags', async () => {
+test('time lag comes from the oldest unread record, and is looked up once for each lagging offset', async () => {
   const { aged, times } = await measure({ 'a-0': 4, 'a-1': 19, 'b-0': 5 }, { 'a-0': 4, 'b-0': 3 }, { 'b-1': 0 });
   assert.deepEqual(times, [
     { total: 96, a: 96, b: 0 },

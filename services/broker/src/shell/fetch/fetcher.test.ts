@@ -9,7 +9,7 @@ import { Fetcher, type FetcherOptions } from './fetcher.ts';
 const mebibyte = 1024 * 1024;
 const topicId = '0'.repeat(32) as TopicId;
 
-test('a batch for which there is no room when it was read is refused, and its memory is free at once', async () => {
+test('a batch that exceeds the available memory once it is read is refused and freed immediately', async () => {
   const { clock, timers } = new HandClock();
   const memory = new AnswerMemory({ bytesMax: 64 * mebibyte, patienceMs: 1_000, clock });
   memory.hold(46 * mebibyte, {});

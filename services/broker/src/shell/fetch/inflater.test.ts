@@ -25,7 +25,7 @@ function start(waitingMax = 16): Inflater {
 }
 
 describe('inflater', () => {
-  test('gives what inflateFrames gives, and leaves its input alone', async () => {
+  test('returns the same result as inflateFrames, and does not modify its input', async () => {
     await using inflater = start();
     const bytes = concatBytes([frameOf(0, 10), frameOf(10, 20), frameOf(30, 1)]);
     const before = new Uint8Array(bytes);
@@ -41,7 +41,7 @@ describe('inflater', () => {
     assert.deepEqual(taken.bytes, bytes);
   });
 
-  test('what is refused is refused with the same error, and the next job runs', async () => {
+  test('refuses invalid input with the same error, and runs the next job', async () => {
     await using inflater = start();
     const damaged = frameOf(0, 5);
     damaged[20] = (damaged[20] as number) ^ 0xff;
@@ -49,7 +49,7 @@ describe('inflater', () => {
     assert.equal((await inflater.inflate(frameOf(0, 5), noCodecs, noMax)).frames, 1);
   });
 
-  test('the event loop turns meanwhile', async () => {
+  test('does not block the event loop', async () => {
     await using inflater = start();
     await inflater.inflate(frameOf(0, 1), noCodecs, noMax);
     const bytes = concatBytes(Array.from({ length: 200 }, (_, i) => frameOf(i * 1_000, 1_000)));
@@ -60,7 +60,7 @@ describe('inflater', () => {
     assert.ok(turns > 3, `${turns} turns`);
   });
 
-  test('more than may wait are told to come again, in order go the others', async () => {
+  test('refuses jobs over the queue limit with a retriable error, and runs the others in order', async () => {
     await using inflater = start(2);
     const done: number[] = [];
     const jobs = [0, 1, 2, 3].map((i) => inflater.inflate(frameOf(i, 3), noCodecs, noMax).then(() => done.push(i)));
@@ -72,7 +72,7 @@ describe('inflater', () => {
     assert.equal(refused.reason.retryAfterMs, 100);
   });
 
-  test('closing fails what waits', async () => {
+  test('fails the queued jobs when it is closed', async () => {
     const inflater = start();
     const jobs = [1, 2, 3].map((i) => inflater.inflate(frameOf(i, 3), noCodecs, noMax));
     const settled = Promise.allSettled(jobs);

@@ -5,7 +5,7 @@ import { ReaderAdmission } from './reader-admission.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-test('a place is given on when it is left or its time is over, and owners take turns', async () => {
+test('a slot passes to the next reader when it is released or expires, and owners take turns', async () => {
   const time = new HandClock();
   const readerAdmission = new ReaderAdmission({ timers: time.timers, placesMax: 2, placeMs: 100 });
   const many = { name: 'many' };

@@ -54,7 +54,7 @@ function subscriptions(batchBytes: number, failure?: ErrorName) {
   return { time, reads, open };
 }
 
-test('of many readers that take nothing a few at a time have a long batch read for them', async () => {
+test('large batches are read for only a few stalled subscribers at a time', async () => {
   const { time, reads, open } = subscriptions(800_000);
   const readers = Array.from({ length: 20 }, open);
   const first = readers.map((reader) => reader.next());
@@ -71,13 +71,13 @@ test('of many readers that take nothing a few at a time have a long batch read f
   assert.equal(reads.count, 8 + 2 + 1);
 });
 
-test('readers of short batches do not wait for each other', async () => {
+test('readers of small batches do not wait for each other', async () => {
   const { reads, open } = subscriptions(10_000);
   await Promise.all(Array.from({ length: 20 }, () => open().next()));
   assert.equal(reads.count, 20);
 });
 
-test('the cursor keeps the place of a partition that goes to another leader, and none that is gone', async () => {
+test('the cursor keeps a position across a leader change, and drops one that is out of range', async () => {
   const placesAfter = async (failure: ErrorName): Promise<number[]> => {
     let last: RawMessage = [];
     for await (const answer of subscriptions(100, failure).open()) last = answer;

@@ -4,7 +4,7 @@ import { MemoryDisk } from '@fleetmq/log/testing';
 import type { BrokerEpoch } from '@fleetmq/shared';
 import { leaveCleanMark, takeCleanMark } from './clean-marker.ts';
 
-test('KIP-966: the mark of a clean stop names the life that ended so, and is taken once', async () => {
+test('KIP-966: the clean shutdown marker identifies the incarnation that wrote it, and is consumed once', async () => {
   const disk = new MemoryDisk();
   assert.equal(await takeCleanMark(disk), undefined);
   await leaveCleanMark(disk, 12 as BrokerEpoch);

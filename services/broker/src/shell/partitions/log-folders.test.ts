@@ -17,7 +17,7 @@ function diskWithLog(): MemoryDisk {
   return disk;
 }
 
-test('a log whose partition has gone is there as a whole or not at all, whenever the process dies or the power goes', async () => {
+test('the log of a removed partition is either intact or gone after a crash or power loss at any point', async () => {
   for (let last = 0; ; last++) {
     const disk = diskWithLog();
     let operations = 0;
@@ -44,19 +44,19 @@ test('a log whose partition has gone is there as a whole or not at all, whenever
   }
 });
 
-test('to prepare for a log takes nothing of the disk: a broker may have to open thousands', async () => {
+test('preparing for a log needs no disk access, because a broker may open thousands', async () => {
   const disk = diskWithLog();
   disk.intercept = ({ kind, path }) => assert.fail(`${kind} of ${path}`);
   await foldersOn(disk).prepare(folder);
 });
 
-test('a partition that never had a log leaves nothing', async () => {
+test('a partition that never had a log leaves no files', async () => {
   const disk = new MemoryDisk();
   await foldersOn(disk).remove(folder);
   assert.deepEqual(disk.paths(), []);
 });
 
-test('what was put aside is removed in its time, whatever the wall clock does', async () => {
+test('a log that was moved aside is deleted on schedule, whatever the wall clock does', async () => {
   const disk = diskWithLog();
   const now = { monotonicMs: 0, wallMs: 1_000_000 };
   const folders = foldersOn(disk, { monotonicMs: () => now.monotonicMs, wallMs: () => now.wallMs });
@@ -70,7 +70,7 @@ test('what was put aside is removed in its time, whatever the wall clock does', 
   assert.ok(!(await isThere()));
 });
 
-test('a stray that the disk does not let go holds up nothing else', async () => {
+test('a stray log that cannot be deleted blocks nothing else', async () => {
   const disk = new MemoryDisk();
   for (const name of ['bad.0', 'good.0']) disk.put(`strays/${name}/checkpoint`, new Uint8Array(1));
   const fail = (path: string) => (operation: { readonly path: string }) =>
@@ -82,7 +82,7 @@ test('a stray that the disk does not let go holds up nothing else', async () => 
   assert.deepEqual(disk.paths(), ['strays/bad.0/checkpoint']);
 });
 
-test('on a full disk a log goes although nothing can be put aside', async () => {
+test('on a full disk, a log is deleted even though it cannot be moved aside', async () => {
   for (const kind of ['open', 'rename']) {
     const disk = diskWithLog();
     disk.intercept = (operation) =>
@@ -92,7 +92,7 @@ test('on a full disk a log goes although nothing can be put aside', async () => 
   }
 });
 
-test('a log that could not be removed goes later, and at the latest before its partition comes back', async () => {
+test('a failed log removal is retried, at the latest before the partition is assigned again', async () => {
   const error = new DomainError('LIMIT_EXCEEDED', 'too many open files');
   const failing = async (): Promise<{ disk: MemoryDisk; folders: LogFolders }> => {
     const disk = diskWithLog();

@@ -60,7 +60,7 @@ test('the work of deleting a topic is linear in its partitions', () => {
   assert.ok(few >= 100 && many <= 11 * few, `${few} reads for 100 partitions, ${many} for 1,000`);
 });
 
-test('producer ids that are given out change no log, settings of the cluster do', () => {
+test('allocating producer IDs reconfigures no log, but changing cluster settings does', () => {
   const { held, image } = holding(1);
   const replica = held.find(topicId, 0);
   const changes = (change: Partial<ClusterImage>): boolean => {

@@ -41,7 +41,7 @@ async function openReplica(...batches: readonly number[]): Promise<Replica> {
   return replica;
 }
 
-test('P7: whoever is to lead while its log is being cut begins where the cut has left it', async () => {
+test('P7: a replica that is elected during a truncation starts leading from the truncated end', async () => {
   const replica = await openReplica(5, 5);
   replica.assign({ ...assignment, leaderId: 2, leaderEpoch: 2, partitionEpoch: 2 });
   const cut = replica.runJob(() => replica.openLog().truncateTo(toOffset(5)));
@@ -53,7 +53,7 @@ test('P7: whoever is to lead while its log is being cut begins where the cut has
   assert.deepEqual([replica.state.leader?.epochStartOffset, replica.state.leader?.durableEndOffset], [5, 5]);
 });
 
-test('what the controllers say later is not undone by what had to wait', async () => {
+test('a deferred assignment does not override a newer one', async () => {
   const replica = await openReplica(5);
   const cut = replica.runJob(() => replica.openLog().truncateTo(toOffset(0)));
   replica.assign({ ...assignment, leaderId: 1, leaderEpoch: 3, partitionEpoch: 3 });
@@ -63,7 +63,7 @@ test('what the controllers say later is not undone by what had to wait', async (
   assert.deepEqual([replica.state.role, replica.state.leaderEpoch], ['follower', 4]);
 });
 
-test('P4: whoever has waited for its log leads with the minimum that holds by then', async () => {
+test('P4: a leader that had to wait for its log uses the latest min.insync.replicas', async () => {
   const replica = await openReplica(5);
   const elected = { ...assignment, leaderId: 1, leaderEpoch: 3, partitionEpoch: 3 };
   void replica.runJob(() => replica.openLog().truncateTo(toOffset(0)));
@@ -89,7 +89,7 @@ function errorsMadeBy(work: () => void): number {
   return count;
 }
 
-test('a change of the leader makes no error where nobody waits: thousands may come at once', async () => {
+test('a leader change allocates no error if nothing is waiting, because thousands may happen at once', async () => {
   const replica = await openReplica(1);
   const elect = (leaderId: number, epoch: number, inSyncReplicas = [1, 2]): number => {
     const elected = { ...assignment, inSyncReplicas, leaderId, leaderEpoch: epoch, partitionEpoch: epoch };

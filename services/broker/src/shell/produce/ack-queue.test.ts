@@ -33,7 +33,7 @@ test('each rule has its own ack point', () => {
   assert.deepEqual(told, ['5:ok', '6:ok', '9:ok', '7:ok']);
 });
 
-test('whoever is late is told once, and those behind are not held up', () => {
+test('a waiter that times out is notified once, and does not block later waiters', () => {
   const told: string[] = [];
   const queue = new AckQueue(10);
   const add = waiters(queue, told);
@@ -49,7 +49,7 @@ test('whoever is late is told once, and those behind are not held up', () => {
   assert.equal(queue.size, 0);
 });
 
-test('a failure tells those whom it concerns', () => {
+test('a failure is reported to the affected waiters', () => {
   const told: string[] = [];
   const queue = new AckQueue(10);
   const add = waiters(queue, told);
@@ -62,7 +62,7 @@ test('a failure tells those whom it concerns', () => {
   assert.equal(queue.size, 0);
 });
 
-test('a full queue takes no more', () => {
+test('a full queue refuses new waiters', () => {
   const queue = new AckQueue(2);
   const add = waiters(queue, []);
   add(all, 1);

@@ -50,7 +50,7 @@ function outcomesOf(
   return told;
 }
 
-test('a batch whose transaction was aborted after its coordinator was asked is not told that another producer came', () => {
+test('a batch whose transaction was aborted after enlistment is not reported as fenced by another producer', () => {
   const log = {
     opensTransaction: () => true,
     appendAsLeader: () => {
@@ -65,7 +65,7 @@ test('a batch whose transaction was aborted after its coordinator was asked is n
   );
 });
 
-test('a topic that was made anew while the coordinator was asked takes nothing until it is enlisted itself', () => {
+test('a topic that was re-created during enlistment accepts nothing until it is enlisted itself', () => {
   const log = { opensTransaction: () => true, appendAsLeader: () => assert.fail('nobody would end the transaction') };
   const asked: string[] = [];
   outcomesOf(
@@ -79,7 +79,7 @@ test('a topic that was made anew while the coordinator was asked takes nothing u
   assert.deepEqual(asked, ['old', 'new']);
 });
 
-test('a producer for whom the log has no room takes no part: the marker of its abort would take the room all the same', () => {
+test("a producer over the log's producer ID limit is not enlisted, because its abort marker would still take a slot", () => {
   const full = new DomainError('LIMIT_EXCEEDED', 'the log remembers 10000 producer ids, no more');
   const log = {
     opensTransaction: () => {
@@ -92,7 +92,7 @@ test('a producer for whom the log has no room takes no part: the marker of its a
   );
 });
 
-test('records that name a transaction and are not marked as part of it are refused: they would count if it is aborted', () => {
+test('records that name a transaction without being marked transactional are refused, because they would survive an abort', () => {
   const never = () => assert.fail('nothing is to be written');
   const told = outcomesOf({ opensTransaction: never, appendAsLeader: never }, never, { transactional: false });
   assert.deepEqual(

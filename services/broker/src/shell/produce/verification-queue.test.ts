@@ -61,7 +61,7 @@ test('the event loop verifies only a limited number of bytes per turn', () => {
   assert.ok(admit('t-7', small));
 });
 
-test('a refusal that the frame header settles needs no thread', () => {
+test('a batch that is refused for its frame header needs no worker thread', () => {
   const { admit, jobs } = start();
   assert.throws(() => admit('t-0', batchOf(5_000_000)), { code: 'RECORD_TOO_LARGE' });
   assert.equal(jobs.length, 0);

@@ -65,7 +65,7 @@ test('a record that has left the cache is read again, together with the next one
   );
 });
 
-test('deleted records take their jobs with them', async () => {
+test('deleting records deletes their jobs', async () => {
   const { log, reader, cache, jobs, offsets, messages } = await start();
   cache.clear();
   log.start = 2;
@@ -92,7 +92,7 @@ test('a job whose record a partial restore has skipped is dropped with a warning
   assert.deepEqual([offsets(), messages], [[0, 2, 3, 4], ['dropped a job whose record is not in the log']]);
 });
 
-test('an unreachable partition keeps its jobs, and is a problem until it is back', async () => {
+test('an unreachable partition keeps its jobs, and is reported as a problem until it recovers', async () => {
   const { log, reader, offsets } = await start();
   log.error = new DomainError('NOT_AVAILABLE', 'no leader');
   await reader.catchUp();

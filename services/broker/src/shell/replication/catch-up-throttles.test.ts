@@ -13,14 +13,14 @@ function throttlesOf(catchUpBytesPerSecond: number, moves: Record<number, MoveLi
   return { clock, throttles: new CatchUpThrottles({ clock, catchUpBytesPerSecond, moveLimitOf }) };
 }
 
-test('without bounds everything may go, in messages as large as may be', () => {
+test('without throttles, catch-up is unlimited and uses the largest messages', () => {
   const { throttles } = throttlesOf(0);
   throttles.spend(replica, 2, 100 * mebibyte);
   assert.ok(throttles.isOpen(0) && throttles.isOpenFor(replica, 2, 0));
   assert.equal(throttles.messageBytes(replica, 2, mebibyte), mebibyte);
 });
 
-test('the bound of a move holds for all partitions that it moves and for no other, and may change', () => {
+test("a reassignment's throttle applies to its own partitions only, and can be changed", () => {
   const moves: Record<number, MoveLimit> = {
     2: { key: 'move', bytesPerSecond: mebibyte },
     3: { key: 'move', bytesPerSecond: mebibyte },
@@ -40,7 +40,7 @@ test('the bound of a move holds for all partitions that it moves and for no othe
   assert.equal(throttles.isOpenFor(replica, 3, clock.nowMs), true);
 });
 
-test('the bound for all holds beside that of a move', () => {
+test("the broker-wide throttle applies in addition to a reassignment's throttle", () => {
   const { throttles } = throttlesOf(mebibyte, { 2: { key: 'move', bytesPerSecond: 100 * mebibyte } });
   throttles.spend(replica, 2, mebibyte);
   assert.equal(throttles.isOpen(0), false);

@@ -106,7 +106,7 @@ function replicatorOf(time: Time, follower = { brokerEpoch: 1 }): Replicator {
   } as unknown as ConstructorParameters<typeof Replicator>[0]);
 }
 
-test('thousands of partitions that pause until different moments are looked at together', async () => {
+test('thousands of partitions whose backoffs end at different times are checked together', async () => {
   const time = new Time();
   const replicator = replicatorOf(time);
   for (let partition = 0; partition < 500; partition++) replicator.refresh(replicaOf(partition));
@@ -115,7 +115,7 @@ test('thousands of partitions that pause until different moments are looked at t
   assert.ok(time.fired < 60, `${time.fired} timers in a second`);
 });
 
-test('a follower that has started again does not wait for the refusals of its earlier life', async () => {
+test('a restarted follower does not inherit the backoff of its previous incarnation', async () => {
   const time = new Time();
   const follower = { brokerEpoch: 1 };
   const replicator = replicatorOf(time, follower);
@@ -132,7 +132,7 @@ test('a follower that has started again does not wait for the refusals of its ea
   assert.ok((await messagesAfterChange()) >= 3, 'in a new one they begin with the shortest');
 });
 
-test('a follower that is told to begin its log anew is asked again soon, however long it has waited for that', async () => {
+test('a follower that is told to rebuild its log is probed again soon, however long it has waited', async () => {
   const time = new Time();
   const replicator = replicatorOf(time);
   const replica = replicaOf(0, () => time.nowMs >= 20_000);

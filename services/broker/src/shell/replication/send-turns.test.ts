@@ -14,7 +14,7 @@ function feedOf(move: string, isInSync = false): Feed {
   return { ...waiting, ...lane, isInSync, replica: { move }, progress: { inFlightBytes: 0 } } as unknown as Feed;
 }
 
-test('thousands of partitions that a throttle holds up are not looked at again with each answer', () => {
+test('thousands of throttled partitions are not rescanned on every response', () => {
   let [nowMs, looks] = [0, 0];
   const throttles = new CatchUpThrottles({
     clock: { monotonicMs: () => nowMs, wallMs: () => 0 },
@@ -43,7 +43,7 @@ test('thousands of partitions that a throttle holds up are not looked at again w
   assert.equal(turns.next(nowMs), held[0]);
 });
 
-test('a follower that comes into sync while a throttle holds it up gets its turn at once', () => {
+test('a throttled follower that joins the ISR is served immediately', () => {
   const throttles = new CatchUpThrottles({
     clock: { monotonicMs: () => 0, wallMs: () => 0 },
     catchUpBytesPerSecond: 0,

@@ -155,7 +155,7 @@ function checkChange(command: MetadataCommand, before: PartitionImage, after: Pa
 }
 
 describe('properties of the state machine', () => {
-  test('leaders are in sync and in service, epochs only rise, the ISR grows by its leader alone; P12', () => {
+  test('P12: leaders are in sync and in service, epochs only increase, and only the leader expands the ISR', () => {
     fc.assert(
       fc.property(fc.array(stepArbitrary, { maxLength: 120 }), fc.constantFrom(1, 3, 4), (steps, level) => {
         const machine = Machine.at(level);
@@ -183,7 +183,7 @@ describe('properties of the state machine', () => {
     );
   });
 
-  test('snapshot = replay, byte for byte, wherever the snapshot was made', () => {
+  test('restoring a snapshot from any point gives the same bytes as a replay', () => {
     fc.assert(
       fc.property(fc.array(stepArbitrary, { maxLength: 80 }), fc.nat(80), (steps, cut) => {
         const [whole, restored] = [Machine.at(3), Machine.at(3)];

@@ -22,8 +22,8 @@ function withSpare(topicBrokers: readonly number[], ...spare: readonly number[])
   return machine;
 }
 
-describe('moves of replicas', () => {
-  test('a partition goes on with its old replicas until all new ones are in sync; then the others leave at once', () => {
+describe('reassignments', () => {
+  test('a partition keeps its old replicas until all new ones are in sync, and then drops them immediately', () => {
     const machine = withSpare([1, 2, 3], 4, 5);
     assert.equal(machine.move([4, 5, 3], 'r'), 'ok');
     const { replicas } = machine.partition;
@@ -46,7 +46,7 @@ describe('moves of replicas', () => {
     assert.deepEqual(machine.image.partitionsOfBroker(id(1)), []);
   });
 
-  test('a partition that moves lacks no replica, unless it has fewer in sync than it had or is to have', () => {
+  test('a moving partition is under-replicated only if its ISR is smaller than both its original and target replica sets', () => {
     const machine = withSpare([1, 2, 3], 4, 5);
     machine.move([4, 5]);
     assert.equal(partitionHealth(machine.image).underReplicated, 0);
@@ -56,7 +56,7 @@ describe('moves of replicas', () => {
     assert.equal(partitionHealth(machine.image).underReplicated, 0);
   });
 
-  test('a leader that stays keeps its leadership and its epoch', () => {
+  test('a leader that remains a replica keeps its leadership and its epoch', () => {
     const machine = withSpare([1, 2], 3);
     machine.move([3, 1]);
     const { leaderEpoch } = machine.partition;
@@ -65,7 +65,7 @@ describe('moves of replicas', () => {
     assert.equal(machine.partition.leaderEpoch, leaderEpoch);
   });
 
-  test('another order, and fewer replicas, need no copy: they are there at once', () => {
+  test('reordering or removing replicas needs no copying and completes immediately', () => {
     const machine = Machine.at(2, 1, 2, 3);
     machine.move([3, 2, 1], 'order');
     assert.deepEqual(machine.partition.replicas, [3, 2, 1]);
@@ -76,7 +76,7 @@ describe('moves of replicas', () => {
     assert.equal(machine.partition.move, undefined);
   });
 
-  test('cancelled, what has not moved goes back, with the replicas of before that are in sync', () => {
+  test('cancelling reverts unfinished partitions to their original replicas, and drops the others from the ISR', () => {
     const machine = withSpare([1, 2], 3, 4);
     machine.move([3, 4], 'r');
     machine.changeIsr(1, [1, 2, 3]);
@@ -89,7 +89,7 @@ describe('moves of replicas', () => {
     assert.deepEqual(machine.do({ kind: 'cancel-reassignment', reassignmentId: 'r' }), { cancelled: 0, remaining: 0 });
   });
 
-  test('nothing goes back to replicas of which none has what is committed', () => {
+  test('a partition is not reverted if none of its original replicas has the committed records', () => {
     const machine = withSpare([1], 2, 3);
     machine.move([2, 3], 'r');
     machine.changeIsr(1, [1, 2]);
@@ -102,7 +102,7 @@ describe('moves of replicas', () => {
     assert.equal(progressOf(machine, 'r'), '1+0/1 ended');
   });
 
-  test('what nobody leads goes back, too, if who has everything is there, and is led by nobody still', () => {
+  test('a leaderless partition is reverted if an original replica has every record, and stays leaderless', () => {
     const machine = withSpare([1], 2);
     machine.fence(1);
     assert.equal(machine.move([2], 'r'), 'ok');
@@ -114,7 +114,7 @@ describe('moves of replicas', () => {
     assert.equal(shape(machine.partition), '1: 1');
   });
 
-  test('it does not arrive where nobody could lead; it does when one of them is in service again', () => {
+  test('a reassignment does not complete until a target replica is in service and can lead', () => {
     const machine = withSpare([1], 2);
     machine.move([2], 'r');
     // After a clean restart, a broker stays in the ISR but is fenced.
@@ -135,7 +135,7 @@ describe('moves of replicas', () => {
     assert.equal(shape(other.partition), '3: 3 2');
   });
 
-  test('the partitions of a topic that is deleted count as cancelled', () => {
+  test('the partitions of a deleted topic count as cancelled', () => {
     const machine = withSpare([1, 2], 3);
     machine.move([3, 1], 'r');
     machine.do({ kind: 'delete-topic', topicId: topicId(1) });
@@ -143,7 +143,7 @@ describe('moves of replicas', () => {
     assert.deepEqual(machine.image.movingPartitions(), []);
   });
 
-  test('many partitions move as a whole: one that cannot stops all', () => {
+  test('a reassignment is refused entirely if one of its partitions cannot move', () => {
     const machine = withSpare([1, 2], 3);
     machine.do(topicOn([1, 2], 2));
     const move = (topic: number, targets: readonly number[], sources: readonly number[] = [1, 2]): ReplicaMove => ({
@@ -174,7 +174,7 @@ describe('moves of replicas', () => {
     assert.equal(machine.try({ kind: 'cancel-reassignment', reassignmentId: 'r9' }), 'REASSIGNMENT_NOT_FOUND');
   });
 
-  test('a broker that something moves to cannot be unregistered', () => {
+  test('the target broker of a reassignment cannot be unregistered', () => {
     const machine = withSpare([1, 2], 3);
     machine.move([3, 1], 'r');
     machine.fence(3);
@@ -183,7 +183,7 @@ describe('moves of replicas', () => {
     assert.equal(machine.try({ kind: 'unregister-broker', brokerId: id(3) }), 'ok');
   });
 
-  test('the last 100 that ended are remembered', () => {
+  test('the last 100 finished reassignments are retained', () => {
     const machine = withSpare([1, 2], 3);
     for (let number = 0; number < 105; number++) machine.move(number % 2 === 0 ? [2, 1] : [1, 2], `r${number}`);
     machine.move([3, 1], 'running');
@@ -193,8 +193,8 @@ describe('moves of replicas', () => {
   });
 });
 
-describe('levels of features', () => {
-  test('only rise, as far as every registered broker knows them', () => {
+describe('feature levels', () => {
+  test('only increase, up to the level that every registered broker supports', () => {
     const machine = Machine.at(2);
     machine.register(1, { features: { 'metadata.version': 2 } });
     const set = (level: number): ErrorName | 'ok' =>
@@ -207,7 +207,7 @@ describe('levels of features', () => {
     assert.equal(machine.image.version, version);
   });
 
-  test('a broker that does not know what is in use is not let in', () => {
+  test('a broker that does not support the active level cannot register', () => {
     const machine = Machine.at(2);
     machine.do({ kind: 'set-cluster-id', clusterId: 'c', features: new Map([['metadata.version', 2]]) });
     const register = (level: number): ErrorName | 'ok' =>
@@ -227,7 +227,7 @@ describe('levels of features', () => {
     assert.equal(register(2), 'ok');
   });
 
-  test('the version of the settings is kept from level 2 on, and compared in the log', () => {
+  test('from level 2, the settings version is stored, and is compared when a command is applied', () => {
     const machine = new Machine();
     const alter = (value: string, expectedVersion?: number): ErrorName | 'ok' =>
       machine.try({

@@ -5,8 +5,8 @@ import type { ErrorName, LeaderEpoch, PartitionId } from '@fleetmq/shared';
 import { id, Machine, shape, topicId, topicOn } from '../../testing/machine.ts';
 import { encodeImage } from '../../wire/snapshot.ts';
 
-describe('lives of brokers', () => {
-  test('a registration is fenced, its epoch is its index, and the same one again changes nothing', () => {
+describe('broker incarnations', () => {
+  test('a new registration is fenced, uses its log index as its epoch, and is idempotent', () => {
     const machine = new Machine();
     const epoch = machine.register(1, { incarnation: 'a' });
     assert.equal(epoch, machine.index);
@@ -17,7 +17,7 @@ describe('lives of brokers', () => {
     assert.ok(machine.register(1, { incarnation: 'b' }) > epoch);
   });
 
-  test('fencing moves leaderships in the order of the assignment, and leaves the last in-sync replica', () => {
+  test('fencing moves leadership in assignment order, and keeps the last in-sync replica in the ISR', () => {
     const machine = Machine.with(1, 2, 3);
     assert.equal(shape(machine.partition), '1: 1 2 3');
     machine.fence(1);
@@ -34,7 +34,7 @@ describe('lives of brokers', () => {
     assert.equal(machine.partition.leaderEpoch, 5);
   });
 
-  test('P14: after an unclean stop a broker leaves every ISR that has other members; after a clean one it stays', () => {
+  test('P14: a broker leaves every ISR that has other members after an unclean shutdown, but not after a clean one', () => {
     const unclean = Machine.with(1, 2);
     unclean.register(1);
     assert.equal(shape(unclean.partition), '2: 2');
@@ -48,7 +48,7 @@ describe('lives of brokers', () => {
     assert.equal(shape(alone.partition), '1: 1');
   });
 
-  test('another data folder under the same id: refused while the old one lives, or was the last in sync', () => {
+  test('a new data directory under the same ID is refused while the old broker is alive or is the last in-sync replica', () => {
     const machine = Machine.with(1, 2);
     const other = (broker: number): ErrorName | 'ok' =>
       machine.try({
@@ -71,7 +71,7 @@ describe('lives of brokers', () => {
     assert.equal(machine.try({ kind: 'unregister-broker', brokerId: id(2) }), 'INVALID_REQUEST');
   });
 
-  test('draining hands over what an active in-sync replica can take, and keeps the rest', () => {
+  test('draining transfers the partitions that an active in-sync replica can lead, and keeps the rest', () => {
     const machine = Machine.with(1, 2);
     machine.do(topicOn([1], 2));
     machine.do({ kind: 'drain-broker', ...machine.life(1) });
@@ -84,7 +84,7 @@ describe('lives of brokers', () => {
     assert.equal(machine.image.broker(id(1))?.state, 'active');
   });
 
-  test('commands for another life are refused', () => {
+  test('commands for another incarnation are refused', () => {
     const machine = Machine.with(1, 2);
     const old = machine.life(1);
     machine.register(1);
@@ -98,7 +98,7 @@ describe('lives of brokers', () => {
 });
 
 describe('P10: the ISR changes by compare-and-set', () => {
-  test('refusals', () => {
+  test('invalid changes are refused', () => {
     const machine = Machine.with(1, 2, 3);
     machine.register(4);
     machine.fence(3);
@@ -123,7 +123,7 @@ describe('P10: the ISR changes by compare-and-set', () => {
     assert.equal(machine.changeIsr(1, [1], { partitionEpoch: partitionEpoch + 2 }), 'STALE_EPOCH');
   });
 
-  test('a member under an older registration is refused', () => {
+  test('a member with a stale broker epoch is refused', () => {
     const machine = Machine.with(1, 2);
     const old = machine.life(2);
     machine.register(2);
@@ -163,7 +163,7 @@ describe('P10: the ISR changes by compare-and-set', () => {
 });
 
 describe('topics and settings', () => {
-  test('creation checks name, id, brokers and assignments', () => {
+  test('creation validates the name, ID, brokers and assignments', () => {
     const machine = Machine.with(1, 2);
     assert.equal(machine.try(topicOn([1], 2, 'topic-1')), 'TOPIC_ALREADY_EXISTS');
     assert.equal(machine.try(topicOn([1], 1, 'other')), 'INVALID_REQUEST');
@@ -177,7 +177,7 @@ describe('topics and settings', () => {
     assert.equal(shape(machine.image.partition(topicId(2), 0) as PartitionImage), '1: 1');
   });
 
-  test('a topic grows by compare-and-set, and takes its partitions with it when it goes', () => {
+  test('partitions are added by compare-and-set, and are deleted with their topic', () => {
     const machine = Machine.with(1, 2);
     const grow = (currentCount: number, replicas: readonly number[]): ErrorName | 'ok' =>
       machine.try({ kind: 'add-partitions', topicId: topicId(1), currentCount, assignments: [replicas.map(id)] });
@@ -190,7 +190,7 @@ describe('topics and settings', () => {
     assert.equal(machine.try({ kind: 'delete-topic', topicId: topicId(1) }), 'TOPIC_NOT_FOUND');
   });
 
-  test('equal settings are equal bytes, in whatever order they were set', () => {
+  test('equal settings encode to equal bytes, in whatever order they were set', () => {
     const alter = (machine: Machine, ...names: readonly string[]): void => {
       for (const name of names) {
         machine.do({ kind: 'alter-config', topicId: topicId(1), set: new Map([[name, '1']]), remove: [] });
@@ -205,7 +205,7 @@ describe('topics and settings', () => {
     assert.equal(one.image.version, version);
   });
 
-  test('the cluster is named once; producer ids never come twice', () => {
+  test('the cluster ID is set once, and producer IDs are never reused', () => {
     const machine = Machine.with(1);
     machine.do({ kind: 'set-cluster-id', clusterId: 'one', features: new Map() });
     assert.equal(machine.try({ kind: 'set-cluster-id', clusterId: 'two', features: new Map() }), 'WRONG_CLUSTER');

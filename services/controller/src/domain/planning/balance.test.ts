@@ -27,8 +27,8 @@ function letIn(machine: Machine, number: number): void {
   });
 }
 
-describe('leaderships go back to their preferred replicas', () => {
-  test('once these are in sync and in service', () => {
+describe('leadership returns to the preferred replicas', () => {
+  test('once they are in sync and in service', () => {
     const machine = uneven();
     assert.deepEqual(preferredElections(machine.image), []);
     letIn(machine, 1);
@@ -57,7 +57,7 @@ describe('leaderships go back to their preferred replicas', () => {
     assert.deepEqual(preferredElections(machine.image), []);
   });
 
-  test('of brokers that miss more than their share', () => {
+  test('for brokers whose leader imbalance exceeds the threshold', () => {
     const machine = uneven();
     for (let number = 1; number <= 8; number++) letIn(machine, number);
     assert.equal(preferredElections(machine.image).length, 8);

@@ -28,7 +28,7 @@ const countsOf = (ids: readonly BrokerId[], brokers: readonly BrokerLoad[]): rea
 const spread = (counts: readonly number[]): number => Math.max(...counts) - Math.min(...counts);
 
 describe('placement', () => {
-  test('every partition has distinct brokers, active ones first, and no rack twice before every rack once', () => {
+  test('each partition gets distinct brokers, active ones first, and uses every rack before it reuses one', () => {
     fc.assert(
       fc.property(requests, (request) => {
         const byId = new Map(request.brokers.map((each) => [each.brokerId, each]));
@@ -49,7 +49,7 @@ describe('placement', () => {
     );
   });
 
-  test('without racks replicas differ by one at most, leaders by two', () => {
+  test('without racks, replica counts differ by at most one, and leader counts by at most two', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 9 }),
@@ -70,13 +70,13 @@ describe('placement', () => {
     );
   });
 
-  test('the load of other topics counts', () => {
+  test('the load from other topics is taken into account', () => {
     const brokers = [broker(1, '', { replicaCount: 10, leaderCount: 10 }), broker(2), broker(3)];
     const assignments = placePartitions({ brokers, partitionCount: 4, replicationFactor: 1 });
     assert.deepEqual(countsOf(assignments.flat(), brokers), [0, 2, 2]);
   });
 
-  test('more replicas than brokers are refused', () => {
+  test('a replication factor above the broker count is refused', () => {
     assert.throws(() => placePartitions({ brokers: [broker(1)], partitionCount: 1, replicationFactor: 2 }), {
       code: 'INVALID_REPLICATION_FACTOR',
     });

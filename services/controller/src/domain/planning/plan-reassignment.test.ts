@@ -35,8 +35,8 @@ const carryOut = (machine: Machine, moves: ReturnType<typeof planReassignment>):
   if (moves.length > 0) machine.do({ kind: 'start-reassignment', reassignmentId: `r${machine.index}`, moves });
 };
 
-describe('plans of moves', () => {
-  test('named replicas are taken as they are; what stays as it is is left out', () => {
+describe('reassignment plans', () => {
+  test('explicit replicas are used as given, and unchanged partitions are omitted', () => {
     const { image } = cluster(3, [
       [1, 2],
       [2, 3],
@@ -48,7 +48,7 @@ describe('plans of moves', () => {
     );
   });
 
-  test('refused: nothing, too much, unknown, twice, on its way, more replicas than brokers, fewer than the minimum in sync', () => {
+  test('empty or oversized plans, unknown, duplicate or moving partitions, and too many or too few replicas are refused', () => {
     const machine = cluster(3, [
       [1, 2],
       [2, 3],
@@ -112,7 +112,7 @@ describe('plans of moves', () => {
     assert.deepEqual(planReassignment(balanced.image, wishes), []);
   });
 
-  test('another replication factor: the replicas that are there stay', () => {
+  test('changing the replication factor keeps the existing replicas', () => {
     const { image } = cluster(4, [[2, 3]]);
     const [more] = planReassignment(image, [wish('t0', [], 3)]);
     assert.deepEqual(more?.targetReplicas, [2, 3, 1]);
@@ -120,7 +120,7 @@ describe('plans of moves', () => {
     assert.deepEqual(fewer?.targetReplicas, [2]);
   });
 
-  test('a broker is emptied, if the others have room', () => {
+  test('a broker is emptied if the others can take its replicas', () => {
     const machine = cluster(4, [
       [1, 2, 3],
       [2, 3, 4],
@@ -143,7 +143,7 @@ describe('plans of moves', () => {
     });
   });
 
-  test('a broker that is away is emptied, unless it has the only whole copy of something', () => {
+  test('a broker that is down is emptied, unless it has the only complete copy of a partition', () => {
     const machine = cluster(4, [[1, 2], [1], [1]]);
     const replicasOf = () => planEmptying(machine.image, id(1)).map(({ topic }) => topic);
     assert.deepEqual(replicasOf(), ['t0', 't1', 't2']);
@@ -158,7 +158,7 @@ describe('plans of moves', () => {
     assert.deepEqual(replicasOf(), ['t0']);
   });
 
-  test('a broker that partitions move to is not emptied; those that leave it already are left alone', () => {
+  test("a reassignment's target broker is not emptied, and partitions that are already leaving a broker are skipped", () => {
     const cases = [
       [[1], [2], 'REASSIGNMENT_IN_PROGRESS'],
       [[2, 3], [2, 1], 'REASSIGNMENT_IN_PROGRESS'],
@@ -175,7 +175,7 @@ describe('plans of moves', () => {
     }
   });
 
-  test('P14: a replica that has yet to prove its log does not get the partition alone', () => {
+  test('P14: a replica with an unverified log cannot become the only replica', () => {
     const machine = Machine.at(3, 1, 2);
     for (const broker of [1, 2]) machine.register(broker);
     for (const broker of [1, 2]) machine.unfence(broker);
@@ -186,7 +186,7 @@ describe('plans of moves', () => {
     assert.equal(shape(machine.partition), '2: 2');
   });
 
-  test('whatever it begins with: distinct brokers in service, and a second plan finds nothing to do', () => {
+  test('from any initial state, a plan uses distinct brokers in service, and a second plan is empty', () => {
     const clusters = fc.integer({ min: 2, max: 6 }).chain((brokers) =>
       fc.record({
         brokers: fc.constant(brokers),

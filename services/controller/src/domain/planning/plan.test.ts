@@ -6,7 +6,7 @@ import { id, Machine, topicId, topicOn } from '../../testing/machine.ts';
 import type { CreateTopic } from '../commands.ts';
 import { assertDeletable, defaultPlanLimits, planAlterConfig, planCreateTopic, requireTopicByName } from './plan.ts';
 
-test('P4: min.insync.replicas above the replicas of any partition is refused', () => {
+test("P4: min.insync.replicas above any partition's replica count is refused", () => {
   const machine = Machine.at(2, 1, 2);
   machine.do({ kind: 'add-partitions', topicId: topicId(1), currentCount: 1, assignments: [[1, 2].map(id)] });
   const plan = () =>
@@ -34,7 +34,7 @@ test('commands carry settings as plain numbers, which every release can read', (
   }
 });
 
-test('a cluster that has as many topics or partitions as it may says so at once: trying again helps nobody', () => {
+test("exceeding the cluster's topic or partition limit fails with an error that is not retriable", () => {
   const { image } = Machine.at(2, 1, 2);
   const plan = { name: 'new', partitionCount: 2, replicationFactor: 1, config: new Map(), assignments: [] };
   for (const limits of [{ topicsMax: 1 }, { partitionsMax: 2 }]) {
@@ -43,7 +43,7 @@ test('a cluster that has as many topics or partitions as it may says so at once:
   }
 });
 
-test("a topic of the cluster's own can be deleted once its records are lost with their brokers, and not before", () => {
+test('an internal topic can be deleted only after its records were lost with their brokers', () => {
   const machine = Machine.at(3, 1, 2, 3);
   machine.do({ ...topicOn([1, 2], 2, groupsTopic), internal: true } as CreateTopic);
   const check = (): void => assertDeletable(machine.image, requireTopicByName(machine.image, groupsTopic));

@@ -28,7 +28,7 @@ function sessionsOf(
   } as unknown as BrokerSessionsOptions);
 }
 
-test('P25: the partitions of a disk that has died get other leaders together, not one after the other', async () => {
+test('P25: the partitions on a failed disk get new leaders together, not one at a time', async () => {
   const partitions = 300;
   const machine = Machine.at(3, 1, 2);
   for (let number = 2; number <= partitions; number++) machine.do(topicOn([1, 2], number));
@@ -57,7 +57,7 @@ test('P25: the partitions of a disk that has died get other leaders together, no
   assert.ok(commits <= 10, `${commits} commits, one after the other`);
 });
 
-test('after a power loss of all a heartbeat costs what it tells, however many partitions wait for a leader', async () => {
+test("after a total power loss, a heartbeat's cost depends on its size, not on the number of leaderless partitions", async () => {
   const partitions = 300;
   const machine = Machine.at(3, 1, 2, 3);
   for (let number = 2; number <= partitions; number++) machine.do(topicOn([1, 2, 3], number));
@@ -159,8 +159,8 @@ class Cluster implements Disposable {
 }
 
 for (const takesOver of [true, false]) {
-  const what = takesOver ? 'lets another one lead' : 'fences them if nobody else can lead';
-  test(`P25: a leader that hears no broker any more ${what}`, async () => {
+  const what = takesOver ? 'transfers leadership' : 'fences them if no other controller can lead';
+  test(`P25: a leader that loses contact with all brokers ${what}`, async () => {
     using cluster = new Cluster(takesOver);
     await cluster.pass(3_000, [1, 2, 3]);
     // A single silent broker is fenced.
@@ -171,7 +171,7 @@ for (const takesOver of [true, false]) {
   });
 }
 
-test('P25: a leader that could not hand over tries again when it is cut off again', async () => {
+test('P25: a leader whose leadership transfer failed retries it the next time it is isolated', async () => {
   using cluster = new Cluster(false);
   await cluster.pass(3_000, [1, 2, 3]);
   await cluster.pass(9_000, []);
@@ -181,7 +181,7 @@ test('P25: a leader that could not hand over tries again when it is cut off agai
   assert.equal(cluster.handedOver, 2);
 });
 
-test('P25: a leader that hears a broker which is still starting is not cut off: it fences the others in time', async () => {
+test('P25: a leader that gets heartbeats from a starting broker is not isolated, and fences the others on time', async () => {
   using cluster = new Cluster(true);
   await cluster.pass(3_000, [1, 2, 3]);
   await cluster.pass(9_000, [1, 2]);
@@ -189,7 +189,7 @@ test('P25: a leader that hears a broker which is still starting is not cut off: 
   assert.deepEqual([cluster.fenced, cluster.handedOver], [[3, 1, 2], 0]);
 });
 
-test('P25: a leader that no broker has ever reached lets another one lead, too, and fences them only when it is soon elected again', async () => {
+test('P25: a leader that no broker has ever reached transfers leadership, and fences them only if it is soon re-elected', async () => {
   using cluster = new Cluster(true);
   await cluster.pass(6_000, []);
   assert.deepEqual([cluster.fenced, cluster.handedOver], [[], 1]);
@@ -198,7 +198,7 @@ test('P25: a leader that no broker has ever reached lets another one lead, too, 
   assert.deepEqual([cluster.fenced, cluster.handedOver], [[1, 2, 3], 1]);
 });
 
-test('P25: a leader that is cut off again much later lets another one lead again', async () => {
+test('P25: a leader that is isolated again much later transfers leadership again', async () => {
   using cluster = new Cluster(true);
   await cluster.pass(40_000, []);
   cluster.elect();
@@ -206,7 +206,7 @@ test('P25: a leader that is cut off again much later lets another one lead again
   assert.deepEqual([cluster.fenced, cluster.handedOver], [[], 2]);
 });
 
-test('P14: a process with a copy of the data folder does not take the place of a broker that is heard', async () => {
+test('P14: a process with a copy of the data directory cannot replace a live broker', async () => {
   using cluster = new Cluster(true);
   await cluster.pass(3_000, [1, 2, 3]);
   const before = cluster.machine.life(1);

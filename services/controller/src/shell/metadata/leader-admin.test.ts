@@ -5,7 +5,7 @@ import type { MetadataCommand } from '../../domain/commands.ts';
 import { id, Machine } from '../../testing/machine.ts';
 import { LeaderAdmin, type LeaderAdminOptions } from './leader-admin.ts';
 
-test('P14: nobody can be made leader whose log is not proven yet', async () => {
+test('P14: a replica with an unverified log cannot be made leader', async () => {
   const machine = Machine.at(3, 1, 2);
   // All brokers have lost power. Only broker 2 is in sync, and it has not reported its log end.
   for (const broker of [1, 2]) machine.register(broker);

@@ -104,7 +104,7 @@ describe('the metadata feed', { timeout: 20_000 }, () => {
     assert.equal(shape(await next(watch)), '9 1');
   });
 
-  test('a snapshot comes in parts, all of one moment, and changes as they are', async () => {
+  test('a snapshot is sent in parts from a single version, and later changes follow as events', async () => {
     const fixture = new Fixture();
     for (let number = 1; number <= 12; number++) fixture.apply(number, topicWith(number, number % 5));
     const watch = fixture.watch(0);
@@ -122,7 +122,7 @@ describe('the metadata feed', { timeout: 20_000 }, () => {
     assert.deepEqual(news.events.map(eventFromProto), more);
   });
 
-  test('a watcher that comes back goes on where it was, if the history reaches', async () => {
+  test('a watcher that reconnects resumes from its version if the history still covers it', async () => {
     const fixture = new Fixture();
     for (let version = 1; version <= 8; version++) fixture.change(version);
     const watch = fixture.watch(6);
@@ -143,7 +143,7 @@ describe('the metadata feed', { timeout: 20_000 }, () => {
     assert.equal(fixture.feed.watchers, 0);
   });
 
-  test('an installed snapshot ends the history: watchers begin again', async () => {
+  test('installing a snapshot clears the history, and watchers start over', async () => {
     const fixture = new Fixture();
     for (let version = 1; version <= 3; version++) fixture.change(version);
     const watch = fixture.watch(3);
@@ -154,7 +154,7 @@ describe('the metadata feed', { timeout: 20_000 }, () => {
     assert.equal(shape(await next(fixture.watch(3))), '50 snapshot 0');
   });
 
-  test('versions never go back: a node that is behind waits, then sends the watcher away', async () => {
+  test('versions never decrease: a lagging node waits, and then rejects the watcher', async () => {
     const fixture = new Fixture();
     fixture.change(1);
     await assert.rejects(fixture.watch(2).next(), hasCode('NOT_AVAILABLE'));
@@ -166,7 +166,7 @@ describe('the metadata feed', { timeout: 20_000 }, () => {
     assert.equal(shape(await first), '2 0');
   });
 
-  test('a controller that was removed, or waits to be added, sends watchers on at once', async () => {
+  test('a controller that was removed, or has not been added yet, rejects watchers immediately', async () => {
     let isMember = true;
     const fixture = new Fixture({ heartbeatMs: 5, patienceMs: 3_600_000, isMember: () => isMember });
     fixture.change(1);
@@ -181,7 +181,7 @@ describe('the metadata feed', { timeout: 20_000 }, () => {
     assert.equal(shape(await next(fixture.watch(0))), '1 snapshot 0');
   });
 
-  test('heartbeats come while a leader is known, and a new leader is told at once', async () => {
+  test('heartbeats are sent while a leader is known, and a new leader is announced immediately', async () => {
     const fixture = new Fixture({ heartbeatMs: 5 });
     fixture.change(1);
     const watch = fixture.watch(1);
@@ -202,7 +202,7 @@ describe('the metadata feed', { timeout: 20_000 }, () => {
     assert.equal((await told).leaderId, 3);
   });
 
-  test('watches are bounded, and end with their signal', async () => {
+  test('the number of watches is limited, and a watch ends when its signal aborts', async () => {
     const fixture = new Fixture();
     fixture.change(1);
     const watches = [1, 1, 1].map((version) => fixture.watch(version));

@@ -118,7 +118,7 @@ test('an open cluster gets no keys, and an empty password is refused', async () 
   );
 });
 
-test('below metadata.version 6 the leader says once why nobody can log in', async () => {
+test('below metadata.version 6, the leader logs once why logins are unavailable', async () => {
   const { leader, tick } = start({ level: 5 });
   await tick();
   await tick();

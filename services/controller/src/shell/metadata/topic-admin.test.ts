@@ -77,13 +77,13 @@ const refused: readonly (readonly [string, string, (topics: TopicAdmin) => Promi
   ['a creation', 'TOPIC_ALREADY_EXISTS', (topics) => topics.create(creation('topic-1'), call)],
   ['a deletion', 'TOPIC_NOT_FOUND', (topics) => topics.delete({ name: 'absent', topicId: undefined }, call.signal)],
   [
-    'a deletion by id',
+    'a deletion by ID',
     'TOPIC_NOT_FOUND',
     (topics) => topics.delete({ name: 'topic-1', topicId: 'other' }, call.signal),
   ],
   ['settings', 'TOPIC_NOT_FOUND', (topics) => topics.alterTopicConfig({ name: 'absent', ...noChange }, call)],
   ['more partitions', 'TOPIC_NOT_FOUND', (topics) => topics.addPartitions(growth('absent', 2), call)],
-  ['as many partitions', 'INVALID_REQUEST', (topics) => topics.addPartitions(growth('topic-1', 1), call)],
+  ['an unchanged partition count', 'INVALID_REQUEST', (topics) => topics.addPartitions(growth('topic-1', 1), call)],
 ];
 const noChange = { set: new Map<string, string>(), remove: [] };
 const growth = (name: string, totalCount: number) => ({ name, totalCount, assignments: [] });
@@ -96,7 +96,7 @@ const creation = (name: string, requestId = '') => ({
   assignments: [],
 });
 
-describe('refusals of topics', () => {
+describe('refused topic requests', () => {
   for (const [what, code, ask] of refused) {
     test(`${what}: refused once a quorum has confirmed the metadata`, async () => {
       const fixture = new Fixture();
@@ -107,7 +107,7 @@ describe('refusals of topics', () => {
       assert.equal(fixture.proposed, 0);
     });
 
-    test(`${what}: a leader that was deposed does not refuse it by what it knew`, async () => {
+    test(`${what}: a deposed leader does not refuse it based on stale metadata`, async () => {
       const fixture = new Fixture();
       const asked = ask(fixture.topics);
       fixture.depose();
@@ -115,7 +115,7 @@ describe('refusals of topics', () => {
     });
   }
 
-  test('what is not refused waits for no confirmation, and what a confirmed image allows is done', async () => {
+  test('a valid request does not wait for confirmation, and one that the confirmed metadata allows is proposed', async () => {
     const fixture = new Fixture();
     const done = fixture.topics.delete({ name: 'topic-1', topicId: undefined }, call.signal);
     const late = fixture.topics.delete({ name: 'late', topicId: undefined }, call.signal);
@@ -130,7 +130,7 @@ describe('refusals of topics', () => {
   });
 });
 
-test("the cluster's own topics are not deleted, and get no partitions", async () => {
+test('internal topics cannot be deleted or given more partitions', async () => {
   const fixture = new Fixture();
   const { topics, machine } = fixture;
   machine.do({ ...topicOn([1], 2, groupsTopic), internal: true } as CreateTopic);
@@ -145,7 +145,7 @@ test("the cluster's own topics are not deleted, and get no partitions", async ()
   assert.equal(fixture.proposed, 0);
 });
 
-test("a dry run on the cluster's settings answers what they would be, and changes nothing", async () => {
+test('a dry run of a cluster settings change returns the resulting settings and changes nothing', async () => {
   const fixture = new Fixture();
   const { topics, machine } = fixture;
   const set = new Map([['retention.ms', '60000']]);
@@ -155,11 +155,11 @@ test("a dry run on the cluster's settings answers what they would be, and change
   assert.deepEqual([machine.image.cluster.config.size, fixture.proposed], [0, 0]);
 });
 
-describe('a creation that is repeated because its answer was lost', () => {
+describe('a topic creation that is retried after a lost response', () => {
   // The IDs of this machine's topics start with this prefix.
   const requestId = '0'.repeat(16);
 
-  test('is answered with the topic that it has made, by who sees it at once and by who finds it in the log', async () => {
+  test('returns the topic that it created, whether the duplicate is detected before or after the proposal', async () => {
     const fixture = new Fixture();
     const seen = fixture.topics.create(creation('topic-1', requestId), call);
     fixture.confirm();
@@ -173,7 +173,7 @@ describe('a creation that is repeated because its answer was lost', () => {
     assert.equal((await found).topic.name, 'late');
   });
 
-  test("is refused where the topic is somebody else's, and without a name of its own", async () => {
+  test('is refused if another request created the topic, or if it has no request ID', async () => {
     const fixture = new Fixture();
     for (const other of ['', 'f'.repeat(16)]) {
       const asked = fixture.topics.create(creation('topic-1', other), call);

@@ -4,7 +4,7 @@ import { DomainError, seededRandom, silentLogger, type Term } from '@fleetmq/sha
 import { LeadershipState } from '../raft/leadership.ts';
 import { ClusterName } from './cluster-name.ts';
 
-test('a leader that could not name the cluster tries again when somebody asks for the name', async () => {
+test('a leader that failed to set the cluster ID retries when the ID is requested', async () => {
   const term = 2 as Term;
   const leadership = new LeadershipState(new Map(), { role: 'StateLeader', leaderId: 1, term });
   let clusterId = '';

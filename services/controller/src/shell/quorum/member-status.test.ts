@@ -39,7 +39,7 @@ async function statusAfter(news: Readonly<Record<number, QuorumNews>>): Promise<
   return memberStatus.state;
 }
 
-test('a silent learner believes a member that no longer counts it, whoever else still does', async () => {
+test('an idle learner trusts a member that reports its removal, even if others still list it', async () => {
   const removedBefore = { appliedIndex: 34, memberIds: [2, 3, 4] };
   const member = { appliedIndex: 80, memberIds: [2, 3] };
   assert.equal(await statusAfter({ 1: removedBefore, 2: member }), 'removed');
@@ -48,7 +48,7 @@ test('a silent learner believes a member that no longer counts it, whoever else 
   assert.equal(await statusAfter({}), 'member');
 });
 
-test('nobody who knows less, or waits to be added itself, is believed', async () => {
+test('a member that has older state, or has not been added yet, is not trusted', async () => {
   const lagging = { appliedIndex: 25, memberIds: [1, 2, 3] };
   const joining = { appliedIndex: 26, memberIds: [] };
   assert.equal(await statusAfter({ 1: lagging, 2: joining }), 'member');

@@ -58,7 +58,7 @@ const hasCode = (code: string) => (error: unknown) => error instanceof DomainErr
 const ok = { events: [], result: undefined } as const;
 
 describe('proposals', () => {
-  test('a command enters the log only from its feature level on', async () => {
+  test('a command is appended only once its feature level is active', async () => {
     const brokerId = 1 as BrokerId;
     const partition = { topicId: 'a'.repeat(32) as TopicId, partition: 0 as PartitionId };
     const failure = { ...partition, brokerId, brokerEpoch: 1 as BrokerEpoch, needsNewEpoch: false };
@@ -88,7 +88,7 @@ describe('proposals', () => {
     }
   });
 
-  test('followers name the leader; a leader that has not applied its term asks to wait', async () => {
+  test('followers redirect to the leader, and a leader that has not applied its term asks for a retry', async () => {
     const fixture = new Fixture();
     await assert.rejects(fixture.proposals.propose(command), (error) => {
       return hasCode('NOT_LEADER')(error) && (error as DomainError).leaderHint === '2@10.0.0.2:7621';
@@ -103,7 +103,7 @@ describe('proposals', () => {
     assert.equal(await proposed, undefined);
   });
 
-  test('the state machine refuses: its error; another entry at the place: dropped for certain', async () => {
+  test("a refused command returns the state machine's error, and an overwritten one is reported as dropped", async () => {
     const fixture = new Fixture();
     fixture.lead();
     const refused = fixture.proposals.propose(command);
@@ -115,7 +115,7 @@ describe('proposals', () => {
     await assert.rejects(replaced, hasCode('PROPOSAL_DROPPED'));
   });
 
-  test('P5: when the leadership, the time or the caller ends first, the outcome is unknown', async () => {
+  test('P5: the outcome is unknown after a loss of leadership, a timeout or a cancellation', async () => {
     const fixture = new Fixture();
     fixture.lead();
     const lost = fixture.proposals.propose(command);
@@ -131,7 +131,7 @@ describe('proposals', () => {
     await assert.rejects(abandoned, hasCode('TIMEOUT'));
   });
 
-  test('bounded in number and size; refused when the core or the disk refuses', async () => {
+  test('are limited in number and size, and fail if the Raft core or the disk refuses them', async () => {
     const fixture = new Fixture();
     fixture.lead();
     const waiting = [fixture.proposals.propose(command), fixture.proposals.propose(command)];
@@ -146,7 +146,7 @@ describe('proposals', () => {
     await assert.rejects(fixture.proposals.propose(command), hasCode('DISK_FULL'));
   });
 
-  test('commands of operators and those that brokers need do not take each other the room', async () => {
+  test('operator commands and broker commands do not crowd each other out', async () => {
     const fence: FenceBroker = { kind: 'fence-broker', brokerId: 1 as BrokerId, brokerEpoch: 1 as BrokerEpoch };
     for (const [storm, other] of [
       [command, fence],

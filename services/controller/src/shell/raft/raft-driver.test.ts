@@ -62,7 +62,7 @@ async function openDriver(
 }
 
 describe('the Raft driver', () => {
-  test('a change of members is known to be committed after a crash at the moment when it takes effect', async () => {
+  test('a membership change is known to be committed after a crash just as it takes effect', async () => {
     const disk = new MemoryDisk();
     await using opened = await openDriver(disk, [1]);
     const { driver, stateMachine } = opened;
@@ -87,7 +87,7 @@ describe('the Raft driver', () => {
     await recovered.close();
   });
 
-  test('who is quiet votes, although it heard of a leader, and asks for no vote itself', async () => {
+  test('a quiet node grants votes despite a recent leader heartbeat, and does not campaign', async () => {
     await using opened = await openDriver(new MemoryDisk(), [1, 2]);
     const { driver, sent } = opened;
     const term = 5 as Term;
@@ -102,7 +102,7 @@ describe('the Raft driver', () => {
     assert.ok(sent.every(({ type }) => type !== 'MsgPreVote' && type !== 'MsgVote'));
   });
 
-  test('who is quiet and is handed the lead all the same does not sit on it in silence', async () => {
+  test('a quiet node that is given leadership anyway sends heartbeats', async () => {
     await using opened = await openDriver(new MemoryDisk(), [1, 2]);
     const { driver, sent } = opened;
     driver.start();
@@ -113,7 +113,7 @@ describe('the Raft driver', () => {
     await waitFor('a heartbeat', () => sent.some(({ type }) => type === 'MsgHeartbeat'));
   });
 
-  test('a new term is not told before it is durable', async () => {
+  test('a new term is not sent before it is durable', async () => {
     const disk = Promise.withResolvers<void>();
     await using opened = await openDriver(new MemoryDisk(), [1, 2], (point) =>
       point === 'before-persist' ? disk.promise : undefined,

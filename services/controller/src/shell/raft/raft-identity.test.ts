@@ -64,7 +64,7 @@ async function verdicts(identity: RaftIdentity, message: RaftEnvelope): Promise<
   return results.map((each) => (each === 'UNAUTHORIZED' ? 'no' : each)).join(' ');
 }
 
-describe('identity of controllers', () => {
+describe('controller identity', () => {
   const removed = withoutMember(agreed, 3);
   const renewed = withMember(removed, member(3, 'new'), true);
   const joiner = { members: new Set<number>(), membership: () => noMembership, clusterId: () => '' };
@@ -72,35 +72,45 @@ describe('identity of controllers', () => {
     // The verdicts are for a response, a leader's message, a candidate that is ahead and one that is not.
     ['a member', {}, envelope(2), 'ok ok ok ok'],
     ['a member with a wiped disk', {}, envelope(2, { senderDiskId: 'x' }), 'no ok no no'],
-    ['nobody that is known', {}, envelope(9), 'no ok ok no'],
-    ['nobody that is known, of no cluster', {}, envelope(9, { clusterId: '' }), 'no no no no'],
-    ['somebody named in the log', { unapplied: () => [members(member(9))] }, envelope(9), 'ok ok ok ok'],
-    ['another disk than the log names', { unapplied: () => [members(member(9, 'y'))] }, envelope(9), 'no ok ok no'],
+    ['an unknown node', {}, envelope(9), 'no ok ok no'],
+    ['an unknown node without a cluster ID', {}, envelope(9, { clusterId: '' }), 'no no no no'],
+    ['a node listed in the log', { unapplied: () => [members(member(9))] }, envelope(9), 'ok ok ok ok'],
     [
-      'a wiped disk, to a first voter that finds the old one in its log after a restart',
+      'a different disk from the one in the log',
+      { unapplied: () => [members(member(9, 'y'))] },
+      envelope(9),
+      'no ok ok no',
+    ],
+    [
+      'a wiped disk, calling a restarted initial voter whose log has the old disk',
       { membership: () => noMembership, unapplied: () => [agreed] },
       envelope(2, { senderDiskId: 'x' }),
       'no ok no no',
     ],
-    ['a removed one', { membership: () => removed }, envelope(3), 'no no no no'],
-    ['a removed one, renewed', { membership: () => renewed }, envelope(3, { senderDiskId: 'new' }), 'ok ok ok ok'],
+    ['a removed member', { membership: () => removed }, envelope(3), 'no no no no'],
+    [
+      'a removed member with a new disk',
+      { membership: () => renewed },
+      envelope(3, { senderDiskId: 'new' }),
+      'ok ok ok ok',
+    ],
     ['its old disk', { membership: () => renewed }, envelope(3), 'no no no no'],
     ['this node itself', {}, envelope(1), 'no no no no'],
-    ['anybody, to one that waits to be added', joiner, envelope(2), 'no ok ok no'],
+    ['any node, calling one that is waiting to be added', joiner, envelope(2), 'no ok ok no'],
     [
-      'somebody who does not know the disk of the one that waits to be added',
+      'a node that does not know the disk of a target that is waiting to be added',
       joiner,
       envelope(2, { targetDiskId: '' }),
       'WRONG_TARGET WRONG_TARGET WRONG_TARGET WRONG_TARGET',
     ],
-    ['somebody who does not know the disk of a member', {}, envelope(2, { targetDiskId: '' }), 'ok ok ok ok'],
+    ["a node that does not know a member's disk", {}, envelope(2, { targetDiskId: '' }), 'ok ok ok ok'],
   ];
   for (const [name, options, message, expected] of table) {
     test(`${name}: ${expected}`, async () =>
       assert.equal(await verdicts(await identityWith(options), message), expected));
   }
 
-  test('another cluster, another target, another disk of the target', async () => {
+  test('a wrong cluster, target or target disk is refused', async () => {
     const identity = await identityWith();
     await assert.rejects(identity.check(envelope(2, { clusterId: 'd' })), { code: 'WRONG_CLUSTER' });
     await assert.rejects(identity.check(envelope(2, { targetId: 3 })), { code: 'WRONG_TARGET' });
@@ -111,7 +121,7 @@ describe('identity of controllers', () => {
     await assert.rejects(identity.check(undefined), { code: 'INVALID_REQUEST' });
   });
 
-  test('a first voter keeps the disk that it first spoke from, also over a restart, until one is agreed on', async () => {
+  test('an initial voter is pinned to the first disk that it used, even across a restart, until a disk is committed', async () => {
     const disk = new MemoryDisk();
     let membership = noMembership;
     const options = { disk, membership: () => membership };
@@ -129,7 +139,7 @@ describe('identity of controllers', () => {
     assert.deepEqual([again.envelopeFor(2).targetDiskId, again.envelopeFor(9).targetDiskId], ['wiped', '']);
   });
 
-  test('a node that is behind answers a leader that has come back with another disk, so that it can catch up', async () => {
+  test('a lagging node responds to a leader that has rejoined with a new disk, so that it can catch up', async () => {
     const renewed = withMember(withoutMember(agreed, 2), member(2, 'new'), true);
     const leading = await identityWith({ controllerId: 2, diskId: 'new', membership: () => renewed });
     const lagging = await identityWith();
@@ -139,7 +149,7 @@ describe('identity of controllers', () => {
     await assert.rejects(leading.check(lagging.envelopeFor(2)), { code: 'WRONG_TARGET' });
   });
 
-  test('P20: a flipped bit in the file with the disks is found', async () => {
+  test('P20: a flipped bit in the file of disk IDs is detected', async () => {
     const disk = new MemoryDisk();
     const options = { disk, membership: () => noMembership };
     await (await identityWith(options)).check(envelope(2));
@@ -154,7 +164,7 @@ describe('identity of controllers', () => {
     }
   });
 
-  test('only who was removed is told so', async () => {
+  test('only a removed member is told that it was removed', async () => {
     const identity = await identityWith({ membership: () => removed });
     assert.equal(identity.isRetired(envelope(3)), true);
     assert.equal(identity.isRetired(envelope(3, { senderDiskId: 'x' })), false);

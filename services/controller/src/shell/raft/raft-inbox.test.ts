@@ -17,8 +17,8 @@ function answer(type: Message['type'], to: number, index = 0): Message {
   return createMessage(type, { from: 1, to, term, index: index as LogIndex });
 }
 
-describe('the inbox of Raft calls', () => {
-  test('the core answers calls in order, per sender and kind', async () => {
+describe('the Raft inbox', () => {
+  test('the core responds to calls in order, per sender and kind', async () => {
     const inbox = create();
     const append = (from: number) => inbox.ask(createMessage('MsgApp', { from, to: 1, term }), { signal });
     const [first, second, other] = [append(2), append(2), append(3)];
@@ -33,14 +33,14 @@ describe('the inbox of Raft calls', () => {
     inbox.answer(answer('MsgAppResp', 2, 7));
   });
 
-  test('an old leader learns of the newer term by the answer to its heartbeat', async () => {
+  test('an old leader learns of the newer term from its heartbeat response', async () => {
     const inbox = create();
     const heartbeat = inbox.ask(createMessage('MsgHeartbeat', { from: 2, to: 1, term }), { signal });
     inbox.answer(answer('MsgAppResp', 2));
     assert.equal((await heartbeat).type, 'MsgAppResp');
   });
 
-  test('no answer, a refusal, too many calls: each ends', async () => {
+  test('a call ends if it gets no response, is refused or exceeds the limit', async () => {
     const silent = create(() => undefined, 5);
     const vote = createMessage('MsgVote', { from: 2, to: 1, term });
     await assert.rejects(silent.ask(vote, { signal }), hasCode('PROPOSAL_DROPPED'));

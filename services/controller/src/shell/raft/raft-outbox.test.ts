@@ -54,15 +54,15 @@ function create(calls: Calls, { patienceMs = 60_000, callsMax = 8 } = {}): RaftO
   return new RaftOutbox({ call: calls.call, timers: nodeTimers, patienceMs, callsMax });
 }
 
-describe('joining messages', () => {
-  test('appends that follow each other become one, with the younger commit index', () => {
+describe('merging messages', () => {
+  test('consecutive appends are merged, with the newer commit index', () => {
     const joined = joinMessages(append(3, 2, { commit: 1 }), append(5, 1, { commit: 4 }));
     assert.deepEqual(joined, append(3, 3, { commit: 4 }));
     assert.deepEqual(joinMessages(append(5, 0), append(5, 2)), append(5, 2));
     assert.deepEqual(joinMessages(append(5, 2), append(7, 0, { commit: 6 })), append(5, 2, { commit: 6 }));
   });
 
-  test('what does not follow, is of another term or kind, or too large, stays apart', () => {
+  test('messages are not merged if they are not consecutive, differ in term or kind, or are too large', () => {
     assert.equal(joinMessages(append(3, 2), append(4, 1)), undefined);
     assert.equal(joinMessages(append(3, 2), append(3, 2)), undefined);
     assert.equal(joinMessages(append(3, 2), append(5, 1, { term: 2 })), undefined);
@@ -70,14 +70,14 @@ describe('joining messages', () => {
     assert.equal(joinMessages(append(3, 1, { bytes: 700_000 }), append(4, 1, { bytes: 700_000 })), undefined);
   });
 
-  test('a younger heartbeat says all that an older one said', () => {
+  test('a newer heartbeat supersedes an older one', () => {
     assert.equal(joinMessages(heartbeat(1), heartbeat(7))?.readSequence, 7);
     assert.equal(joinMessages(heartbeat(1), heartbeat(7, 2)), undefined);
   });
 });
 
-describe('the outbox of Raft messages', () => {
-  test('what comes while calls are under way leaves as one', async () => {
+describe('the Raft outbox', () => {
+  test('messages that are queued while calls are in flight are sent as one', async () => {
     const calls = new Calls();
     using stack = new DisposableStack();
     const outbox = create(calls);
@@ -98,7 +98,7 @@ describe('the outbox of Raft messages', () => {
     assert.equal(calls.open, 0);
   });
 
-  test('a call without an answer holds up the next one for a while only', async () => {
+  test('a call without a response delays the next one only briefly', async () => {
     const calls = new Calls();
     const outbox = create(calls, { patienceMs: 5, callsMax: 4 });
     for (let sequence = 1; sequence <= 3; sequence++) outbox.send(heartbeat(sequence));
@@ -109,7 +109,7 @@ describe('the outbox of Raft messages', () => {
     while (calls.open > 0) await calls.end();
   });
 
-  test('is bounded, and drops what waits when it is closed', async () => {
+  test('is bounded, and drops queued messages when it is closed', async () => {
     const calls = new Calls();
     const outbox = create(calls);
     const sent = Array.from({ length: 40 }, () => outbox.send(append(3, 1)));
@@ -120,7 +120,7 @@ describe('the outbox of Raft messages', () => {
     assert.equal(calls.sent.length, 2);
   });
 
-  test('whatever joins, the entries arrive whole and in order', async () => {
+  test('entries arrive intact and in order, however messages are merged', async () => {
     const steps = fc.array(fc.oneof(fc.nat(3), fc.constant('end' as const)), { maxLength: 60 });
     await fc.assert(
       fc.asyncProperty(steps, async (history) => {

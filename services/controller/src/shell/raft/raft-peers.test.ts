@@ -11,7 +11,7 @@ import { MemoryDisk } from '../../testing/memory-disk.ts';
 import { RaftIdentity } from './raft-identity.ts';
 import { RaftPeers } from './raft-peers.ts';
 
-test('who was removed is sent nothing any more, since another disk may be in its place', async () => {
+test('nothing is sent to a removed member, because a node with another disk may have replaced it', async () => {
   const member = (controllerId: number) => ({ controllerId, host: 'c', port: 1, diskId: `disk-${controllerId}` });
   let membership = withMember(withMember(noMembership, member(1), false), member(2), false);
   const asked: string[] = [];

@@ -40,7 +40,7 @@ async function tickOften(maker: SnapshotMaker): Promise<void> {
   }
 }
 
-test('a snapshot that cannot be written is tried again after a pause, not at once', async () => {
+test('a failed snapshot write is retried after a delay', async () => {
   const time = new HandClock();
   let tries = 0;
   const maker = makerOf(time, 10, async () => {
@@ -56,7 +56,7 @@ test('a snapshot that cannot be written is tried again after a pause, not at onc
   assert.equal(time.timerCount, 0);
 });
 
-test('few commands that are large make a snapshot due, too, and do not stay in the log', async () => {
+test('a few large commands also trigger a snapshot, and are compacted out of the log', async () => {
   const time = new HandClock();
   const kept: number[] = [];
   let isFull = true;

@@ -105,8 +105,8 @@ function breakAt(position: number, call: number): Link['onPart'] {
 const positions = (from: number, to = 10_500): number[] =>
   Array.from({ length: Math.ceil((to - from) / chunkBytes) }, (_, index) => from + index * chunkBytes);
 
-describe('snapshots on their way', () => {
-  test('arrive whole, in chunks', async () => {
+describe('snapshot transfers', () => {
+  test('deliver the snapshot intact, in chunks', async () => {
     const link = new Link();
     const message = snapshotOf(40);
     await link.send(message);
@@ -115,7 +115,7 @@ describe('snapshots on their way', () => {
     assert.deepEqual(link.reports, ['2 finished']);
   });
 
-  test('go on where they broke off, again and again', async () => {
+  test('resume after each interruption', async () => {
     const link = new Link();
     link.onPart = breakAt(4_000, 1);
     await link.send(snapshotOf(40));
@@ -128,7 +128,7 @@ describe('snapshots on their way', () => {
     assert.deepEqual(link.reports, ['2 failed', '2 failed', '2 finished']);
   });
 
-  test('one whose last chunk has come, and then the link broke, arrives with the next attempt', async () => {
+  test('complete on the next attempt if the connection broke after the last chunk', async () => {
     const link = new Link();
     link.onEnd = (call) => {
       if (call === 1) throw new DomainError('NOT_AVAILABLE', 'the link breaks');
@@ -139,7 +139,7 @@ describe('snapshots on their way', () => {
     assert.deepEqual(link.reports, ['2 failed', '2 finished']);
   });
 
-  test('another snapshot begins anew, and so does one whose receiver has forgotten it', async () => {
+  test('restart for a different snapshot, or if the receiver has lost its progress', async () => {
     const link = new Link();
     link.onPart = breakAt(4_000, 1);
     await link.send(snapshotOf(40));
@@ -159,7 +159,7 @@ describe('snapshots on their way', () => {
     );
   });
 
-  test('a damaged chunk is refused, and what came before it is kept', async () => {
+  test('a corrupt chunk is refused, and the earlier chunks are kept', async () => {
     const link = new Link();
     link.onPart = (part, call) => {
       if (call > 1 || part.part.case !== 'chunk' || part.part.value.position !== 3_000n) return part;
@@ -173,7 +173,7 @@ describe('snapshots on their way', () => {
     assert.deepEqual(link.installed[0]?.snapshot, snapshotOf(40).snapshot);
   });
 
-  test('one that takes no chunks is given up; J25: a newer snapshot takes the place of one under way', async () => {
+  test('J25: a newer snapshot replaces one in flight, and a receiver that accepts no chunks is abandoned', async () => {
     const stalled = new Link({ stallTimeoutMs: 20 });
     stalled.onPart = () => new Promise(() => undefined);
     await stalled.send(snapshotOf(40));
@@ -196,13 +196,13 @@ describe('snapshots on their way', () => {
     assert.deepEqual(link.reports, ['2 finished']);
   });
 
-  test('one that is larger than its receiver allows is refused', async () => {
+  test("a snapshot over the receiver's size limit is refused", async () => {
     const link = new Link();
     await link.send(snapshotOf(40, 20_001));
     assert.deepEqual([link.installed, link.reports], [[], ['2 failed']]);
   });
 
-  test('a stop ends it without a word to the core', async () => {
+  test('stopping ends a transfer without notifying the core', async () => {
     const link = new Link();
     const stopping = new AbortController();
     link.onPart = (part) => {

@@ -4,7 +4,7 @@ import { silentLogger } from '@fleetmq/shared';
 import { nodeTimers } from '@fleetmq/shared/runtime';
 import { DiskReserve } from './disk-reserve.ts';
 
-test('below the reserve commands are refused and the leadership is handed over, now and then again, until there is room', async () => {
+test('below the disk reserve, commands are refused and leadership transfer is retried periodically until space is freed', async () => {
   let freeBytes = 2_000;
   let handOvers = 0;
   using reserve = new DiskReserve({

@@ -4,7 +4,7 @@ import { MemoryDisk } from '../../testing/memory-disk.ts';
 import { contentOf, entry, openStorage, snapshotAt, write } from '../../testing/raft-storage.ts';
 import type { DiskRaftStorage } from './raft-storage.ts';
 
-describe('snapshots beside the log', () => {
+describe('snapshots concurrent with log writes', () => {
   /** Atomic writes wait until the test releases them. */
   class SlowDisk extends MemoryDisk {
     readonly held: (() => void)[] = [];
@@ -24,7 +24,7 @@ describe('snapshots beside the log', () => {
     return { disk, storage };
   }
 
-  test('entries do not wait for the file of a snapshot', async () => {
+  test('appends do not wait for a snapshot file', async () => {
     const { disk, storage } = await storageWithLog();
     const saving = storage.saveSnapshot(snapshotAt(15, 1), 5);
     await storage.persist(write({ entries: [entry(21, 1)] }));
@@ -37,7 +37,7 @@ describe('snapshots beside the log', () => {
     assert.match(contentOf(await openStorage(new MemoryDisk(disk.files))), /21\/1/);
   });
 
-  test('one that has no room is not begun: what is left is for entries and votes', async () => {
+  test('a snapshot that would not fit is not started, which leaves the space for entries and votes', async () => {
     const { disk, storage } = await storageWithLog();
     disk.isSlow = false;
     disk.freeBytes = async () => 1024 * 1024;
@@ -46,7 +46,7 @@ describe('snapshots beside the log', () => {
     assert.match(contentOf(await openStorage(new MemoryDisk(disk.files))), /snapshot 1.* 21\/1/);
   });
 
-  test('one that the leader sends meanwhile wins, whichever file is there first', async () => {
+  test('a concurrent snapshot from the leader wins, whichever file is written first', async () => {
     for (const ownIsFirst of [true, false]) {
       const { disk, storage } = await storageWithLog();
       const own = storage.saveSnapshot(snapshotAt(15, 1), 5);

@@ -35,7 +35,7 @@ async function runScript(): Promise<{ journal: readonly DiskStep[]; contents: re
 }
 
 describe('Raft storage', () => {
-  test('what was persisted is there after a restart', async () => {
+  test('persisted state survives a restart', async () => {
     const { journal, contents } = await runScript();
     const reopened = await openStorage(new MemoryDisk(filesAfter(journal)));
     assert.equal(contentOf(reopened), contents.at(-1));
@@ -43,7 +43,7 @@ describe('Raft storage', () => {
     assert.deepEqual(reopened.entries(21 as LogIndex, 23 as LogIndex, 1e6), [entry(21, 6), entry(22, 6)]);
   });
 
-  test('P24: a crash at every byte of every write leaves what was promised, or one step more', {
+  test('P24: a crash at any byte of any write leaves the acknowledged state, or one step more', {
     timeout: 60_000,
   }, async () => {
     const { journal, contents } = await runScript();
@@ -69,7 +69,7 @@ describe('Raft storage', () => {
     assert.ok(cuts > 2_000, `only ${cuts} cuts`);
   });
 
-  test('a recovered log takes further writes, and they survive in turn', async () => {
+  test('a recovered log accepts new writes, which also survive', async () => {
     const { journal } = await runScript();
     for (let position = 0; position < journal.length; position += 3) {
       const disk = new MemoryDisk(filesAfter(journal.slice(0, position)));
@@ -83,7 +83,7 @@ describe('Raft storage', () => {
     }
   });
 
-  test('P20: a flipped bit in the log, the vote or the snapshot is found, or does not matter', {
+  test('P20: a flipped bit in the log, the vote or the snapshot is either detected or harmless', {
     timeout: 60_000,
   }, async () => {
     const { journal, contents } = await runScript();
@@ -106,7 +106,7 @@ describe('Raft storage', () => {
     assert.ok(refused > 500, `only ${refused} were refused`);
   });
 
-  test('with both vote files damaged the node refuses to start, and says why', async () => {
+  test('a node with both vote files corrupt refuses to start and reports why', async () => {
     const { journal } = await runScript();
     const disk = new MemoryDisk(filesAfter(journal));
     for (const copy of ['raft/hard-state.0', 'raft/hard-state.1']) (disk.files.get(copy) as Uint8Array)[20]! ^= 1;
@@ -116,7 +116,7 @@ describe('Raft storage', () => {
     await assert.rejects(openStorage(disk), /has lost its vote/);
   });
 
-  test('P20: a folder that lacks its mark is made anew only if nothing was promised in it', async () => {
+  test('P20: a directory without its format file is reinitialized only if it holds no acknowledged state', async () => {
     const { journal } = await runScript();
     const copies = ['raft/hard-state.0', 'raft/hard-state.1'];
     const damages: readonly ((disk: MemoryDisk) => void)[] = [
@@ -140,7 +140,7 @@ describe('Raft storage', () => {
     await (await openStorage(fresh)).close();
   });
 
-  test('P20: segments of the log that are lost are missed, whenever the node stopped, or hold nothing that is needed', async () => {
+  test('P20: lost log segments are detected unless they are no longer needed, wherever the node stopped', async () => {
     const { journal } = await runScript();
     let refused = 0;
     for (let position = 1; position <= journal.length; position++) {
@@ -163,7 +163,7 @@ describe('Raft storage', () => {
     assert.ok(refused > 10, `${refused} were refused`);
   });
 
-  test('P20: a log that was refused for its lost end is refused after a loss of power, too', async () => {
+  test('P20: a log that was refused for a missing tail is still refused after a power loss', async () => {
     for (const failsFirst of [false, true]) {
       const disk = new MemoryDisk();
       const storage = await openStorage(disk, 4_096);
@@ -178,7 +178,7 @@ describe('Raft storage', () => {
     }
   });
 
-  test('P20: damage to a batch that was made durable by a start is not taken for a torn write', async () => {
+  test('P20: corruption in a batch that was synced at startup is not mistaken for a torn write', async () => {
     const disk = new MemoryDisk();
     const storage = await openStorage(disk);
     disk.syncFailure = new DomainError('STORAGE_FAILED', 'EIO');
@@ -189,7 +189,7 @@ describe('Raft storage', () => {
     await assert.rejects(openStorage(disk), /its tail is corrupt/);
   });
 
-  test('P21: after a failed fsync nothing is accepted any more', async () => {
+  test('P21: no writes are accepted after a failed fsync', async () => {
     const disk = new MemoryDisk();
     const storage = await openStorage(disk);
     disk.syncFailure = new DomainError('STORAGE_FAILED', 'EIO');
@@ -199,7 +199,7 @@ describe('Raft storage', () => {
     assert.equal(storage.lastIndex(), 1);
   });
 
-  test('what a killed process left in the page cache is durable before it counts', async () => {
+  test('data that a killed process left in the page cache is synced before it is used', async () => {
     const disk = new MemoryDisk();
     await (await openStorage(disk)).persist(write({ term: 2, vote: 1, commit: 1, entries: [entry(2, 2)] }));
     // The process dies before any sync of the log or a directory, and the next one sees everything written.
@@ -217,7 +217,7 @@ describe('Raft storage', () => {
     assert.equal(contentOf(await openStorage(left)), recovered);
   });
 
-  test('P21: what a failed fsync left in the page cache is written anew before it counts', async () => {
+  test('P21: data that a failed fsync left in the page cache is rewritten before it is used', async () => {
     const failure = new DomainError('STORAGE_FAILED', 'EIO');
     const failed = new Set<string>();
     for (let syncs = 0; ; syncs++) {
@@ -252,7 +252,7 @@ describe('Raft storage', () => {
     assert.deepEqual(names, ['hard-state.0', 'hard-state.1', 'wal/0000000002.wal']);
   });
 
-  test('a commit index that came alone is noted with the entries that follow it', async () => {
+  test('a commit index without entries is persisted with the next entries', async () => {
     const disk = new MemoryDisk();
     const storage = await openStorage(disk);
     await storage.persist(write({ term: 2, vote: 1, commit: 1, entries: [entry(2, 2)] }));

@@ -8,7 +8,7 @@ import type { RawContext } from '@fleetmq/shared/runtime';
 import type { Upstreams } from '../routing/upstreams.ts';
 import { produceStream } from './produce-stream.ts';
 
-test('however many streams wait for requests, the end of the gateway has one listener, and ends them all', async () => {
+test('idle streams share one shutdown listener, which ends them all', async () => {
   const closing = new AbortController();
   const draining = closing.signal;
   const context = { draining, signal: new AbortController().signal, values: ownCallValues() } as RawContext;
