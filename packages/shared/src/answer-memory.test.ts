@@ -16,8 +16,8 @@ function start() {
   return { memory, wait };
 }
 
-describe('memory of answers', () => {
-  test('who takes nothing leaves a reserve to those who take what they get', () => {
+describe('response memory', () => {
+  test('a connection that never reads cannot use the reserve for those that do', () => {
     const { memory } = start();
     const [greedy, good] = [{}, {}];
     for (let room = memory.roomFor(greedy); room > 0; room = memory.roomFor(greedy)) {
@@ -31,21 +31,21 @@ describe('memory of answers', () => {
     assert.equal(memory.hold(129 * kibibyte, {}), undefined, 'the reserve is for small answers');
   });
 
-  test('the oldest answers are given up when little is free, and none that is young', () => {
+  test('drops the oldest responses when memory is low, but no recent ones', () => {
     const { memory, wait } = start();
     const givenUp: number[] = [];
     for (let i = 0; i < 5; i++) {
       memory.hold(150 * kibibyte, {})?.watch(() => givenUp.push(i));
       wait(400);
     }
-    // They have waited for 2000, 1600, 1200, 800 and 400 ms; half is free again without the first two.
+    // They have waited for 2000, 1600, 1200, 800 and 400 ms. Dropping the first two leaves half of the memory free.
     memory.roomFor({});
     assert.deepEqual(givenUp, [0, 1]);
     assert.equal(memory.bytes, 450 * kibibyte);
     assert.equal(memory.givenUp, 2);
   });
 
-  test('a connection that takes nothing gets others slowly, until something of it has left', () => {
+  test('a connection that does not read is throttled until it reads a response', () => {
     const { memory, wait } = start();
     const [stuck, busy] = [{}, {}];
     const first = memory.hold(20 * kibibyte, stuck);
@@ -70,7 +70,7 @@ describe('memory of answers', () => {
     first?.release();
   });
 
-  test('what was dropped makes no room for many others that nobody takes either', () => {
+  test('a connection whose responses were dropped cannot refill the freed memory', () => {
     const { memory } = start();
     const holder = {};
     const begin = () =>
@@ -86,7 +86,7 @@ describe('memory of answers', () => {
     assert.equal(begin().length, 20, 'it takes what it gets again');
   });
 
-  test('a connection gets longer answers once it has taken shorter ones, and begins anew when it drops one', () => {
+  test('the allowance of a connection grows as it reads responses, and resets when one is dropped', () => {
     const { memory } = start();
     const holder = {};
     const answer = (kibibytes: number) => memory.hold(kibibytes * kibibyte, holder);
@@ -106,7 +106,7 @@ describe('memory of answers', () => {
     assert.equal(memory.trustIn(holder), 128 * kibibyte, 'nothing was taken');
   });
 
-  test('nothing is given up while half is free; what nobody can end stays', () => {
+  test('drops nothing while half is free, and keeps responses that have no giveUp callback', () => {
     const { memory, wait } = start();
     memory.hold(400 * kibibyte, {})?.watch(() => assert.fail('half is free'));
     wait(patienceMs * 10);
@@ -118,7 +118,7 @@ describe('memory of answers', () => {
     assert.equal(memory.bytes, 760 * kibibyte);
   });
 
-  test('an answer that turns out longer is refused when there is no room for that, and the only one never', () => {
+  test('a response cannot grow beyond the available memory, unless it is the only one', () => {
     const { memory } = start();
     const only = memory.hold(1, {});
     assert.equal(only?.resize(bytesMax * 2), true);
@@ -130,7 +130,7 @@ describe('memory of answers', () => {
     assert.equal(memory.bytes, (bytesMax * 5) / 8);
   });
 
-  test('what is held is the sum, and let go of once', () => {
+  test('bytes is the sum of the held responses, and each is released once', () => {
     const act = fc.record({ holder: fc.nat(3), bytes: fc.nat(200 * kibibyte), release: fc.nat(5), wait: fc.nat(600) });
     fc.assert(
       fc.property(fc.array(act, { maxLength: 60 }), (acts) => {

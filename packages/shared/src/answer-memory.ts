@@ -21,20 +21,20 @@ import type { Clock } from './ports.ts';
 
 export interface AnswerMemoryOptions {
   readonly bytesMax: number;
-  /** What waits for less is never given up. */
+  /** A response that has waited for less than this is never dropped. */
   readonly patienceMs: number;
   readonly clock: Pick<Clock, 'monotonicMs'>;
 }
 
-/** Bytes of an answer, until they are let go of. */
+/** The memory reserved for one response until it is released. */
 export interface HeldAnswer {
-  /** Its caller, and how to end its call. Without it the answer is never given up. */
+  /** Registers the callback that ends the call. Without one, the response is never evicted. */
   watch(giveUp: () => void): void;
-  /** What was an estimate before there was an answer is as long as the answer now. False: for that there is no room. */
+  /** Replaces the estimated size with the actual one. Returns false if there is not enough memory. */
   resize(bytes: number): boolean;
-  /** The bytes have left, or will never be sent. Doing it twice, or after `drop`, changes nothing. */
+  /** Frees the memory once the bytes are sent, or if they never will be. Does nothing after `release` or `drop`. */
   release(): void;
-  /** The caller has not taken them, and will not. */
+  /** Frees the memory of a response that the client has not read and never will. */
   drop(): void;
 }
 
@@ -46,27 +46,27 @@ interface Held {
   isReleased: boolean;
 }
 
-/** A connection that holds answers. */
+/** A connection that holds responses. */
 interface Holder {
   bytes: number;
-  /** When it began to hold something, or the last of its answers left. */
+  /** When it started to hold memory, or last finished sending a response. */
   movedAtMs: number;
   hasDropped: boolean;
-  /** When it got its last answer. */
+  /** When it last reserved memory for a response. */
   heldAtMs: number;
-  /** What its next answer may come to. */
+  /** The size allowance for its next response. */
   trustBytes: number;
 }
 
-/** The reserve is for answers up to this size, of connections that hold no more than this; each begins with such a one. */
+/** The reserve serves responses up to this size, on connections that hold no more. It is also the initial allowance. */
 const smallBytes = 128 * 1024;
-/** An answer that was taken lets others be so many times as long. */
+/** Reading a response raises the allowance to this multiple of its size. */
 const trustFactor = 4;
 
 export class AnswerMemory {
   readonly bytesMax: number;
   readonly #options: AnswerMemoryOptions;
-  /** In the order of their beginning. */
+  /** The held responses, oldest first. */
   readonly #held = new Set<Held>();
   readonly #byHolder = new WeakMap<object, Holder>();
   #bytes = 0;
@@ -81,24 +81,27 @@ export class AnswerMemory {
     return this.#bytes;
   }
 
-  /** Answers that were given up so far. */
+  /** The number of responses evicted so far. */
   get givenUp(): number {
     return this.#givenUp;
   }
 
-  /** Bytes that the next answer of this connection may have, 0 while it takes nothing; makes room first if there is little. */
+  /**
+   * Returns the bytes available for a connection's next response, or 0 while it is throttled. If memory is low, it
+   * first evicts old responses.
+   */
   roomFor(holder: object): number {
     const half = this.bytesMax / 2;
     if (this.bytesMax - this.#bytes < half) this.#giveUpOld(half);
     return this.#isStuck(holder) ? 0 : this.#room(holder, 0);
   }
 
-  /** Bytes that the next answer of this connection should not exceed, by what it has taken so far. */
+  /** Returns the size allowance for a connection's next response, based on what it has read so far. */
   trustIn(holder: object): number {
     return this.#byHolder.get(holder)?.trustBytes ?? smallBytes;
   }
 
-  /** Notes an answer that is there, or may come. Undefined: there is no room for it. */
+  /** Reserves memory for an actual or expected response. Returns undefined if there is not enough. */
   hold(bytes: number, holder: object): HeldAnswer | undefined {
     if (!this.#fits(bytes, holder, 0)) return undefined;
     const sinceMs = this.#options.clock.monotonicMs();
@@ -121,7 +124,7 @@ export class AnswerMemory {
     };
   }
 
-  /** `own`: bytes that are held for the same answer already. The only answer always fits. */
+  /** `own` is the memory already reserved for this response. A response always fits if it is the only one. */
   #fits(bytes: number, holder: object, own: number): boolean {
     return bytes <= this.#room(holder, own) || this.#bytes === own;
   }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AssertionFailure, assert as assertTrue, unreachable } from './assert.ts';
 
-test('assertions throw with their message, and name what no switch handles', () => {
+test('assert throws with its message, and unreachable reports the unhandled value', () => {
   assertTrue(true, 'fine');
   assert.throws(
     () => assertTrue(false, 'match < next'),

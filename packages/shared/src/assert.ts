@@ -8,19 +8,19 @@ export class AssertionFailure extends Error {
 }
 
 /**
- * Throws AssertionFailure unless `condition` holds. For bugs only: bad input is a DomainError. `message` is a function where
- * the assertion is looked at all the time: to write numbers with fractions costs more than most of what is asserted.
+ * Throws AssertionFailure unless `condition` holds. Use it only for bugs, because bad input is a DomainError. On hot
+ * paths, pass `message` as a function: formatting a fractional number costs more than most checks.
  */
 export function assert(condition: boolean, message: string | (() => string)): asserts condition {
   if (!condition) throw new AssertionFailure(typeof message === 'string' ? message : message());
 }
 
-/** Ends a `switch` over a union: a case that is missing does not compile. */
+/** Ends a `switch` over a union, so that a missing case is a compile error. */
 export function unreachable(value: never): never {
   throw new AssertionFailure(`unreachable: ${describe(value)}`);
 }
 
-/** JSON where the value has one; a failed assertion must not fail on printing its state. */
+/** Formats the value as JSON if possible. Printing the state of a failed assertion must not throw. */
 function describe(value: unknown): string {
   try {
     return JSON.stringify(value, (_, part) => (typeof part === 'bigint' ? `${part}n` : part)) ?? String(value);

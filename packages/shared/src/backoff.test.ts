@@ -7,7 +7,7 @@ import { seededRandom } from './prng.ts';
 describe('delays between attempts', () => {
   const options = { baseMs: 100, maxMs: 5_000 };
 
-  test('lie between half of the bound and the bound, which doubles up to its maximum', () => {
+  test('are between 50% and 100% of a limit that doubles up to the maximum', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 5_000 }),

@@ -1,4 +1,4 @@
-/** Exponential backoff with full jitter (AWS Architecture Blog, "Exponential Backoff And Jitter", 2015). */
+/** Exponential backoff with equal jitter (AWS Architecture Blog, "Exponential Backoff And Jitter", 2015). */
 import type { Random } from './ports.ts';
 
 export interface BackoffOptions {
@@ -8,7 +8,7 @@ export interface BackoffOptions {
   readonly maxMs: number;
 }
 
-/** Delay before attempt number `attempt` (the first retry is 1): between half of the bound and the bound. */
+/** Returns the delay before retry number `attempt` (from 1), which is 50% to 100% of that retry's upper bound. */
 export function backoffMs(attempt: number, options: BackoffOptions, random: Pick<Random, 'next'>): number {
   const bound = Math.min(options.maxMs, options.baseMs * 2 ** Math.min(30, attempt - 1));
   return bound / 2 + random.next() * (bound / 2);

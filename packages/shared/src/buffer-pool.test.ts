@@ -12,7 +12,7 @@ function take(pool: BufferPool, length: number): Lease {
   return lease;
 }
 
-test('what was given back is lent again, also to a somewhat shorter use', () => {
+test('a released buffer is reused, even for a slightly shorter length', () => {
   const pool = new BufferPool();
   const first = take(pool, 100 * kib);
   first.release();
@@ -21,7 +21,7 @@ test('what was given back is lent again, also to a somewhat shorter use', () => 
   assert.notEqual(take(pool, 100 * kib).bytes.buffer, first.bytes.buffer, 'it is lent to one at a time');
 });
 
-test('it comes back when the last user lets go, once', () => {
+test('a buffer returns to the pool once, when its last user releases it', () => {
   const pool = new BufferPool();
   const lease = take(pool, 64 * kib);
   lease.retain();
@@ -33,7 +33,7 @@ test('it comes back when the last user lets go, once', () => {
   assert.throws(() => lease.retain(), /used after its release/);
 });
 
-test('a lease is found by its bytes, and by nothing else', () => {
+test('leaseOf finds a lease only by its exact byte array', () => {
   const pool = new BufferPool();
   const lease = take(pool, 64 * kib);
   assert.equal(pool.leaseOf(lease.bytes), lease);
@@ -41,7 +41,7 @@ test('a lease is found by its bytes, and by nothing else', () => {
   assert.equal(pool.leaseOf(new Uint8Array(64 * kib)), undefined);
 });
 
-test('idle bytes are bounded, and short and giant messages are not shared', () => {
+test('idle memory is limited, and very small or very large buffers are not pooled', () => {
   const pool = new BufferPool({ idleBytesMax: 150 * kib });
   const leases = [take(pool, 64 * kib), take(pool, 64 * kib), take(pool, 64 * kib)];
   for (const lease of leases) lease.release();
@@ -50,7 +50,7 @@ test('idle bytes are bounded, and short and giant messages are not shared', () =
   assert.equal(pool.take(16 * kib * kib + 1), undefined);
 });
 
-test('buffers of sizes that are no longer used make room for those that are', () => {
+test('buffers of unused sizes are evicted in favor of sizes in use', () => {
   const pool = new BufferPool({ idleBytesMax: 256 * kib });
   const old = [64, 64, 96].map((length) => take(pool, length * kib));
   for (const lease of old) lease.release();
@@ -63,7 +63,7 @@ test('buffers of sizes that are no longer used make room for those that are', ()
   assert.equal(pool.idleBytes, 96 * kib, 'what can never be kept drives nothing out');
 });
 
-test('buffers that are lent at the same time never share memory, and waste at most a fifth', () => {
+test('concurrent leases never share memory, and waste at most 20%', () => {
   const sizes: number[] = [];
   const allocate = (length: number): Uint8Array => {
     sizes.push(length);
@@ -103,7 +103,7 @@ test('freeUnused frees only the buffers that have been idle since its previous c
   assert.equal(pool.idleBytes, 64 * kib);
 });
 
-test('a pool that poisons overwrites what comes back, whether it keeps it or not', () => {
+test('poison mode overwrites every released buffer, whether or not the pool keeps it', () => {
   for (const idleBytesMax of [0, 256 * kib]) {
     const pool = new BufferPool({ idleBytesMax, poison: true });
     const lease = take(pool, 64 * kib);

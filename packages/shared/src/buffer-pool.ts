@@ -9,32 +9,35 @@
  */
 import { assert } from './assert.ts';
 
-/** A right to some bytes that is shared. Made with one user. */
+/** A reference-counted buffer. The count starts at 1. */
 export interface Lease {
   readonly bytes: Uint8Array;
-  /** One user more. */
+  /** Adds a reference. */
   retain(): void;
-  /** One user less. After the last one the bytes belong to somebody else. */
+  /** Removes a reference. After the last one, the bytes may be reused by someone else. */
   release(): void;
 }
 
 export interface BufferPoolOptions {
-  /** Bytes of buffers that wait for their next use; beyond, those of the size that was not used for the longest time are left to the collector. Default 32 MiB. */
+  /**
+   * The maximum total size of idle buffers. Above it, buffers of the least recently used size are left to the garbage
+   * collector. Default 32 MiB.
+   */
   readonly idleBytesMax?: number;
-  /** Makes a buffer; its content does not matter. Default: zeroed. */
+  /** Allocates a buffer, which need not be initialized. Default: a zeroed one. */
   readonly allocate?: ((length: number) => Uint8Array) | undefined;
   /** Called whenever the pool keeps a released buffer, so that its owner can schedule `freeUnused`. */
   readonly onIdle?: (() => void) | undefined;
-  /** For tests: what comes back is overwritten, so that bytes which somebody still uses are seen to be wrong. Default false. */
+  /** Overwrites released buffers, so that tests detect a use after release. Default false. */
   readonly poison?: boolean | undefined;
 }
 
-/** No tag, length or text of ours is made of it. */
+/** A run of this byte is never a valid tag, length or text. */
 export const poisonByte = 0xdb;
 
-/** Shorter ones are cheaper to make than to keep. */
+/** Smaller buffers are cheaper to allocate than to pool. */
 const sharedFrom = 32 * 1024;
-/** Longer ones are rare, and would fill the pool with a few. */
+/** Larger buffers are rare, and a few would fill the pool. */
 const sharedTo = 16 * 1024 * 1024;
 
 export class BufferPool {
@@ -43,8 +46,8 @@ export class BufferPool {
   readonly #poison: boolean;
   readonly #onIdle: (() => void) | undefined;
   /**
-   * Idle buffers by their size, last in first out: what was used just now is in the processor's cache. Sizes in the order of their
-   * last use: those of a load that is over must not keep out those of the load that is there.
+   * The idle buffers by size. Each list is LIFO, because the most recently used buffer is still in the CPU cache. The
+   * sizes are in LRU order, so that buffers from a past workload do not crowd out those of the current one.
    */
   readonly #idle = new Map<number, Uint8Array[]>();
   readonly #leases = new WeakMap<Uint8Array, Lease>();
@@ -63,7 +66,9 @@ export class BufferPool {
     return this.#idleBytes;
   }
 
-  /** `length` bytes with any content. Undefined when the length is not one that is shared: make them otherwise. */
+  /**
+   * Leases `length` uninitialized bytes. Returns undefined if that length is not pooled, so the caller must allocate.
+   */
   take(length: number): Lease | undefined {
     if (length < sharedFrom || length > sharedTo) return undefined;
     const size = sizeFor(length);
@@ -76,7 +81,9 @@ export class BufferPool {
     return lease;
   }
 
-  /** The lease of bytes that were handed on alone; undefined for any other memory, and for views of lent bytes. */
+  /**
+   * Finds the lease of a `Lease.bytes` array. Returns undefined for any other array, including views of leased bytes.
+   */
   leaseOf(bytes: Uint8Array): Lease | undefined {
     return this.#leases.get(bytes);
   }
@@ -107,7 +114,7 @@ export class BufferPool {
     this.#onIdle?.();
   }
 
-  /** The idle buffers of this size, which is the last used one from now on. */
+  /** Returns the idle buffers of this size, and marks the size as most recently used. */
   #use(size: number): Uint8Array[] {
     const same = this.#idle.get(size) ?? [];
     this.#idle.delete(size);
@@ -115,7 +122,7 @@ export class BufferPool {
     return same;
   }
 
-  /** Drops idle buffers of other sizes, those of the longest unused one first. */
+  /** Evicts idle buffers of other sizes, starting with the least recently used size. */
   #makeRoom(size: number): void {
     for (const [other, buffers] of this.#idle) {
       while (this.#idleBytes + size > this.#idleBytesMax && other !== size && buffers.length > 0) {
@@ -128,7 +135,7 @@ export class BufferPool {
   }
 }
 
-/** Runs `onFree` when the last user has let go. */
+/** Runs `onFree` when the last reference is released. */
 export class CountedLease implements Lease {
   readonly bytes: Uint8Array;
   readonly #onFree: () => void;
@@ -150,7 +157,7 @@ export class CountedLease implements Lease {
   }
 }
 
-/** The next of 1, 1.25, 1.5 and 1.75 times a power of two: at most a fifth of a buffer is unused. */
+/** Rounds up to 1, 1.25, 1.5 or 1.75 times a power of two, so that at most 20% of a buffer is unused. */
 function sizeFor(length: number): number {
   const step = 2 ** (Math.floor(Math.log2(length)) - 2);
   return Math.ceil(length / step) * step;

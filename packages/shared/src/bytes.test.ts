@@ -38,7 +38,7 @@ describe('varints', () => {
     }
   });
 
-  test('go through writer and reader, in the size foretold', () => {
+  test('round-trip with the size that varintSize predicts', () => {
     fc.assert(
       fc.property(safe, (value) => {
         const target = new Uint8Array(12);
@@ -51,7 +51,7 @@ describe('varints', () => {
     );
   });
 
-  test('of 64 bits go through, negative ones as their two complement', () => {
+  test("round-trip at 64 bits, with negative values in two's complement", () => {
     fc.assert(
       fc.property(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 64n - 1n }), (value) => {
         const reader = new WireReader(new WireWriter().varint64(value).finish());
@@ -71,7 +71,7 @@ describe('varints', () => {
     );
   });
 
-  test('padded ones read the same and have the width asked for', () => {
+  test('can be padded to a given width without changing their value', () => {
     fc.assert(
       fc.property(fc.nat(2 ** 28 - 1), fc.integer({ min: 4, max: 10 }), (value, width) => {
         const target = new Uint8Array(width).fill(0xaa);
@@ -86,7 +86,7 @@ describe('varints', () => {
     assert.throws(() => writePaddedVarint(new Uint8Array(4), 0, 2 ** 28, 4), RangeError);
   });
 
-  test('refuse what is too large, too long, or cut off', () => {
+  test('are rejected if they are too large, too long or truncated', () => {
     const over = new WireWriter().varint64(2n ** 53n).finish();
     assert.throws(() => new WireReader(over).varint(), isMalformed);
     assert.equal(new WireReader(over).varint64(), 2n ** 53n);
@@ -136,7 +136,7 @@ function read(reader: WireReader): Field {
 }
 
 describe('fields', () => {
-  test('go through writer and reader, whatever the first capacity and the place in the buffer', () => {
+  test('round-trip for any initial capacity and buffer position', () => {
     fc.assert(
       fc.property(fc.array(anyField, { maxLength: 20 }), fc.nat(40), fc.nat(9), (fields, capacity, offset) => {
         const writer = new WireWriter(capacity);
@@ -165,7 +165,7 @@ describe('fields', () => {
     );
   });
 
-  test('of one tag are stepped over in a run, and a cut one is refused', () => {
+  test('with the same tag are skipped as a run, and a truncated one is rejected', () => {
     const values = fc.array(fc.uint8Array({ maxLength: 200 }), { minLength: 1, maxLength: 20 });
     fc.assert(
       fc.property(values, (run) => {
@@ -181,7 +181,7 @@ describe('fields', () => {
     );
   });
 
-  test('cut at any byte are refused, never read past their end', () => {
+  test('are rejected if truncated at any byte, without reading past the end', () => {
     fc.assert(
       fc.property(anyField, fc.nat(), (field, seed) => {
         const writer = new WireWriter();
@@ -195,11 +195,11 @@ describe('fields', () => {
     );
   });
 
-  test('of unknown wire types and groups are refused', () => {
+  test('with an unknown or group wire type are rejected', () => {
     for (const type of [3, 4, 6, 7]) assert.throws(() => new WireReader(new Uint8Array(9)).skip(type), isMalformed);
   });
 
-  test('of proto3 leave out zeroes, but not empty bytes', () => {
+  test('are omitted if zero, as in proto3, but empty bytes are written', () => {
     const writer = new WireWriter().varintField(1, 0).varint64Field(2, 0n).bytesField(3, new Uint8Array());
     assert.deepEqual([...writer.finish()], [fieldTag(3, wireBytes), 0]);
     const filled = new WireWriter().varintField(1, 5).varint64Field(2, 6n).finish();
@@ -228,7 +228,7 @@ test('views share the memory of the message', () => {
   assert.equal(viewOf(message.subarray(2)).getUint8(0), 9);
 });
 
-test('random bytes are read or refused, and never anything else', () => {
+test('random bytes either parse or fail with INVALID_REQUEST', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
       const reader = new WireReader(bytes);
@@ -242,7 +242,7 @@ test('random bytes are read or refused, and never anything else', () => {
   );
 });
 
-test('a text field is the bytes field of its UTF-8, wherever the first character beyond ASCII is', () => {
+test('textField writes UTF-8 wherever the first non-ASCII character is', () => {
   const beyond = fc.oneof(fc.constantFrom('', '\x7f', '\x80', '\ud800'), fc.string({ unit: 'binary' }));
   fc.assert(
     fc.property(fc.string({ maxLength: 300, size: 'max' }), beyond, (head, tail) => {

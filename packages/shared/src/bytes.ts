@@ -12,7 +12,7 @@ export const wireFixed64 = 1;
 export const wireBytes = 2;
 export const wireFixed32 = 5;
 
-/** Largest tag: of field 2^29-1. */
+/** The largest tag, which belongs to field 2^29-1. */
 const tagMax = 0xffff_ffff;
 
 /** Reads protobuf fields one after the other. Throws INVALID_REQUEST on anything that is not protobuf. */
@@ -20,7 +20,7 @@ export class WireReader {
   readonly bytes: Uint8Array;
   position: number;
   readonly end: number;
-  /** Wire type of the field that `next` came upon last. */
+  /** The wire type of the field that `next` last returned. */
   wireType: number = wireVarint;
   #view: DataView | undefined;
 
@@ -43,7 +43,7 @@ export class WireReader {
     return tag >>> 3;
   }
 
-  /** A varint of up to 2^53-1. */
+  /** Reads a varint of up to 2^53-1. */
   varint(): number {
     let byte = this.#byte();
     if (byte < 0x80) return byte;
@@ -61,7 +61,7 @@ export class WireReader {
     throw malformed('a varint is longer than 10 bytes', this.position);
   }
 
-  /** A varint of the full 64 bits. */
+  /** Reads a full 64-bit varint. */
   varint64(): bigint {
     const short = this.#shortVarint();
     if (short !== undefined) return BigInt(short);
@@ -74,7 +74,7 @@ export class WireReader {
     throw malformed('a varint is longer than 10 bytes', this.position);
   }
 
-  /** An int32 or int64, rounded if it is not a safe integer. */
+  /** Reads an int32 or int64, rounding it if it is not a safe integer. */
   signedVarint(): number {
     return this.#shortVarint() ?? Number(BigInt.asIntN(64, this.varint64()));
   }
@@ -94,7 +94,7 @@ export class WireReader {
     return this.#view.getBigUint64(at, true);
   }
 
-  /** The next length-delimited value, as a view of the same memory. */
+  /** Reads a length-delimited value as a view of the same memory. */
   view(): Uint8Array {
     const length = this.varint();
     const start = this.position;
@@ -102,7 +102,7 @@ export class WireReader {
     return this.bytes.subarray(start, start + length);
   }
 
-  /** The next length-delimited value, as a reader of its own over the same memory. */
+  /** Reads a length-delimited value as a new reader over the same memory. */
   message(): WireReader {
     const length = this.varint();
     const start = this.position;
@@ -110,7 +110,7 @@ export class WireReader {
     return new WireReader(this.bytes, start, this.position);
   }
 
-  /** Steps over a value of this wire type. Groups are refused. */
+  /** Skips a value of this wire type. Groups are rejected. */
   skip(wireType: number): void {
     switch (wireType) {
       case wireVarint:
@@ -131,8 +131,8 @@ export class WireReader {
   }
 
   /**
-   * Steps over all length-delimited fields that begin here and have this tag, of one byte; returns their number. For messages with
-   * a hundred thousand of them, none of which is wanted.
+   * Skips consecutive length-delimited fields with this one-byte tag, and returns their number. It is a fast path for
+   * messages with 100,000 such fields that the caller does not need.
    */
   skipRun(tag: number): number {
     const { bytes, end } = this;
@@ -183,7 +183,7 @@ export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** Number of bytes of a varint. `value` is a safe integer of 0 or more. */
+/** Returns the encoded size of a varint. `value` must be a non-negative safe integer. */
 export function varintSize(value: number): number {
   if (value < 128) return 1;
   if (value < 16_384) return 2;
@@ -192,7 +192,7 @@ export function varintSize(value: number): number {
   return size;
 }
 
-/** Writes a varint at `position` and returns the position behind it. */
+/** Writes a varint at `position` and returns the position after it. */
 export function writeVarint(target: Uint8Array, position: number, value: number): number {
   let rest = value;
   let at = position;
@@ -223,7 +223,7 @@ export function fieldTag(number: number, wireType: number): number {
 
 const encoder = new TextEncoder();
 
-/** Grows as needed; for small messages and headers, not for record bytes. */
+/** A protobuf writer that grows as needed. Use it for small messages and headers, not for record bytes. */
 export class WireWriter {
   #bytes: Uint8Array;
   #length = 0;
@@ -288,7 +288,7 @@ export class WireWriter {
     return this;
   }
 
-  /** A varint field; proto3 leaves out zeroes, and so does this. */
+  /** Writes a varint field, omitting a zero as proto3 does. */
   varintField(number: number, value: number): this {
     return value === 0 ? this : this.varint(fieldTag(number, wireVarint)).varint(value);
   }
@@ -297,14 +297,14 @@ export class WireWriter {
     return value === 0n ? this : this.varint(fieldTag(number, wireVarint)).varint64(value);
   }
 
-  /** A bytes, string or message field; written even when it is empty. */
+  /** Writes a bytes, string or message field, even if it is empty. */
   bytesField(number: number, value: Uint8Array): this {
     return this.bytesHeader(number, value.length).raw(value);
   }
 
-  /** A string field, in UTF-8; written even when it is empty. */
+  /** Writes a string field in UTF-8, even if it is empty. */
   textField(number: number, value: string): this {
-    // Names and ids are ASCII, which needs no encoder: a call of it costs more than the rest of a small message.
+    // Names and IDs are ASCII, so skip TextEncoder, which costs more than the rest of a small message.
     const start = this.#length;
     this.bytesHeader(number, value.length).#reserve(value.length);
     for (let i = 0; i < value.length; i++) {
@@ -318,7 +318,7 @@ export class WireWriter {
     return this;
   }
 
-  /** Tag and length of a bytes field, when its `length` bytes follow as pieces of their own. */
+  /** Writes the tag and length of a bytes field whose content follows separately. */
   bytesHeader(number: number, length: number): this {
     return this.varint(fieldTag(number, wireBytes)).varint(length);
   }
@@ -336,7 +336,7 @@ export class WireWriter {
   }
 }
 
-/** The pieces as one stretch of new memory. */
+/** Copies the pieces into one new array. */
 export function concatBytes(pieces: readonly Uint8Array[]): Uint8Array {
   let length = 0;
   for (const piece of pieces) length += piece.length;

@@ -8,19 +8,19 @@ import { DomainError, type ErrorName, errorName } from './errors.ts';
 import { assertWireType, readMessage, readText, readUint32, visitFields, writeBool, writeText } from './fields.ts';
 import { toResultError } from './statuses.ts';
 
-/** google.protobuf.Duration in milliseconds, rounded up; a negative one is 0. */
+/** Reads a google.protobuf.Duration as milliseconds, rounded up. A negative duration becomes 0. */
 export function readDurationMs(reader: WireReader, name: string): number {
   const { seconds, nanos } = readSecondsAndNanos(reader, name);
   return Math.max(0, seconds * 1_000 + Math.ceil(nanos / 1_000_000));
 }
 
-/** google.protobuf.Timestamp in milliseconds since 1970, rounded down. */
+/** Reads a google.protobuf.Timestamp as milliseconds since 1970, rounded down. */
 export function readTimestampMs(reader: WireReader, name: string): number {
   const { seconds, nanos } = readSecondsAndNanos(reader, name);
   return seconds * 1_000 + Math.floor(nanos / 1_000_000);
 }
 
-const secondsMax = 315_576_000_000; // 10,000 years: what google.protobuf.Duration allows
+const secondsMax = 315_576_000_000; // 10,000 years, the limit of google.protobuf.Duration
 const nanosMax = 999_999_999;
 
 function readSecondsAndNanos(reader: WireReader, name: string): { readonly seconds: number; readonly nanos: number } {
@@ -39,7 +39,7 @@ function readSigned(reader: WireReader, name: string): number {
   return reader.signedVarint();
 }
 
-/** A Duration or Timestamp of 0 or more milliseconds, rounded up to whole ones. */
+/** Encodes a non-negative Duration or Timestamp, rounded up to whole milliseconds. */
 export function encodeMs(milliseconds: number): Uint8Array {
   const whole = Math.ceil(milliseconds);
   const seconds = Math.floor(whole / 1_000);
@@ -49,13 +49,13 @@ export function encodeMs(milliseconds: number): Uint8Array {
     .finish();
 }
 
-/** A partition as messages name it: rustmq.common.TopicPartition. */
+/** The fields of a rustmq.common.TopicPartition. */
 export interface TopicPartitionName {
   readonly topic: string;
   readonly partition: number;
 }
 
-/** What an absent TopicPartition stands for. */
+/** The default value of an absent TopicPartition. */
 export const noTopicPartition: TopicPartitionName = { topic: '', partition: 0 };
 
 export function readTopicPartition(reader: WireReader): TopicPartitionName {
@@ -93,18 +93,18 @@ export function encodeTopicPartition(name: TopicPartitionName): Uint8Array {
   return writeText(writer, 1, name.topic).varintField(2, name.partition).finish();
 }
 
-/** An `error_code`; undefined: OK. */
+/** Reads an `error_code`. Returns undefined for OK. */
 export function readErrorCode(reader: WireReader): ErrorName | undefined {
   const number = readUint32(reader, 'error_code');
   return number === 0 ? undefined : errorName(number);
 }
 
-/** An `error_message`. */
+/** Reads an `error_message`. */
 export function readErrorMessage(reader: WireReader): string {
   return readText(reader, 'error_message', 8_192);
 }
 
-/** Numbers of the error fields in a message. One that is left out is not written. */
+/** The numbers of a message's error fields. Omitted fields are not written. */
 export interface ErrorFields {
   readonly code: number;
   readonly message: number;
@@ -113,7 +113,7 @@ export interface ErrorFields {
   readonly retryAfter?: number;
 }
 
-/** The error fields of a body. */
+/** Writes the error fields of a response body. */
 export function writeError(writer: WireWriter, error: DomainError, fields: ErrorFields): WireWriter {
   const { errorCode, errorMessage } = toResultError(error);
   writer.varintField(fields.code, errorCode);

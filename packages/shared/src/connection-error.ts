@@ -17,7 +17,9 @@ export type ConnectionFault =
   /** TLS options were given for an http:// address. */
   | 'tls-options-unused';
 
-/** The fault never travels: a server's own connection error reaches its caller as a plain DomainError. */
+/**
+ * `fault` is never sent over the wire, so a server's own connection error reaches its caller as a plain DomainError.
+ */
 export class ConnectionError extends DomainError {
   readonly fault: ConnectionFault;
 

@@ -4,12 +4,12 @@ import { crc32 } from 'node:zlib';
 import fc from 'fast-check';
 import { combineCrc32, tableChecksum } from './crc32.ts';
 
-test('the check value of the standard', () => {
+test('matches the standard check value', () => {
   assert.equal(tableChecksum.crc32(new TextEncoder().encode('123456789')), 0xcbf43926);
   assert.equal(tableChecksum.crc32(new Uint8Array()), 0);
 });
 
-test("equals zlib's, whole and continued", () => {
+test('matches zlib, both in one pass and incrementally', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 500 }), fc.nat(500), (bytes, cut) => {
       assert.equal(tableChecksum.crc32(bytes), crc32(bytes));
@@ -19,7 +19,7 @@ test("equals zlib's, whole and continued", () => {
   );
 });
 
-test('of two stretches from the CRC of each, whatever their lengths', () => {
+test('combines the CRCs of two ranges of any length', () => {
   const stretch = fc.uint8Array({ maxLength: 300 });
   fc.assert(
     fc.property(stretch, stretch, (first, second) => {
@@ -32,7 +32,7 @@ test('of two stretches from the CRC of each, whatever their lengths', () => {
   }
 });
 
-test('notices every flipped bit', () => {
+test('detects every single-bit error', () => {
   const bytes = Uint8Array.from({ length: 64 }, (_, index) => index * 37);
   const good = tableChecksum.crc32(bytes);
   for (let bit = 0; bit < bytes.length * 8; bit++) {

@@ -21,17 +21,17 @@ export const tableChecksum: Checksum = {
 };
 
 /**
- * The CRC-32 of two stretches that lie one behind the other, from the CRC of each and the length of the second.
+ * Computes the CRC-32 of two adjacent ranges from their CRCs and the length of the second.
  *
- * A CRC is the remainder of its bytes, as a polynomial over GF(2), by the CRC's polynomial. Bytes that follow multiply what
- * came before by x^8 each, so: first * x^(8 * length) + second, where the inversions at both ends cancel each other. Costs
- * about as much as the CRC of 3 KiB, whatever the length.
+ * A CRC is the remainder of dividing the bytes, as a polynomial over GF(2), by the CRC polynomial. Each appended byte
+ * multiplies the preceding ones by x^8, so the result is first * x^(8 * length) + second. The initial and final
+ * inversions cancel out. It costs about as much as a CRC of 3 KiB, whatever the length.
  */
 export function combineCrc32(first: number, second: number, secondLength: number): number {
   return (multiply(powerOfX(8 * secondLength), first) ^ second) >>> 0;
 }
 
-/** Bit 31 is the coefficient of x^0, as in every CRC that takes its bytes with the lowest bit first. */
+/** Bit 31 is the coefficient of x^0, as in every reflected (LSB-first) CRC. */
 const one = 0x8000_0000;
 
 function multiply(a: number, b: number): number {
@@ -44,7 +44,7 @@ function multiply(a: number, b: number): number {
   return product;
 }
 
-/** x^(2^k) at place k, as far as 2^53 goes. */
+/** Index k holds x^(2^k), which covers exponents up to 2^53. */
 const squares = new Int32Array(53);
 squares[0] = one >>> 1;
 for (let k = 1; k < squares.length; k++) {

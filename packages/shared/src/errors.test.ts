@@ -8,13 +8,13 @@ const names = Object.keys(errorCatalogue) as ErrorName[];
 const contract = readFileSync(new URL('../../../proto/common/errors.proto', import.meta.url), 'utf8');
 
 describe('the catalogue', () => {
-  test('has the names and numbers of the contract, all of them', () => {
+  test('has exactly the names and numbers in errors.proto', () => {
     const ours = Object.fromEntries(names.map((name) => [name, errorNumber(name)]));
     const theirs = Object.fromEntries(ErrorCodeSchema.values.map((value) => [value.name, value.number]));
     assert.deepEqual({ OK: 0, ...ours }, theirs);
   });
 
-  test('says what the comments of the contract say', () => {
+  test('matches the comments in errors.proto', () => {
     for (const name of names) {
       const { status, retriable, advice } = errorCatalogue[name];
       const sentence = advice.charAt(0).toUpperCase() + advice.slice(1);
@@ -23,7 +23,7 @@ describe('the catalogue', () => {
     }
   });
 
-  test('goes from name to number and back; an unknown number is UNKNOWN_ERROR', () => {
+  test('converts between names and numbers, and maps unknown numbers to UNKNOWN_ERROR', () => {
     for (const name of names) assert.equal(errorName(errorNumber(name)), name);
     assert.equal(errorName(0), 'UNKNOWN_ERROR');
     assert.equal(errorName(99_999), 'UNKNOWN_ERROR');
@@ -31,7 +31,7 @@ describe('the catalogue', () => {
 });
 
 describe('a DomainError', () => {
-  test('takes from the catalogue what it is not told', () => {
+  test('takes its defaults from the catalogue', () => {
     const error = new DomainError('NOT_LEADER', 'broker 2 does not lead orders-3');
     assert.deepEqual(
       [
@@ -48,7 +48,7 @@ describe('a DomainError', () => {
     assert.equal(new DomainError('TIMEOUT', 'x').outcomeUnknown, true);
   });
 
-  test('keeps what it is told', () => {
+  test('keeps explicit options', () => {
     const cause = new Error('why');
     const options = { retriable: false, leaderHint: '1@a:7611', retryAfterMs: 50, outcomeUnknown: true, cause };
     const {
@@ -61,7 +61,7 @@ describe('a DomainError', () => {
     assert.deepEqual({ retriable, leaderHint, retryAfterMs, outcomeUnknown, cause: kept }, options);
   });
 
-  test('is told from other errors', () => {
+  test('is distinguished from other errors', () => {
     assert.ok(isDomainError(new DomainError('TIMEOUT', 'x')));
     for (const other of [new Error('x'), undefined, null, { code: 'TIMEOUT' }]) assert.ok(!isDomainError(other));
   });

@@ -1,7 +1,7 @@
 /**
- * The one catalogue of errors. Each code says how a status carries it (gRPC code), whether to try again, and what to do
- * next. `proto/common/errors.proto` has the same names and numbers (a test compares the two); `docs/reference/errors.md` is
- * generated from here. Below `rpc/`, code throws or returns `DomainError` and knows no transport.
+ * The single catalogue of errors. Each code has a gRPC status, a retriable flag and advice. A test checks that
+ * `proto/common/errors.proto` has the same names and numbers, and `docs/reference/errors.md` is generated from this
+ * file. Code below `rpc/` throws or returns `DomainError` and is independent of the transport.
  */
 
 /** Names of gRPC status codes (https://grpc.io/docs/guides/status-codes), as Connect spells them. */
@@ -233,17 +233,19 @@ export const errorCatalogue = {
 export type ErrorName = keyof typeof errorCatalogue;
 
 export interface DomainErrorOptions {
-  /** Overrides the catalogue, where a single case differs from its kind. */
+  /** Overrides the catalogue's default for this error. */
   readonly retriable?: boolean;
-  /** For NOT_LEADER: `id@host:port` of the leader, as far as it is known. */
+  /** For NOT_LEADER, the leader's `id@host:port`, if known. */
   readonly leaderHint?: string;
   readonly retryAfterMs?: number;
-  /** Whether the call may have acted although it failed. Default: true for TIMEOUT, else false. Never travels. */
+  /**
+   * Whether the failed call may still have taken effect. It is not sent over the wire. Default: true only for TIMEOUT.
+   */
   readonly outcomeUnknown?: boolean;
   readonly cause?: unknown;
 }
 
-/** The one error class below `rpc/`. Its message says what was wrong, with the value; the catalogue adds what to do next. */
+/** The error class of all code below `rpc/`. Its message names the problem and the value. The catalogue adds advice. */
 export class DomainError extends Error {
   readonly code: ErrorName;
   readonly retriable: boolean;
@@ -294,7 +296,7 @@ export function isDomainError(error: unknown): error is DomainError {
   return error instanceof DomainError;
 }
 
-/** Number of a code on the wire. */
+/** Returns a code's wire number. */
 export function errorNumber(code: ErrorName): number {
   return errorCatalogue[code].number;
 }
@@ -303,20 +305,22 @@ const namesByNumber = new Map<number, ErrorName>(
   Object.entries(errorCatalogue).map(([name, { number }]) => [number, name as ErrorName]),
 );
 
-/** The name of a wire number. What this version does not know is UNKNOWN_ERROR, so that a newer server stays usable. */
+/** Returns the name of a wire number. Unknown numbers become UNKNOWN_ERROR, so that newer servers stay usable. */
 export function errorName(number: number): ErrorName {
   return namesByNumber.get(number) ?? 'UNKNOWN_ERROR';
 }
 
-/** Longest error text that is put on the wire, in characters: it travels three times inside one header list of 16 KiB. */
+/**
+ * The maximum length of an error message on the wire, in characters. It appears three times in a 16 KiB header list.
+ */
 const errorTextMax = 1_000;
 
-/** An error text as it may leave the process: at most 1,000 characters, without lone surrogates. */
+/** Makes an error message safe to send: at most 1,000 characters, without lone surrogates. */
 export function boundText(text: string): string {
   return (text.length > errorTextMax ? `${text.slice(0, errorTextMax - 3)}...` : text).toWellFormed();
 }
 
-/** Whether it says that a partition is not there: it was deleted, or the server has not heard of it yet. */
+/** Whether the error reports a missing topic or partition, which was deleted or is not yet known to the server. */
 export function isGone({ code }: Pick<DomainError, 'code'>): boolean {
   return code === 'TOPIC_NOT_FOUND' || code === 'PARTITION_NOT_FOUND';
 }

@@ -52,7 +52,7 @@ describe('fields', () => {
     refused(() => new WireReader(new WireWriter().varint(2 ** 32 + 8).finish()).next(), /field number 536870913/);
   });
 
-  test('are shown one by one; what is left unread is stepped over', () => {
+  test('are visited in order, and unread values are skipped', () => {
     const message = new WireWriter().varintField(1, 5).bytesField(2, encode('skipped')).fixed32(0).finish();
     const known = message.subarray(0, message.length - 4);
     const seen: number[][] = [];
@@ -67,7 +67,7 @@ describe('fields', () => {
     refused(() => visitFields(new WireReader(message), () => undefined), /field number 0/);
   });
 
-  test('become properties by a table, and the last of several counts', () => {
+  test('are mapped to properties by a table, and the last duplicate wins', () => {
     interface Message {
       readonly name: string;
       readonly count: number;
@@ -89,7 +89,7 @@ describe('fields', () => {
     refused(() => readFields(new WireReader(wrong), table, message), /^name has wire type 0, expected 2$/);
   });
 
-  test('are refused when they are not what they should be', () => {
+  test('are rejected if their type, size or encoding is wrong', () => {
     const bytes = (value: Uint8Array) => readerOf((writer) => writer.bytesField(1, value));
     const number = (value: bigint) => readerOf((writer) => writer.varint64Field(1, value));
     assert.equal(readText(bytes(encode('äb')), 'name', 3), 'äb');
@@ -105,7 +105,7 @@ describe('fields', () => {
     assert.equal(readUint64(number(2n ** 64n - 1n), 'id'), 2n ** 64n - 1n);
   });
 
-  test('of a message within do not reach behind its end', () => {
+  test('of a nested message cannot extend past its end', () => {
     const inner = Uint8Array.of(fieldTag(1, wireVarint), 0x80);
     const reader = readerOf((writer) => writer.bytesField(1, inner).varintField(2, 3));
     refused(() => readFields(readMessage(reader, 'inner'), { 1: (value) => void value.varint() }, {}), /ends inside/);
@@ -119,7 +119,7 @@ describe('common messages', () => {
       writer.bytesField(1, new WireWriter().varint64Field(1, seconds).varint64Field(2, nanos).finish()),
     );
 
-  test('waits are rounded up to milliseconds, times down', () => {
+  test('durations are rounded up to milliseconds, and timestamps down', () => {
     const cases: readonly (readonly [bigint, bigint, number, number])[] = [
       [0n, 0n, 0, 0],
       [2n, 500_000_000n, 2_500, 2_500],
@@ -139,7 +139,7 @@ describe('common messages', () => {
     assert.deepEqual(encodeMs(1_500.2), encodeMs(1_501));
   });
 
-  test('times come back as they went out', () => {
+  test('durations and timestamps round-trip', () => {
     fc.assert(
       fc.property(fc.nat(), (ms) => {
         const read = () => readerOf((writer) => writer.bytesField(1, encodeMs(ms)));
@@ -149,7 +149,7 @@ describe('common messages', () => {
     );
   });
 
-  test('partitions come back as they went out', () => {
+  test('topic partitions round-trip', () => {
     fc.assert(
       fc.property(fc.string({ maxLength: 100 }), fc.nat(), (topic, partition) => {
         const name = { topic: topic.toWellFormed(), partition };
@@ -159,7 +159,7 @@ describe('common messages', () => {
     );
   });
 
-  test('errors have their number, a bounded text, and what was asked for besides', () => {
+  test('errors are written with a code, a truncated message and the requested optional fields', () => {
     const error = new DomainError('NOT_LEADER', 'x'.repeat(5_000), { leaderHint: '1@h:1', retryAfterMs: 250 });
     const fields = { code: 1, message: 2, hint: 3, retriable: 4, retryAfter: 5 };
     const seen: unknown[] = [];

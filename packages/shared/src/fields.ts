@@ -12,36 +12,36 @@ import { type WireReader, type WireWriter, wireBytes, wireVarint } from './bytes
 import { DomainError } from './errors.ts';
 
 /**
- * Sees one field, with the reader at its value and `start` before its tag. It reads the whole value, or nothing: then it is
- * stepped over.
+ * Visits one field. The reader is at its value, and `start` is the position of its tag. The visitor must read either
+ * the whole value or nothing, in which case the value is skipped.
  */
 export type FieldVisitor = (field: number, reader: WireReader, start: number) => void;
 
-/** Shows the fields of a message to `visit`, one after the other. INVALID_REQUEST for what is no protobuf. */
+/** Calls `visit` for each field of a message in order. Throws INVALID_REQUEST for malformed protobuf. */
 export function visitFields(reader: WireReader, visit: FieldVisitor): void {
   while (!reader.done) {
     const start = reader.position;
     const field = reader.next();
     const value = reader.position;
     visit(field, reader, start);
-    // No value has 0 bytes, so a reader that stands still has read none.
+    // Every value has at least one byte, so an unchanged position means that the visitor read nothing.
     if (reader.position === value) reader.skip(reader.wireType);
   }
 }
 
-/** Reads the value of one field, to its end, into `message`. */
+/** Reads the whole value of one field into `message`. */
 export type FieldReader<Message> = (reader: WireReader, message: Message) => void;
 
-/** The readers of a message's fields by their numbers. Other fields are stepped over. */
+/** A message's field readers by field number. Other fields are skipped. */
 export type FieldTable<Message> = Readonly<Record<number, FieldReader<Message>>>;
 
-/** Reads all fields of a message into `message`, which holds the defaults, and returns it. INVALID_REQUEST. */
+/** Reads all fields into `message`, which holds the defaults, and returns it. Throws INVALID_REQUEST for bad input. */
 export function readFields<Message>(reader: WireReader, table: FieldTable<Message>, message: Message): Message {
   while (!reader.done) readField(reader, reader.next(), table, message);
   return message;
 }
 
-/** Reads the field that `reader.next()` came upon. */
+/** Reads the field that `reader.next()` returned. */
 export function readField<Message>(
   reader: WireReader,
   field: number,
@@ -53,7 +53,7 @@ export function readField<Message>(
   else read(reader, message);
 }
 
-/** A field that becomes a property. `name` is the field's, for error texts. */
+/** Creates a reader that stores a field in a property. `name` is the field's name in error messages. */
 export function property<Message, Key extends keyof Message>(
   key: Key,
   name: string,
@@ -64,10 +64,10 @@ export function property<Message, Key extends keyof Message>(
   };
 }
 
-// A byte order mark is text like any other: two names that differ stay two.
+// Keep a byte order mark, so that two different names never decode to the same string.
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** Text of a string field, at most `bytesMax` bytes of UTF-8. */
+/** Reads a string field of at most `bytesMax` bytes of UTF-8. */
 export function readText(reader: WireReader, name: string, bytesMax: number): string {
   const bytes = readBytes(reader, name);
   if (bytes.length > bytesMax) {
@@ -80,31 +80,31 @@ export function readText(reader: WireReader, name: string, bytesMax: number): st
   }
 }
 
-/** `readText` with this bound, for tables. */
+/** Binds `readText` to a size limit, for use in tables. */
 export function text(bytesMax: number): (reader: WireReader, name: string) => string {
   return (reader, name) => readText(reader, name, bytesMax);
 }
 
-/** A bytes or message field, as a view. */
+/** Reads a bytes or message field as a view. */
 export function readBytes(reader: WireReader, name: string): Uint8Array {
   assertWireType(reader, wireBytes, name);
   return reader.view();
 }
 
-/** A message field, as a reader of its own over the same memory. */
+/** Reads a message field as a new reader over the same memory. */
 export function readMessage(reader: WireReader, name: string): WireReader {
   assertWireType(reader, wireBytes, name);
   return reader.message();
 }
 
-/** A uint32 or enum field. */
+/** Reads a uint32 or enum field. */
 export function readUint32(reader: WireReader, name: string): number {
   const value = readUint53(reader, name);
   if (value > 0xffff_ffff) throw new DomainError('INVALID_REQUEST', `${name} ${value} does not fit 32 bits`);
   return value;
 }
 
-/** A uint64 field that has to be a safe integer. */
+/** Reads a uint64 field that must be a safe integer. */
 export function readUint53(reader: WireReader, name: string): number {
   assertWireType(reader, wireVarint, name);
   return reader.varint();
@@ -119,13 +119,13 @@ export function readBool(reader: WireReader, name: string): boolean {
   return readUint64(reader, name) !== 0n;
 }
 
-/** INVALID_REQUEST when the field at hand is of another wire type. */
+/** Throws INVALID_REQUEST if the current field has a different wire type. */
 export function assertWireType(reader: WireReader, expected: number, name: string): void {
   if (reader.wireType === expected) return;
   throw new DomainError('INVALID_REQUEST', `${name} has wire type ${reader.wireType}, expected ${expected}`);
 }
 
-/** A string field; left out when it is empty. */
+/** Writes a string field unless it is empty. */
 export function writeText(writer: WireWriter, field: number, value: string): WireWriter {
   return value === '' ? writer : writer.textField(field, value);
 }

@@ -20,7 +20,7 @@ async function* then(items, ending) {
   await ending();
 }
 
-test('groups end when they are full, and with the source', async () => {
+test('a group ends when it is full or the source ends', async () => {
   const { groups } = gathered(then([4, 6, 12, 1, 2], () => undefined));
   assert.deepEqual(await Array.fromAsync(groups), [[4, 6], [12], [1, 2]]);
 });

@@ -3,14 +3,14 @@ import { describe, test } from 'node:test';
 import { formatTopicPartition, isTopicName, toOffset, toSafeInteger } from './ids.ts';
 
 describe('offsets', () => {
-  test('are whole numbers of 0 to 2^53-1, from bigint or number', () => {
+  test('accept integers from 0 to 2^53-1, as bigint or number', () => {
     for (const value of [0, 1, Number.MAX_SAFE_INTEGER]) {
       assert.equal(toOffset(value), value);
       assert.equal(toOffset(BigInt(value)), value);
     }
   });
 
-  test('refuse everything else, with the value', () => {
+  test('reject anything else, and report the value', () => {
     const bad = [-1, -1n, 2 ** 53, 2n ** 53n, 2n ** 64n - 1n, 0.5, Number.NaN, Number.POSITIVE_INFINITY];
     for (const value of bad) {
       assert.throws(() => toOffset(value), {
@@ -21,7 +21,7 @@ describe('offsets', () => {
   });
 });
 
-test('other ids say what they are when they are refused', () => {
+test('the error for any other invalid ID names its kind', () => {
   assert.equal(toSafeInteger(5n, 'term'), 5);
   assert.throws(() => toSafeInteger(2n ** 60n, 'term'), {
     code: 'INVALID_REQUEST',
@@ -39,6 +39,6 @@ test('topic names', () => {
   }
 });
 
-test('a partition of a topic prints with the number last', () => {
+test('a topic partition is formatted with the partition number last', () => {
   assert.equal(formatTopicPartition('orders-2', 3), 'orders-2-3');
 });

@@ -13,11 +13,11 @@ export type Offset = Branded<number, 'Offset'>;
 export type Term = Branded<number, 'Term'>;
 /** Index of an entry in the controllers' Raft log; the first entry has index 1. */
 export type LogIndex = Branded<number, 'LogIndex'>;
-/** Rises by one with each leader of a partition. */
+/** Increases by one with each new leader of a partition. */
 export type LeaderEpoch = Branded<number, 'LeaderEpoch'>;
-/** Rises with each registration of a broker: tells one life of a broker from the next. */
+/** Increases with each registration of a broker, and so distinguishes its incarnations. */
 export type BrokerEpoch = Branded<number, 'BrokerEpoch'>;
-/** Rises with each change of a partition's leader, replicas or in-sync replicas. */
+/** Increases with each change to a partition's leader, replicas or in-sync replicas. */
 export type PartitionEpoch = Branded<number, 'PartitionEpoch'>;
 /** Number of a broker: 1 to 2^31-1. 0 means "no broker". */
 export type BrokerId = Branded<number, 'BrokerId'>;
@@ -25,7 +25,7 @@ export type BrokerId = Branded<number, 'BrokerId'>;
 export type ControllerId = Branded<number, 'ControllerId'>;
 /** Number of a partition in its topic, from 0. */
 export type PartitionId = Branded<number, 'PartitionId'>;
-/** Random id of a topic (32 hexadecimal digits). A topic created anew under an old name gets another one. */
+/** A topic's random ID (32 hexadecimal digits). A topic that is recreated under the same name gets a new one. */
 export type TopicId = Branded<string, 'TopicId'>;
 /** Version of the metadata image: the Raft index of the last command that it contains. */
 export type MetadataVersion = Branded<number, 'MetadataVersion'>;
@@ -35,7 +35,7 @@ export type ProducerId = Branded<bigint, 'ProducerId'>;
 /** Starts the IDs of the groups in which gateways keep the checkpoints of bulk loads. */
 export const loadGroupPrefix = '__load.';
 
-/** Refuses with OFFSET_OUT_OF_RANGE what a safe integer cannot hold. */
+/** Throws OFFSET_OUT_OF_RANGE unless the value is a non-negative safe integer. */
 export function toOffset(value: bigint | number): Offset {
   const offset = Number(value);
   if (!Number.isSafeInteger(offset) || offset < 0) {
@@ -44,7 +44,7 @@ export function toOffset(value: bigint | number): Offset {
   return offset as Offset;
 }
 
-/** A whole number of 0 to 2^53-1 under the brand that the caller names. `what` says what it is, for the error text. */
+/** Validates an integer from 0 to 2^53-1 and brands it. `what` names the value in the error message. */
 export function toSafeInteger<Id extends number>(value: bigint | number, what: string): Id {
   const integer = Number(value);
   if (!Number.isSafeInteger(integer) || integer < 0) {
@@ -64,12 +64,14 @@ export function formatTopicPartition(topic: string, partition: number): string {
   return `${topic}-${partition}`;
 }
 
-/** Whether the topic that a caller knows was deleted, and the one that has its name now is another. `knownId` empty: it knows the name alone. */
+/** Whether the caller's topic was deleted and recreated. `knownId` is empty if the caller knows only the name. */
 export function isReplaced(knownId: string, topicId: string): boolean {
   return knownId !== '' && knownId !== topicId;
 }
 
-/** TOPIC_NOT_FOUND for who knows a topic that was replaced: offsets of the one mean nothing in the other. */
+/**
+ * Throws TOPIC_NOT_FOUND if the topic was recreated, because the old topic's offsets are meaningless in the new one.
+ */
 export function assertSameTopic(topic: string, knownId: string, topicId: string): void {
   if (isReplaced(knownId, topicId)) throw topicReplaced(topic);
 }
@@ -83,7 +85,7 @@ const TOPIC_NAME = /^[A-Za-z0-9._-]{1,249}$/;
 /** The internal topic of the queue coordinators. The tilde means that no user's topic can ever have had this name. */
 export const queuesTopic = '__queues~state';
 
-/** The grammar of topic names: 1 to 249 of letters, digits, dot, underscore and dash, and neither `.` nor `..`. */
+/** A topic name has 1 to 249 letters, digits, dots, underscores or dashes, and is neither `.` nor `..`. */
 export function isTopicName(name: string): boolean {
   return (TOPIC_NAME.test(name) && name !== '.' && name !== '..') || name === queuesTopic;
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { murmur2, partitionOfKey } from './murmur2.ts';
 
-test("hashes are those of Kafka's own unit tests", () => {
+test("matches the test vectors in Kafka's unit tests", () => {
   const vectors: [string, number][] = [
     ['21', -973932308],
     ['foobar', -790332482],
@@ -14,7 +14,7 @@ test("hashes are those of Kafka's own unit tests", () => {
   for (const [key, hash] of vectors) assert.equal(murmur2(new TextEncoder().encode(key)), hash, key);
 });
 
-test('partitions are never negative, and an empty key is a key', () => {
+test('partitions are never negative, and an empty key is hashed too', () => {
   const partitions = new Set<number>();
   for (let n = 0; n < 1000; n++) partitions.add(partitionOfKey(new TextEncoder().encode(`key-${n}`), 7));
   assert.deepEqual([...partitions].toSorted(), [0, 1, 2, 3, 4, 5, 6]);

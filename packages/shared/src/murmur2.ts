@@ -1,6 +1,6 @@
 /**
- * MurmurHash2 as Kafka's clients use it to choose the partition of a key (32 bits, seed 0x9747b28c, over bytes), so that
- * the same key lands in the same partition number as with them. Austin Appleby's hash is in the public domain.
+ * MurmurHash2 as Kafka's clients use it for partitioning (32 bits, seed 0x9747b28c, over bytes), so that a key maps to
+ * the same partition as it does in Kafka. Austin Appleby's hash is in the public domain.
  */
 import { DomainError } from './errors.ts';
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { pause } from './pause.ts';
 import { HandClock } from './testing/hand-clock.ts';
 
-test('a pause ends with its time, its signal, or a call; nothing of it is left behind', async () => {
+test('a pause ends on its timer, its signal or a wakeup, and leaks no timer or listener', async () => {
   const listeners = new Set<() => void>();
   const listen = (wake: () => void) => {
     listeners.add(wake);
@@ -27,7 +27,7 @@ test('a pause ends with its time, its signal, or a call; nothing of it is left b
   }
 });
 
-test('there is none when the signal has aborted already', async () => {
+test('a pause returns immediately if the signal has already aborted', async () => {
   const clock = new HandClock();
   await pause(clock.timers, 10, AbortSignal.abort());
   assert.equal(clock.timerCount, 0);

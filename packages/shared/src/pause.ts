@@ -1,6 +1,9 @@
 import type { Timers } from './ports.ts';
 
-/** Resolves after `delayMs`, when the signal aborts, or when whoever `listen` tells calls; never rejects. The result of `listen` ends the telling. */
+/**
+ * Resolves after `delayMs`, when the signal aborts, or when `wake` is called. It never rejects. `listen` subscribes
+ * `wake` to an event and returns a function that unsubscribes it.
+ */
 export function pause(
   timers: Timers,
   delayMs: number,

@@ -4,16 +4,16 @@
  * I/O.
  */
 
-/** Two clocks. No safety property may read `wallMs`. */
+/** A monotonic clock and a wall clock. No safety property may depend on `wallMs`. */
 export interface Clock {
-  /** Milliseconds since some fixed moment; never goes back. For timeouts and intervals. */
+  /** Milliseconds since an arbitrary point. It never decreases, so use it for timeouts and intervals. */
   monotonicMs(): number;
-  /** Milliseconds since 1970-01-01 UTC; may jump. For record times, retention and people. */
+  /** Milliseconds since 1970-01-01 UTC. It may jump. Use it for record timestamps, retention and display. */
   wallMs(): number;
 }
 
 export interface Timer {
-  /** Idempotent; after it the callback does not run. */
+  /** Prevents the callback from running. It is idempotent. */
   cancel(): void;
 }
 
@@ -25,7 +25,7 @@ export interface Timers {
 }
 
 export interface Random {
-  /** A uniform float of [0, 1). */
+  /** Returns a uniformly distributed float in [0, 1). */
   next(): number;
   /** `length` random bytes, for ids. */
   bytes(length: number): Uint8Array;
@@ -37,25 +37,26 @@ export interface Checksum {
 }
 
 /**
- * A file that is open for reading and writing. Positions and lengths are bytes.
- * Failures are DomainErrors: DISK_FULL for ENOSPC and EDQUOT, LIMIT_EXCEEDED for EMFILE and ENFILE (too many open files: nothing was
- * changed), STORAGE_FAILED for everything else, with the cause.
+ * An open file. Positions and lengths are in bytes. Failures are DomainErrors with a cause: DISK_FULL for ENOSPC and
+ * EDQUOT, LIMIT_EXCEEDED for EMFILE and ENFILE (too many open files, so nothing was changed), and STORAGE_FAILED for
+ * everything else.
  */
 export interface DiskFile {
   readonly path: string;
-  /** Each write is durable when it resolves, as if `sync` had come with it. Absent: it is not. */
+  /** Whether each write is durable when it resolves, as if followed by `sync`. Default false. */
   readonly writesAreDurable?: boolean;
   /**
-   * Writes all buffers one behind the other at `position`. Short writes are continued. On failure an unknown part of the
+   * Writes the buffers contiguously at `position`, continuing after short writes. On failure, an unknown part of the
    * range may have been written. The caller must not touch the buffers until the promise settles.
    */
   write(buffers: readonly Uint8Array[], position: number): Promise<void>;
   /**
-   * Up to `length` bytes; fewer only at the end of the file. The result is owned by the caller. It may lie in `into`, which
-   * has room for it and must not be touched until the promise settles; after a rejection `into` is lost.
+   * Reads `length` bytes, or fewer at the end of the file. The caller owns the result, which may be a view of `into`.
+   * `into` must be large enough, must not be touched until the promise settles, and must not be reused after a
+   * rejection.
    */
   read(position: number, length: number, into?: Uint8Array): Promise<Uint8Array>;
-  /** fdatasync: when it resolves, everything that was written before the call is durable. After a rejection nothing is known. */
+  /** Makes all earlier writes durable, like fdatasync. After a rejection, their state is unknown. */
   sync(): Promise<void>;
   truncate(size: number): Promise<void>;
   size(): Promise<number>;
@@ -65,26 +66,29 @@ export interface DiskFile {
 export type OpenMode = 'read' | 'read-write' | 'create';
 
 export interface OpenOptions {
-  /** Asks for `writesAreDurable`, which not every platform has. Default false. */
+  /** Requests `writesAreDurable`, which not every platform supports. Default false. */
   readonly durableWrites?: boolean;
 }
 
-/** A tree of files below one root folder. Paths use `/`, are relative to the root, and never contain `..`. */
+/** A tree of files below one root directory. Paths use `/`, are relative to the root, and never contain `..`. */
 export interface Disk {
-  /** `create` makes the file when it is absent and opens it otherwise; its name is durable only after `syncFolder`. */
+  /** Mode `create` creates the file if it is missing. Its directory entry is durable only after `syncFolder`. */
   open(path: string, mode: OpenMode, options?: OpenOptions): Promise<DiskFile>;
-  /** Names in the folder, sorted; an absent folder is an empty list. */
+  /** Returns the sorted names in a directory, or an empty list if it does not exist. */
   list(folder: string): Promise<readonly string[]>;
-  /** Undefined when there is no such file. */
+  /** Returns undefined if the file does not exist. */
   readFile(path: string): Promise<Uint8Array | undefined>;
-  /** Replaces the file whole: temporary file, fsync, rename, fsync of the folder. Old or new after a crash, never half. */
+  /**
+   * Replaces a file by writing a temporary file, syncing it, renaming it and syncing the directory. After a crash, the
+   * file has either its old or its new content.
+   */
   writeFileAtomic(path: string, bytes: Uint8Array): Promise<void>;
-  /** Makes the folder and its parents, durable in their parents. */
+  /** Durably creates a directory and its parents. */
   makeFolder(path: string): Promise<void>;
   rename(source: string, target: string): Promise<void>;
-  /** Removes a file or a folder with all it holds; an absent path is no error. */
+  /** Removes a file, or a directory recursively. A missing path is not an error. */
   remove(path: string): Promise<void>;
-  /** Makes creations, renames and removals in this folder durable. */
+  /** Makes creations, renames and removals in this directory durable. */
   syncFolder(path: string): Promise<void>;
   /** Free bytes for this process on the file system. */
   freeBytes(): Promise<number>;

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { seededRandom } from './prng.ts';
 
 describe('the seeded random source', () => {
-  test('repeats itself for the same seed, and differs for another', () => {
+  test('is deterministic for one seed, and differs between seeds', () => {
     const draw = (seed: number): readonly number[] => {
       const random = seededRandom(seed);
       return [random.next(), random.next(), ...random.bytes(8)];
@@ -13,7 +13,7 @@ describe('the seeded random source', () => {
     fc.assert(fc.property(fc.integer(), (seed) => assert.notDeepEqual(draw(seed), draw(seed + 1))));
   });
 
-  test('fills [0, 1) evenly', () => {
+  test('is uniform over [0, 1)', () => {
     const random = seededRandom(42);
     const buckets = new Array<number>(10).fill(0);
     for (let i = 0; i < 100_000; i++) {

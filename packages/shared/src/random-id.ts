@@ -1,7 +1,7 @@
 /** Generates random IDs. */
 import type { Random } from './ports.ts';
 
-/** `bytes` random bytes as hexadecimal digits, two for each. Default 16 bytes. */
+/** Returns `bytes` random bytes (default 16) in hexadecimal. */
 export function randomId(random: Random, bytes = 16): string {
   return Array.from(random.bytes(bytes), (byte) => byte.toString(16).padStart(2, '0')).join('');
 }

@@ -23,7 +23,7 @@ describe('the ring', () => {
     );
   });
 
-  test('holds what was put in past its first room, also around its end', () => {
+  test('keeps its items when it grows and when it wraps around', () => {
     const ring = new Ring<number>(1000);
     for (let i = 0; i < 10; i++) ring.push(i);
     for (let i = 0; i < 10; i++) assert.equal(ring.shift(), i);

@@ -14,7 +14,7 @@ export class Ring<Item> {
     return this.#size;
   }
 
-  /** False, and nothing changes, when the queue is full. */
+  /** Returns false, without adding the item, if the queue is full. */
   push(item: Item): boolean {
     if (this.#size === this.capacity) return false;
     if (this.#size === this.#items.length) this.#grow();
@@ -27,7 +27,7 @@ export class Ring<Item> {
     return this.#size === 0 ? undefined : this.#items[this.#head];
   }
 
-  /** The item at `index`, 0 being the oldest; undefined outside. */
+  /** Returns the item at `index`, where 0 is the oldest, or undefined if it is out of range. */
   at(index: number): Item | undefined {
     return index < 0 || index >= this.#size ? undefined : this.#items[(this.#head + index) % this.#items.length];
   }

@@ -19,7 +19,7 @@ function jobs(semaphore: Semaphore) {
   return { begun, start, end, turn };
 }
 
-test('jobs of one owner go in order, no more than there are permits at a time', async () => {
+test('the jobs of one owner start in order, limited by the number of permits', async () => {
   const { begun, start, end, turn } = jobs(new Semaphore(2));
   const all = ['a', 'b', 'c', 'd'].map((name) => start(name));
   await turn();
@@ -42,7 +42,7 @@ test('owners take turns, however many jobs one of them has', async () => {
   assert.deepEqual(begun, ['1', '2', 'good', 'other', '3', '4']);
 });
 
-test('a permit that is lent goes to another job meanwhile, and comes back', async () => {
+test('a lent permit goes to another job and is then reacquired', async () => {
   const semaphore = new Semaphore(1);
   const { begun, start, end, turn } = jobs(semaphore);
   const part = Promise.withResolvers<void>();

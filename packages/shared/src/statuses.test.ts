@@ -6,7 +6,7 @@ import { writeError } from './common-fields.ts';
 import { DomainError, errorCatalogue } from './errors.ts';
 import { errorNameOfStatus, fromErrorResponse, statusOf, toResultError } from './statuses.ts';
 
-test('statuses have the numbers of gRPC', () => {
+test('error codes map to the gRPC status numbers', () => {
   const expected = {
     CANCELLED: Code.Canceled,
     INVALID_REQUEST: Code.InvalidArgument,
@@ -27,13 +27,13 @@ test('statuses have the numbers of gRPC', () => {
   for (const [name, status] of Object.entries(expected)) assert.equal(statusOf(name as keyof typeof expected), status);
 });
 
-test('each bare status has a code, and what is none is an unknown error', () => {
+test('each bare status maps to a code, and an invalid status to UNKNOWN_ERROR', () => {
   for (let status = 1; status <= 16; status++) assert.ok(errorNameOfStatus(status) in errorCatalogue);
   assert.equal(errorNameOfStatus(Code.Unavailable), 'NOT_AVAILABLE');
   for (const status of [0, Code.Unknown, 99]) assert.equal(errorNameOfStatus(status), 'UNKNOWN_ERROR');
 });
 
-test('an error that a peer sent keeps what it says', () => {
+test('an error from a peer keeps its fields', () => {
   const bare = { code: 4, message: '', retriable: false, leaderHint: '' };
   const cause = new Error('transport');
   const plain = fromErrorResponse(bare, cause);

@@ -65,12 +65,12 @@ export interface ErrorResponseFields {
   readonly code: number;
   readonly message: string;
   readonly retriable: boolean;
-  /** Empty: none. */
+  /** Empty if there is no hint. */
   readonly leaderHint: string;
   readonly retryAfter?: { readonly seconds: bigint; readonly nanos: number } | undefined;
 }
 
-/** The error that a peer sent. A code that this version does not know is UNKNOWN_ERROR; `retriable` is kept as sent. */
+/** Decodes a peer's error. An unknown code becomes UNKNOWN_ERROR, and `retriable` is kept as sent. */
 export function fromErrorResponse(response: ErrorResponseFields, cause?: unknown): DomainError {
   const { retryAfter, leaderHint } = response;
   const code = errorName(response.code);

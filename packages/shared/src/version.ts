@@ -5,10 +5,12 @@ import type { WireReader } from './bytes.ts';
 import { DomainError } from './errors.ts';
 import { readMessage, readUint32, visitFields } from './fields.ts';
 
-/** Highest version of the contract that this code speaks. */
+/** The highest API version that this code supports. */
 export const apiVersion = { major: 1, minor: 0, patch: 0 } as const;
 
-/** UNSUPPORTED_VERSION for a major above ours. 0 stands for an absent version, which is 1.0.0. */
+/**
+ * Throws UNSUPPORTED_VERSION for a major version above ours. 0 means that the version is absent, which implies 1.0.0.
+ */
 export function assertMajor(major: number): void {
   if (major <= apiVersion.major) return;
   throw new DomainError(

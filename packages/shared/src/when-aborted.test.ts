@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { whenAborted } from './when-aborted.ts';
 
-test('each callback is called once, unless it was taken back; one listener of the signal serves them all', () => {
+test('one signal listener runs each callback once, unless it was removed', () => {
   const controller = new AbortController();
   const { signal } = controller;
   let listeners = 0;
@@ -20,7 +20,7 @@ test('each callback is called once, unless it was taken back; one listener of th
   assert.equal(listeners, 1);
 });
 
-test('one that is taken back by another one is not called any more', () => {
+test('a callback that is removed by an earlier one does not run', () => {
   const controller = new AbortController();
   const called: string[] = [];
   whenAborted(controller.signal, () => {

@@ -5,7 +5,10 @@
  */
 const callbacksOf = new WeakMap<AbortSignal, Set<() => void>>();
 
-/** Calls back when the signal aborts, and never if it has already. The result takes that back. Both cost the same however many listen. */
+/**
+ * Runs `callback` when the signal aborts, but never if it already has. Returns a function that removes the callback.
+ * Adding and removing both take constant time.
+ */
 export function whenAborted(signal: AbortSignal, callback: () => void): () => void {
   const callbacks = callbacksOf.get(signal) ?? listenTo(signal);
   callbacks.add(callback);

@@ -1,4 +1,4 @@
-/** A clock for tests that is moved by hand, and the timers that are set by it. */
+/** A manually advanced clock and its timers, for tests. */
 import type { Clock, Timers } from '../ports.ts';
 
 export class HandClock {
@@ -20,7 +20,7 @@ export class HandClock {
     return this.#set.size;
   }
 
-  /** Runs what is due by then. */
+  /** Sets the time and runs the timers that are due. */
   moveTo(nowMs: number): void {
     this.nowMs = nowMs;
     for (const timer of [...this.#set]) {

@@ -1,8 +1,9 @@
 /**
- * The format of transcript files: blocks of comment lines, a command line, body lines, `----`, and the expected output up
- * to the next blank line. Output that contains blank lines stands between two pairs of `----` lines.
- * A command line is a name and arguments: `key`, `key=value` or `key=(a,b)`; a final backslash continues it.
- * Parsing keeps every line, so that a file can be written back with other outputs and otherwise unchanged.
+ * Parses and formats transcript files. A block has comment lines, a command line, body lines, `----`, and the expected
+ * output up to the next blank line. Output that contains blank lines is enclosed in two pairs of `----` lines. A
+ * command line has a name and arguments (`key`, `key=value` or `key=(a,b)`), and a trailing backslash continues it.
+ * Parsing keeps every line, so that a file can be rewritten with only its outputs changed.
+ *
  * Format: github.com/cockroachdb/datadriven.
  */
 import { DomainError } from '../errors.ts';
@@ -22,9 +23,9 @@ export interface Command {
 
 export interface Block {
   readonly command: Command;
-  /** Ends with a line end unless it is empty. */
+  /** Ends with a newline unless it is empty. */
   readonly expected: string;
-  /** Number of the command line in the file, from 1. */
+  /** The line number of the command, starting at 1. */
   readonly lineNumber: number;
   /** All lines before the output: blank ones, comments, command, body. */
   readonly head: readonly string[];
@@ -32,13 +33,13 @@ export interface Block {
 
 export interface Transcript {
   readonly blocks: readonly Block[];
-  /** Lines behind the last block. */
+  /** The lines after the last block. */
   readonly tail: readonly string[];
 }
 
 const separator = '----';
 
-/** Throws INVALID_REQUEST for a text that is no transcript. */
+/** Throws INVALID_REQUEST if the text is not a valid transcript. */
 export function parseTranscript(text: string): Transcript {
   const lines = text.split('\n');
   if (lines[lines.length - 1] === '') lines.pop();
@@ -83,7 +84,7 @@ export function parseTranscript(text: string): Transcript {
   }
 }
 
-/** The file again, with `outputs` in place of what was expected, one for each block. */
+/** Formats the file, replacing each block's expected output with its entry in `outputs`. */
 export function formatTranscript(transcript: Transcript, outputs: readonly string[]): string {
   const parts = transcript.blocks.map(({ head }, position) => {
     const output = outputs[position] ?? '';
