@@ -60,8 +60,9 @@ import { checkBody } from './rpc/errors.ts';
 const pageSize = 1000;
 
 /**
- * Manages a cluster; use it as `client.admin`. Every call throws INVALID_REQUEST for an invalid or unknown argument, and
- * UNAUTHORIZED if the ACLs do not allow it. It retries retriable errors until its `timeoutMs` expires. Kafka: `AdminClient`.
+ * Manages a cluster; use it as `client.admin`. Every call throws INVALID_REQUEST for an invalid or unknown argument,
+ * and UNAUTHORIZED if the ACLs do not allow it. It retries retriable errors until its `timeoutMs` expires. Kafka:
+ * `AdminClient`.
  */
 export class Admin {
   readonly #metadata: Metadata;

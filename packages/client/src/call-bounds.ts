@@ -25,8 +25,8 @@ export function checkArgument(name: string, value: unknown, rule: Rule): void {
 }
 
 /**
- * Checks options that extend `CallBounds`. A timeout too long for a timer, such as Infinity, becomes the longest one. A dry
- * run that the call does not offer is refused, because ignoring it would make the change.
+ * Checks options that extend `CallBounds`. A timeout too long for a timer, such as Infinity, becomes the longest one. A
+ * dry run that the call does not offer is refused, because ignoring it would make the change.
  */
 export function checkCall<Options extends CallBounds>(
   call: string,

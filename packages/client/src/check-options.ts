@@ -24,7 +24,9 @@ export interface CheckSettings {
   readonly code?: ErrorName;
   /** Keys that are ignored although they resemble an option. */
   readonly shared?: readonly string[];
-  /** Keys that are refused unless they are false, because ignoring them gives a wrong result, with what to do instead. */
+  /**
+   * Keys that are refused unless they are false, because ignoring them gives a wrong result, with what to do instead.
+   */
   readonly hints?: Readonly<Record<string, string>>;
 }
 

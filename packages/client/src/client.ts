@@ -63,11 +63,14 @@ export interface ClientOptions {
    */
   readonly auth?: Auth | undefined;
   /**
-   * Allows credentials to be sent over `http://` to other machines, where anyone on the network path can take the token.
-   * It is meant for a service mesh that encrypts the traffic itself. Default false.
+   * Allows credentials to be sent over `http://` to other machines, where anyone on the network path can take the
+   * token. It is meant for a service mesh that encrypts the traffic itself. Default false.
    */
   readonly allowPlaintextAuth?: boolean | undefined;
-  /** Traces sends, handlers and admin calls: the result of `openTelemetry()` from `@fleetmq/client/tracing`. Default: none. */
+  /**
+   * Traces sends, handlers and admin calls: the result of `openTelemetry()` from `@fleetmq/client/tracing`. Default:
+   * none.
+   */
   readonly tracing?: { readonly hooks: TracingHooks } | undefined;
   /** Cancels `connect` itself. It has no effect on the client afterwards. */
   readonly signal?: AbortSignal | undefined;
@@ -183,8 +186,8 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Returns whether this client has each permission, for example to disable a button. The `resourceName` `*` means every
-   * resource of the type, and none means at least one. Unlike `admin.acls.check`, this needs no permission.
+   * Returns whether this client has each permission, for example to disable a button. The `resourceName` `*` means
+   * every resource of the type, and none means at least one. Unlike `admin.acls.check`, this needs no permission.
    *
    * @example
    * const [mayWrite] = await client.checkPermissions([{ operation: 'WRITE', resourceType: 'topic', resourceName: 'orders' }]);
@@ -194,8 +197,8 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Creates a short-lived token, typically in a backend for a browser. The token acts as this client's principal, and allows
-   * only what both its scope and that principal's ACLs allow.
+   * Creates a short-lived token, typically in a backend for a browser. The token acts as this client's principal, and
+   * allows only what both its scope and that principal's ACLs allow.
    *
    * @throws UNAUTHORIZED without CREATE on the `token` resource that has the user's name, or if this client itself uses
    * a scoped token.
@@ -216,8 +219,8 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Logs in a client that was created without `auth`, and returns the session token, which a program can store instead of
-   * the password. From then on the client behaves as if it had been given `auth`.
+   * Logs in a client that was created without `auth`, and returns the session token, which a program can store instead
+   * of the password. From then on the client behaves as if it had been given `auth`.
    *
    * @throws UNAUTHENTICATED for a wrong name or password. The client can then try again.
    * @throws INVALID_REQUEST if the client already has a password or a token.
@@ -230,7 +233,8 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Revokes this client's current token on every node, and makes the client forget its `auth`. `close` does not log out.
+   * Revokes this client's current token on every node, and makes the client forget its `auth`. `close` does not log
+   * out.
    *
    * @throws UNAUTHENTICATED if the token has already expired or been revoked.
    * @throws INVALID_REQUEST for a certificate or an OIDC token, which the cluster cannot revoke.
@@ -263,8 +267,8 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Writes records as one atomic batch, only if the partition ends at `expectedOffset`, and waits for all in-sync replicas.
-   * Retries never write them twice. One client's appends to a partition run in the order of the calls.
+   * Writes records as one atomic batch, only if the partition ends at `expectedOffset`, and waits for all in-sync
+   * replicas. Retries never write them twice. One client's appends to a partition run in the order of the calls.
    *
    * @throws OffsetConflictError if another record has that offset. The records were not written, and never will be.
    * @throws OFFSET_OUT_OF_RANGE if the offset is past the end of the partition.
@@ -367,8 +371,8 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Creates a query that returns rows: a projection of each matching record, or aggregates. A gateway runs it, so only the
-   * results cross the network. `Values` describes the columns, and is not checked.
+   * Creates a query that returns rows: a projection of each matching record, or aggregates. A gateway runs it, so only
+   * the results cross the network. `Values` describes the columns, and is not checked.
    *
    * @throws INVALID_REQUEST for an invalid or misspelled option. Mistakes in expressions are thrown by the loop.
    * @example
@@ -377,7 +381,8 @@ export class Client implements AsyncDisposable {
    */
   query<Values = Record<string, unknown>>(options: QueryOptions & RowOptions): Query<QueryRow<Values>>;
   /**
-   * Creates a query that returns the records that match a filter. A gateway runs it, so only the matches cross the network.
+   * Creates a query that returns the records that match a filter. A gateway runs it, so only the matches cross the
+   * network.
    *
    * @throws INVALID_REQUEST for an invalid or misspelled option. Mistakes in expressions are thrown by the loop.
    * @example
@@ -397,8 +402,8 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Checks a query without reading any record, for example while it is being typed. Returns its columns, or its mistake. The
-   * topics may be omitted.
+   * Checks a query without reading any record, for example while it is being typed. Returns its columns, or its
+   * mistake. The topics may be omitted.
    *
    * @throws Any other failure, such as UNAUTHORIZED, NOT_AVAILABLE or CANCELLED.
    * @example
@@ -415,8 +420,8 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Creates a feed of new records that match a filter, and of changes in the cluster. It is meant for a display: above its
-   * rate limit, it skips records and says how many. A query with `follow` never skips.
+   * Creates a feed of new records that match a filter, and of changes in the cluster. It is meant for a display: above
+   * its rate limit, it skips records and says how many. A query with `follow` never skips.
    *
    * @throws INVALID_REQUEST for an invalid or misspelled option.
    * @example
@@ -443,11 +448,13 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Shuts down in order: closes the consumers and workers, waits for open transactions, flushes the producers, and disconnects. Handlers
-   * that are still running can therefore send their results. The body of a `for await` loop is awaited only with `timeoutMs`.
+   * Shuts down in order: closes the consumers and workers, waits for open transactions, flushes the producers, and
+   * disconnects. Handlers that are still running can therefore send their results. The body of a `for await` loop is
+   * awaited only with `timeoutMs`.
    *
-   * By default each step has its own timeout: a consumer's or worker's `closeTimeoutMs`, `transactionTimeoutMs`, and each record's
-   * `deliveryTimeoutMs`. `timeoutMs` replaces them with one total, of which the last 20% is reserved for the flush.
+   * By default each step has its own timeout: a consumer's or worker's `closeTimeoutMs`, `transactionTimeoutMs`, and
+   * each record's `deliveryTimeoutMs`. `timeoutMs` replaces them with one total, of which the last 20% is reserved for
+   * the flush.
    *
    * @throws The first failure of a step, such as an undelivered record or TIMEOUT. The client is closed regardless.
    * @example

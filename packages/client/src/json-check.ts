@@ -1,6 +1,7 @@
 /**
- * Finds the parts of a value that `JSON.stringify` would change silently, such as NaN (which becomes null) or a Map (which
- * becomes `{}`). Two conversions are expected and allowed: `toJSON` is honored, and undefined properties are omitted.
+ * Finds the parts of a value that `JSON.stringify` would change silently, such as NaN (which becomes null) or a Map
+ * (which becomes `{}`). Two conversions are expected and allowed: `toJSON` is honored, and undefined properties are
+ * omitted.
  */
 import { isPlainObject, show } from './check-options.ts';
 

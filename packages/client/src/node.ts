@@ -23,8 +23,8 @@ export interface NodeConnectOptions extends ClientOptions {
    */
   readonly url?: Addresses | undefined;
   /**
-   * The client listeners of some brokers, each as `host:port`, in a list or separated by commas. Most admin calls need `url`
-   * instead. Kafka: `bootstrap.servers`.
+   * The client listeners of some brokers, each as `host:port`, in a list or separated by commas. Most admin calls need
+   * `url` instead. Kafka: `bootstrap.servers`.
    */
   readonly brokers?: readonly string[] | string | undefined;
   /**
@@ -47,7 +47,8 @@ const subscriptionsMax = 65_536;
  * Connects to a cluster. One client serves any number of producers and consumers.
  *
  * @throws INVALID_CONFIG for an invalid or misspelled option.
- * @throws NOT_AVAILABLE or TIMEOUT if the cluster does not respond within `timeoutMs`, and NOT_AVAILABLE at once if TLS fails.
+ * @throws NOT_AVAILABLE or TIMEOUT if the cluster does not respond within `timeoutMs`, and NOT_AVAILABLE at once if TLS
+ * fails.
  * @throws UNAUTHENTICATED if the cluster is secured and the credentials are missing or wrong.
  * @example
  * await using client = await connect({ url: 'localhost:7600' });

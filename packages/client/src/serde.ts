@@ -25,7 +25,9 @@ export function isBytes(value: unknown): value is Uint8Array {
   return ArrayBuffer.isView(value) && (value as Uint8Array)[Symbol.toStringTag] === 'Uint8Array';
 }
 
-/** Encodes as UTF-8, which would replace a lone surrogate with U+FFFD. `header` names the header that has this value. */
+/**
+ * Encodes as UTF-8, which would replace a lone surrogate with U+FFFD. `header` names the header that has this value.
+ */
 export function encodeText(text: string, header?: string): Uint8Array {
   if (text.isWellFormed()) return encodeShortAscii(text) ?? encoder.encode(text);
   const what = header === undefined ? 'the string' : `header ${header}`;
@@ -33,7 +35,10 @@ export function encodeText(text: string, header?: string): Uint8Array {
   throw new DomainError('INVALID_REQUEST', `${what} has a lone surrogate at index ${index}, which UTF-8 cannot encode`);
 }
 
-/** V8 keeps typed arrays of up to 64 bytes on its heap, which is much cheaper than the buffer that `TextEncoder` allocates. */
+/**
+ * V8 keeps typed arrays of up to 64 bytes on its heap, which is much cheaper than the buffer that `TextEncoder`
+ * allocates.
+ */
 function encodeShortAscii(text: string): Uint8Array | undefined {
   if (text.length > 64) return undefined;
   const encoded = new Uint8Array(text.length);
@@ -70,8 +75,8 @@ const json: Serde<unknown> = {
 };
 
 /**
- * Returns `received` instead of `encoded` if the codec is `codec.json()` and both decode to the same value. Decoding rounds
- * numbers such as 9007199254740993, so only the received text is exact.
+ * Returns `received` instead of `encoded` if the codec is `codec.json()` and both decode to the same value. Decoding
+ * rounds numbers such as 9007199254740993, so only the received text is exact.
  */
 export function preferReceived(
   serde: Serde<unknown>,

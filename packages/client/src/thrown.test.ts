@@ -9,7 +9,7 @@ circular.self = circular;
 const ownCause = new Error('x');
 ownCause.cause = ownCause;
 
-test('every thrown value has a text', () => {
+test('describes every kind of thrown value', () => {
   for (const [thrown, text] of [
     [new Error('no'), 'Error: no'],
     [new Error('got [object Object]'), 'Error: got [object Object]'],

@@ -1,4 +1,6 @@
-/** Turns whatever the application's code threw into text. It must never throw itself, or it would hide the real failure. */
+/**
+ * Turns whatever the application's code threw into text. It must never throw itself, or it would hide the real failure.
+ */
 import { boundText } from '@fleetmq/shared';
 
 /** Limits the work for long or circular chains of causes. */
@@ -6,8 +8,8 @@ const depthMax = 4;
 const errorsMax = 5;
 
 /**
- * Returns at most 1,000 characters of well-formed text. An error is followed by its `errors` and its `cause`, and an object
- * without a text of its own is shown as JSON.
+ * Returns at most 1,000 characters of well-formed text. An error is followed by its `errors` and its `cause`, and an
+ * object without a text of its own is shown as JSON.
  */
 export function describeThrown(thrown: unknown, depth = 0): string {
   let text = ownTextOf(thrown);

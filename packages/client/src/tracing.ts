@@ -1,6 +1,6 @@
 /**
- * Traces a client with the application's own OpenTelemetry SDK, in Node or in a browser. Only this entry point needs the
- * optional peer dependency `@opentelemetry/api`.
+ * Traces a client with the application's own OpenTelemetry SDK, in Node or in a browser. Only this entry point needs
+ * the optional peer dependency `@opentelemetry/api`.
  */
 import { isSampled } from '@fleetmq/shared';
 import { type Context, context, ROOT_CONTEXT, SpanKind, type TracerProvider, trace } from '@opentelemetry/api';
@@ -16,9 +16,9 @@ export interface TracingOptions {
   /** Default: the global provider, even if it is registered later. */
   readonly tracerProvider?: TracerProvider | undefined;
   /**
-   * The share of sends and handler calls without a parent span that may start a trace, from 0 to 1. The SDK's sampler then
-   * applies to those. Asking that sampler takes longer than sending a small record, so a busy client should sample here.
-   * Default 1.
+   * The share of sends and handler calls without a parent span that may start a trace, from 0 to 1. The SDK's sampler
+   * then applies to those. Asking that sampler takes longer than sending a small record, so a busy client should sample
+   * here. Default 1.
    */
   readonly rootSampleRatio?: number | undefined;
   /**

@@ -105,8 +105,8 @@ function onPageHide(listener: () => void): () => void {
 const slotsByOrigin = new Map<string, StreamSlots>();
 
 /**
- * Without TLS a browser uses HTTP/1.1, with six connections per host. With TLS it uses one HTTP/2 connection, with 100 or so
- * streams. Returns undefined outside browsers, where `fetch` has no such limits.
+ * Without TLS a browser uses HTTP/1.1, with six connections per host. With TLS it uses one HTTP/2 connection, with 100
+ * or so streams. Returns undefined outside browsers, where `fetch` has no such limits.
  */
 function slotsOf(baseUrl: string): StreamSlots | undefined {
   if (!('document' in globalThis || 'WorkerNavigator' in globalThis)) return undefined;

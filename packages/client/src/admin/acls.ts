@@ -1,4 +1,6 @@
-/** Access control lists. A secured cluster denies whatever no ACL allows, and a deny rule wins over every allow rule. */
+/**
+ * Access control lists. A secured cluster denies whatever no ACL allows, and a deny rule wins over every allow rule.
+ */
 import { AdminService, type Acl as WireAcl } from '@fleetmq/gen/controller/admin';
 import { type Complete, checkEach, completeGrant, type Grant, grantRules, type ResourceType } from '../auth/grants.ts';
 import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../call-bounds.ts';
@@ -84,8 +86,9 @@ export class Acls {
   }
 
   /**
-   * Deletes exactly the given ACLs, up to 1,000, and returns how many of them existed. The count is too low if the call had
-   * to be retried after its response was lost. Unlike Kafka's `deleteAcls`, it takes no filter: pass the result of `list`.
+   * Deletes exactly the given ACLs, up to 1,000, and returns how many of them existed. The count is too low if the call
+   * had to be retried after its response was lost. Unlike Kafka's `deleteAcls`, it takes no filter: pass the result of
+   * `list`.
    */
   async delete(acls: Acl | readonly Acl[], options: CallBounds = {}): Promise<number> {
     const request = { clientId: this.#calls.clientId, acls: checkEach<Acl>('an ACL', acls, aclRules).map(completeAcl) };
@@ -115,8 +118,8 @@ export class Acls {
   }
 
   /**
-   * Returns whether the ACLs allow an access, and which rule decides it. It also works in open mode, so you can test the
-   * rules before you enforce them.
+   * Returns whether the ACLs allow an access, and which rule decides it. It also works in open mode, so you can test
+   * the rules before you enforce them.
    *
    * @example
    * const { allowed, decidedBy } = await client.admin.acls.check({

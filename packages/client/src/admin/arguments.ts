@@ -1,4 +1,6 @@
-/** Validation rules for the arguments of admin calls. The client checks types, and the cluster checks limits and state. */
+/**
+ * Validation rules for the arguments of admin calls. The client checks types, and the cluster checks limits and state.
+ */
 import { DomainError } from '@fleetmq/shared';
 import { checkArgument } from '../call-bounds.ts';
 import { checkOptions, is, type Rules, show } from '../check-options.ts';

@@ -140,8 +140,8 @@ export interface RestoreOptions extends CallBounds {
 export interface RestoreProgress {
   readonly plan: RestorePlan;
   /**
-   * `inactive` means that it was never started, or that all its topics were deleted. While it is `running` or `blocked`,
-   * its topics exist but cannot be read or written.
+   * `inactive` means that it was never started, or that all its topics were deleted. While it is `running` or
+   * `blocked`, its topics exist but cannot be read or written.
    */
   readonly state: 'inactive' | 'running' | 'blocked' | 'done';
   readonly restoredOffsets: number;

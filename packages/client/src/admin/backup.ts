@@ -39,8 +39,8 @@ const states: Readonly<Record<number, RestoreProgress['state']>> = {
 };
 
 /**
- * All methods but `status` need ALTER on the cluster. They throw INVALID_CONFIG if the brokers have no `backup.url`, and
- * BACKUP_STORE_FAILED if the store cannot be used.
+ * All methods but `status` need ALTER on the cluster. They throw INVALID_CONFIG if the brokers have no `backup.url`,
+ * and BACKUP_STORE_FAILED if the store cannot be used.
  */
 export class Backup {
   readonly #calls: AdminCalls;
@@ -74,7 +74,10 @@ export class Backup {
     };
   }
 
-  /** Waits until everything that is committed now is in the store, and returns the backup's time. Default timeout: 30 minutes. */
+  /**
+   * Waits until everything that is committed now is in the store, and returns the backup's time. Default timeout: 30
+   * minutes.
+   */
   async sync(options: CallBounds = {}): Promise<number> {
     const bounds = { timeoutMs: longCallMs, ...checkReadBounds('backup.sync()', options) };
     const { backupTime } = await this.#calls.idempotent(bounds, async (channel, call) =>
@@ -180,9 +183,9 @@ export class Backup {
   }
 
   /**
-   * Starts or resumes a planned restore, and waits until it is no longer running. The restore runs in the cluster, so it
-   * continues if this call is aborted. Check the result's `state`: a restore that finds missing or corrupt objects is
-   * `blocked`, and can be resumed with `partial`. `timeoutMs` applies to each request.
+   * Starts or resumes a planned restore, and waits until it is no longer running. The restore runs in the cluster, so
+   * it continues if this call is aborted. Check the result's `state`: a restore that finds missing or corrupt objects
+   * is `blocked`, and can be resumed with `partial`. `timeoutMs` applies to each request.
    *
    * @throws BACKUP_CORRUPT if the plan has problems and `partial` is not set.
    */

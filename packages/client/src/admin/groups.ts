@@ -30,8 +30,9 @@ export interface ListGroupsOptions extends CallBounds {
   readonly topic?: string;
   /**
    * Sets each group's `lag`: the number of records past its committed offsets, whether or not it has members. Deleted
-   * records and topics that its members have left do not count. Also sets `lagTime`, the age of the oldest record. Both stay
-   * undefined if the group has no committed offsets or the leader of one of those partitions is unreachable. Default: false.
+   * records and topics that its members have left do not count. Also sets `lagTime`, the age of the oldest record. Both
+   * stay undefined if the group has no committed offsets or the leader of one of those partitions is unreachable.
+   * Default: false.
    */
   readonly lag?: boolean;
 }
@@ -101,10 +102,11 @@ export class Groups {
   }
 
   /**
-   * Deletes a group's committed offsets for one topic, and returns the offsets that it deleted. The group may have members, as
-   * long as none of them subscribes to the topic. Kafka: `deleteConsumerGroupOffsets`.
+   * Deletes a group's committed offsets for one topic, and returns the offsets that it deleted. The group may have
+   * members, as long as none of them subscribes to the topic. Kafka: `deleteConsumerGroupOffsets`.
    *
-   * @throws GROUP_NOT_EMPTY if a member subscribes to the topic or an open transaction has offsets of it, or GROUP_NOT_FOUND.
+   * @throws GROUP_NOT_EMPTY if a member subscribes to the topic or an open transaction has offsets of it, or
+   * GROUP_NOT_FOUND.
    */
   async deleteOffsets(groupId: string, topic: string, options: CallBounds = {}): Promise<readonly CommitResult[]> {
     checkArgument('topic', topic, is.string);
@@ -122,7 +124,8 @@ export class Groups {
    * Moves a group's committed offsets to `position`, and returns each partition's new offset or error. Kafka:
    * `alterConsumerGroupOffsets`.
    *
-   * @throws GROUP_NOT_EMPTY if the group has members, or GROUP_NOT_FOUND if it does not exist and `partitions` is not given.
+   * @throws GROUP_NOT_EMPTY if the group has members, or GROUP_NOT_FOUND if it does not exist and `partitions` is not
+   * given.
    */
   async reset(groupId: string, position: Position, options: ResetOptions = {}): Promise<readonly CommitResult[]> {
     const request = {
@@ -144,7 +147,10 @@ export class Groups {
   }
 }
 
-/** A coordinator of release 0.2.0 or earlier reports only offsets. Its lag is their difference, which includes deleted records. */
+/**
+ * A coordinator of release 0.2.0 or earlier reports only offsets. Its lag is their difference, which includes deleted
+ * records.
+ */
 function withLag(description: GroupDescription): GroupDescription {
   const isOmitted = ({ lag, errorCode }: GroupLag): boolean => lag === undefined && errorCode === 0;
   if (!description.lags.some(isOmitted)) return description;

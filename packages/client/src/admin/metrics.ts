@@ -6,7 +6,9 @@ import type { CallBounds } from '../metadata.ts';
 import { checkBody, toDuration } from '../rpc/errors.ts';
 import { type AdminCalls, allPages } from './calls.ts';
 
-/** "In" is what producers append, and "out" is what consumers are sent. Bytes are compressed, and exclude replication. */
+/**
+ * "In" is what producers append, and "out" is what consumers are sent. Bytes are compressed, and exclude replication.
+ */
 export interface Rates {
   readonly recordsInPerSecond: number;
   readonly bytesInPerSecond: number;

@@ -1,6 +1,7 @@
 /**
- * Manages job queues. A queue is a topic with `cleanup.policy=queue`, so creating, configuring and deleting one are topic
- * calls, which need a gateway. The calls about its jobs go to its coordinator, and also work directly with brokers.
+ * Manages job queues. A queue is a topic with `cleanup.policy=queue`, so creating, configuring and deleting one are
+ * topic calls, which need a gateway. The calls about its jobs go to its coordinator, and also work directly with
+ * brokers.
  */
 import { type ListJobsResponse, QueueService } from '@fleetmq/gen/client/queue';
 import type { TopicMetadata } from '@fleetmq/gen/common/metadata';
@@ -161,7 +162,8 @@ export class Queues {
   }
 
   /**
-   * Describes all queues, ordered by name. A queue that cannot be described within 5 seconds is listed with its `error`.
+   * Describes all queues, ordered by name. A queue that cannot be described within 5 seconds is listed with its
+   * `error`.
    *
    * @example
    * for (const queue of await client.admin.queues.list()) console.log(queue.name, queue.error ?? queue.waiting);
@@ -207,8 +209,8 @@ export class Queues {
   }
 
   /**
-   * Lists a queue's unfinished jobs in the order of partition and offset, without leasing them. Pages are requested as the
-   * loop proceeds, so the result is not a snapshot.
+   * Lists a queue's unfinished jobs in the order of partition and offset, without leasing them. Pages are requested as
+   * the loop proceeds, so the result is not a snapshot.
    *
    * @example
    * for await (const job of client.admin.queues.jobs('emails', { state: 'dead' })) console.log(job.offset, job.error);

@@ -1,4 +1,7 @@
-/** Quotas limit how fast users and their clients can use the cluster. A client that exceeds one has its responses delayed. */
+/**
+ * Quotas limit how fast users and their clients can use the cluster. A client that exceeds one has its responses
+ * delayed.
+ */
 import { AdminService, type Quota as WireQuota } from '@fleetmq/gen/controller/admin';
 import { DomainError } from '@fleetmq/shared';
 import { checkEach } from '../auth/grants.ts';
@@ -22,7 +25,9 @@ export interface Quota extends QuotaTarget {
   readonly produceBytesPerSecond?: number | undefined;
   /** Kafka: `consumer_byte_rate`. */
   readonly consumeBytesPerSecond?: number | undefined;
-  /** The time that a server may spend on requests, in milliseconds per second. Kafka: `request_percentage`, times 10. */
+  /**
+   * The time that a server may spend on requests, in milliseconds per second. Kafka: `request_percentage`, times 10.
+   */
   readonly requestMsPerSecond?: number | undefined;
 }
 

@@ -84,7 +84,9 @@ export interface ListTopicsOptions extends CallBounds {
 export interface ListOffsetsOptions extends CallBounds {
   /** Adds each partition's `sizeBytes` to the results. Default false. */
   readonly sizes?: boolean;
-  /** With `'committed'`, `'latest'` is the last stable offset instead of the high watermark. Default `'uncommitted'`. */
+  /**
+   * With `'committed'`, `'latest'` is the last stable offset instead of the high watermark. Default `'uncommitted'`.
+   */
   readonly isolation?: 'committed' | 'uncommitted';
 }
 

@@ -32,9 +32,9 @@ export class Users {
   }
 
   /**
-   * Creates a user, or changes a user's password and thereby revokes the user's tokens. Setting the same password with the
-   * same `iterations` again changes nothing. A new user can do nothing until an ACL allows it.
-   * Kafka: `alterUserScramCredentials`.
+   * Creates a user, or changes a user's password and thereby revokes the user's tokens. Setting the same password with
+   * the same `iterations` again changes nothing. A new user can do nothing until an ACL allows it. Kafka:
+   * `alterUserScramCredentials`.
    *
    * @throws INVALID_REQUEST for an empty password, or a name that begins with `User:`, `CN=` or `oidc:`.
    * @throws UNSUPPORTED_VERSION if the cluster's `metadata.version` is below 6.
@@ -55,8 +55,8 @@ export class Users {
   }
 
   /**
-   * Deletes a user, which revokes the user's tokens and ends the user's open streams. ACLs and quotas that name the user
-   * remain, and would apply to a new user of the same name.
+   * Deletes a user, which revokes the user's tokens and ends the user's open streams. ACLs and quotas that name the
+   * user remain, and would apply to a new user of the same name.
    *
    * @throws USER_NOT_FOUND.
    */

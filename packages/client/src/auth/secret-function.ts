@@ -1,7 +1,7 @@
 /**
- * Calls the application's `auth.token` or `auth.password` function, and decides which failures are retriable. Before the first
- * login, a bad secret fails at once. After it, a secret that is empty, malformed or refused may be due to a rotation in
- * progress, and is retriable for a grace period.
+ * Calls the application's `auth.token` or `auth.password` function, and decides which failures are retriable. Before
+ * the first login, a bad secret fails at once. After it, a secret that is empty, malformed or refused may be due to a
+ * rotation in progress, and is retriable for a grace period.
  */
 import { DomainError, type ErrorName, isDomainError } from '@fleetmq/shared';
 import { checkValue, show } from '../check-options.ts';
@@ -19,7 +19,9 @@ export interface SecretContext {
 
 /** How long the function may lag behind the cluster. Kubernetes can take over a minute to update a mounted Secret. */
 const rotationGraceMs = 120_000;
-/** The first pause before a refused secret is tried again. It doubles, because the cluster throttles wrong passwords. */
+/**
+ * The first pause before a refused secret is tried again. It doubles, because the cluster throttles wrong passwords.
+ */
 const resendPauseMs = 5_000;
 const badSecretCodes: readonly ErrorName[] = ['UNAUTHENTICATED', 'INVALID_CONFIG', 'INVALID_REQUEST'];
 

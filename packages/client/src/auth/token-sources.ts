@@ -1,4 +1,6 @@
-/** Obtains bearer tokens, by logging in with a password or by asking the application, and finds out when they expire. */
+/**
+ * Obtains bearer tokens, by logging in with a password or by asking the application, and finds out when they expire.
+ */
 import { AuthService } from '@fleetmq/gen/client/auth';
 import type { ScramClient } from '@fleetmq/security/scram';
 import { DomainError, isDomainError } from '@fleetmq/shared';

@@ -1,6 +1,6 @@
 /**
- * Validates the partitions, positions and offsets that callers pass to a consumer, and names the argument that is wrong.
- * A partition may carry other properties, because records and batches are passed as partitions.
+ * Validates the partitions, positions and offsets that callers pass to a consumer, and names the argument that is
+ * wrong. A partition may carry other properties, because records and batches are passed as partitions.
  */
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { checkValue, is, type Rule } from '../check-options.ts';

@@ -1,6 +1,7 @@
 /**
- * Holds the batches that were received but not yet delivered, in order of arrival. The fetcher waits for capacity before it
- * reads the next response, so flow control holds the servers back. The limit is `bytesMax` plus one response per stream.
+ * Holds the batches that were received but not yet delivered, in order of arrival. The fetcher waits for capacity
+ * before it reads the next response, so flow control holds the servers back. The limit is `bytesMax` plus one response
+ * per stream.
  *
  * The buffer ends once, cleanly or with an error, and its batches are delivered before that end.
  */

@@ -1,9 +1,11 @@
 /**
- * The public consumer: an async iterable of records or batches. It starts on the first pull, is read by one loop, and ends
- * where `until` says. Each partition's records arrive once and in offset order, and partitions interleave as they arrive.
+ * The public consumer: an async iterable of records or batches. It starts on the first pull, is read by one loop, and
+ * ends where `until` says. Each partition's records arrive once and in offset order, and partitions interleave as they
+ * arrive.
  *
- * The position advances per batch in `batches` and `polls`, and per record in `for await`. Requesting the next item marks the
- * previous one as processed. Leaving the loop closes the consumer. Overlapping calls of `next` are served in order.
+ * The position advances per batch in `batches` and `polls`, and per record in `for await`. Requesting the next item
+ * marks the previous one as processed. Leaving the loop closes the consumer. Overlapping calls of `next` are served in
+ * order.
  */
 import { type DomainError, formatTopicPartition, type Offset, type Timers } from '@fleetmq/shared';
 import { checkCloseBounds, checkReadBounds } from '../call-bounds.ts';
@@ -30,8 +32,8 @@ import { recordIterator } from './record-iterator.ts';
 import { allowManyListeners } from './signals.ts';
 
 /**
- * Reads records from one or more partitions. Create it with `client.consumer()`, and read it with one `for await` loop over
- * the consumer itself, `batches()` or `polls()`. Leaving the loop closes the consumer.
+ * Reads records from one or more partitions. Create it with `client.consumer()`, and read it with one `for await` loop
+ * over the consumer itself, `batches()` or `polls()`. Leaving the loop closes the consumer.
  *
  * The consumer retries transient errors. The loop throws a `DomainError` for the others, such as `TOPIC_NOT_FOUND` and
  * `OFFSET_OUT_OF_RANGE`, after delivering the records that were already fetched.
@@ -82,16 +84,16 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   }
 
   /**
-   * The distance from the position to the high watermark that the leader last reported, or undefined if the partition is not
-   * assigned. It makes no request. Kafka: `currentLag()`.
+   * The distance from the position to the high watermark that the leader last reported, or undefined if the partition
+   * is not assigned. It makes no request. Kafka: `currentLag()`.
    */
   lag(topic: string, partition: number): number | undefined {
     return this.#progressOf(topic, partition)?.lag;
   }
 
   /**
-   * Resolves when the starting offsets are known. The first pull calls it automatically. Await it before you produce records
-   * that a consumer starting at `'latest'` must see.
+   * Resolves when the starting offsets are known. The first pull calls it automatically. Await it before you produce
+   * records that a consumer starting at `'latest'` must see.
    */
   start(): Promise<void> {
     this.#starting ??= this.#source.start();
@@ -108,9 +110,9 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   }
 
   /**
-   * Stops delivering these partitions until `resume`, starting with the next record. Without an argument it pauses every
-   * partition, including those assigned later, and can be called before the consumer starts. Unlike in Kafka, a pause
-   * survives rebalances. A paused member stays in its group.
+   * Stops delivering these partitions until `resume`, starting with the next record. Without an argument it pauses
+   * every partition, including those assigned later, and can be called before the consumer starts. Unlike in Kafka, a
+   * pause survives rebalances. A paused member stays in its group.
    *
    * @throws `INVALID_REQUEST` for a partition that was never assigned to this consumer.
    */
@@ -134,8 +136,8 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
    * Continues a partition at another position and discards its prefetched records. An end set by `until` still applies.
    *
    * @throws `INVALID_REQUEST` if the partition is not assigned to this consumer.
-   * @throws `TOPIC_NOT_FOUND` in a group, if the offset belongs to a topic that has since been deleted and recreated. Pass a
-   * record or its `topicId` to say which topic you mean.
+   * @throws `TOPIC_NOT_FOUND` in a group, if the offset belongs to a topic that has since been deleted and recreated.
+   * Pass a record or its `topicId` to say which topic you mean.
    * @example
    * await consumer.seek({ topic: 'jobs', partition: 0 }, new Date('2026-03-01T08:00Z'));
    */
@@ -183,8 +185,8 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   }
 
   /**
-   * Waits for a batch, then yields every batch that has arrived from any partition, in order of arrival. Use it for work that
-   * should cover many partitions at once, such as a transaction. Kafka: `poll()`.
+   * Waits for a batch, then yields every batch that has arrived from any partition, in order of arrival. Use it for
+   * work that should cover many partitions at once, such as a transaction. Kafka: `poll()`.
    */
   async *polls(): AsyncGenerator<readonly ConsumedBatch<Key, Value>[], void, undefined> {
     this.#reader.claim();
@@ -221,8 +223,8 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
    * Stops delivering records and ends the loop or `run`. A group consumer then waits for running handlers and an open
    * transaction, commits the processed records, and leaves its group.
    *
-   * The wait lasts at most `timeoutMs`, which defaults to the option `closeTimeoutMs` (30,000 ms), or until `signal` aborts.
-   * After that, the handlers' signal aborts, their records stay uncommitted, and `close` still resolves.
+   * The wait lasts at most `timeoutMs`, which defaults to the option `closeTimeoutMs` (30,000 ms), or until `signal`
+   * aborts. After that, the handlers' signal aborts, their records stay uncommitted, and `close` still resolves.
    *
    * `close` waits for the body of a `for await` loop only if you pass `timeoutMs`, so that the body itself can await
    * `close()`. Do not await it inside a handler or a transaction, where it would wait for itself until the timeout.

@@ -1,7 +1,7 @@
 /**
- * Decides when a group member lets the event loop run. Buffered records are delivered in microtasks, so a handler that does
- * no I/O would otherwise block heartbeats and commits until the buffer is empty, and the group would evict the member.
- * In browsers `later` is a microtask, so this helps only in Node.
+ * Decides when a group member lets the event loop run. Buffered records are delivered in microtasks, so a handler that
+ * does no I/O would otherwise block heartbeats and commits until the buffer is empty, and the group would evict the
+ * member. In browsers `later` is a microtask, so this helps only in Node.
  */
 import type { Clock } from '@fleetmq/shared';
 import type { Later } from '../producer/budget.ts';

@@ -1,14 +1,15 @@
 /**
- * Keeps one Subscribe stream open per server, covering the partitions that the server leads, and fills the buffer. When a
- * leader moves, a connection breaks, or the application pauses or seeks, it regroups the partitions and reopens only the
- * streams whose set has changed. Each partition resumes at its own next offset, so no record is duplicated or skipped.
+ * Keeps one Subscribe stream open per server, covering the partitions that the server leads, and fills the buffer. When
+ * a leader moves, a connection breaks, or the application pauses or seeks, it regroups the partitions and reopens only
+ * the streams whose set has changed. Each partition resumes at its own next offset, so no record is duplicated or
+ * skipped.
  *
  * A partition that reaches its end leaves its stream open for the others, because reopening discards every response in
  * flight. The stream is reopened only once the server has sent `discardedBytesMax` of records that nobody wants.
  *
- * It decides which stream reads which partition, when to retry, and what an error means. It waits for the application only
- * when the buffer is full. A stream that misses three heartbeats is abandoned. A partition that gets no response for
- * `unavailableTimeoutMs` ends the consumer with the last error.
+ * It decides which stream reads which partition, when to retry, and what an error means. It waits for the application
+ * only when the buffer is full. A stream that misses three heartbeats is abandoned. A partition that gets no response
+ * for `unavailableTimeoutMs` ends the consumer with the last error.
  *
  * Limits: one stream per server and 1,000 partitions, the buffer's bytes, and the delay between attempts.
  */
@@ -40,7 +41,9 @@ export interface FetcherOptions {
   readonly requestTimeoutMs: number;
 }
 
-/** Connects the fetcher to a group, which revokes the partitions of a lost topic. Until then the fetcher retries them. */
+/**
+ * Connects the fetcher to a group, which revokes the partitions of a lost topic. Until then the fetcher retries them.
+ */
 export interface GroupHooks {
   isTopicLost(error: DomainError): boolean;
   /** Called after each attempt that finds that the partition does not exist. */
@@ -229,7 +232,10 @@ export class Fetcher {
     }
   }
 
-  /** The first response counts for every partition that it does not name with an error, since the others may have no records for days. */
+  /**
+   * The first response counts for every partition that it does not name with an error, since the others may have no
+   * records for days.
+   */
   #noteAlive({ members }: Stream): void {
     for (const [progress, subscription] of members) if (progress.subscription === subscription) progress.failures = 0;
   }
@@ -281,7 +287,8 @@ export class Fetcher {
     }
     const unreadable = reportedUnreadable(error, resumeOffset);
     if (unreadable !== undefined && progress.skipTo(unreadable.endOffset)) {
-      // The reader applies `onUnreadable` when it reaches this entry. Its size keeps a run of such batches within the buffer's limit.
+      // The reader applies `onUnreadable` when it reaches this entry. Its size keeps a run of such batches within the
+      // buffer's limit.
       const { generation } = progress;
       this.#buffer.receive({ ...unreadable, progress, generation, bytes: undefined, size: error.message.length });
       this.reconcile();
@@ -304,7 +311,7 @@ export class Fetcher {
     if (!hintTaken && !this.#metadata.viaGateway) {
       this.#metadata.refresh(progress.topic).then(
         () => undefined,
-        () => undefined, // The next attempt reports the error, and `unavailableTimeoutMs` limits the retries.
+        () => undefined, // The next attempt reports the error, and retries have their own timeout.
       );
     }
     this.reconcile();

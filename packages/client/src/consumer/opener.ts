@@ -1,6 +1,6 @@
 /**
- * Decodes received batches in order. Large compressed batches are decompressed on another thread if the codec has one, and
- * the next ones start while the application processes the current one, so that it seldom waits.
+ * Decodes received batches in order. Large compressed batches are decompressed on another thread if the codec has one,
+ * and the next ones start while the application processes the current one, so that it seldom waits.
  *
  * Batches and their errors are delivered in buffer order, whichever finishes first. At most `aheadMax` batches are
  * decompressed ahead, each within the 4 MiB limit of one batch. A batch that a seek or a pause has dropped is discarded
@@ -36,7 +36,7 @@ export class BatchOpener {
     try {
       const batch = openBatchInBackground(buffered.bytes, this.#options);
       this.#begun.set(buffered, batch);
-      if (batch instanceof Promise) batch.catch(() => undefined); // `open` reports it, unless the batch is dropped.
+      if (batch instanceof Promise) batch.catch(() => undefined); // `open` reports the error later.
     } catch {
       // `open` throws the same error when it reaches this batch.
     }

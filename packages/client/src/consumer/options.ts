@@ -15,8 +15,8 @@ import type { OnUnreadable } from './unreadable.ts';
 /** The options of every consumer, with or without a group. */
 export interface ReaderOptions<Key, Value> {
   /**
-   * Where to stop: `'end'` for the end offsets as of the start, before an offset or a `Date`, or after `{ count }` records.
-   * By default the consumer keeps waiting for new records.
+   * Where to stop: `'end'` for the end offsets as of the start, before an offset or a `Date`, or after `{ count }`
+   * records. By default the consumer keeps waiting for new records.
    */
   readonly until?: Until;
   /**
@@ -29,15 +29,15 @@ export interface ReaderOptions<Key, Value> {
   /** Decodes values, for example `codec.json()`. By default values are `Uint8Array`s. Kafka: `value.deserializer`. */
   readonly value?: Serde<Value>;
   /**
-   * How many bytes to prefetch, counted before decompression. Default 16 MiB. The consumer may also hold one response per
-   * server and two decompressed batches. librdkafka: `queued.max.messages.kbytes`.
+   * How many bytes to prefetch, counted before decompression. Default 16 MiB. The consumer may also hold one response
+   * per server and two decompressed batches. librdkafka: `queued.max.messages.kbytes`.
    */
   readonly maxBytesInFlight?: number;
   /** The size limit of one response, in bytes. Default 1 MiB, at most 3 MiB. Kafka: `fetch.max.bytes`. */
   readonly maxBytes?: number;
   /**
-   * Where to continue if the next offset is not in the log, usually because retention deleted it. The default, `'error'`,
-   * throws `OFFSET_OUT_OF_RANGE`. Kafka: `auto.offset.reset`.
+   * Where to continue if the next offset is not in the log, usually because retention deleted it. The default,
+   * `'error'`, throws `OFFSET_OUT_OF_RANGE`. Kafka: `auto.offset.reset`.
    */
   readonly outOfRange?: 'earliest' | 'latest' | 'error';
   /**
@@ -50,23 +50,25 @@ export interface ReaderOptions<Key, Value> {
    */
   readonly onUnreadable?: OnUnreadable;
   /**
-   * How often a server sends a heartbeat on an idle stream. The consumer reconnects after missing three. Default 2,000 ms,
-   * from 100 to 30,000. This is not the group heartbeat, whose interval the brokers set.
+   * How often a server sends a heartbeat on an idle stream. The consumer reconnects after missing three. Default 2,000
+   * ms, from 100 to 30,000. This is not the group heartbeat, whose interval the brokers set.
    */
   readonly heartbeatMs?: number;
   /**
-   * How long a partition's leader may be unreachable before the consumer fails. Through a gateway, which waits for leaders
-   * itself, this limits how long no gateway is reachable. Default 120,000 ms.
+   * How long a partition's leader may be unreachable before the consumer fails. Through a gateway, which waits for
+   * leaders itself, this limits how long no gateway is reachable. Default 120,000 ms.
    */
   readonly unavailableTimeoutMs?: number;
   /**
-   * The timeout of one offset lookup or commit, including retries, in milliseconds. It defaults to the client's `timeoutMs`.
-   * Kafka: `default.api.timeout.ms`.
+   * The timeout of one offset lookup or commit, including retries, in milliseconds. It defaults to the client's
+   * `timeoutMs`. Kafka: `default.api.timeout.ms`.
    */
   readonly requestTimeoutMs?: number;
   /** Whether to verify each batch's checksum. Default true. Kafka: `check.crcs`. */
   readonly verify?: boolean;
-  /** Aborting it closes the consumer, signals running handlers at once, and makes the loop or `run` throw `CANCELLED`. */
+  /**
+   * Aborting it closes the consumer, signals running handlers at once, and makes the loop or `run` throw `CANCELLED`.
+   */
   readonly signal?: AbortSignal;
 }
 

@@ -1,10 +1,11 @@
 /**
- * Tracks which partitions are paused. A pause belongs to the partition's name, so it survives a rebalance, and a pause of
- * all partitions also covers those that are assigned later.
+ * Tracks which partitions are paused. A pause belongs to the partition's name, so it survives a rebalance, and a pause
+ * of all partitions also covers those that are assigned later.
  *
- * A partition that was just paused is parked: it is still fetched, and its batches are set aside. Applications pause around
- * each piece of work, and reopening the streams every time would take longer than most work and flood the servers. A longer
- * pause frees the memory. Parked batches count as buffered, so they can hold up other partitions for about `parkMs`.
+ * A partition that was just paused is parked: it is still fetched, and its batches are set aside. Applications pause
+ * around each piece of work, and reopening the streams every time would take longer than most work and flood the
+ * servers. A longer pause frees the memory. Parked batches count as buffered, so they can hold up other partitions for
+ * about `parkMs`.
  */
 import { formatTopicPartition, type Timer } from '@fleetmq/shared';
 import type { PartitionRef } from '../offsets.ts';

@@ -1,12 +1,13 @@
 /**
- * A consumer's progress in one partition. Pure. It tracks four offsets: `fetched` is the next one to request, `delivered` is
- * the next one for the application (the records between them are buffered), `settled` ends the processed records, and `kept`
- * ends the committed ones. A generation ties buffered batches to the state in which they were fetched. A seek, a pause or a
- * reset starts a new generation and drops older batches, except that a short pause carries its batches over.
+ * A consumer's progress in one partition. Pure. It tracks four offsets: `fetched` is the next one to request,
+ * `delivered` is the next one for the application (the records between them are buffered), `settled` ends the processed
+ * records, and `kept` ends the committed ones. A generation ties buffered batches to the state in which they were
+ * fetched. A seek, a pause or a reset starts a new generation and drops older batches, except that a short pause
+ * carries its batches over.
  *
- * Invariants: settled <= delivered <= fetched, and only `moveTo` and `rewind` decrease them. A batch is accepted only if it
- * extends past `fetched`, so each offset is delivered once, across any number of reconnects. The partition is finished when
- * delivered >= end.
+ * Invariants: settled <= delivered <= fetched, and only `moveTo` and `rewind` decrease them. A batch is accepted only
+ * if it extends past `fetched`, so each offset is delivered once, across any number of reconnects. The partition is
+ * finished when delivered >= end.
  */
 import { assert, type DomainError, type Offset, toOffset } from '@fleetmq/shared';
 import { LazyAbortController } from './signals.ts';
@@ -36,7 +37,9 @@ export class PartitionProgress {
   jumps = 0;
   readonly #stopping = new LazyAbortController();
   readonly #interrupting = new LazyAbortController();
-  /** The consumer no longer waits for this partition's handlers, so a handler that returns now may have stopped early. */
+  /**
+   * The consumer no longer waits for this partition's handlers, so a handler that returns now may have stopped early.
+   */
   isAbandoned = false;
   /** Increases whenever the partition needs a new subscription: after a change of position or an error. */
   subscription = 0;
@@ -73,7 +76,9 @@ export class PartitionProgress {
     return this.#delivered as Offset;
   }
 
-  /** How far the application has seen the partition. Under `run`, the position also covers records that are only queued. */
+  /**
+   * How far the application has seen the partition. Under `run`, the position also covers records that are only queued.
+   */
   get received(): number {
     return this.started === undefined ? this.#delivered : Math.max(this.#settled, this.started);
   }

@@ -1,6 +1,6 @@
 /**
- * The read path that all consumers share: the fetcher that fills the buffer, the opener that decodes its batches, and each
- * partition's progress. Partitions can be added and removed without affecting the others.
+ * The read path that all consumers share: the fetcher that fills the buffer, the opener that decodes its batches, and
+ * each partition's progress. Partitions can be added and removed without affecting the others.
  *
  * Reading ends when every partition has reached its end, after a record count, or with an error that `next` throws.
  */
@@ -254,7 +254,9 @@ export class RecordReader<Key, Value> {
     this.#countLeft -= records;
   }
 
-  /** The position after a batch. It never passes a record that `until` has excluded, because a group would commit it. */
+  /**
+   * The position after a batch. It never passes a record that `until` has excluded, because a group would commit it.
+   */
   endOf({ buffered: { progress, endOffset }, records }: OpenedBatch<Key, Value>): number {
     const last = records.at(-1);
     if (this.#countLeft <= 0 && last !== undefined) return last.offset + 1;
@@ -342,7 +344,9 @@ export class RecordReader<Key, Value> {
     return undefined;
   }
 
-  /** Runs for every batch, so it visits all partitions only when none of those that it remembers is still being read. */
+  /**
+   * Runs for every batch, so it visits all partitions only when none of those that it remembers is still being read.
+   */
   #isFinished(): boolean {
     for (let last = this.#unfinished.at(-1); last !== undefined; last = this.#unfinished.at(-1)) {
       if (!last.isFinished && !last.isStopped) return false;

@@ -1,6 +1,7 @@
 /**
- * Delivers a consumer's batches one record at a time. It is written by hand because an async generator costs several promises
- * per record. Requesting a record marks the previous one as processed, and overlapping calls of `next` are served in order.
+ * Delivers a consumer's batches one record at a time. It is written by hand because an async generator costs several
+ * promises per record. Requesting a record marks the previous one as processed, and overlapping calls of `next` are
+ * served in order.
  */
 import type { OpenedBatch, RecordReader } from './reader.ts';
 import type { ConsumedRecord } from './record.ts';

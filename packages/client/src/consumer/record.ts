@@ -1,6 +1,6 @@
 /**
- * Records and batches as the application sees them. A record's fields are decoded when they are first read, and never before.
- * Keys and values without a codec are views of the batch's memory.
+ * Records and batches as the application sees them. A record's fields are decoded when they are first read, and never
+ * before. Keys and values without a codec are views of the batch's memory.
  */
 import {
   attribute,
@@ -42,8 +42,8 @@ interface Fields<Key, Value> {
 }
 
 /**
- * A record that a consumer delivered. Its fields are getters that decode on first access, because a fast consumer creates
- * millions of records a second. You can change its key, value and headers, and forward it with
+ * A record that a consumer delivered. Its fields are getters that decode on first access, because a fast consumer
+ * creates millions of records a second. You can change its key, value and headers, and forward it with
  * `producer.send({ ...record, topic })`. For any other copy, use `toJSON()`. Kafka: `ConsumerRecord`.
  */
 export class ConsumedRecord<Key, Value> {
@@ -55,7 +55,9 @@ export class ConsumedRecord<Key, Value> {
   readonly #offset: number;
   #fields: Fields<Key, Value> | undefined;
 
-  /** Restores a record to what was received. `run` calls it, so that a retry does not see a failed attempt's changes. */
+  /**
+   * Restores a record to what was received. `run` calls it, so that a retry does not see a failed attempt's changes.
+   */
   static discardChanges(record: ConsumedRecord<unknown, unknown>): void {
     record.#fields = undefined;
   }
@@ -167,7 +169,9 @@ export class ConsumedRecord<Key, Value> {
   }
 }
 
-/** Only a decoded object has to be kept for a change to last: a string cannot change, and bytes are a view of the batch. */
+/**
+ * Only a decoded object has to be kept for a change to last: a string cannot change, and bytes are a view of the batch.
+ */
 function isWorthKeeping(decoded: unknown, bytes: Uint8Array | undefined): boolean {
   return decoded !== bytes && typeof decoded === 'object' && decoded !== null;
 }

@@ -1,6 +1,7 @@
 /**
- * Node 20 and 22 print a MaxListenersExceededWarning when an AbortSignal has more than ten listeners. A consumer's signals
- * have one for each call in flight, retry and running handler, and many consumers may share the application's signal.
+ * Node 20 and 22 print a MaxListenersExceededWarning when an AbortSignal has more than ten listeners. A consumer's
+ * signals have one for each call in flight, retry and running handler, and many consumers may share the application's
+ * signal.
  */
 
 interface NodeGlobals {

@@ -1,6 +1,6 @@
 /**
- * Applies `onUnreadable` to stored batches that cannot be decoded. A batch is never skipped silently, and a batch that is
- * not skipped stops its partition at its first offset.
+ * Applies `onUnreadable` to stored batches that cannot be decoded. A batch is never skipped silently, and a batch that
+ * is not skipped stops its partition at its first offset.
  */
 import { DomainError, type ErrorName, formatTopicPartition, isDomainError } from '@fleetmq/shared';
 import type { PartitionProgress } from './progress.ts';
@@ -32,8 +32,8 @@ export type OnUnreadable = 'fail' | 'skip' | ((error: UnreadableBatchError) => u
 const unreadableCodes: readonly ErrorName[] = ['CORRUPT_BATCH', 'RECORD_TOO_LARGE', 'UNSUPPORTED_CODEC'];
 
 /**
- * A broker decompresses batches for a client that lacks their codec, as a browser may. If that fails, it reports the end of the
- * batch in `resume_offset`. Returns undefined for any other error.
+ * A broker decompresses batches for a client that lacks their codec, as a browser may. If that fails, it reports the
+ * end of the batch in `resume_offset`. Returns undefined for any other error.
  */
 export function reportedUnreadable(
   { code, message }: DomainError,

@@ -1,6 +1,6 @@
 /**
- * Encodes Subscribe requests and splits responses into partitions and batches without decoding any record. A batch remains a
- * view of the received memory until its records are requested. Unknown fields are skipped.
+ * Encodes Subscribe requests and splits responses into partitions and batches without decoding any record. A batch
+ * remains a view of the received memory until its records are requested. Unknown fields are skipped.
  */
 import { create, toBinary } from '@bufbuild/protobuf';
 import { SubscribeRequestSchema } from '@fleetmq/gen/client/consumer';

@@ -18,8 +18,8 @@ export function recordCells(record: ExportedRecord, decoded?: string): string[] 
 }
 
 /**
- * RFC 4180 quoting. Null is an empty field, and an empty string is `""`. Semicolons and tabs are quoted too, because some
- * spreadsheets split at them.
+ * RFC 4180 quoting. Null is an empty field, and an empty string is `""`. Semicolons and tabs are quoted too, because
+ * some spreadsheets split at them.
  */
 export function csvField(json: string, { formulaGuard = true }: CsvStyle = {}): string {
   if (json === 'null') return '';

@@ -1,6 +1,7 @@
 /**
- * Keeps text from users and servers inert in a terminal or on a page. Control characters can move the cursor, set the window
- * title or forge a table row, and bidirectional overrides can reorder a line, so they are shown as visible escapes.
+ * Keeps text from users and servers inert in a terminal or on a page. Control characters can move the cursor, set the
+ * window title or forge a table row, and bidirectional overrides can reorder a line, so they are shown as visible
+ * escapes.
  */
 
 /** Zero-width joiners are not listed, because emoji and several scripts need them. */
@@ -10,7 +11,9 @@ const named: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t'
 const strictDecoder = () => new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const utf8 = strictDecoder();
 
-/** Returns undefined unless the bytes are valid UTF-8. If they are a prefix, an incomplete last character is left out. */
+/**
+ * Returns undefined unless the bytes are valid UTF-8. If they are a prefix, an incomplete last character is left out.
+ */
 export function toText(bytes: Uint8Array, { isPrefix = false } = {}): string | undefined {
   try {
     return isPrefix ? strictDecoder().decode(bytes, { stream: true }) : utf8.decode(bytes);

@@ -1,6 +1,6 @@
 /**
- * Decodes records by the newest schemas of their topics, and counts those that it cannot show in full. A reader that runs
- * for long picks up new versions: soon after a record that does not fit, and otherwise from time to time.
+ * Decodes records by the newest schemas of their topics, and counts those that it cannot show in full. A reader that
+ * runs for long picks up new versions: soon after a record that does not fit, and otherwise from time to time.
  */
 import { isDomainError } from '@fleetmq/shared';
 import type { TopicSchema } from '../admin/schemas.ts';

@@ -3,12 +3,13 @@
  *
  *     {"topic":"t","partition":0,"offset":7,"timestamp":1700000000000,"key":...,"value":...,"headers":[["name",...]]}
  *
- * Keys, values and header values are strings if their bytes are UTF-8, and {"base64": "..."} otherwise. A null value is a
- * tombstone, and `headers` is left out if there are none. Only an object with exactly these fields counts as an export, so a
- * user's own data is not mistaken for one because it has a `key` or a `value`.
+ * Keys, values and header values are strings if their bytes are UTF-8, and {"base64": "..."} otherwise. A null value is
+ * a tombstone, and `headers` is left out if there are none. Only an object with exactly these fields counts as an
+ * export, so a user's own data is not mistaken for one because it has a `key` or a `value`.
  *
- * A record of a protobuf topic also has `decoded`, its value as JSON. Only `value` is read back, so `decodedChecksum` reveals
- * an edit of `decoded` that would be lost. That needs no schema, which the target topic may lack or have in another version.
+ * A record of a protobuf topic also has `decoded`, its value as JSON. Only `value` is read back, so `decodedChecksum`
+ * reveals an edit of `decoded` that would be lost. That needs no schema, which the target topic may lack or have in
+ * another version.
  */
 import type { RecordHeader } from '@fleetmq/record';
 import { excerpt } from '@fleetmq/record/rows';

@@ -1,4 +1,6 @@
-/** Plain JavaScript may pass anything: a mistake is refused with its name, and an application's own keys are ignored. */
+/**
+ * Plain JavaScript may pass anything: a mistake is refused with its name, and an application's own keys are ignored.
+ */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { codec, connect } from '../node.ts';

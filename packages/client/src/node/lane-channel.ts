@@ -4,7 +4,9 @@ import { type CallCredentials, type Channel, headersOf } from '../rpc/channel.ts
 import { createConnectChannel } from '../rpc/connect-channel.ts';
 import { toClientError } from '../rpc/errors.ts';
 
-/** Looks up the transport for each call, because a pool closes idle ones. `subscriptions` carries the server streams. */
+/**
+ * Looks up the transport for each call, because a pool closes idle ones. `subscriptions` carries the server streams.
+ */
 export function laneChannel(baseUrl: string, transport: () => LaneTransport, subscriptions = transport): Channel {
   return {
     address: baseUrl,

@@ -1,6 +1,6 @@
 /**
- * Ends the retries of a new client once TLS has failed at every given address, because waiting does not correct a wrong CA
- * or scheme. After one call has succeeded, such failures are retried like any other: a single node may have a bad
+ * Ends the retries of a new client once TLS has failed at every given address, because waiting does not correct a wrong
+ * CA or scheme. After one call has succeeded, such failures are retried like any other: a single node may have a bad
  * certificate, or a rotation may be in progress.
  */
 

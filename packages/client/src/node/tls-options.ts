@@ -7,7 +7,9 @@ import { checkOptions, is, type Rules } from '../check-options.ts';
 export type Pem = string | Uint8Array;
 
 export interface TlsOptions {
-  /** The CAs to trust instead of Node's bundled list, such as the cluster's own. Kafka: `ssl.truststore.certificates`. */
+  /**
+   * The CAs to trust instead of Node's bundled list, such as the cluster's own. Kafka: `ssl.truststore.certificates`.
+   */
   readonly ca?: Pem | readonly Pem[] | undefined;
   /**
    * A client certificate, followed by any intermediate CAs. Without `auth`, it identifies the client as

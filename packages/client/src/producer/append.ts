@@ -25,8 +25,8 @@ export interface AppendOptions<Key = Plain, Value = Plain> extends CallBounds {
    */
   readonly expectedOffset: number;
   /**
-   * The `topicId` of the record or receipt that `expectedOffset` came from. The append then fails with TOPIC_NOT_FOUND if
-   * the topic has been deleted and recreated. Default: the topic that has the name now.
+   * The `topicId` of the record or receipt that `expectedOffset` came from. The append then fails with TOPIC_NOT_FOUND
+   * if the topic has been deleted and recreated. Default: the topic that has the name now.
    */
   readonly topicId?: string | undefined;
   /** Encodes keys. By default, a key is a string or bytes. */

@@ -63,7 +63,9 @@ interface Attempts {
   mayBeWritten: boolean;
 }
 
-/** A partition remembers a producer for at least 15 minutes. A later retry could conflict with its own first attempt. */
+/**
+ * A partition remembers a producer for at least 15 minutes. A later retry could conflict with its own first attempt.
+ */
 const timeoutMsMax = 10 * 60_000;
 /** Limits the time lost on a leader that hangs. */
 const attemptTimeoutMs = 10_000;

@@ -1,7 +1,7 @@
 /**
  * Completes a spread of a consumed record, as in `{ ...record, topic }`. A consumed record's fields are getters, which
- * spread syntax skips, and defining them on each record would cost more than reading it. The syntax does copy one symbol
- * property that points to the record, and the producer takes the missing fields from there.
+ * spread syntax skips, and defining them on each record would cost more than reading it. The syntax does copy one
+ * symbol property that points to the record, and the producer takes the missing fields from there.
  */
 import type { RecordHeader } from '@fleetmq/record';
 

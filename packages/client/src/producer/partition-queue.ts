@@ -200,8 +200,9 @@ export class PartitionQueue {
    */
   halve(entry: WindowEntry<ProducerBatch>, refusal: DomainError): boolean {
     const { packer } = this.#options;
-    // A timestamp is the only fault of a single record that brokers refuse with this code, so equal timestamps mean that
-    // every record would be refused. A producer with a wrong clock should not spend two requests on each to learn that.
+    // A timestamp is the only fault of a single record that brokers refuse with this code, so equal timestamps mean
+    // that every record would be refused. A producer with a wrong clock should not spend two requests on each to learn
+    // that.
     if (refusal.code === 'INVALID_REQUEST') {
       const times = new Set(packer.unpack(entry.batch)?.map(({ timestampMs }) => timestampMs));
       if (times.size === 1) return false;

@@ -46,7 +46,9 @@ export interface ProducerDeps {
   readonly ports: ClientPorts;
   /** Present if the producer belongs to a single transaction. */
   readonly transaction?: (Identities & { readonly transactionalId: string }) | undefined;
-  /** Aborts before the client closes its connections. It ends the producers that transactions and consumers still use. */
+  /**
+   * Aborts before the client closes its connections. It ends the producers that transactions and consumers still use.
+   */
   readonly disconnecting?: AbortSignal;
   /** Runs when the producer has been closed. */
   readonly onClosed?: () => void;
@@ -64,8 +66,8 @@ const recordsRule = is.rule(
 );
 
 /**
- * Batches records and sends them to their partitions. Create one with `client.producer()` and share it. By default it waits
- * for all in-sync replicas, and its retries neither duplicate nor reorder records.
+ * Batches records and sends them to their partitions. Create one with `client.producer()` and share it. By default it
+ * waits for all in-sync replicas, and its retries neither duplicate nor reorder records.
  */
 export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
   readonly #options: CheckedOptions;

@@ -1,4 +1,7 @@
-/** The promises that `send` returns. A record's receipt follows its batch, and the record itself if the batch is split or moved. */
+/**
+ * The promises that `send` returns. A record's receipt follows its batch, and the record itself if the batch is split
+ * or moved.
+ */
 import { DomainError, isDomainError, type Offset, toOffset } from '@fleetmq/shared';
 import { toClientError } from '../rpc/errors.ts';
 import type { Halves, Placed } from './batch.ts';

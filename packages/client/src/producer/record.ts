@@ -48,8 +48,8 @@ export type ForwardedRecord<Key = Plain, Value = Plain> = SendOptions<Key> & { r
 export type RecordInput<Key, Value> = ProducerRecord<Key, Value> | ForwardedRecord<Key, Value>;
 
 /**
- * A record with this property is a job. Its queue's codecs replace the producer's, and it is refused unless its topic is a
- * queue.
+ * A record with this property is a job. Its queue's codecs replace the producer's, and it is refused unless its topic
+ * is a queue.
  */
 export const jobSerdes: unique symbol = Symbol.for('fleetmq.job');
 

@@ -2,9 +2,9 @@
  * Sends batches to their leaders. It groups the batches that are due into requests, reports each response to the
  * partition's window, and settles the batches. The window alone decides what may be retried.
  *
- * A drain visits the queues that `schedule.ts` says are due, and never awaits, so it sees a consistent state. A batch is
- * settled exactly once: written, refused, expired, or split. A broker refuses a whole batch for one bad record, so such
- * a batch is split until that record fails alone (as KIP-126 does for batches that are too large).
+ * A drain visits the queues that `schedule.ts` says are due, and never awaits, so it sees a consistent state. A batch
+ * is settled exactly once: written, refused, expired, or split. A broker refuses a whole batch for one bad record, so
+ * such a batch is split until that record fails alone (as KIP-126 does for batches that are too large).
  *
  * It limits the open requests per server and the bytes per request. A request carries at most one batch of each
  * partition, because the server treats its entries as independent.

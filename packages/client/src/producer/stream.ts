@@ -8,8 +8,8 @@
  * slowly, so a request's timeout restarts whenever its turn comes closer.
  *
  * A server ends the stream when its token expires or it loses a permission. Requests without a response were then not
- * written. To avoid those retries, the stream stops taking requests well before its token expires, and is replaced once the
- * last of them has its response. Meanwhile requests go as separate calls.
+ * written. To avoid those retries, the stream stops taking requests well before its token expires, and is replaced once
+ * the last of them has its response. Meanwhile requests go as separate calls.
  */
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { DomainError, type Timer } from '@fleetmq/shared';

@@ -11,16 +11,16 @@ export interface TransactionalOptions<Key, Value>
    */
   readonly transactionalId: string;
   /**
-   * How long a transaction may stay open before the cluster aborts it. Default 60,000 ms; brokers allow at most 15 minutes by
-   * default. Kafka: `transaction.timeout.ms`.
+   * How long a transaction may stay open before the cluster aborts it. Default 60,000 ms; brokers allow at most 15
+   * minutes by default. Kafka: `transaction.timeout.ms`.
    */
   readonly transactionTimeoutMs?: number;
 }
 
 export interface TransactionOptions {
   /**
-   * Also commits the offsets of everything that this consumer has delivered by the end of the work. After an abort those
-   * records are redelivered, so do not retry with ones that you kept. Requires `commit: 'manual'`. Kafka:
+   * Also commits the offsets of everything that this consumer has delivered by the end of the work. After an abort
+   * those records are redelivered, so do not retry with ones that you kept. Requires `commit: 'manual'`. Kafka:
    * `sendOffsetsToTransaction`.
    */
   readonly consumer?: Pick<GroupConsumer, 'beginTransaction'>;

@@ -42,8 +42,8 @@ export interface Transaction<Key = Plain, Value = Plain> {
   /** Like a producer's `sendBatch`. */
   readonly sendBatch: Producer<Key, Value>['sendBatch'];
   /**
-   * Commits, with the transaction, the next offsets that a group should read. Omit `member` for a group without members.
-   * For a group consumer, use the `consumer` option instead.
+   * Commits, with the transaction, the next offsets that a group should read. Omit `member` for a group without
+   * members. For a group consumer, use the `consumer` option instead.
    */
   commitOffsets(groupId: string, offsets: readonly PartitionOffset[], member?: GroupMemberRef): Promise<void>;
 }

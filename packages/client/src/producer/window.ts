@@ -33,7 +33,7 @@ export interface ProducerIdentity {
 export interface WindowEntry<Batch> {
   readonly batch: Batch;
   readonly recordCount: number;
-  /** Rises with each batch of the partition and never starts again. */
+  /** Increases with each batch of the partition, and is never reset. */
   ordinal: number;
   identity: ProducerIdentity | undefined;
   baseSequence: number;
@@ -60,9 +60,9 @@ export class InFlightWindow<Batch> {
   #identity: ProducerIdentity | undefined;
   #nextSequence = 0;
   #nextOrdinal = 0;
-  /** The broker misses what came before the first entry. */
+  /** Whether the broker is missing the batches before the first entry. */
   #isCutOff = false;
-  /** Ordinal of the first batch that was refused for good and has left its sequences empty: nothing behind it is ever stored. */
+  /** The ordinal of the first permanently rejected batch that left a sequence gap. No later batch can be stored. */
   #gapAt = Number.POSITIVE_INFINITY;
 
   constructor(options: WindowOptions) {
@@ -85,19 +85,19 @@ export class InFlightWindow<Batch> {
     return this.#identity;
   }
 
-  /** Another identity is needed, and it is safe to take one: `adopt` it. */
+  /** Whether a new identity is needed and it is safe to `adopt` one. */
   get needsIdentity(): boolean {
     if (!this.#options.idempotent) return false;
     if (this.#identity === undefined) return true;
     return this.#isBroken && !this.#hasSent();
   }
 
-  /** The identity that cannot go on; undefined while there is none. */
+  /** The current identity if its sequence is broken, and otherwise undefined. */
   get brokenIdentity(): ProducerIdentity | undefined {
     return this.#isBroken ? this.#identity : undefined;
   }
 
-  /** Goes on under this identity, without the entries that it returns: they are given up. */
+  /** Switches to a new identity, and returns the entries that had to be abandoned. */
   adopt(identity: ProducerIdentity): WindowEntry<Batch>[] {
     assert(this.needsIdentity, 'an identity comes when none is needed');
     const unsafe = this.#takeUnsafe();
@@ -112,7 +112,7 @@ export class InFlightWindow<Batch> {
     return unsafe;
   }
 
-  /** Whether a batch that was never sent may go now, `others` of them before it. */
+  /** Whether a new batch may be sent now, if `others` new batches are sent before it. */
   canTake(others = 0): boolean {
     const oldest = this.#entries[0]?.ordinal ?? this.#nextOrdinal;
     if (this.#nextOrdinal + others - oldest >= this.#options.maxInFlight) return false;
@@ -120,7 +120,7 @@ export class InFlightWindow<Batch> {
     return !this.#options.idempotent || (this.#identity !== undefined && !this.#isBroken);
   }
 
-  /** Takes a batch in as sent. */
+  /** Adds a batch in the `sent` state. */
   take(batch: Batch, recordCount: number): WindowEntry<Batch> {
     assert(this.canTake(), 'the window takes no batch now');
     const entry: WindowEntry<Batch> = {
@@ -140,7 +140,7 @@ export class InFlightWindow<Batch> {
     return entry;
   }
 
-  /** The entry that is to be sent again now; `resend` it. Undefined while others must come back first. */
+  /** Returns the entry to `resend` now, or undefined if none is due or other requests are still in flight. */
   dueRetry(nowMs: number): WindowEntry<Batch> | undefined {
     const first = this.#entries[0];
     if (first === undefined || first.state !== 'waiting' || first.retryAtMs > nowMs || this.#hasSent())
@@ -148,7 +148,7 @@ export class InFlightWindow<Batch> {
     return !this.#isBroken && (!this.#options.idempotent || this.#identity !== undefined) ? first : undefined;
   }
 
-  /** When `dueRetry` may answer next, or undefined when it is not a matter of time. */
+  /** When `dueRetry` can next return an entry, or undefined if that depends on an event rather than on time. */
   get nextRetryMs(): number | undefined {
     const first = this.#entries[0];
     return first?.state === 'waiting' && !this.#hasSent() && !this.#isBroken ? first.retryAtMs : undefined;
@@ -160,14 +160,14 @@ export class InFlightWindow<Batch> {
     entry.attempts++;
   }
 
-  /** The batch is written. */
+  /** Records that the batch was written. */
   succeed(entry: WindowEntry<Batch>): void {
     this.#remove(entry);
   }
 
   /**
-   * An attempt failed. Returns whether the entry is given up; else it waits for another attempt, from `retryAtMs` on.
-   * `isFinal`: no time is left for another one.
+   * Records a failed attempt. Returns true if the entry is abandoned, and otherwise schedules a retry for `retryAtMs`.
+   * `isFinal` means that there is no time left for another attempt.
    */
   fail(
     entry: WindowEntry<Batch>,
@@ -188,8 +188,8 @@ export class InFlightWindow<Batch> {
   }
 
   /**
-   * Two batches take the place of one that came back, the first with `recordCount` of its records; they wait, `lastError` says for what. What may have
-   * been written of the whole may have been of each.
+   * Replaces a rejected batch with two waiting halves, the first of which has `recordCount` records. Both get
+   * `lastError`, and both have an unknown outcome if the whole batch had one.
    */
   halve(
     entry: WindowEntry<Batch>,
@@ -214,7 +214,7 @@ export class InFlightWindow<Batch> {
     this.#entries.splice(at, 1, before, behind);
   }
 
-  /** Gives up an entry that waits. */
+  /** Abandons a waiting entry. */
   expire(entry: WindowEntry<Batch>): void {
     assert(entry.state === 'waiting', 'an entry expires only while no request is under way');
     this.#drop(entry);
@@ -223,7 +223,8 @@ export class InFlightWindow<Batch> {
   #drop(entry: WindowEntry<Batch>): void {
     this.#remove(entry);
     if (!this.#options.idempotent || entry.outcomeUnknown) return;
-    // A later one that was given up may still be on its way, and would fit behind whatever took this one's place.
+    // Only the last batch's sequence numbers can be reused. A later, abandoned batch may still be in flight, and the
+    // broker would accept it after this one's replacement.
     if (this.#nextSequence === sequenceAfter(entry)) this.#nextSequence = entry.baseSequence;
     else this.#gapAt = Math.min(this.#gapAt, entry.ordinal);
   }
@@ -232,7 +233,7 @@ export class InFlightWindow<Batch> {
     return this.#isCutOff || this.#gapAt < (this.#entries[0]?.ordinal ?? this.#nextOrdinal);
   }
 
-  /** Removes what may be stored under the identity that is broken. */
+  /** Removes and returns the entries that may be stored under the broken identity. */
   #takeUnsafe(): WindowEntry<Batch>[] {
     const safeFrom = this.#entries.findIndex(({ ordinal, outcomeUnknown }) => !outcomeUnknown || ordinal > this.#gapAt);
     return this.#entries.splice(0, safeFrom < 0 ? this.#entries.length : safeFrom);
@@ -269,8 +270,9 @@ function isSequenceError({ code }: DomainError): boolean {
 }
 
 /**
- * What the caller hears. What may have been written is a TIMEOUT with an unknown outcome, and not retriable: the same records sent again would be
- * others to the broker. Sequences are the producer's own business: one that waits behind a batch that could not be written either is NOT_AVAILABLE.
+ * Returns the error for the caller. A batch that may have been written gets a TIMEOUT with an unknown outcome, which is
+ * not retriable because the broker would treat resent records as new. Sequence errors are internal to the producer, so
+ * a batch that was blocked by an earlier failed one gets NOT_AVAILABLE.
  */
 export function finalError(entry: WindowEntry<unknown>, error: DomainError): DomainError {
   if (entry.outcomeUnknown) {

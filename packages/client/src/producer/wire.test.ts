@@ -15,7 +15,7 @@ const cases: readonly (readonly [Acks, AcknowledgmentLevel, number])[] = [
 ];
 
 for (const [acks, level, count] of cases) {
-  test(`acks ${acks} say the same on a stream and in a call`, () => {
+  test(`encodes acks ${acks} the same way for a stream and a unary call`, () => {
     const head = { clientId: 'c', acks, timeoutMs: 1500 };
     const record = create(RecordSchema, { value: new Uint8Array([1, 2]) });
     const body = toBinary(RecordSchema, record);

@@ -35,7 +35,7 @@ const ackLevels = {
   all: AcknowledgmentLevel.ACK_ALL,
 } as const;
 
-/** INVALID_ACKS for what is no level. */
+/** Throws INVALID_ACKS unless the value is a valid acknowledgment level. */
 export function checkAcks(acks: Acks): void {
   const isCount = typeof acks === 'number' && Number.isInteger(acks) && acks >= 1;
   if (!isCount && !(typeof acks === 'string' && Object.hasOwn(ackLevels, acks))) {
@@ -56,7 +56,7 @@ export interface ProducePart {
 export interface LoosePart {
   readonly topic: string;
   readonly partition: number;
-  /** As `looseRecords` makes them. */
+  /** Unbatched records, as `looseRecords` returns them. */
   readonly records: Uint8Array;
   readonly identity: { readonly producerId: bigint; readonly producerEpoch: number } | undefined;
   /** Sent only with an identity. */
@@ -65,14 +65,14 @@ export interface LoosePart {
 
 export interface ProduceHead {
   readonly clientId: string;
-  /** Undefined: the batches are no part of a transaction. */
+  /** Undefined outside a transaction. */
   readonly transactionalId?: string | undefined;
   readonly acks: Acks;
   /** How long the server waits for acknowledgments, in milliseconds. */
   readonly timeoutMs: number;
 }
 
-/** A ProduceBatchRequest. */
+/** Encodes a ProduceBatchRequest. */
 export function encodeProduceBatch(head: ProduceHead, parts: readonly ProducePart[]): Uint8Array[] {
   const pieces = [encodeHead(head)];
   for (const { topic, partition, batch } of parts) {
@@ -89,7 +89,7 @@ export function encodeProduceBatch(head: ProduceHead, parts: readonly ProducePar
   return pieces;
 }
 
-/** A batch as a ProduceRequest: its records loose, its identity beside them. */
+/** Encodes a batch as a ProduceRequest, with unbatched records and the producer identity in separate fields. */
 export function encodeProduce(
   head: ProduceHead,
   { topic, partition, records, identity, baseSequence }: LoosePart,
@@ -163,7 +163,7 @@ const successFields: FieldTable<StreamedResult> = {
   7: property('correlationId', 'correlation_id', readUint64),
 };
 
-/** A ProduceResponse. There may be one for every record, so only a failure goes through the slower generated code. */
+/** Decodes a ProduceResponse. There may be one per record, so only failures use the slower generated decoder. */
 export function decodeProduceResponse(bytes: Uint8Array): StreamedResult {
   const result = { errorCode: 0, errorMessage: '', offset: 0n, logAppendTimeMs: 0n, correlationId: 0n };
   readFields(new WireReader(bytes), successFields, result);

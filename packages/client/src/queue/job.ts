@@ -1,4 +1,4 @@
-/** Jobs as a handler sees them, and the errors with which it chooses what becomes of one. */
+/** Jobs as a handler sees them, and the errors that a handler throws to control a job's outcome. */
 import type { RecordHeader } from '@fleetmq/record';
 import { DomainError, jobDelayMaxMs, type Offset } from '@fleetmq/shared';
 import { checkArgument } from '../call-bounds.ts';
@@ -23,8 +23,9 @@ export interface Job<Key = string, Value = Uint8Array> {
   /** Describes the last failure, if there was one. */
   readonly lastError: string | undefined;
   /**
-   * Aborts when the handler should stop: the worker has lost the job's lease, `close` has timed out, or the worker has been
-   * aborted or has failed. The job then runs again, whether the handler returns or throws, and that is not a failure.
+   * Aborts when the handler should stop: the worker has lost the job's lease, `close` has timed out, or the worker has
+   * been aborted or has failed. The job then runs again, whether the handler returns or throws, and that is not a
+   * failure.
    */
   readonly signal: AbortSignal;
 }
@@ -38,8 +39,8 @@ export interface JobDelay {
 }
 
 /**
- * Throw it from a job's handler to replace the queue's backoff. The attempt counts as a failure, so the job is dead if it was
- * the last one. An invalid delay makes the job dead at once.
+ * Throw it from a job's handler to replace the queue's backoff. The attempt counts as a failure, so the job is dead if
+ * it was the last one. An invalid delay makes the job dead at once.
  *
  * @example
  * if (response.status === 429) throw new RetryLaterError('rate limited', { delayMs: 60_000 });

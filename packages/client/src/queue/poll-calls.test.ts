@@ -10,7 +10,7 @@ for (const [code, options] of [
   ['NOT_AVAILABLE', {}],
   ['LIMIT_EXCEEDED', { retryAfterMs: 3_600_000 }],
 ]) {
-  test(`a request is retried unchanged through a minute of ${code}, which is announced`, async () => {
+  test(`retries a request unchanged through a minute of ${code}, and reports the outage`, async () => {
     const time = new TestTime();
     const [requests, outages] = [new Set(), []];
     const rawUnary = (_method, request) => {

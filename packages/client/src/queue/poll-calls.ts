@@ -1,6 +1,6 @@
 /**
- * Sends a worker's PollJobs requests. Each is encoded once and retried with the same bytes for as long as its errors are
- * retriable, because only a retry can learn which jobs an earlier try has leased.
+ * Sends a worker's PollJobs requests. Each is encoded once and retried with the same bytes for as long as its errors
+ * are retriable, because only a retry can learn which jobs an earlier attempt has leased.
  */
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { JobOutcome, PollJobsRequestSchema, PollJobsResponseSchema, QueueService } from '@fleetmq/gen/client/queue';
@@ -40,17 +40,20 @@ const outcomes = {
   released: JobOutcome.RELEASED,
 };
 
-/** The timeout of a try, on top of its wait. It starts well below the default lease, and grows in case the link is slow. */
+/**
+ * The timeout of one attempt, excluding its long poll. It starts well below the default lease, and grows in case the
+ * link is slow.
+ */
 const tryMs = 5_000;
 const tryMsMax = 60_000;
-/** `CoordinatorCalls` gives each try a third of the call's timeout. */
+/** `CoordinatorCalls` gives each attempt a third of the call's timeout. */
 const triesPerRound = 3;
 /** A quota's `retry_after` can be hours, and would keep the worker idle after the quota has been raised. */
 const pauseMsMax = 5_000;
 
 /**
- * A gateway allows 128 calls per connection by default. If waiting requests took them all, no lease could be extended, so a
- * client's further idle workers ask at an interval instead.
+ * A gateway allows 128 calls per connection by default. If waiting requests took them all, no lease could be extended,
+ * so a client's further idle workers ask at an interval instead.
  */
 const waitingCallsMax = 64;
 const shortPollMs = 1_000;

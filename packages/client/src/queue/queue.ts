@@ -1,6 +1,6 @@
 /**
- * A queue's public API. Jobs are records with two optional headers. They go through a producer before `add` returns, so they
- * keep their order, and a flush or a transaction's commit covers them.
+ * A queue's public API. Jobs are records with two optional headers. They go through a producer before `add` returns, so
+ * they keep their order, and a flush or a transaction's commit covers them.
  */
 import type { RecordHeader } from '@fleetmq/record';
 import { DomainError, isTopicName, jobDelayHeader, jobIdBytesMax, jobIdHeader } from '@fleetmq/shared';
@@ -98,8 +98,8 @@ const listSettings: CheckSettings = {
 };
 
 /**
- * Adds jobs to a queue and runs workers for it. Create one with `client.queue()`. It holds no resources. `Input` is what `add`
- * accepts, which differs from `Value` only without a codec.
+ * Adds jobs to a queue and runs workers for it. Create one with `client.queue()`. It holds no resources. `Input` is
+ * what `add` accepts, which differs from `Value` only without a codec.
  */
 export class Queue<Key = string, Value = Uint8Array, Input = Value> {
   readonly name: string;
@@ -116,7 +116,8 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value> {
   }
 
   /**
-   * Adds a job, and resolves with its partition and offset once all in-sync replicas have it. Retries never duplicate it.
+   * Adds a job, and resolves with its partition and offset once all in-sync replicas have it. Retries never duplicate
+   * it.
    *
    * @throws INVALID_REQUEST or RECORD_TOO_LARGE for an invalid job.
    * @throws TOPIC_NOT_FOUND if there is no such queue, and INVALID_CONFIG if the topic is not a queue.
@@ -162,8 +163,8 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value> {
 
   /**
    * Starts a worker. A job is completed when the handler returns or resolves, and fails when it throws. Throw
-   * `NonRetriableError` to fail it permanently, or `RetryLaterError` to choose the time of the retry. A job can run more
-   * than once, so the handler should be idempotent.
+   * `NonRetriableError` to fail it permanently, or `RetryLaterError` to choose the time of the retry. A job can run
+   * more than once, so the handler should be idempotent.
    *
    * @throws INVALID_CONFIG for an invalid or misspelled option. `worker.done` reports later failures.
    * @example

@@ -28,7 +28,7 @@ async function start(concurrency, leaseMs = 30_000) {
     running,
     lost,
     ends,
-    /** The requests since the last look. */
+    /** Returns the requests sent since the last call. */
     sent() {
       const fresh = calls.slice(seen);
       seen = calls.length;
@@ -69,7 +69,7 @@ test('with concurrency 1 and a backlog, each job takes one call', async () => {
   assert.equal(worker.calls[2].request.reports[0].lease.requestId, 2);
 });
 
-test('reports share requests, two are in flight, and no slot is asked for twice', async () => {
+test('batches reports, keeps at most two report requests in flight, and never requests a slot twice', async () => {
   const worker = await start(8);
   await worker.respond(1, [1, 2, 3, 4, 5]);
   await worker.finish('completed', 1, 2);
@@ -93,7 +93,7 @@ test('a request stays within the limits on jobs and on the size of errors', asyn
   );
 });
 
-test('a lease is extended after a third, and runs out counted from when the extension was sent', async () => {
+test('extends a lease after a third of its duration, and counts its expiry from when the extension was sent', async () => {
   const worker = await start(1);
   await worker.respond(1, [7]);
   await worker.time.pass(9_999);
@@ -114,7 +114,7 @@ test('a lease is extended after a third, and runs out counted from when the exte
   assert.deepEqual(worker.sent(), ['7 released, take 1']);
 });
 
-test('a refused extension aborts the job, and a result is still offered', async () => {
+test('a refused extension aborts the job, but its result is still reported', async () => {
   const worker = await start(1);
   await worker.respond(1, [7]);
   await worker.time.pass(10_000);
@@ -136,7 +136,7 @@ test("a refusal that the worker's own reports explain is not a lost lease", asyn
   assert.deepEqual(worker.lost, []);
 });
 
-test('a job whose lease may be over starts only after an extension', async () => {
+test('a job whose lease may have expired starts only after an extension', async () => {
   const worker = await start(2, 1000);
   await worker.time.pass(5000);
   await worker.respond(1, [1, 2]);
@@ -179,7 +179,7 @@ test('stop interrupts the wait, releases what arrives, and extends and reports t
   assert.deepEqual(worker.ends, [undefined]);
 });
 
-test('stop gives up a waiting request that never returns', async () => {
+test('stop abandons a long poll that never returns', async () => {
   const worker = await start(1);
   worker.loop.stop();
   await worker.time.pass(2000);

@@ -1,9 +1,10 @@
 /**
- * The rules of a worker: when it asks for jobs, what it reports, and when it gives a lease up. Calls, handlers and time are ports.
+ * Decides when a worker requests jobs, what it reports, and when it abandons a lease. Calls, handlers and time are
+ * ports.
  *
- * Every slot is free, asked for by a request in flight, or held by a job until its last report is sent. The worker therefore never
- * holds more jobs than it can run. A lease is counted from when its request was sent, so it ends here before it ends at the
- * coordinator, and no handler starts or goes unsignalled after that.
+ * Every slot is free, reserved by a request in flight, or held by a job until its last report is sent. The worker
+ * therefore never holds more jobs than it can run. A lease is counted from when its request was sent, so it expires
+ * here before it does at the coordinator. After that no handler starts, and a running one is signalled.
  */
 import { type Clock, type DomainError, jobsPerCallMax, type Offset, type Timer, type Timers } from '@fleetmq/shared';
 import { LazyAbortController } from '../consumer/signals.ts';
@@ -37,9 +38,9 @@ export interface Polled<Job> {
   readonly leaseMs: number;
   /** Indexes into the request's reports. */
   readonly refusedReports: readonly number[];
-  /** When the try that succeeded was sent, by the monotonic clock. */
+  /** When the successful attempt was sent, on the monotonic clock. */
   readonly sentAtMs: number;
-  /** Whether an earlier try may have applied the reports. */
+  /** Whether an earlier attempt may have applied the reports. */
   readonly isRetry: boolean;
 }
 
@@ -61,7 +62,7 @@ interface Lease<Job> {
   readonly job: Job;
   readonly requestId: number;
   readonly abort: LazyAbortController;
-  /** A job is unconfirmed while too little of its lease is certain for it to start. */
+  /** A job is unconfirmed, and does not start, while too little of its lease is known to remain. */
   state: 'unconfirmed' | 'running' | 'finished';
   isLost: boolean;
   isExtending: boolean;
@@ -218,7 +219,7 @@ export class WorkerLoop<Job extends JobPlace> {
   #confirm(reports: readonly LeaseReport<Job>[], polled: Polled<Job>): void {
     for (const index of polled.refusedReports) {
       const { lease, outcome } = reports[index] as LeaseReport<Job>;
-      // A job's last report may overtake an extension, and a retry finds that its first try has settled the job.
+      // A job's last report may overtake an extension, and a retry may find that the first attempt settled the job.
       const isExpected = outcome === 'running' ? lease.state === 'finished' : outcome !== 'completed' && polled.isRetry;
       if (!isExpected && outcome !== 'released') this.#lose(lease, 'refused');
     }
@@ -284,7 +285,7 @@ export class WorkerLoop<Job extends JobPlace> {
     else lease.abort.abort(this.#ports.onLost(lease.job, why));
   }
 
-  /** Gives up the leases that have run out, and extends those that are due. */
+  /** Abandons expired leases, and extends those that are due. */
   #review(): void {
     this.#alarm?.cancel();
     this.#alarmAtMs = Number.POSITIVE_INFINITY;
@@ -296,14 +297,14 @@ export class WorkerLoop<Job extends JobPlace> {
         this.#lose(lease, 'expired');
         continue;
       }
-      // Those that are nearly due go along, so that jobs that started at different times come to share requests.
+      // Leases that are nearly due are extended too, so that jobs with different start times share requests.
       if (!lease.isExtending && nowMs >= confirmedAtMs + durationMs / 6) this.#extend(lease);
       this.#wakeAt(confirmedAtMs + (lease.isExtending ? durationMs : durationMs / 3));
     }
     this.#schedule();
   }
 
-  /** If the time has not come yet, another step follows when it has. */
+  /** Returns whether the time has passed, and otherwise schedules a step for it. */
   #isPast(atMs: number, nowMs: number): boolean {
     if (nowMs < atMs) this.#wakeAt(atMs);
     return nowMs >= atMs;

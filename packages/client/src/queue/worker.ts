@@ -1,4 +1,6 @@
-/** A worker's public API. It connects `WorkerLoop` to the cluster and the handler, and limits how long closing takes. */
+/**
+ * A worker's public API. It connects `WorkerLoop` to the cluster and the handler, and limits how long closing takes.
+ */
 import { DomainError, whenAborted } from '@fleetmq/shared';
 import { checkCloseBounds } from '../call-bounds.ts';
 import { checkOptions, is, type Rules } from '../check-options.ts';
@@ -16,9 +18,9 @@ export interface WorkOptions {
   /** How many jobs run at once. The worker never leases more than that. Default 1, at most 10,000. */
   readonly concurrency?: number | undefined;
   /**
-   * Receives the worker's own problems: a `LeaseLostError`, a job that cannot be decoded, a cluster that has been unreachable
-   * for a while, and the error that ends the worker. A handler's errors are stored with the job instead. If it throws, that
-   * is an uncaught exception. Default: `console.warn`.
+   * Receives the worker's own problems: a `LeaseLostError`, a job that cannot be decoded, a cluster that has been
+   * unreachable for a while, and the error that ends the worker. A handler's errors are stored with the job instead. If
+   * it throws, that is an uncaught exception. Default: `console.warn`.
    */
   readonly onError?: ((error: DomainError) => void) | undefined;
   /** Aborting it aborts the signals of the running jobs, and ends the worker within a second. */
@@ -48,15 +50,17 @@ const lossTexts = {
   expired: 'ran out because the cluster was unreachable or the event loop was blocked',
 };
 
-/** How long aborted handlers have to stop, so that their jobs are released and need not wait for their leases to expire. */
+/**
+ * How long aborted handlers have to stop, so that their jobs are released and need not wait for their leases to expire.
+ */
 const releaseMs = 1_000;
 
 /** Leases jobs from a queue and runs them. Create one with `queue.work()`. */
 export class Worker implements AsyncDisposable {
   /**
    * Resolves when the worker has been closed or aborted. It rejects if the worker cannot continue, for example with
-   * TOPIC_NOT_FOUND, INVALID_CONFIG (the topic is not a queue) or UNAUTHORIZED. Unless you handle that rejection, it ends a
-   * Node process, even if you have set `onError`.
+   * TOPIC_NOT_FOUND, INVALID_CONFIG (the topic is not a queue) or UNAUTHORIZED. Unless you handle that rejection, it
+   * ends a Node process, even if you have set `onError`.
    */
   readonly done: Promise<void>;
   readonly #name: string;
@@ -106,9 +110,9 @@ export class Worker implements AsyncDisposable {
   }
 
   /**
-   * Stops leasing jobs, and waits until the running ones have finished and are reported. When `timeoutMs` expires or `signal`
-   * aborts, it aborts their signals, and briefly waits for the handlers to stop so that it can return their jobs. To close the
-   * worker from a handler, call this without `await`, because it waits for that handler too.
+   * Stops leasing jobs, and waits until the running ones have finished and are reported. When `timeoutMs` expires or
+   * `signal` aborts, it aborts their signals, and briefly waits for the handlers to stop so that it can return their
+   * jobs. To close the worker from a handler, call this without `await`, because it waits for that handler too.
    *
    * @throws TIMEOUT or CANCELLED if it stops waiting for a job. The worker is closed regardless.
    */

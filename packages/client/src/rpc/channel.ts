@@ -44,7 +44,7 @@ export interface ServerStreamCall extends CallCredentials {
 }
 
 export interface Channel {
-  /** Base URL of the server, for error texts and as a key. */
+  /** The server's base URL, used in error messages and as a key. */
   readonly address: string;
   unary<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
@@ -76,7 +76,7 @@ export interface BidiCall {
   isExpiring?(): boolean;
 }
 
-/** Opens channels by base URL, one each; closes them all. */
+/** Keeps one channel per base URL, and closes them together. */
 export interface ChannelPool {
   channel(address: string): Channel;
   close(): Promise<void>;

@@ -66,7 +66,10 @@ export function createConnectChannel(address: string, transport: Transport): Cha
   };
 }
 
-/** Transports have errors of their own for what a message cannot carry, such as a fraction as a count. INVALID_REQUEST, with the field's name. */
+/**
+ * Throws INVALID_REQUEST with the field's name if the request cannot be encoded, as with a fractional count. Each
+ * transport would otherwise report that with its own error.
+ */
 function assertEncodes<Schema extends DescMessage>(schema: Schema, request: MessageInitShape<Schema>): void {
   try {
     toBinary(schema, create(schema, request));

@@ -8,14 +8,14 @@ import { toClientError } from './errors.ts';
 
 export class CoordinatorCalls {
   readonly #metadata: Metadata;
-  /** Undefined: not known, or the last one failed. */
+  /** Undefined if the coordinator is unknown, or the last call to it failed without a hint. */
   #coordinator: Channel | undefined;
 
   constructor(metadata: Metadata) {
     this.#metadata = metadata;
   }
 
-  /** Repeats what is retriable until the time is over; then it throws the last error. */
+  /** Retries retriable errors until the timeout, and then throws the last error. */
   call<Result>(bounds: CallBounds, run: (channel: Channel, call: UnaryCall) => Promise<Result>): Promise<Result> {
     return this.#metadata.call(bounds, async (any, call) => {
       const channel = this.#coordinator ?? any;

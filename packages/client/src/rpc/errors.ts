@@ -25,7 +25,7 @@ export function toDuration(ms: number): { seconds: bigint; nanos: number } {
   return { seconds: BigInt(Math.floor(whole / 1000)), nanos: (whole % 1000) * 1_000_000 };
 }
 
-/** Anything that a transport throws, as a DomainError. */
+/** Converts anything that a transport throws to a DomainError. */
 export function toClientError(thrown: unknown): DomainError {
   if (isDomainError(thrown)) return thrown;
   if (thrown instanceof ConnectError) {
@@ -43,7 +43,7 @@ export function toClientError(thrown: unknown): DomainError {
   });
 }
 
-/** CANCELLED: the caller's own signal. */
+/** Converts a signal's abort reason to CANCELLED, unless it is already a DomainError. */
 export function cancelled(reason: unknown): DomainError {
   return isDomainError(reason)
     ? reason
@@ -65,7 +65,7 @@ export interface WireResult {
   readonly retryAfter?: WireDuration | undefined;
 }
 
-/** The error of a body or of one of its results; undefined for OK. `what` names the thing, for the text. */
+/** Returns the error in a response or one of its results, or undefined for OK. `what` prefixes the message. */
 export function errorOfResult(result: WireResult, what: string): DomainError | undefined {
   if (result.errorCode === 0) return undefined;
   const code = errorName(result.errorCode);
@@ -77,7 +77,7 @@ export function errorOfResult(result: WireResult, what: string): DomainError | u
   return new DomainError(code, `${what}: ${result.errorMessage === '' ? code : result.errorMessage}`, options);
 }
 
-/** Passes a good body on and throws a bad one. */
+/** Returns a successful response body, and throws the error of a failed one. */
 export function checkBody<Body extends WireResult>(body: Body, what: string): Body {
   const error = errorOfResult(body, what);
   if (error !== undefined) throw error;
@@ -94,7 +94,7 @@ const unknownOutcome: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'SHUTTING_DOWN',
 ]);
 
-/** Whether a write that failed so may have happened after all. Every other code says that nothing was written. */
+/** Whether a write that failed with this error may still have happened. Otherwise nothing was written. */
 export function isOutcomeUnknown(error: DomainError): boolean {
   return error.outcomeUnknown || unknownOutcome.has(error.code);
 }

@@ -9,12 +9,12 @@ import { toClientError } from './errors.ts';
 /** Errors from a server that is down or about to be. */
 const awayCodes: ReadonlySet<ErrorName> = new Set<ErrorName>(['NOT_AVAILABLE', 'SHUTTING_DOWN', 'TIMEOUT']);
 
-/** `channels`: one or more, all of one kind of transport. */
+/** `channels` must not be empty, and must all use the same kind of transport. */
 export function inTurn(channels: readonly Channel[]): Channel {
   if (channels.length === 1) return channels[0] as Channel;
   let turn = 0;
   const current = (): Channel => channels[turn % channels.length] as Channel;
-  /** Calls that fail together leave their server once. */
+  /** Concurrent failures on one server cause only one failover. */
   const noteFailure = (channel: Channel, thrown: unknown): void => {
     if (channel === current() && awayCodes.has(toClientError(thrown).code)) turn++;
   };

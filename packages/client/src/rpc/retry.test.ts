@@ -4,7 +4,7 @@ import { DomainError } from '@fleetmq/shared';
 import { ambientPorts } from '../ports.ts';
 import { withRetries } from './retry.ts';
 
-test('a last attempt that runs out of time does not hide why the others failed', async () => {
+test('a timeout of the last attempt does not hide why the earlier ones failed', async () => {
   const errors = [
     new DomainError('NOT_AVAILABLE', 'nobody leads orders-1'),
     new DomainError('TIMEOUT', 'no answer after 1 ms', { retriable: false }),
@@ -17,7 +17,7 @@ test('a last attempt that runs out of time does not hide why the others failed',
   });
 });
 
-test('a process that stood still beyond the deadline does not try again', async () => {
+test('does not retry after a process pause that outlasts the deadline', async () => {
   let nowMs = 0;
   let attempts = 0;
   const clock = { ...ambientPorts.clock, monotonicMs: () => nowMs };

@@ -16,12 +16,12 @@ import type { ClientPorts } from '../ports.ts';
 import { cancelled, toClientError } from './errors.ts';
 
 export interface RetryOptions {
-  /** Of all attempts together, in milliseconds. */
+  /** The total timeout for all attempts, in milliseconds. */
   readonly timeoutMs: number;
-  /** Bound of one attempt, in milliseconds. Default: what is left. */
+  /** The timeout of one attempt, in milliseconds. Default: the remaining time. */
   readonly attemptTimeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** Default 20 ms growing to 300 ms: a leader is usually there again within seconds. */
+  /** Default 20 ms, growing to 300 ms, because a new leader is usually elected within seconds. */
   readonly backoff?: BackoffOptions | undefined;
   /** Runs before the next attempt; may refresh what the call depends on. */
   readonly onRetry?: ((error: DomainError) => void | Promise<void>) | undefined;
@@ -61,7 +61,10 @@ export async function withRetries<Result>(
   }
 }
 
-/** Resolves when the next attempt is due. Throws `error` if there is to be none before `deadlineMs` (monotonic), or CANCELLED. */
+/**
+ * Waits until the next attempt is due. Throws `error` if no retry is possible before `deadlineMs` (on the monotonic
+ * clock), or CANCELLED if the signal aborts.
+ */
 export async function awaitRetry(
   error: DomainError,
   retry: Pick<RetryOptions, 'signal' | 'backoff' | 'onRetry'> & {
@@ -71,19 +74,19 @@ export async function awaitRetry(
   { clock, timers, random }: ClientPorts,
 ): Promise<void> {
   const delayMs = retryDelayMs(retry.attempt, error, random, retry.backoff);
-  // Written so that a time that is no number is over, too.
+  // The comparison is negated so that a NaN deadline counts as expired.
   if (!error.retriable || !(clock.monotonicMs() + delayMs < retry.deadlineMs)) throw error;
   await retry.onRetry?.(error);
   await sleep(delayMs, timers, retry.signal);
-  // The process may have stood still: a call that comes so late could undo what has been done since.
+  // The process may have been suspended, and a call this late could undo changes made in the meantime.
   if (clock.monotonicMs() >= retry.deadlineMs) throw error;
 }
 
-/** What went wrong in earlier attempts: the last one often has no time for more than to run out of it. */
+/** Remembers why earlier attempts failed, because the last one often has so little time that it only times out. */
 export class Reasons {
   #last: DomainError | undefined;
 
-  /** The error of an attempt; of a TIMEOUT with what was wrong before it. */
+  /** Returns an attempt's error, adding the earlier failure to the message if it is a TIMEOUT. */
   explain(error: DomainError): DomainError {
     if (error.code !== 'TIMEOUT') this.#last = error;
     if (this.#last === undefined || this.#last === error) return error;
@@ -114,7 +117,10 @@ export function sleep(ms: number, timers: Timers, signal?: AbortSignal): Promise
   });
 }
 
-/** The promise, or CANCELLED when the signal aborts first, or TIMEOUT after `timeoutMs`. The promise itself goes on. */
+/**
+ * Waits for the promise, but rejects with CANCELLED if the signal aborts first, or with TIMEOUT after `timeoutMs`. The
+ * underlying work is not cancelled.
+ */
 export function withDeadline<Result>(
   promise: Promise<Result>,
   what: string,

@@ -2,9 +2,9 @@
  * Shares a limited number of connections among any number of subscriptions. A browser opens at most six HTTP/1.1
  * connections per host and queues further requests, so six subscriptions would block every other call.
  *
- * While there are more subscriptions than slots, they take turns in arrival order. A subscription whose turn is over ends
- * as if the server had ended it, and its consumer subscribes again at its next offsets. Queries and event feeds keep
- * their slots instead, and may have all but one.
+ * While there are more subscriptions than slots, they take turns in arrival order. A subscription whose turn is over
+ * ends as if the server had ended it, and its consumer subscribes again at its next offsets. Queries and event feeds
+ * keep their slots instead, and may have all but one.
  */
 import { DomainError, type Timer, type Timers } from '@fleetmq/shared';
 import type { ServerStreamCall } from './channel.ts';

@@ -2,7 +2,9 @@
 import { whenAborted } from '@fleetmq/shared';
 import { sharedAbortController } from '../consumer/signals.ts';
 
-/** Runs `work` with a signal that aborts as soon as one of `sources` does, and at the latest when `work` has settled. */
+/**
+ * Runs `work` with a signal that aborts as soon as one of `sources` does, and at the latest when `work` has settled.
+ */
 export async function withSignal<Result>(
   sources: readonly (AbortSignal | undefined)[],
   work: (signal: AbortSignal) => Promise<Result>,

@@ -1,7 +1,7 @@
 /**
- * The current rows of an aggregate query. A gateway stores no query state, so after a reconnect it computes the aggregate
- * again from the start. Rows are therefore staged, and published only once they cover the whole history. The table never
- * shows a half-computed value, and only the rows that differ count as changes.
+ * The current rows of an aggregate query. A gateway stores no query state, so after a reconnect it computes the
+ * aggregate again from the start. Rows are therefore staged, and published only once they cover the whole history. The
+ * table never shows a half-computed value, and only the rows that differ count as changes.
  */
 import { compareValues, type QueryColumn, type QueryRow } from './row.ts';
 

@@ -11,8 +11,8 @@ import { ResumePoint } from './resume-point.ts';
 /** What an event feed yields. */
 export type FeedEvent<Key = Uint8Array, Value = Uint8Array> =
   /**
-   * The feed has started or resumed. Cluster events are not replayed, so this is the moment to load, or reload, the state
-   * that they update.
+   * The feed has started or resumed. Cluster events are not replayed, so this is the moment to load, or reload, the
+   * state that they update.
    */
   | { readonly type: 'connected'; readonly isReconnect: boolean }
   /** A record that matches the filter. */
@@ -30,8 +30,9 @@ export type FeedEvent<Key = Uint8Array, Value = Uint8Array> =
   | { readonly type: 'failed'; readonly count: number; readonly firstFailure: string };
 
 /**
- * An event feed that `client.events` created. It starts when it is first read, can be read once, and runs until the loop is
- * left or the feed is closed. After a lost gateway or an expired token, its records resume without a gap or a duplicate.
+ * An event feed that `client.events` created. It starts when it is first read, can be read once, and runs until the
+ * loop is left or the feed is closed. After a lost gateway or an expired token, its records resume without a gap or a
+ * duplicate.
  */
 export class EventFeed<Key = Uint8Array, Value = Uint8Array>
   implements AsyncIterable<FeedEvent<Key, Value>>, AsyncDisposable

@@ -1,7 +1,7 @@
 /**
- * Turns a load's source into the bytes that are sent to a gateway. CSV is read twice: the first pass checks the rows and
- * types the columns, and the second converts them to NDJSON. A source that can be read only once gets a first pass over
- * a sample. Nothing is yielded before the first pass has succeeded.
+ * Turns a load's source into the bytes that are sent to a gateway. CSV is read twice: the first pass checks the rows
+ * and types the columns, and the second converts them to NDJSON. A source that can be read only once gets a first pass
+ * over a sample. Nothing is yielded before the first pass has succeeded.
  */
 import { type Checksum, concatBytes, pause, type Timers } from '@fleetmq/shared';
 import { withTriedRemedies } from './csv/advice.ts';

@@ -24,7 +24,10 @@ export interface PreviewOptions extends ReadOptions {
   readonly format: 'ndjson' | 'csv' | 'records';
   /** How many records to return. The whole input is checked regardless. Default 10. */
   readonly limit?: number | undefined;
-  /** The topic's schema, by which rows are typed, and encoded if it is protobuf, as in a load. Its rules are not checked. */
+  /**
+   * The topic's schema, by which rows are typed, and encoded if it is protobuf, as in a load. Its rules are not
+   * checked.
+   */
   readonly schema?: TopicSchema | undefined;
   readonly signal?: AbortSignal | undefined;
 }
@@ -100,7 +103,7 @@ export interface CsvColumn {
   readonly missing: CsvCells | undefined;
   /** Cells that do not fit a type that was chosen without them, which are stored as text. */
   readonly misfits: CsvCells | undefined;
-  /** The cells because of which a column that has numbers or booleans is text. */
+  /** The cells that force a column with numbers or booleans to be text. */
   readonly textBecause: CsvCells | undefined;
   /** A cell such as `1.250`, whose mark is taken as decimal although no cell of the column shows that. */
   readonly assumed?: CsvCell | undefined;
@@ -140,7 +143,7 @@ export class LoadError extends DomainError {
   readonly line: number | undefined;
   /** The message without the remedies, for a program that presents them in its own terms. */
   readonly problem: string;
-  /** The options that would settle a doubt about the input, or avoid its fault. */
+  /** The options that would resolve an ambiguity in the input, or avoid its error. */
   readonly remedies: readonly LoadRemedy[];
 
   constructor(cause: DomainError, progress: LoadProgress, line?: number) {

@@ -15,7 +15,7 @@ for (const [name, text] of Object.entries(savedAs)) {
   test(`CSV with ${name} is read like a clean file`, async () => assert.deepEqual(await read(text), clean));
 }
 
-test('unusual headers that are not in doubt are accepted', async () => {
+test('accepts unusual headers that are unambiguous', async () => {
   const firstRecords = {
     'land,2023,2024\nPeru,5,7\n': '{"land":"Peru","2023":5,"2024":7}',
     'who,grade\n\nAda,n/a\nBo,4\nCy,5\n': '{"who":"Ada","grade":null}',
@@ -74,7 +74,7 @@ const doubts = [
   ['k,n\na,"1,250"\nb,7\n', { decimalMark: '{"k":"a","n":1250}' }],
 ];
 
-test('a file that is in doubt is refused, and the remedies work', async () => {
+test('rejects an ambiguous file, and suggests remedies that work', async () => {
   for (const [text, results] of doubts) {
     const error = await preview(text).catch((thrown) => thrown);
     assert.equal(error.code, 'INVALID_REQUEST', `${text} gave ${error.first}`);
@@ -111,7 +111,7 @@ test('options name the columns, and skip units and lines that cannot be parsed',
   assert.deepEqual(await read('"open\na,b\n1,2\n"end\n', { headerLine: 2, skipFooter: 1 }), ['{"a":1,"b":2}']);
 });
 
-test('a column has one reading', async () => {
+test('all cells of a column get the same type and number format', async () => {
   assert.equal(await column(['3,50', '1.250', '12.000,5', '7']), '3.50 1250 12000.5 7');
   assert.equal(await column(['1,250', '1,234.5', '.5'], ','), '1250 1234.5 0.5');
   assert.equal(await column(['1.250', '9007199254740993', '1.2E+10'], ','), '1.250 9007199254740993 1.2E+10');
@@ -138,7 +138,7 @@ test('a column has one reading', async () => {
   assert.deepEqual(await read('a;b\n1,250;2,5\n'), ['{"a":1.250,"b":2.5}']);
 });
 
-test('a reading that may surprise is reported, with an option that changes it', async () => {
+test('reports a surprising column format, with an option that changes it', async () => {
   const results = [
     ['v\tk\n1.250\ta\n12.500\tb\n', 'assumed', 1250],
     ['v\tk\n1.254\ta\n5\tb\n', 'assumed', 1254],
@@ -181,7 +181,7 @@ test('a file is typed from all of its rows and a stream from a sample, and both 
   assert.deepEqual([stream.records, stream.columns[1].misfits], [12_001, cells('01067')]);
 });
 
-test('a doubt after the sample offers only options that leave the earlier rows as they are', async () => {
+test('an ambiguity after the sample offers only options that leave earlier rows unchanged', async () => {
   const text = `n;pad\n${`1;${'x'.repeat(100)}\n`.repeat(12_000)}1.250;x\n`;
   const { line, remedies } = await previewLoad([text].values(), { format: 'csv' }).catch((thrown) => thrown);
   assert.deepEqual([line, remedies.map(({ value }) => value)], [12_002, ['.', ',']]);

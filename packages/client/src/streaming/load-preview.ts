@@ -16,8 +16,8 @@ import { type LoadSource, sizeOfSource } from './load-source.ts';
 const decoder = new TextDecoder();
 
 /**
- * Checks a whole input in a text format as `client.load()` would read it, and returns its first records. It stores nothing
- * and calls no server, so it does not check the key expression or the topic's limits.
+ * Checks a whole input in a text format as `client.load()` would read it, and returns its first records. It stores
+ * nothing and calls no server, so it does not check the key expression or the topic's limits.
  *
  * @throws LoadError with the `line` of the first fault, and the `remedies` that would settle it.
  * @example

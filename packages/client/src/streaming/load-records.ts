@@ -1,6 +1,6 @@
 /**
- * Reads the `records` format of a load, which is what the console and the command line export. Each record is sent as a batch
- * of its own, so the bytes that a checkpoint covers do not depend on how the source is cut into pieces.
+ * Reads the `records` format of a load, which is what the console and the command line export. Each record is sent as a
+ * batch of its own, so the bytes that a checkpoint covers do not depend on how the source is cut into pieces.
  */
 import { BatchBuilder } from '@fleetmq/record';
 import { readLine } from '@fleetmq/record/rows';

@@ -1,4 +1,7 @@
-/** What a schema means for reading CSV: its fields decide which columns are text or boolean, whatever the cells look like. */
+/**
+ * What a schema means for reading CSV: its fields decide which columns are text or boolean, whatever the cells look
+ * like.
+ */
 import { ScalarType } from '@bufbuild/protobuf';
 import { isWrapperDesc } from '@bufbuild/protobuf/wkt';
 import { MetadataService } from '@fleetmq/gen/client/metadata';

@@ -8,8 +8,9 @@ interface WebStream {
 }
 
 /**
- * A `File` or `Blob`, a web or Node stream, any iterable of bytes or strings, or a `Uint8Array`. A function that opens the
- * same input on each call, such as `() => createReadStream(path)`, lets a CSV load check all of it before storing any.
+ * A `File` or `Blob`, a web or Node stream, any iterable of bytes or strings, or a `Uint8Array`. A function that opens
+ * the same input on each call, such as `() => createReadStream(path)`, lets a CSV load check all of it before storing
+ * any.
  */
 export type LoadSource = OpenSource | (() => OpenSource);
 

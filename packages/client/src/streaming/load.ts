@@ -1,12 +1,12 @@
 /**
- * Sends an input to a gateway with LoadChunk, one chunk at a time. It keeps the bytes that are not stored yet, and starts
- * each chunk at the first of them, so any gateway can take the next chunk or a retry.
+ * Sends an input to a gateway with LoadChunk, one chunk at a time. It keeps the bytes that are not stored yet, and
+ * starts each chunk at the first of them, so any gateway can take the next chunk or a retry.
  *
  * What an earlier run has stored is read but not sent. Its checksum must match before the load continues.
  *
- * CSV is sent as NDJSON, so that checksum also covers every option that changes how a stored row is read. A load that was
- * started with the gateway's own CSV reader, as release 0.2.0 did, has a checkpoint for the raw file and continues there.
- * Exported records are sent as batches.
+ * CSV is sent as NDJSON, so that checksum also covers every option that changes how a stored row is read. A load that
+ * was started with the gateway's own CSV reader, as release 0.2.0 did, has a checkpoint for the raw file and continues
+ * there. Exported records are sent as batches.
  */
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { type LoadChunkRequestSchema, type LoadChunkResponse, StreamingService } from '@fleetmq/gen/streaming/stream';
@@ -205,7 +205,7 @@ export class Load {
     throw new LoadError(new DomainError('DUPLICATE_REQUEST', text), this.#progress);
   }
 
-  /** Takes over the progress in a response, and throws its error. */
+  /** Records the progress in a response, and throws its error if it has one. */
   #note(response: LoadChunkResponse, isFirst = false): void {
     const [bytes, records] = [Number(response.position), Number(response.records)];
     if (bytes < this.#storedBytes) {

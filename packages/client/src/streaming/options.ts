@@ -27,8 +27,9 @@ export interface RecordSelection<Key, Value> extends StreamOptions {
   /** Up to 100 topics to read, instead of `topic`. */
   readonly topics?: readonly string[] | undefined;
   /**
-   * A CEL filter over `value` (the parsed JSON), `text`, `bytes`, `key`, `headers`, `timestamp`, `offset`, `partition` and
-   * `topic`, such as `value.delay > 60 && key.startsWith("LH")`. A record for which it fails does not match, and is counted.
+   * A CEL filter over `value` (the parsed JSON), `text`, `bytes`, `key`, `headers`, `timestamp`, `offset`, `partition`
+   * and `topic`, such as `value.delay > 60 && key.startsWith("LH")`. A record for which it fails does not match, and is
+   * counted.
    */
   readonly where?: string | undefined;
   /** `'committed'` (default) hides open and aborted transactions, and `'uncommitted'` reads every record. */
@@ -47,13 +48,17 @@ export interface QueryOptions<Key = Uint8Array, Value = Uint8Array> extends Reco
    */
   readonly select?: readonly string[] | undefined;
   /**
-   * Returns one row for each combination of these expressions' values, up to 10,000. Each may have an ` as NAME`. `select`
-   * then defaults to `count()`.
+   * Returns one row for each combination of these expressions' values, up to 10,000. Each may have an ` as NAME`.
+   * `select` then defaults to `count()`.
    */
   readonly groupBy?: readonly string[] | undefined;
-  /** Also groups by tumbling windows of this length, by record timestamp. The column `window` holds each window's start. */
+  /**
+   * Also groups by tumbling windows of this length, by record timestamp. The column `window` holds each window's start.
+   */
   readonly windowMs?: number | undefined;
-  /** The oldest position to read, also with `newestFirst`: `'earliest'` (default), `'latest'`, an offset or a `Date`. */
+  /**
+   * The oldest position to read, also with `newestFirst`: `'earliest'` (default), `'latest'`, an offset or a `Date`.
+   */
   readonly from?: Position | undefined;
   /**
    * Where to stop: `'end'` (default) for the end offsets as of the start, or before an offset or a `Date`. Dates are
@@ -64,7 +69,9 @@ export interface QueryOptions<Key = Uint8Array, Value = Uint8Array> extends Reco
   readonly partitions?: readonly number[] | undefined;
   /** Reads backward, from `until` to `from`. Not allowed with `follow` or aggregates. */
   readonly newestFirst?: boolean | undefined;
-  /** Continues with new records after the history, without a gap or a duplicate. Aggregates change about once a second. */
+  /**
+   * Continues with new records after the history, without a gap or a duplicate. Aggregates change about once a second.
+   */
   readonly follow?: boolean | undefined;
   /** Stops after this many results. By default there is no limit. Not allowed with aggregates. */
   readonly limit?: number | undefined;
@@ -73,18 +80,18 @@ export interface QueryOptions<Key = Uint8Array, Value = Uint8Array> extends Reco
   /** Stops after this many milliseconds, at most 600,000 without `follow`. By default there is no budget. */
   readonly timeMaxMs?: number | undefined;
   /**
-   * Continues an earlier query from its `pageToken`. The topics, `partitions`, `from`, `until`, `newestFirst` and `follow`
-   * must be the same as before.
+   * Continues an earlier query from its `pageToken`. The topics, `partitions`, `from`, `until`, `newestFirst` and
+   * `follow` must be the same as before.
    */
   readonly pageToken?: string | undefined;
   /**
-   * Called about four times a second while the history is read, then at least every 5 s with `follow`, and when the query
-   * stops. It runs only while the loop is waiting for a result. If it throws, the loop fails.
+   * Called about four times a second while the history is read, then at least every 5 s with `follow`, and when the
+   * query stops. It runs only while the loop is waiting for a result. If it throws, the loop fails.
    */
   readonly onProgress?: ((progress: QueryProgress) => void) | undefined;
 }
 
-/** The options of which any one makes a query return rows. */
+/** Any one of these options makes a query return rows. */
 export type RowOptions =
   | { readonly select: readonly string[] }
   | { readonly groupBy: readonly string[] }

@@ -1,9 +1,11 @@
-/** The totals of a query. A gateway counts from zero on each stream, so the totals of resumed streams are added up here. */
+/**
+ * The totals of a query. A gateway counts from zero on each stream, so the totals of resumed streams are added up here.
+ */
 import type { QueryProgress as WireProgress } from '@fleetmq/gen/streaming/stream';
 
 /**
- * The totals of a query so far. `matchedRecords` is exact. The others count the gateway's read-ahead again when a search
- * resumes, which it does after a lost connection and after each million results.
+ * The totals of a query so far. `matchedRecords` is exact. The others count the gateway's read-ahead again when a
+ * search resumes, which it does after a lost connection and after each million results.
  */
 export interface QueryProgress {
   /** The share of the history that has been read, from 0 to 1. */

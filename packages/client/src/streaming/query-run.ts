@@ -2,8 +2,8 @@
  * The state of one query across the streams that it takes. It builds each request, turns the gateway's messages into
  * results, and decides when the query has stopped. It does no I/O.
  *
- * A gateway bounds every stream, whereas the caller's query stops only at the caller's own limit and budgets. If a stream
- * stops for any other reason, the next one continues from its page token.
+ * A gateway bounds every stream, whereas the caller's query stops only at the caller's own limit and budgets. If a
+ * stream stops for any other reason, the next one continues from its page token.
  */
 import type { QueryDone, QueryProgress as WireProgress } from '@fleetmq/gen/streaming/stream';
 import { type Clock, DomainError } from '@fleetmq/shared';
@@ -38,7 +38,7 @@ export class QueryRun {
   #before = noProgress;
   #delivered = 0;
   #restarts = 0;
-  /** Whether the current stream stops at the caller's limit by itself. */
+  /** Whether the gateway ends the current stream exactly at the caller's limit. */
   #isLimitExact = false;
   #startedAtMs: number | undefined;
 
@@ -92,7 +92,9 @@ export class QueryRun {
     }
   }
 
-  /** An aggregate refuses any limit, and only the gateway can tell for certain whether a query is one. 0 is its default. */
+  /**
+   * An aggregate refuses any limit, and only the gateway can tell for certain whether a query is one. 0 is its default.
+   */
   #nextLimit(): number {
     const { limit, follow, select = [], groupBy, windowMs } = this.#options;
     const left = (limit ?? Number.POSITIVE_INFINITY) - this.#delivered;

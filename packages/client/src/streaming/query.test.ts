@@ -21,7 +21,10 @@ const row = (minute, n, closed = false) => ({
 });
 const textOf = ({ id, values, isClosed }) => `${id}=${values.n}${isClosed ? '!' : ''}`;
 
-/** Serves `log`, a list of [partition, offset]. Each stream sends a page token at its own interval, and fails at its own point. */
+/**
+ * Serves `log`, a list of [partition, offset]. Each stream sends a page token at its own interval, and fails at its own
+ * point.
+ */
 function flakyGateway(log, faults) {
   const tokenAt = (index) => Uint8Array.of(index);
   return scriptedGateway(function* ({ pageToken, limit }) {
@@ -94,7 +97,7 @@ test('totals and budgets carry over a reconnect', async () => {
   assert.partialDeepStrictEqual(query.progress, expected);
 });
 
-test('a live aggregate that is computed again shows only real changes', async () => {
+test('a recomputed live aggregate reports only real changes', async () => {
   const streams = () =>
     inOrder(
       [aggregate, row(0, 5, true), row(2, 1), row(1, 3), live, row(1, 4), live, row(2, 99), lost],

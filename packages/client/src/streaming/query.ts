@@ -14,11 +14,11 @@ export interface QueryDeps extends StreamDeps {
 }
 
 /**
- * A query that `client.query` created. It starts when it is first read, and can be read once: with `for await`, `toArray`
- * or `tables`. It pauses while the loop asks for no results, and leaving the loop closes it.
+ * A query that `client.query` created. It starts when it is first read, and can be read once: with `for await`,
+ * `toArray` or `tables`. It pauses while the loop asks for no results, and leaving the loop closes it.
  *
- * After a lost gateway or an expired token, it resumes without a gap or a duplicate. An aggregate resumes by reading its
- * history again, and meanwhile keeps its last values.
+ * After a lost gateway or an expired token, it resumes without a gap or a duplicate. An aggregate resumes by reading
+ * its history again, and meanwhile keeps its last values.
  */
 export class Query<Result> implements AsyncIterable<Result>, AsyncDisposable {
   readonly #options: QueryOptions<unknown, unknown>;
@@ -34,7 +34,9 @@ export class Query<Result> implements AsyncIterable<Result>, AsyncDisposable {
     this.#stream = new ReconnectingStream(this.#options, deps);
   }
 
-  /** The columns of the rows, known from the first result or progress report on. A query that returns records has none. */
+  /**
+   * The columns of the rows, known from the first result or progress report on. A query that returns records has none.
+   */
   get columns(): readonly QueryColumn[] {
     return this.#run.shape?.columns ?? [];
   }
@@ -45,8 +47,8 @@ export class Query<Result> implements AsyncIterable<Result>, AsyncDisposable {
   }
 
   /**
-   * Why the query stopped, or undefined if it is running, failed or was closed early. Unless it is `'end'`, there may be more
-   * results, and aggregates cover only the records that were read.
+   * Why the query stopped, or undefined if it is running, failed or was closed early. Unless it is `'end'`, there may
+   * be more results, and aggregates cover only the records that were read.
    */
   get stopReason(): StopReason | undefined {
     return this.#run.stopReason;
@@ -61,8 +63,8 @@ export class Query<Result> implements AsyncIterable<Result>, AsyncDisposable {
   }
 
   /**
-   * Yields the records or rows. Each partition's results are in offset order, and partitions are merged by timestamp. An
-   * aggregate yields each group once, or with `follow`, again whenever it changes.
+   * Yields the records or rows. Each partition's results are in offset order, and partitions are merged by timestamp.
+   * An aggregate yields each group once, or with `follow`, again whenever it changes.
    *
    * @throws InvalidExpressionError for a mistake in an expression, before any record is read.
    * @throws TOPIC_NOT_FOUND, UNAUTHORIZED, or LIMIT_EXCEEDED for too many groups, or if the gateway stays busy.
@@ -89,8 +91,9 @@ export class Query<Result> implements AsyncIterable<Result>, AsyncDisposable {
   }
 
   /**
-   * Yields all rows of an aggregate, sorted by window and group: once the history has been read, and with `follow`, again
-   * after each change. Closed windows leave the table, so it has at most 10,000 rows. It throws what the loop would.
+   * Yields all rows of an aggregate, sorted by window and group: once the history has been read, and with `follow`,
+   * again after each change. Closed windows leave the table, so it has at most 10,000 rows. It throws what the loop
+   * would.
    *
    * @throws INVALID_REQUEST if the query is not an aggregate.
    * @example
@@ -110,8 +113,8 @@ export class Query<Result> implements AsyncIterable<Result>, AsyncDisposable {
   }
 
   /**
-   * Returns a query for the next page, with the same options and fresh budgets, or undefined if there is no `pageToken`.
-   * Nothing stays open at the gateway between pages.
+   * Returns a query for the next page, with the same options and fresh budgets, or undefined if there is no
+   * `pageToken`. Nothing stays open at the gateway between pages.
    *
    * @example
    * const first = client.query({ topic: 'logs', newestFirst: true, limit: 50 });
@@ -123,7 +126,10 @@ export class Query<Result> implements AsyncIterable<Result>, AsyncDisposable {
     return pageToken === undefined ? undefined : (this.#deps.query({ ...this.#options, pageToken }) as Query<Result>);
   }
 
-  /** Ends the query. A loop over a query with `follow` then ends normally, and any other unfinished loop throws CANCELLED. */
+  /**
+   * Ends the query. A loop over a query with `follow` then ends normally, and any other unfinished loop throws
+   * CANCELLED.
+   */
   close(): Promise<void> {
     this.#stream.close();
     return Promise.resolve();
@@ -155,5 +161,7 @@ export class Query<Result> implements AsyncIterable<Result>, AsyncDisposable {
   }
 }
 
-/** Chooses what to yield for one message. `isConsistent` is true if an aggregate's table was just brought up to date. */
+/**
+ * Chooses what to yield for one message. `isConsistent` is true if an aggregate's table was just brought up to date.
+ */
 type Selector<Item> = (results: readonly QueryResult[], isConsistent: boolean) => readonly Item[];

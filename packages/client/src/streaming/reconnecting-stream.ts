@@ -53,8 +53,8 @@ export class ReconnectingStream {
   }
 
   /**
-   * Passes on the owner's results, and closes the stream when they end. It can be called only once. If `mustFinish`, the
-   * results are incomplete when the stream is closed first, so that is an error.
+   * Passes on the owner's results, and closes the stream when they end. It can be called only once. If `mustFinish`,
+   * the results are incomplete when the stream is closed first, so that is an error.
    */
   async *run<Result>(results: AsyncIterable<Result>, mustFinish: boolean): AsyncGenerator<Result, void> {
     if (this.#isTaken) throw new DomainError('INVALID_REQUEST', 'a query or event feed can be read only once');
@@ -127,7 +127,7 @@ export class ReconnectingStream {
         if (attempt.signal.aborted) break;
         const message = call.decode(bytes);
         hasResponded = this.#hasConnected = true;
-        // While the owner is busy, nothing is read, so silence means nothing.
+        // Nothing is read while the owner is busy, so that time does not count as silence.
         silentChecks = Number.NEGATIVE_INFINITY;
         yield message;
         silentChecks = 0;
@@ -141,7 +141,7 @@ export class ReconnectingStream {
     }
   }
 
-  /** Reads are safe to repeat, so a connection that was cut without a verdict from the gateway is retried too. */
+  /** Reads are safe to retry, so a connection that broke without a status from the gateway is retried too. */
   #shouldRetry(error: DomainError, failingMs: number): boolean {
     if (this.#hasConnected) {
       return (error.retriable || error.outcomeUnknown) && failingMs < (this.#options.unavailableTimeoutMs ?? 120_000);

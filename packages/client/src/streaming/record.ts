@@ -1,4 +1,7 @@
-/** A record that a query or event feed returned. It has the fields of a consumer's record, and decodes them just as lazily. */
+/**
+ * A record that a query or event feed returned. It has the fields of a consumer's record, and decodes them just as
+ * lazily.
+ */
 import type { RecordEvent } from '@fleetmq/gen/streaming/stream';
 import type { RecordHeader } from '@fleetmq/record';
 import { type Offset, toOffset } from '@fleetmq/shared';
@@ -8,8 +11,8 @@ import { codec, type Serde } from '../serde.ts';
 import type { RecordSelection } from './options.ts';
 
 /**
- * A record that matched a filter. `key` and `value` are getters that decode on first access, so use `toJSON()` to copy it.
- * Only a producer can read them from `{ ...record }`.
+ * A record that matched a filter. `key` and `value` are getters that decode on first access, so use `toJSON()` to copy
+ * it. Only a producer can read them from `{ ...record }`.
  */
 export class QueryRecord<Key = Uint8Array, Value = Uint8Array> {
   readonly [original]: QueryRecord<Key, Value> = this;

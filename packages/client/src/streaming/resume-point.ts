@@ -1,7 +1,8 @@
 /**
- * The exact position of a query or event feed. A gateway sends a checkpoint (a page token or cursor) only now and then, and
- * a stream that resumes there repeats the results that followed it. This class remembers the last offset delivered in each
- * partition since the checkpoint, and recognizes the repeats. It relies on each partition's results being in offset order.
+ * The exact position of a query or event feed. A gateway sends a checkpoint (a page token or cursor) only now and then,
+ * and a stream that resumes there repeats the results that followed it. This class remembers the last offset delivered
+ * in each partition since the checkpoint, and recognizes the repeats. It relies on each partition's results being in
+ * offset order.
  *
  * Its text form is `CHECKPOINT` or `CHECKPOINT.OFFSETS`, both in base64url, so a saved position is exact too. The
  * checkpoint is empty if results arrived before the first one, and the stream then starts where the options say.

@@ -13,15 +13,17 @@ export interface QueryColumn {
 /** A result of a query that has `select`, `groupBy` or `windowMs`. */
 export interface QueryRow<Values = Record<string, unknown>> {
   /**
-   * The values by column name. An integer that a number cannot hold exactly is a bigint. Timestamps are RFC 3339 strings,
-   * bytes are base64 strings, and an expression that failed is null.
+   * The values by column name. An integer that a number cannot hold exactly is a bigint. Timestamps are RFC 3339
+   * strings, bytes are base64 strings, and an expression that failed is null.
    */
   readonly values: Values;
   /** The same values as JSON text, in the order of the query's `columns`. */
   readonly cells: readonly string[];
   /** Identifies the row's group or record. A row replaces any earlier row with the same ID. */
   readonly id: string;
-  /** With `follow` and `windowMs`: the gateway has dropped this window to make room for newer ones, so the row is final. */
+  /**
+   * With `follow` and `windowMs`: the gateway has dropped this window to make room for newer ones, so the row is final.
+   */
   readonly isClosed: boolean;
   /** The record that the row was computed from. Undefined in an aggregate. */
   readonly source: { readonly topic: string; readonly partition: number; readonly offset: number } | undefined;
@@ -59,8 +61,8 @@ function parseCell(json: string): unknown {
 const ranks: Readonly<Record<string, number>> = { boolean: 1, number: 2, bigint: 2, string: 3 };
 
 /**
- * Orders two values of a row, for `sort`: null, then booleans, numbers and bigints, strings, and last lists and objects,
- * which count as equal.
+ * Orders two values of a row, for `sort`: null, then booleans, numbers and bigints, strings, and last lists and
+ * objects, which count as equal.
  *
  * @example
  * rows.sort((a, b) => compareValues(b.values.total, a.values.total));

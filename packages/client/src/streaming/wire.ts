@@ -14,7 +14,9 @@ import { toDuration } from '../rpc/errors.ts';
 import { type QueryOptions, topicsOf } from './options.ts';
 import type { QueryColumn } from './row.ts';
 
-/** An INVALID_REQUEST for a mistake in an expression. Its message shows the expression with a marker under the mistake. */
+/**
+ * An INVALID_REQUEST for a mistake in an expression. Its message shows the expression with a marker under the mistake.
+ */
 export class InvalidExpressionError extends DomainError {
   /** The option that has the mistake. */
   readonly option: 'where' | 'select' | 'groupBy';
@@ -82,7 +84,9 @@ export function encodeOpenQuery(
 
 export type QueryPart = Exclude<QueryResponse['part'], { case: 'error' }>;
 
-/** Throws an error part. Once a query has started, its failure is final: the gateway has already retried what it could. */
+/**
+ * Throws an error part. Once a query has started, its failure is final: the gateway has already retried what it could.
+ */
 export function decodeQueryPart(bytes: Uint8Array, hasStarted: boolean): QueryPart {
   const { part = { case: undefined }, expressionError } = fromBinary(OpenQueryResponseSchema, bytes).part ?? {};
   if (part.case !== 'error') return part;

@@ -1,10 +1,10 @@
 /**
- * The contents of a table: the newest value of each key. Pure. It never keeps a view of a fetched batch, and never skips a
- * current record without reporting it. The contents depend neither on the order in which partitions are read nor on
- * whether they have been compacted, so all tables of a topic agree.
+ * The contents of a table: the newest value of each key. Pure. It never keeps a view of a fetched batch, and never
+ * skips a current record without reporting it. The contents depend neither on the order in which partitions are read
+ * nor on whether they have been compacted, so all tables of a topic agree.
  *
- * Records of different partitions have no order, so a key that has values in two partitions has no newest one. It counts
- * as absent until all but one are deleted.
+ * Records of different partitions have no order, so a key that has values in two partitions has no newest one. It
+ * counts as absent until all but one are deleted.
  */
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import type { ConsumedRecord } from '../consumer/record.ts';
@@ -145,8 +145,8 @@ export class Entries<Key, Value> {
   }
 
   /**
-   * Returns undefined for a tombstone, and for a skipped record too: compaction removes the value before it, so a table that
-   * is opened later would not have that value either.
+   * Returns undefined for a tombstone, and for a skipped record too: compaction removes the value before it, so a table
+   * that is opened later would not have that value either.
    */
   #decode(record: RawRecord, id: string, keyBytes: Uint8Array): Entry<Key, Value> | undefined {
     const { valueBytes, partition, offset } = record;

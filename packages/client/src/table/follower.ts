@@ -1,6 +1,6 @@
 /**
- * Keeps a table following its topic. It loads a scan, refreshes it periodically, and replaces it when it is outdated. The
- * old entries stay visible until the new scan is loaded, and listeners then get the difference.
+ * Keeps a table following its topic. It loads a scan, refreshes it periodically, and replaces it when it is outdated.
+ * The old entries stay visible until the new scan is loaded, and listeners then get the difference.
  *
  * Once loaded, a table outlasts any outage. It stops only when it is closed, or for an error that a retry cannot cure.
  */
@@ -15,7 +15,7 @@ import type { TableSettings } from './options.ts';
 import { isOutdated, Scan } from './scan.ts';
 import { Waiters } from './waiters.ts';
 
-/** A topic that outdates this many loads in a row would outdate the next one too. */
+/** If this many consecutive loads become outdated, the next one would too. */
 const outdatedLoadsMax = 3;
 /** How long a deleted topic may take to be recreated. */
 const recreationMs = 10_000;

@@ -14,16 +14,21 @@ export interface TableOptions<Key, Value> {
   readonly key?: Serde<Key> | undefined;
   /** Encodes and decodes values. By default, values are bytes. */
   readonly value?: Serde<Value> | undefined;
-  /** Chooses the partition that a key is written to. It must agree with the topic's other writers. Default: the producer's. */
+  /**
+   * Chooses the partition that a key is written to. It must agree with the topic's other writers. Default: the
+   * producer's.
+   */
   readonly partitioner?: Partitioner | undefined;
   /**
-   * The table fails with LIMIT_EXCEEDED above this size, which counts the encoded keys and values and 128 bytes per entry.
-   * The entries can take several times as much memory, and a reload holds a second copy. Default 256 MiB, at most 2 GiB.
+   * The table fails with LIMIT_EXCEEDED above this size, which counts the encoded keys and values and 128 bytes per
+   * entry. The entries can take several times as much memory, and a reload holds a second copy. Default 256 MiB, at
+   * most 2 GiB.
    */
   readonly maxBytes?: number | undefined;
   /**
-   * Called for a record that the table cannot use. If it returns, the table continues, and a key that has an undecodable
-   * value or is in two partitions counts as absent. If it throws, the table fails. Default: the table fails.
+   * Called for a record that the table cannot use. If it returns, the table continues, and a key that has an
+   * undecodable value or is in two partitions counts as absent. If it throws, the table fails. Default: the table
+   * fails.
    */
   readonly onInvalid?: ((error: InvalidRecordError) => void) | undefined;
   /** How long the first load may take. Default 120,000 ms. */
@@ -32,7 +37,9 @@ export interface TableOptions<Key, Value> {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** A record has no key, cannot be decoded, or has a key that is also in another partition. `code` is `INVALID_REQUEST`. */
+/**
+ * A record has no key, cannot be decoded, or has a key that is also in another partition. `code` is `INVALID_REQUEST`.
+ */
 export class InvalidRecordError extends DomainError {
   readonly topic: string;
   readonly partition: number;

@@ -1,9 +1,9 @@
 /**
- * One read of a table's topic, from its start onward, with the entries that result. A scan ends as soon as its entries may
- * differ from those of a new scan, and the table then replaces it.
+ * One read of a table's topic, from its start onward, with the entries that result. A scan ends as soon as its entries
+ * may differ from those of a new scan, and the table then replaces it.
  *
- * Compaction keeps a tombstone for `delete.retention.ms` after the records that it deletes are gone. A scan that began or
- * was at the end of the log within that time has therefore missed none, and neither has one that skipped no offset.
+ * Compaction keeps a tombstone for `delete.retention.ms` after the records that it deletes are gone. A scan that began
+ * or was at the end of the log within that time has therefore missed none, and neither has one that skipped no offset.
  */
 import { DomainError, isGone, type Offset, topicReplaced } from '@fleetmq/shared';
 import { timerMsMax } from '../check-options.ts';
@@ -81,8 +81,8 @@ export class Scan<Key, Value> {
   }
 
   /**
-   * Looks for changes to the topic, and reads to its end. With `committed`, that is before the oldest open transaction, and
-   * with `uncommitted` it waits for the open transactions.
+   * Looks for changes to the topic, and reads to its end. With `committed`, that is before the oldest open transaction,
+   * and with `uncommitted` it waits for the open transactions.
    */
   async refresh(isolation: Isolation, signal: AbortSignal): Promise<void> {
     const { name, topicId, partitions } = this.view;

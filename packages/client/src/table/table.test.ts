@@ -66,7 +66,7 @@ test('a load ignores an invalid record that a later one has replaced, up to a li
   assert.throws(() => loading.apply(record(1_000, 'last', '{')), { offset: 0 });
 });
 
-test('a tombstone in another partition than its key is reported, and one that repairs a key is not', () => {
+test('reports a tombstone in the wrong partition, unless it removes a duplicate of the key', () => {
   const reported = [];
   const entries = entriesOf([record(0, 'a', '1')], { onInvalid: ({ offset }) => reported.push(offset) });
   const changes = [];

@@ -28,8 +28,8 @@ const keyRule = is.rule('a key', isPresent);
 const valueRule = is.rule('a value (use delete() to remove a key)', isPresent);
 
 /**
- * A live map of a compacted topic. Open it with `client.table()`. Reads are synchronous and may lag the topic slightly, except
- * that they include this table's own finished writes. Treat the keys and values that it returns as read-only.
+ * A live map of a compacted topic. Open it with `client.table()`. Reads are synchronous and may lag the topic slightly,
+ * except that they include this table's own finished writes. Treat the keys and values that it returns as read-only.
  * Kafka Streams: `GlobalKTable`.
  */
 export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, Value]>, AsyncDisposable {
@@ -120,8 +120,8 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
   }
 
   /**
-   * Resolves when the table shows every write that was acknowledged by all replicas before the call. It also waits for the
-   * transactions that are open in the topic.
+   * Resolves when the table shows every write that was acknowledged by all replicas before the call. It also waits for
+   * the transactions that are open in the topic.
    */
   async sync(bounds: CallBounds = {}): Promise<void> {
     const { timeoutMs = this.#settings.callTimeoutMs, signal } = checkReadBounds('sync()', bounds);
@@ -142,8 +142,8 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
   }
 
   /**
-   * Deletes a key by writing a tombstone to each partition that has it, and resolves when the table has read them back. It
-   * throws like `set`.
+   * Deletes a key by writing a tombstone to each partition that has it, and resolves when the table has read them back.
+   * It throws like `set`.
    */
   async delete(key: Key, bounds: CallBounds = {}): Promise<void> {
     const checked = checkBounds('delete()', bounds);
@@ -154,9 +154,9 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
   }
 
   /**
-   * Changes a key atomically, and resolves with its new value. `updater` gets a copy of the current value, and returns the new
-   * one, `null` to delete the key, or `undefined` to write nothing. It runs again whenever someone else has written to the
-   * key's partition first, so it must be synchronous and free of side effects.
+   * Changes a key atomically, and resolves with its new value. `updater` gets a copy of the current value, and returns
+   * the new one, `null` to delete the key, or `undefined` to write nothing. It runs again whenever someone else has
+   * written to the key's partition first, so it must be synchronous and free of side effects.
    *
    * @throws Whatever `updater` throws for the up-to-date value.
    * @throws OFFSET_CONFLICT if other writers win until the timeout. Nothing was written.
@@ -173,8 +173,8 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
   }
 
   /**
-   * Waits for the pending writes, and stops following the topic. The last contents stay readable. If `timeoutMs` expires or
-   * `signal` aborts first, the remaining writes fail with CANCELLED.
+   * Waits for the pending writes, and stops following the topic. The last contents stay readable. If `timeoutMs`
+   * expires or `signal` aborts first, the remaining writes fail with CANCELLED.
    */
   async close(bounds: CallBounds = {}): Promise<void> {
     const checked = checkCloseBounds(bounds);

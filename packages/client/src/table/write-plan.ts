@@ -1,6 +1,6 @@
 /**
- * Turns the oldest waiting writes of one partition into one batch. Pure. Each update sees the results of the writes before
- * it, so calls in one process never conflict with each other.
+ * Turns the oldest waiting writes of one partition into one batch. Pure. Each update sees the results of the writes
+ * before it, so calls in one process never conflict with each other.
  */
 import { DomainError } from '@fleetmq/shared';
 import type { OutgoingRecord } from '../producer/batch.ts';
@@ -23,7 +23,7 @@ export interface Write<Value> {
   isAlone: boolean;
 }
 
-/** What a write amounts to, provided that the entries are up to date. */
+/** The planned effect of a write, provided that the entries are up to date. */
 export type Step<Planned, Value> = { readonly write: Planned; readonly record?: OutgoingRecord } & (
   | { readonly value: Value | undefined }
   | { readonly error: unknown }

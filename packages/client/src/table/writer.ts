@@ -1,7 +1,7 @@
 /**
- * Writes to a table's topic. Each partition has one queue and one batch in flight, so writes take effect in the order of the
- * calls. A batch of updates is appended only if the partition ends where the table has read to, and is planned again after
- * a conflict. A write settles once the table has read it back.
+ * Writes to a table's topic. Each partition has one queue and one batch in flight, so writes take effect in the order
+ * of the calls. A batch of updates is appended only if the partition ends where the table has read to, and is planned
+ * again after a conflict. A write settles once the table has read it back.
  *
  * An append with an unknown outcome is never planned again, because that could apply an update twice.
  */
@@ -45,8 +45,8 @@ const pendingMax = 100_000;
 const pendingBytesMax = 64 * 1024 * 1024;
 const batchBytesMax = 512 * 1024;
 /**
- * The best time to retry is right after catching up, when no rival has a record in flight yet. A writer that paused after
- * every conflict would always find one.
+ * The best time to retry is right after catching up, when no rival has a record in flight yet. A writer that paused
+ * after every conflict would always find one.
  */
 const conflictsPerPause = 4;
 const backoff = { baseMs: 2, maxMs: 50 };
@@ -142,7 +142,9 @@ export class TableWriter<Key, Value> {
     }
   }
 
-  /** After a reload, the topic may have another number of partitions. Moving a write could reorder it with a later one. */
+  /**
+   * After a reload, the topic may have another number of partitions. Moving a write could reorder it with a later one.
+   */
   #adopt(queue: Queue<Value>, view: TopicView): void {
     queue.view = view;
     for (const write of queue.writes) {
@@ -178,7 +180,9 @@ export class TableWriter<Key, Value> {
     for (const step of steps) this.#settle(step);
   }
 
-  /** No append confirms what these updates saw, so they count only if the table has caught up since they were called. */
+  /**
+   * No append confirms what these updates saw, so they count only if the table has caught up since they were called.
+   */
   async #settleUnwritten(queue: Queue<Value>, steps: Steps<Value>, topicId: string): Promise<void> {
     for (const step of steps) if (step.write.isSynced || !isUpdate(step.write)) this.#settle(step);
     const waiting = [...queue.writes];

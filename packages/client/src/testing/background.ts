@@ -1,6 +1,6 @@
 /**
- * For tests of what a client does on other threads: an LZ4 codec whose background work ends when, and as, the test says, and a
- * client that has it. Without a word of the test nothing ends.
+ * Helpers for tests of background compression: an LZ4 codec whose jobs stay pending until the test finishes or fails
+ * them, and a client that uses it.
  */
 import { createConnectTransport } from '@connectrpc/connect-web';
 import { type BackgroundCodec, type Codec, codecsOf } from '@fleetmq/record';
@@ -14,14 +14,14 @@ import { createConnectChannel } from '../rpc/connect-channel.ts';
 
 export interface Job {
   readonly bytes: number;
-  /** The work is done now. */
+  /** Runs the work now, and resolves the job. */
   finish(): void;
   fail(error: unknown): void;
 }
 
-/** Everything is done in the background, however short. */
+/** By default, this codec runs every job in the background, however small the input. */
 export class HeldCodec {
-  /** In the order in which they were begun. */
+  /** The jobs in the order in which they started. */
   readonly jobs: Job[] = [];
   readonly codec: Codec;
 
@@ -35,14 +35,14 @@ export class HeldCodec {
     this.codec = { ...lz4, background };
   }
 
-  /** Resolves when so many jobs have been begun. */
+  /** Resolves when `count` jobs have started. */
   async begun(count: number): Promise<void> {
     await waitFor(`${count} codec jobs have begun`, () => this.jobs.length >= count);
   }
 
   #hold(bytes: Uint8Array, onJob: (job: Job) => void, work: () => Uint8Array): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
-      // Only now: the input must be left alone until here.
+      // The work is deferred until `finish`, so the client must leave the input unchanged until then.
       const job: Job = { bytes: bytes.length, finish: () => resolve(work()), fail: reject };
       this.jobs.push(job);
       onJob(job);
@@ -50,7 +50,7 @@ export class HeldCodec {
   }
 }
 
-/** Lets everything run that can run now. */
+/** Yields for one turn of the event loop. */
 export function turn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }

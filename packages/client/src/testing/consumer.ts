@@ -1,4 +1,4 @@
-/** What the tests of consumers share: values, a partition that is filled with them, and all that a consumer reads. */
+/** Helpers for consumer tests that generate values, write them to a partition and read them back. */
 import { type Client, codec } from '../node.ts';
 
 export const numbers = (from: number, to: number): string[] =>

@@ -1,6 +1,7 @@
 /**
- * A small cluster in memory for the client's tests: brokers and a gateway on real sockets, one shared state, the contract's
- * answers. It keeps the rules that a client depends on (leaders, sequences, high watermark) and lets a test break things.
+ * A small in-memory cluster for the client's tests. Its brokers and gateway listen on real sockets, share one state,
+ * and follow the protocol. It enforces the rules that a client depends on (leaders, sequence numbers and the high
+ * watermark), and lets a test inject faults.
  */
 import { PassThrough } from 'node:stream';
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
@@ -38,13 +39,13 @@ import { adminRoutes, type FakeMetadata, metadataRoutes, mount } from './fake-me
 import { appendTo, emptyPartition, type FakePartition, offsetOf, type PartitionId } from './fake-partition.ts';
 
 export interface ProduceFault {
-  /** Answer this without a write. */
+  /** Returns this error without writing the batch. */
   readonly refuse?: ErrorName;
-  /** Write, then answer this. */
+  /** Writes the batch, and then returns this error. */
   readonly after?: ErrorName;
-  /** Fail the whole call after the write. */
+  /** Fails the whole call after the write. */
   readonly breakCall?: ErrorName;
-  /** Wait for this before the batch is looked at. */
+  /** Delays handling the batch until this resolves. */
   readonly hold?: Promise<void>;
 }
 
@@ -61,7 +62,7 @@ export class FakeCluster implements FakeMetadata, AsyncDisposable {
   clusterId = 'fake';
   version = 1n;
   nextProducerId = 100n;
-  /** Batches in the order in which they were looked at: partition, producer, sequence. */
+  /** The partition, producer and sequence number of each batch, in the order in which they were handled. */
   readonly seen: { topic: string; partition: number; producerId: bigint; sequence: number; records: number }[] = [];
   /** GetTopicMetadata calls. */
   looks = 0;
@@ -69,25 +70,25 @@ export class FakeCluster implements FakeMetadata, AsyncDisposable {
   calls = 0;
   /** ProduceStreams that were opened. */
   streams = 0;
-  /** Those that their producers have ended, and not reset. */
+  /** The number of ProduceStreams that their producers ended cleanly rather than reset. */
   endedStreams = 0;
   onProduce: (topic: string, partition: number, sequence: number) => ProduceFault | undefined = () => undefined;
-  /** What CommitTransaction and AbortTransaction answer. */
+  /** These hooks choose the error, if any, that CommitTransaction and AbortTransaction return. */
   onCommit: () => ErrorName | undefined = () => undefined;
   onAbort: () => ErrorName | undefined = () => undefined;
-  /** Answers an error for a subscription's partition once. */
+  /** Called for each read of a subscribed partition. An error that it returns removes the partition from the stream. */
   onSubscribe: (topic: string, partition: number, offset: number) => ErrorName | undefined = () => undefined;
-  /** Streams end after so many answers. */
+  /** A subscription ends after this many responses. */
   answersPerStream = Number.POSITIVE_INFINITY;
   readonly group = new FakeGroup(() =>
     [...this.topics].flatMap(([topic, made]) => made.map((_, partition) => ({ topic, partition }))),
   );
-  /** Longer batches are refused. */
+  /** Larger batches are rejected. */
   batchBytesMax: number = defaultBatchLimits.batchBytesMax;
-  /** Records per answer. */
+  /** The maximum number of batches per partition in one response. */
   batchesPerAnswer = 4;
   subscriptions = 0;
-  /** Those that their readers have not left. */
+  /** The number of subscriptions that are still open. */
   openSubscriptions = 0;
 
   static async start(options: FakeOptions = {}): Promise<FakeCluster> {
@@ -136,12 +137,12 @@ export class FakeCluster implements FakeMetadata, AsyncDisposable {
     this.#notify();
   }
 
-  /** Ends all open subscriptions and lets waiting ones look again. */
+  /** Wakes the subscriptions that are waiting for a change. */
   #notify(): void {
     for (const listener of this.#listeners) listener();
   }
 
-  /** One more; whoever starts it closes it. */
+  /** Starts an additional gateway, which the caller must close. */
   startGateway(limits: Parameters<typeof startRpcServer>[0]['limits'] = {}): Promise<RpcServer> {
     return startRpcServer({ listen: { host: '127.0.0.1', port: 0 }, services: this.#routes(0), limits });
   }
@@ -196,7 +197,7 @@ export class FakeCluster implements FakeMetadata, AsyncDisposable {
     return id === 0 ? [...services, adminRoutes(this)] : services;
   }
 
-  /** The partition if this server may answer for it. */
+  /** Returns the partition if this server is its leader or the gateway, and otherwise throws. */
   #led(id: number, { topic, partition }: PartitionId): FakePartition {
     const found = this.topics.get(topic);
     if (found === undefined) throw new DomainError('TOPIC_NOT_FOUND', `there is no topic ${topic}`);
@@ -233,7 +234,7 @@ export class FakeCluster implements FakeMetadata, AsyncDisposable {
     );
   }
 
-  /** Answers in the order of their batches' ends, whatever the order of the requests. */
+  /** Responds in the order in which batches complete, which may differ from the order of the requests. */
   async *#produceStream(id: number, requests: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     this.streams++;
     const answers = new PassThrough({ objectMode: true });
@@ -371,7 +372,7 @@ function bodyOf(error: DomainError): {
   return { errorCode: errorNumber(code) as ErrorCode, errorMessage: message, leaderHint, retriable };
 }
 
-/** The answer to the end of a transaction. */
+/** Creates a handler for CommitTransaction or AbortTransaction. */
 function nextEpochUnless(refusalOf: () => ErrorName | undefined) {
   return ({ producerId, producerEpoch }: { producerId: bigint; producerEpoch: number }) => {
     const refusal = refusalOf();

@@ -1,4 +1,4 @@
-/** The one consumer group of the fake cluster: whoever joins gets every partition there is. */
+/** The fake cluster's only consumer group. By default, a member that joins gets every partition. */
 import { DomainError, type ErrorName, errorNumber } from '@fleetmq/shared';
 import type { PartitionId } from './fake-partition.ts';
 
@@ -10,26 +10,26 @@ interface CommitRequest {
 
 export class FakeGroup {
   readonly #partitions: () => readonly PartitionId[];
-  /** What the member may read, if it is not everything. */
+  /** The member's assignment. Undefined means all partitions. */
   assigned: readonly PartitionId[] | undefined;
-  /** What the member has, by its last heartbeat. */
+  /** The partitions that the member reported as owned in its last heartbeat. */
   owned: readonly PartitionId[] = [];
-  /** A transaction that has offsets of the group is open. */
+  /** Whether an open transaction has pending offsets for the group. */
   isUnstable = false;
-  /** The session of the member has ended: its next heartbeat is refused. */
+  /** Whether the member's session has expired, so that its next heartbeat is rejected. */
   hasExpired = false;
-  /** What is committed, by `topic-partition`. */
+  /** The committed offsets, by `topic-partition`. */
   readonly offsets = new Map<string, number>();
   /** CommitOffsets calls. */
   commits = 0;
-  /** Answers an error for each partition of a commit. */
+  /** Called for each partition of a commit, to choose its error, if any. */
   onCommit: () => ErrorName | undefined = () => undefined;
 
   constructor(partitions: () => readonly PartitionId[]) {
     this.#partitions = partitions;
   }
 
-  /** Of ConsumerService. */
+  /** The group's handlers for ConsumerService. */
   get methods() {
     return {
       joinGroup: ({ memberId }: { memberId: string }) => ({

@@ -1,4 +1,4 @@
-/** What a fake cluster tells of itself, and lets an admin change. */
+/** The fake cluster's metadata and admin services. */
 import type { DescService } from '@bufbuild/protobuf';
 import { type GetTopicMetadataRequest, MetadataService } from '@fleetmq/gen/client/metadata';
 import { AdminService } from '@fleetmq/gen/controller/admin';
@@ -73,7 +73,7 @@ function topicResult({ topics }: FakeMetadata, name: string): object {
   return { name, topic: { name, topicId: 'f'.repeat(32), partitions: made } };
 }
 
-/** What a test does not need answers UNIMPLEMENTED. */
+/** Mounts a service whose methods without a handler return UNIMPLEMENTED. */
 export function mount(service: DescService, typed: object, raw: ServiceRoutes['raw']): ServiceRoutes {
   const unimplemented = () => {
     throw new DomainError('UNIMPLEMENTED', 'the fake does not have this');

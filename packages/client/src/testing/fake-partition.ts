@@ -1,4 +1,6 @@
-/** A partition of the fake cluster: its leader, its batches, and the rules about sequences that a producer depends on. */
+/**
+ * A partition of the fake cluster: its leader, its batches, and the rules about sequences that a producer depends on.
+ */
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
 import { OffsetBoundary, type StartPosition } from '@fleetmq/gen/client/consumer';
 import { RecordBatchSchema } from '@fleetmq/gen/common/types';
@@ -37,7 +39,10 @@ export function emptyPartition(leaderId: number): FakePartition {
   return { leaderId, leaderEpoch: 1, logStart: 0, end: 0, batches: [], producers: new Map() };
 }
 
-/** The base offset; that of the first time for a batch that is repeated. PRODUCER_FENCED, UNKNOWN_PRODUCER, OUT_OF_ORDER_SEQUENCE. */
+/**
+ * Appends a batch and returns its base offset, which for a duplicate is that of the original. Throws PRODUCER_FENCED,
+ * UNKNOWN_PRODUCER or OUT_OF_ORDER_SEQUENCE.
+ */
 export function appendTo(log: FakePartition, batch: ValidatedBatch, bytes: Uint8Array): number {
   const { producerId, producerEpoch: epoch, baseSequence: sequence, recordCount: records } = batch;
   if (producerId !== 0n) {
@@ -60,7 +65,7 @@ export function appendTo(log: FakePartition, batch: ValidatedBatch, bytes: Uint8
   return store(log, records, batch.maxTimestampMs, bytes);
 }
 
-/** What ends a transaction takes one offset, and holds no record. */
+/** Appends a transaction marker, which takes one offset and holds no record. */
 export function appendMarker(log: FakePartition): void {
   store(log, 1, 0, markerBatch({ producerId: 1n, producerEpoch: 1, isAborted: false }).bytes);
 }

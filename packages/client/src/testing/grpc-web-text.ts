@@ -1,4 +1,4 @@
-/** Speaks gRPC-Web as text for a client that speaks it in binary: base64 on the wire, in both directions. */
+/** Adapts a binary gRPC-Web client to the text format, which is base64 on the wire in both directions. */
 import assert from 'node:assert/strict';
 
 export async function fetchAsText(input: string | URL | Request, init?: RequestInit): Promise<Response> {
@@ -13,7 +13,7 @@ export async function fetchAsText(input: string | URL | Request, init?: RequestI
   return new Response(decoded ?? null, { status: answer.status, headers: binary });
 }
 
-/** Four characters are three bytes; padding ends a piece of the answer, and another one follows. */
+/** Decodes four characters at a time, because padding can appear between chunks in the middle of a response. */
 function decoder(): Transformer<string, Uint8Array> {
   let rest = '';
   return {

@@ -1,7 +1,7 @@
 /**
- * The client for the simulator: as in Node, but with the caller's ports and transports, and with codecs that work on the
- * caller's own thread alone, because nothing may settle off virtual time; and the classes that planted bugs patch from the
- * outside. For `@fleetmq/simulator` alone.
+ * The Node client for the simulator, over the caller's ports and transports. Its codecs run only on the calling thread,
+ * because nothing may settle outside virtual time. This file also exports the classes that mutants patch. Only
+ * `@fleetmq/simulator` should import it.
  */
 import type { Codecs } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
@@ -16,7 +16,7 @@ import { CoordinatorCalls } from '../rpc/coordinator.ts';
 
 export interface SimClientParts {
   readonly entrance: Entrance;
-  /** How whoever listens at `http://host:port` is reached. Asked again for each call. */
+  /** Returns the transport to the server at `http://host:port`. It is called for every RPC. */
   readonly transportAt: (url: string) => LaneTransport;
   readonly checksum: Checksum;
   readonly ports: ClientPorts;
@@ -32,7 +32,7 @@ export function createSimClient(options: ClientOptions, parts: SimClientParts): 
   return new Client(options, { entrance, pool, codecs, checksum, later, ports });
 }
 
-/** Calls to the coordinator of one group, as the client makes them, for members that the simulator has itself. */
+/** Creates the client's coordinator calls for one group, for members that the simulator drives directly. */
 export function createSimCoordinatorCalls(clientId: string, parts: Omit<SimClientParts, 'checksum'>): CoordinatorCalls {
   const { entrance, ports } = parts;
   return new CoordinatorCalls(new Metadata({ entrance, ports, clientId, pool: poolOf(parts), timeoutMs: 10_000 }));

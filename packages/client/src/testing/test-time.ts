@@ -1,4 +1,4 @@
-/** A clock and timers that stand still until a test lets time pass. */
+/** A fake clock and timers that advance only when a test calls `pass`. */
 import { setImmediate as turn } from 'node:timers/promises';
 import { seededRandom, type Timer } from '@fleetmq/shared';
 import type { ClientPorts } from '../ports.ts';
@@ -20,7 +20,7 @@ export class TestTime implements ClientPorts {
     every: (periodMs: number, run: () => void): Timer => this.#add({ atMs: this.#nowMs + periodMs, periodMs, run }),
   };
 
-  /** Everything that is due happens in its order, each with all that follows from it at once. */
+  /** Advances time, and runs the due timers in order. Each timer's microtasks finish before the next one fires. */
   async pass(ms: number): Promise<void> {
     const endMs = this.#nowMs + ms;
     for (;;) {

@@ -1,4 +1,4 @@
-/** What a partition holds, as the client's own consumer reads it. */
+/** Reads a partition's contents with the client's own consumer. */
 import { codec, connect } from '../node.ts';
 
 /** Values of a partition, in order. */

@@ -1,6 +1,6 @@
 /**
- * The consumer span around a handler. A single record's producer is the span's parent. A batch has many producers, so its
- * span links to them instead.
+ * The consumer span around a handler. A single record's producer is the span's parent. A batch has many producers, so
+ * its span links to them instead.
  */
 import { parseTraceparent } from '@fleetmq/shared';
 import {

@@ -1,6 +1,6 @@
 /**
- * The producer span of one call of `send`, `trySend` or `sendBatch`. It is the creation context of all the call's records,
- * and the parent of the requests that carry them.
+ * The producer span of one call of `send`, `trySend` or `sendBatch`. It is the creation context of all the call's
+ * records, and the parent of the requests that carry them.
  */
 import { defaultBatchLimits, type RecordHeader } from '@fleetmq/record';
 import { traceHeadersOf } from '@fleetmq/shared';

@@ -50,8 +50,9 @@ export interface PartitionOffset extends PartitionRef {
   /** The next offset to read, which is the last processed offset plus one. */
   readonly offset: number;
   /**
-   * The ID of the topic that was read, as in `record.topicId`. If that topic was deleted, the offset is rejected. A group
-   * member infers it from the records that it delivered. Otherwise the default is the topic that has the name now.
+   * The ID of the topic that was read, as in `record.topicId`. If that topic was deleted, the offset is rejected. A
+   * group member infers it from the records that it delivered. Otherwise the default is the topic that has the name
+   * now.
    */
   readonly topicId?: string;
 }

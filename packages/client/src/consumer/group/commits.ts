@@ -1,6 +1,7 @@
 /**
- * Commits the offsets up to which the application has processed this member's partitions, or the offsets that it names. Each
- * offset is sent once. If the group rejects one because the partition has moved to another member, the caller gets the error.
+ * Commits the offsets up to which the application has processed this member's partitions, or the offsets that it names.
+ * Each offset is sent once. If the group rejects one because the partition has moved to another member, the caller gets
+ * the error.
  */
 import { DomainError, formatTopicPartition, isGone, isReplaced } from '@fleetmq/shared';
 import type { CallBounds } from '../../metadata.ts';

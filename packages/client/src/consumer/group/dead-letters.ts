@@ -38,8 +38,8 @@ export class DeadLetters {
   }
 
   /**
-   * Warns if the topic is missing, inaccessible or compacted. It never rejects, because a program whose records all succeed
-   * works without the topic. An outage is left to the consumer to report.
+   * Warns if the topic is missing, inaccessible or compacted. It never rejects, because a program whose records all
+   * succeed works without the topic. An outage is left to the consumer to report.
    */
   async check(signal: AbortSignal): Promise<void> {
     try {
@@ -149,8 +149,8 @@ interface Origin {
 }
 
 /**
- * A dead letter that fails again, as in a retry topic, is still incomplete if it was before. A part also keeps the position of
- * the whole record, which is all that ties it to the other parts. Only short, valid headers are inherited.
+ * A dead letter that fails again, as in a retry topic, is still incomplete if it was before. A part also keeps the
+ * position of the whole record, which is all that ties it to the other parts. Only short, valid headers are inherited.
  */
 function originOf(record: FailedRecord): Origin {
   const read = (name: string, format: RegExp): string | undefined =>

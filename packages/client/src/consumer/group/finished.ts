@@ -1,6 +1,7 @@
 /**
- * Remembers how far the application had processed the partitions that it lost, for example after a long process pause. The
- * uncommitted records are redelivered. If retention has deleted them, that is not an error, because they were processed.
+ * Remembers how far the application had processed the partitions that it lost, for example after a long process pause.
+ * The uncommitted records are redelivered. If retention has deleted them, that is not an error, because they were
+ * processed.
  */
 import type { Offset } from '@fleetmq/shared';
 import type { Placed } from '../plan.ts';

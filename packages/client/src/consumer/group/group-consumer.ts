@@ -1,9 +1,9 @@
 /**
- * The public group consumer. Delivery is at least once: records that were not processed and committed when a member stopped
- * are redelivered, to another member or after a restart.
+ * The public group consumer. Delivery is at least once: records that were not processed and committed when a member
+ * stopped are redelivered, to another member or after a restart.
  *
- * Requesting the next record or batch marks the previous one as processed. Leaving the loop with `break` or an exception
- * does not mark the current one, unless the application has called `commit()`.
+ * Requesting the next record or batch marks the previous one as processed. Leaving the loop with `break` or an
+ * exception does not mark the current one, unless the application has called `commit()`.
  */
 
 import { DomainError, whenAborted } from '@fleetmq/shared';
@@ -23,8 +23,8 @@ import { historyOfMember } from './topic-history.ts';
 import type { TransactedPosition } from './transacted.ts';
 
 /**
- * A member of a consumer group. It shares the partitions of its topics with the other members and resumes from the group's
- * committed offsets. Create it with `client.consumer({ group, ... })`, and read it with a loop or with `run`.
+ * A member of a consumer group. It shares the partitions of its topics with the other members and resumes from the
+ * group's committed offsets. Create it with `client.consumer({ group, ... })`, and read it with a loop or with `run`.
  *
  * @example
  * const consumer = client.consumer({ group: 'workers', topic: 'jobs', from: 'earliest', value: codec.string });
@@ -63,8 +63,8 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
   }
 
   /**
-   * Adds a listener for `rebalance`, `stale` or `lag`, and returns a function that removes it. If a listener throws or rejects,
-   * the consumer fails.
+   * Adds a listener for `rebalance`, `stale` or `lag`, and returns a function that removes it. If a listener throws or
+   * rejects, the consumer fails.
    *
    * @example
    * consumer.on('rebalance', ({ assigned, revoked }) => console.log({ assigned, revoked }));
@@ -120,12 +120,12 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
   }
 
   /**
-   * Calls `eachRecord` for every record, up to `concurrency` at a time, and commits each partition up to its first unfinished
-   * record. Resolves when `until` is reached or the consumer is closed. KafkaJS: `run({ eachMessage })`.
+   * Calls `eachRecord` for every record, up to `concurrency` at a time, and commits each partition up to its first
+   * unfinished record. Resolves when `until` is reached or the consumer is closed. KafkaJS: `run({ eachMessage })`.
    *
-   * It rejects with the first handler error that neither `retry` nor `deadLetterTopic` absorbs, after waiting for the other
-   * running handlers as `close` does. An error while the consumer is closing, or while the record's partition is being
-   * revoked, is ignored, and the record is redelivered.
+   * It rejects with the first handler error that neither `retry` nor `deadLetterTopic` absorbs, after waiting for the
+   * other running handlers as `close` does. An error while the consumer is closing, or while the record's partition is
+   * being revoked, is ignored, and the record is redelivered.
    *
    * @throws `INVALID_REQUEST` or `INVALID_CONFIG` for an option that is misspelled or invalid.
    * @example

@@ -1,9 +1,11 @@
 /**
- * Keeps one group membership alive (KIP-848): it joins, sends heartbeats and leaves. It reports each assignment, and tells the
- * coordinator when a revoked partition has been released. A member that the group removes rejoins under a new ID.
+ * Keeps one group membership alive (KIP-848): it joins, sends heartbeats and leaves. It reports each assignment, and
+ * tells the coordinator when a revoked partition has been released. A member that the group removes rejoins under a new
+ * ID.
  *
- * It makes one call at a time, so the partitions that it reports are never older than the last response. A member retries an
- * unreachable coordinator indefinitely, and partitions stay with their owners meanwhile. A fatal error ends the membership.
+ * It makes one call at a time, so the partitions that it reports are never older than the last response. A member
+ * retries an unreachable coordinator indefinitely, and partitions stay with their owners meanwhile. A fatal error ends
+ * the membership.
  */
 import { DomainError, formatTopicPartition, randomId } from '@fleetmq/shared';
 import type { CallBounds } from '../../metadata.ts';

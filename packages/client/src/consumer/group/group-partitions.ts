@@ -2,8 +2,8 @@
  * The partitions that the group has assigned to this member. Each is read from the group's committed offset until it is
  * revoked (see `revocations.ts`), and a change to one partition does not affect the others.
  *
- * A record that the application has not finished is never committed automatically. A member that is closing starts no new
- * partition, but it keeps committing and releasing partitions until its work in progress has finished.
+ * A record that the application has not finished is never committed automatically. A member that is closing starts no
+ * new partition, but it keeps committing and releasing partitions until its work in progress has finished.
  */
 import { DomainError, isGone, pause, type Timer } from '@fleetmq/shared';
 import type { CallBounds } from '../../metadata.ts';
@@ -192,8 +192,8 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
   }
 
   /**
-   * Whether the error means that the coordinator is about to revoke the topic: it was deleted, or it matches the pattern and may
-   * no longer be read. The member continues with its other topics.
+   * Whether the error means that the coordinator is about to revoke the topic: it was deleted, or it matches the
+   * pattern and may no longer be read. The member continues with its other topics.
    */
   #isTopicLost(error: DomainError): boolean {
     return isGone(error) || (error.code === 'UNAUTHORIZED' && this.#settings.topicPattern !== '');

@@ -18,14 +18,15 @@ export interface GroupConsumerOptions<Key, Value> extends ReaderOptions<Key, Val
    */
   readonly topics?: readonly string[] | RegExp;
   /**
-   * Where to start in topics for which the group has no committed offsets. Default `'latest'`, so a new group skips existing
-   * records. Topics and partitions that are created later are read from the beginning. Kafka: `auto.offset.reset`.
+   * Where to start in topics for which the group has no committed offsets. Default `'latest'`, so a new group skips
+   * existing records. Topics and partitions that are created later are read from the beginning. Kafka:
+   * `auto.offset.reset`.
    */
   readonly from?: Position;
   /**
-   * Where to stop: `'end'` for each partition's end offset as of its assignment, or after `{ count }` records. With `'end'`,
-   * a member without partitions waits to take over from the others, unless no member has any. By default the consumer
-   * keeps waiting for new records.
+   * Where to stop: `'end'` for each partition's end offset as of its assignment, or after `{ count }` records. With
+   * `'end'`, a member without partitions waits to take over from the others, unless no member has any. By default the
+   * consumer keeps waiting for new records.
    */
   readonly until?: 'end' | { readonly count: number };
   /**
@@ -36,11 +37,15 @@ export interface GroupConsumerOptions<Key, Value> extends ReaderOptions<Key, Val
    * - `'manual'`: only by `commit()` or a transaction.
    */
   readonly commit?: 'auto' | 'each' | 'manual';
-  /** The interval of automatic commits and `lag` events. Default 5,000 ms, at least 10. Kafka: `auto.commit.interval.ms`. */
+  /**
+   * The interval of automatic commits and `lag` events. Default 5,000 ms, at least 10. Kafka:
+   * `auto.commit.interval.ms`.
+   */
   readonly commitIntervalMs?: number;
   /**
-   * Makes the member static: if it restarts with the same ID before its session expires, it keeps its partitions without a
-   * rebalance. The ID must be unique in the group. A static member does not leave on close. Kafka: `group.instance.id`.
+   * Makes the member static: if it restarts with the same ID before its session expires, it keeps its partitions
+   * without a rebalance. The ID must be unique in the group. A static member does not leave on close. Kafka:
+   * `group.instance.id`.
    */
   readonly instanceId?: string;
   /**
@@ -49,9 +54,9 @@ export interface GroupConsumerOptions<Key, Value> extends ReaderOptions<Key, Val
    */
   readonly rackId?: string;
   /**
-   * How the group assigns partitions. `'uniform'` (default) balances them and moves as few as possible. `'range'` gives a
-   * member the same partition numbers of equally sized topics. If members disagree, the majority decides.
-   * Kafka: `group.remote.assignor`.
+   * How the group assigns partitions. `'uniform'` (default) balances them and moves as few as possible. `'range'` gives
+   * a member the same partition numbers of equally sized topics. If members disagree, the majority decides. Kafka:
+   * `group.remote.assignor`.
    */
   readonly assignor?: 'uniform' | 'range';
   /**

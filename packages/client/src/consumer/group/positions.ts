@@ -1,10 +1,10 @@
 /**
- * Finds where a member starts in a newly assigned partition: at the group's committed offset, or at `from` if the group has
- * not started the topic. Anything added since the group subscribed is read from the beginning: a new partition, a topic that
- * was created later, or a topic that was deleted and recreated.
+ * Finds where a member starts in a newly assigned partition: at the group's committed offset, or at `from` if the group
+ * has not started the topic. Anything added since the group subscribed is read from the beginning: a new partition, a
+ * topic that was created later, or a topic that was deleted and recreated.
  *
- * The coordinator reports which partitions are new. Below metadata.version 7 it does not know all of them, so the member adds
- * what it can infer from the group's offsets and what it has seen itself.
+ * The coordinator reports which partitions are new. Below metadata.version 7 it does not know all of them, so the
+ * member adds what it can infer from the group's offsets and what it has seen itself.
  */
 import type { CallBounds } from '../../metadata.ts';
 import type { PartitionRef } from '../../offsets.ts';

@@ -1,9 +1,11 @@
 /**
- * Processes many records concurrently. Records in one lane (a key or a partition) run in order, and lanes run in parallel.
- * Each partition is settled up to its first unfinished record. The cost of a record does not depend on how many others wait.
+ * Processes many records concurrently. Records in one lane (a key or a partition) run in order, and lanes run in
+ * parallel. Each partition is settled up to its first unfinished record. The cost of a record does not depend on how
+ * many others wait.
  *
- * Limits: `concurrency` records run, and `aheadFactor` times as many wait, so that lanes seldom run dry. Reading then blocks.
- * A paused partition's records (those already queued and the rest of one batch) wait outside that limit until it is resumed.
+ * Limits: `concurrency` records run, and `aheadFactor` times as many wait, so that lanes seldom run dry. Reading then
+ * blocks. A paused partition's records (those already queued and the rest of one batch) wait outside that limit until
+ * it is resumed.
  */
 import { formatTopicPartition, Ring } from '@fleetmq/shared';
 import type { PartitionProgress } from '../progress.ts';
@@ -25,7 +27,10 @@ export interface RunnerOptions<Item> {
 interface Backlog<Item> {
   readonly progress: PartitionProgress;
   readonly jumps: number;
-  /** The last task of each busy lane. All backlogs of a partition share it, so that order holds across seeks and rebalances. */
+  /**
+   * The last task of each busy lane. All backlogs of a partition share it, so that order holds across seeks and
+   * rebalances.
+   */
   readonly lanes: Map<number, Task<Item>>;
   /** The ends of a doubly linked list of the unfinished tasks, in offset order. */
   first: Task<Item> | undefined;
@@ -67,7 +72,9 @@ export class RecordRunner<Item extends { readonly offset: number }> {
     this.#options = options;
   }
 
-  /** Queues a batch whose next offset is `end`, and resolves when there is room for more. Rejects with the first error. */
+  /**
+   * Queues a batch whose next offset is `end`, and resolves when there is room for more. Rejects with the first error.
+   */
   async push(progress: PartitionProgress, records: readonly Item[], end: number): Promise<void> {
     const backlog = this.#backlogOf(progress);
     progress.started ??= 0;

@@ -1,9 +1,11 @@
 /**
- * Releases the partitions that the group has revoked. Delivery stops at once. A partition is released when the application
- * has finished its records, any open transaction has ended, the `rebalance` listeners have returned, and the commit is done.
+ * Releases the partitions that the group has revoked. Delivery stops at once. A partition is released when the
+ * application has finished its records, any open transaction has ended, the `rebalance` listeners have returned, and
+ * the commit is done.
  *
- * If the application takes longer than `rebalanceTimeoutMs`, the member abandons that work and releases the partition anyway.
- * Otherwise the coordinator would evict it, its rejoin would start another rebalance, and that would evict the next slow member.
+ * If the application takes longer than `rebalanceTimeoutMs`, the member abandons that work and releases the partition
+ * anyway. Otherwise the coordinator would evict it, its rejoin would start another rebalance, and that would evict the
+ * next slow member.
  */
 import { DomainError, type Timer, type Timers } from '@fleetmq/shared';
 import type { PartitionRef } from '../../offsets.ts';

@@ -1,10 +1,10 @@
 /**
- * Lets commits follow a seek to before the committed offset. An offset cannot decrease within one assignment of a partition
- * (KIP-1251), so the member releases the partition and takes it again in a single heartbeat.
+ * Lets commits follow a seek to before the committed offset. An offset cannot decrease within one assignment of a
+ * partition (KIP-1251), so the member releases the partition and takes it again in a single heartbeat.
  *
- * Invariants: the application holds no record of the partition from before that heartbeat until its response, because the
- * group may just have planned the partition for another member. Earlier records are committed under the old assignment, or
- * rejected.
+ * Invariants: the application holds no record of the partition from before that heartbeat until its response, because
+ * the group may just have planned the partition for another member. Earlier records are committed under the old
+ * assignment, or rejected.
  */
 import { DomainError } from '@fleetmq/shared';
 import type { CallBounds } from '../../metadata.ts';

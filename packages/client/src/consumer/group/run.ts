@@ -1,4 +1,7 @@
-/** What `run` does with one record: it calls the handler, retries it, and finally writes the record to the dead-letter topic. */
+/**
+ * What `run` does with one record: it calls the handler, retries it, and finally writes the record to the dead-letter
+ * topic.
+ */
 import { DomainError, murmur2 } from '@fleetmq/shared';
 import { checkOptions, checkValue, is, type Rules } from '../../check-options.ts';
 import type { ClientPorts } from '../../ports.ts';
@@ -32,8 +35,8 @@ export interface RetryPolicy {
 }
 
 /**
- * Throw it from `eachRecord` if another attempt cannot succeed. The record then goes straight to the dead-letter topic, or
- * fails `run` if there is none. KafkaJS: `KafkaJSNonRetriableError`.
+ * Throw it from `eachRecord` if another attempt cannot succeed. The record then goes straight to the dead-letter topic,
+ * or fails `run` if there is none. KafkaJS: `KafkaJSNonRetriableError`.
  *
  * @example
  * if (order.amount < 0) throw new NonRetriableError(`invalid amount ${order.amount}`);
@@ -70,8 +73,8 @@ export interface RunOptions<Key, Value> {
   /** Retries a handler that throws. Later records with the same key or partition wait. Default: no retries. */
   readonly retry?: RetryPolicy;
   /**
-   * The topic that receives records whose last attempt has failed. `run` warns at its start if the topic is missing. This
-   * consumer must not read it. Without one, the failure ends `run` and the record is redelivered.
+   * The topic that receives records whose last attempt has failed. `run` warns at its start if the topic is missing.
+   * This consumer must not read it. Without one, the failure ends `run` and the record is redelivered.
    */
   readonly deadLetterTopic?: string;
   /**
@@ -121,7 +124,10 @@ function checkDeadLetters(deadLetterTopic: string, topics: readonly string[] | R
   throw new DomainError('INVALID_CONFIG', text);
 }
 
-/** The record's lane within its partition, if it has to run in order. Keys with the same hash share one, which only costs time. */
+/**
+ * The record's lane within its partition, if it has to run in order. Keys with the same hash share one, which only
+ * costs time.
+ */
 export function laneOf(record: Pick<ConsumedRecord<never, never>, 'keyBytes'>, byKey: boolean): number | undefined {
   if (!byKey) return 0;
   const key = record.keyBytes;
@@ -167,7 +173,10 @@ export async function workOn<Key, Value>(
   }
 }
 
-/** Adds a hidden `toJSON`, so that logging a failure cannot fail in turn. A record that is not valid JSON shows its position. */
+/**
+ * Adds a hidden `toJSON`, so that logging a failure cannot fail in turn. A record that is not valid JSON shows its
+ * position.
+ */
 function serializable<Key, Value>(failure: RecordFailure<Key, Value>): RecordFailure<Key, Value> {
   const toJSON = (): object => {
     const described = { ...failure, error: describeThrown(failure.error) };

@@ -1,9 +1,10 @@
 /**
  * Decides which topic an offset belongs to when the application names it. A member switches to a recreated topic in the
- * background, while the application may still be working on the old topic's records. Their offsets must never be applied to
- * the new topic, where they would skip records.
+ * background, while the application may still be working on the old topic's records. Their offsets must never be
+ * applied to the new topic, where they would skip records.
  *
- * An offset without a topic ID counts as the old topic's if the application got that far there, and not yet in the new one.
+ * An offset without a topic ID counts as the old topic's if the application got that far there, and not yet in the new
+ * one.
  */
 import { topicReplaced } from '@fleetmq/shared';
 import type { PartitionProgress } from '../progress.ts';
@@ -42,8 +43,8 @@ export class TopicHistory {
   }
 
   /**
-   * Throws TOPIC_NOT_FOUND for a seek to an offset of a replaced topic. Once the application has advanced in the new topic,
-   * a seek ahead is taken to be deliberate.
+   * Throws TOPIC_NOT_FOUND for a seek to an offset of a replaced topic. Once the application has advanced in the new
+   * topic, a seek ahead is taken to be deliberate.
    */
   checkSeek(progress: PartitionProgress, offset: number, topicId: string | undefined): void {
     if (topicId === undefined && progress.received > 0) return;

@@ -1,9 +1,9 @@
 /**
- * A group consumer's position as part of a transaction. The delivered records are committed together with the transaction's
- * output, or else they are redelivered, here or to the partition's next owner (KIP-447).
+ * A group consumer's position as part of a transaction. The delivered records are committed together with the
+ * transaction's output, or else they are redelivered, here or to the partition's next owner (KIP-447).
  *
- * Invariants: a transaction covers every record delivered since the previous one, or it fails. A partition is released during
- * an open transaction only after `rebalanceTimeoutMs`, and never once that transaction has sent its offsets.
+ * Invariants: a transaction covers every record delivered since the previous one, or it fails. A partition is released
+ * during an open transaction only after `rebalanceTimeoutMs`, and never once that transaction has sent its offsets.
  */
 import { DomainError, isGone } from '@fleetmq/shared';
 import type { CallBounds } from '../../metadata.ts';

@@ -46,7 +46,7 @@ export function isMissing(text: string): boolean {
   return missingMarkers.has(text);
 }
 
-/** Tells names from data. `digits` covers dates, times, ranges and amounts. */
+/** Distinguishes names from data. `digits` covers dates, times, ranges and amounts. */
 export type Shape = 'blank' | 'missing' | 'name' | 'year' | 'number' | 'boolean' | 'digits';
 
 export function shapeOf(cell: string): Shape {

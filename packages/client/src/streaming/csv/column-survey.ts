@@ -16,8 +16,8 @@ export type Reading = 'empty' | 'text' | 'boolean' | 'integer' | DecimalMark;
 export type ColumnNotes = Pick<CsvColumn, 'textBecause' | 'assumed' | 'remedy'>;
 
 /**
- * `only.` is a number with that decimal mark alone, and `shows.` is one that cannot be a list either. `either.` contains
- * that character, and is a number with both marks.
+ * `only.` is a number with that decimal mark alone, and `shows.` is one that cannot be a list either. `either.`
+ * contains that character, and is a number with both marks.
  */
 type Trait =
   | 'text'
@@ -62,7 +62,7 @@ export class ColumnSurvey {
   /** The one text that all cells of `#texts` have. */
   #soleText: string | undefined;
 
-  /** `isLate`: the cells come after the first pass. */
+  /** `isLate` means that the cells come after the first pass. */
   constructor(name: string, isLate = false) {
     this.#isLate = isLate;
     this.#name = name;
@@ -152,7 +152,8 @@ export class ColumnSurvey {
     if (cell('shows.') !== undefined) return '.';
     if (delimiter !== ',' && (cell('commaDecimal') ?? cell('shows,')) !== undefined) return ',';
     const unsure = cell('only,') ?? cell('only.') ?? eitherComma ?? (eitherPoint as CsvCell);
-    // A program writes decimals as `1.250` and `980.000`, or as `1.25` and `980`. `1.250` with `980` suggests thousands.
+    // A program writes decimals as `1.250` and `980.000`, or as `1.25` and `980`. `1.250` with `980` suggests
+    // thousands.
     const mayBeCounts = delimiter !== ',' && cell('nonZeroInteger') !== undefined && cell('trailingZero') !== undefined;
     // Spreadsheets separate cells with semicolons where the decimal mark is a comma.
     const usesPoint = !marks.has(',') && (marks.has('.') || delimiter !== ';');

@@ -1,9 +1,9 @@
 /**
- * Converts CSV to NDJSON by a plan. Each record is written on the line on which its row starts, so the line numbers that
- * a gateway reports are those of the file.
+ * Converts CSV to NDJSON by a plan. Each record is written on the line on which its row starts, so the line numbers
+ * that a gateway reports are those of the file.
  *
- * A load's checkpoint holds a checksum of this output. For loads to resume across releases, the same input and plan must
- * keep giving the same bytes.
+ * A load's checkpoint holds a checksum of this output. For loads to resume across releases, the same input and plan
+ * must keep giving the same bytes.
  */
 import { isBlank } from '@fleetmq/record/rows';
 import type { CsvColumn } from '../load-options.ts';
@@ -24,7 +24,7 @@ interface Column {
   readonly prefix: string;
   readonly isUnnamed: boolean;
   readonly notes: ColumnNotes;
-  /** What the topic's schema says of it. */
+  /** How the topic's schema defines the column. */
   readonly field?: FieldReading | undefined;
   readonly missing: CellTally;
   readonly misfits: CellTally;
@@ -109,7 +109,7 @@ export class Converter {
     return isNull ? 'null' : JSON.stringify(cell);
   }
 
-  /** The first cell that says more than the survey saw decides for the rest of the column. */
+  /** Settles a column that the survey left undecided. The first conclusive cell decides for the remaining rows. */
   #settle(column: Column, text: string, line: number): void {
     const survey = new ColumnSurvey(column.name, true);
     if (column.reading === 'integer') survey.add('0', line);

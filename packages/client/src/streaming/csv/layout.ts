@@ -1,6 +1,6 @@
 /**
- * Finds the delimiter and the header of a CSV file from its first rows. Where two layouts are plausible it must not pick
- * one: it throws a ReadFault with the option for each. A row that cannot be parsed is never skipped as a title.
+ * Finds the delimiter and the header of a CSV file from its first rows. Where two layouts are plausible it must not
+ * pick one: it throws a ReadFault with the option for each. A row that cannot be parsed is never skipped as a title.
  */
 import { cellsOf, columnNames, excerpt, isBlank, scanRow } from '@fleetmq/record/rows';
 import { type LoadRemedy, ReadFault, syntaxFault } from '../load-fault.ts';
@@ -36,7 +36,7 @@ interface Sample {
 
 const delimiters = ['\t', ';', ',', '|'];
 const sampleRowsMax = 50;
-/** More rows of several cells than this above a header are rather a table of their own than metadata. */
+/** More multi-cell rows than this above a header are more likely a separate table than metadata. */
 const metadataRowsMax = 10;
 
 /** `bytes` start at position 0. Returns undefined for a file without rows. */

@@ -8,7 +8,7 @@ import type { CsvPlan } from './converter.ts';
 import type { Layout } from './layout.ts';
 import { Table } from './table.ts';
 
-/** Each costs a pass over the stored part of the input. */
+/** Each earlier plan costs a pass over the stored part of the input. */
 const earlierPlansMax = 8;
 
 export class Survey {
@@ -52,7 +52,9 @@ export class Survey {
     return { layout, context, columns };
   }
 
-  /** The other plans that an earlier run may have had, when the file was shorter or was sampled. The latest is first. */
+  /**
+   * The other plans that an earlier run may have had, when the file was shorter or was sampled. The latest is first.
+   */
   earlierPlans(): CsvPlan[] {
     const keyOf = ({ columns }: CsvPlan): string => columns.map(({ reading }) => reading).join();
     const plans = new Map<string, CsvPlan>();
@@ -64,7 +66,7 @@ export class Survey {
         const plan = this.plan(line);
         if (keyOf(plan) !== current && !plans.has(keyOf(plan))) plans.set(keyOf(plan), plan);
       } catch (error) {
-        // A run that had this doubt stored nothing.
+        // A run that hit this ambiguity stored nothing.
         if (!(error instanceof ReadFault)) throw error;
       }
     }

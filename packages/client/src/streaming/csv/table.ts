@@ -28,7 +28,7 @@ export class Table {
   readonly #widthMin: number;
   /** The last `skipFooter` rows. */
   readonly #heldBack: Row[] = [];
-  /** A row that is too short, and the number of rows from it on, while it is open whether they are a footer. */
+  /** A row that is too short, and the number of rows from it on, until it is known whether they are a footer. */
   #short: { readonly line: number; readonly width: number; rows: number } | undefined;
 
   constructor(layout: Layout, options: CsvOptions, onRow: RowHandler) {

@@ -8,8 +8,8 @@ import { Query } from '../query.ts';
 export const lost = new DomainError('NOT_AVAILABLE', 'the connection was reset');
 
 /**
- * `script(request, signal)` returns the messages of one stream: parts of a QueryResponse, or Events. An error among them ends
- * the stream.
+ * `script(request, signal)` returns the messages of one stream: parts of a QueryResponse, or Events. An error among
+ * them ends the stream.
  */
 export function scriptedGateway(script) {
   const time = new TestTime();
