@@ -1,4 +1,6 @@
-/** The `backup` suite measures what a backup to a directory costs bulk writes, how fast it restores, and its requests. */
+/**
+ * The `backup` suite measures what a backup to a directory costs bulk writes, how fast it restores, and its requests.
+ */
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';

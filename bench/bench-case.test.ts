@@ -7,25 +7,25 @@ import { peersSuite } from './peers/suite.ts';
 const data = dataSuite.stages.flatMap(({ cases }) => cases);
 const names = (only: readonly string[]): string[] => selectCases(data, only).map(({ name }) => name);
 
-test('nothing named selects all', () => {
+test('an empty selection selects all cases', () => {
   assert.equal(names([]).length, data.length);
 });
 
-test('a name selects its case and the one that it is divided by, in the order of the suite', () => {
+test('a name selects its case and its baseline, in suite order', () => {
   assert.deepEqual(names(['1k']), ['bare-1k-r1', '1k']);
   assert.deepEqual(names(['json-zstd', '100b']), ['bare-1k-r1', 'bare-100b-r1', '100b', 'json-zstd'].sort(byOrder));
 });
 
-test('part of a name selects all that contain it', () => {
+test('part of a name selects every case that contains it', () => {
   assert.deepEqual(names(['json-']), ['bare-1k-r1', 'json-none', 'json-lz4', 'json-zstd', 'json-snappy']);
 });
 
-test('what selects nothing is refused, with the names that there are', () => {
+test('an unknown name is rejected with a list of the valid ones', () => {
   assert.throws(() => names(['1k', '2k']), /no case is named "2k": bare-100b-r1, /);
 });
 
 for (const { name, stages } of [dataSuite, peersSuite]) {
-  test(`cases of the suite ${name} have names of their own, targets that are there, and baselines in their stage`, () => {
+  test(`the cases of the ${name} suite have unique names, and their targets and baselines are in their stage`, () => {
     const all = stages.flatMap(({ cases }) => cases.map((each) => each.name));
     assert.equal(new Set(all).size, all.length);
     for (const { cases, targets } of stages) {

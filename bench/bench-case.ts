@@ -2,11 +2,11 @@
 import type { Workload } from './workload.ts';
 
 export type Measure =
-  /** Write all, read all back; `cold`: and once more from the disk. */
+  /** Writes all records and reads them back. With `cold`, reads them again from disk. */
   | { readonly kind: 'throughput'; readonly cold: boolean }
-  /** Publish to receive, at a fixed rate. */
+  /** Measures publish-to-receive latency at a fixed rate. */
   | { readonly kind: 'latency'; readonly perSecond: number }
-  /** A call per record, by so many callers at a time. */
+  /** Makes one call per record, with `callers` concurrent callers. */
   | { readonly kind: 'calls'; readonly callers: number }
   /** Callers share one client, and each awaits one keyed record at a time. Its phase is `calls`. */
   | { readonly kind: 'keyed'; readonly callers: number };
@@ -16,22 +16,22 @@ export interface BenchCase {
   readonly name: string;
   /** Cases of one section share a table. */
   readonly section: string;
-  /** Sections whose tables show it too, to compare with. */
+  /** Other sections whose tables include this case for comparison. */
   readonly alsoIn?: readonly string[];
   readonly title: string;
   readonly target: string;
   readonly entrance: string;
   readonly workload: Workload;
   readonly measure: Measure;
-  /** Name of the case that its figures are divided by, run by run. It is measured too when this one is selected. */
+  /** The case that this one's figures are divided by, run by run. Selecting a case also selects its baseline. */
   readonly baseline?: string;
 }
 
 export type PhaseName = 'produce' | 'consume' | 'cold' | 'latency' | 'calls';
 
 /**
- * Those that are named, or whose names contain what is named, with their baselines; all when nothing is named. Throws for what
- * selects nothing.
+ * Selects cases by exact name or substring, together with their baselines. An empty `only` selects all cases. Throws if
+ * a name matches nothing.
  */
 export function selectCases(cases: readonly BenchCase[], only: readonly string[]): readonly BenchCase[] {
   if (only.length === 0) return cases;

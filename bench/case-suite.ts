@@ -16,11 +16,11 @@ import { type CaseSummary, summarise } from './summary.ts';
 export interface CaseSuite {
   readonly name: string;
   readonly title: string;
-  /** One after the other: what need not be up at the same time is in a stage of its own. */
+  /** Stages run in sequence. Targets that need not be up at the same time belong in separate stages. */
   readonly stages: readonly Stage[];
-  /** Tables beside those of the cases' sections. */
+  /** Tables to print in addition to the one for each section. */
   readonly tablesOf?: (cases: readonly CaseSummary[]) => readonly Table[];
-  /** Pictures by the names of their files. */
+  /** The charts, keyed by file name. */
   readonly chartsOf: (cases: readonly CaseSummary[]) => Readonly<Record<string, BarChart>>;
 }
 
@@ -54,7 +54,7 @@ export async function runSuite(suite: CaseSuite, options: SuiteOptions): Promise
   if (results.some(({ problem }) => problem?.kind === 'failed')) process.exitCode = 1;
 }
 
-/** Draws the pictures of a suite anew, from the results that are there; undefined when there are none. */
+/** Redraws a suite's charts from its saved results. Returns undefined if there are none. */
 export async function redraw(suite: CaseSuite, { out, plots }: SuiteOptions): Promise<SuiteReport | undefined> {
   const file = join(out, `${suite.name}.json`);
   if (!existsSync(file)) {

@@ -1,9 +1,13 @@
 /**
- * The suite `ci`: has the data path become slower? Writing and reading 1 KiB and 100 B, beside the bare loop in the same round,
- * against ratios that are committed (ratio-check.ts). Rounds go on until all figures are good, five are done or the time is up:
- * a busy machine makes the check longer, hardly ever wrong. What has fallen then is measured once more with new processes, since
- * all rounds of one can be slow for the same reason, such as what else the machine's owner runs. The last line is
- * `bench: N passed, N failed`, one per figure; the exit code is 1 when a figure has fallen by more than a quarter both times.
+ * The `ci` suite detects regressions in the data path. It writes and reads records of 1 KiB and 100 B, divides the
+ * rates by the baseline's from the same round, and checks them against committed ratios (ratio-check.ts).
+ *
+ * Rounds continue until all figures pass, five rounds are done or time runs out, so a busy machine makes the check
+ * slower but rarely wrong. If a figure fails, the suite runs again with new processes, because one cause, such as other
+ * load on the host, can slow all rounds of an attempt.
+ *
+ * The last line is `bench: N passed, N failed`, counting figures. The exit code is 1 if a figure drops by more than 25%
+ * in both attempts.
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -17,12 +21,12 @@ import { say } from './say.ts';
 import type { SuiteOptions } from './suite.ts';
 import { summarise } from './summary.ts';
 
-/** In the order of a round: what is compared runs one right after the other. */
+/** The order within a round, in which each case directly follows its baseline. */
 const caseNames: readonly string[] = ['bare-1k-r1', '1k', 'bare-100b-r1', '100b'];
 const roundsMax = 5;
 const roundsMin = 2;
 const scale = 0.5;
-/** No round begins after that, once there is one: the whole takes less than two minutes. */
+/** No further round starts after this time, which keeps an attempt under two minutes. */
 const enoughMs = 75_000;
 const file = fileURLToPath(new URL('./results/ci-baseline.json', import.meta.url));
 
@@ -40,7 +44,7 @@ export async function checkRatios({ folder, update }: SuiteOptions): Promise<voi
   if (failed > 0) process.exitCode = 1;
 }
 
-/** With a baseline it ends as soon as all is good. */
+/** Given committed ratios, stops as soon as all figures pass. */
 async function measure(folder: string, baseline: Baseline | undefined): Promise<Ratios> {
   const startMs = performance.now();
   const isEnough = (results: readonly CaseResult[]): boolean => {

@@ -1,4 +1,4 @@
-/** The harness's end of a client: a process per run, so that no run inherits another's heap, code or connections. */
+/** Controls a client process. Each run gets its own, so that it inherits no heap, compiled code or connections. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
@@ -12,7 +12,7 @@ import type { ClosedLoopResult } from './closed-loop.ts';
 import type { Workload } from './workload.ts';
 
 const program = fileURLToPath(new URL('./client/main.ts', import.meta.url));
-/** Of one step; a client that hangs is ended, and its case has failed. */
+/** The timeout of one step. A client that hangs is killed, and its case fails. */
 const stepTimeoutMs = 120_000;
 
 export class ClientProcess implements AsyncDisposable {
@@ -43,17 +43,17 @@ export class ClientProcess implements AsyncDisposable {
     await this.#ask({ step: 'delete', topic, workload });
   }
 
-  /** Seconds. */
+  /** Resolves with the elapsed seconds. */
   async produce(job: ThroughputJob): Promise<number> {
     return (await this.#ask({ step: 'produce', job })) as number;
   }
 
-  /** Seconds. */
+  /** Resolves with the elapsed seconds. */
   async consume(job: ThroughputJob): Promise<number> {
     return (await this.#ask({ step: 'consume', job })) as number;
   }
 
-  /** Microseconds of each record. */
+  /** Resolves with each record's latency in microseconds. */
   async latency(job: LatencyJob): Promise<number[]> {
     return (await this.#ask({ step: 'latency', job })) as number[];
   }
@@ -70,7 +70,7 @@ export class ClientProcess implements AsyncDisposable {
     return (await this.#ask({ step: 'keyed', burst })) as Burst;
   }
 
-  /** Resolves when it has warmed up; the load goes on until `endLoad`. */
+  /** Resolves after the warm-up. The load continues until `endLoad`. */
   async beginLoad(job: LoadJob): Promise<void> {
     await this.#ask({ step: 'begin-load', job });
   }

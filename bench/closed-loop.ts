@@ -1,10 +1,10 @@
-/** A closed loop: so many callers, each of which calls again when it has its answer. */
+/** A closed loop, in which each of a fixed number of callers calls again as soon as it has a response. */
 import { build } from 'hdr-histogram-js';
 
 export interface ClosedLoopOptions {
   readonly callers: number;
   readonly seconds: number;
-  /** Before the clock starts. */
+  /** How long to run before the clock starts. */
   readonly warmUpSeconds: number;
 }
 
@@ -13,7 +13,7 @@ export interface ClosedLoopResult {
   readonly perSecond: number;
   readonly p50: number;
   readonly p99: number;
-  /** Calls that failed; they are not counted otherwise. */
+  /** Failed calls, which are excluded from the other figures. */
   readonly errors: number;
 }
 

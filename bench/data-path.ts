@@ -1,8 +1,8 @@
 /**
- * The suite `data`: what one Node client gets out of FleetMQ, on this machine, now. Not the full cross product of sizes,
- * partitions, replicas, acknowledgments, codecs and ways in, but a case for each step along each of these axes, from one that
- * they share: 1 KiB, one partition, one replica, ACK_ALL after fdatasync, uncompressed, direct to the broker.
- * Beside them stands the same work done by a bare HTTP/2 + fdatasync loop, because only ratios travel between machines.
+ * The `data` suite measures FleetMQ's performance with one Node client. Instead of the full cross product of sizes,
+ * partitions, replicas, acknowledgment levels, codecs and endpoints, it varies one factor at a time from a base case: 1
+ * KiB, one partition, one replica, ACK_ALL after fdatasync, uncompressed, direct to the broker. A baseline of only
+ * HTTP/2 and fdatasync does the same work, because only ratios are comparable across machines.
  */
 import type { BenchCase } from './bench-case.ts';
 import type { CaseSuite } from './case-suite.ts';
@@ -14,7 +14,7 @@ import { type AckLevel, type CodecName, plainWorkload, type Workload } from './w
 
 type Replicas = 1 | 3;
 
-/** What a case is besides its name; the rest is as in the case that all share. */
+/** How a case differs from the base case. */
 interface Step {
   readonly replicas?: Replicas;
   readonly entrance?: string;
@@ -49,7 +49,9 @@ function throughput(section: string, name: string, title: string, step: Step = {
   };
 }
 
-/** The baseline always writes one file. It runs in both stages, so that each ratio compares runs from the same round. */
+/**
+ * The baseline always writes one file. It runs in both stages, so that each ratio compares runs from the same round.
+ */
 function bareThroughput(replicas: Replicas): BenchCase[] {
   return sizes.map(({ name, title, size }) => ({
     ...throughput('Baseline', `bare-${name}-r${replicas}`, `${title}, baseline for replication ${replicas}`, {

@@ -5,7 +5,7 @@ import { formatProblem } from './report.ts';
 import { median } from './statistics.ts';
 import type { CaseSummary, PhaseSummary } from './summary.ts';
 
-/** The most that a broker of each target ever had, while as much as possible was asked of it. */
+/** The peak broker memory of each target under maximum load. */
 export function memoryPeaks(cases: readonly CaseSummary[]): Table {
   const byTarget = Map.groupBy(cases, ({ target }) => target);
   const rows = [...byTarget].flatMap(([target, own]) => {

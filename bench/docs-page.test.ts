@@ -8,7 +8,7 @@ import { formatReport, type SuiteReport } from './report.ts';
 
 const page = readFileSync(new URL('../docs/benchmarks.md', import.meta.url), 'utf8');
 
-test('figures go between their marks, and again; the words around them stay', () => {
+test('figures between the markers can be replaced repeatedly without changing the surrounding text', () => {
   const once = replaceFigures(page, 'one');
   const twice = replaceFigures(once, 'two');
   assert.match(twice, /\n\ntwo\n\n/);
@@ -19,7 +19,7 @@ test('figures go between their marks, and again; the words around them stay', ()
 });
 
 for (const path of ['docs/benchmarks.md', 'README.md']) {
-  test(`the figures of ${path} are those of bench/results: after a run, npm run bench -- --suite plots`, () => {
+  test(`the figures in ${path} match bench/results (update them with npm run bench -- --suite plots)`, () => {
     const text = readFileSync(new URL(`../${path}`, import.meta.url), 'utf8');
     const figures = figuresByPage({ data: resultsOf('data'), peers: resultsOf('peers') })[path];
     assert.match(figures, /^\| Keyed sends to 100 partitions/m);
@@ -54,7 +54,7 @@ test('the figures quoted for the security suite are in its results', () => {
   assertQuotes(section, formatReport(resultsOf('security'), []));
 });
 
-test('a page without a place for them is refused', () => {
+test('a page without the markers is rejected', () => {
   assert.throws(() => replaceFigures('# Benchmarks', 'one'), /has no "<!-- figures/);
 });
 

@@ -1,6 +1,6 @@
 /**
- * Generates the parts of docs/benchmarks.md and the README between two markers from the JSON results, so that they cannot
- * disagree. The rest of each page is left unchanged.
+ * Generates the parts of docs/benchmarks.md and the README between two markers from the JSON results, so that they
+ * cannot disagree. The rest of each page is left unchanged.
  */
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';

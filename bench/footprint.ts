@@ -1,4 +1,7 @@
-/** The `footprint` suite: how long `fleetmq server` and `fleetmq dev` take to start, and the memory and CPU time that they use when idle. */
+/**
+ * The `footprint` suite: how long `fleetmq server` and `fleetmq dev` take to start, and the memory and CPU time that
+ * they use when idle.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -46,7 +49,9 @@ export async function measureFootprint({ folder, runs }: SuiteOptions): Promise<
   console.table(Object.fromEntries(rows));
 }
 
-/** Starts the command on an empty directory. CPU time and resident memory are sums over its processes, after a pause. */
+/**
+ * Starts the command on an empty directory. CPU time and resident memory are sums over its processes, after a pause.
+ */
 async function measure(args: readonly string[], withIdleCpu: boolean): Promise<Sample> {
   const startedMs = performance.now();
   const child = spawn(process.execPath, [bin, ...args], { stdio: ['ignore', 'pipe', 'inherit'] });

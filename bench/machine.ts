@@ -1,4 +1,4 @@
-/** What the figures were measured on, and how busy it was with other things meanwhile. */
+/** Describes the machine, and how much other load it had during a measurement. */
 import { readFileSync, statfsSync } from 'node:fs';
 import { cpus, loadavg, release, totalmem } from 'node:os';
 import { ticksPerSecond } from './processes.ts';
@@ -11,12 +11,12 @@ export function describeKernel(): string {
   return `Linux ${release()}`;
 }
 
-/** Runnable processes, on average of the last minute: how quiet it was. */
+/** The one-minute load average. */
 export function loadNow(): number {
   return loadavg()[0] ?? 0;
 }
 
-/** A file system in memory makes every fsync free, and every figure that rests on one a lie. */
+/** An in-memory file system makes fsync free, which would invalidate every figure that depends on it. */
 export function refuseMemoryFolder(folder: string): void {
   const memoryFileSystems = [0x0102_1994, 0x8584_58f6];
   if (memoryFileSystems.includes(statfsSync(folder).type)) {
@@ -24,16 +24,16 @@ export function refuseMemoryFolder(folder: string): void {
   }
 }
 
-/** Processor time of the whole machine since its start, in seconds. */
+/** The whole machine's CPU time since boot, in seconds. */
 export interface MachineTime {
   readonly total: number;
-  /** Of processes. */
+  /** Time used by processes. */
   readonly busy: number;
-  /** That the hypervisor gave to other machines. */
+  /** Time that the hypervisor gave to other machines. */
   readonly steal: number;
 }
 
-/** NaN where /proc is not. */
+/** The values are NaN if /proc is unavailable. */
 export function machineTime(): MachineTime {
   try {
     const [line = ''] = readFileSync('/proc/stat', 'utf8').split('\n');
@@ -48,21 +48,21 @@ export function machineTime(): MachineTime {
   }
 }
 
-/** Shares of the machine's processors, 0 to 1. */
+/** Fractions of the machine's CPU capacity, from 0 to 1. */
 export interface Disturbance {
   /** Used by processes that have no part in the measurement. */
   readonly others: number;
   readonly steal: number;
 }
 
-/** `ownSeconds`: processor time of all that takes part, in the same span. */
+/** `ownSeconds` is the CPU time of all the benchmark's processes over the same interval. */
 export function disturbance(before: MachineTime, after: MachineTime, ownSeconds: number): Disturbance {
   const total = after.total - before.total;
   const others = Math.max(0, after.busy - before.busy - ownSeconds) / total;
   return { others, steal: (after.steal - before.steal) / total };
 }
 
-/** Above this a figure is marked: what else ran has cost more than runs differ by anyway. */
+/** A figure is marked above this share, where other load matters more than normal run-to-run variation. */
 const disturbedShare = 0.1;
 
 export function isDisturbed({ others, steal }: Disturbance): boolean {

@@ -1,16 +1,30 @@
 /**
- * `npm run bench`: measures the product on this machine, with real processes on a real disk. The suites: `data` is what one
- * client gets out of brokers and gateway, `peers` the same for other systems beside it, `apps` the loads of typical applications,
- * `requests` callers that await each record or commit, `backup` backing up and restoring, `queues` jobs compared with BullMQ,
- * `tables` loading and updating tables, `schemas` queries on protobuf and the cost of enforcement,
- * `security` the cost of TLS and ACLs, `ci` a check of a minute against
- * committed ratios, `controllers` the metadata quorum, `moves` what clients feel while replicas move and brokers restart, `hostile`
- * what they feel beside callers that mean harm, `groups` consumer groups and transactions beside Kafka, `queries` scans at a gateway,
- * `load` bulk loads, `kafka` Kafka clients at a gateway, and `plots` regenerates the charts and figures of docs/benchmarks.md and the README from results.
- * Figures are printed and written below `bench/results`, pictures below `docs/img`;
- * those of a run that is not the whole suite below `bench/results/scratch`.
+ * `npm run bench` measures the product on this machine, with real processes on a real disk. The suites are:
  *
- *   npm run bench -- [--suite data|peers|apps|requests|backup|queues|tables|schemas|security|ci|controllers|moves|hostile|groups|queries|load|kafka|footprint|plots] [--only CASE,...] [--quick] [--runs 3] [--scale 1]
+ * - `data`: one client's throughput and latency at brokers and the gateway.
+ * - `peers`: the same, compared with other systems.
+ * - `apps`: the loads of typical applications.
+ * - `requests`: callers that await each record or commit.
+ * - `backup`: backing up and restoring.
+ * - `queues`: jobs, compared with BullMQ.
+ * - `tables`: loading and updating tables.
+ * - `schemas`: queries on protobuf, and the cost of enforcement.
+ * - `security`: the cost of TLS and ACLs.
+ * - `ci`: a one-minute check against committed ratios.
+ * - `controllers`: the metadata quorum.
+ * - `moves`: the effect of reassignments and broker restarts on clients.
+ * - `hostile`: the effect of abusive clients on other clients.
+ * - `groups`: consumer groups and transactions, compared with Kafka.
+ * - `queries`: scans at a gateway.
+ * - `load`: bulk loads.
+ * - `kafka`: Kafka clients at a gateway.
+ * - `footprint`: startup time and idle resource usage.
+ * - `plots`: regenerates the charts and figures of docs/benchmarks.md and the README from the results.
+ *
+ * Figures are printed and saved in `bench/results`, and charts in `docs/img`. A partial run writes both to
+ * `bench/results/scratch` instead (see destination.ts).
+ *
+ *   npm run bench -- [--suite NAME] [--only CASE,...] [--quick] [--runs 3] [--scale 1]
  *                    [--out DIR] [--plots DIR] [--folder DIR] [--update] [--server-node-options=OPTIONS]
  */
 
@@ -95,15 +109,16 @@ const plots = flags.plots ?? (out === publishedResults ? 'docs/img' : out);
 const pages = out === publishedResults ? '.' : out;
 
 mkdirSync(flags.folder, { recursive: true });
-// Beside hostile callers a disk is only one more thing that varies: quiet and besieged spans are compared with each other.
+// The `hostile` suite only compares its own intervals with each other, so a real disk would just add noise.
 if (flags.suite !== 'hostile') refuseMemoryFolder(flags.folder);
 const folder = mkdtempSync(join(flags.folder, 'fleetmq-bench-'));
-// Also when it is broken off: nothing is left running, nor on the disk.
+// Leave no processes or files behind, even after an interruption.
 process.once('exit', () => {
   endChildren();
   rmSync(folder, { recursive: true, force: true });
 });
-// It may hear of one signal twice (scripts/run.mjs): without a handler the second one would end it before its children.
+// A signal may arrive twice (scripts/run.mjs). Without a handler, the second would kill this process before its
+// children.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(130));
 const { quick, update, 'server-node-options': serverNodeOptions } = flags;
 await suite({ folder, runs, scale, calibrates: !quick, out, plots, pages, only, update, serverNodeOptions });

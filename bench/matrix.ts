@@ -1,9 +1,9 @@
 /**
- * Runs cases, target against target. The targets of a stage are all up while it lasts; each round takes every case once, in
- * order (A, B, C, A, B, C ...), so that whatever drifts meets all alike. A round before them, which is not counted, warms the
- * servers, finds out how many records make a run of the wanted length, and which of an entrance's clients write and read fastest.
+ * Runs cases against their targets. All targets of a stage stay up throughout it. Each round runs every case once, in
+ * order (A, B, C, A, B, C ...), so that drift affects them equally. An uncounted first round warms up the servers,
+ * calibrates the record count for the desired run length, and finds each endpoint's fastest writer and reader.
  *
- * A target that is not available is skipped with its reason, a case that fails is reported as failed; the others go on.
+ * An unavailable target is skipped with a reason, and a failed case is reported. The other cases continue.
  */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -22,38 +22,38 @@ export interface Stage {
 export interface MatrixOptions {
   readonly folder: string;
   readonly runs: number;
-  /** Of a run's length; 1: about one and a half seconds of writing, six of latency. */
+  /** Multiplies the length of a run. At 1, a run writes for about 1.5 s, or measures latency for 6 s. */
   readonly scale: number;
-  /** False: no round to find out how fast things are; runs have a length that is guessed, and are less comparable. */
+  /** If false, calibration is skipped, so run lengths are guessed and less comparable. */
   readonly calibrates: boolean;
-  /** Asked after each round; true ends the stage before all rounds are done. Default: never. */
+  /** Called after each round. Returning true ends the stage early. */
   readonly isEnough?: (results: readonly CaseResult[]) => boolean;
 }
 
 export interface CaseResult {
   readonly bench: BenchCase;
-  /** Absent when it was skipped or failed before it was known. */
+  /** Undefined if the case was skipped or failed before the version was known. */
   readonly version: string | undefined;
   readonly durability: string | undefined;
   /** The client that wrote, and the one that read. */
   readonly driver: DriverSpec['kind'] | undefined;
   readonly reader: DriverSpec['kind'] | undefined;
-  /** Records of a run. */
+  /** The number of records per run. */
   readonly count: number;
   readonly runs: readonly RunFigures[];
-  /** Why there are no figures, or fewer. */
+  /** Why some or all figures are missing. */
   readonly problem: { readonly kind: 'skipped' | 'failed'; readonly reason: string } | undefined;
 }
 
 const produceSeconds = 1.5;
-/** The length of runs that do not end after a number of records: at scale 1, and at the least. */
+/** The length of timed runs at scale 1, and their minimum length. */
 const runSeconds = { throughput: [0, 0], latency: [6, 2], calls: [4, 2], keyed: [2, 0.5] } as const;
 /** The length of a run that chooses a client. */
 const trialSeconds = 0.5;
 /** Bytes and records of the longest run at scale 1. */
 const bytesMax = 800e6;
 const countMax = 4_000_000;
-/** Of the shortest one: so many records, or of large ones so many bytes. */
+/** The shortest run has `countMin` records or, if they are large, `bytesMin` bytes. */
 const countMin = 2_000;
 const bytesMin = 16e6;
 
@@ -92,14 +92,14 @@ async function startTarget(
   }
 }
 
-/** Of the runs that choose a client: records, and how often each has its turn. */
+/** The record limits of the runs that choose a client, and the number of turns that each client gets. */
 interface TrialBounds {
   readonly least: number;
   readonly most: number;
   readonly turns: number;
 }
 
-/** A case on its way: which client, how many records, what has come out. */
+/** A case in progress, with its chosen clients, run size and results. */
 class Trial {
   readonly #bench: BenchCase;
   readonly #target: Target | undefined;
@@ -136,13 +136,13 @@ class Trial {
     count = Math.ceil(Math.max(least, count));
     const [fullSeconds, secondsMin] = runSeconds[measure.kind];
     const seconds = Math.max(secondsMin, fullSeconds * scale);
-    // Half as much again, so that the code is compiled and the memory in use that a program which runs for long has.
+    // Warm up with half as many records, so that compiled code and memory use resemble a long-running program's.
     this.#size = { count, warmUp: Math.min(count, Math.max(least, Math.ceil(count / 2))), seconds };
   }
 
   /**
-   * Records per second that the fastest client writes; 0 where that is not what is measured. The first turn is short, with cold
-   * servers, and tells how long the second one may be, which is warm: a rate that is guessed too low makes runs too short.
+   * Returns the fastest client's produce rate, or 0 if the case does not measure one. A short first turn on cold
+   * servers sizes a second, warm one, because an underestimated rate would make the runs too short.
    */
   async #findFastest(drivers: readonly DriverSpec[], { least, most, turns }: TrialBounds): Promise<number> {
     const rates = new Map<DriverSpec, number>();

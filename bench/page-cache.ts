@@ -1,7 +1,7 @@
 /**
- * Takes the pages of files out of the page cache, so that the next reader has to go to the disk. Node has no posix_fadvise; GNU
- * dd has (`iflag=nocache count=0` drops what is clean), needs no rights, and leaves everybody else's pages alone, which
- * /proc/sys/vm/drop_caches would not. fincore (util-linux) tells whether it worked: where either is missing, cold reads are skipped.
+ * Evicts files from the page cache, so that the next read goes to the disk. Node has no posix_fadvise, but GNU dd with
+ * `iflag=nocache count=0` drops a file's clean pages. Unlike /proc/sys/vm/drop_caches, it needs no privileges and does
+ * not affect other files. fincore (util-linux) verifies the result. If either tool is missing, cold reads are skipped.
  */
 import { execFile } from 'node:child_process';
 import { readdir } from 'node:fs/promises';
@@ -10,15 +10,15 @@ import { promisify } from 'node:util';
 
 const run = promisify(execFile);
 const syncTimeoutMs = 60_000;
-/** Of the bytes of the files: more left in memory makes the read no cold one. */
+/** A read is not cold if more than this fraction of the files' bytes is still cached. */
 const residentShareMax = 0.02;
 
-/** Writes back what is dirty, so that no target pays for what the one before it has left. */
+/** Flushes dirty pages, so that no target pays for the previous one's writes. */
 export async function settleDisk(folder: string): Promise<void> {
   await run('sync', ['--file-system', folder], { timeout: syncTimeoutMs });
 }
 
-/** False where it cannot be done, or did not work. */
+/** Resolves with false if eviction is unsupported or did not work. */
 export async function evict(folder: string): Promise<boolean> {
   await settleDisk(folder);
   const files = await filesBelow(folder);

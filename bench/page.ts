@@ -1,4 +1,4 @@
-/** Tables of Markdown, and numbers as people read them. */
+/** Formats Markdown tables and human-readable numbers. */
 import { median } from './statistics.ts';
 
 export interface Table {
@@ -24,12 +24,12 @@ export function formatCount(value: number): string {
   return whole.format(value);
 }
 
-/** A number of about three digits. */
+/** Formats a number with about three significant digits. */
 export function formatNumber(value: number): string {
   return value >= 100 ? whole.format(value) : value.toFixed(value >= 10 ? 1 : 2);
 }
 
-/** The median, and how far the runs lie apart in percent of it. */
+/** Formats the median, and the range of the runs as a percentage of it. */
 export function formatSpread(values: readonly number[], format: (value: number) => string = formatNumber): string {
   const middle = median(values);
   if (values.length < 2 || middle === 0) return format(middle);

@@ -1,4 +1,4 @@
-/** What a process costs, as the kernel has counted it. Linux; elsewhere there are no such figures, and they are NaN. */
+/** Reads a process's resource usage from the Linux kernel. On other systems, the figures are NaN. */
 import { readFileSync, writeFileSync } from 'node:fs';
 
 interface Process {
@@ -7,7 +7,7 @@ interface Process {
 
 export const ticksPerSecond = 100;
 
-/** Seconds of processor time since the process started, user and system, all threads; of programs that it has run and that have ended, too. */
+/** User and system CPU seconds of all threads since the process started, including children that have exited. */
 export function cpuSeconds({ pid }: Process): number {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
@@ -23,7 +23,7 @@ export function totalCpuSeconds(processes: readonly Process[]): number {
   return processes.reduce((sum, each) => sum + cpuSeconds(each), 0);
 }
 
-/** The most memory that the process had at a time (VmHWM), since its start or `forgetPeak`. */
+/** The peak resident memory (VmHWM) since the process started or `forgetPeak` was called. */
 export function peakMb({ pid }: Process): number {
   try {
     return (Number(/VmHWM:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) * 1024) / 1e6;
@@ -32,18 +32,18 @@ export function peakMb({ pid }: Process): number {
   }
 }
 
-/** Begins to count the peak anew, from what is in use now. Does nothing where that is not allowed. */
+/** Resets the peak to the current usage. Does nothing if that is not permitted. */
 export function forgetPeak({ pid }: Process): void {
   try {
     writeFileSync(`/proc/${pid}/clear_refs`, '5');
   } catch {
-    // The peak is then that of the whole life of the process.
+    // The peak then covers the process's whole lifetime.
   }
 }
 
 const children = new Set<Process>();
 
-/** It is ended with this process, however that ends; until `forgetChild`. */
+/** Registers a child to be killed when this process exits, until `forgetChild` is called. */
 export function rememberChild(child: Process): void {
   children.add(child);
 }
@@ -57,7 +57,7 @@ export function endChildren(): void {
     try {
       process.kill(pid, 'SIGKILL');
     } catch {
-      // It has ended by itself.
+      // The child has already exited.
     }
   }
 }

@@ -9,7 +9,7 @@ function isGood(max: number): boolean | undefined {
   return judge(baseline, ratios).find(({ name }) => name === 'produce 1k')?.isGood;
 }
 
-test('a best round of three quarters of the committed ratio will do, less is a fall', () => {
+test('a best round passes at 75% of the committed ratio, and fails below that', () => {
   for (const [max, verdict] of [
     [0.5, true],
     [0.4, true],
@@ -22,7 +22,7 @@ test('a best round of three quarters of the committed ratio will do, less is a f
   }
 });
 
-test('what was not measured has not passed', () => {
+test('a figure that was not measured fails', () => {
   const verdicts = judge(baseline, { 'produce 1k': { median: 0.4, min: 0.4, max: 0.4 } });
   assert.deepEqual(
     verdicts.map(({ name, isGood }) => [name, isGood]),
@@ -33,12 +33,12 @@ test('what was not measured has not passed', () => {
   );
 });
 
-test('a figure that is not committed is not judged', () => {
+test('a figure without a committed ratio is not checked', () => {
   const verdicts = judge({ ...baseline, ratios: {} }, { 'produce 1k': { median: 0.1, min: 0.1, max: 0.1 } });
   assert.deepEqual(verdicts, []);
 });
 
-test('of two measurements each figure has its better round', () => {
+test('combining two measurements keeps the better round of each figure', () => {
   const ratios = (produce: number, consume: number | undefined) => ({
     'produce 1k': { median: produce, min: produce, max: produce },
     ...(consume !== undefined && { 'consume 1k': { median: consume, min: consume, max: consume } }),

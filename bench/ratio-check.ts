@@ -1,30 +1,30 @@
 /**
- * Whether ratios to the bare loop have fallen below those that are committed. Of each figure the best round counts: other work
- * on a shared machine can only take away from a round, so that one good round is proof enough, and a real fall shows in all.
+ * Checks whether ratios to the baseline have dropped below the committed ones. Each figure's best round counts: other
+ * load on a shared machine can only slow a round, so one good round suffices, and a real regression shows in all.
  */
 import type { Spread } from './summary.ts';
 
-/** To the bare loop, by phase and case. */
+/** Ratios to the baseline, by phase and case. */
 export type Ratios = Readonly<Record<string, Spread>>;
 
 export interface Baseline {
   readonly at: string;
   readonly machine: string;
   readonly node: string;
-  /** To the bare loop, by phase and case: medians. */
+  /** Median ratios to the baseline, by phase and case. */
   readonly ratios: Readonly<Record<string, number>>;
 }
 
 export interface Verdict {
   readonly name: string;
-  /** As committed. */
+  /** The committed ratio. */
   readonly usual: number;
-  /** Undefined when nothing was measured, which is no pass. */
+  /** Undefined if nothing was measured, which counts as a failure. */
   readonly found: Spread | undefined;
   readonly isGood: boolean;
 }
 
-/** A larger fall is none of chance. */
+/** A larger drop is not noise. */
 export const fallMax = 0.25;
 
 /** One verdict per committed ratio. */
@@ -35,7 +35,7 @@ export function judge(baseline: Baseline, ratios: Ratios): readonly Verdict[] {
   });
 }
 
-/** Of two measurements of the same figures, whichever has the better round of each. */
+/** For each figure, keeps the verdict of the measurement with the better round. */
 export function betterOf(first: readonly Verdict[], second: readonly Verdict[]): readonly Verdict[] {
   return first.map((verdict, position) => {
     const other = second[position];

@@ -1,4 +1,4 @@
-/** Results of a suite of cases: tables to print, and the same figures as JSON to keep. */
+/** Prints a suite's results as tables, and saves them as JSON. */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Measure, PhaseName } from './bench-case.ts';
@@ -14,20 +14,20 @@ export interface SuiteReport {
   readonly machine: string;
   readonly kernel: string;
   readonly node: string;
-  /** Of each target. */
+  /** Each target's version. */
   readonly versions: Readonly<Record<string, string>>;
   readonly runs: number;
   readonly scale: number;
-  /** Load of the machine, and what its disk gave to a loop of writes of 1 KiB with fdatasync, before the suite and after it. */
+  /** The load average and the disk baseline (1 KiB writes with fdatasync), before and after the suite. */
   readonly load: readonly [number, number];
   readonly disk: readonly [BareSyncResult, BareSyncResult];
   readonly cases: readonly CaseSummary[];
 }
 
-/** The order of their tables. */
+/** Tables are printed in this order. */
 const kinds: readonly Measure['kind'][] = ['throughput', 'keyed', 'calls', 'latency'];
 
-/** Kept as they are in JSON, where they are numbers of some digits. */
+/** A JSON replacer that rounds non-integers to six significant digits. */
 function digits(_: string, value: unknown): unknown {
   return typeof value === 'number' && !Number.isInteger(value) ? Number(value.toPrecision(6)) : value;
 }
@@ -37,7 +37,7 @@ export async function saveReport(folder: string, report: SuiteReport): Promise<v
   await writeFile(join(folder, `${report.suite}.json`), `${JSON.stringify(report, digits, 2)}\n`);
 }
 
-/** `more`: tables after those of the sections. */
+/** The tables in `more` follow those of the sections. */
 export function formatReport(report: SuiteReport, more: readonly Table[]): string {
   const head = [
     `# ${report.title}`,

@@ -1,6 +1,6 @@
 /**
- * One run of one case: a client of its own, a warm-up that is not counted, the phases, and what they cost whom. Each phase notes
- * how much of the machine others used meanwhile.
+ * Runs one case once, with a new client and an uncounted warm-up. Each phase records the CPU cost to the servers and
+ * the client, and how much of the machine other processes used.
  */
 import { unreachable } from '@fleetmq/shared';
 import type { BenchCase, PhaseName } from './bench-case.ts';
@@ -17,29 +17,29 @@ import type { Target } from './targets/target.ts';
 
 export interface PhaseFigures extends Disturbance {
   readonly perSecond: number;
-  /** Processor time per record or call, in microseconds: all servers together, and the client. */
+  /** CPU microseconds per record or call, for all servers together and for the client. */
   readonly serverUs: number;
   readonly clientUs: number;
 }
 
 export interface RunFigures {
   readonly phases: Partial<Readonly<Record<PhaseName, PhaseFigures>>>;
-  /** Of each record, where latency is measured. */
+  /** Each record's latency, if the case measures it. */
   readonly latenciesUs: readonly number[];
-  /** The most memory that a broker had (VmHWM); the largest one, if there are several. */
+  /** The highest peak resident memory (VmHWM) of any broker. */
   readonly peakMb: number;
 }
 
 export interface RunSize {
-  /** Records of a run for throughput. */
+  /** The number of records in a throughput run. */
   readonly count: number;
-  /** Records before it that are not counted; 0: none. */
+  /** The number of uncounted warm-up records, which may be 0. */
   readonly warmUp: number;
   /** Length of a run for latency, calls or keyed records. */
   readonly seconds: number;
 }
 
-/** What a phase came to; its processor time is divided by `records`. */
+/** The result of a phase. Its CPU time is divided by `records`. */
 interface PhaseOutcome {
   readonly perSecond: number;
   readonly records: number;

@@ -1,7 +1,7 @@
 /**
- * The suite `security`: what TLS costs, and what authentication and 1,000 ACLs cost beyond it. Each case is divided by the
- * one that lacks only its last step, in the same round: TLS by plaintext, and secured mode by TLS alone. The baseline loop
- * runs with and without TLS, to show how much of that cost any Node server would pay.
+ * The suite `security`: what TLS costs, and what authentication and 1,000 ACLs cost beyond it. Each case is divided by
+ * the one that lacks only its last step, in the same round: TLS by plaintext, and secured mode by TLS alone. The
+ * baseline loop runs with and without TLS, to show how much of that cost any Node server would pay.
  */
 import type { BenchCase } from './bench-case.ts';
 import type { CaseSuite } from './case-suite.ts';

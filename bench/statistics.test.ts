@@ -10,7 +10,7 @@ test('the median is the middle value, or the mean of the two middle values', () 
   assert.ok(Number.isNaN(median([])));
 });
 
-test('numbers are sorted as numbers, and what is given stays as it is', () => {
+test('values are sorted numerically, and the input is not modified', () => {
   const given = [10, 9, 100];
   assert.equal(median(given), 10);
   assert.deepEqual(given, [10, 9, 100]);

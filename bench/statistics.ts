@@ -1,4 +1,4 @@
-/** Medians and quantiles of samples that are few enough to be kept. */
+/** Medians and quantiles of samples that fit in memory. */
 
 /** Returns the middle value, the mean of the two middle values, or NaN if there are no values. */
 export function median(values: readonly number[]): number {
@@ -7,7 +7,7 @@ export function median(values: readonly number[]): number {
   return ((sorted[Math.floor(middle)] ?? Number.NaN) + (sorted[Math.ceil(middle)] ?? Number.NaN)) / 2;
 }
 
-/** The smallest sample that is not exceeded by a share of `share` of them; NaN of nothing. */
+/** Returns the sample at the fraction `share` of the sorted values, or NaN if there are none. */
 export function quantile(values: readonly number[], share: number): number {
   const sorted = [...values].sort((one, other) => one - other);
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? Number.NaN;

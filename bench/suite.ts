@@ -1,22 +1,22 @@
-/** What every suite is told. */
+/** The options that every suite receives. */
 export interface SuiteOptions {
-  /** A folder of its own on a disk; it goes when the suite has ended. */
+  /** The suite's own directory on a disk, which is deleted afterwards. */
   readonly folder: string;
   readonly runs: number;
-  /** 1: the full size of each workload. */
+  /** Multiplies the size of each workload. The full size is 1. */
   readonly scale: number;
-  /** Of the suites `data` and `peers`: a round before the others finds out how fast things are. */
+  /** Whether suites such as `data` and `peers` start with a calibration round. */
   readonly calibrates: boolean;
-  /** Where the results go. */
+  /** The directory for results. */
   readonly out: string;
-  /** Where the pictures go. */
+  /** The directory for charts. */
   readonly plots: string;
   /** The directory below which the `plots` suite writes README.md and docs/benchmarks.md. */
   readonly pages: string;
-  /** Parts or cases of the suite to run; empty: all of them. */
+  /** The parts or cases to run. If empty, all of them run. */
   readonly only: readonly string[];
   /** In the `apps` and `requests` suites, added to NODE_OPTIONS for FleetMQ's servers only. */
   readonly serverNodeOptions: string;
-  /** Of the suite `ci`: the figures of this run become those that others are compared with. */
+  /** For the `ci` suite: saves this run's figures as the new committed ratios. */
   readonly update: boolean;
 }

@@ -31,17 +31,17 @@ function runOf(perSecond: number, others = 0): RunFigures {
   return { phases: { produce }, latenciesUs: [], peakMb: perSecond };
 }
 
-test('ratios are those of runs of the same round, not of medians', () => {
+test('ratios compare runs of the same round, not medians', () => {
   assert.deepEqual(ratioOf([50, 10, 30], [100, 10, 10]), { median: 1, min: 0.5, max: 3 });
 });
 
-test('a round that only one of the two has does not count; without any there is no ratio', () => {
+test('unpaired rounds are ignored, and there is no ratio without a paired round', () => {
   assert.deepEqual(ratioOf([50, 10], [100]), { median: 0.5, min: 0.5, max: 0.5 });
   assert.equal(ratioOf([1], []), undefined);
   assert.equal(ratioOf(undefined, [1]), undefined);
 });
 
-test('a case is summed up with the ratio to its baseline, its highest peak and its worst disturbance', () => {
+test("a case's summary has its ratio to the baseline, its highest peak and its worst disturbance", () => {
   const results = [
     resultOf(caseOf('bare'), [runOf(100), runOf(200)]),
     resultOf(caseOf('ours'), [runOf(50), runOf(150, 0.4)]),
@@ -59,7 +59,7 @@ test('a case is summed up with the ratio to its baseline, its highest peak and i
   });
 });
 
-test('quantiles of latency are over the records of all runs, in milliseconds', () => {
+test('latency quantiles cover the records of all runs, in milliseconds', () => {
   const bench = caseOf('ours', { kind: 'latency', perSecond: 500 });
   const fast = { ...runOf(500), latenciesUs: Array.from({ length: 999 }, () => 1_000) };
   const slow = { ...runOf(500), latenciesUs: [50_000] };

@@ -1,11 +1,11 @@
-/** From runs to figures: medians, how far the runs lie apart, ratios of runs of the same round, quantiles over all records. */
+/** Summarizes runs as medians, spreads, per-round ratios and quantiles over all records. */
 import type { BenchCase, PhaseName } from './bench-case.ts';
 import { type Disturbance, isDisturbed } from './machine.ts';
 import type { CaseResult } from './matrix.ts';
 import type { RunFigures } from './run.ts';
 import { median, quantile } from './statistics.ts';
 
-/** Of all rounds. */
+/** Statistics across all rounds. */
 export interface Spread {
   readonly median: number;
   readonly min: number;
@@ -15,16 +15,16 @@ export interface Spread {
 export interface PhaseSummary extends Disturbance {
   /** Records or calls per second of each run. */
   readonly perSecond: readonly number[];
-  /** Medians; microseconds of processor time per record. */
+  /** Median CPU time per record, in microseconds. */
   readonly serverUs: number;
   readonly clientUs: number;
-  /** To the baseline, run by run. */
+  /** The per-round ratios to the baseline. */
   readonly ratio?: Spread;
-  /** In at least one run others used much of the machine: `others` and `steal` are those of the worst one. */
+  /** Whether other load disturbed at least one run. `others` and `steal` are the worst values of any run. */
   readonly isDisturbed: boolean;
 }
 
-/** Milliseconds, over the records of all runs; p99 of each run too. */
+/** Latencies in milliseconds over the records of all runs, and each run's p99. */
 export interface LatencySummary {
   readonly records: number;
   readonly p50: number;
@@ -32,7 +32,7 @@ export interface LatencySummary {
   readonly p999: number;
   readonly max: number;
   readonly p99PerRun: readonly number[];
-  /** Divided by those of the baseline. */
+  /** The ratios to the baseline's latencies. */
   readonly ratio?: { readonly p50: number; readonly p99: number };
 }
 
@@ -45,7 +45,7 @@ export interface CaseSummary extends BenchCase {
   readonly count?: number;
   readonly phases: Partial<Readonly<Record<PhaseName, PhaseSummary>>>;
   readonly latency?: LatencySummary;
-  /** The most memory of a broker, in any run. */
+  /** The highest peak memory of a broker in any run. */
   readonly peakMb?: number;
   readonly problem?: CaseResult['problem'];
 }
@@ -54,7 +54,7 @@ function spreadOf(values: readonly number[]): Spread {
   return { median: median(values), min: Math.min(...values), max: Math.max(...values) };
 }
 
-/** Of the runs of the same rounds; undefined when there are none. */
+/** Divides the runs round by round. Returns undefined if no round has both. */
 export function ratioOf(ours: readonly number[] = [], theirs: readonly number[] = []): Spread | undefined {
   const rounds = Math.min(ours.length, theirs.length);
   if (rounds === 0) return undefined;
@@ -92,7 +92,7 @@ function summarisePhases(result: CaseResult, baseline: CaseResult | undefined): 
   for (const name of names) {
     const figures = result.runs.flatMap(({ phases }) => phases[name] ?? []);
     const perSecond = ratesOf(result, name);
-    // What every run shares, such as the rate of an open loop, has no ratio.
+    // An open loop has the same rate in every run, so it gets no ratio.
     const ratio = name === 'latency' ? undefined : ratioOf(perSecond, ratesOf(baseline, name));
     summaries[name] = {
       perSecond,

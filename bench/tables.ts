@@ -1,4 +1,7 @@
-/** The `tables` suite measures on `fleetmq server` how fast a table loads, and how fast it updates alone and with rivals. */
+/**
+ * The `tables` suite measures on `fleetmq server` how fast a table loads, and how fast it updates alone and with
+ * rivals.
+ */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { type Client, codec, connect } from '@fleetmq/client/node';

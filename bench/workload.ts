@@ -1,9 +1,9 @@
 /**
- * What a case writes and reads: one definition for every target, so that figures of different ones can stand side by side. A
- * target that has no such thing (partitions, codecs, levels of acknowledgment) ignores the field, and its table says so.
+ * Defines what a case writes and reads, identically for every target so that their figures are comparable. A target
+ * without partitions, codecs or acknowledgment levels ignores those fields, and its table says so.
  *
- * Values come from a ring that is made before the clock starts. Noise cannot be compressed. JSON lines can, and their ring is
- * longer than any batch or window of a codec, so that no line is found again as a whole.
+ * Values come from a ring that is built before the clock starts. Noise is incompressible. JSON lines are compressible,
+ * and their ring is longer than any batch or codec window, so a codec never sees the same line twice.
  */
 import { type Random, seededRandom } from '@fleetmq/shared';
 
@@ -11,7 +11,7 @@ export type AckLevel = 'none' | 'leader' | 'majority' | 'all';
 export type CodecName = 'none' | 'lz4' | 'zstd' | 'snappy';
 
 export interface Workload {
-  /** Bytes of a value; keys and headers are empty. */
+  /** The size of a value in bytes. Keys and headers are empty. */
   readonly size: number;
   readonly content: 'noise' | 'json';
   readonly partitions: number;
@@ -20,7 +20,7 @@ export interface Workload {
   readonly codec: CodecName;
 }
 
-/** What a case has where it says nothing else. */
+/** The default workload of a case. */
 export const plainWorkload: Workload = {
   size: 1024,
   content: 'noise',
@@ -33,7 +33,7 @@ export const plainWorkload: Workload = {
 const noiseRingBytes = 256 << 10;
 const jsonRingBytes = 4 << 20;
 
-/** A power of two of them: take `values[i & (values.length - 1)]`. */
+/** The number of values is a power of two, so callers can use `values[i & (values.length - 1)]`. */
 export function valuesOf({ size, content }: Pick<Workload, 'size' | 'content'>): readonly Buffer[] {
   const random = seededRandom(size);
   const ringBytes = content === 'noise' ? noiseRingBytes : jsonRingBytes;
@@ -43,7 +43,7 @@ export function valuesOf({ size, content }: Pick<Workload, 'size' | 'content'>):
   );
 }
 
-/** An order of a shop, with as many items as fit; the rest is a note. */
+/** Builds a shop order with as many items as fit, and pads it to `size` with a note. */
 function jsonLine(size: number, index: number, random: Random): Buffer {
   const below = (bound: number): number => Math.floor(random.next() * bound);
   const hex = (length: number): string => Buffer.from(random.bytes(length / 2)).toString('hex');

@@ -1,4 +1,7 @@
-/** What a case of the `apps` or `requests` suite receives and returns. To add a case, export it and list it in the suite's `suite.ts`. */
+/**
+ * What a case of the `apps` or `requests` suite receives and returns. To add a case, export it and list it in the
+ * suite's `suite.ts`.
+ */
 import type { FleetTarget } from '../targets/fleet.ts';
 import type { Target } from '../targets/target.ts';
 import { plainWorkload, type Workload } from '../workload.ts';
@@ -10,7 +13,10 @@ export interface AppCase<Cluster extends Target = FleetTarget> {
   readonly method: string;
   /** The size of the case's cluster. Default 1. */
   readonly brokers?: number;
-  /** Creates topics, records and other servers, and returns the function that measures one round. `NotAvailable` skips the case. */
+  /**
+   * Creates topics, records and other servers, and returns the function that measures one round. `NotAvailable` skips
+   * the case.
+   */
   prepare(context: AppContext<Cluster>): Promise<Round>;
 }
 

@@ -1,4 +1,7 @@
-/** Runs cases that each report ratios within a round. Every case has a cluster of its own, so its peak memory is its own too. */
+/**
+ * Runs cases that each report ratios within a round. Every case has a cluster of its own, so its peak memory is its own
+ * too.
+ */
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { settleDisk } from '../page-cache.ts';

@@ -1,6 +1,6 @@
 /**
- * The client half of the ceiling: produces records in groups with a promise each and at most eight groups in flight, then
- * reads all of them back and cuts them into records. Every figure of the benchmark is quoted as a ratio to this.
+ * The baseline's client. It produces records in groups, with one promise per record and a window of eight groups, and
+ * then reads everything back and splits it into records. The data path's figures are quoted as ratios to this.
  */
 import { once } from 'node:events';
 import http2 from 'node:http2';
@@ -55,7 +55,7 @@ function request(session: http2.ClientHttp2Session, path: string): http2.ClientH
   return session.request({ ':method': 'POST', ':path': path }, { endStream: !path.startsWith('/produce') });
 }
 
-/** Groups that were sent and those who wait for their answers, in order. */
+/** The in-flight groups and the promises that await their responses, in order. */
 class Groups {
   readonly #stream: http2.ClientHttp2Stream;
   readonly #groupBytes: number;
@@ -111,14 +111,14 @@ class Groups {
     return this.#waiting.length > groupsInFlightMax;
   }
 
-  /** Resolves with the next answer. */
+  /** Resolves when the next response arrives. */
   answered(): Promise<void> {
     return new Promise((resolve) => {
       this.#wake = resolve;
     });
   }
 
-  /** Resolves when everything is answered. */
+  /** Resolves when every group is acknowledged. */
   async close(): Promise<void> {
     this.flush();
     while (this.#waiting.length > 0) await this.answered();
@@ -138,7 +138,7 @@ async function produce(session: http2.ClientHttp2Session, { topic, workload, cou
   if (groups.acknowledged !== count) throw new Error(`${groups.acknowledged} of ${count} records were acknowledged`);
 }
 
-/** Records that come in one turn of the event loop share a group. */
+/** Records that are sent in one turn of the event loop share a group. */
 function publish(session: http2.ClientHttp2Session, topic: string, size: number): Publisher {
   const groups = new Groups(session, topic, size);
   let isFlushing = false;
@@ -179,7 +179,7 @@ async function consume(session: http2.ClientHttp2Session, { topic, begin }: Job,
   await once(stream, 'end');
 }
 
-/** Cuts what comes into records, whose values are views of it. */
+/** Splits the incoming data into records without copying their values. */
 function readRecords(stream: http2.ClientHttp2Stream, see: See): void {
   let rest: Buffer = Buffer.alloc(0);
   stream.on('data', (chunk: Buffer) => {

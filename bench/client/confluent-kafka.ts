@@ -1,6 +1,6 @@
 /**
- * Kafka through @confluentinc/kafka-javascript, which is librdkafka: batches are its own work, on threads of its own. The
- * callback interface is used, the faster one of its two; what it may hold is bounded by librdkafka's own queue and by ours.
+ * Kafka through @confluentinc/kafka-javascript, which wraps librdkafka and batches on its own threads. This driver uses
+ * the callback API, the faster of its two. Both librdkafka's queue and our window limit the pending records.
  */
 
 import { type AckLevel, valuesOf, type Workload } from '../workload.ts';
@@ -96,7 +96,7 @@ export async function openConfluentKafka(spec: KafkaSpec): Promise<Driver> {
   };
 }
 
-/** Counts what was handed over and is not settled. */
+/** Counts the produced records that have no delivery report yet. */
 class Unsettled {
   count = 0;
   failure: Error | undefined;
@@ -130,7 +130,7 @@ async function produce(producer: Producer, { topic, workload, count, begin }: Jo
     unsettled.count++;
     producer.produce(topic, i % partitions, values[i & (values.length - 1)] as Buffer);
   };
-  write(0); // The first one opens the connections.
+  write(0); // The first record opens the connections.
   await unsettled.below(1);
   begin();
   for (let i = 1; i < count; i++) {
@@ -172,7 +172,7 @@ interface Reader extends AsyncDisposable {
   next(see: See, wanted: number): Promise<number>;
 }
 
-/** Reads its partitions from their beginnings, in no group. */
+/** Reads all partitions from the beginning, without joining a group. */
 async function openReader(kafka: Kafka, servers: object, topic: string, { partitions }: Workload): Promise<Reader> {
   const fetches = { 'fetch.wait.max.ms': 500, 'fetch.message.max.bytes': 4 << 20, 'queued.min.messages': 100_000 };
   // By default, it stops fetching for a second whenever its queue is full.

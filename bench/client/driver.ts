@@ -1,7 +1,7 @@
 /**
- * The client half of a target, which runs in the client's process: what one Node client has to do, in the terms of whichever
- * system it speaks to. A driver uses its client as that client's own guide would have it (batches, pipelines, windows) and
- * keeps as much under way as suits it; what it must never do is count a record that was not acknowledged or not handed over.
+ * A driver is the client side of a target. It runs in the client process and maps the benchmark's operations to one
+ * system's Node client. It follows that client's documentation on batches, pipelines and windows, and chooses how much
+ * to keep in flight. It must never count a record that was not acknowledged or delivered.
  */
 import type { ClosedLoopOptions, ClosedLoopResult } from '../closed-loop.ts';
 import type { Workload } from '../workload.ts';
@@ -18,7 +18,7 @@ export type DriverSpec =
   | {
       readonly kind: 'fleetmq';
       readonly gateway: string;
-      /** Empty: through the gateway. */
+      /** If empty, the client connects through the gateway. */
       readonly brokers: readonly string[];
       readonly topicConfig: Readonly<Record<string, string>>;
       readonly credentials?: Credentials;
@@ -26,7 +26,7 @@ export type DriverSpec =
   | { readonly kind: 'grpc-js' | 'grpc-go' | 'lane'; readonly gateway: string; readonly address: string }
   | PeerSpec;
 
-/** Of a client that is not part of this workspace. */
+/** Describes a client that is not part of this workspace. */
 export type PeerSpec =
   | { readonly kind: 'redis' | 'ioredis'; readonly modules: string; readonly port: number }
   | { readonly kind: 'nats' | 'nats-batch'; readonly modules: string; readonly port: number }
@@ -41,17 +41,17 @@ export interface Job {
   readonly topic: string;
   readonly workload: Workload;
   readonly count: number;
-  /** To be called when everything is connected and the first record is next: the clock starts. */
+  /** Starts the clock. Call it once everything is connected, just before the first record. */
   readonly begin: () => void;
 }
 
-/** Hears of each value that was read. */
+/** Called with each value that is read. */
 export type See = (value: Uint8Array) => void;
 
-/** Sends single records as they come, without waiting for others to share a request with. */
+/** Sends each record immediately, without lingering to fill a batch. */
 export interface Publisher {
   send(value: Buffer): void;
-  /** Resolves when all are acknowledged; throws when one was not. */
+  /** Resolves when all records are acknowledged, and rejects if one fails. */
   close(): Promise<void>;
 }
 
@@ -70,16 +70,16 @@ export interface Key {
 export interface Driver extends AsyncDisposable {
   createTopic(topic: string, workload: Workload): Promise<void>;
   deleteTopic(topic: string, workload: Workload): Promise<void>;
-  /** Writes so many records and resolves when the last one is acknowledged. */
+  /** Writes `job.count` records and resolves when the last one is acknowledged. */
   produce(job: Job): Promise<void>;
-  /** Reads so many records from the topic's beginning. */
+  /** Reads `job.count` records from the beginning of the topic. */
   consume(job: Job, see: See): Promise<void>;
   publish(topic: string, workload: Workload): Promise<Publisher>;
-  /** Reads what is written from now on, until it is disposed of. Resolves when it is sure to miss nothing more. */
+  /** Reads new records until it is disposed of. Resolves once no later write can be missed. */
   subscribe(topic: string, workload: Workload, see: See): Promise<AsyncDisposable>;
   openSender(workload: Workload): Promise<Sender>;
-  /** A call per record, answered before it resolves; of drivers that are there for it. */
+  /** Returns a function that sends one record per call and awaits the response. Only some drivers support it. */
   call?(topic: string, workload: Workload): Promise<(value: Buffer) => Promise<void>>;
-  /** The same in a closed loop of its own; of drivers that call from another program. */
+  /** Runs such calls in the driver's own closed loop, for drivers that use an external program. */
   callInLoop?(topic: string, workload: Workload, loop: ClosedLoopOptions): Promise<ClosedLoopResult>;
 }

@@ -49,7 +49,7 @@ export async function createTopic(
   await mq.admin.createTopic(topic, { partitions, replicationFactor: replication, config });
 }
 
-/** A topic is there when it was created, but brokers hear of it a moment later, and another client than its creator's may notice. */
+/** Waits for a new topic. Brokers learn of it shortly after its creation, so another client may not see it at first. */
 export async function untilKnown(touch: () => Promise<void>): Promise<void> {
   await waitFor('the topic is known', () => touch().then(() => true), { intervalMs: 20, retryErrors: true });
 }
@@ -65,7 +65,7 @@ async function produce(mq: Client, { topic, workload, count, begin }: Job): Prom
       acknowledged += recordCount;
     },
   });
-  await producer.send(topic, values[0] as Buffer); // The topic is known and the connections open before the clock starts.
+  await producer.send(topic, values[0] as Buffer); // Loads the metadata and connects before the clock starts.
   function* records(): Iterable<ProducerRecord> {
     for (let i = 1; i < count; i++) yield { topic, value: values[i & (values.length - 1)] as Buffer };
   }
@@ -82,7 +82,7 @@ async function consume(mq: Client, { topic, count, begin }: Job, see: See): Prom
   }
 }
 
-/** Nothing waits for others to share its batch. */
+/** Creates a producer that does not linger. */
 function promptProducer(mq: Client, { acks, codec }: Workload) {
   return mq.producer({ lingerMs: 0, acks, compression: codec });
 }

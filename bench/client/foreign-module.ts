@@ -1,13 +1,13 @@
-/** Clients of other systems lie in a folder of their own, not among the dependencies of this workspace. */
+/** Other systems' clients are installed in a separate directory, and are not dependencies of this workspace. */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 
-/** `folder` has a package.json and node_modules. The caller says what the module looks like: nobody checks. */
+/** `folder` must have a package.json and node_modules. The `Module` type is not checked. */
 export function loadForeign<Module>(folder: string, name: string): Module {
   return createRequire(join(folder, 'package.json'))(name) as Module;
 }
 
-/** Lets so many pieces of work be under way. The first failure is thrown by whoever waits next. */
+/** Limits the number of operations in flight. The next wait throws the first failure. */
 export class Window {
   readonly #max: number;
   #open = 0;
@@ -30,12 +30,12 @@ export class Window {
     });
   }
 
-  /** Resolves when there is room for one more. */
+  /** Resolves when another operation may start. */
   async room(): Promise<void> {
     await this.#until(this.#max - 1);
   }
 
-  /** Resolves when nothing is under way. */
+  /** Resolves when nothing is in flight. */
   async empty(): Promise<void> {
     await this.#until(0);
   }

@@ -1,4 +1,7 @@
-/** The keyed load: concurrent callers, like the request handlers of a web service, each await one keyed record at a time. */
+/**
+ * The keyed load: concurrent callers, like the request handlers of a web service, each await one keyed record at a
+ * time.
+ */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { seededRandom } from '@fleetmq/shared';
 import { valuesOf, type Workload } from '../workload.ts';

@@ -11,10 +11,10 @@ export interface LatencyJob {
 }
 
 const warmUpSeconds = 3;
-/** What has not arrived so long after the last record was sent will not. */
+/** A record that has not arrived this long after the last send is considered lost. */
 const patienceMs = 20_000;
 
-/** Microseconds of each record after the warm-up, in the order of arrival. */
+/** Resolves with each record's latency in microseconds, in arrival order and excluding the warm-up. */
 export async function measureLatency(driver: Driver, job: LatencyJob): Promise<number[]> {
   const warmUp = Math.round(job.perSecond * warmUpSeconds);
   const count = warmUp + Math.round(job.perSecond * job.seconds);

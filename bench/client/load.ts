@@ -1,7 +1,7 @@
 /**
- * Load that goes on until it is told to end, while something is done to the servers: what a client sees of that. Each record is a call
- * of its own. In an open loop records are due at their times, and each latency counts from then; in a closed loop so many callers
- * call again as soon as they have their answer, which is as much as they get.
+ * Runs a load until it is stopped, to measure how an operation on the servers affects a client. Each record is a
+ * separate call. In an open loop, records are due on a fixed schedule and latency counts from the due time. In a closed
+ * loop, each caller sends again as soon as it has a response, which measures maximum throughput.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { build } from 'hdr-histogram-js';
@@ -17,17 +17,17 @@ export interface LoadJob {
     | { readonly kind: 'closed'; readonly callers: number };
 }
 
-/** Of the time between `begin` and `end`; latencies in milliseconds. */
+/** Figures for the time between `begin` and `end`. Latencies are in milliseconds. */
 export interface LoadFigures {
   readonly seconds: number;
-  /** Records that were acknowledged. */
+  /** Acknowledged records per second. */
   readonly perSecond: number;
   readonly p50: number;
   readonly p99: number;
   readonly max: number;
-  /** Calls that failed, also before `begin` has resolved. */
+  /** Failed calls, including those during the warm-up. */
   readonly errors: number;
-  /** What the first of them said. */
+  /** The message of the first failure. */
   readonly firstError?: string;
 }
 
@@ -53,7 +53,7 @@ export class Load {
     this.#running = loop.kind === 'open' ? this.#open(loop.perSecond) : this.#closed(loop.callers);
   }
 
-  /** Resolves after a warm-up, when figures begin to count. */
+  /** Resolves after a warm-up, when the measurement starts. */
   static async begin(driver: Driver, job: LoadJob): Promise<Load> {
     const call = await driver.call?.(job.topic, job.workload);
     if (call === undefined) throw new Error('this driver makes no single calls');
@@ -64,7 +64,7 @@ export class Load {
     return load;
   }
 
-  /** Sends no more, and waits for all answers: the latest ones count too. */
+  /** Stops sending and waits for all in-flight calls, whose latencies also count. */
   async end(): Promise<LoadFigures> {
     const seconds = (performance.now() - this.#fromMs) / 1000;
     const perSecond = this.#acknowledged / seconds;

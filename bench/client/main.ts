@@ -1,6 +1,6 @@
 /**
- * The client: a process of its own, so that what its work costs counts, and is counted apart from the harness. It is told what
- * to do in messages, one at a time, and answers each with a result or an error.
+ * The client runs in its own process, so that its cost is measured separately from the harness. It receives one request
+ * at a time as a message, and responds with a result or an error.
  */
 
 import { unreachable } from '@fleetmq/shared';
@@ -20,7 +20,7 @@ export interface CallsJob {
   readonly seconds: number;
 }
 
-/** Results: nothing, seconds, microseconds of each record, or those of the closed loop, the burst or the load. */
+/** A step returns nothing, seconds, latencies in microseconds, or the figures of a closed loop, burst or load. */
 export type ClientRequest =
   | { readonly step: 'open'; readonly spec: DriverSpec }
   | { readonly step: 'create' | 'delete'; readonly topic: string; readonly workload: Workload }
@@ -76,7 +76,7 @@ async function perform(request: ClientRequest): Promise<ClientResult> {
   }
 }
 
-/** Clients are loaded when they are wanted: each process pays for its own alone. */
+/** Clients are imported lazily, so that each process loads only the one that it uses. */
 async function openDriver(spec: DriverSpec): Promise<Driver> {
   switch (spec.kind) {
     case 'bare-loop':

@@ -1,7 +1,7 @@
 /**
- * NATS JetStream: a stream per topic, in files. Writes either publish one by one with a bounded number unanswered, or go out
- * in atomic batches, of which the last message is answered. Reads are those of an ordered consumer, by its callback.
- * Keyed records go to one subject per partition, all in the topic's stream.
+ * NATS JetStream, with one file-backed stream per topic. Writes are either single publishes with a limited number in
+ * flight, or atomic batches whose last message is acknowledged. Reads use an ordered consumer's callback. Keyed records
+ * go to one subject per partition, all in the topic's stream.
  */
 
 import { valuesOf, type Workload } from '../workload.ts';
@@ -44,12 +44,12 @@ interface Api {
   jetstreamManager(connection: Connection): Promise<Manager>;
 }
 
-/** As many as our own producer may have unanswered at most, so that no window is the bound. */
+/** Matches the most that our own producer may have in flight, so that the window is not the bottleneck. */
 const publishesInFlight = 4_096;
 const messagesPerBatch = 1_000;
 const batchesInFlight = 4;
 const readAheadBytes = 8 << 20;
-/** An fsync for each of so many takes longer than its five seconds. */
+/** With an fsync per message, a full window takes longer than the client's default timeout of 5 s. */
 const patience = { timeout: 60_000 };
 
 export async function openNats({ kind, modules, port }: NatsSpec): Promise<Driver> {
@@ -98,7 +98,7 @@ async function produceBatches(js: JetStream, { topic, workload, count, begin }: 
   };
   const window = new Window(batchesInFlight);
   begin();
-  // A batch has a first and a last message: no rest of one.
+  // A batch needs a first and a last message, so never leave a remainder of one.
   for (let at = 0; at < count; ) {
     const to = count - at <= messagesPerBatch + 1 ? count : at + messagesPerBatch;
     if (window.isFull) await window.room();

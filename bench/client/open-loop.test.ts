@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { OpenLoop } from './open-loop.ts';
 
-test('records become due at their rate, and none before its time', () => {
+test('records become due at the given rate, and never early', () => {
   const loop = new OpenLoop({ startMs: 1_000, perSecond: 500, count: 4 });
   assert.deepEqual([...loop.take(999)], []);
   assert.deepEqual([...loop.take(1_000)], [1_000]);
@@ -11,7 +11,7 @@ test('records become due at their rate, and none before its time', () => {
   assert.equal(loop.isDone, false);
 });
 
-test('after a stall every record that it delayed is due at its own time, not at the end of the stall', () => {
+test('records that a stall delays keep their original due times', () => {
   const loop = new OpenLoop({ startMs: 0, perSecond: 100, count: 1_000 });
   assert.deepEqual([...loop.take(0)], [0]);
   const delayed = [...loop.take(505)];
@@ -19,7 +19,7 @@ test('after a stall every record that it delayed is due at its own time, not at 
   assert.deepEqual([delayed[0], delayed.at(-1)], [10, 500]);
 });
 
-test('the rate does not drift: the last of a million is due when it should be', () => {
+test('the schedule does not drift over a million records', () => {
   const loop = new OpenLoop({ startMs: 0, perSecond: 3, count: 1_000_000 });
   let [taken, last] = [0, 0];
   for (const dueMs of loop.take(Number.POSITIVE_INFINITY)) {
@@ -31,6 +31,6 @@ test('the rate does not drift: the last of a million is due when it should be', 
   assert.equal(loop.isDone, true);
 });
 
-test('a rate of nothing is refused', () => {
+test('a rate of zero is rejected', () => {
   assert.throws(() => new OpenLoop({ startMs: 0, perSecond: 0, count: 1 }), /more than 0, not 0/);
 });

@@ -1,6 +1,7 @@
 /**
- * When the records of an open loop are due: at a fixed rate from the start on, whatever became of those before. Latency counts
- * from here, not from when a record was sent, so that a stall is charged to every record that it delays (coordinated omission).
+ * Schedules an open loop's records at a fixed rate, regardless of what happened to earlier ones. Latency counts from
+ * the due time rather than the send, so a stall is charged to every record that it delays. This avoids coordinated
+ * omission.
  */
 export interface OpenLoopOptions {
   readonly startMs: number;
@@ -21,7 +22,7 @@ export class OpenLoop {
     return this.#next >= this.#options.count;
   }
 
-  /** The times of all that have become due and were not taken yet, in order; none is left out, however late it is. */
+  /** Yields the due time of each record that has become due since the last call, in order, however late it is. */
   *take(nowMs: number): Iterable<number> {
     const { startMs, perSecond, count } = this.#options;
     while (this.#next < count) {

@@ -1,18 +1,18 @@
-/** An open loop on the clock: tells of each record when it is due. */
+/** Runs an open loop in real time, with a callback for each record that is due. */
 import { OpenLoop } from './open-loop.ts';
 import { Ticker } from './ticker.ts';
 
 export interface PaceOptions {
   readonly perSecond: number;
-  /** Default: without end, until `signal`. */
+  /** By default, the loop runs until `signal` aborts. */
   readonly count?: number;
   readonly signal?: AbortSignal;
 }
 
-/** Until the thread that ticks has begun. */
+/** Gives the ticker thread time to start. */
 const startDelayMs = 200;
 
-/** `onDue` hears when each record was due, however late it is; it does not hold up the next one. */
+/** Calls `onDue` with each record's due time, however late it is. The next record does not wait for its result. */
 export async function pace(options: PaceOptions, onDue: (dueMs: number) => void): Promise<void> {
   const { perSecond, count = Number.POSITIVE_INFINITY, signal } = options;
   const startMs = performance.now() + startDelayMs;

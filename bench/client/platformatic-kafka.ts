@@ -1,6 +1,6 @@
 /**
- * Kafka through @platformatic/kafka. Its producer sends what one call gives it as one request, so that the batches are made
- * here: about 256 KiB each, some under way at a time. Its consumer is a stream of messages.
+ * Kafka through @platformatic/kafka. Its producer sends one request per call, so this driver builds batches of about
+ * 256 KiB and keeps several in flight. Its consumer is a stream of messages.
  */
 
 import { type AckLevel, valuesOf, type Workload } from '../workload.ts';
@@ -83,7 +83,7 @@ async function produce(producer: Producer, { topic, workload, count, begin }: Jo
   const values = valuesOf(workload);
   const perRequest = recordsPerRequest(workload.size, messagesPerRequest);
   const window = new Window(requestsInFlight);
-  // The first one opens the connections.
+  // The first record opens the connections.
   await producer.send({ messages: [{ topic, value: values[0] as Buffer, partition: 0 }] });
   begin();
   for (let at = 1, partition = 0; at < count; at += perRequest, partition = (partition + 1) % workload.partitions) {
@@ -98,7 +98,7 @@ async function produce(producer: Producer, { topic, workload, count, begin }: Jo
   await producer.close();
 }
 
-/** What comes while all requests are under way shares the next one, since a call of send is a request of its own. */
+/** Each `send` of the client is one request, so records that arrive while the window is full share the next one. */
 function publish(producer: Producer, topic: string): Publisher {
   const window = new Window(requestsInFlight);
   let waiting: object[] = [];
@@ -112,7 +112,7 @@ function publish(producer: Producer, topic: string): Publisher {
     send(value) {
       const isIdle = waiting.length === 0;
       waiting.push({ topic, value, partition: 0 });
-      if (isIdle) void window.room().then(flush, () => {}); // The failure is thrown at the end.
+      if (isIdle) void window.room().then(flush, () => {}); // `close` throws the failure.
     },
     async close() {
       while (waiting.length > 0) {
@@ -129,7 +129,7 @@ interface Reader extends AsyncDisposable {
   start(see: See): void;
 }
 
-/** Joins its group of one; what is read comes after that. */
+/** Joins a single-member group before reading starts. */
 async function read(consumer: Consumer, topic: string): Promise<Reader> {
   const limits = {
     maxBytes: 16 << 20,

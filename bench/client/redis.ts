@@ -1,7 +1,8 @@
 /**
- * Redis Streams through either of its two clients, with explicit pipelines: XADD one by one pays a promise and a socket write
- * per record. A pipeline is answered when all of its commands are; with appendfsync always that is after the fsync.
- * Keyed records go to one stream per partition, and are pipelined automatically, which `redis` does by default.
+ * Redis Streams through either of its two clients. Bulk writes use explicit pipelines, because separate XADDs cost a
+ * promise and a socket write per record. A pipeline completes when all its commands have, which with `appendfsync
+ * always` is after the fsync. Keyed records go to one stream per partition and are pipelined automatically, which
+ * `redis` does by default.
  */
 
 import { valuesOf } from '../workload.ts';
@@ -10,10 +11,10 @@ import { loadForeign, recordsPerRequest, Window } from './foreign-module.ts';
 
 type Command = readonly (string | Buffer)[];
 type RedisSpec = Extract<PeerSpec, { kind: 'redis' | 'ioredis' }>;
-/** Entries of XRANGE: an id, and fields with their values in turn. */
+/** An XRANGE entry: an ID, and alternating field names and values. */
 type Entry = readonly [id: Buffer, fields: readonly Buffer[]];
 
-/** What is needed of both clients. Answers hold buffers. */
+/** The common interface of both clients. Responses contain buffers. */
 interface Connection {
   one(command: Command): Promise<unknown>;
   /** Can be pipelined automatically, which the generic calls of `ioredis` cannot. */
@@ -71,7 +72,7 @@ export async function openRedis(spec: RedisSpec): Promise<Driver> {
   };
 }
 
-/** RESP 2: answers of XREAD have the same shape in both clients. */
+/** Uses RESP 2, in which XREAD responses have the same shape in both clients. */
 async function open({ kind, modules, port }: RedisSpec, enableAutoPipelining = false): Promise<Connection> {
   if (kind === 'ioredis') {
     const { Redis } = loadForeign<{ Redis: IoRedis }>(modules, 'ioredis');
@@ -87,7 +88,7 @@ async function open({ kind, modules, port }: RedisSpec, enableAutoPipelining = f
   }
   const { createClient, RESP_TYPES } = loadForeign<NodeRedis>(modules, 'redis');
   const client = createClient({ RESP: 2, socket: { port, host: '127.0.0.1' } });
-  client.on('error', () => {}); // The call that it concerns is rejected.
+  client.on('error', () => {}); // The affected call rejects with the error.
   await client.connect();
   const binary = client.withTypeMapping({ [RESP_TYPES.BLOB_STRING]: Buffer });
   return {
@@ -117,7 +118,7 @@ async function produce(connection: Connection, { topic, workload, count, begin }
   await window.empty();
 }
 
-/** In small letters: the pipeline of ioredis takes the names of its own methods. */
+/** The command is lowercase because an ioredis pipeline expects the client's method names. */
 function add(topic: string, value: Buffer): Command {
   return ['xadd', topic, '*', 'v', value];
 }

@@ -1,4 +1,7 @@
-/** A process of the `tables` suite. For each message from its parent, it writes to one counter for a while and reports back. */
+/**
+ * A process of the `tables` suite. For each message from its parent, it writes to one counter for a while and reports
+ * back.
+ */
 import { codec, connect } from '@fleetmq/client/node';
 
 export interface UpdaterRun {

@@ -1,4 +1,4 @@
-/** Records per second into a topic and out of it: the clock starts with the first record and stops with the last one. */
+/** Measures produce and consume throughput, timed from the first record to the last. */
 import type { Workload } from '../workload.ts';
 import type { Driver } from './driver.ts';
 
@@ -18,7 +18,7 @@ export async function measureProduce(driver: Driver, job: ThroughputJob): Promis
   return (performance.now() - startMs) / 1000;
 }
 
-/** Seconds until the last value was looked at: its length and both of its ends. */
+/** Seconds until the last value has been inspected, which reads its length and its first and last bytes. */
 export async function measureConsume(driver: Driver, job: ThroughputJob): Promise<number> {
   const { count, workload } = job;
   let startMs = Number.NaN;

@@ -1,10 +1,11 @@
 /**
- * Tells when records of an open loop are due, more exactly than Node's timers, which know whole milliseconds: a thread of its own
- * sleeps until then and posts a message. It costs the measured thread a message per tick, the same for every target.
+ * Signals when an open loop's records are due, more precisely than Node's millisecond timers. A separate thread sleeps
+ * until each due time and posts a message. That costs the measured thread one message per tick, equally for every
+ * target.
  */
 import { Worker } from 'node:worker_threads';
 
-/** Not more often: at higher rates several records share a tick. */
+/** The shortest tick period. At higher rates, several records share a tick. */
 const periodMinMs = 0.5;
 
 const program = `

@@ -1,6 +1,6 @@
 /**
- * One Produce call per record, by three clients: @grpc/grpc-js and grpc-go over the image of the first contract, as somebody has
- * them who generated a client of his own, and our own gRPC client with the generated messages.
+ * Makes one Produce call per record with one of three clients. @grpc/grpc-js and grpc-go use the descriptor set of the
+ * original contract, as a user's generated client would. Our own gRPC client uses the generated messages.
  */
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -74,7 +74,7 @@ function openLane({ address }: UnarySpec, stack: AsyncDisposableStack): (topic: 
   };
 }
 
-/** The program is made when it is not there; that takes half a minute. */
+/** Builds the Go program if it is missing, which takes about 30 s. */
 async function loopInGo({ address }: UnarySpec): Promise<NonNullable<Driver['callInLoop']>> {
   const { stdout: program } = await execute(process.execPath, [goClient]);
   return async (topic, { size }, { callers, seconds, warmUpSeconds }: ClosedLoopOptions) => {

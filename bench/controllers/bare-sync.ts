@@ -1,4 +1,4 @@
-/** The yardstick: what the disk gives to a loop that does nothing but append 1 KiB and wait for fdatasync. */
+/** The disk baseline: a loop that only appends 1 KiB and waits for fdatasync. */
 import { closeSync, fdatasyncSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { quantile } from '../statistics.ts';

@@ -1,7 +1,8 @@
 /**
- * The leader of the controllers is killed with SIGKILL, again and again. Three clocks run from the kill: until a controller says
- * that it leads, until one acknowledges a write (asked every 10 ms, at both that are left), and until a write that a broker or
- * gateway began at the moment of the kill is answered, with its own way of finding the leader.
+ * Repeatedly kills the controller leader with SIGKILL, and measures the time from the kill until:
+ * - A controller reports that it is the leader.
+ * - Either survivor acknowledges a write, which is attempted every 10 ms.
+ * - A write that started at the kill completes, using the leader discovery of brokers and gateways.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AdminService } from '@fleetmq/gen/controller/admin';
@@ -34,7 +35,7 @@ export async function measureElections({ folder, scale }: PartOptions): Promise<
   const rounds: Round[] = [];
   for (let number = 0; number < roundCount; number++) {
     if (number % 10 === 0) say(`  round ${number + 1} of ${roundCount}`);
-    // So that kills do not keep step with heartbeats and ticks.
+    // Vary the delay, so that kills do not synchronize with heartbeats and ticks.
     await sleep(500 + ((number * 137) % 500));
     rounds.push(await oneRound(bench, number));
   }
@@ -93,7 +94,7 @@ function write(bench: ControllerFleet, number: number, which: number): Promise<u
   return bench.calls.unary(AdminService.method.alterTopicConfig, change(number, which), { idempotent: true });
 }
 
-/** A value of its own each time: a command that changes nothing has no event. */
+/** Uses a new value each time, because a command that changes nothing produces no event. */
 function change(number: number, which: number): { name: string; set: Record<string, string> } {
   return { name: topic, set: { 'retention.ms': String(1_000_000 + 10 * number + which) } };
 }
@@ -106,7 +107,7 @@ async function firstLeader(survivors: readonly ServiceProcess[]): Promise<void> 
   }
 }
 
-/** Resolves with the first write that any of them acknowledges. */
+/** Resolves when any survivor acknowledges a write. */
 async function firstWrite(bench: ControllerFleet, survivors: readonly ServiceProcess[], number: number): Promise<void> {
   let isDone = false;
   const ask = async ({ listeners }: ServiceProcess): Promise<void> => {

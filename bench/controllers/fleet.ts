@@ -1,6 +1,6 @@
 /**
- * Three controllers as processes, with whatever a part needs around them, and the ways to reach them: the calls that brokers
- * and gateways make, and a connection to each controller by itself.
+ * A cluster with three controller processes and the other services that a part needs. It can call the quorum as brokers
+ * and gateways do, or connect to an individual controller.
  */
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
 import { ControllerCalls, parseAddress } from '@fleetmq/metadata/link';
@@ -21,7 +21,7 @@ export interface ControllerFleetOptions {
 export class ControllerFleet implements AsyncDisposable {
   readonly fleet: TestFleet;
   readonly pool: RpcPool = createRpcPool();
-  /** Straight to the controllers, as brokers and gateways call them. */
+  /** Calls the controllers directly, as brokers and gateways do. */
   readonly calls: ControllerCalls;
 
   private constructor(fleet: TestFleet) {
@@ -44,7 +44,7 @@ export class ControllerFleet implements AsyncDisposable {
     return this.fleet.processes.members.filter(({ role }) => role === 'controller');
   }
 
-  /** Whoever listens on these ports and leads, or passes calls on to the leader, as a gateway does. */
+  /** Calls the node on these ports that is the leader or, like a gateway, forwards to it. */
   callsTo(ports: readonly number[], pool: RpcPool = this.pool): ControllerCalls {
     return new ControllerCalls({
       controllers: ports.map(
@@ -87,7 +87,7 @@ export class ControllerFleet implements AsyncDisposable {
     }
   }
 
-  /** The real broker goes for good, so that simulated ones alone are there. */
+  /** Permanently removes the real broker, leaving only simulated ones. */
   async dismissBroker(brokerId: number): Promise<void> {
     await this.fleet.processes.kill('broker', brokerId);
     await waitFor(

@@ -1,6 +1,6 @@
 /**
- * A fourth controller that begins with nothing and learns all from the leader's snapshot, then goes again. Both changes of the
- * quorum make every controller write a snapshot: the first with a transfer beside it, the second without.
+ * Adds an empty fourth controller, which catches up from the leader's snapshot, and removes it again. Both membership
+ * changes make every controller write a snapshot, but only the first also transfers one.
  */
 import { rm } from 'node:fs/promises';
 import { createServer } from 'node:net';
@@ -15,14 +15,14 @@ import { longestStallMs, readMetrics } from './process-figures.ts';
 const joinerId = 4;
 const { addController, removeController } = AdminService.method;
 
-/** Times in milliseconds; stalls are the longest of each of the three controllers, the leader's first. */
+/** Times are in milliseconds. Each stall list has the longest stall of each controller, leader first. */
 export interface JoinerResult {
   readonly snapshotBytes: number;
   readonly encodeMs: number;
   readonly writeMs: number;
-  /** From the call that adds it until it has applied all that was committed then. */
+  /** From the AddController call until the new controller has applied everything committed at that time. */
   readonly caughtUpMs: number;
-  /** In two seconds in which nothing happened. */
+  /** Measured over two idle seconds. */
   readonly quietStallsMs: readonly number[];
   readonly addStallsMs: readonly number[];
   readonly removeStallsMs: readonly number[];
@@ -90,7 +90,7 @@ function folderOf(folder: string): string {
   return join(folder, `controller-${joinerId}`);
 }
 
-/** The quorum is told where it is: it cannot take any port. */
+/** The quorum must be given the new controller's address, so it cannot listen on port 0. */
 function freePort(): Promise<number> {
   const server = createServer();
   return new Promise((resolve, reject) => {

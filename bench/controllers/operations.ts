@@ -1,7 +1,7 @@
 /**
- * Metadata operations per second, in a closed loop of 1 to 256 callers, three voters, fsync on all of them: writes and
- * linearizable reads, straight to the controllers and through the gateway; and, to see what is the quorum's and what the
- * call's, the smallest write and the smallest read that there are. The disk's own loop runs beside them in each run.
+ * Measures metadata operations per second in a closed loop of 1 to 256 callers, on three voters that all fsync. It runs
+ * writes and linearizable reads, both directly and through the gateway. The smallest possible write and read separate
+ * the quorum's cost from the call's. Each run also measures the disk baseline.
  */
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
@@ -21,7 +21,7 @@ import { ControllerFleet } from './fleet.ts';
 
 const topic = 'bench-operations';
 const callerCounts = [1, 8, 64, 256] as const;
-/** A listener for clients takes 128 streams per connection, so that 256 callers need several. */
+/** A client listener allows 128 streams per connection, so 256 callers need several connections. */
 const gatewayConnections = 4;
 
 interface Workload {
@@ -33,9 +33,9 @@ interface Workload {
 interface Sample extends ClosedLoopResult {
   readonly workload: string;
   readonly callers: number;
-  /** Processor time per call in milliseconds: the leader, both followers together, the gateway. */
+  /** CPU milliseconds per call for the leader, both followers together, and the gateway. */
   readonly cpu: { readonly leader: number; readonly followers: number; readonly gateway: number };
-  /** Processors that programs other than this benchmark kept busy meanwhile. */
+  /** The number of cores that other programs used during the sample. */
   readonly others: number;
 }
 

@@ -1,7 +1,8 @@
 /**
- * Controllers with 100,000 partitions (100 topics of 1,000, replication 3): memory, processor time while nothing happens but
- * heartbeats of three brokers, snapshots, a broker that comes back after a crash and changes all of them, and what watchers
- * cost. Brokers are simulated, since three real ones do not hold 300,000 replicas here: the controllers alone are measured.
+ * Measures controllers with 100,000 partitions (100 topics of 1,000, replication factor 3): memory, idle CPU time with
+ * three brokers sending heartbeats, snapshots, a crashed broker whose return changes every partition, and the cost of
+ * watchers. Only the controllers are measured. The brokers are simulated, because three real ones cannot hold 300,000
+ * replicas on the benchmark machine.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AdminService } from '@fleetmq/gen/controller/admin';
@@ -31,7 +32,7 @@ interface Idle {
   readonly follower: Memory;
 }
 
-/** Of the work that one event makes on the controllers. */
+/** The cost of one event to the controllers. */
 interface Burst {
   readonly tookMs: number;
   readonly leaderStallMs: number;
@@ -119,7 +120,7 @@ function createTopic(bench: ControllerFleet, name: string): Promise<{ readonly m
   return bench.calls.unary(AdminService.method.createTopic, request);
 }
 
-/** Nothing happens but heartbeats: those of brokers come to the leader alone. */
+/** The only activity is heartbeats, and brokers send theirs only to the leader. */
 async function measureIdle(bench: ControllerFleet, scale: number): Promise<Idle> {
   const [leader, follower] = await leaderAndFollower(bench);
   await sleep(3_000);

@@ -1,4 +1,4 @@
-/** What a service costs, as its metrics page tells. */
+/** Reads a service's resource usage from its metrics endpoint. */
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -40,7 +40,7 @@ export interface Memory {
   readonly heapUsedMb: number;
 }
 
-/** The least of some seconds: what is in use, with as little garbage as the collector happened to leave. */
+/** Returns the lowest readings over several seconds, which include the least uncollected garbage. */
 export async function memoryOf(process: ServiceProcess, seconds: number): Promise<Memory> {
   let rssMb = Number.POSITIVE_INFINITY;
   let heapUsedMb = Number.POSITIVE_INFINITY;

@@ -1,11 +1,11 @@
-/** A follower is stopped and started again on its data. */
+/** Measures the restart of a follower with its existing data. */
 import type { ControllerFleet } from './fleet.ts';
 
 /** Milliseconds from the start of the process. */
 export interface RestartResult {
   /** Until its listeners are open. */
   readonly readyMs: number;
-  /** Until it has applied all that is committed. */
+  /** Until it has applied all committed entries. */
   readonly caughtUpMs: number;
 }
 

@@ -1,6 +1,6 @@
 /**
- * A broker as far as the controllers see it: registers, sends heartbeats, watches the metadata. It holds no partition and keeps
- * no metadata, so that the controllers are measured and not it: of what it is sent it reads the version and counts the bytes.
+ * A simulated broker that registers, sends heartbeats and watches the metadata. It stores no partitions or metadata, so
+ * that only the controllers are measured. It reads just the version of each message and counts its bytes.
  */
 import { create, toBinary } from '@bufbuild/protobuf';
 import { ControllerBrokerService, WatchMetadataRequestSchema } from '@fleetmq/gen/controller/cluster';
@@ -77,12 +77,12 @@ export class SimulatedBroker implements AsyncDisposable {
       const answer = await this.#bench.calls.unary(heartbeatBroker, beat, options);
       if (brokerEpoch === this.#brokerEpoch) this.#fenced = answer.fenced;
     } catch {
-      // The next one tries again.
+      // The next heartbeat retries.
     }
   }
 }
 
-/** One watch of the metadata at one controller; when it ends, another one goes on from where it was. */
+/** Watches the metadata at one controller, and resumes from its last version if the stream ends. */
 export class MetadataListener implements AsyncDisposable {
   readonly #transport: LaneTransport;
   readonly #watcher: string;
@@ -98,13 +98,13 @@ export class MetadataListener implements AsyncDisposable {
     this.#running = this.#run();
   }
 
-  /** 0 until it has a whole snapshot. Throws what ended the watch for good. */
+  /** 0 until a complete snapshot has arrived. Throws if the watch has failed permanently. */
   get version(): number {
     if (this.#failure !== undefined) throw this.#failure;
     return this.#version;
   }
 
-  /** Of all messages so far. */
+  /** The total size of all messages so far. */
   get bytes(): number {
     return this.#bytes;
   }

@@ -1,7 +1,7 @@
 /**
- * Snapshots at 10,000 topics of 3 partitions: their size, what it takes to encode and to write them, how long they hold up the
- * event loop, a restart from one, and a new controller that learns all from one. Brokers are simulated: the controllers alone
- * are measured.
+ * Measures snapshots of 10,000 topics with 3 partitions each: their size, the time to encode and write them, event loop
+ * stalls, a restart from a snapshot, and a new controller that catches up from one. The brokers are simulated, so only
+ * the controllers are measured.
  */
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import { formatCount, formatNumber, formatSpread, type Table } from '../page.ts';

@@ -1,6 +1,6 @@
 /**
- * Preloaded into the services of this benchmark. Each connection to its socket returns the longest event loop stall since
- * the previous one, in milliseconds. The metrics cannot tell that, because they cover a fixed window.
+ * Preloaded into the services of this benchmark. Each connection to its socket returns the longest event loop stall
+ * since the previous one, in milliseconds. The metrics cannot tell that, because they cover a fixed window.
  */
 import { createServer } from 'node:net';
 import { monitorEventLoopDelay } from 'node:perf_hooks';

@@ -1,4 +1,4 @@
-/** The suite `controllers`: the metadata quorum. */
+/** The `controllers` suite measures the metadata quorum. */
 import type { PartSuite } from '../parts/suite.ts';
 import { measureElections } from './elections.ts';
 import { measureOperations } from './operations.ts';

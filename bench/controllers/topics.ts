@@ -1,6 +1,6 @@
 /**
- * A topic of 1,000 partitions with replication 3, on three real brokers: until the controllers answer, and until all brokers
- * have opened all of its 3,000 replicas.
+ * Creates a topic with 1,000 partitions and replication factor 3 on three real brokers. It measures the time until the
+ * controllers respond, and until the brokers have opened all 3,000 replicas.
  */
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import { waitFor } from '@fleetmq/shared/testing/wait';

@@ -1,6 +1,8 @@
-/** What a client of groups and transactions does in this suite, in the terms of whichever system it speaks to. */
+/** The group and transaction operations that each system's client implements for this suite. */
 
-/** Without any care for retries; without doubles and disorder; the same in transactions. */
+/**
+ * `plain` does not deduplicate, `idempotent` prevents duplicates and reordering, and `transactional` adds transactions.
+ */
 export type ProduceMode = 'plain' | 'idempotent' | 'transactional';
 
 export interface ProduceJob {
@@ -12,15 +14,15 @@ export interface ProduceJob {
 
 export interface GroupClient extends AsyncDisposable {
   createTopic(topic: string, partitions: number): Promise<void>;
-  /** What writes these values to the first partition in a transaction of their own. */
+  /** Returns a function that writes its values to the first partition in one transaction. */
   openTransactions(topic: string): Promise<(values: readonly Buffer[]) => Promise<void>>;
-  /** Resolves when all are acknowledged and, in transactions of `transactionRecords`, committed. */
+  /** Resolves when all records are acknowledged and any transactions, of `transactionRecords` each, are committed. */
   produce(job: ProduceJob): Promise<void>;
-  /** What commits an offset of the first partition, as the only member of a group. */
+  /** Returns a function that commits an offset of the first partition, as the only member of a group. */
   openCommits(topic: string): Promise<(offset: number) => Promise<void>>;
-  /** One small record to each partition. */
+  /** Returns a function that writes one small record to each partition. */
   openTicks(topic: string, partitions: number): Promise<() => Promise<void>>;
-  /** Joins the group of the topic. `see` hears of each record. Disposed of, it leaves. */
+  /** Joins the topic's group and calls `see` for each record. Disposing of the result leaves the group. */
   join(topic: string, see: (partition: number) => void): Promise<AsyncDisposable>;
 }
 

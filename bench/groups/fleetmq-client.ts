@@ -1,4 +1,4 @@
-/** FleetMQ's own client: straight to the broker, but for what makes topics. */
+/** FleetMQ's own client. It connects directly to the broker, and uses the gateway only to create topics. */
 import { type Client, connect } from '@fleetmq/client/node';
 import { untilKnown } from '../client/fleetmq.ts';
 import { type GroupClient, type GroupClientSpec, type ProduceJob, transactionRecords } from './client.ts';

@@ -1,4 +1,4 @@
-/** Kafka through @platformatic/kafka, the fastest of its Node clients in most cases of the suite `peers`. Groups are those of KIP-848. */
+/** Kafka through @platformatic/kafka, its fastest Node client in most `peers` cases. Groups use KIP-848. */
 import { loadForeign, recordsPerRequest, Window } from '../client/foreign-module.ts';
 import { type GroupClient, type ProduceJob, transactionRecords } from './client.ts';
 
@@ -31,14 +31,14 @@ interface Kafka {
   readonly Consumer: new (options: object) => Consumer;
 }
 
-/** As many as a Kafka broker remembers of an idempotent producer. */
+/** The number of batches that a Kafka broker remembers per idempotent producer. */
 const requestsInFlight = 5;
 const messagesPerRequest = 4_000;
 const allInSync = -1;
 
 export async function openKafkaGroups(brokers: readonly string[], modules: string): Promise<GroupClient> {
   const kafka = loadForeign<Kafka>(modules, '@platformatic/kafka');
-  // A transaction that begins while the last one is still being ended is refused, and asks again: at once, as the Java client does.
+  // Kafka rejects a new transaction while the previous one is still ending. Retry promptly, as the Java client does.
   const patience = { retries: 10_000, retryDelay: 2 };
   const base = { clientId: 'bench', bootstrapBrokers: brokers, timeout: 60_000, ...patience };
   let producers = 0;
@@ -106,7 +106,7 @@ async function produce(producer: Producer, { topic, mode, values, count }: Produ
   }
 }
 
-/** In requests of about 256 KiB, some under way at a time. */
+/** Sends requests of about 256 KiB, with several in flight. */
 async function sendAll(sender: Sender, topic: string, values: readonly Buffer[], count: number): Promise<void> {
   const perRequest = recordsPerRequest(values[0]?.length ?? 1, messagesPerRequest);
   const window = new Window(requestsInFlight);

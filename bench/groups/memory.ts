@@ -1,6 +1,7 @@
 /**
- * What a coordinator remembers: a cluster with one broker in this process, and the heap after a full collection, before and after so many members
- * or transactions. `node --expose-gc memory.ts` prints MemoryFigures as JSON.
+ * Measures a coordinator's memory. It runs a one-broker cluster in this process, and compares the heap after a full
+ * garbage collection before and after adding members or transactions. `node --expose-gc memory.ts` prints MemoryFigures
+ * as JSON.
  */
 import { createClient } from '@connectrpc/connect';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
@@ -20,9 +21,9 @@ const count = 2_000;
 const membersPerGroup = 100;
 const topic = 'read';
 const partitions = 100;
-/** Calls under way. */
+/** The number of concurrent calls. */
 const callers = 32;
-/** So that none is aborted while others begin. */
+/** Long enough that no transaction times out while the others are starting. */
 const timeout = { seconds: 600n, nanos: 0 };
 
 async function measure(): Promise<MemoryFigures> {
@@ -58,7 +59,7 @@ async function measure(): Promise<MemoryFigures> {
   return { perMember: await bytesPer(join), perOpenTransaction: await bytesPer(write) };
 }
 
-/** The first ones are not counted: they make topics, connections and compiled code. */
+/** The first 10% are not counted, because they also create topics, connections and compiled code. */
 async function bytesPer(add: (index: number) => Promise<void>): Promise<number> {
   const warmUp = count / 10;
   await addAll(0, warmUp, add);
@@ -75,7 +76,7 @@ async function addAll(from: number, end: number, add: (index: number) => Promise
   await Promise.all(Array.from({ length: callers }, run));
 }
 
-/** Twice: what the first collection finalises goes with the second. */
+/** Collects twice, because the second collection frees what the first one finalized. */
 async function heapBytes(): Promise<number> {
   for (let round = 0; round < 2; round++) {
     globalThis.gc?.();

@@ -1,12 +1,12 @@
-/** How long partitions stand still when a member joins a group that reads a steady load, and when it leaves. */
+/** Measures how long partitions stall when a member joins or leaves a group that consumes a steady load. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { benchWait } from '../waiting.ts';
 import type { GroupClient } from './client.ts';
 
-/** In ms, by partition: the longest time between two of its records, while the group was not at rest. */
+/** Each partition's longest gap between two records during the rebalance, in milliseconds. */
 export interface Pauses {
-  /** Of partitions that changed hands. */
+  /** The partitions that changed owner. */
   readonly moved: readonly number[];
   readonly stayed: readonly number[];
 }
@@ -19,7 +19,7 @@ export interface RebalanceFigures {
 const partitions = 12;
 const members = 3;
 const tickMs = 20;
-/** The members have their shares when no partition has been silent for so long. */
+/** The group counts as stable once it has been balanced and reading all partitions for this long. */
 const restMs = 1_000;
 
 class Watch {
@@ -31,7 +31,7 @@ class Watch {
     this.holders[partition] = member;
   }
 
-  /** So many members have partitions, each its share, and all partitions are read. */
+  /** Waits until `count` members have equal shares and all partitions are being read. */
   async untilAtRest(count: number): Promise<void> {
     let sinceMs = performance.now();
     await waitFor(
@@ -47,7 +47,7 @@ class Watch {
     );
   }
 
-  /** While `change` is done and the group comes to rest. */
+  /** Measures the pauses from the start of `change` until the group is stable. */
   async pausesOf(count: number, change: () => Promise<void>): Promise<Pauses> {
     const before = [...this.holders];
     const fromMs = performance.now();

@@ -1,6 +1,6 @@
 /**
- * The suite `groups`: what transactions, idempotence and committed offsets cost, and how long readers wait when a member joins or leaves, beside
- * Kafka in the same run. Rounds take the systems in turn.
+ * The `groups` suite measures the cost of transactions, idempotence and offset commits, and how long consumers wait
+ * when a member joins or leaves. Each round measures FleetMQ and Kafka in turn.
  */
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -32,7 +32,7 @@ export const groupsSuite: PartSuite = {
   },
 };
 
-/** Of one system, a list for each column: a value for each round. */
+/** One system's results. `values` has a list per column, with one value per round. */
 interface Row {
   readonly title: string;
   readonly durability: string;
@@ -41,7 +41,7 @@ interface Row {
 
 type Measure = (system: GroupSystem, topic: string) => Promise<readonly number[]>;
 
-/** In turn, so that what drifts meets all alike. */
+/** Alternates between the systems, so that drift affects them equally. */
 async function inTurn({ folder, runs }: PartOptions, measure: Measure): Promise<readonly Row[]> {
   return await withSystems(folder, async (systems) => {
     const results = systems.map((): (readonly number[])[] => []);
@@ -62,7 +62,7 @@ async function inTurn({ folder, runs }: PartOptions, measure: Measure): Promise<
   });
 }
 
-/** A system that fails is left out, and the exit code is 1; the others are measured. */
+/** A system that fails is omitted and sets the exit code to 1. The others are still measured. */
 async function measureOrSay(
   { title }: GroupSystem,
   measure: () => Promise<readonly number[]>,

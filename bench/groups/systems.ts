@@ -1,4 +1,4 @@
-/** The systems of the suite, one node each, all up at the same time; what cannot be had here is left out, and said. */
+/** Starts the suite's systems together, with one node each. An unavailable system is reported and skipped. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { DriverSpec } from '../client/driver.ts';
@@ -10,7 +10,7 @@ import type { GroupClientSpec } from './client.ts';
 
 export interface GroupSystem {
   readonly title: string;
-  /** What an answer is worth: to a record, an offset, the end of a transaction. */
+  /** How durable an acknowledged record, offset commit or transaction is. */
   readonly durability: string;
   readonly spec: GroupClientSpec;
 }

@@ -1,4 +1,4 @@
-/** The client: a process of its own for each figure. It gets its job as a message and answers with the result, or an error. */
+/** The client, in a new process per figure. It receives its job as a message and returns a result or an error. */
 import { fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { unreachable } from '@fleetmq/shared';
@@ -30,7 +30,7 @@ const warmUpSeconds = 1;
 const transactionValueSize = 100;
 const warmUpRecords = 100_000;
 
-/** Throws what the client has thrown, or when it takes too long. */
+/** Rejects if the client throws or times out. */
 export async function runJob<Job extends GroupJob>(spec: GroupClientSpec, job: Job): Promise<Results[Job['what']]> {
   const child = fork(program, { execArgv: ['--disable-warning=ExperimentalWarning'] });
   const timer = setTimeout(() => child.kill('SIGKILL'), jobTimeoutMs);
@@ -75,7 +75,7 @@ async function perform(client: GroupClient, job: GroupJob): Promise<Results[Grou
   }
 }
 
-/** The first round tells how many records are to be written, and warms up. */
+/** The first round warms up and determines how many records the second one writes. */
 async function produceFor(
   client: GroupClient,
   { topic, mode, size, seconds }: Extract<GroupJob, { what: 'produce' }>,

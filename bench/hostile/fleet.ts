@@ -1,6 +1,6 @@
 /**
- * One broker and a gateway with a well-behaved caller on them, and a process of hostile callers. That process has the lowest
- * priority there is: on a machine of its own it would take no processor time from the servers.
+ * One broker and a gateway, with a well-behaved client and a process of abusive clients. That process has the lowest
+ * priority, because on a separate machine it would take no CPU time from the servers.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
@@ -18,20 +18,20 @@ import { cpuSeconds, forgetChild, forgetPeak, peakMb, rememberChild } from '../p
 
 const roles = ['broker', 'gateway'] as const;
 
-/** What one server took. */
+/** One server's resource usage. */
 export interface ServerFigures {
-  /** Processors. */
+  /** CPU usage in cores. */
   readonly cpu: number;
   readonly peakMb: number;
 }
 
-/** A span of time in which the good caller called. */
+/** One measurement interval of the well-behaved client. */
 export interface Span extends Latencies, Disturbance {
   readonly broker: ServerFigures;
   readonly gateway: ServerFigures;
-  /** Calls of the good caller that failed. */
+  /** The well-behaved client's failed calls. */
   readonly failures: readonly string[];
-  /** What the hostile callers did; undefined in quiet. */
+  /** What the abusive clients did, or undefined for a quiet interval. */
   readonly report: HostileReport | undefined;
 }
 
@@ -85,7 +85,7 @@ export class BesetFleet implements AsyncDisposable {
     return this.#span(() => sleep(seconds * 1000, undefined));
   }
 
-  /** One kind of hostile callers does its worst. */
+  /** Measures an interval during which one kind of abusive client runs. */
   beset(kind: string, seconds: number): Promise<Span> {
     return this.#span(() => this.#hostile.run({ kind, seconds, doors: this.#doors, topic: topics.hostile }));
   }

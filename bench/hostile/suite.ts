@@ -1,7 +1,7 @@
 /**
- * The suite `hostile`: what a well-behaved caller feels while others do their worst. Each round takes every kind of hostile callers
- * once, with a quiet span before it. A round before that is not counted: code that has never run and memory that was never
- * touched would be charged to whoever comes first. `--only` takes words of the kinds' names; the results of the others stay.
+ * The `hostile` suite measures how abusive clients affect a well-behaved one. Each round runs every kind of abusive
+ * client once, after a quiet interval. A warm-up round is discarded, because cold code and untouched memory would
+ * penalize the first kind. `--only` selects kinds by words in their names, and keeps the others' results.
  */
 import { join } from 'node:path';
 import { formatPart, loadReport, saveReport } from '../parts/report.ts';
@@ -11,7 +11,7 @@ import type { SuiteOptions } from '../suite.ts';
 import { BesetFleet } from './fleet.ts';
 import { besetTable, type KindSpans } from './table.ts';
 
-/** Shorter, and the hostile callers would not meet every limit. */
+/** In less time, the abusive clients would not reach every limit. */
 const hostileSeconds = 5;
 const quietSeconds = 2;
 

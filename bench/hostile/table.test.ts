@@ -18,7 +18,7 @@ function span(p99: number, rest: Partial<Span> = {}): Span {
   };
 }
 
-test('p99 of each kind is divided by that of all quiet spans; what went wrong is told', () => {
+test("each kind's p99 is divided by that of all quiet intervals, and failures are reported", () => {
   const report = { operations: 5, answers: {}, unexpected: ['broker: OK, not CORRUPT_BATCH'] };
   const { columns, rows } = besetTable([
     { kind: 'bombs', quiet: [span(4), span(5)], beset: [span(9), span(10, { others: 0.5 })] },

@@ -1,10 +1,10 @@
-/** The figures of the suite `hostile` as a table: a row for the quiet spans of all rounds, and one per kind. */
+/** Formats the `hostile` suite as a table, with one row for all quiet intervals and one per kind. */
 import { isDisturbed } from '../machine.ts';
 import { formatCount, formatNumber, formatSpread, type Table } from '../page.ts';
 import { median } from '../statistics.ts';
 import type { Span } from './fleet.ts';
 
-/** One span of each sort per round. */
+/** Each round adds one quiet interval and one under abuse. */
 export interface KindSpans {
   readonly kind: string;
   readonly quiet: Span[];

@@ -1,4 +1,6 @@
-/** Measures the gateway's memory with 1,000 Kafka connections, which first wait for records and then all read a backlog. */
+/**
+ * Measures the gateway's memory with 1,000 Kafka connections, which first wait for records and then all read a backlog.
+ */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { on, once } from 'node:events';

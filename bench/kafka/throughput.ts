@@ -1,4 +1,6 @@
-/** Runs Kafka's producer and consumer performance tools against FleetMQ and Kafka in turn, after a round that warms up. */
+/**
+ * Runs Kafka's producer and consumer performance tools against FleetMQ and Kafka in turn, after a round that warms up.
+ */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdirSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
- * The suite `load`: `fleetmq load` compared with `fleetmq produce` on the same file, and what a load costs the gateway in
- * memory and in stalls of its event loop. Cases alternate within each round, after a round that warms up.
+ * The suite `load`: `fleetmq load` compared with `fleetmq produce` on the same file, and what a load costs the gateway
+ * in memory and in stalls of its event loop. Cases alternate within each round, after a round that warms up.
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -1,6 +1,6 @@
 /**
- * Three brokers that hold all partitions and a spare one, and what is done to them while clients write: a follower loses its disk,
- * replicas move to the spare broker, all brokers are restarted.
+ * A cluster with three brokers that hold all partitions, and one spare. While clients write, it can wipe a follower's
+ * disk, reassign replicas to the spare, or restart all brokers.
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,10 +17,10 @@ const brokers = [1, 2, 3, 4];
 const stock = 'stock';
 const stockWorkload: Workload = { ...plainWorkload, size: 64 << 10, partitions: 12, replication: 3 };
 const loadPartitions = 6;
-/** Between two looks whether it is done. */
+/** The interval between checks for completion. */
 const pollMs = 100;
 
-/** What a broker sends to followers that are not in sync, in bytes per second. 0: no bound. */
+/** The rate at which a broker sends to out-of-sync followers, in bytes per second. 0 means no limit. */
 interface CatchUpLimit {
   bytesPerSecond: number;
 }
@@ -40,7 +40,7 @@ export class MovingFleet implements AsyncDisposable {
     this.driver = { kind: 'fleetmq', gateway: fleet.url, brokers: fleet.brokers, topicConfig: {} };
   }
 
-  /** With so many bytes in its topics, of which each holder has a replica. */
+  /** Starts the cluster and writes `stockBytes` to a topic that every holder replicates. */
   static async start(folder: string, stockBytes: number): Promise<MovingFleet> {
     const limit = { bytesPerSecond: 0 };
     await using stack = new AsyncDisposableStack();
@@ -74,7 +74,7 @@ export class MovingFleet implements AsyncDisposable {
     return this.#fleet.processes.dataFolder;
   }
 
-  /** An empty topic on the holders, whose replicas take part in all that is done; it is gone after `work`. */
+  /** Runs `work` with a new topic on the holders, and then deletes it. All operations include its replicas. */
   async withTopic<Result>(work: (topic: string) => Promise<Result>): Promise<Result> {
     const topic = `load-${++this.#loads}`;
     await this.#createTopic(topic, loadPartitions);
@@ -85,27 +85,27 @@ export class MovingFleet implements AsyncDisposable {
     return result;
   }
 
-  /** Restarts the brokers when that is not their bound already. */
+  /** Sets the catch-up limit, and restarts the brokers if it has changed. */
   async limitCatchUp(bytesPerSecond: number): Promise<void> {
     if (this.#limit.bytesPerSecond === bytesPerSecond) return;
     this.#limit.bytesPerSecond = bytesPerSecond;
     await this.restartBrokers();
   }
 
-  /** Stops a holder and takes all that it had. */
+  /** Stops a holder and deletes its data. */
   async emptyHolder(): Promise<void> {
     const id = this.#holders[0] as number;
     await this.#fleet.processes.kill('broker', id, 'SIGTERM');
     rmSync(join(this.dataFolder, `broker-${id}`), { recursive: true });
   }
 
-  /** Starts it again; resolves when all of its replicas are in sync. */
+  /** Restarts that holder, and resolves when all its replicas are in sync. */
   async refillHolder(): Promise<void> {
     await this.#fleet.processes.restart('broker', this.#holders[0] as number);
     await this.#healthy();
   }
 
-  /** Everything that one of the holders has goes to the spare broker, which takes its place. */
+  /** Reassigns all replicas of one holder to the spare broker, which replaces it. */
   async replaceHolder(bytesPerSecondMax: number): Promise<void> {
     const { admin } = this.#fleet.client;
     const [leaving, ...staying] = this.#holders;
@@ -128,7 +128,7 @@ export class MovingFleet implements AsyncDisposable {
     this.#holders = [...staying, arriving];
   }
 
-  /** One after the other, as docs/operating/upgrades.md has it. */
+  /** Performs a rolling restart, as docs/operating/upgrades.md describes. */
   async restartBrokers(): Promise<void> {
     for (const id of brokers) {
       await this.#fleet.processes.kill('broker', id, 'SIGTERM');
@@ -137,7 +137,7 @@ export class MovingFleet implements AsyncDisposable {
     }
   }
 
-  /** Leaders and followers are spread over the holders alike. */
+  /** Spreads leaders and followers evenly over the holders. */
   async #createTopic(topic: string, partitions: number): Promise<void> {
     const count = this.#holders.length;
     const assignments = Array.from({ length: partitions }, (_, partition) =>

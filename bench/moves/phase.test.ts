@@ -7,7 +7,7 @@ function run(phase: string, perSecond: number, p99: number, errors = 0): PhaseFi
   return { phase, steady: load, busy: load };
 }
 
-test('a phase is divided by the median of all quiet runs, and errors of both loads are told', () => {
+test('a phase is divided by the median of all quiet runs, and errors of both loads are reported', () => {
   const runs = [run(quiet, 900, 10), run('moves', 500, 40, 1), run(quiet, 1000, 20), run(quiet, 1100, 30)];
   const { columns, rows } = phaseTable('', runs, '');
   assert.deepEqual(rows, [

@@ -1,6 +1,6 @@
 /**
- * What clients see while something is done to the fleet. Each phase is taken under two loads, one after the other: records at a
- * fixed rate for their latency, and as many as so many callers get through for the throughput.
+ * Measures how an operation on the cluster affects clients. Each phase runs twice: under a fixed-rate load for latency,
+ * and under a closed loop for throughput.
  */
 import type { LoadFigures, LoadJob } from '../client/load.ts';
 import { ClientProcess } from '../client-process.ts';
@@ -13,9 +13,9 @@ import type { MovingFleet } from './fleet.ts';
 
 export interface Phase {
   readonly name: string;
-  /** Before the client begins. */
+  /** Runs before the client starts. */
   readonly prepare?: () => Promise<void>;
-  /** The phase lasts as long as this. */
+  /** The phase ends when this resolves. */
   readonly act: () => Promise<void>;
 }
 
@@ -53,7 +53,7 @@ async function underLoad(fleet: MovingFleet, phase: Phase, loop: LoadJob['loop']
   });
 }
 
-/** A row per phase; ratios are those to the quiet state. */
+/** Builds one row per phase, with ratios to the quiet phase. */
 export function phaseTable(title: string, runs: readonly PhaseFigures[], note: string): Table {
   const rows = [...new Set(runs.map(({ phase }) => phase))].map((name) => {
     const own = runs.filter(({ phase }) => phase === name);

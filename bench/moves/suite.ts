@@ -1,6 +1,6 @@
 /**
- * The suite `moves`: what clients feel of a follower that catches up, of replicas that move, of a rolling restart. Each part has a
- * fleet of its own and its own quiet state, before and after, so that parts can be measured at different times.
+ * The `moves` suite measures how follower catch-up, reassignments and a rolling restart affect clients. Each part has
+ * its own cluster, with quiet phases before and after, so that parts can be measured at different times.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PartOptions } from '../parts/part.ts';
@@ -11,7 +11,7 @@ import { type Phase, type PhaseFigures, phaseTable, quiet, runPhase } from './ph
 
 const mebibyte = 1 << 20;
 const stockBytes = 96 * mebibyte;
-/** Of replicas that move: so that the time counts in which they are copied, more than that in which they are made. */
+/** Reassignments use more data, so that copying the replicas takes longer than creating them. */
 const movedBytes = 384 * mebibyte;
 const throttle = 16 * mebibyte;
 const throttled = `Throttled: ${throttle / mebibyte} MiB/s from each broker.`;
@@ -47,7 +47,7 @@ export const movesSuite: PartSuite = {
 
 interface Move {
   readonly title: string;
-  /** That each holder has. Default `stockBytes`. */
+  /** The data on each holder. Default `stockBytes`. */
   readonly bytes?: number;
   readonly note: string;
   readonly phasesOf: (fleet: MovingFleet) => readonly Phase[];

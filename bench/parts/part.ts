@@ -1,6 +1,6 @@
-/** What every part of a suite is told. */
+/** The options that each part of a suite receives. */
 export interface PartOptions {
-  /** Of its own, on a disk. */
+  /** The part's own directory, on a real disk. */
   readonly folder: string;
   readonly runs: number;
   readonly scale: number;

@@ -1,10 +1,10 @@
-/** Results of a suite of parts: what each part gives back, and how it is saved and printed. */
+/** Defines, saves and prints the results of a suite's parts. */
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { formatTable, type Table } from '../page.ts';
 
 export interface PartResult {
-  /** Raw figures, for whoever compares. */
+  /** Raw figures for later comparisons. */
   readonly figures: unknown;
   readonly tables: readonly Table[];
 }
@@ -15,13 +15,13 @@ export interface PartReport extends PartResult {
   readonly node: string;
   readonly runs: number;
   readonly scale: number;
-  /** Load of the machine before the part and after it. */
+  /** The load average before and after the part. */
   readonly load: readonly [number, number];
 }
 
 export type SuiteReport = Readonly<Record<string, PartReport>>;
 
-/** What is there from earlier runs: a run of some parts leaves the others as they are. */
+/** Loads earlier results, so that running only some parts preserves the others. */
 export async function loadReport(folder: string, suite: string): Promise<SuiteReport> {
   try {
     return JSON.parse(await readFile(join(folder, `${suite}.json`), 'utf8')) as SuiteReport;

@@ -1,4 +1,4 @@
-/** Runs a suite of parts in their order. Results are saved after each of them; a run of some parts leaves the others as they are. */
+/** Runs a suite's parts in order, saving the results after each. Parts that do not run keep their earlier results. */
 import { join } from 'node:path';
 import { describeMachine, loadNow } from '../machine.ts';
 import { say } from '../say.ts';
@@ -26,7 +26,7 @@ export async function runParts(suite: PartSuite, { folder, runs, scale, out, onl
   }
 }
 
-/** What was measured, with what it was measured on. */
+/** Runs the measurement and adds a description of the machine to its result. */
 export async function reportOn(
   size: Pick<PartReport, 'runs' | 'scale'>,
   measure: () => Promise<PartResult>,

@@ -1,6 +1,7 @@
 /**
- * Kafka in KRaft mode: each node is broker and controller, with the heap and collector of its own start script. Entrances:
- * `default` (it flushes when the kernel does) and `fsync` (flush.messages=1 on the topic: its claim is then that of FleetMQ).
+ * Kafka in KRaft mode. Each node is both broker and controller, with the heap and GC settings of Kafka's start script.
+ * The `default` endpoint leaves flushing to the kernel. The `fsync` endpoint sets flush.messages=1 on the topic, which
+ * matches FleetMQ's durability.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -25,7 +26,7 @@ const logFlags = ['-Dorg.apache.logging.log4j.level=INFO', '-Djava.awt.headless=
 export interface KafkaOptions {
   /** More lines of server.properties. */
   readonly settings?: readonly string[];
-  /** Default: all that can be had; another one has to be built first. */
+  /** By default, all available clients are used, including one that has to be compiled first. */
   readonly onlyPlatformatic?: boolean;
 }
 
@@ -77,7 +78,7 @@ export async function startKafka(
   };
 }
 
-/** One of the two will do. */
+/** Falls back to @platformatic/kafka alone if the Confluent client is unavailable. */
 async function clientsOf(
   onlyPlatformatic: boolean,
 ): Promise<{ kind: 'platformatic-kafka' | 'confluent-kafka'; modules: string }[]> {
@@ -132,7 +133,7 @@ function settingsOf({ id, folder, port, controllerPort }: Node, nodes: readonly 
     `transaction.state.log.min.isr=${Math.min(2, copies)}`,
     'transaction.state.log.num.partitions=1',
     'auto.create.topics.enable=false',
-    // A consumer alone in its group need not wait for others; deleted topics go at once.
+    // A group's only consumer need not wait for others, and deleted topics should be removed promptly.
     'group.initial.rebalance.delay.ms=0',
     'log.segment.delete.delay.ms=100',
   ];

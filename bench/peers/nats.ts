@@ -1,4 +1,4 @@
-/** NATS JetStream: one server, streams in files. */
+/** NATS JetStream on one server, with file-backed streams. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts, Server } from '../targets/server-process.ts';

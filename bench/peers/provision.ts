@@ -1,8 +1,8 @@
 /**
- * What the peers need, got on first use: servers as Debian packages where there is apt-get and the right to use it, a newer
- * nats-server as a Go module where there is Go, Kafka's jars from Maven Central where there is a JDK, clients from npm by lock
- * file. What is not a Debian package goes to a cache folder outside the repository; nothing of it is a dependency of the product
- * or of this workspace. What cannot be had here is NotAvailable with the reason, and its peer is skipped.
+ * Installs the peers on first use: servers from Debian packages (needs apt-get and root), a newer nats-server from its
+ * Go module (needs Go), Kafka's jars from Maven Central (needs a JDK), and clients from npm lock files. Everything but
+ * the Debian packages goes to a cache directory outside the repository, and none of it is a dependency of the product
+ * or this workspace. If an installation is not possible, NotAvailable gives the reason and the peer is skipped.
  */
 import { copyFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { basename, delimiter, dirname, join } from 'node:path';
@@ -16,7 +16,7 @@ const minutes = 60_000;
 
 const natsVersion = '2.15.3';
 
-/** What the program prints, on either stream; NotAvailable when there is no such program, or it fails. */
+/** Returns the program's stdout and stderr. Throws NotAvailable if it is missing or fails. */
 export async function ask(program: string, parameters: readonly string[], options: RunOptions = {}): Promise<string> {
   const { stdout, stderr, failure } = await tryRun(program, parameters, { timeoutMs: minutes, ...options });
   if (failure === undefined) return `${stdout}${stderr}`;
@@ -24,7 +24,7 @@ export async function ask(program: string, parameters: readonly string[], option
   throw new NotAvailable(cause === undefined ? failure : `${failure}: ${cause.slice(0, 200)}`);
 }
 
-/** A folder with the node_modules of `bench/peers/NAME`; native parts are built for this Node. */
+/** Returns a directory with the node_modules of `bench/peers/NAME`, with native addons built for this Node. */
 export function npmModules(name: 'clients' | 'confluent'): Promise<string> {
   const own = join(here, name);
   const install = async (folder: string): Promise<void> => {
@@ -51,13 +51,13 @@ function dependenciesOf(folder: string): Readonly<Record<string, string>> {
   return manifest.dependencies;
 }
 
-/** librdkafka is built for this Node, and against what the system has rather than against downloads. */
+/** Builds librdkafka for this Node, against system libraries instead of downloaded ones. */
 async function buildSettings(): Promise<Readonly<Record<string, string>>> {
   const PATH = `${dirname(process.execPath)}${delimiter}${process.env['PATH'] ?? ''}`;
   return { PATH, CKJS_LINKING: 'dynamic', npm_config_nodedir: await nodeHeaders() };
 }
 
-/** A folder with include/node of this very Node: its own, or that of the npm package which holds the same build. */
+/** Returns a directory with this Node's include/node, from its installation or the npm package of the same build. */
 async function nodeHeaders(): Promise<string> {
   const installed = join(dirname(process.execPath), '..');
   if (existsSync(join(installed, 'include', 'node', 'node_version.h'))) return installed;
@@ -76,8 +76,8 @@ export function aboutRedis(): Promise<string> {
 }
 
 /**
- * A nats-server and what its `--version` prints: built from the Go module, since Debian's is years older and cannot take atomic
- * batches, which would make it look slower than it is; or else whichever is installed, or Debian's.
+ * Returns a nats-server and its `--version` output. It is built from the Go module, because Debian's is years older and
+ * lacks atomic batches, which would understate NATS's speed. The fallback is the installed server, or Debian's.
  */
 export async function natsServer(): Promise<{ program: string; about: string }> {
   const folder = join(cache, `nats-${natsVersion}`);
@@ -93,7 +93,7 @@ export async function natsServer(): Promise<{ program: string; about: string }> 
   return { program, about: await ask(program, ['--version']) };
 }
 
-/** Asks a server for its version; the Debian package of its name is installed when it is missing. */
+/** Returns a server's version output, installing the Debian package of the same name if necessary. */
 async function askOrInstall(server: 'redis-server' | 'nats-server'): Promise<string> {
   try {
     return await ask(server, ['--version']);
@@ -105,7 +105,7 @@ async function askOrInstall(server: 'redis-server' | 'nats-server'): Promise<str
   return await ask(server, ['--version']);
 }
 
-/** Nobody wants the package's own service: the bench starts servers of its own. */
+/** Installs a package without starting its service, because the benchmark starts its own servers. */
 async function install(name: string, why: string): Promise<void> {
   const environment = { DEBIAN_FRONTEND: 'noninteractive', RUNLEVEL: '1' };
   try {
@@ -116,7 +116,7 @@ async function install(name: string, why: string): Promise<void> {
   }
 }
 
-/** Folder of Kafka's jars, of the version that pom.xml names. */
+/** Returns the directory of Kafka's jars, for the version in pom.xml. */
 export async function kafkaJars(): Promise<string> {
   const java = await ask('java', ['-version']);
   const javaVersion = Number(/version "(\d+)/.exec(java)?.[1] ?? 0);

@@ -17,7 +17,7 @@ export function redisWith(appendfsync: keyof typeof durabilities): StartTarget {
     const persistence = ['--appendonly', 'yes', '--appendfsync', appendfsync, '--save', ''];
     const server = await Server.start({
       program: 'redis-server',
-      // Files grow until the end: no rewrite falls into anybody's run.
+      // Disable AOF rewrites, so that none disturbs a run.
       parameters: ['--bind', '127.0.0.1', '--port', String(port), ...persistence, '--auto-aof-rewrite-percentage', '0'],
       cwd: folder,
       logFile: join(folder, 'redis.log'),

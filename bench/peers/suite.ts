@@ -1,6 +1,7 @@
 /**
- * The `peers` suite gives Kafka, NATS and Redis the same uncompressed loads as FleetMQ, on the same disk and in the same rounds.
- * Each system writes and reads with the fastest of its Node clients, both with and without a sync before each acknowledgment.
+ * The `peers` suite gives Kafka, NATS and Redis the same uncompressed loads as FleetMQ, on the same disk and in the
+ * same rounds. Each system writes and reads with the fastest of its Node clients, both with and without a sync before
+ * each acknowledgment.
  */
 import type { BenchCase } from '../bench-case.ts';
 import type { CaseSuite } from '../case-suite.ts';

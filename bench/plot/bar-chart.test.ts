@@ -20,13 +20,13 @@ function row(label: string, left: number, right: number): BarChart['groups'][num
   return { label, tone: 'other', bars };
 }
 
-/** Left end and length of each bar, in order. */
+/** The x position and length of each bar, in order. */
 function barsOf(svg: string): [number, number][] {
   const found = svg.matchAll(/<rect class="other" x="([\d.]+)" y="[\d.]+" width="([\d.]+)"/g);
   return [...found].map(([, x, width]) => [Number(x), Number(width)]);
 }
 
-test('each column has a scale of its own, of all groups: the longest bar fills it, half as much is half as long', () => {
+test('each column has its own linear scale across all groups, which its longest bar fills', () => {
   const [most, mostRight, half, halfRight] = barsOf(drawBarChart(chart, '')).map(([, width]) => width);
   assert.ok(most !== undefined && half !== undefined);
   assert.equal(most, mostRight);
@@ -34,7 +34,7 @@ test('each column has a scale of its own, of all groups: the longest bar fills i
   assert.equal(half, halfRight);
 });
 
-test('bars of a column begin at one line, nothing is a sliver that can be seen, and what is absent has no bar', () => {
+test("a column's bars are left-aligned, zero is a visible sliver, and a missing value has no bar", () => {
   const bars = barsOf(drawBarChart(chart, ''));
   assert.equal(bars.length, 6);
   assert.equal(new Set(bars.map(([x]) => x)).size, 2);
@@ -44,13 +44,13 @@ test('bars of a column begin at one line, nothing is a sliver that can be seen, 
   );
 });
 
-test('the longest bar leaves room for its text, within the picture', () => {
+test('the longest bar leaves room for its label inside the chart', () => {
   const svg = drawBarChart(chart, '');
   const width = Number(/<svg [^>]*width="(\d+)"/.exec(svg)?.[1]);
   for (const [x, length] of barsOf(svg)) assert.ok(x + length + 100 <= width);
 });
 
-test('what XML would take for markup is escaped', () => {
+test('XML special characters are escaped', () => {
   const svg = drawBarChart(chart, 'x < y');
   assert.match(svg, /A &lt; B &amp; C/);
   assert.match(svg, /x &lt; y/);

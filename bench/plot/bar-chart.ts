@@ -1,6 +1,6 @@
 /**
- * Horizontal bars as SVG, written by hand: rows in groups, one or more columns of bars, each with a scale of its own and its
- * values as text. Readable on light and dark pages: the picture brings its background and asks which one is preferred.
+ * Draws horizontal bar charts as SVG, without a library. Rows are grouped, and each column has its own scale and value
+ * labels. A chart has its own background and follows `prefers-color-scheme`, so it suits light and dark pages.
  */
 export interface BarChart {
   readonly title: string;
@@ -21,7 +21,7 @@ export interface BarGroup {
 
 export interface BarRow {
   readonly label: string;
-  /** `ours` stands out, `ceiling` stands back. */
+  /** `ours` is highlighted, and `ceiling` is subdued. */
   readonly tone: 'ours' | 'other' | 'ceiling';
   /** One per column; undefined leaves it empty. */
   readonly bars: readonly (Bar | undefined)[];
@@ -29,7 +29,7 @@ export interface BarRow {
 
 export interface Bar {
   readonly value: number;
-  /** What is written beside it. */
+  /** The label next to the bar. */
   readonly text: string;
 }
 
@@ -65,7 +65,7 @@ const style = `
     .ceiling { fill: #b8893a; }
   }`;
 
-/** `footer`: where the figures come from. */
+/** `footer` names the source of the figures. */
 export function drawBarChart({ title, subtitle, columns, groups }: BarChart, footer: string): string {
   const columnWidth = (width - 2 * margin - labelWidth - (columns.length - 1) * columnGap) / columns.length;
   const barWidth = columnWidth - textWidth;

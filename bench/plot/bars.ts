@@ -1,4 +1,4 @@
-/** Figures of cases as bars. */
+/** Converts the figures of cases to bars. */
 import type { PhaseName } from '../bench-case.ts';
 import { formatCount, formatNumber } from '../page.ts';
 import { median } from '../statistics.ts';

@@ -1,4 +1,6 @@
-/** The pictures of the suite `data`: throughput by size, replication and way in; latency by rate and replication. */
+/**
+ * The charts of the `data` suite: throughput by size, replication and endpoint, and latency by rate and replication.
+ */
 import type { CaseSummary } from '../summary.ts';
 import type { BarChart, BarGroup, BarRow } from './bar-chart.ts';
 import { latencyColumns, rowOf, throughputColumns } from './bars.ts';

@@ -20,7 +20,9 @@ export class QueryFleet implements AsyncDisposable {
     this.#fleet = fleet;
   }
 
-  /** `topics` gives the number of records by topic name. They bypass the gateway, so that its memory shows only queries. */
+  /**
+   * `topics` gives the number of records by topic name. They bypass the gateway, so that its memory shows only queries.
+   */
   static async start(dataFolder: string, topics: Readonly<Record<string, number>>): Promise<QueryFleet> {
     const fleet = await startTestFleet({ controllers: 1, brokers: 1, dataFolder, onStarted: rememberChild });
     await using direct = await connect({ brokers: fleet.brokers });

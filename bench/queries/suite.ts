@@ -1,7 +1,7 @@
 /**
- * The suite `queries`: how fast a gateway scans compared with a consumer, whether the newest records of a large topic come back
- * as fast as those of a small one, and whether the gateway's memory grows with the size of a scan. Cases alternate within each
- * round, after a round that warms up, and every result is checked.
+ * The suite `queries`: how fast a gateway scans compared with a consumer, whether the newest records of a large topic
+ * come back as fast as those of a small one, and whether the gateway's memory grows with the size of a scan. Cases
+ * alternate within each round, after a round that warms up, and every result is checked.
  */
 import assert from 'node:assert/strict';
 import { type Client, codec, connect } from '@fleetmq/client/node';

@@ -38,7 +38,7 @@ const leadInSeconds = 0.25;
 
 let topicCount = 0;
 
-/** Warms up each client of the entrance, and returns the function that measures the fastest. */
+/** Warms up each client of the endpoint, and returns the function that measures the fastest. */
 export async function prepareKeyed(context: AppContext<Target>, load: KeyedLoad): Promise<MeasureKeyed> {
   const { topics: length = 1, partitions = 1, replication = 1, callers, clients = 1, warmUpSeconds = 1 } = load;
   const workload = { ...appWorkload, partitions, replication };

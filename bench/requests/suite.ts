@@ -1,4 +1,7 @@
-/** The `requests` suite measures callers that await each record or commit. They connect by URL, to `fleetmq server` if it is one node. */
+/**
+ * The `requests` suite measures callers that await each record or commit. They connect by URL, to `fleetmq server` if
+ * it is one node.
+ */
 import type { AppSuite } from '../apps/run-cases.ts';
 import { fleetOf } from '../targets/fleet.ts';
 import { startSingleNode } from '../targets/single-node.ts';

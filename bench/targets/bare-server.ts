@@ -1,9 +1,11 @@
 /**
- * The ceiling: what node:http2 and one file can do with nothing in between. No broker, no contract, no metadata. Groups of
- * records arrive as length-prefixed messages on one stream and are answered after fdatasync; reads stream the file back, tails
- * get each group when it is durable. Paths: /produce/TOPIC, /consume/TOPIC, /tail/TOPIC, /delete/TOPIC.
- * Started as a process of its own, as brokers are: `bare-server.ts FOLDER [CERT KEY] [--follower=PORT]...`. Prints its port.
- * With followers, it forwards each group to them while it writes it, and responds once they have responded too.
+ * The baseline: the best that node:http2 and one file can do, without a broker, contract or metadata. Groups of records
+ * arrive as length-prefixed messages on one stream, and are acknowledged after fdatasync. Reads stream the file back,
+ * and tails receive each group once it is durable. The paths are /produce/TOPIC, /consume/TOPIC, /tail/TOPIC and
+ * /delete/TOPIC.
+ *
+ * Like a broker, it runs in its own process: `bare-server.ts FOLDER [CERT KEY] [--follower=PORT]...`. It prints its
+ * port. With followers, it forwards each group while writing it, and responds once they have responded too.
  */
 import fs from 'node:fs';
 import http2 from 'node:http2';
@@ -68,7 +70,7 @@ class Replica {
   }
 }
 
-/** One file, and what waits for it. */
+/** One file, with its pending writes and tailing readers. */
 class Topic {
   readonly #path: string;
   readonly #file: number;
@@ -90,7 +92,7 @@ class Topic {
     for (const replica of this.#replicas) replica.send(group);
   }
 
-  /** One vectored write and one fdatasync for all that has arrived meanwhile. */
+  /** Issues one vectored write and one fdatasync for all queued groups. */
   #drain(): void {
     if (this.#isWriting || this.#queue.length === 0) return;
     this.#isWriting = true;
@@ -110,7 +112,7 @@ class Topic {
     });
   }
 
-  /** The whole file, one read ahead of the socket's flow control at a time. */
+  /** Streams the whole file, staying one read ahead of the socket's flow control. */
   send(stream: http2.ServerHttp2Stream): void {
     const size = this.#position;
     let at = 0;
@@ -145,7 +147,7 @@ function topicOf(name: string): Topic {
   return topic;
 }
 
-/** Cuts the stream into groups: one byte of flags, four of length, the records. */
+/** Splits the stream into groups, each with one flag byte, four length bytes and the records. */
 function receive(stream: http2.ServerHttp2Stream, topic: Topic): void {
   let head: Buffer = Buffer.alloc(0);
   let missing = -1;

@@ -1,4 +1,4 @@
-/** The ceiling as a target: see bare-server.ts. */
+/** The baseline as a target. See bare-server.ts. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir } from 'node:fs/promises';

@@ -7,7 +7,9 @@ export type SecurityLevel = 'open' | 'tls' | 'secured';
 
 const aclCount = 1_000;
 
-/** In secured mode, creates an ordinary user. All the ACLs are that user's, so that none can be skipped by principal. */
+/**
+ * In secured mode, creates an ordinary user. All the ACLs are that user's, so that none can be skipped by principal.
+ */
 export async function credentialsFor({ client, security }: TestFleet, level: SecurityLevel): Promise<Credentials> {
   if (security === undefined) return {};
   const tls = { ca: security.ca };

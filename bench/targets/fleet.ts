@@ -1,4 +1,8 @@
-/** FleetMQ as a target: a controller, brokers, a gateway, as processes; straight to the leaders, through the gateway, call by call. */
+/**
+ * FleetMQ as a target, with a controller, brokers and a gateway in separate processes. Its endpoints are `direct`,
+ * `gateway`, `os-cache` (direct, without fdatasync), and the unary clients `grpc-js`, `lane` and `grpc-go`, each of
+ * which also has a `-gateway` variant.
+ */
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
@@ -11,7 +15,7 @@ const { version } = JSON.parse(readFileSync(new URL('../../package.json', import
   version: string;
 };
 
-/** Entrances: `direct`, `gateway`, `os-cache` (direct, without fdatasync), `grpc-js`, `lane`, `grpc-go` where Go is there, and these three with `-gateway`. */
+/** The `grpc-go` endpoints exist only if Go is installed. */
 function hasGo(): boolean {
   return spawnSync('go', ['version'], { stdio: 'ignore' }).status === 0;
 }

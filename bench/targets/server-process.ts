@@ -1,4 +1,4 @@
-/** A server that is not of this workspace, as a child process: started, waited for, stopped, never left behind. */
+/** Starts a server as a child process, waits until it is ready, and ensures that it is stopped. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
@@ -16,15 +16,15 @@ export interface ServerOptions {
   readonly cwd: string;
   readonly logFile: string;
   readonly environment?: Readonly<Record<string, string>>;
-  /** It is there when this is listened on. */
+  /** The server is ready once it listens on this port. */
   readonly port: number;
-  /** And when its log says this. */
+  /** If given, its log must also contain this text. */
   readonly readyText?: string;
   /** Default: SIGTERM. */
   readonly stopSignal?: NodeJS.Signals;
 }
 
-/** A JVM on a busy machine takes its time. */
+/** A JVM starts slowly on a busy machine. */
 const startTimeoutMs = 180_000;
 const stopTimeoutMs = 15_000;
 const logTailCharacters = 2_000;
@@ -85,7 +85,7 @@ async function isListening(port: number): Promise<boolean> {
   return isOpen;
 }
 
-/** Free at the moment; all of them are asked for before the first is given back. */
+/** Returns ports that are currently free. All are bound before any is released, so they are distinct. */
 export async function freePorts(count: number): Promise<number[]> {
   const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
   await Promise.all(servers.map((server) => server.listening || once(server, 'listening')));

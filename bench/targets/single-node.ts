@@ -7,7 +7,7 @@ import type { Target } from './target.ts';
 
 const bin = fileURLToPath(new URL('../../apps/cli/bin/fleetmq.mjs', import.meta.url));
 
-/** Its one entrance is `gateway`. */
+/** Its only endpoint is `gateway`. */
 export async function startSingleNode(
   folder: string,
   flags: readonly string[] = [],

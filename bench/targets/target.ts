@@ -1,30 +1,30 @@
-/** The server half of what is measured: processes of its own, a folder on the disk, and the ways in. */
+/** The server side of a measurement: its processes, data directory and endpoints. */
 import type { DriverSpec } from '../client/driver.ts';
 
 export interface ServerProcess {
   readonly name: string;
   readonly pid: number;
-  /** It holds records: its memory is reported. */
+  /** Whether the process stores records, in which case its memory is reported. */
   readonly isBroker: boolean;
 }
 
 export interface Entrance {
-  /** What an acknowledgment that comes out here is worth. */
+  /** How durable a write is when this endpoint acknowledges it. */
   readonly durability: string;
-  /** Clients that can come in here; the fastest one counts. */
+  /** The clients that can use this endpoint. The fastest one is reported. */
   readonly drivers: readonly DriverSpec[];
 }
 
 export interface Target extends AsyncDisposable {
   readonly version: string;
   readonly processes: readonly ServerProcess[];
-  /** Where the records lie. */
+  /** The directory in which the records are stored. */
   readonly dataFolder: string;
   readonly entrances: Readonly<Record<string, Entrance>>;
 }
 
-/** Starts with a folder that is there and empty. NotAvailable when this machine does not have what it needs. */
+/** Starts a target in an existing, empty directory. Throws NotAvailable if the machine lacks a prerequisite. */
 export type StartTarget = (folder: string) => Promise<Target>;
 
-/** A target is skipped, with the reason, and everything else is measured. */
+/** Skips a target for the given reason. The other targets are still measured. */
 export class NotAvailable extends Error {}
