@@ -17,7 +17,7 @@ const isAlive = (pid: number): boolean => {
   }
 };
 
-test('when dev is killed, its services stop in order', { timeout: 60_000 }, async () => {
+test('when dev is killed, its services shut down gracefully', { timeout: 60_000 }, async () => {
   const pids = [ready.gateway, ...ready.brokers, ...ready.controllers].map(({ pid }) => pid);
   dev.kill('SIGKILL');
   await once(dev, 'exit');

@@ -29,7 +29,7 @@ test('the ready line names every process, and the cluster agrees', async () => {
   assert.deepEqual(brokers, cluster.brokers);
 });
 
-test('controllers: status, health, and what cannot be done with one', async () => {
+test('controllers: status, health, and the operations that a single controller refuses', async () => {
   const [only] = JSON.parse(await succeed(['controller', 'status', '-o', 'json']));
   assert.deepEqual([only.controllerId, only.leader, only.voter], [1, true, true]);
   assert.match(await succeed(['controller', 'status']), /CONTROLLER +ROLE +STATE.*\n +1 +leader +active/);
@@ -105,7 +105,7 @@ test('a controller is added, leads, and is removed again', async () => {
   }
 });
 
-test('a broker that has stopped for good is removed, once it holds nothing', { timeout: 120_000 }, async () => {
+test('a permanently stopped broker is removed once it holds no replicas', { timeout: 120_000 }, async () => {
   const entry = fileURLToPath(new URL('../../../services/broker/src/main.ts', import.meta.url));
   const flags = ['--node.id=3', `--data.folder=${path.join(folder, 'leaver')}`, '--security.mode=open'];
   const ports = ['--listen.client.port=0', '--listen.internal.port=0', '--listen.ops.port=0', '--log.level=error'];
@@ -147,7 +147,7 @@ test('a broker that has stopped for good is removed, once it holds nothing', { t
   }
 });
 
-test('replicas move, brokers are drained, features have levels', async () => {
+test('replicas are reassigned, brokers are drained, and feature levels are listed', async () => {
   await succeed(['topic', 'create', 'moving', '-p', '2', '-r', '1']);
   await succeed(['produce', 'moving'], 'one\ntwo\nthree\n');
   const replicasOf = async (): Promise<number[][]> =>
@@ -205,7 +205,7 @@ test('replicas move, brokers are drained, features have levels', async () => {
   await succeed(['topic', 'delete', 'moving', '--yes']);
 });
 
-test('partitions are handed over to a broker, and back to their preferred leaders', async () => {
+test('partition leadership is transferred to a broker, and back to the preferred leaders', async () => {
   await succeed(['topic', 'create', 'led', '-p', '2', '-r', '2']);
   const partitions = async (): Promise<{ partition: number; leaderId: number; replicas: number[] }[]> =>
     JSON.parse(await succeed(['topic', 'describe', 'led', '-o', 'json'])).topic.partitions;
@@ -301,7 +301,7 @@ test('records are deleted in all partitions or in none', async () => {
   assert.deepEqual(JSON.parse(await succeed(['topic', 'delete', 'uneven', '--yes', '-o', 'json'])), deleted);
 });
 
-test('a second fleet on the same data ends with the reason', async () => {
+test('a second cluster on the same data directory exits with the reason', async () => {
   const { code, err } = await execute(['dev', '--controllers', '1', '--brokers', '2', '--data', folder, '--port', '0']);
   assert.notEqual(code, 0);
   // All start together: whoever notices first is named.

@@ -21,7 +21,7 @@ function setOf(partitions: readonly TopicPartitionName[]): PartitionSet {
   return new Map(partitions.map((each) => [formatTopicPartition(each.topic, each.partition), each]));
 }
 
-test('every partition that somebody subscribes to gets one member, which does', () => {
+test('every subscribed partition is assigned to exactly one of its subscribers', () => {
   fc.assert(
     fc.property(assignor, subscribers, partitionCounts, (how, members, counts) => {
       const targets = assignPartitions(how, members, counts);
@@ -40,7 +40,7 @@ test('every partition that somebody subscribes to gets one member, which does', 
   );
 });
 
-test('uniform: no move would make it more even, and what is even stays as it is', () => {
+test('uniform: no move would improve the balance, and a balanced assignment is unchanged', () => {
   fc.assert(
     fc.property(subscribers, partitionCounts, (members, counts) => {
       const targets = assignPartitions('uniform', members, counts);
@@ -61,7 +61,7 @@ test('uniform: no move would make it more even, and what is even stays as it is'
   );
 });
 
-test('uniform: a member that comes to others with the same topics takes its share from them, and nothing else moves', () => {
+test('uniform: a new member with the same subscription takes its share from the others, and nothing else moves', () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 8 }), partitionCounts, (count, counts) => {
       const topics = [...counts.keys()];
@@ -80,7 +80,7 @@ test('uniform: a member that comes to others with the same topics takes its shar
   );
 });
 
-test('uniform: members read in their own rack, where the leaders are spread alike', () => {
+test('uniform: members read from their own rack if the leaders are distributed like the members', () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 4 }), fc.integer({ min: 1, max: 5 }), (perRack, share) => {
       const counts = new Map([['t', racks.length * perRack * share]]);
@@ -92,7 +92,7 @@ test('uniform: members read in their own rack, where the leaders are spread alik
   );
 });
 
-test('uniform: what moves to a member that comes is led in its rack', () => {
+test('uniform: the partitions that move to a new member have their leaders in its rack', () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 9 }), (share) => {
       const counts = new Map([['t', racks.length * share]]);

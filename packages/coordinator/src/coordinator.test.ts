@@ -249,7 +249,7 @@ class History {
 }
 
 describe('groups, in any history', () => {
-  test('have one owner per partition, a log that makes the same state, and come to rest', () => {
+  test('have one owner per partition, replay to the same state, and converge', () => {
     fc.assert(
       fc.property(fc.array(step, { minLength: 1, maxLength: 60, size: 'max' }), (steps) => {
         const history = new History();
@@ -286,7 +286,7 @@ const request = {
   rebalanceTimeoutMs: 0,
 };
 
-test('ids and names over their length are refused: stored, they could never be read again', () => {
+test('IDs and names over the length limit are refused, because they could not be read back once stored', () => {
   const held = new ReplayingCoordinator();
   held.topics.set('a', { topicId: 'a', partitionCount: 1 });
   for (const name of ['groupId', 'memberId', 'instanceId', 'clientId', 'rackId'] as const) {
@@ -298,7 +298,7 @@ test('ids and names over their length are refused: stored, they could never be r
   }
 });
 
-test('who names no time to give up a partition has no more than the longest either', () => {
+test('the default rebalance timeout is also capped at the maximum', () => {
   const held = new ReplayingCoordinator({ rebalanceTimeoutMaxMs: 10_000 });
   held.carryOut(held.live.join(request, held.moment));
   assert.equal(held.live.groups.get(groupId)?.members.get('m')?.rebalanceTimeoutMs, 10_000);

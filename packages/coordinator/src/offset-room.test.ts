@@ -9,7 +9,7 @@ type Transaction = CommitRequest['transaction'];
 const plain = { topic: 't', topicId: '', leaderEpoch: 0 };
 const kept = { ...plain, partition: 0, offset: 0, memberEpoch: 0, committedAtMs: 0 };
 
-test('offsets have a bound of memory: what is new or grows is refused above it, and everybody else goes on', () => {
+test('above the offset memory limit, new or larger entries are refused, and other commits continue', () => {
   const short = memoryOf({ ...kept, metadata: '' });
   const long = memoryOf({ ...kept, metadata: 'x'.repeat(4_000) });
   const held = new ReplayingCoordinator({ offsetBytesMax: long + 2 * short });

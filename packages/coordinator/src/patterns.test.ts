@@ -4,7 +4,7 @@ import { TopicPatterns } from './patterns.ts';
 
 const names = ['audit', 'orders', 'orders-eu', 'orders-us'];
 
-test('what matches follows the names, whole names alone, and stays the same array as long as nothing changes', () => {
+test('a pattern matches whole names, tracks the topic list, and returns the same array while its matches are unchanged', () => {
   const patterns = new TopicPatterns();
   const found = patterns.matching('orders(-.*)?', names);
   assert.deepEqual(found, ['orders', 'orders-eu', 'orders-us']);
@@ -14,7 +14,7 @@ test('what matches follows the names, whole names alone, and stays the same arra
   assert.deepEqual(patterns.matching('(?i)AUDIT', names), ['audit']);
 });
 
-describe('what is refused', () => {
+describe('refused patterns', () => {
   const hostile = ['(', '(?=a)b', '(a)\\1', 'a{1000}', '((a{30}){30}){30}', '('.repeat(240), 'a'.repeat(250)];
   for (const pattern of hostile) {
     test(pattern.slice(0, 30), () => {
@@ -26,7 +26,7 @@ describe('what is refused', () => {
   }
 });
 
-test('much work is done in slices, and a topic is looked at once', () => {
+test('a long topic list is matched in slices, and each topic is checked once', () => {
   const patterns = new TopicPatterns();
   const many = Array.from({ length: 5_000 }, (_, index) => `${'a'.repeat(200)}${String(index).padStart(5, '0')}`);
   const dear = '(?:a?){60}a*[0-9]*7';

@@ -25,14 +25,18 @@ function standing(known: Partial<CommittedOffset> | undefined): number | undefin
 
 const cases: readonly [string, Partial<CommittedOffset> | undefined, number][] = [
   ['nothing was committed', undefined, 7],
-  ['less was committed by the same holder', { offset: 6 }, 7],
-  ['more was committed by the same holder', { offset: 8 }, 8],
-  ['less was committed by a later holder', { offset: 2, memberEpoch: 4 }, 2],
-  ['an operator has set it', { offset: 8, memberEpoch: 0 }, 7],
-  ['the topic is another one since, and a later holder has read it', { offset: 2, memberEpoch: 4, topicId: 'new' }, 2],
-  ['what was committed is of a topic before', { offset: 8, memberEpoch: 2, topicId: 'older' }, 7],
+  ['the same owner committed a lower offset', { offset: 6 }, 7],
+  ['the same owner committed a higher offset', { offset: 8 }, 8],
+  ['a later owner committed a lower offset', { offset: 2, memberEpoch: 4 }, 2],
+  ['an operator reset the offset', { offset: 8, memberEpoch: 0 }, 7],
+  ['the topic was re-created, and a later owner has read it', { offset: 2, memberEpoch: 4, topicId: 'new' }, 2],
+  [
+    'the committed offset belongs to an earlier topic with the same name',
+    { offset: 8, memberEpoch: 2, topicId: 'older' },
+    7,
+  ],
 ];
 
 for (const [what, known, offset] of cases) {
-  test(`offsets of a transaction that is committed: ${what}`, () => assert.equal(standing(known), offset));
+  test(`offsets of a committed transaction: ${what}`, () => assert.equal(standing(known), offset));
 }

@@ -161,7 +161,7 @@ test('a batch with changed bytes and a valid checksum is stored as valid or refu
   assert.ok(refused > 300, `${refused} refused`);
 });
 
-test('what a batch is refused for', async () => {
+test('invalid batches are refused with the cause', async () => {
   const one = () => kafkaBatch([{ value: 'v' }]);
   const bomb = (compression) => kafkaBatch([{ value: new Uint8Array(5 * 2 ** 20) }], { compression });
   const cases = [

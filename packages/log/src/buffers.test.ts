@@ -48,7 +48,7 @@ async function check(log: PartitionLog, count: number): Promise<void> {
 }
 
 for (const tailBytesMax of [0, 400_000]) {
-  test(`appends, reads of what is not durable yet, and what a follower is sent, with ${tailBytesMax} bytes for the tail`, () => {
+  test(`appends, reads of unsynced data and replication work with a tail cache of ${tailBytesMax} bytes`, () => {
     return appendAndReplicate(new TailMemory(tailBytesMax));
   });
 }
@@ -80,7 +80,7 @@ async function appendAndReplicate(tailMemory: TailMemory): Promise<void> {
   );
 }
 
-test("a batch is the log's until it is durable, an answer the reader's until it lets go", async () => {
+test("the log owns a batch's buffer until it is durable, and a reader owns a result until it releases it", async () => {
   const pool = new BufferPool({ poison: true });
   const log = await openTestLog(new MemoryDisk(), settings, { buffers: pool });
   const appended = append(log, pool, 0);
@@ -109,7 +109,7 @@ test('reads of the same frames share one copy, until the last reader has release
   assert.equal(recordsOf((await read(2)).bytes)[1], `1:${textOf(1)}`);
 });
 
-test('after a full disk and a failing one: what was queued is dropped, and its memory not given back under a write', async () => {
+test('after a full or failing disk, queued appends are dropped, and their buffers are not released during a write', async () => {
   for (const code of ['DISK_FULL', 'STORAGE_FAILED'] as const) {
     const pool = new BufferPool({ poison: true });
     const disk = new MemoryDisk();

@@ -154,7 +154,7 @@ function endOf(bytes: Uint8Array): number | undefined {
   return end;
 }
 
-test('a script of 200 operations, cut at every byte of every write', async () => {
+test('a script of 200 operations survives a crash at every byte of every write', async () => {
   let cuts = 0;
   const script = await runScript(async (moment, after) => {
     const before = moment.disk.peek(moment.path)!.length;

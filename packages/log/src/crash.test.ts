@@ -129,7 +129,7 @@ async function crashAt(operation: number, part: number, hasDurableWrites: boolea
 
 for (const hasDurableWrites of [false, true]) {
   const kind = hasDurableWrites ? ' of a disk with durable writes' : '';
-  test(`power lost at every operation${kind}, any subset of what was unsynced kept: the log is whole up to its durable end`, async () => {
+  test(`after a power loss at any operation${kind}, the log is intact up to its durable end, whichever unsynced writes are kept`, async () => {
     const { states, operations } = await rehearse(hasDurableWrites);
     assert.ok(operations > 150, `${operations} operations`);
     let tails = 0;

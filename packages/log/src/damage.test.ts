@@ -9,7 +9,7 @@ import { at, batch, contentOf, epoch, folder, openTestLog } from './testing/batc
 import { append, config, opened } from './testing/crash.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
 
-test('every file cut at every byte: a torn tail is cut, everything else is corruption, what was recorded stays', async () => {
+test('with any file truncated at any byte, a torn tail is removed, other losses are corruption, and checkpointed data is kept', async () => {
   const disk = new MemoryDisk();
   const log = await openTestLog(disk, { ...config, checkpointBytes: 3000 });
   for (let i = 0; i < 60; i++) {
@@ -68,7 +68,7 @@ async function smallLog(clean: boolean): Promise<{ disk: MemoryDisk; content: st
 }
 
 for (const clean of [true, false]) {
-  test(`every byte of every file flipped (${clean ? 'clean' : 'unclean'} log): never a wrong record, nothing lost in silence`, async () => {
+  test(`flipping any byte of any file (${clean ? 'clean' : 'unclean'} log) causes no wrong record and no silent loss`, async () => {
     const { disk, content } = await smallLog(clean);
     const facts = await factsOf(await openTestLog(disk.clone(), config));
     const lastLog = disk
@@ -110,7 +110,7 @@ for (const clean of [true, false]) {
   });
 }
 
-test('files that are missing or swapped are found', async () => {
+test('missing or swapped files are detected', async () => {
   await assert.rejects(openTestLog(new MemoryDisk(), config, { mustExist: true }), { code: 'CORRUPT_LOG' });
   const { disk, content } = await smallLog(true);
   const paths = disk.paths();
@@ -139,7 +139,7 @@ test('files that are missing or swapped are found', async () => {
   assert.equal('code' in refused ? refused.code : '', 'CORRUPT_LOG');
 });
 
-test('a torn tail is gone for good: what is appended over it never uncovers old frames', async () => {
+test('a torn tail is removed permanently, so later appends never expose old frames', async () => {
   const disk = new MemoryDisk();
   const log = await openTestLog(disk, { segmentBytes: 1e6 });
   const path = `${folder}/00000000000000000000.log`;
@@ -163,7 +163,7 @@ test('a torn tail is gone for good: what is appended over it never uncovers old 
   }
 });
 
-test('a whole frame in a wrong place is found, by recovery and by reads', async () => {
+test('an intact frame at the wrong position is detected by recovery and by reads', async () => {
   const { disk, content } = await smallLog(false);
   const path = disk.paths().filter((name) => name.endsWith('.log'))[0]!;
   const frames = splitFrames(disk.peek(path)!, tableChecksum);
@@ -179,7 +179,7 @@ test('a whole frame in a wrong place is found, by recovery and by reads', async 
   await assert.rejects(contentOf(log), { code: 'CORRUPT_LOG' });
 });
 
-test('a segment that becomes shorter while the log is open is damage, and ends every search', async () => {
+test('a segment that shrinks while the log is open is reported as corrupt, and every search terminates', async () => {
   for (let length = 0; length < 200; length += 10) {
     const disk = new MemoryDisk();
     const log = await openTestLog(disk, { ...config, indexIntervalBytes: 1000 });
@@ -225,7 +225,7 @@ async function misled(settings: Partial<LogConfig>, lengths: readonly number[]):
 
 const mixedLengths = Array.from({ length: 30 }, (_, i) => (i * 37) % 90);
 
-test('an index that misleads is made anew for searches by time, cuts and what is known of producers', async () => {
+test('an incorrect index is rebuilt for timestamp lookups, truncation and producer state', async () => {
   const settings = { indexIntervalBytes: 100, checkpointBytes: 500 };
   const found = await misled(settings, mixedLengths);
   for (let offset = 1; offset < 30; offset++) {
@@ -242,7 +242,7 @@ test('an index that misleads is made anew for searches by time, cuts and what is
   }
 });
 
-test('an index that misleads is made anew while its segment grows', async () => {
+test('an incorrect index is rebuilt while its segment grows', async () => {
   const settings = { indexIntervalBytes: 100 };
   const lengths = mixedLengths;
   const disk = await misled(settings, lengths);
@@ -262,7 +262,7 @@ test('an index that misleads is made anew while its segment grows', async () => 
   }
 });
 
-test('a segment that cannot be read any more goes with the next one when that is too old', async () => {
+test('an unreadable segment is deleted when the next segment expires', async () => {
   const disk = new MemoryDisk();
   const settings = { segmentBytes: 150, retentionMs: 100 };
   const before = await openTestLog(disk, settings);

@@ -9,7 +9,7 @@ let producerEpoch = 0;
 const mark = (log: PartitionLog) =>
   log.endTransaction({ producerId: 7n, producerEpoch: ++producerEpoch, isAborted: false }, at(1));
 
-test('the log knows where the last deleted record ended, over markers, further deletions and a restart', async () => {
+test('the log tracks the end of the last deleted record across markers, further deletions and a restart', async () => {
   const disk = new MemoryDisk();
   const log = await openTestLog(disk, { indexIntervalBytes: 1 });
   assert.equal(log.deletedEndOffset, 0);
@@ -34,7 +34,7 @@ test('the log knows where the last deleted record ended, over markers, further d
   await again.close();
 });
 
-test('retention tells the same of whole segments', async () => {
+test('retention also tracks the end of the last deleted record when it deletes whole segments', async () => {
   const log = await openTestLog(new MemoryDisk(), { retentionMs: 1 });
   log.appendAsLeader(batch(['0']), at(1));
   mark(log);

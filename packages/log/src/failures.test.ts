@@ -15,7 +15,7 @@ for (const { kind, hasDurableWrites } of [
   { kind: 'sync', hasDurableWrites: true },
 ] as const) {
   const which = hasDurableWrites ? `${kind} of a file with durable writes` : kind;
-  test(`a failed ${which} closes the log for good; what was durable is read on, and comes back alone`, async () => {
+  test(`a failed ${which} stops writes permanently, durable records stay readable, and only they are recovered`, async () => {
     const disk = new MemoryDisk({ hasDurableWrites });
     const failures: DomainError[] = [];
     const durable: Offset[] = [];
@@ -59,7 +59,7 @@ for (const { kind, hasDurableWrites } of [
 }
 
 for (const content of ['short', 'x'.repeat(3_000)]) {
-  test(`P21: a tail of ${content.length} bytes whose sync failed unnoticed is written anew before it is believed`, async () => {
+  test(`P21: a tail of ${content.length} bytes whose sync failed unnoticed is rewritten before it is trusted`, async () => {
     const disk = new MemoryDisk();
     const settings = { maxWriteBytes: 1_024 };
     const log = await openTestLog(disk, settings);
@@ -83,7 +83,7 @@ for (const content of ['short', 'x'.repeat(3_000)]) {
   });
 }
 
-test('a disk that fails to read harms no write, and damage in one frame leaves the others readable', async () => {
+test('a read failure does not affect writes, and one corrupt frame leaves the others readable', async () => {
   const disk = new MemoryDisk();
   const log = await openTestLog(disk, { indexIntervalBytes: 1 });
   for (let i = 0; i < 5; i++) log.appendAsLeader(batch([`${i}`]), at(i));
@@ -106,7 +106,7 @@ test('a disk that fails to read harms no write, and damage in one frame leaves t
   await log.flush();
 });
 
-test('an old segment that cannot be read, and has no index, harms no write', async () => {
+test('an unreadable old segment without an index does not affect writes', async () => {
   const disk = new MemoryDisk();
   const log = await openTestLog(disk, { segmentBytes: 150 });
   for (let i = 0; i < 9; i++) log.appendAsLeader(batch([`${i}`]), at(i));
@@ -123,7 +123,7 @@ test('an old segment that cannot be read, and has no index, harms no write', asy
   assert.equal(again.failure, undefined);
 });
 
-test('what cannot be read any more can be deleted, and compaction does not end the log for it', async () => {
+test('unreadable data can be deleted, and does not make compaction fail the log', async () => {
   const disk = new MemoryDisk();
   const log = await openTestLog(disk, { segmentBytes: 300, idempotencyWindowMs: 0 });
   for (let i = 0; i < 20; i++) {
@@ -165,7 +165,7 @@ test('an unsafe flush policy never syncs for an append, yet closes and rolls cle
   assert.equal((await contentOf(again)).length, 6);
 });
 
-test('unsafe-interval: what was written is synced an interval later, also when nothing more comes', async () => {
+test('unsafe-interval: a write is synced one interval later, even if no more writes follow', async () => {
   const disk = new MemoryDisk();
   const time = new HandClock();
   const settings = { flushPolicy: 'unsafe-interval', flushIntervalMs: 100 } as const;
@@ -225,7 +225,7 @@ test('a log that grows slowly is scanned once, not after each crash', async () =
   assert.equal(await recorded(crashed.clone()), 2);
 });
 
-test('P21: no other sync hears of the failure of a write, which the kernel tells once', async () => {
+test('P21: a concurrent sync cannot consume a write error, which the kernel reports only once', async () => {
   const disk = new MemoryDisk();
   const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
   let writes = 0;

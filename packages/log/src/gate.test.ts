@@ -15,7 +15,7 @@ function latch(): { readonly opened: Promise<void>; open: () => void } {
   return { opened, open };
 }
 
-test('a change waits for the readers inside, and later readers wait for the change', async () => {
+test('a change waits for the active readers, and later readers wait for the change', async () => {
   const gate = new Gate();
   const events: string[] = [];
   const reading = latch();
@@ -62,7 +62,7 @@ test('serial jobs do not overlap, and a failed one does not stop the next', asyn
   assert.deepEqual(events, [1, -1, 2, -2, 3, -3]);
 });
 
-test('reads beside appends, truncation and deletion see whole records of some moment, never damage', async () => {
+test('reads during appends, truncation and deletion see a consistent set of intact records', async () => {
   const config = {
     segmentBytes: 300,
     indexIntervalBytes: 80,

@@ -7,7 +7,7 @@ import { OpenSegments } from './open-segments.ts';
 import { at, batch, contentOf, epoch, folder, openTestLog, readAll, recordsOf } from './testing/batches.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
 
-test('appends get offsets at once, are durable in one group, and are read back as they were', async () => {
+test('appends get their offsets immediately, share a group commit, and are read back unchanged', async () => {
   const disk = new MemoryDisk();
   const durable: Offset[] = [];
   const log = await openTestLog(disk, {}, { onDurable: (end) => durable.push(end) });
@@ -35,7 +35,7 @@ test('appends get offsets at once, are durable in one group, and are read back a
   assert.throws(() => log.appendAsLeader(batch(['x']), at(1)), { code: 'SHUTTING_DOWN' });
 });
 
-test('a stretch of a segment file is what a fetch answers', async () => {
+test('a read returns the exact bytes of the segment file', async () => {
   const disk = new MemoryDisk();
   const log = await openTestLog(disk);
   for (let i = 0; i < 5; i++) log.appendAsLeader(batch([`v${i}`]), at(i));
@@ -44,7 +44,7 @@ test('a stretch of a segment file is what a fetch answers', async () => {
   assert.deepEqual(await readAll(log), file);
 });
 
-test('a read that must fit is empty where the first frame is longer, in memory and on disk', async () => {
+test('a read with a strict size limit is empty if the first frame exceeds it, in memory and on disk', async () => {
   const log = await openTestLog(new MemoryDisk(), { indexIntervalBytes: 10 });
   for (const value of ['short', 'x'.repeat(5000), 'short']) log.appendAsLeader(batch([value]), at(1));
   for (const fromDisk of [false, true]) {
@@ -62,7 +62,7 @@ test('a read that must fit is empty where the first frame is longer, in memory a
   }
 });
 
-test('a read that must fit returns the small frames before a large one in the same index interval', async () => {
+test('a read with a strict size limit returns the small frames before a large one in the same index interval', async () => {
   const log = await openTestLog(new MemoryDisk(), { indexIntervalBytes: 1000 });
   for (const value of ['a', 'b', 'x'.repeat(5000), 'c']) log.appendAsLeader(batch([value]), at(1));
   await log.flush();
@@ -73,7 +73,7 @@ test('a read that must fit returns the small frames before a large one in the sa
   assert.deepEqual(await Promise.all([0, 1, 2, 3].map(read)), [['0:a', '1:b'], ['1:b'], [], ['3:c']]);
 });
 
-test('a read starts with the frame that holds the offset, has whole frames, and stops at its bounds', async () => {
+test('a read starts at the frame that contains the offset, returns whole frames, and respects its limits', async () => {
   const log = await openTestLog(new MemoryDisk(), { indexIntervalBytes: 100 });
   for (let i = 0; i < 10; i++) log.appendAsLeader(batch([`a${i}`, `b${i}`, `c${i}`]), at(i));
   await log.flush();
@@ -90,7 +90,7 @@ test('a read starts with the frame that holds the offset, has whole frames, and 
   await assert.rejects(read(31, 40, 10), { code: 'OFFSET_OUT_OF_RANGE' });
 });
 
-test('segments roll by size and by time, and reads go on across them', async () => {
+test('segments roll by size and by time, and reads continue across them', async () => {
   const disk = new MemoryDisk();
   const config = { segmentBytes: 300, segmentMs: 1000, indexIntervalBytes: 64 };
   const log = await openTestLog(disk, config, { openSegments: new OpenSegments(1) });
@@ -110,7 +110,7 @@ test('segments roll by size and by time, and reads go on across them', async () 
   assert.equal(again.endOffset, 40);
 });
 
-test('a follower stores the frames of the leader byte for byte, and refuses what does not follow', async () => {
+test("a follower stores the leader's frames byte for byte, and refuses frames that do not continue its log", async () => {
   const leader = await openTestLog(new MemoryDisk());
   leader.appendAsLeader(batch(['a', 'b'], { producerId: 7n }), at(5, 1));
   leader.appendAsLeader(batch(['c'], { producerId: 7n, baseSequence: 2 }), at(6, 2));
@@ -141,7 +141,7 @@ test('a follower stores the frames of the leader byte for byte, and refuses what
   assert.throws(() => stale.appendAsLeader(batch(['x']), at(1, 8)), { code: 'STALE_EPOCH' });
 });
 
-test('epochs answer as KIP-101 asks, before and after truncation and restart', async () => {
+test('epoch lookups follow KIP-101, before and after truncation and restart', async () => {
   const disk = new MemoryDisk();
   let log = await openTestLog(disk);
   assert.deepEqual(log.endOffsetForEpoch(epoch(3)), { epoch: 0, endOffset: 0 });
@@ -167,7 +167,7 @@ test('epochs answer as KIP-101 asks, before and after truncation and restart', a
   assert.equal(log.endOffset, 8);
 });
 
-test('truncation cuts at a frame border, across segments, and forgets producers of what is gone', async () => {
+test('truncation stops at a frame boundary, spans segments, and drops the producer state of removed batches', async () => {
   const disk = new MemoryDisk();
   const log = await openTestLog(disk, { segmentBytes: 200, indexIntervalBytes: 50 });
   for (let i = 0; i < 20; i++) {
@@ -199,7 +199,7 @@ test('truncation cuts at a frame border, across segments, and forgets producers 
   assert.deepEqual(await contentOf(again), ['0:first']);
 });
 
-test('reset drops everything and starts elsewhere, lower or higher', async () => {
+test('a reset drops everything and restarts at a lower or higher offset', async () => {
   const disk = new MemoryDisk();
   const log = await openTestLog(disk, { segmentBytes: 200 });
   for (let i = 0; i < 9; i++) log.appendAsLeader(batch([`${i}`], { producerId: 1n, baseSequence: i }), at(i));
@@ -218,7 +218,7 @@ test('reset drops everything and starts elsewhere, lower or higher', async () =>
   assert.equal(again.startOffset, 4);
 });
 
-test('deleting from the front: the start is durable, whole segments go, reads below it are refused', async () => {
+test('advancing the log start is durable, deletes whole segments, and refuses reads below it', async () => {
   const disk = new MemoryDisk();
   const log = await openTestLog(disk, { segmentBytes: 200 });
   for (let i = 0; i < 12; i++) log.appendAsLeader(batch([`${i}`]), at(i));
@@ -241,7 +241,7 @@ test('deleting from the front: the start is durable, whole segments go, reads be
 });
 
 for (const when of ['after', 'during'] as const) {
-  test(`all was deleted, and ${when} it another segment was begun: the log opens again, whatever comes next`, async () => {
+  test(`the log reopens if a segment rolled ${when} the deletion of all records`, async () => {
     const disk = new MemoryDisk();
     const log = await openTestLog(disk, { segmentBytes: 150 });
     log.appendAsLeader(batch(['a'.repeat(60)]), at(1));
@@ -256,7 +256,7 @@ for (const when of ['after', 'during'] as const) {
   });
 }
 
-test('retention goes by size and by age, never above the high watermark, and takes the active segment when all is old', async () => {
+test('retention deletes by size and age, never above the high watermark, and includes an expired active segment', async () => {
   const day = 86_400_000;
   const disk = new MemoryDisk();
   const log = await openTestLog(disk, { segmentBytes: 200, retentionMs: 7 * day, retentionBytes: -1 });
@@ -284,7 +284,7 @@ test('retention goes by size and by age, never above the high watermark, and tak
   assert.ok(log.sizeBytes >= 500 && log.sizeBytes < 800, `${log.sizeBytes}`);
 });
 
-test('a record time in the future keeps no segment longer than its append', async () => {
+test('a future record timestamp does not retain a segment longer than its append time would', async () => {
   const log = await openTestLog(new MemoryDisk(), { segmentBytes: 150, retentionMs: 1000 });
   for (let i = 0; i < 4; i++) log.appendAsLeader(batch(['x'], { timestampMs: 9e12 }), at(5000));
   await log.flush();
@@ -293,7 +293,7 @@ test('a record time in the future keeps no segment longer than its append', asyn
   assert.equal(log.startOffset, 4);
 });
 
-test('an offset is found by time: in segments, in compressed batches, in what is not yet durable', async () => {
+test('timestamp lookups work across segments, compressed batches and unsynced data', async () => {
   const log = await openTestLog(new MemoryDisk(), { segmentBytes: 400, indexIntervalBytes: 60 });
   for (let i = 0; i < 30; i++)
     log.appendAsLeader(batch([`${i}a`, `${i}b`], { timestampMs: 1000 + i * 10 }), at(5000 + i));
@@ -312,7 +312,7 @@ test('an offset is found by time: in segments, in compressed batches, in what is
   assert.deepEqual(await find(0), { offset: 31, timestampMs: 1150 });
 });
 
-test('a time is found inside of a compressed batch, and without its codec the answer is the beginning of the batch', async () => {
+test('a timestamp is found inside a compressed batch, or resolves to the start of the batch if the codec is missing', async () => {
   const builder = new BatchBuilder();
   for (let i = 0; i < 10; i++) builder.append(undefined, new Uint8Array(9), [], 1000 + i);
   const { bytes } = builder.build({ codec: nodeCodecs.get(codecId.lz4) as Codec }, tableChecksum);
@@ -330,7 +330,7 @@ test('a time is found inside of a compressed batch, and without its codec the an
   }
 });
 
-test('limits: pending bytes, frame size, waiters; a wait can be given up', async () => {
+test('pending bytes, frame size and waiters are limited, and a wait can be aborted', async () => {
   const disk = new MemoryDisk();
   const log = await openTestLog(disk, { maxPendingBytes: 2000, maxFrameBytes: 1500, maxWaiters: 2 });
   assert.throws(() => log.appendAsLeader(batch(['x'.repeat(1490)]), at(1)), { code: 'RECORD_TOO_LARGE' });
@@ -352,7 +352,7 @@ test('limits: pending bytes, frame size, waiters; a wait can be given up', async
   await assert.rejects(openTestLog(disk, { segmentBytes: 1 }), { code: 'INVALID_CONFIG' });
 });
 
-test('a power cut after a truncation does not bring back the index of what was cut', async () => {
+test('a power loss after a truncation does not restore the truncated index entries', async () => {
   let disk = new MemoryDisk();
   let log = await openTestLog(disk, { segmentBytes: 10_000 });
   for (let i = 0; i < 20; i++) log.appendAsLeader(batch([`${i}`], { timestampMs: 1000 + i }), at(1, 1));
@@ -366,7 +366,7 @@ test('a power cut after a truncation does not bring back the index of what was c
   assert.equal((await log.offsetForTime(5004, log.endOffset))?.offset, 4);
 });
 
-test('after a crash the tail is read once, for its end, epochs, producers and index alike', async () => {
+test('crash recovery reads the tail once for the end offset, epochs, producers and index', async () => {
   const disk = new MemoryDisk();
   const log = await openTestLog(disk, { segmentBytes: 4 << 20 });
   const value = 'x'.repeat(64 << 10);
@@ -387,7 +387,7 @@ test('after a crash the tail is read once, for its end, epochs, producers and in
   assert.equal(baseOffset, 70);
 });
 
-test('an index that had to be made from the frames is written, for the next life and the next opening of its segment', async () => {
+test('an index that was rebuilt from the frames is saved for the next restart and the next time its segment opens', async () => {
   const disk = new MemoryDisk();
   const config = { segmentBytes: 400, indexIntervalBytes: 100 };
   const log = await openTestLog(disk, config);

@@ -110,7 +110,7 @@ const config = {
   retentionMs: -1,
 };
 
-test('a log does what the plain model does, whatever the order of commands', async () => {
+test('the log matches a reference model for any sequence of commands', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(command, { minLength: 5, maxLength: 60 }), tailBytes, async (commands, tailBytesMax) => {
       const model = new ModelLog();

@@ -7,7 +7,7 @@ import { at, batch, contentOf, folder, openTestLog } from './testing/batches.ts'
 import { failNext } from './testing/fail-next.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
 
-test('disk full: the appends are undone, the log parses, and goes on when there is room', async () => {
+test('on a full disk, appends are rolled back, the log stays valid, and writes resume once there is space', async () => {
   const disk = new MemoryDisk();
   const rollbacks: [Offset, string][] = [];
   const log = await openTestLog(disk, {}, { onRollback: (end, error) => rollbacks.push([end, error.code]) });
@@ -41,7 +41,7 @@ test('disk full: the appends are undone, the log parses, and goes on when there 
   assert.equal(log.appendAsLeader(batch(['b'], { producerId: 1n, baseSequence: 1 }), at(3, 2)).kind, 'duplicate');
 });
 
-test('disk full at every operation of an append: nothing half-written, nothing lost, and the log goes on', async () => {
+test('a full disk at any operation of an append leaves no partial write, loses nothing, and keeps the log usable', async () => {
   for (const kind of ['open', 'write', 'rename'] as const) {
     for (let skip = 0; skip < 8; skip++) {
       const disk = new MemoryDisk({ hasDurableWrites: skip >= 4 });
@@ -78,7 +78,7 @@ test('disk full at every operation of an append: nothing half-written, nothing l
   }
 });
 
-test('too many open files at every operation that needs one: refused, undone, and the log goes on', async () => {
+test('any operation that runs out of file descriptors is refused and rolled back, and the log stays usable', async () => {
   const planted = { error: new DomainError('LIMIT_EXCEEDED', 'planted') };
   let retries = 0;
   for (let skip = 0; skip < 12; skip++) {
@@ -118,7 +118,7 @@ test('too many open files at every operation that needs one: refused, undone, an
   assert.ok(retries > 0, 'what was known of producers had to be read later');
 });
 
-test('a folder that cannot be synced for too many open files undoes the roll', async () => {
+test('a segment roll is undone if its directory sync runs out of file descriptors', async () => {
   const disk = new MemoryDisk();
   const log = await openTestLog(disk, { segmentBytes: 150 });
   log.appendAsLeader(batch(['a']), at(1));
@@ -132,7 +132,7 @@ test('a folder that cannot be synced for too many open files undoes the roll', a
   assert.deepEqual(await contentOf(await openTestLog(disk.afterPowerLoss(() => false))), ['0:a', '1:b']);
 });
 
-test('a log whose first segment finds too many open files for long lives on', async () => {
+test('a log survives a long shortage of file descriptors for its first segment', async () => {
   const disk = new MemoryDisk();
   const log = await openTestLog(disk);
   const error = new DomainError('LIMIT_EXCEEDED', 'planted');
@@ -146,7 +146,7 @@ test('a log whose first segment finds too many open files for long lives on', as
   assert.deepEqual(await contentOf(await openTestLog(disk.afterPowerLoss(() => true))), ['0:b']);
 });
 
-test('on a full disk old segments can be deleted all the same, and make room', async () => {
+test('old segments can be deleted on a full disk, which frees space', async () => {
   for (const by of ['retention', 'request'] as const) {
     const disk = new MemoryDisk();
     const log = await openTestLog(disk, { segmentBytes: 300, retentionMs: -1, retentionBytes: 1000 });
@@ -165,7 +165,7 @@ test('on a full disk old segments can be deleted all the same, and make room', a
   }
 });
 
-test('on a full disk a log can begin anew, and makes room', async () => {
+test('a log can be reset on a full disk, which frees space', async () => {
   const disk = new MemoryDisk();
   const log = await openTestLog(disk, { segmentBytes: 300 });
   for (let i = 0; i < 40; i++) log.appendAsLeader(batch([`${i}`]), at(i));
@@ -177,7 +177,7 @@ test('on a full disk a log can begin anew, and makes room', async () => {
   assert.deepEqual([log.startOffset, log.endOffset, log.sizeBytes, log.failure], [100, 100, 0, undefined]);
 });
 
-test('a cut that finds too many open files has not begun, and is done later', async () => {
+test('a truncation that runs out of file descriptors changes nothing, and succeeds later', async () => {
   const disk = new MemoryDisk();
   const log = await openTestLog(disk);
   for (let i = 0; i < 4; i++) log.appendAsLeader(batch([`${i}`]), at(i));
@@ -191,7 +191,7 @@ test('a cut that finds too many open files has not begun, and is done later', as
   assert.deepEqual(await contentOf(log), ['0:0', '1:1']);
 });
 
-test('retention that finds too many open files undoes nothing', async () => {
+test('retention that runs out of file descriptors rolls nothing back', async () => {
   const disk = new MemoryDisk();
   const rollbacks: Offset[] = [];
   const log = await openTestLog(disk, { retentionMs: 10 }, { onRollback: (end) => rollbacks.push(end) });
@@ -204,7 +204,7 @@ test('retention that finds too many open files undoes nothing', async () => {
   assert.deepEqual([rollbacks, await contentOf(log)], [[], ['0:a', '1:b']]);
 });
 
-test('a full disk does not keep a log that is all too old from being deleted, though nothing was written since it was opened', async () => {
+test('a fully expired log is deleted on a full disk, even if nothing was written since it was opened', async () => {
   const disk = new MemoryDisk();
   const settings = { segmentBytes: 300, retentionMs: 10 };
   const before = await openTestLog(disk, settings);
@@ -217,7 +217,7 @@ test('a full disk does not keep a log that is all too old from being deleted, th
   await log.close();
 });
 
-test('after an undone batch that replicas may hold, only a newer leader epoch may append', async () => {
+test('after rolling back a batch that replicas may hold, only a newer leader epoch may append', async () => {
   const disk = new MemoryDisk();
   const log = await openTestLog(disk);
   log.appendAsLeader(batch(['a']), at(1, 4));
@@ -238,7 +238,7 @@ test('after an undone batch that replicas may hold, only a newer leader epoch ma
   );
 });
 
-test('a failed sync after a full disk is a failed sync', async () => {
+test('a sync failure after a full disk is still treated as a sync failure', async () => {
   const disk = new MemoryDisk();
   const log = await openTestLog(disk);
   log.appendAsLeader(batch(['a']), at(1));
@@ -258,7 +258,7 @@ test('a failed sync after a full disk is a failed sync', async () => {
   assert.notEqual(log.failure, undefined);
 });
 
-test('a cut, a reset or a roll that has begun waits for open files, and the log lives on', async () => {
+test('a truncation, reset or roll in progress waits for file descriptors, and the log stays usable', async () => {
   const changes: Record<string, (log: PartitionLog) => Promise<unknown>> = {
     cut: (log) => log.truncateTo(toOffset(7)),
     reset: (log) => log.resetTo(toOffset(100), log.exportProducers().bytes),
@@ -299,7 +299,7 @@ test('a cut, a reset or a roll that has begun waits for open files, and the log 
   }
 });
 
-test('a batch that was undone is not answered as a duplicate while the log still remembers it', async () => {
+test('a rolled-back batch is not reported as a duplicate while it is still in the producer state', async () => {
   const disk = new MemoryDisk();
   const seen: unknown[] = [];
   const append = () => log.appendAsLeader(batch(['b'], { producerId: 1n, baseSequence: 1 }), at(2)).kind;

@@ -5,7 +5,7 @@ import { OpenSegments } from './open-segments.ts';
 import { at, batch, epoch, openTestLog, recordsOf } from './testing/batches.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
 
-test('logs that share a bound read all of their segments, and hold no more of them than it allows', async () => {
+test('logs that share a limit on open segments read all their segments without exceeding it', async () => {
   const openSegments = new OpenSegments(3);
   const config = { segmentBytes: 300, indexIntervalBytes: 64, retentionMs: -1 };
   const logs = await Promise.all([1, 2, 3].map(() => openTestLog(new MemoryDisk(), config, { openSegments })));
@@ -26,7 +26,7 @@ test('logs that share a bound read all of their segments, and hold no more of th
   assert.equal(openSegments.size, 0);
 });
 
-test('retention opens an old segment once, not each time that it looks', async () => {
+test('retention opens an old segment once, not on every check', async () => {
   const disk = new MemoryDisk();
   const settings = { segmentBytes: 300, retentionMs: 1000 };
   const openSegments = new OpenSegments(1);

@@ -31,7 +31,7 @@ async function valueAt(log: PartitionLog, offset: number): Promise<string> {
   return new TextDecoder().decode(bytes).match(/[a-z]\d+/)?.[0] ?? '';
 }
 
-test('who keeps up reads without the disk; what was pushed out comes from there', async () => {
+test('a caught-up reader is served from memory, and evicted frames are read from disk', async () => {
   const tailMemory = new TailMemory(5_000);
   const { disk, count } = countingDisk();
   const log = await openTestLog(disk, {}, { tailMemory });
@@ -47,7 +47,7 @@ test('who keeps up reads without the disk; what was pushed out comes from there'
   assert.equal(count(), 2, 'who asks for the disk gets it');
 });
 
-test('logs share the memory: the oldest frame of all goes first, also when its log was cut or closed', async () => {
+test('logs share the cache, and the oldest frame is evicted first, even if its log was truncated or closed', async () => {
   const tailMemory = new TailMemory(5_000);
   const one = countingDisk();
   const other = countingDisk();
@@ -68,7 +68,7 @@ test('logs share the memory: the oldest frame of all goes first, also when its l
   assert.equal((await contentOf(second)).length, 12);
 });
 
-test('a frame that would fill the memory is not kept, nor is anything before it', async () => {
+test('a frame that would fill the cache is not cached, and the frames before it are evicted', async () => {
   const { disk, count } = countingDisk();
   const log = await openTestLog(disk, {}, { tailMemory: new TailMemory(8_000) });
   await append(log, 'a0');
@@ -78,7 +78,7 @@ test('a frame that would fill the memory is not kept, nor is anything before it'
   assert.deepEqual([await valueAt(log, 0), count()], ['a0', 1]);
 });
 
-test('lent memory comes back when the frame has to go', async () => {
+test('a pooled buffer is released when its frame is evicted', async () => {
   const pool = new BufferPool({ poison: true });
   const log = await openTestLog(new MemoryDisk(), {}, { tailMemory: new TailMemory(200_000) });
   const lent = Array.from({ length: 5 }, (_, i) => {

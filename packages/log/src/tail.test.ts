@@ -18,7 +18,7 @@ const torn = (tail: Uint8Array, position = 1000, offset = 10, leaderEpoch = 3): 
 };
 const junk = (length: number): Uint8Array => new Uint8Array(length).fill(0x32);
 
-test('what is a torn tail, and what is corruption', () => {
+test('a torn tail is distinguished from corruption', () => {
   const next = frame(10, 'x'.repeat(600));
   const cut = next.subarray(0, next.length - 1);
   const cases: [string, Uint8Array, boolean][] = [
@@ -38,7 +38,7 @@ test('what is a torn tail, and what is corruption', () => {
   for (const [name, tail, expected] of cases) assert.equal(torn(tail), expected, name);
 });
 
-test('of the first sector only what lies behind the good frames can be lost', () => {
+test('in the first sector, only the bytes after the valid frames can be lost', () => {
   const follows = frame(11, 'y');
   const inFirst = sectorBytes - (1000 % sectorBytes);
   assert.equal(torn(bytes(inFirst, junk(300), follows)), true);
@@ -47,7 +47,7 @@ test('of the first sector only what lies behind the good frames can be lost', ()
   assert.equal(torn(bytes(junk(10), inFirst + sectorBytes - 10, junk(1), follows)), true);
 });
 
-test('a tail that was made to be slow is not cut', (t) => {
+test('a tail that is crafted to be slow to scan gets a bounded scan and is not truncated', (t) => {
   // Thousands of frame heads all point to the same trailer, and each would need a checksum over the whole tail.
   const trailer = frame(11, 'y').subarray(-43);
   const heads: number[] = [];

@@ -50,7 +50,7 @@ function cluster(behaviours: Record<number, Behaviour[]>, options: Partial<Contr
 }
 
 describe('controller calls', () => {
-  test('follow the hint of NOT_LEADER and remember the leader', async () => {
+  test('follow the NOT_LEADER hint and remember the leader', async () => {
     const { call, asked } = cluster({ 1: [failing('NOT_LEADER', '3@c:3')], 2: [() => 2n], 3: [() => 3n] });
     assert.equal(await call(), 3n);
     assert.equal(await call(), 3n);
@@ -63,7 +63,7 @@ describe('controller calls', () => {
     assert.deepEqual(asked, [2]);
   });
 
-  test('go to controllers that are known by now', async () => {
+  test('use newly discovered controllers', async () => {
     const { call, asked } = cluster(
       { 1: [failing('NOT_LEADER')], 7: [() => 7n] },
       {
@@ -75,7 +75,7 @@ describe('controller calls', () => {
     assert.deepEqual(asked, [7]);
   });
 
-  test('ask the next controller when one has no leader to name', async () => {
+  test('try the next controller when one knows no leader', async () => {
     const none = failing('NOT_LEADER');
     const { call, asked } = cluster({
       1: [none],
@@ -86,25 +86,25 @@ describe('controller calls', () => {
     assert.deepEqual(asked, [1, 2, 3]);
   });
 
-  test('do not chase two controllers that name each other', async () => {
+  test('do not loop between two controllers that redirect to each other', async () => {
     const { call, asked } = cluster({ 1: [failing('NOT_LEADER', '2@c:2')], 2: [failing('NOT_LEADER', '1@c:1')] });
     await assert.rejects(call({ timeoutMs: 30 }), { code: 'NOT_AVAILABLE', retriable: true });
     assert.ok(asked.length < 60, `${asked.length} attempts in 30 ms`);
   });
 
-  test('do not repeat a call that may have been carried out', async () => {
+  test('do not retry a call that may have taken effect', async () => {
     const { call, asked } = cluster({ 1: [lost], 2: [() => 2n] });
     await assert.rejects(call(), { code: 'TIMEOUT', outcomeUnknown: true });
     assert.deepEqual(asked, [1]);
   });
 
-  test('repeat it when that does no harm', async () => {
+  test('retry a call that may have taken effect if it is idempotent', async () => {
     const { call, asked } = cluster({ 1: [lost], 2: [failing('SHUTTING_DOWN')], 3: [() => 3n] });
     assert.equal(await call({ idempotent: true }), 3n);
     assert.deepEqual(asked, [1, 2, 3]);
   });
 
-  test('leave a leader that hangs, if the call is idempotent', async () => {
+  test('abandon a hung leader if the call is idempotent', async () => {
     const never = new Promise<bigint>(() => undefined);
     const { call } = cluster({ 1: [() => never], 2: [() => 2n] }, { attemptTimeoutMs: 20 });
     assert.equal(await call({ idempotent: true }), 2n);
@@ -112,7 +112,7 @@ describe('controller calls', () => {
     await assert.rejects(callOnce({ timeoutMs: 60 }), { code: 'TIMEOUT' });
   });
 
-  test('pass on what the leader refuses, and the caller giving up', async () => {
+  test("propagate the leader's errors and the caller's cancellation", async () => {
     const { call, asked } = cluster({ 1: [failing('INVALID_CONFIG', '', Code.InvalidArgument)] });
     await assert.rejects(call(), { code: 'INVALID_CONFIG', message: 'says INVALID_CONFIG' });
     assert.deepEqual(asked, [1]);

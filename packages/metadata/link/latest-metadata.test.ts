@@ -20,8 +20,8 @@ async function follow(options: Partial<LatestMetadataOptions> = {}) {
   return { controller, watch, latest, [Symbol.asyncDispose]: () => watch.stop() };
 }
 
-describe('the newest metadata', () => {
-  test('has everything that was there when it was asked for', async () => {
+describe('the latest metadata', () => {
+  test('includes every change from before it was requested', async () => {
     await using here = await follow();
     for (let version = 2; version <= 20; version++) {
       here.controller.append(version);
@@ -30,7 +30,7 @@ describe('the newest metadata', () => {
     }
   });
 
-  test('is asked for once for all who come before the question, and again for those behind it', async () => {
+  test('is requested once for all waiting callers, and once more for those that arrive during the request', async () => {
     await using here = await follow();
     const held = Promise.withResolvers<void>();
     here.controller.beforeVersion = held.promise;
@@ -42,7 +42,7 @@ describe('the newest metadata', () => {
     assert.equal(here.controller.versionCalls, 2);
   });
 
-  test('names that do not exist cannot keep the controllers busy', async () => {
+  test('lookups of unknown names cannot overload the controllers', async () => {
     await using here = await follow({ pauseMs: 40 });
     const sinceMs = performance.now();
     for (let call = 0; call < 4; call++) await here.latest.reach();
@@ -50,7 +50,7 @@ describe('the newest metadata', () => {
     assert.ok(performance.now() - sinceMs >= 3 * 40 - 5, 'a question per pause');
   });
 
-  test('is what is known when no controller answers in time', async () => {
+  test('falls back to the cached metadata if no controller responds in time', async () => {
     await using here = await follow({ patienceMs: 30 });
     here.controller.goDown();
     assert.equal(await here.latest.reach(), false);

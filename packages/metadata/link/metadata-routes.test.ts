@@ -42,7 +42,7 @@ function serve(controller: FakeController) {
 }
 
 describe('metadata service over the watch', () => {
-  test('waits for the first metadata and for the version that is asked for', async () => {
+  test('waits for the first metadata and for the requested version', async () => {
     const controller = new FakeController();
     await using server = serve(controller);
     const first = server.client.getClusterMetadata({});
@@ -70,7 +70,7 @@ describe('metadata service over the watch', () => {
     assert.deepEqual([ofAnother.clusterId, ofAnother.metadataVersion], ['c1', 5n]);
   });
 
-  test('gives up the wait at its bound, and refuses what cannot come', async () => {
+  test('times out the wait, and refuses impossible or unsupported versions', async () => {
     const controller = new FakeController();
     controller.append(3);
     await using server = serve(controller);

@@ -51,7 +51,7 @@ describe('metadata watch', () => {
     assert.ok(watch.ageMs() < 5_000);
   });
 
-  test('goes on at controllers that it was told of, and keeps those that are configured behind them', async () => {
+  test('fails over to discovered controllers, and keeps the configured ones as a fallback', async () => {
     const [first, second, third] = [new FakeController(), new FakeController(), new FakeController()];
     const address = (port: number) => ({ controllerId: port, host: 'controller', port });
     first.controllers = [address(2), address(3)];
@@ -68,7 +68,7 @@ describe('metadata watch', () => {
     assert.deepEqual(watch.controllers, [address(2), address(3), address(1)]);
   });
 
-  test('finds the one that goes on among those that were left behind, whomever they name', async () => {
+  test('finds the current controller among stale ones, whichever controllers they advertise', async () => {
     const [first, second, third] = [new FakeController(), new FakeController(), new FakeController()];
     const address = (port: number) => ({ controllerId: port, host: 'controller', port });
     for (const each of [first, second, third]) each.append(3, cluster('c'), broker(1));
@@ -82,7 +82,7 @@ describe('metadata watch', () => {
     assert.ok(first.requests.length + second.requests.length < 10);
   });
 
-  test('takes a snapshot that comes in parts, and counts it after the last', async () => {
+  test('applies a multi-part snapshot only after its last part', async () => {
     const controller = new FakeController();
     controller.itemsPerPart = 1;
     controller.append(3, cluster('c'), broker(1), broker(2), ...topic);
@@ -117,7 +117,7 @@ describe('metadata watch', () => {
     assert.equal(second.requests[0]?.watcher, 'test');
   });
 
-  test('gets a snapshot where the history is gone, and tells listeners only the difference', async () => {
+  test('receives a snapshot if the history is gone, and reports only the difference to listeners', async () => {
     const [first, second] = [new FakeController(), new FakeController()];
     first.append(3, cluster('c'), broker(1), broker(2));
     second.append(9, cluster('c'), broker(1), broker(3), ...topic);
@@ -150,7 +150,7 @@ describe('metadata watch', () => {
     assert.deepEqual(watch.image.snapshot(), behind.image.snapshot());
   });
 
-  test('leaves a controller that says nothing', async () => {
+  test('disconnects from a silent controller', async () => {
     const [silent, talking] = [new FakeController(), new FakeController()];
     silent.isSilent = true;
     talking.append(3, cluster('c'));
@@ -173,7 +173,7 @@ describe('metadata watch', () => {
     assert.equal(watch.leaderId, 2);
   });
 
-  test('refuses the metadata of another cluster, whose versions it may seem to continue', async () => {
+  test("refuses another cluster's metadata, even if its versions appear to follow on", async () => {
     const [ours, foreign] = [new FakeController(), new FakeController()];
     ours.append(3, cluster('ours'));
     foreign.append(3, cluster('foreign'));
@@ -186,7 +186,7 @@ describe('metadata watch', () => {
     assert.equal(watch.version, 3);
   });
 
-  test('says so when all controllers that it was told of have become those of another cluster', async () => {
+  test('reports when all known controllers now belong to another cluster', async () => {
     const controllers = [new FakeController(), new FakeController()];
     for (const each of controllers) each.append(3, cluster('old'));
     const told = Promise.withResolvers<DomainError>();
@@ -212,7 +212,7 @@ describe('metadata watch', () => {
     assert.equal(watch.image.cluster.clusterId, 'old');
   });
 
-  test('does not take its own controllers for another cluster when they return', async () => {
+  test('does not mistake its own controllers for another cluster when they return', async () => {
     const [ours, foreign] = [new FakeController(), new FakeController()];
     ours.append(3, cluster('ours'), broker(1));
     foreign.append(3, cluster('foreign'));
@@ -252,7 +252,7 @@ describe('metadata watch', () => {
     });
   }
 
-  test('ends waits by version, signal, bound and stop', async () => {
+  test('ends a wait when the version arrives, the signal aborts, the timeout expires or the watch stops', async () => {
     const controller = new FakeController();
     controller.append(3, cluster('c'));
     const watch = watching([controller], { waitersMax: 2 });

@@ -7,7 +7,7 @@ const [one, two] = [1, 2].map((id) => ({ controllerId: id, host: 'c', port: id }
 const failed = (code?: string) => new DomainError('NOT_AVAILABLE', 'no', { cause: { code } });
 const refused = failed('ECONNREFUSED');
 
-test('controllers have refused since the last of them did, and no longer once one may be there', () => {
+test('the refusal age starts once every controller has refused, and resets when one may be reachable', () => {
   const refusals = new Refusals();
   const ageMs = (nowMs: number) => refusals.ageMs([one, two], nowMs);
   refusals.note(one, refused, 100);

@@ -11,7 +11,7 @@ const sorted = (entries: readonly CursorEntry[]): CursorEntry[] =>
   [...entries].sort((left, right) => (left.topicId < right.topicId ? -1 : left.topicId > right.topicId ? 1 : 0));
 
 describe('cursor', () => {
-  test('comes back with the same entries', () => {
+  test('round-trips its entries', () => {
     fc.assert(
       fc.property(fc.array(entry), (entries) => {
         const decoded = decodeCursor(encodeCursor(entries, tableChecksum), tableChecksum);
@@ -47,7 +47,7 @@ describe('cursor', () => {
     );
   });
 
-  test('is refused when any bit of it has changed, or anything is missing', () => {
+  test('is refused if any bit is flipped or it is truncated', () => {
     const cursor = encodeCursor([{ topicId: 'ab'.repeat(16) as TopicId, partition: 3, nextOffset: 77 }], tableChecksum);
     const refused = (bytes: Uint8Array): void => {
       assert.throws(() => decodeCursor(bytes, tableChecksum), { code: 'INVALID_REQUEST' });
@@ -60,7 +60,7 @@ describe('cursor', () => {
     for (let length = 0; length < cursor.length; length++) refused(cursor.subarray(0, length));
   });
 
-  test('is refused when it lies under a right checksum', () => {
+  test('is refused if it is malformed despite a valid checksum', () => {
     const sealed = (...bytes: number[]): Uint8Array => {
       const body = Uint8Array.from(bytes);
       const cursor = new Uint8Array(body.length + 4);
@@ -80,7 +80,7 @@ describe('cursor', () => {
     }
   });
 
-  test('is an error of ours for any other bytes', () => {
+  test('fails with a DomainError for arbitrary bytes', () => {
     const sealed = (body: Uint8Array): Uint8Array => {
       const cursor = new Uint8Array(body.length + 5);
       cursor.set([2, ...body]);

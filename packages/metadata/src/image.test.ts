@@ -61,7 +61,7 @@ describe('metadata image', () => {
     );
   });
 
-  test('keeps the order of names through every change', () => {
+  test('keeps names sorted through every change', () => {
     fc.assert(
       fc.property(histories, (steps) => {
         const image = new MetadataImage();
@@ -75,7 +75,7 @@ describe('metadata image', () => {
     );
   });
 
-  test('keeps its indexes in step with its content', () => {
+  test('keeps its indexes consistent with its contents', () => {
     fc.assert(fc.property(histories, (steps) => assertIndexesAgree(fold(steps))));
   });
 
@@ -91,7 +91,7 @@ describe('metadata image', () => {
     );
   });
 
-  test('reaches any later snapshot by the difference, and the difference of equals is empty', () => {
+  test('reaches any later snapshot by applying a diff, and the diff of equal images is empty', () => {
     fc.assert(
       fc.property(histories, fc.nat(60), (steps, cut) => {
         const image = fold(steps.slice(0, cut));
@@ -104,7 +104,7 @@ describe('metadata image', () => {
     );
   });
 
-  test('can have fewer partitions of a topic than the image, after a loss of metadata', () => {
+  test('accepts a snapshot in which a topic has fewer partitions, as after a loss of metadata', () => {
     fc.assert(
       fc.property(histories, (steps) => {
         const image = fold(steps);
@@ -118,7 +118,7 @@ describe('metadata image', () => {
     );
   });
 
-  test('travels in parts of bounded size', () => {
+  test('is transferred in parts of bounded size', () => {
     fc.assert(
       fc.property(histories, fc.integer({ min: 1, max: 9 }), (steps, itemsMax) => {
         const snapshot = fold(steps).snapshot();
@@ -132,7 +132,7 @@ describe('metadata image', () => {
     );
   });
 
-  test('refuses what no controller may send', () => {
+  test('refuses events that no controller may send', () => {
     const topicId = '0'.repeat(32) as TopicId;
     const topic = { topicId, name: 'a', config: new Map(), internal: false, partitionCount: 2 };
     const image = new MetadataImage();

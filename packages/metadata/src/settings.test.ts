@@ -78,11 +78,11 @@ describe('topic settings', () => {
     });
   }
 
-  test('a cluster-wide default knows no replication factor', () => {
+  test('a cluster-wide default is not checked against a replication factor', () => {
     assert.equal(normalized('min.insync.replicas', '4'), '4');
   });
 
-  test('every default is valid, and described in the order of names', () => {
+  test('every default is valid, and settings are described in name order', () => {
     for (const name of topicSettingNames) {
       const { defaultValue }: TopicSetting = topicSettings[name];
       assert.equal(normalized(name, defaultValue), defaultValue);
@@ -95,7 +95,7 @@ describe('topic settings', () => {
     );
   });
 
-  test('the topic wins over the cluster, and the cluster over the table', () => {
+  test('topic settings override cluster settings, which override the defaults', () => {
     const topic = config({ 'segment.ms': '2000' });
     const cluster = config({ 'segment.ms': '3000', 'segment.bytes': '8192' });
     const effective = effectiveTopicConfig(topic, cluster, 3);
@@ -108,14 +108,14 @@ describe('topic settings', () => {
     assert.equal(sources.get('max.message.bytes'), 'default');
   });
 
-  test('no limit reads as undefined', () => {
+  test('an unlimited setting is read as undefined', () => {
     const { retentionBytes, retentionMs } = effectiveTopicConfig(config({ 'retention.ms': '-1' }), none, 3);
     assert.deepEqual({ retentionBytes, retentionMs }, { retentionBytes: undefined, retentionMs: undefined });
   });
 
   const minInsync: readonly (readonly [string, Record<string, string>, Record<string, string>, number, number])[] = [
     ['2 by default', {}, {}, 3, 2],
-    ['1 where there is one replica', {}, {}, 1, 1],
+    ['1 with a single replica', {}, {}, 1, 1],
     ['the cluster-wide value, up to the replication factor', {}, { 'min.insync.replicas': '3' }, 2, 2],
     ["the topic's own value", { 'min.insync.replicas': '1' }, { 'min.insync.replicas': '3' }, 3, 1],
   ];

@@ -58,7 +58,7 @@ describe('topic metadata', () => {
   const answer = (...topics: string[]) =>
     topicMetadataAnswer(image, create(GetTopicMetadataRequestSchema, { topics }), 'client');
 
-  test('comes in the order of the request, each with its own code, and once: a topic may have many partitions', () => {
+  test('lists each topic once, because it may be large, in request order and with its own error code', () => {
     const { topics, brokers, metadataVersion } = answer('b', 'nope', 'b', 'a/b', '__c', 'b', 'nope');
     assert.deepEqual(
       topics.map(({ name, errorCode, topic }) => [name, errorCode, topic?.name]),
@@ -76,7 +76,7 @@ describe('topic metadata', () => {
     );
   });
 
-  test('is of all topics that are not internal, by name, when none is named', () => {
+  test('lists all non-internal topics by name if none is requested', () => {
     assert.deepEqual(
       answer().topics.map(({ name }) => name),
       ['a', 'b'],
@@ -88,11 +88,11 @@ describe('topic metadata', () => {
   });
 });
 
-describe('list of topics', () => {
+describe('the topic list', () => {
   const names = fc.uniqueArray(fc.stringMatching(/^(__)?[ab]{1,4}$/), { maxLength: 30 });
   const prefixes = fc.constantFrom('', 'a', 'ab', 'b', '__', '__a', 'zz');
 
-  test('pages give every topic of the prefix once, in order', () => {
+  test('pages through every topic with the prefix once, in order', () => {
     fc.assert(
       fc.property(
         names,
@@ -118,7 +118,7 @@ describe('list of topics', () => {
     );
   });
 
-  test('has ids, counts and the replication factor of the first partition', () => {
+  test("has IDs, counts and the first partition's replication factor", () => {
     const partition = { replicas: [1, 2, 3] as never };
     const image = imageOf(...topicEvents('a', 7, [partition, partition]));
     const { topics } = listTopicsAnswer(image, create(ListTopicsRequestSchema));
@@ -127,7 +127,7 @@ describe('list of topics', () => {
     assert.deepEqual([summary?.partitionCount, summary?.replicationFactor, summary?.internal], [2, 3, false]);
   });
 
-  test('takes no foreign token', () => {
+  test('refuses a foreign page token', () => {
     for (const pageToken of ['x', '2.a', '1.', '1.a/b']) {
       const request = create(ListTopicsRequestSchema, { pageToken });
       assert.throws(() => listTopicsAnswer(imageOf(), request), { code: 'INVALID_REQUEST' });
@@ -135,7 +135,7 @@ describe('list of topics', () => {
   });
 });
 
-describe('leader of a partition', () => {
+describe("a partition's leader", () => {
   const led = { leaderId: 1 as never, leaderEpoch: 5 as never };
   const image = imageOf(
     broker(1),
@@ -149,14 +149,14 @@ describe('leader of a partition', () => {
       'client',
     );
 
-  test('is named with its address and epoch', () => {
+  test('is returned with its address and epoch', () => {
     const { errorCode, leader, partition } = answer('a', 0);
     assert.equal(errorCode, ErrorCode.OK);
     assert.deepEqual([leader?.broker?.id, leader?.endpoints[0]?.host, partition?.leaderEpoch], ['1', 'client-1', 5]);
   });
 
   for (const [number, why] of [
-    [1, 'nobody leads'],
+    [1, 'there is no leader'],
     [2, 'the leader has no such listener'],
     [3, 'the leader is not registered'],
   ] as const) {
@@ -168,7 +168,7 @@ describe('leader of a partition', () => {
     });
   }
 
-  test('is refused by its own code for an unknown topic, a bad name or a partition that is not there', () => {
+  test('fails with a specific code for an unknown topic, an invalid name or an unknown partition', () => {
     assert.equal(answer('b', 0).errorCode, ErrorCode.TOPIC_NOT_FOUND);
     assert.equal(answer('..', 0).errorCode, ErrorCode.INVALID_REQUEST);
     const { errorCode, errorMessage } = answer('a', 4);
@@ -190,7 +190,7 @@ describe('cluster metadata', () => {
   ];
   const about = { controllers, controllerLeaderId: 2, securityMode: 'open', serverVersion: '0.1.0', ageMs: 1_500 };
 
-  test('shows addresses of controllers on internal listeners alone', () => {
+  test('shows controller addresses only on internal listeners', () => {
     const client = clusterMetadataAnswer(image, { listener: 'client', ...about });
     const internal = clusterMetadataAnswer(image, { listener: 'internal', ...about });
     assert.deepEqual(
@@ -212,7 +212,7 @@ describe('cluster metadata', () => {
     assert.equal(client.apiVersion?.major, 1);
   });
 
-  test('lists fenced brokers too, by id', () => {
+  test('lists brokers by ID, including fenced ones', () => {
     assert.deepEqual(
       brokerListAnswer(image, 'client').brokers.map((each) => each.broker?.id),
       ['1', '2'],

@@ -25,7 +25,7 @@ import {
 } from './index.ts';
 
 describe('metadata on the wire', () => {
-  test('events come back as they went, through bytes', () => {
+  test('events round-trip through bytes', () => {
     fc.assert(
       fc.property(histories, (steps) => {
         for (const event of steps.flatMap((step) => step.events)) {
@@ -36,7 +36,7 @@ describe('metadata on the wire', () => {
     );
   });
 
-  test('events that are encoded for many have the bytes of their messages', () => {
+  test('events that are encoded once for many watchers match their protobuf encoding', () => {
     fc.assert(
       fc.property(histories, (steps) => {
         const events = steps.flatMap((step) => step.events);
@@ -47,7 +47,7 @@ describe('metadata on the wire', () => {
     );
   });
 
-  test('snapshots come back as they went, through bytes', () => {
+  test('snapshots round-trip through bytes', () => {
     fc.assert(
       fc.property(histories, (steps) => {
         const image = new MetadataImage();
@@ -58,7 +58,7 @@ describe('metadata on the wire', () => {
     );
   });
 
-  test('a snapshot that is read from its bytes is the one that goes by messages', () => {
+  test('decodeSnapshot agrees with the generated decoder', () => {
     fc.assert(
       fc.property(histories, (steps) => {
         const image = new MetadataImage();
@@ -69,7 +69,7 @@ describe('metadata on the wire', () => {
     );
   });
 
-  test('a snapshot with partitions that are none is refused, one with unknown fields is read', () => {
+  test('a snapshot with invalid partitions is refused, and one with unknown fields is accepted', () => {
     const snapshotOf = (partition: Uint8Array) => new WireWriter().bytesField(5, partition).finish();
     const field = (number: number, bytes: Uint8Array) => new WireWriter().bytesField(number, bytes).finish();
     const topicId = new TextEncoder().encode('0'.repeat(32));
@@ -93,7 +93,7 @@ describe('metadata on the wire', () => {
     for (const each of wrong) assert.throws(() => decodeSnapshot(snapshotOf(each)), { code: 'INVALID_REQUEST' });
   });
 
-  test('a snapshot in pages has the same bytes, whatever was encoded when', () => {
+  test('a paged snapshot has the same bytes regardless of when each page was encoded', () => {
     fc.assert(
       fc.property(histories, fc.nat(60), fc.nat(3), (steps, cut, itemsMax) => {
         const image = new MetadataImage();
@@ -134,7 +134,7 @@ describe('metadata on the wire', () => {
     }
   });
 
-  test('a client sees the client listener alone', () => {
+  test('a client sees only the client listener', () => {
     const { endpoints, broker } = brokerToProto(someBroker(7, 1), 'client');
     assert.deepEqual(
       endpoints.map(({ listener, host }) => [listener, host]),
@@ -144,7 +144,7 @@ describe('metadata on the wire', () => {
     assert.deepEqual(brokerToProto(someBroker(7, 1), 'ops').endpoints, []);
   });
 
-  test('a topic carries its partitions, and a hint names the listener that was asked for', () => {
+  test('a topic includes its partitions, and a leader hint uses the requested listener', () => {
     fc.assert(
       fc.property(histories, (steps) => {
         const image = new MetadataImage();
@@ -173,7 +173,7 @@ describe('metadata on the wire', () => {
     });
   });
 
-  test('a higher major version is refused, any minor is not', () => {
+  test('a higher major version is refused, and any minor version is accepted', () => {
     for (const version of [undefined, { major: 0 }, { major: 1 }]) checkVersion(version);
     assert.throws(() => checkVersion({ major: 2 }), { code: 'UNSUPPORTED_VERSION' });
   });

@@ -5,7 +5,7 @@ import { type ClusterSummary, runCluster } from './testing/cluster.ts';
 /** Set RAFT_SEEDS=FROM-TO to run other seeds. */
 const [from = 1, to = 120] = (process.env['RAFT_SEEDS'] ?? '1-120').split('-').map(Number);
 
-test(`random clusters keep Raft's promises, seeds ${from} to ${to}`, () => {
+test(`random clusters uphold Raft's guarantees, seeds ${from} to ${to}`, () => {
   const total: Record<keyof ClusterSummary, number> = {
     committed: 0,
     terms: 0,

@@ -19,7 +19,7 @@ describe('elections', () => {
     }
   });
 
-  test('who cannot stand for election forgets a silent leader, too', () => {
+  test('a node that cannot campaign also forgets a silent leader', () => {
     const { raft } = createNode({ id: 4 });
     raft.step(createMessage('MsgHeartbeat', { from: 1, to: 4, term: term(2) }));
     for (let i = 1; i < 10; i++) raft.tick();
@@ -28,7 +28,7 @@ describe('elections', () => {
     assert.deepEqual([raft.status().lead, raft.status().role], [0, 'StateFollower']);
   });
 
-  test('a vote is durable before it leaves, and given once per term, across restarts', () => {
+  test('a vote is durable before it is sent, and is granted once per term across restarts', () => {
     const node = createNode({ preVote: false });
     const ask = (from: NodeId): Message =>
       createMessage('MsgVote', { from, to: 1, term: term(4), index: index(5), logTerm: term(1) });
@@ -49,7 +49,7 @@ describe('elections', () => {
     );
   });
 
-  test('with asynchronous writes a request for votes waits until the log that it names is durable', () => {
+  test('with asynchronous writes, a vote request waits until the log that it refers to is durable', () => {
     const types = (durableVoteRequests: boolean): string[] => {
       const { raft } = createNode({ asyncStorageWrites: true, preVote: false, durableVoteRequests });
       raft.campaign();
@@ -79,7 +79,7 @@ describe('elections', () => {
     assert.deepEqual([node.raft.status().role, node.raft.status().term], ['StateCandidate', 2]);
   });
 
-  test('a node that never heard of a term does not answer a hopeless pre-vote', () => {
+  test('a node that has never seen a term does not respond to a pre-vote that it would reject', () => {
     const node = createNode();
     const message = createMessage('MsgPreVote', { from: 2, term: term(1), index: index(4), logTerm: term(1) });
     assert.equal(node.raft.step(message), undefined);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { Inflights } from './inflights.ts';
 
-test('the window counts like a plain list', () => {
+test('the in-flight window matches a simple list model', () => {
   const op = fc.oneof(
     fc.record({ kind: fc.constant('add' as const), gap: fc.integer({ min: 1, max: 3 }), bytes: fc.nat(20) }),
     fc.record({ kind: fc.constant('free' as const), back: fc.integer({ min: -1, max: 6 }) }),

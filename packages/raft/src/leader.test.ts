@@ -19,7 +19,7 @@ describe('a leader', () => {
     assert.equal(node.raft.status().commit, 7);
   });
 
-  test('refuses proposals when its uncommitted tail is full, but for an empty tail', () => {
+  test('refuses proposals over the uncommitted size limit, unless nothing is uncommitted', () => {
     const node = createNode({ maxUncommittedEntriesSize: 10 });
     elect(node);
     perform(node);
@@ -31,7 +31,7 @@ describe('a leader', () => {
     assert.equal(node.raft.propose(new Uint8Array(1)), undefined);
   });
 
-  test('sends a snapshot only when it knows the member', () => {
+  test('sends a snapshot only if its configuration includes the recipient', () => {
     const node = createNode();
     elect(node);
     perform(node);
@@ -54,7 +54,7 @@ describe('a leader', () => {
     );
   });
 
-  test('sends no snapshot that knows an earlier member of the same id', () => {
+  test('does not send a snapshot that includes an earlier member with the same ID', () => {
     const node = createNode();
     elect(node);
     node.raft.propose(emptyBytes);
@@ -72,7 +72,7 @@ describe('a leader', () => {
     assert.equal(perform(node).sent[0]?.snapshot?.index, 7);
   });
 
-  test('steps down when it hears nobody, however often it is asked to hand over', () => {
+  test('steps down when no follower responds, however often a leadership transfer is requested', () => {
     const node = createNode();
     elect(node);
     perform(node);
@@ -85,7 +85,7 @@ describe('a leader', () => {
     assert.equal(ticks, 10);
   });
 
-  test('gives a transfer up one election timeout after it began, whenever the quorum is checked', () => {
+  test('aborts a transfer one election timeout after it began, regardless of when the quorum is checked', () => {
     const node = createNode();
     elect(node);
     perform(node);
@@ -106,7 +106,7 @@ describe('a leader', () => {
     assert.equal(node.raft.readIndex(emptyBytes)?.code, 'LIMIT_EXCEEDED');
   });
 
-  test('refuses reads whose answers nobody takes', () => {
+  test('refuses reads while earlier results are not consumed', () => {
     const node = createNode({ maxPendingReads: 2 }, 1);
     elect(node, 1);
     perform(node);
@@ -116,7 +116,7 @@ describe('a leader', () => {
     assert.equal(node.raft.readIndex(emptyBytes), undefined);
   });
 
-  test('forgets its reads with its term', () => {
+  test('drops its pending reads when its term ends', () => {
     const node = createNode({ preVote: false, checkQuorum: false });
     elect(node);
     perform(node);

@@ -127,7 +127,7 @@ class Model {
   }
 }
 
-test('the log reads as one, whatever is on disk, under way or compacted', () => {
+test('the log presents one view across stored, in-flight and compacted entries', () => {
   const op = fc.oneof(
     { weight: 5, arbitrary: fc.tuple(fc.constant('append'), fc.nat(4), fc.nat(3), fc.nat(9)) },
     { weight: 3, arbitrary: fc.tuple(fc.constant('commit'), fc.nat(3), fc.nat(0), fc.nat(0)) },
@@ -155,7 +155,7 @@ test('the log reads as one, whatever is on disk, under way or compacted', () => 
   );
 });
 
-test('slices end where the limit says, but have one entry', () => {
+test('slices respect the size limit, but contain at least one entry', () => {
   fc.assert(
     fc.property(fc.nat(12), fc.nat(12), fc.nat(120), (stored, unstable, maxBytes) => {
       const storage = new MemoryStorage();
@@ -195,7 +195,7 @@ test('the hint skips every entry of a higher term', () => {
   assert.deepEqual(guess(3, 0), [0, 0]);
 });
 
-test('sizes are those of the protobuf encoding', () => {
+test('sizes match the protobuf encoding', () => {
   assert.equal(entrySize({ ...entry(1, 1), data: new Uint8Array(0) }), 6);
   assert.equal(entrySize(entry(1, 1)), 10);
   assert.equal(entrySize(entry(300, 70_000)), 4 + 2 + 3 + 4);

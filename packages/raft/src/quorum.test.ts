@@ -36,7 +36,7 @@ test('the committed index is the highest that a majority of each half has', () =
   );
 });
 
-test('a vote is pending exactly as long as the missing answers can decide it both ways', () => {
+test('a vote is pending exactly while the missing responses could decide it either way', () => {
   const votes = fc.dictionary(fc.constantFrom('1', '2', '3', '4', '5', '6', '7', '8', '9'), fc.boolean());
   fc.assert(
     fc.property(joint, votes, (config, values) => {
@@ -52,7 +52,7 @@ test('a vote is pending exactly as long as the missing answers can decide it bot
   );
 });
 
-test('no majority decides everything', () => {
+test('an empty voter set wins every vote and commits every index', () => {
   assert.equal(majorityVote(new Set(), new Map()), 'VoteWon');
   assert.equal(
     majorityCommitted(new Set(), () => undefined),

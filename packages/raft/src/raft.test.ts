@@ -36,26 +36,26 @@ describe('malformed messages are refused and change nothing', () => {
   const node = createNode();
   const cases: [string, Message][] = [
     ['a local message', createMessage('MsgHup', { from: 2 })],
-    ['an answer of a stranger', createMessage('MsgAppResp', { from: 9, term: term(3) })],
+    ['a response from an unknown node', createMessage('MsgAppResp', { from: 9, term: term(3) })],
     ['a message without a sender', createMessage('MsgReadIndex')],
     ['a message without a term', createMessage('MsgHeartbeat', { from: 2 })],
-    ['a term that is no number', createMessage('MsgHeartbeat', { from: 2, term: term(Number.NaN) })],
+    ['a term that is not a number', createMessage('MsgHeartbeat', { from: 2, term: term(Number.NaN) })],
     [
       'entries with a gap',
       createMessage('MsgApp', { from: 2, term: term(3), index: index(5), entries: [entry(3, 7)] }),
     ],
     [
-      'entries whose terms fall',
+      'entries with decreasing terms',
       createMessage('MsgApp', { from: 2, term: term(3), index: index(5), entries: [entry(3, 6), entry(2, 7)] }),
     ],
     [
-      'an entry of a later term',
+      'an entry from a later term',
       createMessage('MsgApp', { from: 2, term: term(3), index: index(5), entries: [entry(4, 6)] }),
     ],
-    ['a proposal of nothing', createMessage('MsgProp', { from: 2 })],
-    ['a snapshot of nothing', createMessage('MsgSnap', { from: 2, term: term(3) })],
+    ['an empty proposal', createMessage('MsgProp', { from: 2 })],
+    ['an empty snapshot', createMessage('MsgSnap', { from: 2, term: term(3) })],
     [
-      'a snapshot whose configuration is none',
+      'a snapshot with an invalid configuration',
       createMessage('MsgSnap', {
         from: 2,
         term: term(3),
@@ -75,7 +75,7 @@ describe('malformed messages are refused and change nothing', () => {
     });
   }
 
-  test('a proposal whose configuration change is none', () => {
+  test('a proposal with an invalid configuration change', () => {
     const leader = createNode({}, 1);
     leader.raft.campaign();
     perform(leader);
@@ -103,7 +103,7 @@ describe('asynchronous storage writes', () => {
     return write;
   }
 
-  test('an answer of an older term marks no entries, even when the same entry is back (ABA)', () => {
+  test('a response from an older term marks no entries as stable, even if the same entry is back (ABA)', () => {
     const { raft, storage } = createNode({ asyncStorageWrites: true });
     const first = entry(1, 6, [1]);
     const second = entry(2, 6, [2]);
@@ -125,7 +125,7 @@ describe('asynchronous storage writes', () => {
     assert.deepEqual(raft.ready().committedEntries, [first]);
   });
 
-  test('a change of members that a snapshot has overtaken is not applied again', () => {
+  test('a membership change that a snapshot has superseded is not applied again', () => {
     const { raft, storage } = createNode({ asyncStorageWrites: true });
     raft.step(append(2, 1, [entry(1, 6)], 6));
     const write = writeOf(raft.ready());
@@ -149,7 +149,7 @@ describe('asynchronous storage writes', () => {
 });
 
 describe('a restart', () => {
-  test('goes on from term, vote, commit and applied index', () => {
+  test('resumes from the stored term, vote, commit index and applied index', () => {
     const node = createNode();
     node.raft.step(append(2, 3));
     perform(node);
@@ -162,7 +162,7 @@ describe('a restart', () => {
     );
   });
 
-  test('takes what was applied or compacted as committed when the commit index did not reach the disk', () => {
+  test('treats applied or compacted entries as committed if the commit index was not persisted', () => {
     const node = createNode();
     node.raft.step(append(2, 3));
     perform(node);
@@ -175,7 +175,7 @@ describe('a restart', () => {
     assert.equal(compacted.status().commit, 6);
   });
 
-  test('stops when the log is shorter than what was committed', () => {
+  test('fails if the log ends before the commit index', () => {
     const node = createNode();
     node.storage.setHardState({ term: term(3), vote: 0, commit: index(9) });
     assert.throws(() => new Raft({ id: 1, storage: node.storage, random: () => 0 }), /commit 9 is out of range/);

@@ -73,7 +73,7 @@ describe('the transcript runner', () => {
     assert.deepEqual(tail, ['', '# end']);
   });
 
-  test('tells a difference in log lines from one in behaviour', () => {
+  test('distinguishes a difference in log lines from a difference in behavior', () => {
     const logs = 'add-nodes 1 voters=(1) index=2\n----\nINFO something else\n';
     assert.equal(runTranscript(logs).level1, undefined);
     assert.notEqual(runTranscript(logs).level2, undefined);
@@ -86,7 +86,7 @@ describe('the transcript runner', () => {
     );
   });
 
-  test('a bug of the core shows in the output instead of ending the run', () => {
+  test('a bug in the core appears in the output instead of ending the run', () => {
     const text = 'add-nodes 1 voters=(1) index=2\n----\n\ncompact 1 99\n----\nok\n\nraft-state\n----\n';
     assert.match(runTranscript(text).updated, /panic: compact 99 is out of bound/);
   });

@@ -46,7 +46,7 @@ function cursorOn(frame: Uint8Array): FrameCursor {
 const readers = { codecs: nodeCodecs, checksum: tableChecksum };
 
 for (const codec of [0, 1, 2, 3]) {
-  test(`records go from a batch of codec ${codec}, once and again: the others keep offset, fields and times`, async () => {
+  test(`repeatedly removing records from a batch with codec ${codec} preserves the others' offsets, fields and timestamps`, async () => {
     let frame = frameOf(codec);
     const original = decodeRecords(openBatch(batchOfFrame(frame, tableChecksum), readers));
     for (const kept of [[0, 1, 3, 4, 8], [1, 3, 8], [8]]) {
@@ -80,7 +80,7 @@ for (const codec of [0, 1, 2, 3]) {
   });
 }
 
-test('an emptied batch keeps who sent it and where it was, a gap only where it was', () => {
+test('an emptied batch keeps its producer and offsets, and a gap keeps only its offsets', () => {
   const cursor = cursorOn(frameOf(2));
   const header = readBatchHeader(cursor.bytes, cursor.batchStart, cursor.end);
   const emptied = emptiedFrame(header, cursor.trailer, tableChecksum);

@@ -59,7 +59,7 @@ function contentOf({ buffer: _, byteOffset: __, ...content }: OpenBatch): Omit<O
   return content;
 }
 
-test('what goes into a builder comes out of a stored batch, for every codec; a builder can be used again', async () => {
+test('records round-trip through a builder and a stored batch with every codec, and a builder is reusable', async () => {
   const builder = new BatchBuilder({ initialBytes: 16 });
   await fc.assert(
     fc.asyncProperty(
@@ -111,7 +111,7 @@ test('what goes into a builder comes out of a stored batch, for every codec; a b
   );
 });
 
-test('after a long batch a builder takes much memory for a few batches more, and not for ever', () => {
+test('after a large batch, a builder allocates large buffers for only a few more batches', () => {
   const builder = new BatchBuilder();
   const memoryOf = (bytes: number): number => {
     builder.append(undefined, new Uint8Array(bytes));
@@ -133,7 +133,7 @@ function plain(records: readonly object[]): unknown {
   );
 }
 
-test('a reader gets batches of its codecs as they lie, and the others inflated', () => {
+test('a reader gets batches as stored if it supports their codec, and decompressed otherwise', () => {
   const builder = new BatchBuilder();
   const build = (id: number, value: string): Uint8Array => {
     builder.append(undefined, new TextEncoder().encode(value));
@@ -154,7 +154,7 @@ test('a reader gets batches of its codecs as they lie, and the others inflated',
   assert.deepEqual(first.bytes, frames[0]);
 });
 
-test('a count that does not match the records is refused before a record is shown', () => {
+test('a wrong record count is refused before any record is returned', () => {
   const codec = nodeCodecs.get(1)!;
   const entries = new WireWriter().bytesField(7, new Uint8Array(0)).bytesField(7, new Uint8Array(0)).finish();
   const carried = (content: Uint8Array, count: number): Uint8Array =>
@@ -175,7 +175,7 @@ test('a count that does not match the records is refused before a record is show
   assert.throws(() => openBatch(plainLie), { code: 'CORRUPT_BATCH' });
 });
 
-test('gaps left by compaction: offsets come from the deltas, which must rise inside the batch', () => {
+test('in a compacted batch, offsets come from the deltas, which must increase and stay within the batch', () => {
   const entry = (delta: number): Uint8Array => new WireWriter().varint(56).varint(delta).finish().slice();
   const batch = (deltas: readonly number[]): Uint8Array => {
     const writer = new WireWriter();
@@ -211,7 +211,7 @@ test('a builder is bounded, and a refused record changes nothing', () => {
   assert.equal(openBatch(builder.build({}, tableChecksum).bytes).recordCount, 3);
 });
 
-test('batches lie in memory of a pool, are left alone until it is given back, and may have any header', () => {
+test('batches use pooled buffers, stay intact until they are released, and can have a header of any size', () => {
   const buffers = new BufferPool();
   const builder = new BatchBuilder({ buffers, initialBytes: 16 });
   const kept: { readonly batch: Uint8Array; readonly value: Uint8Array; readonly lease: Lease | undefined }[] = [];

@@ -22,7 +22,7 @@ function frameOf(baseOffset: number, values: readonly string[], leaderEpoch = 1)
   return joinFrame(sealFrame(batch, { baseOffset, leaderEpoch, appendTimeMs: 1_700_000_000_000 }, tableChecksum));
 }
 
-test('each flip of a single bit or byte of a frame is detected', () => {
+test('any flipped bit or byte in a frame is detected', () => {
   const frame = frameOf(4242, ['a', 'bb']);
   for (let at = 0; at < frame.length; at++) {
     for (const mask of [1, 2, 4, 8, 16, 32, 64, 128, 255]) {
@@ -33,7 +33,7 @@ test('each flip of a single bit or byte of a frame is detected', () => {
   }
 });
 
-test('each cut of a frame is seen as partial or bad, never as a frame', () => {
+test('a truncated frame is always reported as partial or invalid', () => {
   const frame = frameOf(7, ['hello']);
   for (let length = 1; length < frame.length; length++) {
     assert.notEqual(new FrameCursor(frame.subarray(0, length)).next(), 'frame');
@@ -41,7 +41,7 @@ test('each cut of a frame is seen as partial or bad, never as a frame', () => {
   assert.equal(new FrameCursor(frame, 0, 0).next(), 'end');
 });
 
-test('the trailer holds what the leader wrote, at constant positions', () => {
+test("the trailer holds the leader's fields at fixed positions", () => {
   fc.assert(
     fc.property(
       fc.nat({ max: 2 ** 53 - 100_002 }),
@@ -67,14 +67,14 @@ test('the trailer holds what the leader wrote, at constant positions', () => {
   );
 });
 
-test('frames behind each other split where they were joined', () => {
+test('concatenated frames are split at their boundaries', () => {
   const frames = [frameOf(0, ['a']), frameOf(1, ['b', 'c']), frameOf(3, ['d'.repeat(300)])];
   const joined = Uint8Array.from(frames.flatMap((frame) => [...frame]));
   assert.deepEqual(splitFrames(joined, tableChecksum), frames);
   assert.throws(() => splitFrames(joined.subarray(0, joined.length - 1), tableChecksum), { code: 'CORRUPT_BATCH' });
 });
 
-test('hostile lengths are refused without looking outside the range', () => {
+test('malicious lengths are refused without reading out of bounds', () => {
   const cases: [readonly number[], string][] = [
     [[0x32], 'partial'],
     [[0x32, 0x80], 'partial'],

@@ -27,7 +27,7 @@ function goldenBatch(): Uint8Array {
     .bytes;
 }
 
-test('the bytes of a batch and of its frame stay as they are', () => {
+test('the encoding of a batch and its frame does not change', () => {
   const batch = goldenBatch();
   const fields = {
     magic: '0801',
@@ -54,7 +54,7 @@ test('the bytes of a batch and of its frame stay as they are', () => {
   );
 });
 
-test('generated protobuf code reads a stored frame as a plain batch of a fetch answer', () => {
+test('generated protobuf code reads a stored frame as an ordinary batch in a fetch response', () => {
   const batch = goldenBatch();
   const leader = { baseOffset: 1000, leaderEpoch: 3, appendTimeMs: 1_700_000_000_500 };
   const frame = joinFrame(sealFrame({ bytes: batch, recordCount: 2 }, leader, tableChecksum));
@@ -78,7 +78,7 @@ test('generated protobuf code reads a stored frame as a plain batch of a fetch a
   assert.equal(read.records[1]?.value, undefined);
 });
 
-test('a batch of generated protobuf code, fields in field order, is accepted and decoded', () => {
+test('a batch from generated protobuf code, in field order, is accepted and decoded', () => {
   const records = [
     create(RecordSchema, {
       key: text.encode('a'),

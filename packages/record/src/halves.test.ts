@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { nodeCodecs } from './codecs/node.ts';
 import { BatchBuilder, decodeRecords, defaultBatchLimits, halveBatch, openBatch, validateProduced } from './index.ts';
 
-test('the halves have the records of the whole in order, each with its own header, and about half of the bytes', () => {
+test('splitting a batch preserves record order, and gives each half its own header and about half of the bytes', () => {
   const records = fc.array(
     fc.record({ value: fc.uint8Array({ maxLength: 300 }), timestampMs: fc.integer({ min: 1, max: 2 ** 40 }) }),
     { minLength: 1, maxLength: 30 },

@@ -14,7 +14,7 @@ const record = fc.record({
   timestampMs: fc.option(fc.integer({ min: 0, max: 2e12 }), { nil: undefined }),
 });
 
-test('loose records are those of the batch, which stays as it was; a compressed batch has none', () => {
+test("looseRecords returns a batch's records without modifying it, and nothing for a compressed batch", () => {
   fc.assert(
     fc.property(fc.array(record, { minLength: 1, maxLength: 20 }), fc.nat(3), fc.string(), (inputs, id, key) => {
       const builder = new BatchBuilder();

@@ -43,7 +43,7 @@ function refuses(code: ErrorName, pattern: RegExp, batch: Uint8Array, limits: Pa
 
 const compressed = nodeCodecs.get(1)!.compress(batchOf(...records('a', 'b')));
 
-test('what a batch claims must be true, and what only a leader sets must be absent', () => {
+test("a batch's header must match its contents, and leader-only fields must be absent", () => {
   refuses('INVALID_REQUEST', /empty/, batchOf());
   refuses('INVALID_REQUEST', /empty/, batchOf(varint(1, 1)));
   refuses('INVALID_REQUEST', /empty/, batchOf(varint(2, 1), varint(10, 1), bytes(9, new Uint8Array(0))));
@@ -138,7 +138,7 @@ test('malformed bytes are refused, in the batch and in each record', () => {
   refuses('CORRUPT_BATCH', /wire type|malformed/, inRecord(new WireWriter().varint(9 * 8 + 3).varint(1)));
 });
 
-test('limits hold', () => {
+test('limits are enforced', () => {
   refuses('RECORD_TOO_LARGE', /exceeds max.message.bytes \(10\)/, batchOf(...records('a', 'bb')), {
     batchBytesMax: 10,
   });
@@ -209,7 +209,7 @@ test('any order of fields is accepted, and counts may be left out', () => {
   assert.equal(bare.crc, 0);
 });
 
-test('the CRC of a large batch follows from that of its records, wherever they lie in it', () => {
+test("a large batch's CRC is derived from that of its records, wherever they are in the batch", () => {
   const large = 'v'.repeat(20_000);
   const trailing = [varint(11, 9), varint(13, 7)];
   const plain = [varint(8, crcOf('a', large)), ...records('a', large)];

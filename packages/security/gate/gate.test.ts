@@ -114,7 +114,7 @@ describe('forwarded callers', () => {
     await call(describeGroup, empty, request, { node: gateway, headers: headers(3) });
   });
 
-  test('a gateway forwards what a broker needs to decide alike', async () => {
+  test('a gateway forwards what a broker needs to reach the same decision', async () => {
     const { call } = start('secured');
     const forwarded = await call(fetch, async (_, context) => callerHeaders(rightsOf(context)), bytesOf(fetch));
     assert.deepEqual(forwarded, headers(1));

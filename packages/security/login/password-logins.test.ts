@@ -199,7 +199,7 @@ test('PLAIN hashes the password of an unknown user too, and refuses one that SAS
   await assert.rejects(node.plain('alice', 'secret\n'), refused);
 });
 
-test('PLAIN hashes one password at a time, and limits the queue in all and per address', async () => {
+test('PLAIN hashes one password at a time, and limits the queue in total and per address', async () => {
   const gate = Promise.withResolvers();
   const derive = mock.fn((...args) => gate.promise.then(() => deriveCredential(...args)));
   const node = (await TestCluster.start()).addNode({}, { deriveCredential: derive });

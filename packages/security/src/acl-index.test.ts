@@ -19,7 +19,7 @@ const alice = { principal: 'User:alice', groups: ['Group:staff'], host: '10.0.0.
 for (const [what, rules, access, allowed] of [
   ['the default is deny', [], {}, false],
   ['a literal rule allows', [{}], {}, true],
-  ['a literal rule is no prefix', [{ resourceName: 'order' }], {}, false],
+  ['a literal rule does not match as a prefix', [{ resourceName: 'order' }], {}, false],
   ['a prefix allows', [{ resourceName: 'ord', prefixed: true }], {}, true],
   ['another principal', [{ principal: 'User:bob' }], {}, false],
   ['a group', [{ principal: 'Group:staff' }], {}, true],

@@ -157,7 +157,7 @@ test('an open transaction is listed, described and aborted', async () => {
   assert.match((await execute(['txn', 'describe', 'nobody'])).err, /"nobody".*\n {2}try: fleetmq txn list/);
 });
 
-test('ids chosen by clients stay text in every command and format', async () => {
+test('client-chosen IDs stay text in every command and format', async () => {
   await createMonths('watched');
   await join(hostile, 'watched', { clientId: hostile, instanceId: hostile });
   await using client = await connect({ url: fleet.url });

@@ -29,7 +29,7 @@ test('every phase counts its records, and the temporary topic is deleted', async
   assert.deepEqual(await temporaryTopics(), []);
 });
 
-test('a phase ends after its duration, and people get a table', async () => {
+test('a phase ends after its duration, and the default output is a table', async () => {
   const { code, out, err } = await execute('bench -d 200ms --only produce --callers 4'.split(' '));
   assert.equal(code, 0, err);
   assert.match(out, /^1 partition, 1 replica, 1.0 KiB values, acks all, compression none\n\nMEASURE .* P99.9 +MAX\n/);

@@ -20,7 +20,7 @@ const { execute, succeed } = commandsFor(fleet.url);
 const create = (topic, ...flags) => succeed(['topic', 'create', topic, ...flags]);
 const readAll = (topic, ...flags) => succeed(['consume', topic, '--from', 'earliest', '--until', 'end', ...flags]);
 
-test('lines, keys, headers and files go in and come out', async () => {
+test('lines, keys, headers and files round-trip', async () => {
   await create('lines');
   await succeed(['produce', 'lines', '-k', '-V'], 'one\n');
   await succeed(['produce', 'lines', '-K', ':', '-H', 'h=x', '-z', 'lz4', '-f', '-'], 'k:two\nk:\n');

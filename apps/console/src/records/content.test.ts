@@ -29,7 +29,7 @@ test('a preview escapes control characters, shows other bytes in hexadecimal, an
   assert.equal(hexDump(Uint8Array.of(0x41, 0)), `000000  41 00${' '.repeat(44)}A.`);
 });
 
-test('a filter is plain text unless it has the marks of an expression', () => {
+test('a filter is plain text unless it looks like an expression', () => {
   for (const text of [
     'timeout',
     'user-42',

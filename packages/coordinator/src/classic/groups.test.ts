@@ -184,7 +184,7 @@ test('a static member restarts without a rebalance, and fences its predecessor',
   assert.equal(group.join('b'), '3 range led by b b:b');
 });
 
-test('a static member that misses a rebalance keeps its place until its session times out', () => {
+test('a static member that misses a rebalance stays in the group until its session times out', () => {
   const group = pair({ a: { instanceId: 'one' }, b: {} });
   group.join('b', { metadata: 'more' });
   assert.deepEqual(group.pass(5, ['b']), []);
@@ -193,7 +193,7 @@ test('a static member that misses a rebalance keeps its place until its session 
   assert.deepEqual(group.pass(5, ['b']), ['a']);
 });
 
-test('the latest commit wins, also over a transaction that staged an offset earlier', () => {
+test('the latest commit wins, even over a transaction that staged an offset earlier', () => {
   const group = pair();
   const end = (nextEpoch) =>
     group.log.carryOut(group.log.live.endTransaction(groupId, { producerId: 7n, nextEpoch, isCommitted: true }));
@@ -210,7 +210,7 @@ test('the latest commit wins, also over a transaction that staged an offset earl
   assert.equal(group.committed(), 3);
 });
 
-test('the two kinds of member share offsets, but not a group at one time', () => {
+test('the two kinds of member share offsets, but cannot be in a group at the same time', () => {
   const group = pair();
   const { log } = group;
   const own = {
@@ -266,7 +266,7 @@ test('members whose subscriptions are opaque keep their offsets, and their lag c
   assert.deepEqual(group.pass(130), ['t-0']);
 });
 
-test('offsets outlive their retention while a member subscribes to their topic, and a group without any goes with its last member', () => {
+test('offsets outlive their retention while their topic is subscribed, and a group without offsets is deleted once empty', () => {
   const group = start({ offsetsRetentionMs: 30_000 });
   group.join('a');
   group.sync('a', 1);

@@ -328,7 +328,7 @@ describe('storage', () => {
   });
 });
 
-test('whatever happens, exactly the jobs that a plain model allows are leased, also after a failover', () => {
+test('in any history, exactly the jobs that a reference model allows are leased, even after a failover', () => {
   const step = fc.record({
     kind: fc.constantFrom(
       'add',

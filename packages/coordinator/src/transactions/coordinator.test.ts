@@ -124,8 +124,8 @@ const doubledAfterMove = (['init', 'abort', 'write', 'init', 'finish', 'abort', 
   (kind, index) => ({ kind, age: index === 7 ? 2 : 0, value: 0 }),
 );
 
-describe('a coordinator of transactions', () => {
-  test('whatever comes, and in whatever order', () => {
+describe('a transaction coordinator', () => {
+  test('keeps its invariants for any sequence of events', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
         const history = new History();

@@ -126,7 +126,7 @@ async function checkNextLife(disk: MemoryDisk, around: { before: View; after: Vi
   await readAll(again);
 }
 
-test('the power lost at every operation of a compaction, any subset of what was unsynced kept', async () => {
+test('compaction survives a power loss at any operation, whichever unsynced writes are kept', async () => {
   const { disk, before, after } = await viewsAround();
   let operations = 0;
   for (let isDone = false; !isDone; ) {
@@ -145,7 +145,7 @@ test('the power lost at every operation of a compaction, any subset of what was 
   assert.ok(operations > 60, `${operations} operations`);
 });
 
-test('J23: the newest record is a tombstone, and the power goes at any operation of a compaction: the end stays', async () => {
+test('J23: a log that ends in a tombstone keeps its end offset after a power loss at any operation of a compaction', async () => {
   const disk = new MemoryDisk();
   const log = await openTestLog(disk, config);
   fill(log, 0, 20);
@@ -164,7 +164,7 @@ test('J23: the newest record is a tombstone, and the power goes at any operation
   }
 });
 
-test('a disk that is full at any write: the log lives on, and compacts when there is room', async () => {
+test('the log survives a full disk at any write, and compacts once there is space', async () => {
   const { disk, before, after } = await viewsAround();
   for (let stopAt = 1, isDone = false; !isDone; stopAt++) {
     const full = disk.clone();
@@ -182,7 +182,7 @@ test('a disk that is full at any write: the log lives on, and compacts when ther
   }
 });
 
-test('a disk that fails from any operation on: whatever that did to the log, the next life has it all', async () => {
+test('a restart recovers everything after the disk starts failing at any operation', async () => {
   const { disk, before, after } = await viewsAround();
   for (let stopAt = 1, isDone = false; !isDone; stopAt++) {
     const failing = disk.clone();
@@ -191,7 +191,7 @@ test('a disk that fails from any operation on: whatever that did to the log, the
   }
 });
 
-test('a swap that found too many open files is forgotten, also when its first segment was deleted since', async () => {
+test('a swap that ran out of file descriptors is abandoned, even if its first segment has since been deleted', async () => {
   const disk = await grownLog();
   const log = await openTestLog(disk, config);
   const error = new DomainError('LIMIT_EXCEEDED', 'planted');
@@ -206,7 +206,7 @@ test('a swap that found too many open files is forgotten, also when its first se
   assert.deepEqual([again.startOffset, again.endOffset, isNoted()], [log.startOffset, log.endOffset, false]);
 });
 
-test('a swap that has begun waits for open files, and the log lives on', async () => {
+test('a swap in progress waits for file descriptors, and the log stays usable', async () => {
   for (let skip = 0; skip < 3; skip++) {
     const disk = await grownLog();
     let syncsLeft = Number.POSITIVE_INFINITY;
@@ -234,7 +234,7 @@ test('a swap that has begun waits for open files, and the log lives on', async (
   }
 });
 
-test('the note of a swap that cannot be read is corruption: which segments count is not known', async () => {
+test('an unreadable swap file is corruption, because the valid segments are unknown', async () => {
   const disk = await grownLog();
   disk.put(`${folder}/swap`, Uint8Array.of(1, 2, 3));
   await assert.rejects(openTestLog(disk, config), { code: 'CORRUPT_LOG' });

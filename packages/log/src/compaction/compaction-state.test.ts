@@ -21,7 +21,7 @@ const pass = (cleanedTo: number, nowMs: number, droppedTo = 0, isComplete = true
 const endAt = (state: typeof nothingCompacted, nowMs: number): number =>
   tombstonesEnd(state, { nowMs, deleteRetentionMs: 100 });
 
-test('tombstones go when what they delete has been gone for the grace period, those of later passes later', () => {
+test('tombstones expire one grace period after the pass that removed their records', () => {
   let state = afterPass(nothingCompacted, pass(10, 1000));
   state = afterPass(state, pass(20, 1050));
   // This pass could not read everything.
@@ -35,7 +35,7 @@ test('tombstones go when what they delete has been gone for the grace period, th
   assert.deepEqual([endAt(state, 599), endAt(state, 600)], [0, 30]);
 });
 
-test('however many passes there are, few marks are kept, and none lets a tombstone go early', () => {
+test('few marks are kept however many passes run, and no tombstone expires early', () => {
   let state = nothingCompacted;
   for (let i = 1; i <= 100; i++) state = afterPass(state, pass(i * 10, i));
   assert.ok(state.marks.length <= 16);
@@ -43,7 +43,7 @@ test('however many passes there are, few marks are kept, and none lets a tombsto
   assert.equal(endAt(state, 200), 1000);
 });
 
-test('the file gives back the state; a cut lowers it; damage is seen', () => {
+test('the state round-trips through its file, truncation lowers it, and corruption is detected', () => {
   const state = afterPass(afterPass(nothingCompacted, pass(10, 1000)), pass(20, 1050, 5));
   const bytes = encodeCompaction(state, tableChecksum);
   assert.deepEqual(decodeCompaction(bytes, tableChecksum), state);
@@ -53,7 +53,7 @@ test('the file gives back the state; a cut lowers it; damage is seen', () => {
   assert.equal(decodeCompaction(bytes, tableChecksum), undefined);
 });
 
-test('a map of keys tells all of them apart, and says when it is full', () => {
+test('the key map distinguishes all keys, and reports when it is full', () => {
   const keys = new KeyMap(2000);
   for (let byte = 0; byte < 256; byte++) {
     if (byte === 20) assert.equal(keys.isFull, false);

@@ -29,7 +29,7 @@ async function logOf(texts: readonly string[], settings = config, disk = new Mem
 const many = (count: number, text: (i: number) => string): string[] => Array.from({ length: count }, (_, i) => text(i));
 const served = async (log: PartitionLog): Promise<string[]> => recordsIn(await readAll(log)).map(({ text }) => text);
 
-test('of each key the newest record stays, at its offset; what has no key, and what is in the active segment, stays', async () => {
+test("compaction keeps each key's newest record at its offset, records without a key, and the active segment", async () => {
   const texts = [...many(40, (i) => `k${i % 4}=v${i}`), '=free', ...many(6, (i) => `last${i}=x`)];
   const log = await logOf(texts);
   const size = log.sizeBytes;
@@ -52,7 +52,7 @@ test('of each key the newest record stays, at its offset; what has no key, and w
   assert.deepEqual([again.readBytes, again.cleanedTo], [0, report.cleanedTo]);
 });
 
-test('nothing at or above the high watermark is removed, nor counts as newer', async () => {
+test('records at or above the high watermark are not removed, and do not supersede older ones', async () => {
   const texts = many(30, (i) => `k=v${i}`);
   for (const highWatermark of [0, 7, 15, 29]) {
     const log = await logOf(texts);
@@ -66,7 +66,7 @@ test('nothing at or above the high watermark is removed, nor counts as newer', a
   }
 });
 
-test('records stay for the lag, and a log that has little that is new is left alone', async () => {
+test('records are kept for the compaction lag, and a log with little new data is not compacted', async () => {
   const log = await logOf(many(30, (i) => `k=v${i}`));
   assert.equal((await compact(log, { nowMs: 1010, minLagMs: 1000 })).removedRecords, 0);
   const { removedRecords, cleanedTo } = await compact(log, { nowMs: 2015, minLagMs: 1000 });
@@ -96,7 +96,7 @@ test('after a clock jump, a tombstone is retained from the later of the two read
   assert.ok(!(await served(log)).includes('a='));
 });
 
-test('a tombstone deletes what is before it at once, and goes itself when its grace period is over', async () => {
+test('a tombstone deletes earlier records immediately, and is removed after its grace period', async () => {
   const log = await logOf(['a=1', 'b=1', 'a=', ...many(20, (i) => `filler=${i}`)]);
   const grace = { deleteRetentionMs: 500 };
   await compact(log, { ...grace, nowMs: 5000 });
@@ -123,7 +123,7 @@ test('the grace period begins when the records before the tombstone are gone, an
   assert.ok(!(await served(log)).includes('a='));
 });
 
-test('the newest record of all is a tombstone: the end, the epochs and the next offset are what they were', async () => {
+test('the end offset, epochs and next offset are preserved when the last record is a tombstone', async () => {
   const disk = new MemoryDisk();
   let log = await openTestLog(disk, config);
   for (let i = 0; i < 12; i++)
@@ -147,7 +147,7 @@ test('the newest record of all is a tombstone: the end, the epochs and the next 
   assert.equal(baseOffset, before.end);
 });
 
-test('more offsets in a row without a record than one gap can have make several gaps', async () => {
+test('a run of removed offsets that is too long for one gap becomes several gaps', async () => {
   const log = await openTestLog(new MemoryDisk(), { ...config, segmentBytes: 60 });
   const length = 2 ** 34;
   for (let i = 0; i < 4; i++) {
@@ -161,7 +161,7 @@ test('more offsets in a row without a record than one gap can have make several 
   assert.deepEqual([log.startOffset, log.endOffset], [0, 4 * length]);
 });
 
-test('a map that is full ends the pass, and the next one goes on', async () => {
+test('a full key map ends the pass, and the next pass continues from there', async () => {
   const long = 'x'.repeat(100_000);
   const texts = many(220, (i) => `${long}${i % 110}=v${i}`);
   const settings = { ...config, segmentBytes: 500_000, checkpointBytes: 1e8 };
@@ -180,7 +180,7 @@ test('a map that is full ends the pass, and the next one goes on', async () => {
   assert.equal(new Set(keys).size, keys.length);
 });
 
-test('readers, appends and a compaction at the same time: no reader sees anything but the records at their offsets', async () => {
+test('readers see the correct record at each offset during concurrent appends and compaction', async () => {
   const texts = many(200, (i) => `k${i % 7}=v${i}`);
   const log = await logOf(texts);
   let isDone = false;
@@ -207,7 +207,7 @@ test('readers, appends and a compaction at the same time: no reader sees anythin
   assert.equal(log.endOffset, 230);
 });
 
-test('a log that is cut, reset or closed while it is compacted keeps what it then has', async () => {
+test('a log that is truncated, reset or closed during compaction keeps its resulting contents', async () => {
   for (const change of ['reset', 'close', 'deletion'] as const) {
     const disk = new MemoryDisk();
     const log = await logOf(
@@ -259,7 +259,7 @@ function textOf({ key, value, size }: { key: number; value: number | null; size:
   return value === null && name !== '' ? `${name}=` : `${name}=v${value ?? 0}${'.'.repeat(size)}`;
 }
 
-test('whatever is appended: only void records go, the log says of itself what it said, and every replica can follow it', async () => {
+test("for any appends, only obsolete records are removed, the log's state is preserved, and every replica can follow it", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(batchInput, { minLength: 10, maxLength: 60 }), fc.nat(100), async (inputs, cut) => {
       const disk = new MemoryDisk();
@@ -357,7 +357,7 @@ async function checkFollowers(leader: PartitionLog, borders: readonly number[]):
   }
 }
 
-test('a batch in a codec that is not there stays whole, and so do tombstones after it', async () => {
+test('a batch with an unavailable codec is kept intact, and so are the tombstones after it', async () => {
   const log = await openTestLog(new MemoryDisk(), config);
   log.appendAsLeader(keyedBatch(['a=1', 'b=1'], { codec: nodeCodecs.get(2) }), at(1000));
   log.appendAsLeader(keyedBatch(['a=']), at(1001));
@@ -376,7 +376,7 @@ test('a batch in a codec that is not there stays whole, and so do tombstones aft
   );
 });
 
-test('a batch whose idempotency key is still remembered is not touched, and is still known afterwards', async () => {
+test('a batch whose idempotency key has not expired is left intact, and is still deduplicated afterwards', async () => {
   const settings = { ...config, idempotencyWindowMs: 600 };
   const disk = new MemoryDisk();
   let log = await openTestLog(disk, settings);

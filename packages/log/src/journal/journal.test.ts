@@ -71,7 +71,7 @@ test('appends to 100 logs in one turn cost one synced write', async () => {
   }
 });
 
-test('a large append is written once, and takes the backlog along', async () => {
+test('a large append is written once, and flushes the backlog with it', async () => {
   const disk = new MemoryDisk();
   const { journal, log } = await start(disk);
   await write(log, 'small');
@@ -182,7 +182,7 @@ function assertBetween(content, before, after, label) {
   assert.deepEqual({ lost, unexpected }, { lost: [], unexpected: [] }, label);
 }
 
-test('on a full disk, reads work, a refused append never reappears, and writes resume with the space', async () => {
+test('on a full disk, reads work, a refused append never reappears, and writes resume once there is space', async () => {
   for (const freeBytes of [0, 20, 60]) {
     const disk = new MemoryDisk();
     const { journal, log } = await start(disk);
@@ -296,7 +296,7 @@ test('a clean close leaves no journal, and the log opens without one', async () 
   assert.deepEqual(await contentOf(plain), ['0:a', '1:b']);
 });
 
-test('a data file that was deleted is reported, and a checkpoint waits until the disk has room', async () => {
+test('a deleted data file is reported, and a checkpoint waits for disk space', async () => {
   const disk = new MemoryDisk();
   let hasRoom = false;
   const admit = async () => {

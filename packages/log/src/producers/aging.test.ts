@@ -23,7 +23,7 @@ function offsetsOfRetries(log: PartitionLog, stamp: ReturnType<typeof later>): n
   return [numbered(0), numbered(1), keyed('a')].map((each) => log.appendAsLeader(each, stamp).baseOffset);
 }
 
-test('a new leader whose clock is days ahead answers retries, also after other batches and a crash', async () => {
+test('a new leader whose clock is days ahead deduplicates retries, even after other batches and a crash', async () => {
   const disk = new MemoryDisk();
   const log = await logOfFirstLeader(disk);
   assert.deepEqual(offsetsOfRetries(log, later(0)), [0, 1, 2]);
@@ -34,7 +34,7 @@ test('a new leader whose clock is days ahead answers retries, also after other b
   assert.deepEqual(offsetsOfRetries(reopened, later(0, 3)), [0, 1, 2]);
 });
 
-test('what is old expires once the new leader has led for long enough, though nothing was appended meanwhile', async () => {
+test('old entries expire once the new leader has led for long enough, even without appends', async () => {
   const log = await logOfFirstLeader();
   assert.equal(log.appendAsLeader(keyed('a'), later(idempotencyWindowMs + 1)).kind, 'appended');
   assert.equal(log.appendAsLeader(numbered(1), later(producerIdleMs)).kind, 'duplicate');
@@ -46,7 +46,7 @@ test('what is old expires once the new leader has led for long enough, though no
   );
 });
 
-test('what is old leaves the table when the batches of one leader span long enough', async () => {
+test("old entries are evicted once one leader's batches span enough time", async () => {
   const log = await logOfFirstLeader();
   log.appendAsLeader(numbered(0, 6n), later(0));
   log.appendAsLeader(numbered(1, 6n), later(producerIdleMs));

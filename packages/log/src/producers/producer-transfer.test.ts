@@ -45,7 +45,7 @@ function stateOf(bytes: Uint8Array) {
   return { producers: [...memory.table.entries()], keys: [...memory.keys.entries()] };
 }
 
-test('a replica that is reset knows what the leader knows, also after it has lost its power, and once it has caught up', async () => {
+test("a reset replica has the leader's producer state, including after a power loss and after catching up", async () => {
   const leader = await leaderLog();
   const exported = leader.exportProducers();
   assert.equal(exported.offset, 8);
@@ -73,7 +73,7 @@ test('a replica that is reset knows what the leader knows, also after it has los
   assert.equal(follower.producerState(7n), undefined);
 });
 
-test('of what was exported, a replica that is reset to a lower offset leaves out what it will be sent', async () => {
+test('a replica that is reset to a lower offset skips the exported batches that it will replicate', async () => {
   const leader = await leaderLog();
   await leader.advanceStartOffset(toOffset(13));
   const follower = await openTestLog(new MemoryDisk(), config);
@@ -85,7 +85,7 @@ test('of what was exported, a replica that is reset to a lower offset leaves out
   );
 });
 
-test('what is no export is refused, and nothing has changed', async () => {
+test('an invalid export is refused and changes nothing', async () => {
   const log = await leaderLog();
   const { bytes } = log.exportProducers();
   bytes[bytes.length >> 1]! ^= 1;
@@ -94,7 +94,7 @@ test('what is no export is refused, and nothing has changed', async () => {
   checkKnown(log, 'after the refusal');
 });
 
-test('the power lost at every operation of a reset: the old log, or an empty one that knows the producers', async () => {
+test('a power loss at any operation of a reset leaves the old log, or an empty one with the producer state', async () => {
   const { bytes } = (await leaderLog()).exportProducers();
   const outcomes = new Set<number>();
   let isDone = false;
@@ -128,7 +128,7 @@ test('the power lost at every operation of a reset: the old log, or an empty one
   assert.deepEqual([...outcomes].sort(), [0, 8]);
 });
 
-test('a cut at a batch that begins below the log start takes the batch, and nothing of what was known before it', async () => {
+test('truncating a batch that starts below the log start forgets that batch, but keeps earlier producer state', async () => {
   const log = await openTestLog(new MemoryDisk(), config);
   for (const one of [quiet, keyed, batch(['a', 'b', 'c'], { producerId: 5n })]) log.appendAsLeader(one, at(1));
   await log.advanceStartOffset(toOffset(4));
@@ -138,7 +138,7 @@ test('a cut at a batch that begins below the log start takes the batch, and noth
   assert.equal(log.producerState(5n), undefined);
 });
 
-test('a cut behind a deletion: the last five batches of each producer are those that are left', async () => {
+test("a truncation after a deletion restores each producer's last five batches before the truncation point", async () => {
   let disk = new MemoryDisk();
   let log = await openTestLog(disk, config);
   for (let i = 0; i < 20; i++) log.appendAsLeader(busy(i), at(10 + i));
@@ -156,7 +156,7 @@ test('a cut behind a deletion: the last five batches of each producer are those 
 });
 
 for (const when of ['during', 'after'] as const) {
-  test(`all was deleted, and ${when} it another segment was begun: producers are known after a power cut`, async () => {
+  test(`producer state survives a power loss if a segment rolled ${when} the deletion of all records`, async () => {
     const disk = new MemoryDisk();
     const log = await openTestLog(disk, { ...config, idempotencyWindowMs: 0 });
     const ends = [quiet, keyed, busy(0), busy(1)].map((one) => log.appendAsLeader(one, at(1)).endOffset);
@@ -184,7 +184,7 @@ const anyStep: fc.Arbitrary<Step> = fc.oneof(
   fc.constantFrom('delete', 'reset'),
 );
 
-test('whatever was written and deleted, a replica that was reset and has caught up knows all that its leader knew (P15)', async () => {
+test("P15: after any writes and deletions, a reset replica that has caught up has all of its leader's producer state", async () => {
   const run = async (steps: readonly Step[]): Promise<void> => {
     let log = await openTestLog(new MemoryDisk(), config);
     const keys = new Map<string, number>();

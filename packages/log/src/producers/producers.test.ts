@@ -54,7 +54,7 @@ test('a marker continues the sequence numbers even if the clock jumped during it
   assert.equal(verdict(table, { ...produced(1, 1, 1), continuedEpochs: 1 }, 5_000), 'new');
 });
 
-test('what a table says to each batch', () => {
+test('the producer table classifies each batch', () => {
   const table = new ProducerTable(bounds);
   const cases: [ProducedBatch, string][] = [
     [produced(1), 'UNKNOWN_PRODUCER'],
@@ -96,7 +96,7 @@ test('sequences wrap at 2^31', () => {
   assert.equal(verdict(table, produced(0, 1)), 'OUT_OF_ORDER_SEQUENCE');
 });
 
-test('ids expire by append time; a full table refuses new ids and keeps the old', () => {
+test('IDs expire by append time, and a full table refuses new IDs and keeps the old ones', () => {
   const table = new ProducerTable(bounds);
   for (const id of [1n, 2n, 3n]) table.record(produced(0, 1, 0, id), 0, at(100));
   assert.equal(verdict(table, produced(0, 1, 0, 4n), 1100), 'LIMIT_EXCEEDED');
@@ -107,7 +107,7 @@ test('ids expire by append time; a full table refuses new ids and keeps the old'
   assert.equal(table.size, 1);
 });
 
-test('in a full table the id that was idle for the longest makes room, after a while', () => {
+test('a full table evicts the longest-idle ID once it has been idle for long enough', () => {
   const table = new ProducerTable({ ...bounds, producerIdleMs: 100 });
   for (const id of [1n, 2n, 3n]) table.record(produced(0, 1, 0, id), 0, at(Number(id)));
   table.record(produced(1, 1, 0, 1n), 10, at(50));
@@ -121,7 +121,7 @@ test('in a full table the id that was idle for the longest makes room, after a w
   assert.equal(verdict(table, produced(1, 1, 0, 3n), 1000), 'new', 'others stay until they expire');
 });
 
-test('the window of idempotency keys gets shorter when there are too many', () => {
+test('the idempotency key window shrinks when there are too many keys', () => {
   const window = new IdempotencyWindow({
     idempotencyWindowMs: 600,
     idempotencyWindowMinMs: 100,
@@ -141,7 +141,7 @@ test('the window of idempotency keys gets shorter when there are too many', () =
   assert.notEqual(window.check('b', content, at(602)), undefined);
 });
 
-test('an idempotency key: same content gets the first answer, other content is refused, the window ends', () => {
+test('until it expires, an idempotency key returns the original result for the same content and refuses other content', () => {
   const window = new IdempotencyWindow({
     idempotencyWindowMs: 600,
     idempotencyWindowMinMs: 600,
@@ -160,7 +160,7 @@ test('an idempotency key: same content gets the first answer, other content is r
   assert.equal(window.check('', content, at(0)), undefined);
 });
 
-test('a snapshot gives back what it was made of, and nothing when a byte differs', () => {
+test('a snapshot round-trips, and is rejected if any byte changes', () => {
   const input = fc.record({
     producerId: fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }),
     producerEpoch: fc.nat(3),
@@ -190,7 +190,7 @@ test('a snapshot gives back what it was made of, and nothing when a byte differs
   );
 });
 
-test('retries get the first answer, also after restart, truncation, deletion of the records, and on a follower', async () => {
+test('retries get the original result after a restart, a truncation or record deletion, and on a follower', async () => {
   let disk = new MemoryDisk();
   const config = { segmentBytes: 200, retentionMs: -1 };
   let log = await openTestLog(disk, config);
@@ -232,7 +232,7 @@ test('retries get the first answer, also after restart, truncation, deletion of 
   assert.equal(log.endOffset, 11);
 });
 
-test('a snapshot above a truncation is not believed once the log has grown over it with other content', async () => {
+test('a snapshot above a truncation point is not trusted once the log has grown past it with different records', async () => {
   let disk = new MemoryDisk();
   let log = await openTestLog(disk);
   for (let i = 0; i < 10; i++) log.appendAsLeader(batch(['x'], { producerId: 1n, baseSequence: i }), at(1));

@@ -79,14 +79,14 @@ const steps = fc.array(
 );
 
 describe('transactions in a log', () => {
-  test('what is known of them is what happened, after restarts, cuts and on replicas', async () => {
+  test('their state matches their history after restarts and truncations, and on replicas', async () => {
     await fc.assert(
       fc.asyncProperty(steps, fc.array(fc.double({ min: 0, max: 1, noNaN: true }), { minLength: 1 }), runSteps),
       { numRuns: 150 },
     );
   });
 
-  test('a marker ends the transaction of its own epoch alone, and once (J12)', async () => {
+  test('a marker ends only the transaction of its own epoch, and only once (J12)', async () => {
     const log = await openTestLog(new MemoryDisk());
     const producers = new Producers();
     producers.write(log, 7n);
@@ -106,7 +106,7 @@ describe('transactions in a log', () => {
     await log.close();
   });
 
-  test('a sequence that the next transaction uses again is no repetition (J14)', async () => {
+  test('a sequence number that the next transaction reuses is not a duplicate (J14)', async () => {
     const log = await openTestLog(new MemoryDisk());
     const producers = new Producers();
     assert.equal(producers.write(log, 7n), 0);
@@ -115,7 +115,7 @@ describe('transactions in a log', () => {
     await log.close();
   });
 
-  test('a log that remembers as many producers as it may says so before anybody takes part in a transaction', async () => {
+  test('a log at its producer limit refuses a producer before it is enlisted in a transaction', async () => {
     const log = await openTestLog(new MemoryDisk(), { producerIdsMax: 1 });
     const first = batch(['x'], { producerId: 1n, transactional: true });
     const second = batch(['x'], { producerId: 2n, transactional: true });
@@ -125,7 +125,7 @@ describe('transactions in a log', () => {
     await log.close();
   });
 
-  test('transactions are bounded, and go with the records of retention', async () => {
+  test('transactions are limited in number, and are dropped when retention deletes their records', async () => {
     const disk = new MemoryDisk();
     const config = { transactionsMax: 2, segmentBytes: 300 };
     const log = await openTestLog(disk, config);
@@ -145,7 +145,7 @@ describe('transactions in a log', () => {
     await again.close();
   });
 
-  test('a replica that begins at the log start knows what is open there', async () => {
+  test('a replica that starts at the log start knows which transactions are open there', async () => {
     const log = await openTestLog(new MemoryDisk());
     const producers = new Producers();
     producers.write(log, 1n);
@@ -161,7 +161,7 @@ describe('transactions in a log', () => {
     await Promise.all([log.close(), replica.close()]);
   });
 
-  test('a transaction is ended on a replica that knows of its end from its last leader alone', async () => {
+  test('a transaction can be ended on a reset replica that never received its marker', async () => {
     const leader = await openTestLog(new MemoryDisk());
     const producers = new Producers();
     producers.write(leader, 1n);
@@ -178,7 +178,7 @@ describe('transactions in a log', () => {
     await Promise.all([leader.close(), replica.close()]);
   });
 
-  test('compaction removes what was aborted, and markers once nobody needs them', async () => {
+  test('compaction removes aborted records, and markers once they are no longer needed', async () => {
     const disk = new MemoryDisk();
     const log = await openTestLog(disk, { segmentBytes: 400, idempotencyWindowMs: 0 });
     const write = (text: string, producerId: bigint, producerEpoch: number): void => {
@@ -226,7 +226,7 @@ describe('transactions in a log', () => {
     await Promise.all([log.close(), replica.close()]);
   });
 
-  test('a replica that copies the log while it is compacted finds the marker of what it has copied', async () => {
+  test('a replica that copies the log during compaction still gets the markers for the records that it copied', async () => {
     const log = await openTestLog(new MemoryDisk(), { segmentBytes: 400, idempotencyWindowMs: 0 });
     const fill = async (text: string): Promise<void> => {
       for (let i = 0; i < 20; i++) log.appendAsLeader(keyedBatch([`${text}${i}=1`]), at);
@@ -250,7 +250,7 @@ describe('transactions in a log', () => {
     await Promise.all([log.close(), replica.close()]);
   });
 
-  test('a transaction whose marker was compacted away is over, also after a kill', async () => {
+  test('a transaction whose marker was compacted away stays ended, even after a crash', async () => {
     const disk = new MemoryDisk();
     const config = { segmentBytes: 400, idempotencyWindowMs: 0 };
     const before = await openTestLog(disk, config);
@@ -270,7 +270,7 @@ describe('transactions in a log', () => {
     await again.close();
   });
 
-  test('after a full disk they stay as they were while what is known of producers is read anew', async () => {
+  test('their state is unchanged while the producer state is reloaded after a full disk', async () => {
     const disk = new MemoryDisk();
     const log = await openTestLog(disk);
     const producers = new Producers();
@@ -296,7 +296,7 @@ describe('transactions in a log', () => {
     await log.close();
   });
 
-  test('a compaction that begins meanwhile does not take an open transaction for committed', async () => {
+  test('a compaction that starts while the producer state is reloaded does not treat an open transaction as committed', async () => {
     const disk = new MemoryDisk();
     const log = await openTestLog(disk, { segmentBytes: 400, idempotencyWindowMs: 0 });
     log.appendAsLeader(keyedBatch(['a=committed']), at);
@@ -323,7 +323,7 @@ describe('transactions in a log', () => {
   });
 });
 
-test('a batch is in the aborted transaction of its own producer that is next to end, or in none', () => {
+test('a batch is aborted only if it is inside an aborted transaction of its own producer', () => {
   const ended = (producerId: bigint, firstOffset: number, markerOffset: number) => {
     return { producerId, producerEpoch: 0, firstOffset, markerOffset };
   };

@@ -16,7 +16,7 @@ function conformance(name: string, run: (check: (disk: Disk) => Promise<void>) =
     test(`${name}: ${what}`, () => run(check));
   };
 
-  port('files are written at positions, read with short ends, cut and measured', async (disk) => {
+  port('files support positional writes, short reads, truncation and size queries', async (disk) => {
     await disk.makeFolder('a/b');
     const file = await disk.open('a/b/f', 'create');
     await file.write([bytes(1, 2), bytes(), bytes(3)], 0);
@@ -36,30 +36,27 @@ function conformance(name: string, run: (check: (disk: Disk) => Promise<void>) =
     await assert.rejects(disk.open('a/b/absent', 'read-write'), { code: 'STORAGE_FAILED' });
   });
 
-  port(
-    'folders list their children sorted; absent ones are empty; removal takes all, and twice is no error',
-    async (disk) => {
-      assert.deepEqual(await disk.list('none'), []);
-      await disk.makeFolder('x/y');
-      await disk.makeFolder('x/y');
-      await disk.writeFileAtomic('x/b', bytes(1));
-      await disk.writeFileAtomic('x/a', bytes(2));
-      await disk.writeFileAtomic('x/y/c', bytes(3));
-      assert.deepEqual(await disk.list('x'), ['a', 'b', 'y']);
-      await disk.rename('x/a', 'x/z');
-      assert.deepEqual(await disk.list('x'), ['b', 'y', 'z']);
-      await disk.rename('x/z', 'x/b');
-      assert.deepEqual(plain(await disk.readFile('x/b')), [2]);
-      await disk.remove('x/y');
-      await disk.remove('x/y');
-      await disk.remove('x/b');
-      await disk.syncFolder('x');
-      assert.deepEqual(await disk.list('x'), []);
-      assert.equal(await disk.readFile('x/b'), undefined);
-    },
-  );
+  port('listings are sorted, a missing directory is empty, and removal is recursive and idempotent', async (disk) => {
+    assert.deepEqual(await disk.list('none'), []);
+    await disk.makeFolder('x/y');
+    await disk.makeFolder('x/y');
+    await disk.writeFileAtomic('x/b', bytes(1));
+    await disk.writeFileAtomic('x/a', bytes(2));
+    await disk.writeFileAtomic('x/y/c', bytes(3));
+    assert.deepEqual(await disk.list('x'), ['a', 'b', 'y']);
+    await disk.rename('x/a', 'x/z');
+    assert.deepEqual(await disk.list('x'), ['b', 'y', 'z']);
+    await disk.rename('x/z', 'x/b');
+    assert.deepEqual(plain(await disk.readFile('x/b')), [2]);
+    await disk.remove('x/y');
+    await disk.remove('x/y');
+    await disk.remove('x/b');
+    await disk.syncFolder('x');
+    assert.deepEqual(await disk.list('x'), []);
+    assert.equal(await disk.readFile('x/b'), undefined);
+  });
 
-  port('an atomic write replaces the file whole, and leaves no other name', async (disk) => {
+  port('an atomic write replaces the whole file, and leaves no temporary file', async (disk) => {
     await disk.makeFolder('f');
     await disk.writeFileAtomic('f/a', bytes(1, 2, 3));
     await disk.writeFileAtomic('f/a', bytes(4));
@@ -68,7 +65,7 @@ function conformance(name: string, run: (check: (disk: Disk) => Promise<void>) =
     assert.ok((await disk.freeBytes()) >= 0);
   });
 
-  port('an open file outlives its name', async (disk) => {
+  port('an open file stays usable after it is removed', async (disk) => {
     await disk.makeFolder('f');
     const file = await disk.open('f/a', 'create');
     await file.write([bytes(5)], 0);
@@ -89,7 +86,7 @@ conformance('node disk', async (check) => {
   }
 });
 
-test('power loss keeps what was synced, and of the rest what the choice says', async () => {
+test('a power loss keeps synced data, and the unsynced data that the callback selects', async () => {
   const disk = new MemoryDisk();
   await disk.makeFolder('f');
   const file = await disk.open('f/a', 'create');
@@ -110,7 +107,7 @@ test('power loss keeps what was synced, and of the rest what the choice says', a
   await assert.rejects(disk.list('f'), { code: 'STORAGE_FAILED' });
 });
 
-test('names are durable only after a sync of their folder', async () => {
+test('file names are durable only after their directory is synced', async () => {
   const disk = new MemoryDisk();
   await disk.makeFolder('f');
   const file = await disk.open('f/new', 'create');
@@ -120,7 +117,7 @@ test('names are durable only after a sync of their folder', async () => {
   assert.deepEqual(disk.afterPowerLoss(() => true).paths(), ['f/new']);
 });
 
-test('an atomic write is old or new after a crash at each of its operations', async () => {
+test('an atomic write leaves the old or the new contents after a crash at any operation', async () => {
   for (let operations = 0; operations < 9; operations++) {
     for (const survives of [() => true, () => false]) {
       const disk = new MemoryDisk();
@@ -142,7 +139,7 @@ test('an atomic write is old or new after a crash at each of its operations', as
   }
 });
 
-test('a killed process leaves everything written, and nothing more durable', async () => {
+test('killing the process keeps all written data, but does not make it durable', async () => {
   const disk = new MemoryDisk();
   await disk.makeFolder('f');
   const file = await disk.open('f/a', 'create');
@@ -156,7 +153,7 @@ test('a killed process leaves everything written, and nothing more durable', asy
   assert.deepEqual(plain(await next.afterPowerLoss(() => false).readFile('f/a')), [1, 2]);
 });
 
-test('a full disk writes what fits, then says so', async () => {
+test('a full disk writes the bytes that fit, and then fails', async () => {
   const disk = new MemoryDisk({ capacityBytes: 10 });
   await disk.makeFolder('f');
   const file = await disk.open('f/a', 'create');

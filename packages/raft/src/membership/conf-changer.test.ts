@@ -106,7 +106,7 @@ test('any two quorums of successive configurations have a voter in common', () =
   );
 });
 
-test('voters and learners are disjoint, everybody has a progress and nobody else has one', () => {
+test('voters and learners are disjoint, and progress is tracked for exactly the members', () => {
   fc.assert(
     fc.property(fc.array(op, { maxLength: 12 }), (ops) => {
       for (const { config, progress } of walk(ops)) {
@@ -120,7 +120,7 @@ test('voters and learners are disjoint, everybody has a progress and nobody else
   );
 });
 
-test('a stored configuration comes back as it was', () => {
+test('a stored configuration is restored unchanged', () => {
   fc.assert(
     fc.property(fc.array(op, { maxLength: 12 }), (ops) => {
       const last = walk(ops).at(-1) as ChangerResult;
@@ -131,7 +131,7 @@ test('a stored configuration comes back as it was', () => {
   );
 });
 
-test('a refused change leaves its input alone', () => {
+test('a refused change does not modify its input', () => {
   const start = walk([]).at(-1) as ChangerResult;
   assert.throws(() => changeSimple({ ...limits, ...start }, [{ type: 'ConfChangeRemoveNode', nodeId: 1 }]), {
     code: 'INVALID_REQUEST',
@@ -149,7 +149,7 @@ test('changes survive encoding', () => {
   );
 });
 
-test('the bytes are those of raftpb', () => {
+test('the encoding matches raftpb', () => {
   const oneStep: ConfChange = { kind: 'one-step', type: 'ConfChangeRemoveNode', nodeId: 300, context: emptyBytes };
   assert.deepEqual([...encodeConfChange(oneStep).data], [8, 0, 16, 1, 24, 0xac, 2]);
   const joint: ConfChange = {

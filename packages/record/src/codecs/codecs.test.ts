@@ -19,7 +19,7 @@ const content = fc.oneof(
   }),
 );
 
-test('each reader of a codec reads what each writer of it made', () => {
+test('every implementation of a codec reads the output of every other', () => {
   fc.assert(
     fc.property(content, (bytes) => {
       for (const writer of writers) {
@@ -35,7 +35,7 @@ test('each reader of a codec reads what each writer of it made', () => {
   );
 });
 
-test('in the background codecs make what others read, and read what others made', async () => {
+test('background codecs interoperate with the other implementations', async () => {
   await fc.assert(
     fc.asyncProperty(content, async (bytes) => {
       for (const writer of writers) {
@@ -56,7 +56,7 @@ test('in the background codecs make what others read, and read what others made'
   );
 });
 
-test('zstd by node:zlib makes one frame of declared size, also where its output would just fill a chunk', async () => {
+test('zstd from node:zlib writes one frame with a content size, even if the output exactly fills a chunk', async () => {
   // 16,374 bytes that cannot be compressed become a frame of 16 KiB, the length of a chunk by default.
   for (const length of [0, 1, 16_374, 32_758, 100_000]) {
     const noise = seededRandom(length).bytes(length);
@@ -66,7 +66,7 @@ test('zstd by node:zlib makes one frame of declared size, also where its output 
   }
 });
 
-test('browsers have no background; all codecs of Node have', () => {
+test('every Node codec can run in the background, and no browser codec can', () => {
   assert.deepEqual(
     [web.lz4, web.zstd, web.snappy].map(({ background }) => background),
     [undefined, undefined, undefined],
@@ -74,7 +74,7 @@ test('browsers have no background; all codecs of Node have', () => {
   for (const { background } of [node.lz4, node.zstd, node.snappy, node.zstdByZlib]) assert.ok(background !== undefined);
 });
 
-test('bombs stop at the cap, with and without a declared size', async () => {
+test('decompression bombs stop at the cap, with or without a declared size', async () => {
   const zeros = new Uint8Array(20 * mebibyte);
   const undeclared = zstdCompressSync(zeros, { params: { [constants.ZSTD_c_contentSizeFlag]: 0 } });
   const bombs = [
@@ -92,14 +92,14 @@ test('bombs stop at the cap, with and without a declared size', async () => {
   }
 });
 
-test('the ratio cap leaves alone what a producer makes of one record, and stops what is longer', () => {
+test("the ratio cap allows a producer's largest single record, and refuses anything larger", () => {
   const longest = node.zstd.compress(new Uint8Array(3 * mebibyte));
   assert.equal(inflateRecords(node.zstd, longest, defaultInflationLimits).length, 3 * mebibyte);
   const longer = node.zstd.compress(new Uint8Array(3.5 * mebibyte));
   assert.throws(() => inflateRecords(node.zstd, longer, defaultInflationLimits), { code: 'RECORD_TOO_LARGE' });
 });
 
-test('false claims about sizes are refused before memory is taken', async () => {
+test('false declared sizes are refused before memory is allocated', async () => {
   const small = Uint8Array.from({ length: 500 }, (_, i) => i % 7);
   const snappyLie = node.snappy.compress(small);
   const lies: [Codec, Uint8Array][] = [
@@ -117,7 +117,7 @@ test('false claims about sizes are refused before memory is taken', async () => 
   }
 });
 
-test('damaged frames end in a DomainError or in bytes below the cap, in bounded time, on each thread', async () => {
+test('corrupt frames yield a DomainError or output below the cap, in bounded time and on any thread', async () => {
   const unit = Uint8Array.from({ length: 700 }, (_, i) => (i * i) % 50);
   const carried = writers.map((writer) => ({ writer, bytes: writer.compress(unit) }));
   const edit = fc.tuple(fc.nat(), fc.nat(255));
@@ -152,7 +152,7 @@ async function outcomeOf(inflate: () => Promise<Uint8Array>): Promise<Uint8Array
   }
 }
 
-test('browsers cannot write zstd, and say so', () => {
+test('browsers report that they cannot write zstd', () => {
   assert.throws(() => web.zstd.compress(new Uint8Array(3)), { code: 'UNSUPPORTED_CODEC' });
 });
 
