@@ -5,7 +5,7 @@
  */
 import { assert, type Clock, type Timer, type Timers } from '@fleetmq/shared';
 
-/** The longest delay that Node keeps as it is: about 24.8 days. */
+/** The longest delay that Node's timers support, about 24.8 days. */
 const NODE_DELAY_MAX_MS = 2 ** 31 - 1;
 
 export const nodeClock: Clock = {

@@ -11,13 +11,13 @@ function draw32(): number {
     next = 0;
   }
   const value = block[next] as number;
-  // What was handed out does not stay in memory.
+  // Erase each value once it has been used.
   block[next++] = 0;
   return value;
 }
 
 export const nodeRandom: Random = {
-  /** 53 random bits, as many as a float of [0, 1) holds evenly. */
+  /** Uses 53 random bits, the most that a uniform float in [0, 1) can hold. */
   next: () => ((draw32() >>> 5) * 2 ** 26 + (draw32() >>> 6)) / 2 ** 53,
   bytes: (length) => new Uint8Array(randomBytes(length)),
 };

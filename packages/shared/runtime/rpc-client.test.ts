@@ -5,7 +5,7 @@ import { bytesOf, startLane, textOf, unaryMethod } from './lane/testing/lane.ts'
 import { createRpcPool } from './rpc-client.ts';
 import { waitFor } from './testing/wait.ts';
 
-test('one transport per address, opened anew after it was idle', async () => {
+test('keeps one transport per address, and reopens it after an idle close', async () => {
   await using first = await startLane({ unary: async () => bytesOf('first') });
   await using second = await startLane({ unary: async () => bytesOf('second') });
   await using pool = createRpcPool({ idleMs: 40, checkMs: 10 });
@@ -19,7 +19,7 @@ test('one transport per address, opened anew after it was idle', async () => {
   assert.equal(await call(first.url), 'first');
 });
 
-test('addresses are bounded: the idle one makes room, busy ones stay', async () => {
+test('at the address limit, an idle transport is evicted and a busy one is kept', async () => {
   const release = Promise.withResolvers<void>();
   await using server = await startLane({
     unary: async (request) => {
@@ -41,7 +41,7 @@ test('addresses are bounded: the idle one makes room, busy ones stay', async () 
   assert.equal(pool.size, 1);
 });
 
-test('a closed pool gives nothing and ends what is open', async () => {
+test('closing the pool cancels open calls and rejects new ones', async () => {
   await using server = await startLane({ unary: () => new Promise(() => undefined) });
   const pool = createRpcPool();
   const open = assert.rejects(pool.get(server.url).rawUnary(unaryMethod, bytesOf('x')), { code: 'CANCELLED' });

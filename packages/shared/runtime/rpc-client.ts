@@ -10,20 +10,20 @@ import { DomainError } from '@fleetmq/shared';
 import { createLaneTransport, type LaneTransport, type LaneTransportOptions } from './lane/client.ts';
 
 export interface RpcPoolOptions extends Omit<LaneTransportOptions, 'baseUrl'> {
-  /** Addresses at a time. Default 1,000. */
+  /** The maximum number of addresses. Default 1,000. */
   readonly transportsMax?: number;
-  /** A transport without calls is closed after this. Default 5 min. */
+  /** How long a transport may be idle before it is closed. Default 5 min. */
   readonly idleMs?: number;
-  /** How often idle transports are looked for. Default 30 s. */
+  /** How often to check for idle transports. Default 30 s. */
   readonly checkMs?: number;
   /** Uses TLS for `http://` addresses too. Default false. */
   readonly forceTls?: boolean;
 }
 
 export interface RpcPool extends AsyncDisposable {
-  /** The transport for an address such as `http://host:port`. Ask again for each piece of work: an idle one gets closed. */
+  /** Returns the transport for an address such as `http://host:port`. Do not cache it, because idle ones are closed. */
   get(baseUrl: string): LaneTransport;
-  /** Addresses with a transport. */
+  /** The number of addresses with a transport. */
   readonly size: number;
   /** Closes all transports; their calls end with CANCELLED. */
   close(): Promise<void>;

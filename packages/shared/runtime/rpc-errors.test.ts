@@ -28,7 +28,7 @@ function recordingLogger(): { logger: Logger; lines: { level: string; fields: Re
   return { logger, lines };
 }
 
-/** As a client gets it: only what travels is left. */
+/** Imitates a received error, keeping only its status, message and detail types. */
 function overTheWire(error: ConnectError): ConnectError {
   const received = new ConnectError(error.rawMessage, error.code);
   received.details = error.details.map((detail) => {
@@ -38,7 +38,7 @@ function overTheWire(error: ConnectError): ConnectError {
   return received;
 }
 
-test('every error of the catalogue has a status and comes back from its ConnectError', () => {
+test('every error in the catalogue has a status and round-trips through ConnectError', () => {
   for (const code of codes) {
     const error = new DomainError(code, 'text', { leaderHint: '1@h:1', retryAfterMs: 7 });
     const connectError = toConnectError(error);
@@ -50,18 +50,18 @@ test('every error of the catalogue has a status and comes back from its ConnectE
   }
 });
 
-test('an ErrorResponse whose code is not known keeps the call usable', () => {
+test('an ErrorResponse with an unknown code becomes UNKNOWN_ERROR', () => {
   const received = overTheWire(toConnectError(new DomainError('LIMIT_EXCEEDED', 'x')));
   assert.equal(fromConnectError(received).code, 'UNKNOWN_ERROR');
 });
 
-test('each bare status has a code whose own status says the same of retrying', () => {
+test('each bare status maps to a code with matching retry behavior', () => {
   for (let status = 1; status <= 16; status++) assert.ok(errorNameOfStatus(status) in errorCatalogue);
   assert.equal(fromConnectError(new ConnectError('x', Code.Unavailable)).retriable, true);
   assert.equal(fromConnectError(new ConnectError('x', Code.NotFound)).retriable, false);
 });
 
-test('what nobody foresaw is an id for the caller and the detail for the log', () => {
+test('an unexpected error gives the caller an ID and logs the details', () => {
   const { logger, lines } = recordingLogger();
   const error = toDomainError(new TypeError('secret detail at /path'), logger);
   assert.equal(error.code, 'UNKNOWN_ERROR');
@@ -72,7 +72,7 @@ test('what nobody foresaw is an id for the caller and the detail for the log', (
   assert.equal(lines[1]?.level, 'error');
 });
 
-test('what is known stays what it is', () => {
+test('known errors keep their meaning', () => {
   const error = new DomainError('NOT_LEADER', 'x');
   assert.equal(toDomainError(error, silentLogger), error);
   assert.equal(toDomainError(new ConnectError('x', Code.DeadlineExceeded), silentLogger).code, 'TIMEOUT');

@@ -49,8 +49,8 @@ export function toConnectError(error: DomainError): ConnectError {
 }
 
 /**
- * Makes a DomainError of anything that was thrown. What nobody foresaw becomes UNKNOWN_ERROR with an id: the text is
- * generic, the log line with the same id has the rest (level error for a failed assertion, warn for the others).
+ * Converts any thrown value to a DomainError. An unexpected one becomes UNKNOWN_ERROR with a generic message and an ID.
+ * Its details are logged under that ID, at error level for a failed assertion and at warn level otherwise.
  */
 export function toDomainError(thrown: unknown, logger: Logger): DomainError {
   if (isDomainError(thrown)) return thrown;

@@ -6,7 +6,7 @@
 import { type ContextKey, createContextKey, type Interceptor } from '@connectrpc/connect';
 import { DomainError } from '@fleetmq/shared';
 
-/** The moment (`performance.now()`) at which the call's default deadline ends; undefined when the caller named one. */
+/** When the call's default deadline expires, on the `performance.now()` clock. Undefined if the caller set its own. */
 export const deadlineKey: ContextKey<number | undefined> = createContextKey<number | undefined>(undefined, {
   description: 'default deadline',
 });
@@ -26,7 +26,7 @@ export function deadlineInterceptor({ defaultTimeoutMs }: DeadlineInterceptorOpt
       late.reject(reason);
     };
     const onAbort = (): void => end(request.signal.reason);
-    // A deadline may have passed by now, and then the signal will not say so again.
+    // If the deadline has already passed, the signal will not fire again.
     if (request.signal.aborted) onAbort();
     request.signal.addEventListener('abort', onAbort, { once: true });
     let timer: NodeJS.Timeout | undefined;
@@ -44,7 +44,7 @@ export function deadlineInterceptor({ defaultTimeoutMs }: DeadlineInterceptorOpt
   };
 }
 
-/** A handler may wait for a message of a request that never comes: the answer does not wait with it. */
+/** Rejects when the signal aborts, even if the handler is still waiting for a request message that never arrives. */
 function untilAborted<Answer>(answer: Promise<Answer>, signal: AbortSignal): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const onAbort = (): void => reject(signal.reason);

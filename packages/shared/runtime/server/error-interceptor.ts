@@ -15,7 +15,7 @@ type StreamMessage = StreamResponse['message'] extends AsyncIterable<infer Messa
 
 export interface ErrorInterceptorOptions {
   readonly logger: Logger;
-  /** Told once per call how it ended. Must not throw. */
+  /** Called once per call with its outcome. It must not throw. */
   readonly onCall?: ((observation: CallObservation) => void) | undefined;
 }
 
@@ -58,7 +58,7 @@ async function* watched(
   signal.addEventListener('abort', onAbort, { once: true });
   try {
     for (;;) {
-      // Not Promise.race with one long-lived promise: that would keep a reaction per message.
+      // Promise.race with one long-lived promise would leak a reaction per message.
       const next = await new Promise<IteratorResult<StreamMessage>>((resolve, reject) => {
         interrupt = reject;
         iterator.next().then(resolve, reject);

@@ -9,7 +9,7 @@ import type { UniversalHandler, UniversalHandlerFn } from '@connectrpc/connect/p
 
 const textType = /^application\/grpc-web-text(\+proto)?$/i;
 
-/** The same handler, for both forms of gRPC-Web. */
+/** Wraps a handler so that it serves both the binary and the text mode of gRPC-Web. */
 export function withGrpcWebText(handler: UniversalHandler): UniversalHandler {
   const serve: UniversalHandlerFn = async (request) => {
     const { body } = request;
@@ -29,7 +29,7 @@ function isStream(body: unknown): body is AsyncIterable<Uint8Array> {
   return typeof body === 'object' && body !== null && Symbol.asyncIterator in body;
 }
 
-/** Padding may come in the middle, where the sender has begun anew; four characters at a time are three bytes. */
+/** Decodes base64 in groups of four characters. Padding may appear mid-stream, wherever the sender ended a chunk. */
 async function* decoded(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   let rest = '';
   for await (const chunk of chunks) {

@@ -22,7 +22,7 @@ async function start() {
   };
 }
 
-test('Check and List say what was set; an unknown service is NOT_FOUND', async () => {
+test('Check and List return the current status, and an unknown service is NOT_FOUND', async () => {
   await using fixture = await start();
   const { client, health } = fixture;
   assert.equal((await client.check({})).status, Status.NOT_SERVING, 'nothing serves before it says so');
@@ -35,7 +35,7 @@ test('Check and List say what was set; an unknown service is NOT_FOUND', async (
   await assert.rejects(client.check({ service: 'no.Service' }), { code: 'INVALID_REQUEST' });
 });
 
-test('Watch gives the state at once and then each change', async () => {
+test('Watch sends the current status immediately, and then each change', async () => {
   await using fixture = await start();
   const { client, health } = fixture;
   const abort = new AbortController();

@@ -13,23 +13,23 @@ import { type ServiceRoutes, typedRoutes } from '../lane/raw.ts';
 export type ServingStatus = 'serving' | 'not_serving';
 
 export interface HealthState {
-  /** Service names are those of the contract, such as `rustmq.client.ProducerService`; '' is the whole process. */
+  /** `service` is a protobuf service name, such as `rustmq.client.ProducerService`, or '' for the whole process. */
   set(service: string, status: ServingStatus): void;
   /** Sets every known service, as at the start of a shutdown. */
   setAll(status: ServingStatus): void;
-  /** Undefined for a service that nobody has set. */
+  /** Returns undefined if the service's status was never set. */
   get(service: string): ServingStatus | undefined;
   entries(): ReadonlyMap<string, ServingStatus>;
-  /** Calls back after each change of any service until it is disposed of. */
+  /** Calls `listener` after each status change, until the result is disposed of. */
   subscribe(listener: () => void): Disposable;
 }
 
 export interface HealthOptions {
-  /** Open Watch calls; more get LIMIT_EXCEEDED. Default 1,000. */
+  /** The maximum number of open Watch calls. Further calls get LIMIT_EXCEEDED. Default 1,000. */
   readonly watchersMax?: number;
 }
 
-/** Starts with the whole process at `not_serving`: nothing serves before it says so. */
+/** Creates a state in which the process is `not_serving` until it reports otherwise. */
 export function createHealthState(): HealthState {
   const statuses = new Map<string, ServingStatus>([['', 'not_serving']]);
   const listeners = new Set<() => void>();
@@ -64,7 +64,7 @@ function wireStatus(status: ServingStatus | undefined): HealthCheckResponse_Serv
   return status === 'serving' ? SERVING : NOT_SERVING;
 }
 
-/** The service over a state. Watches end when `draining` aborts, so that they do not hold up a shutdown. */
+/** Creates the service's routes. Watches end when `draining` aborts, so that they do not delay a shutdown. */
 export function healthRoutes(state: HealthState, draining: AbortSignal, options: HealthOptions = {}): ServiceRoutes {
   const watchersMax = options.watchersMax ?? 1_000;
   let watchers = 0;
@@ -94,7 +94,7 @@ export function healthRoutes(state: HealthState, draining: AbortSignal, options:
   });
 }
 
-/** The status now and then after each change, until the signal aborts. */
+/** Yields the current status and then each change, until the signal aborts. */
 async function* changes(
   state: HealthState,
   service: string,

@@ -3,7 +3,7 @@ import { type AnswerMemory, DomainError, type HeldAnswer } from '@fleetmq/shared
 import type { RawContext } from '../lane/raw.ts';
 import type { MetricsRegistry } from '../ops/metrics.ts';
 
-/** Why a call was given up. */
+/** Creates the error for a call whose unread response was evicted. */
 export function notTaken(): DomainError {
   return new DomainError(
     'LIMIT_EXCEEDED',
@@ -11,7 +11,7 @@ export function notTaken(): DomainError {
   );
 }
 
-/** For a unary call: its answer is held until the stream is closed. A bridged call has copied the bytes by now. */
+/** Holds a unary response's memory until its stream closes. A bridged call has already copied the bytes. */
 export function holdUntilLeft(held: HeldAnswer, call: Pick<RawContext, 'giveUp' | 'onClose'>): void {
   if (call.onClose === undefined) {
     held.release();
@@ -21,7 +21,7 @@ export function holdUntilLeft(held: HeldAnswer, call: Pick<RawContext, 'giveUp' 
   call.onClose((wasReset) => (wasReset ? held.drop() : held.release()));
 }
 
-/** What a process holds for its readers; `prefix` is the process's, such as `fleetmq_broker`. */
+/** Registers the metrics of unread responses. `prefix` is the process's metric prefix, such as `fleetmq_broker`. */
 export function observeAnswers(metrics: MetricsRegistry, prefix: string, answers: AnswerMemory): void {
   metrics.observed(
     { name: `${prefix}_answer_bytes`, help: 'Bytes of responses that clients have not read yet.' },

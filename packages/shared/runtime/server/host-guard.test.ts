@@ -50,7 +50,7 @@ test('only listeners on loopback are guarded, unless every name is allowed', () 
   assert.equal(createHostGuard({ listenHost: '127.0.0.1', allowedHosts: ['*'] }), undefined);
 });
 
-test('RPC and ops listeners name the setting that lets a host in', async () => {
+test('RPC and ops listeners name the setting that allows a host', async () => {
   const settings = securitySettings.parse({ mode: 'open', 'allowed-hosts': ['mq.test'] });
   using security = await openTransportSecurity({ settings, node: { role: 'gateway' }, logger: silentLogger });
   const listen = { host: '127.0.0.1', port: 0 };

@@ -13,7 +13,7 @@ export interface KafkaSocket {
   readonly draining: AbortSignal;
   /** Returns the next bytes, or undefined once there are no more or the listener is draining. */
   read(): Promise<Uint8Array | undefined>;
-  /** Resolves when the bytes have left, or the connection has closed. */
+  /** Resolves when the bytes have been flushed, or the connection has closed. */
   write(pieces: readonly Uint8Array[]): Promise<void>;
   destroy(): void;
 }

@@ -29,7 +29,7 @@ async function ask(service: typeof ServerReflection | typeof ServerReflectionAlp
   return answers;
 }
 
-test('both versions list the mounted services and hand out their files whole', async () => {
+test('both versions list the mounted services and return complete file descriptors', async () => {
   for (const service of [ServerReflection, ServerReflectionAlpha]) {
     const [list, bySymbol, byMethod, byName] = await ask(service, [
       { case: 'listServices', value: '' },
@@ -54,7 +54,7 @@ test('both versions list the mounted services and hand out their files whole', a
   }
 });
 
-test('what is not known is an error in the answer and leaves the stream open', async () => {
+test('an unknown name returns an error response and leaves the stream open', async () => {
   const answers = await ask(ServerReflection, [
     { case: 'fileContainingSymbol', value: 'no.Such' },
     { case: 'fileByFilename', value: '../secrets' },

@@ -32,7 +32,7 @@ import { type ServiceRoutes, typedRoutes } from '../lane/raw.ts';
 
 type Answer = NonNullable<MessageInitShape<typeof ServerReflectionResponseSchema>['messageResponse']>;
 
-/** Both versions of the reflection service over the files of these services. */
+/** Creates both versions of the reflection service, which describe `services`. */
 export function reflectionRoutes(services: readonly DescService[]): ServiceRoutes[] {
   const answer = createAnswerer(services);
   const respond = (request: ServerReflectionRequest): MessageInitShape<typeof ServerReflectionResponseSchema> => ({
@@ -108,7 +108,7 @@ function failure(errorCode: number, errorMessage: string): Answer {
   return { case: 'errorResponse', value: { errorCode, errorMessage } };
 }
 
-/** The file and everything that it imports, the file first. */
+/** Returns the file, followed by its transitive imports. */
 function fileAnswer(file: DescFile | undefined, what: string, encode: (file: DescFile) => Uint8Array): Answer {
   if (file === undefined) return failure(Code.NotFound, `${what} was not found`);
   const closure = new Set<DescFile>();

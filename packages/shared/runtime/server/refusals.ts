@@ -11,7 +11,7 @@ import type { NodeHandler } from './rpc-server-limits.ts';
 type Request = Parameters<NodeHandler>[0];
 type Response = Parameters<NodeHandler>[1];
 
-/** Why a request for this call was answered with this status and nothing else; undefined: it was not. */
+/** Explains a bare HTTP status from Connect. Returns undefined if the status is not a known rejection. */
 export function refusalOf(status: number, method: DescMethod, request: Request): DomainError | undefined {
   switch (status) {
     case 405:
@@ -27,7 +27,7 @@ export function refusalOf(status: number, method: DescMethod, request: Request):
   }
 }
 
-/** Ends a request whose body nobody reads. */
+/** Sends an error response and discards the request body. */
 export function refuse(status: number, error: DomainError, request: Request, response: Response): void {
   request.resume();
   response.statusCode = status;

@@ -48,13 +48,13 @@ export interface ConnectPartsOptions extends UnaryOptions {
 export interface ConnectParts {
   readonly routerOptions: ConnectRouterOptions;
   readonly routes: (router: ConnectRouter) => void;
-  /** Context values of a request, with its connection; frameworks that wrap requests pass the node request. */
+  /** Creates a request's context values, including its connection. A framework must pass the raw Node request. */
   readonly contextValues: (request: Parameters<NodeHandler>[0]) => ContextValues;
   /** The fast path for small unary calls. It cannot run interceptors, so a server that has any lacks it. */
   readonly serveUnary?: UnaryHandler | undefined;
 }
 
-/** JSON is written by hand: a misspelt "acks" must not mean ACK_NONE. */
+/** People write JSON by hand, and a misspelled "acks" must not silently mean ACK_NONE. */
 const jsonOptions = { ignoreUnknownFields: false };
 
 /** Requests may be compressed, as on the lane. */
@@ -75,7 +75,7 @@ export function connectParts(options: ConnectPartsOptions): ConnectParts {
     requireConnectProtocolHeader: true,
     jsonOptions,
     acceptCompression: [gzip],
-    // Answers are not: what is long in them are record batches, which are compressed already.
+    // Never compress responses. The large ones hold record batches, which are already compressed.
     compressMinBytes: Number.POSITIVE_INFINITY,
     shutdownSignal: options.shutdown,
     interceptors: [
@@ -144,7 +144,7 @@ export function connectHandler(parts: ConnectParts, logger: Logger): NodeHandler
       answerUnknown(path, request, response);
       return;
     }
-    // Throws for an authority that makes no URL; the listener answers that with 400.
+    // This throws if the authority is not valid in a URL. The listener then returns 400.
     const universal = universalRequestFromNodeRequest(request, response, undefined, parts.contextValues(request));
     handler({ ...universal, body: requestBody(request, response) })
       .then((answer) => {

@@ -1,4 +1,4 @@
-/** Frames that cost a peer nothing: what is meant is answered, a flood costs the connection. */
+/** Tests frames that are cheap to send. The server responds to normal use, and closes the connection on a flood. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import * as http2 from 'node:http2';
@@ -27,9 +27,9 @@ async function connect(
   };
 }
 
-describe('floods of frames', () => {
+describe('frame floods', () => {
   for (const what of ['PING', 'SETTINGS'] as const) {
-    test(`${what}: as many as the limit allows are answered, more cost the connection`, async () => {
+    test(`${what} frames are acknowledged up to the limit, and more close the connection`, async () => {
       await using peer = await connect({ pingsBurst: 100, pingsPerSecond: 1 });
       const { session } = peer;
       const codes: number[] = [];
@@ -39,7 +39,7 @@ describe('floods of frames', () => {
         if (what === 'PING') session.ping(() => answers++);
         else session.settings({ enablePush: false }, () => answers++);
       };
-      // The SETTINGS of the beginning have cost 20.
+      // The initial SETTINGS frame has already cost 20 tokens.
       const few = what === 'PING' ? 50 : 2;
       for (let i = 0; i < few; i++) {
         send();
@@ -56,14 +56,14 @@ describe('floods of frames', () => {
   }
 });
 
-/** GET / and an RST_STREAM behind it, or GET /index.html without; written by hand, so that all of it is read at once. */
+/** Encodes GET / followed by RST_STREAM, or GET /index.html alone. Raw frames let the server read them all at once. */
 function streamFrames(id: number, isReset: boolean): Buffer {
   const headers = [0x82, 0x86, isReset ? 0x84 : 0x85, 0x41, 1, 0x78];
   const opened = [0, 0, headers.length, 1, 5, 0, 0, id >> 8, id & 0xff, ...headers];
   return Buffer.from(isReset ? [...opened, 0, 0, 4, 3, 0, 0, 0, id >> 8, id & 0xff, 0, 0, 0, 8] : opened);
 }
 
-test('of streams that are opened and reset in a row the first few are served, and one that stays', async () => {
+test('during rapid resets, only the first few streams and one that stays open are served', async () => {
   let served = 0;
   let hasAnswered = false;
   const server = createSniffingServer((request, response) => {
@@ -87,7 +87,7 @@ test('of streams that are opened and reset in a row the first few are served, an
   assert.equal(served, 10);
 });
 
-test('who cancels streams that are answered may do so without end, who does not wait for answers may not', async () => {
+test('cancellations count toward the reset limit only if the response has not started', async () => {
   await using peer = await connect({ resetsBurst: 20, resetsPerSecond: 1 }, (request, response) => {
     if (request.url === '/answered') (response as http2.Http2ServerResponse).write('the first of many');
   });

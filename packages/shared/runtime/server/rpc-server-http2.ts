@@ -21,31 +21,31 @@ export interface Http2HalfOptions {
   readonly logger: Logger;
   readonly lane: Lane | undefined;
   readonly handler: NodeHandler;
-  /** Whether a request to this path may stay open without its end, because it is a stream itself. */
+  /** Whether requests to this path are streams, which may stay open indefinitely. */
   readonly isRequestStream: (path: string) => boolean;
-  /** Told when a stream opens (+1) and closes (-1). */
+  /** Called when a stream opens (+1) or closes (-1). */
   readonly onActive: (change: 1 | -1) => void;
 }
 
 /** A stream's error is followed by its close event. Without a listener one reset from a peer would end the process. */
 const ignoreError = (): void => undefined;
 
-/** What a SETTINGS frame counts for: it is rarer than a PING, and costs more. */
+/** The token cost of a SETTINGS frame, which is rarer and more expensive than a PING. */
 const settingsCost = 20;
 
 /**
- * After so many reset streams in a row, those of a connection are served a turn of the event loop later: most of a flood is gone by
- * then, and costs half. Who cancels calls now and then notices nothing.
+ * After this many consecutive resets, a connection's streams are served one event loop turn later. Most streams of a
+ * flood have been reset by then, which halves its cost. A client that cancels calls occasionally is unaffected.
  */
 const resetsInRowMax = 10;
 
-/** Node itself counts every reset that comes, also of streams that were answered, and closes a connection that sends so many times more. */
+/** Node's own reset limit is this multiple of ours, because it also counts streams whose response has started. */
 const answeredResets = 50;
 
 interface SessionRecord {
   readonly socket: Socket;
   openStreams: number;
-  /** Streams that were reset since the last one that ended in order. */
+  /** The number of streams reset since the last one that ended normally. */
   resetsInRow: number;
   readonly resets: TokenBucket;
   readonly pings: TokenBucket;
@@ -60,7 +60,7 @@ export class Http2Half {
   readonly #server: http2.Http2Server;
   readonly #records = new Map<http2.ServerHttp2Session, SessionRecord>();
   readonly #watch: NodeJS.Timeout;
-  /** The socket that is being handed over: a session cannot be asked for its real one. */
+  /** The socket being accepted. A session does not expose its real socket. */
   #accepting: Socket | undefined;
 
   constructor(options: Http2HalfOptions) {
@@ -83,12 +83,12 @@ export class Http2Half {
     this.#accepting = undefined;
   }
 
-  /** GOAWAY for every session: open streams go on, new ones are refused. */
+  /** Sends GOAWAY on every session. Open streams continue, and new ones are refused. */
   goAway(): void {
     for (const session of this.#records.keys()) session.close();
   }
 
-  /** Stops the watch. The owner of the sockets cuts them. */
+  /** Stops the periodic check. The listener owns the sockets and destroys them. */
   close(): void {
     clearInterval(this.#watch);
   }
@@ -155,13 +155,13 @@ export class Http2Half {
     else this.#serveNode(stream, headers, rawHeaders);
   }
 
-  /** Resets of either side cost a token, unless they are in order; a connection without tokens is closed. */
+  /** An abnormal reset by either side costs a token. A connection that runs out of tokens is closed. */
   #countReset(session: http2.ServerHttp2Session, record: SessionRecord): void {
     record.resetsInRow++;
     if (!record.resets.take(performance.now())) this.#calm(session, record, 'too many streams were reset');
   }
 
-  /** Frames that the server has to answer and that cost the peer nothing. */
+  /** Rate-limits frames that are cheap for the peer but that the server must acknowledge. */
   #countPing(session: http2.ServerHttp2Session, record: SessionRecord, cost: number): void {
     if (!record.pings.take(performance.now(), cost)) this.#calm(session, record, 'too many PING or SETTINGS frames');
   }
@@ -180,7 +180,7 @@ export class Http2Half {
       }, this.#limits.requestTimeoutMs);
       stream.once('close', () => clearTimeout(timer));
     }
-    // Node calls back after so long without progress, also where there is nothing to write.
+    // This inactivity timeout also fires when there is nothing to write.
     stream.setTimeout(this.#limits.stallMs, () => {
       if (stream.writableLength > 0) stream.close(http2.constants.NGHTTP2_ENHANCE_YOUR_CALM);
     });
@@ -195,7 +195,7 @@ export class Http2Half {
 
   #watchSession(session: http2.ServerHttp2Session, record: SessionRecord, nowMs: number): void {
     if (session.destroyed) {
-      record.socket.destroy(); // Its last bytes have had their time; Node would wait for the peer for ever.
+      record.socket.destroy(); // It has had time to flush, and Node would wait for the peer forever.
       return;
     }
     const { bytesRead } = record.socket;
@@ -208,22 +208,23 @@ export class Http2Half {
     const { idleMs, pingMs, pingTimeoutMs } = this.#limits;
     const silentMs = nowMs - record.seenAtMs;
     if (record.openStreams === 0) {
-      // A session that is closing and still there waits for a peer that does not answer.
+      // A session that is still closing by now has an unresponsive peer.
       if (session.closed && silentMs >= pingMs) session.destroy();
       else if (silentMs >= idleMs) session.close();
     } else if (record.pingedAtMs !== undefined) {
       if (nowMs - record.pingedAtMs >= pingTimeoutMs) session.destroy();
     } else if (silentMs >= pingMs) {
       record.pingedAtMs = nowMs;
-      // The answer shows as bytes that were read. After GOAWAY no PING goes out, and only the deadline counts.
+      // The acknowledgment shows up in `bytesRead`. After GOAWAY, no PING is sent and only the deadline applies.
       session.ping(() => undefined);
     }
   }
 }
 
 /**
- * Whether a stream has ended as it may, any number of times. A caller who has the beginning of an answer may cancel the rest, as each
- * short read of a server stream does: it has waited for us, and its stream counted among those that it may have open. A flood waits for nothing.
+ * Whether a stream ended normally, and so does not count as a reset. That includes a cancellation after the response
+ * has started, as in every short read of a server stream. Such a client has waited for the server, and its stream
+ * counted toward the concurrency limit. A flood never waits.
  */
 function isInOrder({ rstCode, headersSent }: http2.ServerHttp2Stream): boolean {
   const { NGHTTP2_NO_ERROR, NGHTTP2_CANCEL } = http2.constants;

@@ -5,50 +5,58 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
 
-/** A request handler for both HTTP versions, as `connectNodeAdapter` makes it and Fastify's `serverFactory` gives it. */
+/** A request handler for both HTTP versions, as `connectNodeAdapter` and Fastify's `serverFactory` provide. */
 export type NodeHandler = (
   request: IncomingMessage | Http2ServerRequest,
   response: ServerResponse | Http2ServerResponse,
 ) => void;
 
 export interface ListenerLimits {
-  /** Open connections; more are dropped. Default 10,000. */
+  /** The maximum number of open connections. Further ones are dropped. Default 10,000. */
   readonly connectionsMax: number;
-  /** Open connections of one address. Default 2,000. */
+  /** The maximum number of open connections from one address. Default 2,000. */
   readonly connectionsPerAddressMax: number;
-  /** Bound on the TLS handshake, on the first bytes, on HTTP/1.1 headers and on the first HTTP/2 SETTINGS. Default 10 s. */
+  /** The timeout for the TLS handshake, the first bytes, HTTP/1.1 headers and the first SETTINGS. Default 10 s. */
   readonly firstBytesMs: number;
-  /** A request that is no stream itself must have been received by then. HTTP/1.1 streams too. Default 30 s. */
+  /** The timeout for receiving a whole request. Streaming requests are exempt, except over HTTP/1.1. Default 30 s. */
   readonly requestTimeoutMs: number;
-  /** A caller that takes nothing of an answer for so long loses it, and over HTTP/1.1 its connection. Default 5 min. */
+  /**
+   * A response that the client does not read for this long is aborted. Over HTTP/1.1, that closes the connection.
+   * Default 5 min.
+   */
   readonly stallMs: number;
-  /** Connections without a call are closed after this. Default 5 min. */
+  /** How long a connection may have no calls before it is closed. Default 5 min. */
   readonly idleMs: number;
-  /** A silent peer under open streams is sent a PING after this ... Default 30 s. */
+  /** How long a peer with open streams may be silent before it is sent a PING. Default 30 s. */
   readonly pingMs: number;
-  /** ... and has this long to answer. Default 10 s. */
+  /** How long the peer has to acknowledge that PING. Default 10 s. */
   readonly pingTimeoutMs: number;
-  /** How often the connections are looked over. Default 1 s. */
+  /** How often connections are checked for timeouts. Default 1 s. */
   readonly checkMs: number;
-  /** Streams per HTTP/2 connection. Default 128; internal listeners take more. */
+  /** The maximum number of streams per HTTP/2 connection. Default 128, and more on internal listeners. */
   readonly streamsPerConnectionMax: number;
-  /** HTTP/2 flow control window of each stream. Default 1 MiB: above, a stream over loopback gained nothing when measured. */
+  /** The HTTP/2 flow control window of each stream. Default 1 MiB, because more measured no faster over loopback. */
   readonly streamWindowBytes: number;
   /** HTTP/2 flow control window of the connection. Default 16 MiB. */
   readonly connectionWindowBytes: number;
-  /** Size of all request headers, which include an OIDC token. Default 32 KiB; internal listeners take more. */
+  /**
+   * The maximum total size of request headers, including an OIDC token. Default 32 KiB, and more on internal listeners.
+   */
   readonly headerBytesMax: number;
-  /** Number of request headers. Default 128. */
+  /** The maximum number of request headers. Default 128. */
   readonly headerPairsMax: number;
-  /** Memory that Node lets one HTTP/2 session use, in MiB. Default 16; internal listeners take more. */
+  /** The memory that Node lets one HTTP/2 session use. Default 16 MiB, and more on internal listeners. */
   readonly sessionMemoryMiB: number;
-  /** Streams of one connection that may be reset at once, by either side. Of those that their caller cancels once the answer has begun, 50 times as many. Default 1,000. */
+  /**
+   * The allowed burst of stream resets per connection, by either side. It is 50 times higher for streams that the
+   * client cancels after the response has started. Default 1,000.
+   */
   readonly resetsBurst: number;
-  /** Resets per second of one connection beyond the burst. Default 100. */
+  /** The sustained rate of resets allowed per connection. Default 100. */
   readonly resetsPerSecond: number;
-  /** PING frames of one connection at once; a SETTINGS frame counts as 20. Default 5,000. */
+  /** The allowed burst of PING frames per connection. A SETTINGS frame counts as 20. Default 5,000. */
   readonly pingsBurst: number;
-  /** PING frames per second of one connection beyond the burst. Default 1,000. */
+  /** The sustained rate of PING frames allowed per connection. Default 1,000. */
   readonly pingsPerSecond: number;
   /** How long `close()` waits for open calls. Default 10 s. */
   readonly drainMs: number;

@@ -25,7 +25,7 @@ async function start(limits: Partial<ListenerLimits> = {}, handler: NodeHandler 
   return { port: (server.address() as net.AddressInfo).port, server, [Symbol.asyncDispose]: () => server.drain(0) };
 }
 
-/** Writes the chunks one event loop turn apart and gives all that comes back until the peer closes. */
+/** Writes the chunks in separate event loop turns, and returns everything received until the peer closes. */
 async function exchange(port: number, chunks: readonly (string | Uint8Array)[], end = false): Promise<string> {
   const socket = net.connect(port, '127.0.0.1');
   let text = '';
@@ -63,7 +63,7 @@ async function assertServes({ port }: Fixture): Promise<void> {
   assert.match(text, /^HTTP\/1\.1 200 OK[\s\S]*GET 1\.1/);
 }
 
-test('requests are told apart however their first bytes are cut', async () => {
+test('detects the protocol however the first bytes are split', async () => {
   await using fixture = await start();
   for (const method of ['GET', 'POST', 'PUT', 'PATCH', 'PROPFIND', 'PRI']) {
     const request = `${method} / HTTP/1.1\r\nhost: x\r\nconnection: close\r\ncontent-length: 0\r\n\r\n`;
@@ -88,7 +88,7 @@ test('requests are told apart however their first bytes are cut', async () => {
   assert.equal(await getOverHttp2((proxy.address() as net.AddressInfo).port), 'GET 2.0');
 });
 
-test('a client that says nothing, or half of anything, is closed in time', async () => {
+test('a client that sends nothing or an incomplete request times out', async () => {
   await using fixture = await start({ firstBytesMs: 60, requestTimeoutMs: 120 });
   const preface = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n';
   const half: Record<string, string[]> = {
@@ -107,7 +107,7 @@ test('a client that says nothing, or half of anything, is closed in time', async
   await assertServes(fixture);
 });
 
-test('garbage closes the connection and nothing else', async () => {
+test('garbage closes only its own connection', async () => {
   await using fixture = await start({ firstBytesMs: 500 });
   await fc.assert(
     fc.asyncProperty(
@@ -131,7 +131,7 @@ test('garbage closes the connection and nothing else', async () => {
   await assertServes(fixture);
 });
 
-test('an address that makes no URL is answered with 400', async () => {
+test('an invalid host gets status 400', async () => {
   const adapter = connectNodeAdapter({
     routes: () => undefined,
     fallback: (request) => void new URL('/', `http://${request.headers['host']}`),
@@ -143,7 +143,7 @@ test('an address that makes no URL is answered with 400', async () => {
   assert.match(answer, /^HTTP\/1\.1 400 /);
 });
 
-test('headers are bounded in both versions', async () => {
+test('header size is limited in both HTTP versions', async () => {
   await using fixture = await start();
   const answer = await exchange(fixture.port, [`GET / HTTP/1.1\r\nhost: x\r\nx-large: ${'y'.repeat(40_000)}\r\n\r\n`]);
   assert.match(answer, / 431 /);
@@ -159,7 +159,7 @@ test('headers are bounded in both versions', async () => {
   await assertServes(fixture);
 });
 
-test('connections are bounded in all and per address', async () => {
+test('connections are limited in total and per address', async () => {
   for (const limits of [{ connectionsMax: 3 }, { connectionsPerAddressMax: 3 }]) {
     await using fixture = await start({ ...limits, firstBytesMs: 600_000 });
     const sockets = Array.from({ length: 6 }, () => net.connect(fixture.port, '127.0.0.1'));
@@ -176,7 +176,7 @@ test('connections are bounded in all and per address', async () => {
   }
 });
 
-test('too many resets cost the connection, whoever sends them', async () => {
+test('too many resets by either side close the connection', async () => {
   const resetting: NodeHandler = (request, response) => {
     if (request.url === '/reset' && 'stream' in request) request.stream.close(http2.constants.NGHTTP2_CANCEL);
     else hello(request, response);
@@ -200,9 +200,9 @@ test('too many resets cost the connection, whoever sends them', async () => {
   await assertServes(fixture);
 });
 
-test('a stream that is reset with an error before it is seen harms nobody', async () => {
+test('a stream that is reset with an error before it is handled does not crash the server', async () => {
   await using fixture = await start();
-  // Passes on what the client says in lumps, so that preface, request and reset are read at once.
+  // The proxy coalesces the client's writes, so that the server reads the preface, request and reset at once.
   await using proxy = net.createServer((socket) => {
     const upstream = net.connect(fixture.port, '127.0.0.1');
     let lump: Buffer[] = [];
@@ -238,7 +238,7 @@ test('a connection without calls is closed when it has been idle', async () => {
   await new Promise((resolve) => session.once('close', resolve));
 });
 
-test('a client that vanishes under an open stream is found by PING; a silent one that answers is kept', async () => {
+test('PING detects a dead client with an open stream, and keeps a quiet one that responds', async () => {
   await using fixture = await start({ pingMs: 40, pingTimeoutMs: 40 }, () => undefined);
   let muted = false;
   await using proxy = net.createServer((socket) => {
@@ -262,7 +262,7 @@ test('a client that vanishes under an open stream is found by PING; a silent one
   session.destroy();
 });
 
-test('a request body that never ends is cut, unless the request is a stream', async () => {
+test('a request body that never ends times out, unless the request is a stream', async () => {
   const server = createSniffingServer(() => undefined, {
     limits: { requestTimeoutMs: 50 },
     isRequestStream: (path) => path === '/stream',
@@ -283,7 +283,7 @@ test('a request body that never ends is cut, unless the request is a stream', as
   await server.drain(0);
 });
 
-test('an answer that nobody takes is given up; one that has nothing to say is kept', async () => {
+test('an unread response is aborted, and an idle one is kept', async () => {
   let opened = 0;
   const endless: NodeHandler = (request, response) => {
     opened++;
@@ -312,7 +312,7 @@ test('an answer that nobody takes is given up; one that has nothing to say is ke
   session.destroy();
 });
 
-test('an answer over HTTP/1.1 says that the connection closes, also if the drain began behind the request', async () => {
+test('an HTTP/1.1 response has Connection: close even if the drain began after the request', async () => {
   const asked = Promise.withResolvers<() => void>();
   const fixture = await start({}, (_, response) => asked.resolve(() => response.end('late')));
   const answer = exchange(fixture.port, ['GET / HTTP/1.1\r\nhost: x\r\n\r\n']);
@@ -340,7 +340,7 @@ test('a request that has arrived when the drain begins is answered', async () =>
   assert.match(text, /connection: close[\s\S]*GET 1\.1/i);
 });
 
-test('what has arrived and is not read when the drain begins is answered: a stream, and a first request', async () => {
+test('an HTTP/2 stream and a first HTTP/1.1 request that are still unread when the drain begins are served', async () => {
   const fixture = await start();
   const session = http2.connect(`http://127.0.0.1:${fixture.port}`);
   await new Promise((resolve) => session.once('remoteSettings', resolve));
@@ -357,7 +357,7 @@ test('what has arrived and is not read when the drain begins is answered: a stre
   await drained;
 });
 
-test('it closes as a net.Server does, so that a framework can own it', async () => {
+test('the listener closes like a net.Server, so that a framework can own it', async () => {
   const { server, port } = await start();
   await assertServes({ server, port } as Fixture);
   await new Promise<void>((resolve) => {

@@ -32,29 +32,33 @@ export interface SniffingServerOptions {
   readonly logger?: Logger;
   /** See `Http2HalfOptions`. Default: no path. */
   readonly isRequestStream?: (path: string) => boolean;
-  /** Called when the drain starts, so that long streams can end by themselves. */
+  /** Called when the drain starts, so that long-lived streams can end gracefully. */
   readonly onDrain?: () => void;
-  /** Called when the time to drain is over and calls are still open: ends them with a status before they are cut. */
+  /** Called if calls are still open at the drain deadline, to end them with a status before the sockets close. */
   readonly onDrainDeadline?: () => void;
 }
 
 /** A `net.Server` (so it fits Fastify's `serverFactory`) whose `close` drains. */
 export interface SniffingServer extends net.Server {
-  /** Stops accepting, says GOAWAY, waits for open calls until `drainMs` (default: the limit), then cuts what is left. */
+  /**
+   * Stops accepting, sends GOAWAY, waits up to `drainMs` (default: the limit) for open calls, and destroys the rest.
+   */
   drain(drainMs?: number): Promise<void>;
-  /** Cuts every connection at once, as the end of the process would, and closes. */
+  /** Destroys every connection immediately, as a process exit would, and closes the server. */
   cut(): Promise<void>;
-  /** Requests and streams that are open. */
+  /** The number of open requests and streams. */
   readonly activeCalls: number;
   readonly openConnections: number;
-  /** Takes a new certificate for connections from now on. */
+  /** Uses a new certificate for subsequent connections. */
   reloadTls(tls: ServerTls): void;
 }
 
 /** After the last call has ended, peers get this long to close their side. */
 const lingerMs = 250;
 
-/** A peer that is gone is no news. A TLS socket must be destroyed by hand when an alert comes after its handshake. */
+/**
+ * Disconnects are routine, so this logs nothing. Node does not destroy a TLS socket on an alert after the handshake.
+ */
 function dropOnError(socket: net.Socket): void {
   socket.on('error', () => socket.destroy());
 }
@@ -99,7 +103,7 @@ export function createSniffingServer(handler: NodeHandler, options: SniffingServ
   }) as SniffingServer;
 }
 
-/** Everything behind the accepting socket. */
+/** Manages the accepted connections. */
 class Listener {
   readonly #handler: NodeHandler;
   readonly #options: SniffingServerOptions;
@@ -109,14 +113,14 @@ class Listener {
   readonly #http2: Http2Half;
   readonly #sockets = new Set<net.Socket>();
   readonly #sniffing = new Set<net.Socket>();
-  /** Open ones of HTTP/1.1. */
+  /** The open HTTP/1.1 responses. */
   readonly #answers = new Set<http.ServerResponse>();
   readonly #perAddress = new Map<string, number>();
   readonly #draining = new AbortController();
   #active = 0;
   #onQuiet: (() => void) | undefined;
   #isDraining = false;
-  /** Until a moment after the drain began: who has spoken by then is answered. */
+  /** Stays true briefly after the drain starts, so that requests that have already arrived are served. */
   #takesConnections = true;
 
   constructor(handler: NodeHandler, options: SniffingServerOptions, limits: ListenerLimits) {
@@ -143,7 +147,7 @@ class Listener {
     return this.#active;
   }
 
-  /** Counts a connection from its first moment to its last. */
+  /** Counts a connection for its whole lifetime. */
   track(socket: net.Socket): void {
     dropOnError(socket);
     const address = socket.remoteAddress ?? '';
@@ -190,10 +194,10 @@ class Listener {
 
   async drain(drainMs: number): Promise<void> {
     this.#isDraining = true;
-    // Else a caller would send its next request on a connection that closes behind the answer.
+    // Otherwise a client would send its next request on a connection that closes after the response.
     for (const answer of this.#answers) if (!answer.headersSent) answer.setHeader('connection', 'close');
-    // Requests that have arrived, and are read in the next turn, are still answered. Behind its GOAWAY Node refuses every new
-    // stream: it cannot send the one before, that only asks for no more of them (RFC 9113, section 6.8).
+    // Serve the requests that have arrived but will be read only in the next turn. Node refuses every new stream after
+    // its GOAWAY, and cannot send the preliminary GOAWAY that only asks the client to stop (RFC 9113, section 6.8).
     for (let turn = 0; turn < 2; turn++) await setImmediate();
     this.#takesConnections = false;
     this.#http2.goAway();
@@ -247,7 +251,7 @@ class Listener {
     });
     closeAfterRequest(request, response);
     const { socket } = request;
-    // Node calls back after so long without progress, also where there is nothing to write.
+    // This inactivity timeout also fires when there is nothing to write.
     response.setTimeout(this.#limits.stallMs, () => {
       if (socket.writableLength > 0) socket.destroy();
     });
@@ -262,7 +266,7 @@ class Listener {
     if (this.#active === 0) this.#onQuiet?.();
   }
 
-  /** True when no call is open any more, false when the time is over. */
+  /** Resolves with true when no calls are open, or with false on a timeout. */
   #quiet(withinMs: number): Promise<boolean> {
     if (this.#active === 0) return Promise.resolve(true);
     return new Promise((resolve) => {
@@ -276,7 +280,7 @@ class Listener {
     });
   }
 
-  /** Gives peers a moment to close their side by themselves. */
+  /** Gives peers a moment to close their side. */
   async #linger(): Promise<void> {
     const abort = new AbortController();
     const closed = [...this.#sockets].map((socket) => new Promise((resolve) => socket.once('close', resolve)));

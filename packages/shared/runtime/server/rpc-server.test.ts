@@ -66,13 +66,13 @@ test('every protocol carries the whole error', async () => {
   }
 });
 
-test('a deadline that no timer can reach is as good as the longest one', async () => {
+test('a deadline that would overflow a timer is capped', async () => {
   await using server = await startServer();
   const headers = { 'connect-timeout-ms': '9999999999', 'grpc-timeout': '99999999H' };
   for (const caller of callers(server.address.url)) {
     await using _ = caller;
     const { client, name } = caller;
-    if (name === 'lane') continue; // Writes that header itself.
+    if (name === 'lane') continue; // The lane sets that header itself.
     assert.equal((await client.updateQuery({ queryId: 'u' }, { headers })).errorMessage, 'u', name);
     assert.equal((await client.closeQuery({ queryId: 'q' }, { headers })).errorMessage, 'q true', name);
     assert.equal((await collect(client.subscribe({ topics: ['a', 'b'] }, { headers }))).length, 2, name);
@@ -80,12 +80,12 @@ test('a deadline that no timer can reach is as good as the longest one', async (
   }
 });
 
-test('deadlines hold on every path, named or not, whether the handler listens or not', async () => {
+test('explicit and default deadlines are enforced on every path, even if the handler ignores its signal', async () => {
   await using server = await startServer({ limits: { defaultTimeoutMs: 60 } });
   const check = async (caller: Caller): Promise<void> => {
     await using _ = caller;
     const { client, name } = caller;
-    // Our own client always names one.
+    // Our own client always sets a deadline.
     for (const timeoutMs of name === 'lane' ? [30] : [30, undefined]) {
       const options = timeoutMs === undefined ? {} : { timeoutMs };
       assert.equal((await errorOf(client.updateQuery({ queryId: 'hang' }, options))).code, 'TIMEOUT', name);
@@ -109,8 +109,8 @@ test('a bridged handler knows its deadline and its caller', async () => {
   }
 });
 
-test('a reader of binary gets the fields of a raw answer as they lie, and a reader of JSON their values', async () => {
-  // An empty text that nobody who encodes it anew would write, and 7 in two bytes.
+test('a raw response reaches a binary client unchanged, and is transcoded for a JSON client', async () => {
+  // Re-encoding would drop the empty strings and shorten the two-byte encoding of 7.
   const answer = Buffer.from('12000887001a00', 'hex');
   const { updateQuery } = StreamingService.method;
   const routes = streamingRoutes();
@@ -125,7 +125,7 @@ test('a reader of binary gets the fields of a raw answer as they lie, and a read
   assert.equal(JSON.parse((await call('application/json', '{}')).toString()).errorCode, 'STALE_EPOCH');
 });
 
-test('one gate stands before every path and one observer behind it', async () => {
+test('every path runs the same gate and reports to the same observer', async () => {
   const observed: CallObservation[] = [];
   await using server = await startServer({
     gate: ({ header, connection }) => {
@@ -151,7 +151,7 @@ test('one gate stands before every path and one observer behind it', async () =>
   }
 });
 
-test('message limits hold on every path', async () => {
+test('message size limits apply on every path', async () => {
   await using server = await startServer({ limits: { readMaxBytes: 10_000, writeMaxBytes: 5_000 } });
   for (const caller of callers(server.address.url)) {
     await using _ = caller;
@@ -163,7 +163,7 @@ test('message limits hold on every path', async () => {
   }
 });
 
-test('a caller that leaves ends the handler on every path', async () => {
+test('a client cancellation ends the handler on every path', async () => {
   await using server = await startServer();
   for (const caller of callers(server.address.url)) {
     await using _ = caller;
@@ -217,7 +217,7 @@ test('curl: JSON with the protocol header works, anything else is refused with a
   assert.match(grpc.text, /HTTP\/2/);
 });
 
-test('what is not mounted is UNIMPLEMENTED in every protocol', async () => {
+test('an unmounted method is UNIMPLEMENTED in every protocol', async () => {
   await using server = await startServer({ services: [] });
   for (const caller of callers(server.address.url)) {
     await using _ = caller;
@@ -225,7 +225,7 @@ test('what is not mounted is UNIMPLEMENTED in every protocol', async () => {
   }
 });
 
-test('a method without a handler does not compile, and stops the start', async () => {
+test('a method without a handler fails to compile and fails at startup', async () => {
   // @ts-expect-error: closeQuery and others are missing
   serviceRoutes(StreamingService, {}, { loadChunk: () => ({}) });
   await assert.rejects(
@@ -234,7 +234,7 @@ test('a method without a handler does not compile, and stops the start', async (
   );
 });
 
-test('a port in use is named', async () => {
+test('the error for a port in use includes the address', async () => {
   await using server = await startServer();
   const { port } = server.address;
   await assert.rejects(startServer({ listen: { host: '127.0.0.1', port } }), (error) => {
@@ -272,7 +272,7 @@ test('close lets open calls finish, ends streams that outlast it, and refuses ne
   for (const caller of all) await caller[Symbol.asyncDispose]();
 });
 
-test('a cut leaves calls without an answer, and nothing open', async () => {
+test('cut() drops calls without a response and leaves nothing open', async () => {
   const server = await startServer();
   const all = callers(server.address.url);
   const calls = all.map(({ client }) => errorOf(client.updateQuery({ queryId: 'hang' })));
@@ -307,7 +307,7 @@ test('close waits for a call that ends in time', async () => {
   for (const caller of all) await caller[Symbol.asyncDispose]();
 });
 
-test('details of unforeseen errors are logged with the id that the caller got', async () => {
+test('unexpected errors are logged with the ID that the caller received', async () => {
   const lines: Record<string, unknown>[] = [];
   const logger: Logger = { ...silentLogger, warn: (fields) => void lines.push(fields) };
   await using server = await startServer({ logger });

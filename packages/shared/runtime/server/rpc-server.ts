@@ -27,7 +27,7 @@ import type { ServerTls } from './tls.ts';
 /** See `ListenerLimits` and `LaneLimits` for each number and its default. */
 export type RpcServerLimits = ListenerLimits & LaneLimits;
 
-/** What internal listeners change: nodes trust each other with more streams and larger messages. */
+/** The overrides for internal listeners. Nodes trust each other with more streams and larger messages. */
 export const internalLimits: Partial<RpcServerLimits> = {
   readMaxBytes: 16 * 1024 * 1024,
   writeMaxBytes: 16 * 1024 * 1024,
@@ -36,34 +36,36 @@ export const internalLimits: Partial<RpcServerLimits> = {
   sessionMemoryMiB: 128,
   // A forwarded caller has the groups of its token, in a longer encoding.
   headerBytesMax: 60 * 1024,
-  // A gateway ends the calls of all clients that leave it, possibly thousands at once, on the connection that the others use, too.
+  // A gateway may cancel the calls of thousands of departing clients at once, on a connection that other clients share.
   resetsBurst: 65_536,
   resetsPerSecond: 16_384,
 };
 
 export interface RpcServerOptions {
-  /** Port 0 takes a free one. */
+  /** Port 0 selects a free port. */
   readonly listen: { readonly host: string; readonly port: number };
   /** Without it the listener speaks plaintext. */
   readonly tls?: ServerTls | undefined;
-  /** Sees every request but those of the lane, which browsers cannot send. */
+  /** Checks every request except those on the lane, which browsers cannot send. */
   readonly hostGuard?: HostGuard | undefined;
-  /** Made with `serviceRoutes` or `typedRoutes`. */
+  /** Created with `serviceRoutes` or `typedRoutes`. */
   readonly services: readonly ServiceRoutes[];
   /** Serves the connections that speak Kafka's protocol. Without it, they are closed. */
   readonly kafka?: KafkaHandler | undefined;
   readonly limits?: Partial<RpcServerLimits>;
-  /** Run inside the error and deadline interceptors, for typed methods and bridged raw ones; the lane has the gate instead. */
+  /**
+   * These run inside the error and deadline interceptors, for typed and bridged raw methods. The lane has only `gate`.
+   */
   readonly interceptors?: readonly Interceptor[];
   /** Whether the lane also serves the typed unary methods of `services`; see typed-unary.ts. Default false. */
   readonly typedOnLane?: boolean;
   /** Mounts CallService, which carries small calls on a shared stream. Default false. */
   readonly streamsCalls?: boolean;
-  /** Runs before each call on every path, the lane included: authentication and authorisation by header and certificate. */
+  /** Authenticates and authorizes each call by its headers and certificate, on every path including the lane. */
   readonly gate?: Gate;
-  /** Where the lane puts long request messages together; see `LaneOptions`. */
+  /** The pool in which the lane assembles large request messages; see `LaneOptions`. */
   readonly buffers?: BufferPool;
-  /** Told once per call how it ended, for metrics. */
+  /** Called once per call with its outcome, for metrics. */
   readonly onCall?: (observation: CallObservation) => void;
   /** Mounts grpc.health.v1 over this state. */
   readonly health?: HealthState;
@@ -78,24 +80,24 @@ export interface RpcServer extends AsyncDisposable {
   readonly address: { readonly host: string; readonly port: number; readonly url: string };
   /** For `createLocalTransport`. */
   readonly lane: Lane;
-  /** Calls that are open now. */
+  /** The number of open calls. */
   readonly activeCalls: number;
   readonly openConnections: number;
-  /** Takes a new certificate for connections from now on. */
+  /** Uses a new certificate for subsequent connections. */
   reloadTls(tls: ServerTls): void;
-  /** See above; `drainMs` defaults to the limit (10 s). */
+  /** Drains and closes the listener, as the file header describes. `drainMs` defaults to the limit (10 s). */
   close(options?: { readonly drainMs?: number }): Promise<void>;
-  /** Closes as the end of the process would: no call gets another answer. */
+  /** Closes abruptly, as a process exit would. Open calls get no further response. */
   cut(): Promise<void>;
 }
 
-/** Everything behind the socket: for callers whose framework owns the server (Fastify's `serverFactory`). */
+/** A listener's parts without its socket, for a framework that owns the server (Fastify's `serverFactory`). */
 export interface RpcParts extends ConnectParts {
   readonly lane: Lane;
   readonly isRequestStream: (path: string) => boolean;
-  /** To be called when the drain starts. */
+  /** Call this when the drain starts. */
   readonly beginDrain: () => void;
-  /** To be called when the drain's time is over. */
+  /** Call this at the drain deadline. */
   readonly endCalls: () => void;
 }
 
@@ -146,7 +148,9 @@ function mountedServices(options: RpcPartsOptions, draining: AbortSignal, lane: 
   return services;
 }
 
-/** Resolves when the port is open. Rejects with INVALID_CONFIG that names the address when it cannot be. */
+/**
+ * Resolves when the server is listening. If it cannot listen, rejects with an INVALID_CONFIG that names the address.
+ */
 export async function startRpcServer(options: RpcServerOptions): Promise<RpcServer> {
   const logger = options.logger ?? silentLogger;
   const parts = createRpcParts(options);

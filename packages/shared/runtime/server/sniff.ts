@@ -5,7 +5,7 @@ export type Protocol = 'http1' | 'http2' | 'kafka';
 
 const preface = 'PRI';
 
-/** Decides by the first bytes, leaves them unread, and calls back once. Returns a function that gives up. */
+/** Peeks at the first bytes and calls `onProtocol` once. Returns a function that cancels the detection. */
 export function sniffProtocol(
   socket: Socket,
   timeoutMs: number,

@@ -5,10 +5,10 @@
 import type { UniversalHandler, UniversalHandlerFn } from '@connectrpc/connect/protocol';
 import { formatTimeout, parseTimeout, timeoutPattern, timerMsMax } from '../lane/timeout.ts';
 
-/** Whole seconds, so that no unit of a header rounds it up. */
+/** A whole number of seconds, so that formatting it for a header never rounds it up. */
 export const longestTimeoutMs: number = timerMsMax - (timerMsMax % 1_000);
 
-/** The same handler, with `maxMs` for callers that name more. What is malformed is left to it. */
+/** Wraps a handler so that deadlines are capped at `maxMs`. Malformed deadlines pass through unchanged. */
 export function withTimeoutBound(handler: UniversalHandler, maxMs: number): UniversalHandler {
   const serve: UniversalHandlerFn = (request) => {
     const { header } = request;

@@ -55,7 +55,7 @@ async function call(url: string, options: tls.ConnectionOptions): Promise<string
 
 const isUnavailable = (error: unknown) => isDomainError(error) && error.code === 'NOT_AVAILABLE';
 
-test('the lane over TLS: verified servers only, client certificates as the listener asks', async () => {
+test('the lane verifies the server, and the listener applies its client certificate policy', async () => {
   {
     await using server = await startTls();
     assert.equal(await call(server.url, { ca: ca.cert }), 'nobody');
@@ -81,7 +81,7 @@ test('the lane over TLS: verified servers only, client certificates as the liste
   }
 });
 
-test('HTTP/1.1 and HTTP/2 are told apart by ALPN, for Connect and gRPC', async () => {
+test('ALPN selects HTTP/1.1 or HTTP/2, for Connect and gRPC', async () => {
   const health = createHealthState();
   health.set('', 'serving');
   await using server = await startRpcServer({
@@ -105,7 +105,7 @@ test('HTTP/1.1 and HTTP/2 are told apart by ALPN, for Connect and gRPC', async (
   agent.destroy();
 });
 
-test('old protocols, plaintext and silence end the handshake, and others are served on', async () => {
+test('old TLS versions, plaintext and silence fail the handshake without affecting other clients', async () => {
   await using server = await startTls();
   const attempt = (options: tls.ConnectionOptions): Promise<string | null> =>
     new Promise((resolve) => {
@@ -129,7 +129,7 @@ test('old protocols, plaintext and silence end the handshake, and others are ser
   assert.equal(await call(server.url, { ca: ca.cert }), 'nobody');
 });
 
-test('a certificate is replaced for new connections while open ones go on', async () => {
+test('a reloaded certificate applies to new connections, and open ones keep working', async () => {
   await using server = await startTls();
   await using before = createLaneTransport({ baseUrl: server.url, tls: { ca: ca.cert } });
   await before.rawUnary(unaryMethod, bytesOf('x'));

@@ -11,11 +11,11 @@ import { DomainError, type Logger } from '@fleetmq/shared';
 import { reasonOf } from '../lane/client-socket.ts';
 import { asTrustAnchors, parseCertificates } from '../lane/node-identity.ts';
 
-/** PEM texts of a node. */
+/** A node's certificate, key and CA in PEM format. */
 export interface TlsMaterial {
   readonly cert: string;
   readonly key: string;
-  /** Certificates that peers must be signed by; required when client certificates are asked for. */
+  /** The CAs that verify peers. Required if client certificates are enabled. */
   readonly ca?: string | undefined;
 }
 
@@ -45,7 +45,7 @@ const ciphers = [
   'ECDHE-RSA-CHACHA20-POLY1305',
 ].join(':');
 
-/** Options for a TLS server that speaks HTTP/2 and HTTP/1.1. Throws INVALID_CONFIG when certificate and key do not fit. */
+/** Builds the options of a TLS server for HTTP/2 and HTTP/1.1. Throws INVALID_CONFIG if the key does not match. */
 export function tlsServerOptions(tls: ServerTls, handshakeTimeoutMs: number): TlsOptions {
   const { clientCertificate = 'none', cert, key, ca } = tls;
   if (clientCertificate !== 'none' && ca === undefined) {
@@ -86,7 +86,7 @@ export function checkMaterial({ cert, key, ca }: TlsMaterial, files?: TlsFiles):
   });
 }
 
-/** Reads the files of a node's certificate and checks that they fit. INVALID_CONFIG names the file that cannot be read. */
+/** Reads a node's certificate files and checks that they match. Throws INVALID_CONFIG, which names the file. */
 export async function loadTlsFiles(files: TlsFiles): Promise<TlsMaterial> {
   const material = await readTlsFiles(files);
   checkMaterial(material, files);

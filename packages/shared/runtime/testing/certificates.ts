@@ -1,6 +1,7 @@
 /**
- * For tests: certificates made on the spot, so that no key lies in the repository and none expires. X.509 v3 by hand in
- * DER (RFC 5280), ECDSA on P-256, valid for a day. Not for production: there, certificates come from the operator.
+ * Generates test certificates on demand, so that the repository holds no keys and none can expire. They are X.509 v3,
+ * encoded directly in DER (RFC 5280), use ECDSA on P-256 and are valid for a day. In production, the operator provides
+ * the certificates.
  */
 import { createPrivateKey, generateKeyPairSync, type KeyObject, randomBytes, sign } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -14,9 +15,9 @@ export interface TestCertificateOptions {
   readonly commonName: string;
   /** DNS names and IPv4 addresses. Default: localhost and 127.0.0.1. */
   readonly names?: readonly string[];
-  /** Whoever signs; absent: it signs itself and is a CA. */
+  /** The signing CA. Without one, the certificate is a self-signed CA. */
   readonly issuer?: TestCertificate & { readonly commonName: string };
-  /** Makes a certificate with an issuer an intermediate CA. */
+  /** Together with `issuer`, creates an intermediate CA. */
   readonly isCa?: boolean;
 }
 

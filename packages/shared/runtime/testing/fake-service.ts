@@ -1,6 +1,6 @@
 /**
- * Plays a service in the tests of fleet-processes.ts: prints the ready line, answers SIGTERM, or fails as its flags say. Notes
- * start and end in `journal`, so that a test sees the order.
+ * A fake service for the tests of fleet-processes.ts. It prints the ready line and handles SIGTERM, or fails if its
+ * flags say so. It logs its start and stop to `journal`, so that a test can check the order.
  */
 import * as fs from 'node:fs';
 
@@ -22,9 +22,9 @@ const listener = (which: string) => ({
   host: flag(`listen.${which}.host`),
   port: Number(flag(`listen.${which}.port`)),
 });
-// How it was started, in the form that the ready line has room for.
+// Reports the flag and the environment variable as fake listeners, since that is what the ready line can carry.
 const told = { rack: { host: flag('node.rack'), port: 0 }, env: { host: process.env['FIXTURE_LIFE'], port: 0 } };
-// Before the ready line: whoever has read it may send SIGTERM at once.
+// Install the handler first, because the parent may send SIGTERM as soon as it reads the ready line.
 process.on('SIGTERM', () => {
   note('stop');
   process.exit(0);

@@ -1,4 +1,4 @@
-/** What a process with a low limit of open files (`ulimit -n`) can do once it has reached it, for node-disk.test.ts. */
+/** Reports what a process can still do after it reaches its open file limit (`ulimit -n`), for node-disk.test.ts. */
 import { closeSync, openSync } from 'node:fs';
 import { openNodeDisk } from '../disk/node-disk.ts';
 import { MetricsRegistry } from '../ops/metrics.ts';
@@ -19,7 +19,7 @@ const openAll = (): void => {
   try {
     for (;;) opened.push(openSync('/dev/null', 'r'));
   } catch {
-    // That was the last one.
+    // The limit has been reached.
   }
 };
 
@@ -27,7 +27,7 @@ openAll();
 const atLimit = [disk.open('a', 'read'), disk.writeFileAtomic('a', Uint8Array.of(2)), disk.syncFolder('')];
 const refused = await Promise.all(atLimit.map(outcomeOf));
 const printsMemory = metrics.print().includes('fleetmq_memory_bytes{');
-// One file is not enough: it takes the folder, too.
+// One descriptor is not enough, because the write also opens the directory.
 closeSync(opened.pop() as number);
 const halfWay = await outcomeOf(disk.writeFileAtomic('a', Uint8Array.of(3)));
 openAll();

@@ -1,4 +1,4 @@
-/** A service that behaves the same on every path into a server, and everybody who may call it. */
+/** A test service that behaves the same on every path into a server, and a client for each path. */
 import assert from 'node:assert/strict';
 import * as http from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -30,7 +30,7 @@ import { type RpcServerOptions, startRpcServer } from '../server/rpc-server.ts';
 /** The streams whose handlers have ended, by their caller's `clientId`. */
 export const ended: string[] = [];
 
-/** Half of the service raw, half typed; behaves the same on every path. */
+/** Implements half of the service with raw handlers and half with typed ones. */
 export function streamingRoutes(onContext: (context: RawContext) => void = () => undefined): ServiceRoutes {
   const ok = { errorCode: 0, errorMessage: '' } as const;
   return serviceRoutes(
@@ -92,7 +92,7 @@ export interface Caller extends AsyncDisposable {
   readonly hasBidi: boolean;
 }
 
-/** Everyone who may call: our lane and Connect's own clients of all three protocols over both HTTP versions. */
+/** Creates our lane client, and Connect's clients for all three protocols and both HTTP versions. */
 export function callers(baseUrl: string): Caller[] {
   const make = (name: string, hasBidi: boolean, transport: Transport, close: () => void | Promise<void>): Caller => ({
     name,
@@ -153,7 +153,7 @@ export function startServer(options: Partial<RpcServerOptions> = {}) {
   return startRpcServer({ listen: { host: '127.0.0.1', port: 0 }, services: [streamingRoutes()], ...options });
 }
 
-/** Our lane throws DomainErrors, Connect's clients ConnectErrors that carry one. */
+/** Returns a call's DomainError. The lane throws it directly, and Connect's clients wrap it in a ConnectError. */
 export async function errorOf(call: Promise<unknown>): Promise<DomainError> {
   try {
     await call;

@@ -1,14 +1,14 @@
-/** For tests: a way to a TCP port over which bytes come slowly, in one direction or both. */
+/** A TCP proxy for tests that limits bandwidth in one or both directions. */
 import { once } from 'node:events';
 import * as net from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 export interface SlowLineOptions {
-  /** A port of this machine. */
+  /** The local port to forward to. */
   readonly target: number;
-  /** Where the line begins. Default: any. */
+  /** The port to listen on. Default: any free port. */
   readonly port?: number;
-  /** Bytes per second, to the target and back. Default: as fast as they come. */
+  /** The bytes per second to the target (`up`) and back (`down`). Default: unlimited. */
   readonly up?: number;
   readonly down?: number;
 }
@@ -17,7 +17,7 @@ export interface SlowLine extends AsyncDisposable {
   readonly port: number;
 }
 
-/** Bytes come in pieces that take so long. */
+/** The transmission time of each forwarded chunk. */
 const pieceMs = 80;
 
 export async function slowLine({ target, port = 0, up, down }: SlowLineOptions): Promise<SlowLine> {
