@@ -9,11 +9,10 @@ packages:
   - test
 
 # The tools are dependencies of scripts/, because `npm install git+URL` would download all those of the root package.
-publicHoistPattern: ["@biomejs/biome", "@bufbuild/buf", "@bufbuild/protoc-gen-es", esbuild, knip, node, typescript]
+publicHoistPattern: ["@biomejs/biome", "@bufbuild/buf", "@bufbuild/protoc-gen-es", esbuild, knip, typescript]
 
-# Install scripts run only for these: node (picks its binary), zstd-napi (optional native codec), esbuild.
+# Install scripts run only for these: zstd-napi (optional native codec), esbuild.
 allowBuilds:
-  node: true
   zstd-napi: true
   esbuild: true
   "@bufbuild/buf": false

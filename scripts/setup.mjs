@@ -1,7 +1,7 @@
 /**
  * Installs the workspace's dependencies and builds the console, each only if its inputs have changed. This is plain JavaScript
  * for Node 20, because it runs before anything is installed. It needs npm and a package registry, and writes only to
- * `node_modules` and `dist` directories. Everything else runs on the Node 24 that it installs (`nodeBinary`).
+ * `node_modules` and `dist` directories. Everything else runs on the Node that workspace-node.mjs chooses.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -9,13 +9,14 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, wri
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { workspaceNode } from './workspace-node.mjs';
 
 export const pnpm = 'pnpm@12.21.0';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const stampPath = join(root, 'node_modules', '.fleetmq-setup-stamp');
 
-/** The Node 24 of this workspace. */
-export const nodeBinary = join(root, 'node_modules', 'node', 'bin', process.platform === 'win32' ? 'node.exe' : 'node');
+/** One of the links to the tools, which shows whether they are installed. */
+const toolLink = join(root, 'node_modules', 'typescript');
 
 /** The directory of Node's compile cache. */
 export const compileCache = join(root, 'node_modules', '.cache', 'compiled');
@@ -25,11 +26,25 @@ export function requireSupportedNode() {
   if (parseInt(node, 10) < 20) fail(`Node ${node} is not supported; install Node 20 or later`);
 }
 
-/** Exits with a message and code 1 if the install fails. Everything else works without the console, so its build may fail. */
+/** Resolves with the path of the workspace's Node. Exits with a message and code 1 if the install fails. */
 export async function setUp() {
   requireSupportedNode();
   await installIfNeeded();
-  if (isConsoleCurrent()) return;
+  const nodeBinary = chooseNode();
+  if (!isConsoleCurrent()) buildConsole(nodeBinary);
+  return nodeBinary;
+}
+
+function chooseNode() {
+  try {
+    return workspaceNode(join(root, 'node_modules'));
+  } catch (error) {
+    return fail(error.message);
+  }
+}
+
+/** Everything else works without the console, so its build may fail. */
+function buildConsole(nodeBinary) {
   const { status } = spawnSync(nodeBinary, [join(root, 'scripts', 'build-console.ts')], { stdio: ['ignore', 2, 2] });
   if (status !== 0) process.stderr.write('setup: the console could not be built; continuing without rebuilding it\n');
 }
@@ -44,16 +59,16 @@ function isConsoleCurrent() {
 
 async function installIfNeeded() {
   const stamp = currentStamp();
-  if (existsSync(nodeBinary) && readIfThere(stampPath) === stamp) return;
+  if (existsSync(toolLink) && readIfThere(stampPath) === stamp) return;
   process.stderr.write(`Installing dependencies with ${pnpm} (only when they change)...\n`);
   // `npm install` removes the links to the tools, and pnpm restores them only in a new node_modules.
-  if (!existsSync(nodeBinary)) rmSync(join(root, 'node_modules'), { recursive: true, force: true });
+  if (!existsSync(toolLink)) rmSync(join(root, 'node_modules'), { recursive: true, force: true });
   const ending = await install();
   if (ending.error !== undefined) {
     fail(`npx could not be started (${ending.error.message}). It comes with npm: install npm, then try again.`);
   }
   if (ending.code !== 0) fail(explain(ending));
-  if (!existsSync(nodeBinary)) fail(`the install ended without ${nodeBinary}. Remove node_modules and try again.`);
+  if (!existsSync(toolLink)) fail(`the install ended without ${toolLink}. Remove node_modules and try again.`);
   mkdirSync(join(root, 'node_modules'), { recursive: true });
   writeFileSync(stampPath, stamp);
 }

@@ -1,6 +1,6 @@
 /** What the scripts share: starting the workspace's tools from node_modules, and printing. */
 import { spawn } from 'node:child_process';
-import { delimiter, join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 export const root: string = fileURLToPath(new URL('..', import.meta.url));
@@ -29,7 +29,7 @@ export function runTool(
     stdio: options.show ? 'inherit' : ['ignore', 'pipe', 'pipe'],
     shell: process.platform === 'win32',
     // Tools that are scripts, and plugins that tools start, find the workspace's Node and binaries first.
-    env: { ...process.env, PATH: [binaries, process.env['PATH'] ?? ''].join(delimiter) },
+    env: { ...process.env, PATH: [binaries, dirname(process.execPath), process.env['PATH'] ?? ''].join(delimiter) },
   });
   const chunks: Buffer[] = [];
   child.stdout?.on('data', (chunk: Buffer) => chunks.push(chunk));

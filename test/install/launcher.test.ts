@@ -14,6 +14,7 @@ before(async () => {
     `import { readFileSync } from 'node:fs';
      const [command, argument] = process.argv.slice(2);
      if (command === 'cat') process.stdout.write(readFileSync(argument ?? 0));
+     if (command === 'version') process.stdout.write(process.versions.node);
      if (command === 'fail') { console.error(argument); process.exitCode = 7; }
      if (command === 'wait') {
        for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(signal.length));
@@ -23,8 +24,10 @@ before(async () => {
   );
 });
 
-test('downloads the version of Node that the workspace is tested with', () => {
-  assert.equal(nodeVersion, process.versions.node);
+test('downloads the pinned version of Node', {
+  skip: process.platform !== 'linux' && 'may get an earlier one',
+}, async () => {
+  assert.equal(await project.run('bin/fleetmq.mjs version'), nodeVersion);
 });
 
 test('passes arguments, stdio, open descriptors and the exit code through', async () => {

@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { existsSync, mkdtempDisposableSync, realpathSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { delimiter, join } from 'node:path';
+import { describe, test } from 'node:test';
+import { workspaceNode } from './workspace-node.mjs';
+
+/** Returns an empty node_modules, and replaces npm with a shell script. */
+function workspace(t, npm) {
+  const { path, remove } = mkdtempDisposableSync(join(realpathSync(tmpdir()), 'fleetmq-node-'));
+  const { PATH } = process.env;
+  writeFileSync(join(path, 'npm'), `#!/bin/sh\n${npm}`, { mode: 0o755 });
+  process.env.PATH = path + delimiter + PATH;
+  t.after(() => {
+    process.env.PATH = PATH;
+    remove();
+  });
+  return join(path, 'node_modules');
+}
+
+const installsNodeThatExits = (code) => `
+  bin=node_modules/$(cut -d'"' -f4 package.json)/bin
+  mkdir -p $bin && printf '#!/bin/sh\\nexit ${code}' >$bin/node && chmod +x $bin/node`;
+const running = (node, execPath = '/usr/bin/node') => ({ execPath, versions: { node } });
+
+describe('the Node of the workspace', { skip: process.platform === 'win32' && 'needs a POSIX shell' }, () => {
+  test("is the machine's own if that is recent, even where nothing can be downloaded", (t) => {
+    const modules = workspace(t, 'exit 1');
+    for (const version of ['24.11.0', '24.100.0', '26.0.0']) {
+      assert.equal(workspaceNode(modules, running(version)), '/usr/bin/node');
+    }
+    assert.ok(!existsSync(modules));
+  });
+
+  test('is the pinned one, linked into .bin, under an old Node or an earlier download', (t) => {
+    const modules = workspace(t, installsNodeThatExits(0));
+    for (const current of [running('20.20.2'), running('24.9.0'), running('24.12.0', join(modules, 'old', 'node'))]) {
+      assert.equal(workspaceNode(modules, current), realpathSync(join(modules, '.bin', 'node')));
+    }
+  });
+
+  test('must be installed by the user if the download does not run, as on Alpine', (t) => {
+    const modules = workspace(t, installsNodeThatExits(127));
+    assert.throws(
+      () => workspaceNode(modules, running('22.0.0')),
+      /does not run on this system\); install Node 24\.11\.0 or later$/,
+    );
+    assert.ok(!existsSync(join(modules, '.bin', 'node')));
+  });
+});
