@@ -88,7 +88,7 @@ test('a corrupt record blocks the restore, which resumes once the object is back
   assert.deepEqual(await valuesOf(fresh.client, 'orders'), values);
 });
 
-test('after verifying its damaged backup, a cluster uploads the damaged partition and the metadata again', async () => {
+test('after verification finds corruption, a cluster uploads the corrupt partition and the metadata again', async () => {
   using store = storeDirectory();
   const values = numbered(0, 50, 800);
   {

@@ -18,7 +18,7 @@ interface RoundTrip {
 
 type Driven = { page: { seen: string[] } & Record<string, (...args: unknown[]) => unknown> };
 
-describe('a page in Chromium', needsChromium, () => {
+describe('a web app in Chromium', needsChromium, () => {
   let fleet: TestFleet;
   let browser: Browser;
   let site: Awaited<ReturnType<typeof servePage>>;
@@ -68,7 +68,7 @@ describe('a page in Chromium', needsChromium, () => {
       await reader.close();
     });
 
-    test(`uses the client of Node's own interface over ${protocol}`, async () => {
+    test(`uses the same client API as Node over ${protocol}`, async () => {
       const tab = await openTab(protocol, clientSite.url);
       const run = (topic: string) =>
         (window as unknown as { roundTrip(topic: string, count: number): Promise<RoundTrip> }).roundTrip(topic, 500);
@@ -102,7 +102,7 @@ describe('a page in Chromium', needsChromium, () => {
       await tab.close();
     });
 
-    test(`leaves its group when it is left, over ${protocol}`, async () => {
+    test(`leaves its group when the user navigates away, over ${protocol}`, async () => {
       const tab = await openTab(protocol, clientSite.url);
       const group = `left-${protocol}`;
       const join = (name: string) =>

@@ -13,7 +13,7 @@ import { formatSummary, missingRequirement, runChaos } from '@fleetmq/testkit/ch
 
 const missing = await missingRequirement();
 
-test(`the leader killed, paused, cut off in one direction; fsync fails; seed ${seed}`, {
+test(`the leader is killed, paused and partitioned in one direction, and fsync fails; seed ${seed}`, {
   skip: missing ?? false,
   timeout: 180_000,
 }, async (t) => {

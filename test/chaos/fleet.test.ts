@@ -13,7 +13,7 @@ import { formatFleetSummary, missingFleetRequirement, runFleetChaos } from '@fle
 
 const missing = await missingFleetRequirement();
 
-test(`brokers killed, a failing disk, clocks that jump; seed ${seed}`, {
+test(`brokers are killed, a disk fails, and clocks jump; seed ${seed}`, {
   skip: missing ?? false,
   timeout: 240_000,
 }, async (t) => {

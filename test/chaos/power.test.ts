@@ -12,7 +12,7 @@ import { formatSummary, missingRequirement, runPower } from '@fleetmq/testkit/po
 
 const missing = await missingRequirement();
 
-test(`the power of all brokers, then of one is lost; seed ${seed}`, {
+test(`all brokers lose power, and then one does; seed ${seed}`, {
   skip: missing ?? false,
   timeout: 180_000,
 }, async (t) => {

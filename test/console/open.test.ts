@@ -296,7 +296,7 @@ describe('the console of an open cluster', needsChromium, () => {
     await tab.audit();
   });
 
-  test('the dark theme and a phone are accessible too, and what does not exist says so', async () => {
+  test('the dark theme and the phone layout are accessible, and a missing resource is reported', async () => {
     await tab.page.setViewportSize(phone);
     await tab.click('Use the dark theme');
     await tab.audit();
@@ -319,7 +319,7 @@ describe('the console of an open cluster', needsChromium, () => {
   });
 
   for (const service of ['gateway', 'controller']) {
-    test(`the overview does not keep its last verdict when the only ${service} stops`, async () => {
+    test(`the overview does not keep a stale health status when the only ${service} stops`, async () => {
       await tab.seesRows('Brokers', columns(0, 3), ['1 Active', '2 Fenced']);
       await fleet.processes.kill(service, 1, 'SIGKILL');
       await tab.sees('its health is unknown');

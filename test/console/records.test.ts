@@ -122,7 +122,7 @@ describe('records in the console', needsChromium, () => {
     await tab.submit('Import', 'Imported 3 records.');
   });
 
-  test('a list, an export and sending back say that an open transaction hides records', async () => {
+  test('listing, exporting and resending warn that an open transaction hides records', async () => {
     await create('held');
     const letter = { headers: { 'dead-letter.topic': 'daily' } };
     await producer.send('held', 'before', letter);
@@ -187,7 +187,7 @@ describe('records in the console', needsChromium, () => {
     assert.equal((await read('envelopes')).map(({ value }) => `${Buffer.from(value)}\n`).join(''), file);
   });
 
-  test('a file that only has fields named key and value is no export', async () => {
+  test('a file is not treated as an export just because it has fields named key and value', async () => {
     const line = '{"key":"hall","value":"21.5","timestamp":1700000000000}';
     await startImport('readings', 'readings.ndjson', line);
     await tab.sees('Each line becomes a value.');
@@ -195,7 +195,7 @@ describe('records in the console', needsChromium, () => {
     await tab.seesRows('Records', columns(3, 4), [`none ${line}`]);
   });
 
-  test('the preview names a doubt, offers the options that settle it, and shows what is stored', async () => {
+  test('the preview points out an ambiguity, offers the options that resolve it, and shows what will be stored', async () => {
     await startImport('shops', 'shops.csv.gz', gzipSync('a,b\n'));
     await tab.sees('The file is compressed with gzip');
     await tab.chooseFile(

@@ -62,11 +62,11 @@ async function isUnimplemented(transport: LaneTransport, method: DescMethod): Pr
 
 const nameOf = (method: DescMethod): string => `${method.parent.typeName}/${method.name}`;
 
-test('the table has exactly the calls of the descriptors', () => {
+test('the table lists exactly the RPCs in the descriptors', () => {
   assert.deepEqual([...readTable().keys()].sort(), methods.map(nameOf).sort());
 });
 
-describe('the running fleet and the table agree', () => {
+describe('the running cluster matches the table', () => {
   let fleet: TestFleet;
   const transports = new Map<string, LaneTransport>();
 

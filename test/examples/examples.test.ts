@@ -107,7 +107,7 @@ test('a chat message reaches another tab as text, over gRPC-Web', needsChromium,
   assert.match(await reader.getByRole('listitem').textContent(), /^Ada .* offset 0<i>hello<\/i>$/);
 });
 
-test('a page produces and subscribes with scoped tokens, across renewals and denials', needsChromium, async (t) => {
+test('a web app produces and subscribes with scoped tokens, across renewals and denials', needsChromium, async (t) => {
   await using secured = await startFleet({ controllers: 1, brokers: 1, secure: true });
   const settings = {
     FLEETMQ_URL: secured.url,

@@ -36,7 +36,7 @@ describe('the fence', () => {
     const found = diagnostics.filter((each) => each.location.path === place && each.severity === 'error');
     const rules = [...new Set(found.map((each) => each.category))];
     if (rule === 'nothing') {
-      test(`${name}: nothing to say`, () => assert.deepEqual(rules, []));
+      test(`${name}: no violations`, () => assert.deepEqual(rules, []));
     } else {
       test(`${name}: ${rule}`, () => assert.ok(rules.includes(rule), `${place} was rejected by [${rules.join(', ')}]`));
     }

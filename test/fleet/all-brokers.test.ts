@@ -11,7 +11,9 @@ import { startTestFleet } from '@fleetmq/testkit';
 const topic = 'everything';
 const brokers = [1, 2, 3];
 
-test('kill -9 of all brokers at once, and the last in-sync replica stays away', { timeout: 120_000 }, async () => {
+test('all brokers are killed at once with SIGKILL, and the last in-sync replica stays down', {
+  timeout: 120_000,
+}, async () => {
   await using fleet = await startTestFleet({ controllers: 1, brokers: brokers.length });
   await using client = await connect({ url: fleet.url });
   await client.admin.createTopic(topic, { partitions: 4, replicationFactor: 3 });

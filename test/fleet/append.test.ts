@@ -28,7 +28,7 @@ for (const [route, client] of Object.entries({ gateway: fleet.client, direct }))
     client.append(topic, 0, [{ value }], { expectedOffset, ...options });
 
   describe(route, () => {
-    test('writes one batch at the expected offset, and says what to expect next', async () => {
+    test('writes one batch at the expected offset, and returns the next expected offset', async () => {
       const topic = await newTopic();
       const records = [{ key: 'k', value: { n: 1 }, headers: { by: 'me' }, timestamp: 5 }, { value: null }];
       const receipt = await client.append(topic, 0, records, { expectedOffset: 0, value: codec.json() });

@@ -40,13 +40,13 @@ const badBatches: readonly BatchCase[] = [
     says: /crc|checksum/i,
   },
   {
-    name: 'a record count that lies',
+    name: 'a wrong record count',
     batch: { records: [record], recordCount: 7 },
     code: ErrorCode.CORRUPT_BATCH,
     says: /7/,
   },
   {
-    name: 'an offset delta that lies',
+    name: 'a wrong offset delta',
     batch: { records: [record, record], lastOffsetDelta: 5n },
     code: ErrorCode.CORRUPT_BATCH,
     says: /5/,
@@ -171,7 +171,7 @@ describe('bad input', () => {
         );
       }
 
-      test('an unknown topic, an unknown partition, a name that is none', () =>
+      test('an unknown topic, an unknown partition and an invalid name', () =>
         untouched(async () => {
           const producer = createClient(ProducerService, doorOf(door).transport);
           for (const [topicPartition, code] of [
@@ -217,7 +217,7 @@ describe('bad input', () => {
         await assertStatus(read(), 'INVALID_REQUEST', /2\^53-1/);
       });
 
-      test('an isolation that does not exist, a name that is too long', async () => {
+      test('an unknown isolation level and a name that is too long', async () => {
         const consumer = createClient(ConsumerService, doorOf(door).transport);
         const partitions = [{ topicPartition: place }];
         const isolationLevel = 7 as IsolationLevel;
@@ -230,13 +230,13 @@ describe('bad input', () => {
         await assertStatus(consumer.fetch({ partitions, clientId: 'x'.repeat(250) }), 'INVALID_REQUEST', /client_id/);
       });
 
-      test('a reader that poses as a replica', async () => {
+      test('a consumer that poses as a replica', async () => {
         const consumer = createClient(ConsumerService, doorOf(door).transport);
         const call = consumer.fetch({ replicaId: 2, partitions: [{ topicPartition: place, fetchOffset: 0n }] });
         await assertStatus(call, 'UNAUTHORIZED', /replica/);
       });
 
-      test('a version from the future', async () => {
+      test('an unsupported newer version', async () => {
         const producer = createClient(ProducerService, doorOf(door).transport);
         const call = producer.produce({ version: { major: 9 }, topicPartition: place, records: [record] });
         await assertStatus(call, 'UNSUPPORTED_VERSION', /1\.0\.0/);
@@ -249,7 +249,7 @@ describe('bad input', () => {
           await assertStatus(call, 'REQUEST_TOO_LARGE', /4194304|4 MiB|4\.0 MiB/);
         }));
 
-      test('garbage instead of a frame, garbage instead of a message', () =>
+      test('a malformed frame and a malformed message', () =>
         untouched(async () => {
           const method = ProducerService.method.produceBatch;
           const { transport } = doorOf(door);
@@ -290,7 +290,7 @@ describe('bad input', () => {
         assert.ok(status === 415 || status === 505, `status ${status}`);
       });
 
-      test('a form post from a foreign page', async () => {
+      test('a cross-origin form post', async () => {
         const response = await fetch(`${doorOf(door).url}/rustmq.client.ProducerService/Produce`, {
           method: 'POST',
           headers: { 'content-type': 'text/plain' },
@@ -301,7 +301,7 @@ describe('bad input', () => {
     });
   }
 
-  test('what was written before is still there, and the log takes writes', async () => {
+  test('earlier records are intact, and the log still accepts writes', async () => {
     const producer = createClient(ProducerService, doorOf('gateway').transport);
     const answer = await producer.produce({
       topicPartition: place,

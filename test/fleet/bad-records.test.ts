@@ -188,7 +188,7 @@ for (const [name, compression] of [
   ['gateway', 'none'],
   ['brokers', 'lz4'],
 ]) {
-  test(`records are placed again, in order, if their partition is gone, through ${name}`, async () => {
+  test(`records are repartitioned in order if their partition no longer exists, through ${name}`, async () => {
     const topic = `shrunk-${name}`;
     await client.admin.createTopic(topic, { partitions: 8 });
     const [

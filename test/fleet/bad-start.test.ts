@@ -29,7 +29,7 @@ function runService(role: FleetRole, flags: readonly string[]): Promise<Ending> 
   });
 }
 
-describe('starts that must fail', () => {
+describe('startup failures', () => {
   let folder: string;
 
   before(async () => {
@@ -57,7 +57,7 @@ describe('starts that must fail', () => {
     assert.match(ending.text, new RegExp(`${port}.*in use|in use.*${port}`));
   });
 
-  test('a setting that does not exist, on the command line, in the environment and in a file', async () => {
+  test('an unknown setting on the command line, in the environment and in a file', async () => {
     const onFlags = await runService('controller', [...controllerFlags('flags', 0), '--raft.elektion-timeout-ms=5']);
     assert.equal(onFlags.code, 2);
     assert.match(onFlags.text, /elektion-timeout-ms/);
@@ -68,7 +68,7 @@ describe('starts that must fail', () => {
     assert.match(inFile.text, /elektion-timeout-ms/);
   });
 
-  test('a value that is out of range, a mode that is missing', async () => {
+  test('an out-of-range value and a missing mode', async () => {
     const range = await runService('controller', [...controllerFlags('range', 0), '--raft.election-timeout-ms=-5']);
     assert.equal(range.code, 2);
     assert.match(range.text, /-5/);
@@ -78,14 +78,14 @@ describe('starts that must fail', () => {
     assert.match(mode.text, /security\.mode/);
   });
 
-  test('a broker that would tell others to reach it at 0.0.0.0', async () => {
+  test('a broker that would advertise 0.0.0.0', async () => {
     const flags = ['--node.id=1', '--security.mode=open', `--data.folder=${join(folder, 'any')}`, '--controllers=a:1'];
     const { code, text } = await runService('broker', [...flags, '--listen.internal.host=0.0.0.0']);
     assert.equal(code, 2);
     assert.match(text, /set advertise\.internal\.host/);
   });
 
-  test('a data folder of another node and of another cluster', async () => {
+  test('a data directory from another node or another cluster', async () => {
     const first = join(folder, 'first');
     const second = join(folder, 'second');
     await (await startTestFleet({ controllers: 1, brokers: 1, dataFolder: first }))[Symbol.asyncDispose]();

@@ -28,7 +28,7 @@ async function stop(id: number): Promise<void> {
   assert.equal((await fleet.processes.kill('broker', id, 'SIGTERM')).code, 0);
 }
 
-test('one broker after the other is stopped and started: the stopped one is waited for by nobody', async () => {
+test('brokers are restarted one at a time, and nothing waits for the stopped one', async () => {
   for (const id of [1, 2, 3]) {
     await stop(id);
     for (const { partition, leaderId, inSyncReplicas } of await partitions()) {
@@ -41,7 +41,7 @@ test('one broker after the other is stopped and started: the stopped one is wait
   await waitFor('a whole fleet', isWhole, { timeoutMs: 30_000, retryErrors: true });
 });
 
-test('a drained broker is drained after a restart, is in sync, and leads again once that is cancelled', async () => {
+test('a drained broker stays drained and in sync after a restart, and leads again once the drain is cancelled', async () => {
   const { admin } = fleet.client;
   await admin.drainBroker(1);
   await stop(1);

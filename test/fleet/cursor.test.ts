@@ -35,7 +35,7 @@ const textsOf = (answer: Answer): string[] =>
 const partitionsOf = (topic: string) =>
   Array.from({ length: partitionCount }, (_, partition) => ({ topicPartition: { topic, partition } }));
 
-describe('the cursor of a reader', () => {
+describe("a consumer's cursor", () => {
   let fleet: Fleet;
   const transports = new Map<Door, LaneTransport>();
 
@@ -129,7 +129,7 @@ describe('the cursor of a reader', () => {
   ] as const) {
     for (const way of Object.keys(ways)) {
       for (const next of Object.keys(ways)) {
-        test(`of ${way} at the ${first} goes on with ${next} at the ${second}`, async () => {
+        test(`from ${way} at the ${first} resumes with ${next} at the ${second}`, async () => {
           const topic = `${first}-${way}-${next}`;
           await createTopic(topic);
           const early = await write(topic, 'early');
@@ -144,7 +144,7 @@ describe('the cursor of a reader', () => {
   }
 
   for (const door of ['broker', 'gateway'] as const) {
-    test(`at a ${door} tells once that its offsets are gone, then begins anew`, async () => {
+    test(`at a ${door} reports once that its offsets were deleted, and then restarts`, async () => {
       const topic = `cut-${door}`;
       await createTopic(topic);
       await write(topic, 'first');
@@ -168,7 +168,7 @@ describe('the cursor of a reader', () => {
     });
   }
 
-  test('means nothing for a topic that was made anew, at either door', async () => {
+  test('is invalid for a re-created topic, at both the gateway and the broker', async () => {
     const topic = 'anew';
     await createTopic(topic);
     await write(topic, 'old');

@@ -41,7 +41,7 @@ async function startMove(topic: string, from: readonly number[], to: readonly nu
 const replicasOf = async (topic: string) =>
   (await fleet.client.admin.describeTopic(topic)).topic.partitions.map(({ replicas }) => replicas);
 
-test('a broker that a partition moves to is not emptied, and the partition is named', async () => {
+test("a reassignment's target broker is not emptied, and the error names the partition", async () => {
   const { admin } = fleet.client;
   const id = await startMove('coming', [1], [2]);
   await assert.rejects(drain(2, '--move-replicas'), {
@@ -52,7 +52,7 @@ test('a broker that a partition moves to is not emptied, and the partition is na
   await admin.deleteTopic('coming');
 });
 
-test('what somebody else moves away is waited for, and moved after all when that is called off', async () => {
+test('a drain waits for another reassignment, and moves the partition itself if that one is cancelled', async () => {
   const { admin } = fleet.client;
   const id = await startMove('going', [1, 2], [1, 3]);
   const stateOf = async () => (await admin.describeCluster()).brokers.find(({ broker }) => broker?.id === '2')?.state;
@@ -69,7 +69,7 @@ test('what somebody else moves away is waited for, and moved after all when that
   await admin.drainBroker(2, { cancel: true });
 });
 
-test('partitions without another replica are named, and not waited for', async () => {
+test('a drain lists the partitions that have no other replica, and does not wait for them', async () => {
   const { admin } = fleet.client;
   await admin.createTopic('alone', { assignments: [[3], [1], [3]] });
   await admin.createTopic('shared', { assignments: [[3, 1]] });

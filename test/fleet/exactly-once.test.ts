@@ -93,7 +93,7 @@ async function killLeader(fleet: TestFleet, topic: string): Promise<void> {
   await fleet.waitForActiveBrokers(3);
 }
 
-test('what is consumed, transformed and produced is there exactly once', { timeout: 240_000 }, async (t) => {
+test('a consume-transform-produce loop writes each record exactly once', { timeout: 240_000 }, async (t) => {
   const flags = { broker: ['--transactions.partitions=1', '--groups.partitions=1'] };
   await using fleet = await startTestFleet({ controllers: 1, brokers: 3, flags });
   await fleet.client.admin.createTopic('in', { partitions: 1, replicationFactor: 3 });

@@ -14,7 +14,7 @@ const { fleet, make, fill, member } = await startGroupFleet();
 after(() => fleet[Symbol.asyncDispose]());
 
 describe('group consumer', () => {
-  test('goes on where the group has come to; the record at which the loop is left comes again', async () => {
+  test("resumes from the group's offsets, and redelivers the record at which the loop exited", async () => {
     await make('resumed');
     await fill('resumed', 0, 100);
     const seen: string[] = [];
@@ -38,7 +38,7 @@ describe('group consumer', () => {
     for await (const _ of member('resumed', { until: 'end' })) assert.fail('everything is committed');
   });
 
-  test('a partition that moves is finished with and committed first; meanwhile the others go on', async () => {
+  test('a revoked partition is finished and committed before it moves, while the others continue', async () => {
     await make('moved');
     const seen: string[] = [];
     const gates = Array.from({ length: partitions }, () => Promise.withResolvers<void>());
@@ -70,7 +70,7 @@ describe('group consumer', () => {
     await Promise.all([firstRun, secondRun]);
   });
 
-  test('J28: what was fetched and not finished is not committed', async () => {
+  test('J28: records that were fetched but not processed are not committed', async () => {
     await make('prefetched');
     await fill('prefetched', 0, 400);
     const consumer = member('prefetched', { commitIntervalMs: 10 });
@@ -95,7 +95,7 @@ describe('group consumer', () => {
     assert.ok(again.includes(inHand.value));
   });
 
-  test('a group neither begins nor goes on beyond the end of a partition', async () => {
+  test('a group neither starts nor resumes past the end of a partition', async () => {
     await make('beyond');
     await fill('beyond', 0, 8);
     const first = member('beyond', { from: 1000 });
@@ -114,7 +114,7 @@ describe('group consumer', () => {
     assert.deepEqual(seen.toSorted(), ['10', '11', '12', '13', '14', '15', '8', '9']);
   });
 
-  test('a topic that does not exist is waited for, but not by who reads to the end', async () => {
+  test('a consumer waits for a missing topic, unless it only reads to the end', async () => {
     await make('existing');
     const options = { group: 'early', topics: ['existing', 'missing'], value: codec.string };
     await assert.rejects(
@@ -168,7 +168,7 @@ describe('group consumer', () => {
     });
   }
 
-  test('who reads to the end is not kept waiting by an expression that matches nothing, nor by a topic that is deleted', async () => {
+  test('a consumer that reads to the end does not wait for a pattern without matches or for a deleted topic', async () => {
     const options = { until: 'end', from: 'earliest', commitIntervalMs: 200 } as const;
     for await (const _ of fleet.client.consumer({ group: 'matchless', topics: /^nothing-/, ...options })) assert.fail();
     await make('short-lived');
@@ -180,7 +180,7 @@ describe('group consumer', () => {
     for await (const _ of reader) assert.fail();
   });
 
-  test('who goes back behind what is committed can commit from there on', async () => {
+  test('a consumer that seeks to before the committed offset can commit from there', async () => {
     await make('rewound');
     const place = { topic: 'rewound', partition: 1 };
     await fill('rewound', 0, 80);
@@ -223,7 +223,7 @@ describe('group consumer', () => {
     assert.equal(await committed(), 1);
   });
 
-  test('who was removed hears of it, joins again, and gets what was not committed', async () => {
+  test('an evicted member is notified, rejoins, and receives the uncommitted records', async () => {
     await make('fenced');
     await fill('fenced', 0, 8);
     const consumer = member('fenced', { commit: 'manual' });
@@ -246,7 +246,7 @@ describe('group consumer', () => {
     assert.deepEqual(seen.slice(8).toSorted(), seen.slice(4, 8).toSorted());
   });
 
-  test('with the assignor range a member has partitions of the same numbers in topics that are alike', async () => {
+  test('the range assignor gives a member the same partition numbers in co-partitioned topics', async () => {
     const topics = ['orders-by-table', 'bills-by-table'];
     for (const topic of topics) await make(topic);
     const members = [1, 2].map(() => fleet.client.consumer({ group: 'joining', topics, assignor: 'range' }));
@@ -259,7 +259,7 @@ describe('group consumer', () => {
     await Promise.all(members.map((each) => each.close()));
   });
 
-  test('a static member comes back to its partitions, and the others do not notice', async () => {
+  test('a static member regains its partitions without disturbing the others', async () => {
     await make('static');
     const other = member('static');
     const changes: number[] = [];

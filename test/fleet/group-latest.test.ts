@@ -27,7 +27,7 @@ function slowClient(url: string, transport: LaneTransport): Client {
   return createSimClient({}, { entrance, transportAt: () => transport, checksum: nodeChecksum, ports });
 }
 
-test('members that begin together in a new group read what comes from now on', async () => {
+test('members that start together in a new group read only new records', async () => {
   const topics = { orders: { partitions: 2 } };
   const settings = { broker: { 'groups.heartbeat-ms': 100 } };
   await using fleet = await startFleet({ controllers: 1, brokers: 1, topics, settings });

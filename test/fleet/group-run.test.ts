@@ -53,7 +53,7 @@ describe('dead letters', () => {
   });
 
   for (const limit of [1024, 16_384]) {
-    test(`a value of any size is kept in full by a topic that takes ${limit} bytes`, async () => {
+    test(`a value of any size is kept in full by a topic with a limit of ${limit} bytes`, async () => {
       const random = seededRandom(3);
       const records = [
         { value: new Uint8Array(40_000) },
@@ -108,8 +108,8 @@ describe('dead letters', () => {
   });
 });
 
-describe('group consumer at work', () => {
-  test('work that fails is tried again, then goes to the dead-letter topic, and nothing waits for it but its key', async () => {
+describe("a group consumer's run()", () => {
+  test('a failed record is retried and then dead-lettered, and blocks only its own key', async () => {
     await make('failing');
     await fleet.client.admin.createTopic('dead', { partitions: 1 });
     await fill('failing', 0, 50);
@@ -142,7 +142,7 @@ describe('group consumer at work', () => {
     await assert.rejects(failing, /always/);
   });
 
-  test('a failure ends run, also when no record comes behind it', async () => {
+  test('a failure ends run(), even if no record follows', async () => {
     await make('last');
     await fill('last', 0, 1);
     const failing = member('last').run({ eachRecord: () => Promise.reject(new Error('always')) });
@@ -150,7 +150,7 @@ describe('group consumer at work', () => {
     for await (const { value } of member('last', { until: 'end' })) assert.equal(value, '0', 'it comes again');
   });
 
-  test('run ends with the record from whose work the consumer is closed, and that one is finished', async () => {
+  test('closing the consumer from a handler ends run() with that record, which counts as processed', async () => {
     await make('closed');
     await fill('closed', 0, 20);
     const seen: string[] = [];
@@ -195,7 +195,7 @@ describe('group consumer at work', () => {
     for await (const _ of member('slow', { until: 'end' })) assert.fail('everything is committed');
   });
 
-  test('with `each`, run commits a record before it hands over the next one', async () => {
+  test('with `each`, run() commits a record before it delivers the next one', async () => {
     await make('one-by-one');
     await fill('one-by-one', 0, 12);
     const finished: number[] = [];
@@ -208,7 +208,7 @@ describe('group consumer at work', () => {
     assert.deepEqual(finished, [...finished.keys()]);
   });
 
-  test('topics that match, also one that is made later, which is read from its beginning', async () => {
+  test('a pattern covers all matching topics, and one that is created later is read from the beginning', async () => {
     await make('matched-a');
     await fill('matched-a', 0, 8);
     const consumer = fleet.client.consumer({ group: 'matching', topics: /^MATCHED-/i, value: codec.string });
@@ -229,7 +229,7 @@ describe('group consumer at work', () => {
   });
 
   for (const way of ['a gateway', 'the brokers'] as const) {
-    test(`through ${way}: a topic that is deleted ends nothing, and one that is made under its name is read from its beginning`, async () => {
+    test(`through ${way}: the consumer survives a topic's deletion, and reads the re-created topic from the beginning`, async () => {
       const [passing, staying] = [`passing-by-${way.slice(-7)}`, `staying-by-${way.slice(-7)}`];
       await Promise.all([make(passing), make(staying)]);
       await Promise.all([fill(passing, 0, 400), fill(staying, 0, 8)]);
@@ -256,7 +256,7 @@ describe('group consumer at work', () => {
     });
   }
 
-  test('straight to the brokers, while the coordinator of the group dies', async () => {
+  test('a consumer that connects directly to brokers survives a crash of the group coordinator', async () => {
     await make('direct');
     await using client = await connect({ brokers: fleet.brokers });
     await fill('direct', 0, 100);
@@ -282,7 +282,7 @@ describe('group consumer at work', () => {
     assert.equal(seen.size, 200);
   });
 
-  test('processes that come, stop and are killed: every record is worked on', async () => {
+  test('every record is processed while processes start, stop and are killed', async () => {
     await make('shared');
     const seen = new Set<number>();
     const workers: ChildProcess[] = [];

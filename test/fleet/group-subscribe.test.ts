@@ -113,7 +113,7 @@ describe('Subscribe as a member of a group', () => {
   };
   const has = (reader: GroupReader, count: number) => async () => reader.partitions?.length === count;
 
-  test('members share what comes, and one goes on where the other has committed', async () => {
+  test("members share the records, and one resumes from the other's committed offsets", async () => {
     await produce();
     const first = new GroupReader(webConsumer, 'streams');
     await waitFor('it has read all', async () => first.positions.size === 4, { retryErrors: true });
@@ -143,7 +143,7 @@ describe('Subscribe as a member of a group', () => {
     );
   });
 
-  test('who subscribes again when its stream has ended keeps its partitions, and nobody else notices', async () => {
+  test('a member that resubscribes after its stream ends keeps its partitions without disturbing the others', async () => {
     const steady = new GroupReader(consumer, 'returning');
     await waitFor('one has all', has(steady, 4), { retryErrors: true });
     const returning = new GroupReader(webConsumer, 'returning', 200);
@@ -157,7 +157,7 @@ describe('Subscribe as a member of a group', () => {
     await Promise.all([steady.leave(), returning.leave()]);
   });
 
-  test('a stream ends with STALE_EPOCH when its member has begun anew elsewhere, and does not take it along', async () => {
+  test('a stream ends with STALE_EPOCH when its member rejoins elsewhere, and does not remove that member', async () => {
     const groupId = 'fenced';
     const reader = new GroupReader(consumer, groupId);
     await waitFor('it reads', has(reader, 4), { retryErrors: true });
@@ -168,7 +168,7 @@ describe('Subscribe as a member of a group', () => {
     await consumer.leaveGroup({ groupId, memberId, memberEpoch });
   });
 
-  test('it outlives the death of the coordinator', async () => {
+  test('a stream survives a coordinator crash', async () => {
     const reader = new GroupReader(consumer, 'lasting');
     await waitFor('it reads', has(reader, 4), { retryErrors: true });
     const coordinator = await fleet.waitForLeader('__groups', 0);
@@ -204,7 +204,7 @@ describe('Subscribe as a member of a group', () => {
     }
   });
 
-  test('who names no member, or calls a broker, is told what to do', async () => {
+  test('a call without a member ID, or to a broker, fails with advice', async () => {
     const direct = createLaneTransport({ baseUrl: `http://${fleet.brokers[0]}` });
     const first = async (place: LaneTransport, memberId: string): Promise<void> => {
       for await (const _ of createClient(ConsumerService, place).subscribe({ groupId: 'g', memberId })) return;

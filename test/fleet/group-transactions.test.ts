@@ -19,7 +19,7 @@ const limitMs = 60_000;
 const partitions = 4;
 const program = fileURLToPath(new URL('./transformer.ts', import.meta.url));
 
-describe('members of a group in transactions', () => {
+describe('group members in transactions', () => {
   let fleet: Fleet;
 
   before(async () => {
@@ -68,7 +68,7 @@ describe('members of a group in transactions', () => {
     assert.deepEqual(await output(), [0, 1, 2, 3].map(wanted));
   };
 
-  test('a member that comes, and one that is removed with a transaction open', async () => {
+  test('one member joins, and one is evicted with an open transaction', async () => {
     await using first = new Transformer(fleet.client, 'first');
     const firstRun = first.run();
     await fill(0, 600);
@@ -123,7 +123,7 @@ describe('members of a group in transactions', () => {
     await assertOnce(100);
   });
 
-  test('a record that cannot be sent fails the transaction, though nobody awaits its receipt, and the input comes again', async () => {
+  test('a failed send fails the transaction even if it is not awaited, and the input is redelivered', async () => {
     await fill(0, 100);
     await using producer = fleet.client.transactionalProducer({ transactionalId: 'careless' });
     const options = { group: 'careless', topic: 'in', from: 'earliest' } as const;
@@ -149,7 +149,7 @@ describe('members of a group in transactions', () => {
     assert.throws(() => other.beginTransaction(), { code: 'INVALID_REQUEST', message: /manual/ });
   });
 
-  test('a program that closes its client in the middle of a transaction ends it first, and loses no work', async () => {
+  test('closing the client during a transaction ends the transaction first, and loses no work', async () => {
     await fill(0, 100);
     const client = await connect({ url: fleet.url });
     const consumer = client.consumer({ group: 'closing', topic: 'in', from: 'earliest', commit: 'manual' });
@@ -177,7 +177,7 @@ describe('members of a group in transactions', () => {
     );
   });
 
-  test('processes that come, stop and are killed', async () => {
+  test('processes start, stop and are killed', async () => {
     const workers: ChildProcess[] = [];
     const startWorker = (): ChildProcess => {
       const worker = spawn(process.execPath, [program, fleet.url, `worker-${workers.length}`], { stdio: 'inherit' });

@@ -94,7 +94,7 @@ describe('consumer groups', () => {
     return offsets.map(({ topicPartition, offset }) => `${topicPartition?.partition}:${offset}`).sort();
   };
 
-  test('two members share the partitions, and one gets those of the other when it leaves', async () => {
+  test('two members share the partitions, and one takes them all when the other leaves', async () => {
     const first = await new Member(consumer, 'shared').join();
     assert.deepEqual(first.partitions, [0, 1, 2, 3]);
     const second = await new Member(consumer, 'shared').join();
@@ -133,7 +133,7 @@ describe('consumer groups', () => {
     assert.deepEqual(await committed('shared'), []);
   });
 
-  test('offsets and members outlive the death of their coordinator', async () => {
+  test('offsets and members survive a coordinator crash', async () => {
     const member = await new Member(consumer, 'lasting').join();
     assert.deepEqual(new Set(await member.commit(5)), new Set([ErrorCode.OK]));
     const coordinator = await fleet.waitForLeader(groupsTopic, 0);
@@ -150,7 +150,7 @@ describe('consumer groups', () => {
     await fleet.waitForActiveBrokers(3);
   });
 
-  test('a broker that does not coordinate the group names who does', async () => {
+  test("a broker that is not the group's coordinator redirects to it", async () => {
     await new Member(consumer, 'hinted').join();
     const coordinator = await fleet.waitForLeader(groupsTopic, 0);
     for (const [index, address] of fleet.brokers.entries()) {
@@ -166,7 +166,7 @@ describe('consumer groups', () => {
     }
   });
 
-  test('groups are listed, described and reset, at a gateway as at any broker', async () => {
+  test('groups are listed, described and reset through a gateway or any broker', async () => {
     for (let count = 0; count < 5; count++) {
       await producer.produce({ topicPartition: { topic, partition: 0 }, records: [{ value: new Uint8Array(1) }] });
     }
@@ -206,7 +206,7 @@ describe('consumer groups', () => {
     assert.deepEqual(await reset({ position: { position: { case: 'offset', value: 9n } } }), [[5n], ['0:5']]);
   });
 
-  test('a topic that is made later joins the assignment when its name matches', async () => {
+  test('a matching topic that is created later is added to the assignment', async () => {
     const groupId = 'by-pattern';
     const { memberId, memberEpoch, assignment } = await consumer.joinGroup({ groupId, topicPattern: 'pay.*' });
     assert.deepEqual(assignment, []);
@@ -226,7 +226,7 @@ describe('consumer groups', () => {
     await assert.rejects(consumer.joinGroup({ groupId, topicPattern: '(a+)\\1' }), { code: 'INVALID_REQUEST' });
   });
 
-  test('their topic is not listed, and clients cannot write to it', async () => {
+  test('the internal groups topic is not listed, and clients cannot write to it', async () => {
     await new Member(consumer, 'guarded').join();
     const metadata = createClient(MetadataService, transport);
     const names = async (includeInternal: boolean) =>

@@ -33,7 +33,7 @@ interface Round {
   readonly gatewayMb: number;
 }
 
-describe('hostile callers', { skip: process.platform === 'linux' ? false : 'reads /proc' }, () => {
+describe('abusive clients', { skip: process.platform === 'linux' ? false : 'reads /proc' }, () => {
   const stack = new AsyncDisposableStack();
   const rows: string[][] = [];
   let fleet: TestFleet;
@@ -84,7 +84,7 @@ describe('hostile callers', { skip: process.platform === 'linux' ? false : 'read
     return { latencies, report, brokerMb, gatewayMb };
   }
 
-  test('the good caller is served throughout', { timeout: 200_000 }, async (t) => {
+  test('the well-behaved client is served throughout', { timeout: 200_000 }, async (t) => {
     const only = process.env['FLEETMQ_HOSTILE_KINDS']?.split(',');
     const chosen = kinds.filter((kind) => only?.some((word) => kind.includes(word)) ?? true);
     try {
@@ -106,7 +106,7 @@ describe('hostile callers', { skip: process.platform === 'linux' ? false : 'read
     assert.ok(latencies.calls > 0, 'the good caller is served');
   }
 
-  test('the good caller has lost nothing', async () => {
+  test('the well-behaved client loses nothing', async () => {
     await good.stop();
     assert.deepEqual(good.failures, []);
     const stored = new Map<bigint, string>();

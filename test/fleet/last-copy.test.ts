@@ -16,7 +16,7 @@ async function damage(logFolder: string, value: string): Promise<void> {
   await writeFile(segment, bytes);
 }
 
-test('P11: a replica that is behind does not lead before an operator gives up what it lacks', {
+test('P11: a lagging replica does not lead until an operator accepts the data loss', {
   timeout: 120_000,
 }, async () => {
   // Replaying a journal would repair the damage.

@@ -127,7 +127,7 @@ for (const [length, changes, message] of [
   ['longer', { latest: 8, backup: 0 }, /the controllers have a different history than/],
   ['shorter', { latest: 0, backup: 8 }, /the controllers have older metadata/],
 ] as const) {
-  test(`running nodes meet the latest history again, which is ${length} than theirs`, {
+  test(`running nodes reconnect to the latest metadata history, which is ${length} than theirs`, {
     timeout: 240_000,
   }, async () => {
     await using cluster = await startWithBackup();

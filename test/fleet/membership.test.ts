@@ -24,7 +24,7 @@ interface Joiner {
   readonly ops: { readonly host: string; readonly port: number };
 }
 
-describe('controllers come and go under load', () => {
+describe('controller membership changes under load', () => {
   let fleet: TestFleet;
   const joiners: Joiner[] = [];
 
@@ -69,7 +69,9 @@ describe('controllers come and go under load', () => {
       .join() === ids.join();
   const leaderOf = (controllers: readonly ControllerStatus[]) => controllers.find(({ leader }) => leader)?.controllerId;
 
-  test('one to three, without the first, and back with a new disk', { timeout: 180_000 }, async () => {
+  test('the quorum grows from one to three, loses the first controller, and adds it back with a new disk', {
+    timeout: 180_000,
+  }, async () => {
     const { admin } = fleet.client;
     const history = new History();
     await using load = new Load(fleet.client, { history, topic, partitions, name: 'load', rate: 50 });

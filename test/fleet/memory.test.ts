@@ -44,7 +44,7 @@ function subscribeAndNeverRead(address: string): http2.ClientHttp2Session {
   return session;
 }
 
-describe('memory of a broker', { skip: process.platform === 'linux' ? false : 'reads /proc' }, () => {
+describe("a broker's memory", { skip: process.platform === 'linux' ? false : 'reads /proc' }, () => {
   let fleet: TestFleet;
   let mq: Client;
 
@@ -64,7 +64,7 @@ describe('memory of a broker', { skip: process.platform === 'linux' ? false : 'r
     await fleet[Symbol.asyncDispose]();
   });
 
-  test(`stays under ${boundMb} MB for ${seconds} s of an endless producer and 40 readers that never read`, async (t) => {
+  test(`stays under ${boundMb} MB for ${seconds} s with a nonstop producer and 40 stalled consumers`, async (t) => {
     const { pid } = fleet.processes.member('broker');
     const readers = Array.from({ length: 4 }, () => subscribeAndNeverRead(fleet.brokers[0] ?? ''));
     let peakMb = 0;

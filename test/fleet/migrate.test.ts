@@ -16,7 +16,7 @@ const topic = 'migrate';
 const topicPartition = { topic, partition: 0 };
 const mebibyte = 1024 * 1024;
 
-test('a partition moves to another broker, and whoever asks again sees it where it is', {
+test('a partition migrates to another broker, and a repeated request reports its current progress', {
   timeout: 120_000,
 }, async () => {
   await using fleet = await startTestFleet({ controllers: 1, brokers: 3 });

@@ -49,7 +49,7 @@ function wish(replicas: readonly number[]) {
   return [...moving, { topic: 'stock', partition: 0, replicas }];
 }
 
-test('a watch goes on when the gateway and the leading controller have gone, and another one can be attached', async () => {
+test('a watch survives the loss of the gateway and the leading controller, and a second watch can attach', async () => {
   const { admin } = fleet.client;
   const { id } = await admin.reassignments.start(wish([3, 4]), { bytesPerSecondMax: 3 * mebibyte });
   const seen: ReassignmentProgress[] = [];
@@ -79,7 +79,7 @@ async function loseGatewayAndLeader(): Promise<void> {
   await processes.restart('controller', leader.controllerId);
 }
 
-test('what is called off in the middle stays on its replicas, and the copies go', async () => {
+test('a cancelled reassignment keeps the original replicas, and the partial copies are deleted', async () => {
   const { admin } = fleet.client;
   const { id } = await admin.reassignments.start(wish([1, 2]).slice(-1), { bytesPerSecondMax: mebibyte });
   const foldersOf = (broker: number): string[] =>
@@ -98,7 +98,7 @@ test('what is called off in the middle stays on its replicas, and the copies go'
   assert.equal(count, 48);
 });
 
-test('a topic that is written to gets more replicas, and fewer', async () => {
+test("a topic's replication factor is raised and lowered during writes", async () => {
   const { admin } = fleet.client;
   for (const replicationFactor of [4, 1, 3]) {
     const wanted = Array.from({ length: partitions }, (_, partition) => ({ topic, partition, replicationFactor }));
@@ -113,7 +113,7 @@ test('a topic that is written to gets more replicas, and fewer', async () => {
   await assert.rejects(tooMany, { code: 'INVALID_REPLICATION_FACTOR' });
 });
 
-test('leaderships that were handed over go back to their preferred brokers by themselves', async () => {
+test('transferred leaderships return to their preferred brokers automatically', async () => {
   const { admin } = fleet.client;
   const state = async () => (await admin.describeTopic(topic)).topic.partitions;
   const others = (await state()).map(({ partition, replicas }) => ({ topic, partition, leaderId: replicas[1] ?? 0 }));
@@ -123,7 +123,7 @@ test('leaderships that were handed over go back to their preferred brokers by th
   await waitFor('the preferred leaders', isHome, { retryErrors: true });
 });
 
-test('nothing that was acknowledged is lost or doubled, and no send has failed', async () => {
+test('no acknowledged record is lost or duplicated, and no send has failed', async () => {
   await load.stop();
   assert.deepEqual(load.failures, []);
   assert.deepEqual((await audit(direct, topic, history)).findings, []);

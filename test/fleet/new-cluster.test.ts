@@ -43,7 +43,7 @@ async function openDoor() {
   };
 }
 
-test('producers and groups go on in a cluster that was made anew, and no record is taken for one of the old', async () => {
+test('producers and groups continue in a re-created cluster, and no record is mistaken for one from the old cluster', async () => {
   const options = { controllers: 1, brokers: 1, topics: { orders: { partitions: 1 } } };
   await using door = await openDoor();
   const old = await startFleet(options);

@@ -22,7 +22,7 @@ describe('the controllers have no majority', () => {
 
   after(() => fleet[Symbol.asyncDispose]());
 
-  test('records flow through the gateway and straight to the brokers, and the age of the metadata shows', {
+  test("produce and fetch work through the gateway and directly, and the metadata's age is reported", {
     timeout: 180_000,
   }, async () => {
     await using direct = await connect({ brokers: fleet.brokers });

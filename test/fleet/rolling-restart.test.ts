@@ -29,7 +29,7 @@ const order = [
   ['gateway', 1] as const,
 ];
 
-test('every process is restarted, one after the other, and no client sees more than a retry', {
+test('clients see only retries during a rolling restart of every process', {
   timeout: 240_000,
 }, async (t) => {
   await using fleet = await startTestFleet({ controllers: 3, brokers: 3 });

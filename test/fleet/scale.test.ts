@@ -55,7 +55,7 @@ describe('scale', { skip: process.platform === 'linux' ? false : 'reads /proc' }
   });
   after(() => fleet[Symbol.asyncDispose]());
 
-  test('10,000 partitions, of which 2,000 have a record, stay within the bound', async (t) => {
+  test('10,000 partitions, 2,000 of which have a record, stay within the memory limit', async (t) => {
     await using mq = await connect({ brokers: fleet.brokers });
     await using producer = mq.producer();
     for (let topic = 0; topic < topicsWritten; topic++) {
@@ -72,7 +72,7 @@ describe('scale', { skip: process.platform === 'linux' ? false : 'reads /proc' }
     assert.ok(usedMb < bounds.brokerMb, `${usedMb.toFixed(0)} MB`);
   });
 
-  test('10,000 idle subscriptions through the gateway stay within the bound, and hear of a new record', async (t) => {
+  test('10,000 idle subscriptions through the gateway stay within the memory limit, and receive a new record', async (t) => {
     const { origin } = new URL(fleet.url);
     const open: http2.ClientHttp2Session[] = [];
     let answered = 0;

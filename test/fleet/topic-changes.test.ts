@@ -5,7 +5,7 @@ import { codec, type RetryReport } from '@fleetmq/client';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 
-describe('a topic changes:', () => {
+describe('topic changes', () => {
   let fleet: Fleet;
 
   before(async () => {
@@ -21,7 +21,7 @@ describe('a topic changes:', () => {
     return values;
   };
 
-  test('a producer goes on in a topic that was deleted and made anew with fewer partitions', async () => {
+  test('a producer continues after its topic is re-created with fewer partitions', async () => {
     const { admin } = fleet.client;
     await using producer = fleet.client.producer();
     const send = (from: number) =>
@@ -36,7 +36,7 @@ describe('a topic changes:', () => {
     assert.deepEqual((await valuesIn('anew')).toSorted(), expected.toSorted());
   });
 
-  test('when a topic takes no long batches any more those on their way are sent in parts, and a record that is too long fails alone', async () => {
+  test("when a topic's batch size limit is lowered, in-flight batches are split, and only an oversized record fails", async () => {
     const { admin } = fleet.client;
     const refusals: string[] = [];
     const onRetry = ({ error }: RetryReport) => void refusals.push(error.code);
@@ -62,7 +62,7 @@ describe('a topic changes:', () => {
     assert.deepEqual(await valuesIn('shorter'), written);
   });
 
-  test('a producer makes no longer batches than the cluster takes by default', async () => {
+  test("a producer's batches stay within the cluster's default size limit", async () => {
     const { admin } = fleet.client;
     await admin.clusterConfig.alter({ set: { 'max.message.bytes': '100000' } });
     await admin.createTopic('short', { partitions: 1 });
@@ -72,7 +72,7 @@ describe('a topic changes:', () => {
     await admin.clusterConfig.alter({ remove: ['max.message.bytes'] });
   });
 
-  test("the cluster's settings change on a condition, and what no longer holds is refused at once", async () => {
+  test('cluster settings can be changed conditionally, and a stale version is refused without retries', async () => {
     const { clusterConfig } = fleet.client.admin;
     const seen = await clusterConfig.describe();
     const alter = (value: string, expectedVersion: bigint) =>
@@ -86,9 +86,9 @@ describe('a topic changes:', () => {
 
   for (const [what, target] of [
     ['a topic', { topic: 'reread' }],
-    ['given partitions', { assignment: [{ topic: 'reread', partition: 0 }] }],
+    ['explicit partitions', { assignment: [{ topic: 'reread', partition: 0 }] }],
   ] as const) {
-    test(`a consumer of ${what} does not read on in another topic of the name`, async () => {
+    test(`a consumer of ${what} does not continue into a new topic with the same name`, async () => {
       const { admin } = fleet.client;
       await using producer = fleet.client.producer();
       const make = async (values: readonly string[]): Promise<void> => {

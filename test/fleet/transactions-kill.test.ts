@@ -75,7 +75,7 @@ async function killInTurn(fleet: Fleet, random: Random, committed: () => number)
   await progress();
 }
 
-test(`transactions outlive brokers, seed ${seed}`, { timeout: 240_000 }, async (t) => {
+test(`transactions survive broker crashes, seed ${seed}`, { timeout: 240_000 }, async (t) => {
   const settings = { broker: { 'transactions.partitions': 3 } };
   await using fleet = await startFleet({ settings, topics: { [topic]: { partitions } } });
   await using viaGateway = await connect({ url: fleet.url });

@@ -60,7 +60,7 @@ describe('transactions', () => {
       records: [{ value: new TextEncoder().encode(text) }],
     });
 
-  test('an attempt to begin that comes late does not fence its own producer', async () => {
+  test('a delayed begin request does not fence its own producer', async () => {
     const { transactionalId } = await begin('late-init');
     const init = () => producer.initTransaction({ transactionalId, incarnationId: 'second start' });
     const { producerId, producerEpoch } = await init();
@@ -69,7 +69,7 @@ describe('transactions', () => {
     await assert.rejects(init(), { code: 'DUPLICATE_REQUEST' });
   });
 
-  test('P17: readers of committed transactions see all of one or nothing', async () => {
+  test('P17: READ_COMMITTED consumers see all of a transaction or none of it', async () => {
     const topic = await newTopic();
     const one = await begin('whole');
     await one.send(topic, 0, 'a');
@@ -97,7 +97,7 @@ describe('transactions', () => {
     assert.equal(lastStableOffset, highWatermark);
   });
 
-  test('the same by FetchBatch, Subscribe and ListOffsets', async () => {
+  test('READ_COMMITTED also applies to FetchBatch, Subscribe and ListOffsets', async () => {
     const topic = await newTopic();
     const one = await begin('every-way');
     await one.send(topic, 0, 'aborted');
@@ -129,7 +129,7 @@ describe('transactions', () => {
     assert.deepEqual(seen, ['a', 'open']);
   });
 
-  test('P18: offsets that are committed in a transaction count when its records do', async () => {
+  test('P18: offsets committed in a transaction take effect together with its records', async () => {
     const topic = await newTopic();
     const one = await begin('offsets');
     const committed = async (requireStable = false) => {
@@ -147,7 +147,7 @@ describe('transactions', () => {
     assert.deepEqual(await committed(true), [7n]);
   });
 
-  test('a second producer with the same id fences the first, and aborts what it has open', async () => {
+  test('a second producer with the same ID fences the first and aborts its open transaction', async () => {
     const topic = await newTopic();
     const first = await begin('twice');
     await first.send(topic, 0, 'first');
@@ -161,7 +161,7 @@ describe('transactions', () => {
     assert.deepEqual(await read(topic, 0), ['second']);
   });
 
-  test('J15: a call that is repeated gets the same answer, and ends no later transaction (J20)', async () => {
+  test('J15, J20: a retried call gets the same response, and does not end a later transaction', async () => {
     const topic = await newTopic();
     const one = await begin('repeated');
     await one.send(topic, 0, 'a');
@@ -177,7 +177,7 @@ describe('transactions', () => {
     assert.deepEqual(await read(topic, 0), ['a']);
   });
 
-  test('what is open for too long is aborted, and so is what an operator wants to be', async () => {
+  test('a transaction is aborted when it times out or when an operator requests it', async () => {
     const topic = await newTopic();
     const slow = await begin('slow', 500);
     await slow.send(topic, 0, 'slow');
@@ -231,7 +231,7 @@ describe('transactions', () => {
     assert.deepEqual(await read(topic, 0), ['stays']);
   });
 
-  test('J13: a transaction outlives the death of its coordinator', async () => {
+  test('J13: a transaction survives a coordinator crash', async () => {
     const topic = await newTopic();
     const one = await begin('lasting');
     await one.send(topic, 0, 'a');
@@ -245,7 +245,7 @@ describe('transactions', () => {
   });
 
   for (const way of ['a gateway', 'brokers'] as const) {
-    test(`the client: what is done in a transaction counts when it has succeeded, by ${way}`, async () => {
+    test(`the client commits a transaction's work only if it succeeds, through ${way}`, async () => {
       const topic = await newTopic();
       await using client = await connect(way === 'brokers' ? { brokers: fleet.brokers } : { url: fleet.url });
       const transactionalId = `client-${way}`;
@@ -281,7 +281,7 @@ describe('transactions', () => {
     });
   }
 
-  test('the client lists, describes and ends transactions by brokers alone', async () => {
+  test('the client lists, describes and ends transactions without a gateway', async () => {
     const topic = await newTopic();
     const ids = ['admin-a', 'admin-b'];
     for (const id of ids) await (await begin(id)).send(topic, 0, id);
@@ -302,7 +302,7 @@ describe('transactions', () => {
   });
 });
 
-test('a producer that has rested for longer than the cluster remembers it goes on as if nothing had been', async () => {
+test('a producer continues transparently after it was idle for so long that its state expired', async () => {
   await using fleet = await startFleet({ controllers: 1, brokers: 1, topics: { t: {} } });
   await using producer = fleet.client.transactionalProducer({ transactionalId: 'weekly' });
   const write = (text: string) => producer.transaction(async (transaction) => void transaction.send('t', text));

@@ -66,7 +66,7 @@ async function read({ client }: Fleet): Promise<string[]> {
   return lines;
 }
 
-test('the replica that had more, and had deleted more, is copied anew, once; also after a second election', async () => {
+test('a replica with a higher log end and log start is rebuilt once, and again after a second election', async () => {
   await using fleet = await start();
   await using producer = fleet.client.producer();
   await producer.send(topic, 'kept');
@@ -88,7 +88,7 @@ test('the replica that had more, and had deleted more, is copied anew, once; als
   }
 });
 
-test('a transaction whose end is lost holds no reader up, and is not committed with the next one', async (t) => {
+test('a transaction whose marker was lost blocks no consumer, and is not committed with the next one', async (t) => {
   await using fleet = await start();
   const transport = createLaneTransport({ baseUrl: fleet.url });
   t.after(() => transport.close());

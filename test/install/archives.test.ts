@@ -82,7 +82,7 @@ for (const [name, profile] of Object.entries({ client: 'strict', gen: 'strict', 
   });
 }
 
-test('publint has no remarks', async () => {
+test('publint reports no problems', async () => {
   assert.ok(archives().length > 10);
   for (const archive of archives()) {
     const { messages, pkg } = await publint({ pack: { tarball: new Uint8Array(readFileSync(archive)).buffer } });

@@ -70,7 +70,7 @@ test('the metrics have their lag and members', async () => {
   assert.deepEqual(await waitFor('the metrics of the group', read), [2, 1]);
 });
 
-test('the console marks them, and does not take an opaque assignment for an empty one', needsChromium, async () => {
+test('the console marks them, and does not mistake an opaque assignment for an empty one', needsChromium, async () => {
   await using browser = await launchChromium();
   const tab = await ConsoleTab.open(browser, fleet.url);
   await tab.go('groups');

@@ -105,7 +105,7 @@ test('max.message.bytes applies to the size that the client sent', async () => {
   );
 });
 
-test('a fetch reads on after offsets without records, and needs a control record only at the end of the log', async () => {
+test('a fetch continues past offsets without records, and needs a control record only at the end of the log', async () => {
   await create('gaps');
   const producer = fleet.client.transactionalProducer({ transactionalId: 'gaps' });
   const write = (value) => producer.transaction((transaction) => transaction.send('gaps', value));

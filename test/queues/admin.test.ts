@@ -12,7 +12,7 @@ const { queues } = client.admin;
 const positionsIn = async (...args) =>
   (await Array.fromAsync(queues.jobs(...args))).map(({ partition, offset }) => ({ partition, offset }));
 
-test('more jobs than one call takes are listed, retried and discarded, across partitions', async () => {
+test('more jobs than fit in one call are listed, retried and discarded, across partitions', async () => {
   await queues.create('many', { partitions: 3 });
   const jobs = Array.from({ length: 2_100 }, (_, index) => ({ value: 'x', key: `${index}`, delayMs: 3_600_000 }));
   const added = (await client.queue('many').addMany(jobs))

@@ -89,7 +89,7 @@ test('of two racing versions that conflict with each other, one is refused', asy
   ]);
 });
 
-test('what cannot be stored is refused with its cause', async () => {
+test('a schema that cannot be stored is refused with the cause', async () => {
   await create('refusals');
   const refuses = (jsonSchema, code, message) =>
     assert.rejects(schemas.set('refusals', { jsonSchema }), { code, message });

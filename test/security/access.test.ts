@@ -168,7 +168,7 @@ describe('topics', () => {
       assert.deepEqual(codesIn(located), ['UNAUTHORIZED', 'OK', 'OK']);
     });
 
-    test(`another caller's cursor or a topic ID opens nothing at the ${listener}`, async () => {
+    test(`another caller's cursor or a topic ID grants no access at the ${listener}`, async () => {
       const { cursor } = await cluster.root.consumer.fetchBatch({ topics: ['a-secret'] });
       const { partitions } = await alice[listener].consumer.fetchBatch({ topics: ['orders'], cursor });
       assert.deepEqual(topicsIn(partitions), ['orders']);

@@ -228,7 +228,7 @@ test('users are created once, change their own password, and are deleted', async
   assert.ok(!(await ok('user list')).includes('erin'));
 });
 
-test('removing the last administrator is warned of, however it is done', async () => {
+test('removing the last administrator in any way prints a warning', async () => {
   const { ok, run } = admin;
   const commands = ['user delete admin', 'acl revoke admin --cluster', 'acl deny admin --operation alter --cluster'];
   const warnings = async () => {

@@ -251,7 +251,7 @@ describe('reloading', () => {
     assert.equal((await stream.next()).value.status, 2);
   });
 
-  test('a bad replacement is reported, and applies once the other files fit', async () => {
+  test('a bad replacement is reported, and applies once the other files match it', async () => {
     await using node = await startNode();
     await node.replace(await nodeCertificate(broker1, { by: foreign }), /keeping the old one.*cannot be verified/);
     await call(node.client, { ca });

@@ -63,7 +63,7 @@ test('refuses bad requests before the first event', async () => {
   }
 });
 
-test('reports the life of a topic', async () => {
+test("reports a topic's lifecycle", async () => {
   using events = await gateway.subscribe({ clusterEvents: ['topic', 'leader'] });
   const { topicId } = await admin.createTopic('brief', { partitions: 1 });
   await admin.addPartitions('brief', 2);
@@ -114,7 +114,7 @@ test("reports a group's members, from before the cluster's first group or from l
   });
 });
 
-test('reports a broker that restarts, and the leaders that it gives up', async () => {
+test('reports a broker restart and the resulting leader changes', async () => {
   await admin.createTopic('led', { partitions: 1 });
   const id = await fleet.waitForLeader('led', 0);
   using events = await gateway.subscribe({ clusterEvents: ['leader', 'broker'] });

@@ -78,7 +78,7 @@ test('chunks may end anywhere, and be sent again from any earlier position', asy
   }
 });
 
-test('a gap, a damaged chunk and a different input are refused with the position', async () => {
+test('a gap, a corrupt chunk and a different input are refused with the position', async () => {
   const lines = jsonLines(10);
   const load = await newLoad('ndjson', bytesOf(lines));
   const row = bytesOf(lines.slice(0, 1)).length;
@@ -126,7 +126,7 @@ test('a stream reports a bad row without waiting for the rest', async () => {
   assert.match((await outcome).error_message, /^line 3: invalid JSON/);
 });
 
-test('concurrent loads are limited, and silent ones lose their place', async () => {
+test('concurrent loads are limited, and idle ones lose their slot', async () => {
   forgetSessions();
   const load = await newLoad('ndjson', '1\n2\n3\n4\n');
   const outcomes = [];

@@ -125,7 +125,7 @@ async function loadRawCsv(topic, text, csv = {}) {
   assert.equal(errorMessage, '');
 }
 
-test('a CSV load that the gateway has read resumes with the same reading', async () => {
+test('a CSV load that the gateway parsed resumes only with the same parsing options', async () => {
   const topic = await newTopic();
   const text = 'zip;ok\n01067;True\n10115;False\n';
   await loadRawCsv(topic, text.slice(0, 18), { delimiter: ';' });

@@ -104,7 +104,7 @@ test('scanned bytes count against the consume quota, even if nothing matches', a
   assert.equal((await results.until()).done.reason, 'end');
 });
 
-test('one user cannot take all the places of a gateway', async () => {
+test("one user cannot take all of a gateway's query slots", async () => {
   const [frank, grace] = [await reader('frank'), await reader('grace')];
   using open = new DisposableStack();
   for (let count = 0; count < 64; count++)

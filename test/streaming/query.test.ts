@@ -311,7 +311,7 @@ describe('an open query', () => {
     await assert.rejects(gateway.client.closeQuery({ queryId }), /is not open at this gateway/);
   });
 
-  test('keeps its groups when more continues it', async () => {
+  test('keeps its groups when it is continued with `more`', async () => {
     using results = gateway.open({ topics, select: ['count()'], scanBytesMax: 1n }, { keepOpen: true });
     assert.equal((await results.next('done')).done.reason, 'scan_bytes_max');
     while (results.done.reason !== 'end') {

@@ -53,7 +53,7 @@ describe('malformed messages are refused and change nothing', () => {
       createMessage('MsgApp', { from: 2, term: term(3), index: index(5), entries: [entry(4, 6)] }),
     ],
     ['an empty proposal', createMessage('MsgProp', { from: 2 })],
-    ['an empty snapshot', createMessage('MsgSnap', { from: 2, term: term(3) })],
+    ['a snapshot message without a snapshot', createMessage('MsgSnap', { from: 2, term: term(3) })],
     [
       'a snapshot with an invalid configuration',
       createMessage('MsgSnap', {
