@@ -8,13 +8,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { prepareLocalSecurity } from '@fleetmq/certificates';
-import { connect } from '@fleetmq/client/node';
+import { codec, connect } from '@fleetmq/client/node';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import {
   acl,
   codecs,
   committedOffset,
   firstSurvivor,
+  journaled,
+  jsonSchemas,
   load,
   quota,
   records,
@@ -31,7 +34,7 @@ test('every release is frozen', () => {
     releases()
       .map(({ version }) => version)
       .sort(),
-    ['0.1.0', '0.2.0'],
+    ['0.1.0', '0.2.0', '0.3.0'],
   );
 });
 
@@ -146,14 +149,64 @@ function describeData(release, secure) {
       assert.deepEqual(await fleet.client.admin.quotas.list(), [quota]);
     });
 
-    if (!secure) return;
+    if (secure) {
+      test('a user logs in with the same password and has the same rights', async () => {
+        const auth = { username: user.name, password: user.password };
+        await using client = await connect({ url: fleet.url, tls: { ca: fleet.security.ca }, auth });
+        const readAll = (topic) => Array.fromAsync(client.consumer({ topic, from: 'earliest', until: 'end' }));
+        assert.equal((await readAll(acl.resourceName)).length, records.length);
+        await assert.rejects(readAll('compacted'), { code: 'UNAUTHORIZED' });
+      });
+    }
 
-    test('a user logs in with the same password and has the same rights', async () => {
-      const auth = { username: user.name, password: user.password };
-      await using client = await connect({ url: fleet.url, tls: { ca: fleet.security.ca }, auth });
-      const readAll = (topic) => Array.fromAsync(client.consumer({ topic, from: 'earliest', until: 'end' }));
-      assert.equal((await readAll(acl.resourceName)).length, records.length);
-      await assert.rejects(readAll('compacted'), { code: 'UNAUTHORIZED' });
+    if (release.version === '0.2.0') return;
+
+    test('records that were only in the journal are replayed', async () => {
+      assert.deepEqual(
+        (await read('journaled')).map(({ value }) => text(value)),
+        journaled,
+      );
+    });
+
+    test('a queue keeps its pause, its job IDs and the state of each job', async () => {
+      const { queues } = fleet.client.admin;
+      assert.equal((await queues.describe('jobs')).paused, true);
+      const dead = await Array.fromAsync(queues.jobs('jobs', { state: 'dead' }), (job) => [job.offset, job.error]);
+      assert.deepEqual(dead, [[0, 'NonRetriableError: no such address']]);
+
+      const queue = fleet.client.queue('jobs', { value: codec.string });
+      await queue.addMany([{ value: 'duplicate', jobId: 'dead' }, { value: 'new' }]);
+      await queues.resume('jobs');
+      const runs = [];
+      await using _ = queue.work(({ value, attempt, lastError }) => void runs.push([value, attempt, lastError]));
+      await waitFor('three jobs', () => runs.length >= 3);
+      assert.deepEqual(runs.sort(), [
+        ['failed once', 2, 'Error: busy'],
+        ['new', 1, undefined],
+        ['waiting', 1, undefined],
+      ]);
+    });
+
+    test('schemas keep their versions, are enforced and decode stored records', async () => {
+      const { client } = fleet;
+      for (const [index, expected] of jsonSchemas.entries()) {
+        const { content } = await client.admin.schemas.get('json', { version: index + 1 });
+        assert.deepEqual(JSON.parse(text(content)), expected);
+      }
+      await using producer = client.producer();
+      await producer.send('json', '{"n":1}');
+      await assert.rejects(producer.send('json', '{}'), { code: 'SCHEMA_VIOLATION', message: /version 2/ });
+      const rows = await Array.fromAsync(client.query({ topic: 'protobuf', select: ['sum(value.n)'] }));
+      assert.deepEqual(
+        rows.map(({ values }) => values),
+        [{ 'sum(value.n)': 7 }],
+      );
+    });
+
+    test('a table keeps its entries and can be updated', async () => {
+      await using stock = await fleet.client.table('stock', { key: codec.string, value: codec.json() });
+      assert.deepEqual(Object.fromEntries(stock), { coffee: 9, tea: 10 });
+      assert.equal(await stock.update('coffee', (count) => count - 1), 8);
     });
   });
 }

@@ -49,3 +49,18 @@ export const load = { text: 'name;rent\nKiosk;12,50\nBakery;7,25\n', options: { 
 export const user = { name: 'alice', password: 'correct horse battery' };
 export const acl = { principal: 'User:alice', operation: 'READ', resourceType: 'topic', resourceName: 'codec-none' };
 export const quota = { user: 'alice', consumeBytesPerSecond: 2e9 };
+
+/** Since 0.3.0: the jobs of the paused queue `jobs`, in offset order. Each is named after its state, and has that as its ID. */
+export const jobs = ['dead', 'completed', 'failed once', 'waiting'];
+
+/** Since 0.3.0: the versions of the schema that the topic `json` enforces. */
+export const jsonSchemas = [
+  { type: 'object', properties: { n: { type: 'integer' } }, required: ['n'] },
+  { type: 'object', properties: { n: { type: 'integer' } }, required: ['n'], title: 'Order' },
+];
+
+/** Since 0.3.0: the fields of the message that the topic `protobuf` enforces, and its record, in which `n` is 7. */
+export const protobuf = { fields: 'int32 n = 1;', record: Uint8Array.of(8, 7) };
+
+/** Since 0.3.0: the values of the topic `journaled`, which are in the broker's journal and not yet in a segment. */
+export const journaled = ['first in the journal', 'second in the journal'];

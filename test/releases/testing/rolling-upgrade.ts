@@ -67,16 +67,19 @@ export function testUpgradeFrom(version, commit) {
     await admin.createTopic('created-in-between');
     // No mix of versions may write a conditional append unconditionally.
     const append = () => client.append('created-in-between', 0, [{ value: 'a' }], { expectedOffset: 5 });
-    await assert.rejects(append(), { code: 'UNIMPLEMENTED', message: /cluster upgrade/ });
+    const pastEnd = { code: 'OFFSET_OUT_OF_RANGE' };
+    await assert.rejects(append(), level < 12 ? { code: 'UNIMPLEMENTED', message: /cluster upgrade/ } : pastEnd);
     await roll(mainOf, [...controllers.slice(1), ...brokers, gateway]);
     const needsUpgrade = { code: 'UNSUPPORTED_VERSION', message: /cluster upgrade/ };
-    await assert.rejects(append(), needsUpgrade);
-    await assert.rejects(admin.schemas.set(topic, { jsonSchema: {} }), needsUpgrade);
-    await assert.rejects(admin.alterTopicConfig(topic, { set: { 'schema.enforce': 'true' } }), needsUpgrade);
+    await assert.rejects(append(), level < 12 ? needsUpgrade : pastEnd);
+    if (level < 12) {
+      await assert.rejects(admin.schemas.set(topic, { jsonSchema: {} }), needsUpgrade);
+      await assert.rejects(admin.alterTopicConfig(topic, { set: { 'schema.enforce': 'true' } }), needsUpgrade);
+    }
 
-    // The release could not replay a journal.
+    // A release below level 9 could not replay a journal.
     const hasJournal = () => existsSync(join(fleet.dataFolder, 'broker-1', 'journal'));
-    assert.equal(hasJournal(), false);
+    assert.equal(hasJournal(), level >= 9);
     await roll(released, [gateway, ...brokers, ...controllers]);
     assert.equal((await admin.describeTopic('created-in-between')).topic.name, 'created-in-between');
 
@@ -86,11 +89,13 @@ export function testUpgradeFrom(version, commit) {
     await admin.features.update();
     assert.equal((await feature()).level, level);
     await roll(mainOf, [gateway]);
-    using refused = await connectWire(fleet.url);
-    await assert.rejects(refused.call(ApiVersions, {}), /closed/);
-    const advice = `needs metadata.version 8, and the cluster is at ${level}: run \\"fleetmq cluster upgrade\\"`;
-    const gatewayLog = () => readFile(fleet.member(...gateway).logFile, 'utf8');
-    await waitFor('the advice in the log', async () => (await gatewayLog()).includes(advice), patiently);
+    if (level < 8) {
+      using refused = await connectWire(fleet.url);
+      await assert.rejects(refused.call(ApiVersions, {}), /closed/);
+      const advice = `needs metadata.version 8, and the cluster is at ${level}: run \\"fleetmq cluster upgrade\\"`;
+      const gatewayLog = () => readFile(fleet.member(...gateway).logFile, 'utf8');
+      await waitFor('the advice in the log', async () => (await gatewayLog()).includes(advice), patiently);
+    }
     await admin.features.update();
     const { limitedBy, next } = await feature();
     assert.deepEqual({ limitedBy, next }, { limitedBy: [], next: '' });

@@ -4,17 +4,23 @@
  * names and a data directory with the contents of `contents.ts`. Write it once for each release, and never change it
  * afterwards.
  */
+import assert from 'node:assert/strict';
 import { globSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { extname, join, resolve } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
+import { buildOrder } from '@fleetmq/schema/testing';
 import {
   acl,
   codecs,
   committedOffset,
   firstSurvivor,
+  jobs,
+  journaled,
+  jsonSchemas,
   load,
+  protobuf,
   quota,
   records,
   settings,
@@ -27,16 +33,18 @@ import { exportedNames } from './release.ts';
 const checkout = resolve(process.argv[2]);
 const version = process.argv[3] ?? JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8')).version;
 const { startFleet } = await import(join(checkout, 'packages/testkit/src/index.ts'));
-const { connect } = await import(join(checkout, 'packages/client/src/node.ts'));
+const { codec, connect, NonRetriableError } = await import(join(checkout, 'packages/client/src/node.ts'));
 
 const folder = mkdtempSync(join(tmpdir(), 'fleetmq-release-'));
-const fleet = await startFleet({
-  controllers: 1,
-  brokers: 1,
-  storage: { folder },
-  topics,
-  settings: { broker: { ...settings.broker, 'broker.compaction-check-ms': 100 } },
-});
+const start = (broker) =>
+  startFleet({
+    controllers: 1,
+    brokers: 1,
+    storage: { folder },
+    topics,
+    settings: { broker: { ...settings.broker, ...broker } },
+  });
+const fleet = await start({ 'broker.compaction-check-ms': 100 });
 const { client } = fleet;
 
 for (const compression of codecs) {
@@ -66,6 +74,30 @@ await client.admin.users.set(user.name, user.password);
 await client.admin.acls.create([acl]);
 await client.admin.quotas.set([quota]);
 
+await client.admin.queues.create('jobs', { attempts: 7 });
+const queue = client.queue('jobs', { value: codec.string });
+await queue.addMany(jobs.map((value) => ({ value, jobId: value })));
+const worker = queue.work(async ({ value }) => {
+  if (value === 'dead') throw new NonRetriableError('no such address');
+  if (value === 'completed') return;
+  await client.admin.queues.pause('jobs');
+  void worker.close();
+  throw new Error('busy');
+});
+await worker.done;
+
+const enforcing = { partitions: 1, config: { ...topics.transactions.config, 'schema.enforce': 'true' } };
+for (const topic of ['json', 'protobuf']) await client.admin.createTopic(topic, enforcing);
+for (const jsonSchema of jsonSchemas) await client.admin.schemas.set('json', { jsonSchema });
+await client.admin.schemas.set('protobuf', buildOrder(protobuf.fields));
+await producer.send('protobuf', protobuf.record);
+
+await client.admin.createTopic('stock', { ...topics.compacted, partitions: 3 });
+const stock = await client.table('stock', { key: codec.string, value: codec.json() });
+for (const key of ['coffee', 'tea', 'milk']) await stock.set(key, 10);
+await stock.update('coffee', (count) => count - 1);
+await stock.delete('milk');
+
 // This client is never closed, so its last transaction stays open.
 const writer = (await connect({ url: fleet.url })).transactionalProducer({ transactionalId: 'writer' });
 await writer.transaction((tx) => tx.send('transactions', 'committed'));
@@ -83,10 +115,17 @@ await new Promise((sent) => {
 });
 await fleet[Symbol.asyncDispose]();
 
-const paths = globSync('**', { cwd: folder, exclude: ['*/lock*'] }).filter((path) =>
+// A shutdown empties the journal, so the files are read from a running cluster, as a crash would leave them.
+const running = await start({ 'journal.checkpoint-ms': '10min' });
+await running.client.admin.createTopic('journaled', topics.transactions);
+for (const value of journaled) await running.client.producer({ compression: 'none' }).send('journaled', value);
+
+const paths = globSync('**', { cwd: folder, exclude: ['*/lock*', '*/disk-reserve'] }).filter((path) =>
   statSync(join(folder, path)).isFile(),
 );
 const files = Object.fromEntries(paths.sort().map((path) => [path, readFileSync(join(folder, path), 'base64')]));
+const holders = paths.filter((path) => Buffer.from(files[path], 'base64').includes(journaled.at(-1)));
+assert.deepEqual(holders.map(extname), ['.journal']);
 const target = new URL(`../${version}.json.gz`, import.meta.url);
 writeFileSync(target, gzipSync(JSON.stringify({ exports: await exportedNames(checkout), files })));
 rmSync(folder, { recursive: true });
