@@ -26,9 +26,7 @@ describe("the console's queues", needsChromium, () => {
   const describeQueue = () => fleet.client.admin.queues.describe('emails');
 
   before(async () => {
-    // The browser competes for the CPU, which must not make a broker miss its heartbeats.
-    const settings = { controller: { 'broker.session-timeout-ms': 10_000 } };
-    fleet = stack.use(await startFleet({ controllers: 1, brokers: 1, secure: true, settings }));
+    fleet = stack.use(await startFleet({ controllers: 1, brokers: 1, secure: true }));
     tab = await ConsoleTab.open(stack.use(await launchChromium()), fleet.url, { ignoreHTTPSErrors: true });
     await tab.go('queues');
     await logIn(fleet.security.user, fleet.security.password);

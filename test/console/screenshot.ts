@@ -8,9 +8,7 @@ import { startSampleTraffic } from './testing/sample-traffic.ts';
 
 const path = fileURLToPath(new URL('../../docs/img/console.png', import.meta.url));
 
-await using fleet = await startFleet({
-  settings: { controller: { 'broker.session-timeout-ms': 10_000, 'raft.election-timeout-ms': 2_000 } },
-});
+await using fleet = await startFleet();
 await using _traffic = await startSampleTraffic(fleet.client);
 console.log('Running sample traffic for 65 s...');
 await sleep(65_000);

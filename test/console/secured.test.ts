@@ -27,8 +27,7 @@ describe('the console of a secured cluster', needsChromium, () => {
       'security.oidc.ca': provider.caFile,
       'security.oidc.client-id': 'browser',
     };
-    // The browser competes for the CPU, which must not make a broker miss its heartbeats.
-    const settings = { gateway: oidc, broker: oidc, controller: { 'broker.session-timeout-ms': 10_000 } };
+    const settings = { gateway: oidc, broker: oidc };
     fleet = stack.use(await startFleet({ controllers: 1, brokers: 1, secure: true, settings }));
     provider.allowBrowserLogin(`${fleet.url}/`, audience);
     tab = await ConsoleTab.open(stack.use(await launchChromium()), fleet.url, { ignoreHTTPSErrors: true });

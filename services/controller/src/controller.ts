@@ -53,6 +53,8 @@ export interface ControllerPorts {
   readonly onFatal: (error: unknown) => void;
   /** Replaces the files of the data directory, for in-memory clusters. By default, real files are used. */
   readonly disk?: Disk;
+  /** For brokers in the same process: one that is known to be running is never fenced for late heartbeats. */
+  readonly isBrokerRunning?: ((brokerId: number) => boolean) | undefined;
   /** Hooks that tests run between the steps of the Raft driver. Disabled by default. */
   readonly failpoint?: Failpoints;
 }

@@ -3,7 +3,9 @@ import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
 import { describe, test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { codec } from '@fleetmq/client/node';
+import { silentLogger } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from './fleet.ts';
 
@@ -60,6 +62,28 @@ describe('a fleet in this process', () => {
     } finally {
       fs.rmSync(folder, { recursive: true });
     }
+  });
+
+  test('keeps its brokers in service while the event loop stalls, but fences a killed one', async () => {
+    const fenced = [];
+    const warn = ({ broker }, message) => message.startsWith('broker fenced') && fenced.push(broker);
+    const logger = { ...silentLogger, warn, child: () => logger };
+    await using fleet = await startFleet({
+      controllers: 1,
+      logger,
+      topics: { orders: { partitions: 3, replicationFactor: 3 } },
+    });
+    // A heartbeat takes several turns of the event loop. Each stall is too short for the controller to take it for a pause.
+    for (let turn = 0; turn < 12; turn++) {
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 350);
+      await setImmediate();
+    }
+    await send(fleet, 'orders', 10);
+    assert.deepEqual(fenced, []);
+
+    await fleet.broker(2).kill();
+    await waitFor('a fenced broker', () => fenced.length > 0);
+    assert.deepEqual(fenced, [2]);
   });
 
   test('is in service before any broker has sent its second regular heartbeat', async () => {

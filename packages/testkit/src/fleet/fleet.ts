@@ -187,7 +187,8 @@ class FleetInProcess implements Fleet {
     const spaces = { controller: new RamSpace(metadataBytesMax), broker: new RamSpace(memoryBytesMax) };
     const newDisk = (role: keyof typeof spaces): Disk | undefined =>
       storage === 'memory' ? new RamDisk(spaces[role]) : undefined;
-    const members: MembersOptions = { plan, settings, logger, clock: this.clock, newDisk };
+    const isBrokerRunning = (id: number): boolean => this.#brokers[id - 1]?.isRunning === true;
+    const members: MembersOptions = { plan, settings, logger, clock: this.clock, newDisk, isBrokerRunning };
     this.#options = options;
     this.#plan = plan;
     this.security = security;

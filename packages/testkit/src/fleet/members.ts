@@ -15,10 +15,11 @@ export interface MembersOptions {
   readonly clock: ShiftedClock;
   /** Undefined: the plan's folder takes its place. */
   readonly newDisk: (role: 'controller' | 'broker') => Disk | undefined;
+  readonly isBrokerRunning: (id: number) => boolean;
 }
 
 export function seatController(
-  { plan, settings, logger, clock, newDisk }: MembersOptions,
+  { plan, settings, logger, clock, newDisk, isBrokerRunning }: MembersOptions,
   id: number,
 ): Seat<Controller> {
   const config = configsOf.controller(plan.flagsOf('controller', id), settings.controller);
@@ -29,6 +30,7 @@ export function seatController(
       timers: clock,
       logger: logger.child({ controller: id }),
       onFatal: giveUp,
+      ...(settings.controller?.['broker.session-timeout-ms'] === undefined && { isBrokerRunning }),
       ...(disk !== undefined && { disk }),
     }),
   );

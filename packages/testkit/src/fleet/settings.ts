@@ -9,10 +9,13 @@ import type { FleetRole } from '@fleetmq/shared/runtime/fleet';
 /** Settings by their names in docs/operating/configuration.md: `{ 'limits.partitions': 100, 'broker.drain-ms': '5s' }`. */
 export type Settings = Readonly<Record<string, string | number | boolean | readonly string[]>>;
 
-/** The nodes share one event loop and are therefore delayed together, so short election and session timeouts are safe. */
+/**
+ * These timeouts tolerate a stalled event loop. The controllers are told which brokers are running, and Raft counts at
+ * most one tick per turn of the loop, so an election timeout of 12 ticks outlasts a round trip.
+ */
 const quick = {
   controller: {
-    'raft.election-timeout-ms': 300,
+    'raft.election-timeout-ms': 600,
     'raft.heartbeat-ms': 50,
     'broker.session-timeout-ms': 1_000,
     'broker.heartbeat-ms': 100,

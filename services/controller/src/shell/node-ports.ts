@@ -17,6 +17,7 @@ export interface NodePorts {
   /** Called once, when the node cannot continue. It has stopped participating. */
   readonly onFatal: (error: unknown) => void;
   readonly failpoint?: Failpoints | undefined;
+  readonly isBrokerRunning?: ((brokerId: number) => boolean) | undefined;
   /** Overrides how the other controllers are reached. By default, the node connects to their addresses. */
   readonly transportTo?: ((controllerId: number) => Transport) | undefined;
   /** Reaches the controller at an address, whether or not it is a member. */

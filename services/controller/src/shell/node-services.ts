@@ -66,6 +66,7 @@ export function createServices(start: Start, stateMachine: StateMachine, raft: R
       logger,
       sessionTimeoutMs,
       heartbeatMs: config.broker['heartbeat-ms'],
+      isRunning: ports.isBrokerRunning,
       onMoving: (beat) => reassignments.onMoving(beat, beat.moving),
       handOver: () => quorum.handOver(),
     }),

@@ -43,6 +43,8 @@ export interface BrokerSessionsOptions {
   readonly sessionTimeoutMs: number;
   /** The heartbeat interval that brokers are told to use. */
   readonly heartbeatMs: number;
+  /** The session of a broker that is known to be running does not expire. */
+  readonly isRunning?: ((brokerId: BrokerId) => boolean) | undefined;
   /** Receives a broker's reassignment progress for the partitions that it leads. Must not throw. */
   readonly onMoving: (beat: Heartbeat) => void;
   /** Transfers controller leadership, and resolves with whether another controller took over. */
@@ -257,7 +259,7 @@ export class BrokerSessions implements Disposable {
   }
 
   #check(): void {
-    const { view, leadership, clock, sessionTimeoutMs } = this.#options;
+    const { view, leadership, clock, sessionTimeoutMs, isRunning } = this.#options;
     const nowMs = clock.monotonicMs();
     const pauseMs = nowMs - this.#checkedAtMs - this.#checkMs;
     this.#checkedAtMs = nowMs;
@@ -268,7 +270,7 @@ export class BrokerSessions implements Disposable {
       return;
     }
     const brokers = view().brokers();
-    const overdue = this.#liveness.overdue(brokers, nowMs);
+    const overdue = this.#liveness.overdue(brokers, nowMs).filter(({ brokerId }) => !isRunning?.(brokerId));
     if (overdue.length > 0 && this.#liveness.isDeaf(brokers, nowMs) && this.#handsOver(nowMs)) return;
     for (const broker of overdue) if (!this.#fencing.has(broker.brokerId)) void this.#fence(broker);
     void this.#electProven();
