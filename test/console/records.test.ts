@@ -111,6 +111,12 @@ describe('records in the console', needsChromium, () => {
     await tab.seesRows('Records', columns(0), ['7']);
   });
 
+  test('an array in a .jsonl file names the command that reads it', async () => {
+    await startImport('array', 'array.jsonl', '[\n  {"n":1}\n]\n');
+    await tab.sees('use fleetmq load --format json');
+    await tab.page.keyboard.press('Escape');
+  });
+
   test('a refused import does not count the records of another file as its own', async () => {
     await startImport('daily', 'daily.ndjson', '{"n":1}\n{"n":2}\n');
     await tab.submit('Import', 'Imported 2 records.');

@@ -75,6 +75,17 @@ test('the advised options work as they are printed', async () => {
   ]);
 });
 
+test('an array or indented JSON in a .jsonl file names the option that reads it', async () => {
+  const { load, stored } = await newTopic();
+  const files = { 'array.jsonl': '\r\n[\r\n  {"n": 1},\r\n  {"n": 2}\r\n]\r\n', 'indented.ndjson': '{\n  "n": 3\n}\n' };
+  for (const [name, text] of Object.entries(files)) {
+    const flags = /try: pass (.*?) if .*nothing was stored/.exec((await load(name, text)).err)[1].split(' ');
+    assert.equal((await load(name, text, ...flags)).code, 0);
+  }
+  assert.equal(await stored(), '{"n":1}\n{"n":2}\n{"n":3}\n');
+  assert.match((await load('line.jsonl', '[{"n":1},{"n":2}]\n', '--dry-run')).err, /one record; --format json/);
+});
+
 test('a note names --null, which is part of what a load ID stands for', async () => {
   const { load, stored } = await newTopic();
   const text = 'k,n\na,9.5\nb,..\n';

@@ -36,7 +36,9 @@ export function explain(
   if (format === 'json' && line !== undefined) message = message.replace(/^line /, 'value ');
   if (isInvalid || line !== undefined || error instanceof InputError) {
     const fix =
-      remedies.map(describeRemedy).join(', or ') || (error instanceof InputError && error.advice) || 'fix that';
+      remedies.map(describeRemedy).join(', or ') ||
+      (error instanceof InputError && error.advice) ||
+      'correct the input';
     const advice = hasStored
       ? `${fix}, then ${again} to resume; the records before it are stored`
       : `${fix}; nothing was stored`;

@@ -20,7 +20,7 @@ export interface InputOptions {
 interface Prepared {
   readonly format: Format;
   readonly chunks: AsyncIterable<Buffer>;
-  /** How an export was read, if the options left that open. */
+  /** How an export or an array was read, if the options left that open. */
   readonly note?: string;
 }
 
@@ -37,9 +37,9 @@ export async function prepare(bytes: AsyncIterable<Buffer>, file: string, option
   const { format, key } = options;
   if (format === 'records' && key !== undefined) throw new UsageError('--key has no effect with --format records');
   const prepared = await prepareValues(bytes, file, options);
-  if (format !== undefined || prepared.format === 'csv') return prepared;
+  if (format !== undefined || prepared.format === 'csv') return refuseMultilineJson(prepared);
   const { found, all: chunks } = await peekUntil(prepared.chunks, (start, isAll) => isExport(start.toString(), isAll));
-  if (!found) return { ...prepared, chunks };
+  if (!found) return refuseMultilineJson({ ...prepared, chunks });
   // A key expression reads the lines as values, so it settles what they are.
   if (key !== undefined) {
     return { ...prepared, chunks, note: 'the file is an export, but with --key each whole record becomes a value' };
@@ -67,7 +67,33 @@ async function prepareValues(
   const byContent = /^\s*(\[\s*([{["]|$)|\{\s*\n)/.test(head) ? 'json' : /^\s*\{/.test(head) ? 'ndjson' : 'csv';
   if (format === 'records') return { format, chunks: byContent === 'json' ? oneValuePerLine(all) : all };
   const chosen = format ?? formatsByName.find(([pattern]) => pattern.test(file))?.[1] ?? byContent;
+  if (chosen === 'ndjson' && /^\s*\[/.test(head)) {
+    const note = 'the JSON array is read as one record; --format json reads a record from each element';
+    return { format: chosen, chunks: all, note };
+  }
   return { format: chosen, chunks: chosen === 'json' ? oneValuePerLine(all) : all };
+}
+
+/** Throws before anything is sent, so that no checkpoint stands in the way of a run with the advised format. */
+async function refuseMultilineJson(prepared: Prepared): Promise<Prepared> {
+  if (prepared.format !== 'ndjson') return prepared;
+  const { found, all: chunks } = await peekUntil(prepared.chunks, startsMultilineJson);
+  if (!found) return { ...prepared, chunks };
+  throw new InputError(
+    'the first line is not a complete JSON record, and NDJSON needs one on each line',
+    'pass --format json if the file is a JSON array or indented JSON, or else correct that line',
+  );
+}
+
+/** Whether the first line leaves an array or an indented object open, or is an array that is too long for a record. */
+function startsMultilineJson(start: Buffer, isAll: boolean): boolean | undefined {
+  const [line = '', next] = start
+    .toString('latin1')
+    .trimStart()
+    .split(/[\r\n]/, 2);
+  if (next !== undefined) return /^(\[|\{(.*[,[{])?\s*$)/.test(line) && !isJson(line);
+  if (start.length >= firstLineBytesMax) return line.startsWith('[');
+  return isAll ? false : undefined;
 }
 
 /** Reads until `decide` has seen enough of the start, and returns its verdict and the whole stream. */

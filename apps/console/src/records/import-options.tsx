@@ -67,11 +67,11 @@ async function detectFormat(file: File, encoding: string | undefined): Promise<P
     isRecords = isExport(start, size >= file.size);
   }
   if (isRecords) return 'records';
-  const isIndented = /^\s*\{\s*\n/.test(start);
-  if (/\.(ndjson|jsonl)$/i.test(file.name) || (/^\s*\{/.test(start) && !isIndented)) return 'ndjson';
+  const isIndented = /^\s*([[{]|\[.*,)\s*\n/.test(start);
+  if (!isIndented && (/\.(ndjson|jsonl)$/i.test(file.name) || /^\s*\{/.test(start))) return 'ndjson';
   if (!isIndented && !/^\s*\[/.test(start)) return 'csv';
   throw new Error(
-    'For a JSON array or indented JSON, use fleetmq load. If each line is a value, choose NDJSON values.',
+    'For a JSON array or indented JSON, use fleetmq load --format json. If each line is a value, choose NDJSON values.',
   );
 }
 
