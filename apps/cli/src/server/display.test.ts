@@ -47,6 +47,7 @@ test('the summary of a secured server says how to log in, and omits what is turn
     '  Data     /d',
     '  Login    admin, with the password in /d/password',
     '  CA       /d/ca.crt',
+    `  PID      ${process.pid}`,
   ]);
 });
 

@@ -41,6 +41,7 @@ export function formatSummary({ url, kafka, data, backup, hasConsole, security }
     ['Backup', backup],
     ['Login', security && `${security.user}, with the password in ${security.passwordFile}`],
     ['CA', security?.caFile],
+    ['PID', String(process.pid)],
   ] as const;
   const lines = rows.flatMap(([name, value]) => (value ? `  ${name.padEnd(8)} ${escapeText(value)}\n` : []));
   return `\nFleetMQ ${releaseVersion} is ready at ${url}. Ctrl-C stops it.\n${lines.join('')}\n`;
