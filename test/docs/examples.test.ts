@@ -41,7 +41,7 @@ async function run(source) {
 test('the README example runs to its end, and its group resumes on a second run', async () => {
   const [{ source, output }] = examplesOf('README.md');
   assert.equal(await run(source), output);
-  assert.equal(await run(source), '2: one coffee\n3: two teas\n');
+  assert.equal(await run(source), '1: one coffee\n');
 });
 
 for (const page of pages.filter((path) => path.startsWith('docs/using/'))) {

@@ -8,6 +8,7 @@ import { valueCodecOf } from '@fleetmq/client/formats';
 import { startFleet } from '@fleetmq/testkit';
 import { launchChromium, needsChromium } from '../browser/testing/chromium.ts';
 import { ConsoleTab } from '../console/testing/console-tab.ts';
+import { readPage } from '../docs/testing/markdown.ts';
 import { buf, hasCommand, pythonClient } from '../foreign/toolchains.ts';
 
 const examples = join(import.meta.dirname, '../../examples');
@@ -46,6 +47,14 @@ async function assertGreets(language, output) {
 
 test('Python', { skip: !python && 'pip is not installed' }, async () => {
   await assertGreets('Python', await run('python', python, 'main.py'));
+});
+
+test("the README's Python program", { skip: !python && 'pip is not installed' }, async () => {
+  await fleet.client.admin.createTopic('orders');
+  const source = /```python\n(.*?)```/s
+    .exec(readPage('README.md'))[1]
+    .replace('127.0.0.1:7600', new URL(fleet.url).host);
+  assert.equal(await run('../proto', python, '-c', source), 'stored at offset 0\n');
 });
 
 test('Go', { skip: !hasCommand('go', 'version') && 'Go is not installed' }, async () => {

@@ -1,4 +1,4 @@
-/** The client alone, installed as the README says, in each of the ways that applications load it. */
+/** The client alone, installed as docs/install.md says, in each of the ways that applications load it. */
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -30,7 +30,7 @@ before(async () => {
   const types = await runTool('tsc', ['-b', 'packages/client/tsconfig.node.json']);
   assert.equal(types.code, 0, types.output);
   await pack(withDependencies('@fleetmq/client'), join(project.directory, 'dist/packages'));
-  const [install] = /^npm install .*fleetmq-client-.*/m.exec(readFileSync(join(root, 'README.md'), 'utf8'));
+  const [install] = /^npm install .*fleetmq-client-.*/m.exec(readFileSync(join(root, 'docs/install.md'), 'utf8'));
   const { code, stderr } = await project.attempt(
     `npm_config_loglevel=warn ${install.replace('/path/to/fleetmq', '.')}`,
   );

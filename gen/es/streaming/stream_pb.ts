@@ -1511,7 +1511,7 @@ export const LoadChunkResponseSchema: GenMessage<LoadChunkResponse> = /*@__PURE_
   messageDesc(file_streaming_stream, 27);
 
 /**
- * Only gateways serve these calls, because brokers never decode records. A broker fails them with UNIMPLEMENTED and a
+ * Only gateways serve these calls, which keeps their cost off the brokers. A broker fails them with UNIMPLEMENTED and a
  * message that points to the gateway.
  *
  * @generated from service rustmq.streaming.StreamingService

@@ -1,0 +1,105 @@
+/**
+ * Follows docs/tutorial.md block by block: it saves the files, runs the `console` blocks, and compares each `text` block with
+ * the browser's page. The ports differ, and the workspace's packages stand in for the archives, which test/install covers.
+ */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { after, test } from 'node:test';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { launchChromium, needsChromium } from '../browser/testing/chromium.ts';
+import { readPage, root } from './testing/markdown.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'fleetmq-tutorial-'));
+symlinkSync(join(root, 'test', 'node_modules'), join(directory, 'node_modules'), 'junction');
+
+const programs = {
+  node: [process.execPath],
+  fleetmq: [process.execPath, join(root, 'apps/cli/src/main.ts')],
+  esbuild: [join(root, 'test/node_modules/.bin/esbuild')],
+};
+const started = [];
+let server: { url: string; pid: number; closed: Promise<unknown> };
+const browser = needsChromium.skip ? undefined : await launchChromium();
+const tab = await browser?.newPage();
+
+after(async () => {
+  await browser?.close();
+  for (const { child } of started) child.kill('SIGKILL');
+  await Promise.all(started.map(({ closed }) => closed));
+  rmSync(directory, { recursive: true });
+});
+
+function start(command, variables = {}) {
+  const [name, ...words] = command.replace(/^npx /, '').split(' ');
+  const [file, ...args] = [...programs[name], ...words];
+  const child = spawn(file, args, { cwd: directory, env: { ...process.env, ...variables } });
+  const program = { command, child, closed: once(child, 'close'), stdout: '', stderr: '' };
+  for (const stream of ['stdout', 'stderr']) child[stream].on('data', (chunk) => (program[stream] += chunk));
+  started.push(program);
+  return program;
+}
+
+async function waitForProgram(program, condition) {
+  try {
+    await waitFor(program.command, condition, { timeoutMs: 120_000 });
+  } catch (cause) {
+    throw new Error(`${program.command} printed:\n${program.stdout}${program.stderr}`, { cause });
+  }
+}
+
+async function assertSucceeds(program) {
+  await waitForProgram(program, () => program.child.exitCode !== null);
+  assert.deepEqual(await program.closed, [0, null], program.stderr);
+}
+
+async function enter(command, output) {
+  if (command === 'npx fleetmq server') {
+    const program = start(`${command} --listen.client.port ${server ? new URL(server.url).port : 0}`);
+    await waitForProgram(program, () => program.stdout.endsWith('\n'));
+    server = { ...JSON.parse(program.stdout), closed: program.closed };
+  } else if (command === 'kill -9 PID') {
+    process.kill(server.pid, 'SIGKILL');
+    await server.closed;
+  } else if (command.startsWith('npx esbuild')) {
+    if (tab === undefined) return;
+    const program = start(command.replace(':8000', ':0'));
+    const url = () => /http:\/\/[\d.:]+\//.exec(program.stderr)?.[0];
+    await waitForProgram(program, url);
+    await tab.goto(url(), { timeout: 120_000 });
+  } else if (command === 'node kitchen.mjs') {
+    const program = start(command);
+    await waitForProgram(program, () => program.stdout === output);
+  } else {
+    const program = start(command, { FLEETMQ_URL: server.url });
+    await assertSucceeds(program);
+    if (command.startsWith('node ')) assert.equal(program.stdout, output);
+  }
+}
+
+test('the tutorial works as written', async (t) => {
+  const blocks = readPage('docs/tutorial.md').matchAll(/(?:this as `(\S+)`:\n\n)?```(\w+)\n(.*?)```/gs);
+  for (const [, file, language, text] of blocks) {
+    if (file !== undefined) {
+      mkdirSync(dirname(join(directory, file)), { recursive: true });
+      writeFileSync(join(directory, file), text.replaceAll('http://127.0.0.1:7600', server.url));
+    } else if (language === 'console') {
+      for (const [, command, output] of text.matchAll(/^\$ (.*)\n([^$]*)/gm)) await enter(command, output);
+    } else if (language === 'text') {
+      await t.test(`the page shows ${JSON.stringify(text)}`, needsChromium, async () => {
+        await waitFor(text, async () => (await tab.textContent('pre')) === text.trim(), { timeoutMs: 120_000 });
+      });
+    } else {
+      assert.match(text, /^npm install /m, 'only the installation is left out');
+    }
+  }
+  const kitchen = started.find(({ command }) => command === 'node kitchen.mjs');
+  await waitForProgram(kitchen, () => kitchen.stdout.includes('served cocoa to Linus'));
+  // Windows cannot send Ctrl-C to a child process.
+  if (process.platform === 'win32') return;
+  kitchen.child.kill('SIGINT');
+  await assertSucceeds(kitchen);
+});
