@@ -38,7 +38,7 @@ test('compressed, UTF-16 and JSON files load like clean ones', async () => {
   assert.equal(await stored(), '{"id":1,"name":"Zoë"}\n'.repeat(4));
 });
 
-test('a bad row names its line and the option, and nothing is stored until it is settled', async () => {
+test('a bad row is reported with its line and the relevant option, and nothing is stored until it is resolved', async () => {
   const { load, stored } = await newTopic();
   const text = 'Shops\n\nid;zip\n1;01234\n2\n';
   const first = await load('shops.csv', text);
@@ -86,7 +86,7 @@ test('an array or indented JSON in a .jsonl file names the option that reads it'
   assert.match((await load('line.jsonl', '[{"n":1},{"n":2}]\n', '--dry-run')).err, /one record; --format json/);
 });
 
-test('a note names --null, which is part of what a load ID stands for', async () => {
+test("a note suggests --null, which is part of a load's identity", async () => {
   const { load, stored } = await newTopic();
   const text = 'k,n\na,9.5\nb,..\n';
   assert.match((await load('n.csv', text, '--dry-run')).err, /because of "\.\." on line 3; pass --null \.\. if/);
