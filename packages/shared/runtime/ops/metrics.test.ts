@@ -37,7 +37,7 @@ describe('the Prometheus text', () => {
     );
   });
 
-  test('prints histograms cumulated, with the bound inside its bucket', () => {
+  test('prints cumulative histogram buckets with inclusive bounds', () => {
     const metrics = new MetricsRegistry();
     const family = metrics.histograms({
       name: 'fleetmq_fsync_duration_seconds',
@@ -64,7 +64,7 @@ describe('the Prometheus text', () => {
     assert.match(metrics.print(), /fleetmq_x_total\{a="q\\"b\\\\n\\n"\} 1\n$/);
   });
 
-  test('keeps detail apart from summary', () => {
+  test('separates detail metrics from summary metrics', () => {
     const metrics = new MetricsRegistry();
     metrics.gauge({ name: 'fleetmq_a', help });
     metrics.gauge({ name: 'fleetmq_b', help, detail: true });
@@ -76,7 +76,7 @@ describe('the Prometheus text', () => {
 });
 
 describe('families', () => {
-  test('give the same series for the same labels, and forget what is dropped', () => {
+  test('return the same series for the same labels, and forget dropped series', () => {
     const family = new MetricsRegistry().counters({ name: 'fleetmq_x', help, labels: ['a', 'b'] });
     family.series('1', '2').add(5);
     assert.equal(family.series('1', '2').value, 5);
@@ -84,7 +84,7 @@ describe('families', () => {
     assert.equal(family.series('1', '2').value, 0);
   });
 
-  test('are bounded: what is too many shares one series', () => {
+  test('merge the series above their limit into one', () => {
     const metrics = new MetricsRegistry();
     const family = metrics.counters({ name: 'fleetmq_x', help, labels: ['topic'], seriesMax: 2 });
     for (let i = 0; i < 10; i++) family.series(`t${i}`).add();
@@ -96,7 +96,7 @@ describe('families', () => {
     ]);
   });
 
-  test('refuse bad names, repeated names, bounds that do not rise, and missing labels', () => {
+  test('reject invalid or duplicate names, non-increasing bounds and missing labels', () => {
     const metrics = new MetricsRegistry();
     assert.throws(() => metrics.gauge({ name: 'x', help }), /begins with fleetmq_/);
     assert.throws(() => metrics.gauge({ name: 'fleetmq_x{}', help }), /begins with fleetmq_/);
@@ -164,7 +164,7 @@ test('every scraper sees an event loop stall, until it is a minute old', async (
   assert.ok(lag().sum > 0.15);
 });
 
-test('every process says what it is and how it does', () => {
+test('every process reports its build, memory, event loop lag and start time', () => {
   const metrics = new MetricsRegistry();
   using _measuring = addProcessMetrics(metrics, { service: 'broker', version: '0.1.0' });
   const text = metrics.print();
