@@ -54,8 +54,8 @@ function problemsOf(inputs: Inputs): readonly string[] {
   return [];
 }
 
-describe('where values come from', () => {
-  test('defaults fill what nobody sets', () => {
+describe('configuration sources', () => {
+  test('unset settings get their defaults', () => {
     const { config, origins } = load({ flags: ['--node.id=1'] });
     assert.deepEqual(config, {
       node: { id: 1, rack: '' },
@@ -112,7 +112,7 @@ describe('where values come from', () => {
 });
 
 describe('problems', () => {
-  test('an unknown key is named with its place and the nearest one', () => {
+  test('an unknown key is reported with its location and the closest match', () => {
     const file = newFile('node:\n  id: 1\nlisten:\n  clientPrt: 1\nextra: 1\n');
     assert.deepEqual(
       problemsOf({
@@ -143,19 +143,19 @@ describe('problems', () => {
     assert.match(weight ?? '', /^weights\.1 = \[1,"x"\] \(flag --weights\): .*expected number/);
   });
 
-  test('one that has to be chosen says what there is', () => {
+  test('the error for a missing enum setting lists the choices', () => {
     const schema = z.strictObject({ security: z.strictObject({ mode: z.enum(['open', 'secured']) }) });
     const message = /^security\.mode has no value \(expected one of open, secured\): set it with --security\.mode, /;
     assert.throws(() => loadConfig({ schema }), { code: 'INVALID_CONFIG', message });
   });
 
-  test('a required setting that nobody sets says how to set it', () => {
+  test('the error for a missing required setting explains how to set it', () => {
     assert.deepEqual(problemsOf({}), [
       'node.id has no value: set it with --node.id, with FLEETMQ_NODE_ID or in the config file',
     ]);
   });
 
-  test('a file that is absent, malformed or no map of sections', () => {
+  test('rejects a file that is missing, malformed or not a map of sections', () => {
     assert.match(
       problemsOf({ file: join(folder, 'absent.yaml'), flags: ['--node.id=1'] })[0] ?? '',
       /cannot be read: ENOENT/,
@@ -169,7 +169,7 @@ describe('problems', () => {
     assert.match(problemsOf({ file: newFile('node: 3') })[0] ?? '', /node in .*:1 is a section/);
   });
 
-  test('variables of other programs can be named', () => {
+  test('variables of other programs can be ignored', () => {
     const environment = { FLEETMQ_NODE_ID: '1', FLEETMQ_CONFIG: 'x' };
     assert.equal(problemsOf({ environment }).length, 1);
     assert.deepEqual(problemsOf({ environment, ignoredVariables: ['FLEETMQ_CONFIG'] }), []);
@@ -193,7 +193,7 @@ describe('secrets', () => {
     assert.doesNotMatch(problem ?? '', /hunter2/);
   });
 
-  test('only they come from files, from one place, that can be read', () => {
+  test('are the only settings with a _FILE variable, which must be readable and the only source', () => {
     assert.match(
       problemsOf({ environment: { FLEETMQ_NODE_ID_FILE: path } })[0] ?? '',
       /only secrets are read from files/,

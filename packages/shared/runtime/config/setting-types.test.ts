@@ -92,7 +92,7 @@ test('aliases and merge keys are resolved', () => {
   assert.deepEqual(merged.listen, { client: { host: 'h', port: 5 }, ops: { host: 'h', port: 6 } });
 });
 
-test('what cannot be used is refused with its key, origin and cause', () => {
+test('an invalid value is rejected with its key, origin and cause', () => {
   for (const [content, message] of [
     ['limits:\n  drain-ms: 3h', /^limits.drain-ms = "3h" \(file .*:2\): must be between 0 and 2h$/],
     ['limits: { bytes: 64M }', /^limits.bytes = "64M" .*binary or decimal[^\n]*$/],

@@ -19,8 +19,8 @@ const broker1 = (path: string, more: Partial<DataFolderOptions> = {}): DataFolde
   ...more,
 });
 
-describe('whose folder it is', () => {
-  test('a new folder gets a disk id, which it keeps', async () => {
+describe('data directory ownership', () => {
+  test('a new directory gets a permanent disk ID', async () => {
     const path = newPath();
     const first = await openDataFolder(broker1(path));
     assert.equal(first.fresh, true);
@@ -49,14 +49,14 @@ describe('whose folder it is', () => {
     assert.equal(mine.clusterId, 'c1');
   });
 
-  test('a folder that this process may not make or use is a mistake in its configuration', async () => {
+  test('a directory that cannot be created or accessed is a configuration error', async () => {
     const file = newPath();
     await writeFile(file, '');
     const message = /cannot create or access the data directory .*ENOTDIR/;
     await assert.rejects(openDataFolder(broker1(join(file, 'data'))), { code: 'INVALID_CONFIG', message });
   });
 
-  test('is bound to a cluster once, for good', async () => {
+  test('a directory is bound to one cluster permanently', async () => {
     const path = newPath();
     const first = await openDataFolder(broker1(path));
     await first.bindCluster('c1');
@@ -70,7 +70,7 @@ describe('whose folder it is', () => {
     await assert.rejects(second.bindCluster('c2'), { code: 'WRONG_CLUSTER' });
   });
 
-  test('foreign files are no empty disk', async () => {
+  test('a directory with unrelated files is not treated as an empty disk', async () => {
     const path = newPath();
     await mkdir(path);
     await mkdir(join(path, 'lost+found'));
@@ -84,7 +84,7 @@ describe('whose folder it is', () => {
     assert.equal(opened.fresh, true);
   });
 
-  test('every flipped byte of the meta is noticed', async () => {
+  test('every corrupted byte in meta.json is detected', async () => {
     const path = newPath();
     await (await openDataFolder(broker1(path, { clusterId: 'c1' })))[Symbol.asyncDispose]();
     const metaPath = join(path, 'meta.json');
@@ -103,7 +103,7 @@ describe('whose folder it is', () => {
     await (await openDataFolder(broker1(path)))[Symbol.asyncDispose]();
   });
 
-  test('what a newer version wrote is refused', async () => {
+  test('a directory with a newer format is rejected', async () => {
     const path = newPath();
     await mkdir(path);
     // The checksum is CRC-32 of the other members, as in the file.
@@ -115,8 +115,8 @@ describe('whose folder it is', () => {
   });
 });
 
-describe('who uses it', () => {
-  test('one opening at a time in one process', async () => {
+describe('the data directory lock', () => {
+  test('prevents a second open in the same process', async () => {
     const path = newPath();
     const first = await openDataFolder(broker1(path));
     await assert.rejects(openDataFolder(broker1(path)), {
@@ -127,7 +127,7 @@ describe('who uses it', () => {
     await (await openDataFolder(broker1(path)))[Symbol.asyncDispose]();
   });
 
-  test('a disk that is too full for the name of the owner is opened all the same', async () => {
+  test('is acquired even if the owner file cannot be written', async () => {
     const path = newPath();
     await (await openDataFolder(broker1(path)))[Symbol.asyncDispose]();
     await mkdir(join(path, 'lock-owner.json~'));
@@ -138,7 +138,7 @@ describe('who uses it', () => {
     });
   });
 
-  test('waits for one that is about to let go', async () => {
+  test('waits for a holder that is about to release it', async () => {
     const path = newPath();
     const first = await openDataFolder(broker1(path));
     const second = openDataFolder(broker1(path, { lockWaitMs: 10_000 }));
@@ -146,14 +146,14 @@ describe('who uses it', () => {
     await (await second)[Symbol.asyncDispose]();
   });
 
-  test('a refused opening holds nothing', async () => {
+  test('is released when the open fails', async () => {
     const path = newPath();
     await (await openDataFolder(broker1(path)))[Symbol.asyncDispose]();
     await assert.rejects(openDataFolder(broker1(path, { nodeId: 2 })), { code: 'WRONG_CLUSTER' });
     await (await openDataFolder(broker1(path)))[Symbol.asyncDispose]();
   });
 
-  test('another process is kept out until it is killed, even by SIGKILL', async () => {
+  test('excludes other processes until its holder exits, even by SIGKILL', async () => {
     const path = newPath();
     const module = fileURLToPath(new URL('./data-folder.ts', import.meta.url));
     const program = `

@@ -23,24 +23,24 @@ export interface DataFolderOptions {
   readonly path: string;
   readonly role: 'broker' | 'controller';
   readonly nodeId: number;
-  /** The cluster that this node is set up for, if that is known before it has talked to anyone. */
+  /** The expected cluster ID, if the node knows it before contacting the cluster. */
   readonly clusterId?: string;
-  /** How long to wait for a process that is about to end. Default 2 s. */
+  /** How long to wait for an exiting process to release the lock. Default 2 s. */
   readonly lockWaitMs?: number;
   readonly random?: Random;
-  /** Takes the place of the file system, which `path` then only names: a disk that nobody else has, so nothing is locked. */
+  /** A private disk to use instead of the file system. No lock is taken, and `path` appears only in messages. */
   readonly disk?: Disk | undefined;
 }
 
 export interface DataFolder extends AsyncDisposable {
   readonly disk: Disk;
-  /** 32 hexadecimal digits, random, as old as the folder's content. */
+  /** A random ID of 32 hexadecimal digits, generated when the directory was initialized. */
   readonly diskId: string;
-  /** True when this start made the folder's meta. */
+  /** Whether this start created `meta.json`. */
   readonly fresh: boolean;
-  /** The cluster that the folder belongs to; undefined until the first `bindCluster`. */
+  /** The cluster that owns the directory, or undefined until it is bound to one. */
   readonly clusterId: string | undefined;
-  /** Binds a new folder to its cluster, for good. Throws WRONG_CLUSTER when it belongs to another one. */
+  /** Permanently binds a new directory to its cluster. Throws WRONG_CLUSTER if it belongs to another one. */
   bindCluster(clusterId: string): Promise<void>;
 }
 
@@ -58,13 +58,16 @@ const LOCK = 'lock';
 const LOCK_OWNER = 'lock-owner.json';
 const LOCK_RETRY_MS = 50;
 const SQLITE_BUSY = 5;
-/** What a folder may hold before its meta is written: the guard's own files, and what a new file system comes with. */
+/** The entries allowed before `meta.json` exists: the lock files, and what a new file system contains. */
 const NO_CONTENT = new Set([LOCK, LOCK_OWNER, 'lost+found']);
 
 /**
- * Opens and locks the folder, making it if it is absent. Throws NOT_AVAILABLE when another process holds it, WRONG_CLUSTER
- * when it is another node's or cluster's, INVALID_CONFIG when it holds foreign files or may not be used, CORRUPT_LOG when its meta is damaged,
- * UNSUPPORTED_VERSION when a newer version wrote it.
+ * Opens and locks the directory, creating it if necessary. It throws:
+ * - NOT_AVAILABLE if another process holds the lock.
+ * - WRONG_CLUSTER if it belongs to another node or cluster.
+ * - INVALID_CONFIG if it contains unrelated files or is inaccessible.
+ * - CORRUPT_LOG if `meta.json` is corrupt.
+ * - UNSUPPORTED_VERSION if it has a newer format.
  */
 export async function openDataFolder(options: DataFolderOptions): Promise<DataFolder> {
   await using opened = new AsyncDisposableStack();
@@ -85,7 +88,7 @@ async function openLocked(
   return disk;
 }
 
-/** What these say is a mistake of whoever has set the folder up, and no failure of the disk. */
+/** These errors indicate a setup mistake rather than a disk failure. */
 const notUsable = new Set(['EACCES', 'EPERM', 'EROFS', 'ENOTDIR']);
 
 async function openUsable(path: string): Promise<Disk> {
@@ -102,7 +105,10 @@ async function openUsable(path: string): Promise<Disk> {
   }
 }
 
-/** Only words of a message: a disk that is full must not keep the node from its start, but then the last owner's name has to go. */
+/**
+ * Records the lock's owner for error messages. A full disk must not prevent startup, so if the write fails, this only
+ * removes the previous owner's record.
+ */
 async function nameOwner(disk: Disk): Promise<void> {
   const owner = { pid: process.pid, since: new Date().toISOString() };
   try {
@@ -161,7 +167,7 @@ async function lockFolder(path: string, waitMs: number): Promise<AsyncDisposable
   }
 }
 
-/** Undefined when somebody else holds the lock. */
+/** Returns undefined if the lock is already held. */
 function tryLock(path: string): DatabaseSync | undefined {
   let database: DatabaseSync | undefined;
   try {
@@ -180,7 +186,7 @@ function describeOwner(path: string): string {
     const { pid, since } = JSON.parse(readFileSync(join(path, LOCK_OWNER), 'utf8')) as { pid: number; since: string };
     return `process ${pid} (since ${since})`;
   } catch {
-    // Only words of a message: the lock itself has been decided.
+    // The owner is only informational, and does not affect the lock.
     return 'another process';
   }
 }
@@ -219,7 +225,7 @@ async function writeMeta(disk: Disk, meta: Meta): Promise<void> {
   await disk.writeFileAtomic(META, new TextEncoder().encode(`${JSON.stringify(signed, undefined, 2)}\n`));
 }
 
-/** Undefined unless the text is a meta whose checksum matches. */
+/** Returns undefined unless the bytes parse and their checksum matches. */
 function parseMeta(bytes: Uint8Array): Meta | undefined {
   let parsed: unknown;
   try {
@@ -232,7 +238,7 @@ function parseMeta(bytes: Uint8Array): Meta | undefined {
   return checksum === checksumOf(meta) ? meta : undefined;
 }
 
-/** CRC-32 over the other members as they stand in the file, so that a newer version may add some. */
+/** Computes the CRC-32 of all other members in file order, so that a newer version can add members. */
 function checksumOf(meta: Meta): string {
   return nodeChecksum
     .crc32(new TextEncoder().encode(JSON.stringify(meta)))

@@ -17,12 +17,12 @@ export function diskError(operation: string, path: string, cause: unknown): Doma
   return new DomainError(names[errnoOf(cause) ?? ''] ?? 'STORAGE_FAILED', text, { cause });
 }
 
-/** Whether the process, or the machine, has as many files open as it may. */
+/** Whether the process or the machine has reached its open file limit. */
 export function isOutOfFiles(error: unknown): boolean {
   return names[errnoOf(isDomainError(error) ? error.cause : error) ?? ''] === 'LIMIT_EXCEEDED';
 }
 
-/** `ENOENT` and its like, when the error has one. */
+/** Returns the error's code, such as `ENOENT`, if it has one. */
 export function errnoOf(error: unknown): string | undefined {
   if (!(error instanceof Error) || !('code' in error)) return undefined;
   return typeof error.code === 'string' ? error.code : undefined;

@@ -6,12 +6,12 @@ import { DomainError } from '@fleetmq/shared';
 
 const PATH_LENGTH_MAX = 1024;
 
-/** Like `checkedPath`; the empty path is the root folder. */
+/** Like `checkedPath`, but also accepts the empty path, which is the root directory. */
 export function checkedFolder(path: string): string {
   return path === '' ? path : checkedPath(path);
 }
 
-/** Paths are made by this product's code, so a bad one is a bug, except that names of topics may have found their way in. */
+/** FleetMQ builds its own paths, so an invalid one is usually a bug. However, a path may contain a topic name. */
 export function checkedPath(path: string): string {
   const valid = path.length <= PATH_LENGTH_MAX && path.split('/').every(isPlainName);
   if (!valid)

@@ -17,8 +17,8 @@ const newFolder = (): string => join(base, `${++folders}`);
 const onLinux = { skip: process.platform !== 'linux' && 'needs the devices of Linux' };
 const bytes = (...values: readonly number[]): Uint8Array => Uint8Array.from(values);
 
-describe('the disk on node:fs', () => {
-  test('makes its root, folders with mode 0700 and files with mode 0600', async () => {
+describe('the node:fs disk', () => {
+  test('creates its root and directories with mode 0700, and files with mode 0600', async () => {
     const root = join(newFolder(), 'deep', 'er');
     const disk = await openNodeDisk(root);
     await disk.makeFolder('a/b');
@@ -29,7 +29,7 @@ describe('the disk on node:fs', () => {
     assert.deepEqual(await Promise.all(['a/c', 'a/d'].map(modeOf)), [0o600, 0o600]);
   });
 
-  test('follows no link as the last step of a path', async () => {
+  test('does not follow a symlink in the last path component', async () => {
     const root = newFolder();
     const disk = await openNodeDisk(root);
     const outside = join(base, 'outside');
@@ -43,7 +43,7 @@ describe('the disk on node:fs', () => {
     assert.equal((await stat(outside)).size, 9);
   });
 
-  test('removes a link, not what it leads to', async () => {
+  test('removes a symlink but not its target', async () => {
     const root = newFolder();
     const disk = await openNodeDisk(root);
     const outside = join(base, 'outside-folder');
@@ -72,14 +72,14 @@ describe('the disk on node:fs', () => {
     assert.deepEqual(await readdir(root), ['a']);
   });
 
-  test('refuses backslashes, tildes, NUL and endless paths', async () => {
+  test('rejects backslashes, tildes, NUL and overlong paths', async () => {
     const disk = await openNodeDisk(newFolder());
     for (const path of ['a\\b', 'a~', 'a\0b', 'x'.repeat(1025)]) {
       await assert.rejects(disk.open(path, 'create'), { code: 'STORAGE_FAILED', message: /not a valid path inside/ });
     }
   });
 
-  test('refuses to read more at once than its limit', async () => {
+  test('rejects a read above the size limit', async () => {
     const disk = await openNodeDisk(newFolder(), { readBytesMax: 4 });
     await disk.writeFileAtomic('a', bytes(1, 2, 3, 4, 5));
     await assert.rejects(disk.readFile('a'), { code: 'REQUEST_TOO_LARGE', message: /5 bytes at once, the limit is 4/ });
@@ -88,7 +88,7 @@ describe('the disk on node:fs', () => {
     await file.close();
   });
 
-  test('at the limit of open files it waits, refuses, and changes nothing; metrics go on', onLinux, () => {
+  test('at the open file limit, retries and then fails without changes, and metrics still work', onLinux, () => {
     const fixture = fileURLToPath(new URL('../testing/file-limit-process.ts', import.meta.url));
     const command = 'ulimit -n 60 && exec "$0" --disable-warning=ExperimentalWarning "$1" "$2"';
     const said = execFileSync('sh', ['-c', command, process.execPath, fixture, newFolder()], { encoding: 'utf8' });
@@ -123,7 +123,7 @@ describe('a file on node:fs', () => {
     await file.close();
   });
 
-  test('after a failed sync nothing of this file is believed', onLinux, async () => {
+  test('a failed sync makes all later writes and syncs fail', onLinux, async () => {
     const file = new NodeFile('null', openSync('/dev/null', 'r+'), { readBytesMax: 10 });
     await file.write([bytes(1)], 0);
     await assert.rejects(file.sync(), { code: 'STORAGE_FAILED', message: /cannot sync null: EINVAL/ });
@@ -135,37 +135,33 @@ describe('a file on node:fs', () => {
     await file.close();
   });
 
-  test(
-    'where writes are to be durable the system is told so, and a failed one counts as a failed sync',
-    onLinux,
-    async () => {
-      const root = newFolder();
-      const disk = await openNodeDisk(root);
-      for (const durableWrites of [false, true]) {
-        const file = await disk.open('a', 'create', { durableWrites });
-        assert.equal(file.writesAreDurable, durableWrites);
-        assert.equal((flagsOf(join(realpathSync(root), 'a')) & constants.O_DSYNC) !== 0, durableWrites);
-        await file.close();
-      }
-      // Of a memory that is read-only by its opening every write fails.
-      const fd = openSync(join(root, 'a'), constants.O_RDONLY | constants.O_DSYNC);
-      const file = new NodeFile('a', fd, { readBytesMax: 10, writesAreDurable: true });
-      await assert.rejects(file.write([bytes(1)], 0), { code: 'STORAGE_FAILED', message: /cannot write a: EBADF/ });
-      await assert.rejects(file.write([bytes(1)], 0), {
-        code: 'STORAGE_FAILED',
-        message: /an earlier sync of this file failed/,
-      });
+  test('durable writes use O_DSYNC, and a failed one counts as a failed sync', onLinux, async () => {
+    const root = newFolder();
+    const disk = await openNodeDisk(root);
+    for (const durableWrites of [false, true]) {
+      const file = await disk.open('a', 'create', { durableWrites });
+      assert.equal(file.writesAreDurable, durableWrites);
+      assert.equal((flagsOf(join(realpathSync(root), 'a')) & constants.O_DSYNC) !== 0, durableWrites);
       await file.close();
-    },
-  );
+    }
+    // Every write to a read-only descriptor fails.
+    const fd = openSync(join(root, 'a'), constants.O_RDONLY | constants.O_DSYNC);
+    const file = new NodeFile('a', fd, { readBytesMax: 10, writesAreDurable: true });
+    await assert.rejects(file.write([bytes(1)], 0), { code: 'STORAGE_FAILED', message: /cannot write a: EBADF/ });
+    await assert.rejects(file.write([bytes(1)], 0), {
+      code: 'STORAGE_FAILED',
+      message: /an earlier sync of this file failed/,
+    });
+    await file.close();
+  });
 
-  test('a full disk is no failed sync', onLinux, async () => {
+  test('a full disk does not count as a failed sync', onLinux, async () => {
     const file = new NodeFile('full', openSync('/dev/full', 'r+'), { readBytesMax: 10, writesAreDurable: true });
     for (let i = 0; i < 2; i++) await assert.rejects(file.write([bytes(1)], 0), { code: 'DISK_FULL' });
     await file.close();
   });
 
-  test('close waits for what runs, refuses what comes later, and may be called again', async () => {
+  test('close waits for calls in flight, rejects later ones and is idempotent', async () => {
     const disk = await openNodeDisk(newFolder());
     const file = await disk.open('a', 'create');
     const large = new Uint8Array(4 * 1024 * 1024).fill(7);
@@ -176,7 +172,7 @@ describe('a file on node:fs', () => {
     assert.equal((await disk.readFile('a'))?.length, 4 * large.length);
   });
 
-  test('what a short write leaves is exactly the rest', () => {
+  test('skipBytes returns exactly the remainder of a short write', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 9 }), { maxLength: 9 }), fc.nat(), (buffers, seed) => {
         const whole = Buffer.concat(buffers);
@@ -187,13 +183,13 @@ describe('a file on node:fs', () => {
   });
 });
 
-/** Those with which this process holds the file open, as the system has them. */
+/** Returns the kernel's flags for this process's descriptor of the file. */
 function flagsOf(path: string): number {
   const fd = readdirSync('/proc/self/fd').find((number) => {
     try {
       return readlinkSync(`/proc/self/fd/${number}`) === path;
     } catch {
-      return false; // The one that reads the folder is closed by now.
+      return false; // The descriptor that listed the directory is already closed.
     }
   });
   const flags = /^flags:\s*([0-7]+)$/m.exec(readFileSync(`/proc/self/fdinfo/${fd}`, 'utf8'))?.[1];

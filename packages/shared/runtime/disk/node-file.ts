@@ -12,7 +12,7 @@ import { assert, type DiskFile, DomainError, isDomainError } from '@fleetmq/shar
 import { diskError } from './disk-errors.ts';
 
 export interface NodeFileOptions {
-  /** The longest read that is answered. */
+  /** The maximum length of a read. */
   readonly readBytesMax: number;
   /** The file is open with O_DSYNC. Default false. */
   readonly writesAreDurable?: boolean;
@@ -150,7 +150,7 @@ function totalLength(buffers: readonly Uint8Array[]): number {
   return total;
 }
 
-/** What is left of `buffers` behind their first `count` bytes. */
+/** Returns the remainder of `buffers` after the first `count` bytes. */
 export function skipBytes(buffers: readonly Uint8Array[], count: number): readonly Uint8Array[] {
   let skipped = 0;
   for (let i = 0; i < buffers.length; i++) {

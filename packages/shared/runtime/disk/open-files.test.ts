@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { silentLogger } from '@fleetmq/shared';
 import { checkOpenFiles, openFilesWatch } from './open-files.ts';
 
-test('a limit of open files below what may be needed is said once, with both numbers', async (t) => {
+test('an open file limit below the possible need is logged once, with both numbers', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'fleetmq-open-files-'));
   t.after(() => rm(folder, { recursive: true }));
   const file = join(folder, 'limits');
@@ -21,13 +21,13 @@ test('a limit of open files below what may be needed is said once, with both num
   await checkOpenFiles(120, logger, join(folder, 'absent'));
   assert.deepEqual(said, [{ allowed: 119, needed: 120 }]);
 
-  // A limit that is ample for most services is no warning.
+  // A limit that is ample for most services is logged only at info level.
   await writeFile(file, 'Max open files            20000                20000                files');
   await checkOpenFiles(22_000, { ...logger, info: () => said.push('info') }, file);
   assert.deepEqual(said.slice(1), ['info']);
 });
 
-test('each rise above 80% of the limit is one warning, also when no descriptor is left for counting', async () => {
+test('warns once for each rise above 80% of the limit, even if no descriptor is left for counting', async () => {
   const warned = [];
   const counts = [80, 81, 95, 10, undefined];
   const check = openFilesWatch(

@@ -35,7 +35,7 @@ export interface FleetSize {
   readonly controllers: number;
 }
 
-/** Default 3 of each. INVALID_CONFIG when they are not 1 to 9. */
+/** Defaults to 3 of each. Throws INVALID_CONFIG unless both counts are from 1 to 9. */
 export function fleetSize({ controllers = 3, brokers = 3 }: Partial<FleetSize>): FleetSize {
   for (const [what, count] of Object.entries({ controllers, brokers })) {
     if (Number.isInteger(count) && count >= 1 && count <= 9) continue;
@@ -44,7 +44,7 @@ export function fleetSize({ controllers = 3, brokers = 3 }: Partial<FleetSize>):
   return { controllers, brokers };
 }
 
-/** The ports of the plan. INVALID_CONFIG when they do not fit below 65536. */
+/** Returns the ports of the fixed plan. Throws INVALID_CONFIG unless they are all from 1 to 65535. */
 export function plannedPorts(base: number, size: FleetSize): FleetPorts {
   const last = base + 100 + 10 * size.controllers + 9;
   if (!Number.isInteger(base) || base < 1 || last > 65_535) {

@@ -123,7 +123,7 @@ export class FleetProcesses implements AsyncDisposable {
     return [...this.#members.values()];
   }
 
-  /** The running, or last, process of a role. INVALID_REQUEST when there never was one. */
+  /** Returns a member's current or most recent process. Throws INVALID_REQUEST if it never had one. */
   member(role: FleetRole, id = 1): ServiceProcess {
     const member = this.#members.get(keyOf(role, id));
     if (member === undefined) throw new DomainError('INVALID_REQUEST', `the cluster has no ${role} ${id}`);

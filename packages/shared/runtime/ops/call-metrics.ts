@@ -11,7 +11,7 @@ export function observeCalls(registry: MetricsRegistry): (observation: CallObser
     labels: ['service', 'method', 'code'],
     bounds: latencyBounds,
   });
-  // Finding a series by its labels costs more than all else that is counted of a call.
+  // Cache the series, because a lookup by labels costs more than the rest of a call's metrics.
   const known = new Map<DescMethod, Map<CallObservation['code'], Histogram>>();
   return ({ method, code, durationMs }) => {
     const ofMethod = known.get(method) ?? new Map<CallObservation['code'], Histogram>();

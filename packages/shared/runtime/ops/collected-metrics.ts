@@ -9,7 +9,7 @@ export interface ValueSeries {
 
 export interface HistogramSeries {
   readonly labels: Labels;
-  /** Observations per bucket, not cumulated. The last bucket is above every bound. */
+  /** The non-cumulative count of each bucket. The last bucket is above every bound. */
   readonly counts: readonly number[];
   readonly sum: number;
   readonly count: number;

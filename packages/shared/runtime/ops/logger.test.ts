@@ -11,7 +11,7 @@ function capture(options: LoggerOptions = {}) {
 }
 
 describe('the logger', () => {
-  test('writes one JSON object a line, with its fields and the time', () => {
+  test('writes one JSON object per line, with its fields and the time', () => {
     const { logger, lines, parsed } = capture({ fields: { service: 'broker', node: 1 } });
     logger.info({ topic: 'orders' }, 'opened');
     logger.child({ part: 'log' }).warn({}, 'slow');
@@ -28,7 +28,7 @@ describe('the logger', () => {
     );
   });
 
-  test('says only what its level lets through; children follow a change', () => {
+  test('filters by level, and children follow a level change', () => {
     const { logger, lines } = capture();
     const child = logger.child({});
     child.debug({}, 'not yet');
@@ -67,7 +67,7 @@ describe('the logger', () => {
     );
   });
 
-  test('survives endless chains and circles', () => {
+  test('handles circular causes and objects', () => {
     const { logger, parsed } = capture();
     const error = new Error('loop');
     error.cause = error;

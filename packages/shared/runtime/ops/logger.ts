@@ -59,10 +59,10 @@ export function createLogger(options: LoggerOptions = {}): LeveledLogger {
   return new PinoLogger(root, { level: options.level ?? 'info' });
 }
 
-/** Lines that wait while the disk behind it is full. */
+/** The maximum size of the lines buffered while stderr's disk is full. */
 const waitingBytesMax = 1024 * 1024;
 
-/** What cannot be written waits for the next line, and is dropped when there is too much of it: no service ends for its log. */
+/** Retries failed writes with the next line, and drops lines if the buffer is full. Logging never stops a service. */
 function standardError(): pino.DestinationStream {
   const destination = pino.destination({ fd: 2, sync: true, maxLength: waitingBytesMax });
   destination.on('error', () => undefined);
@@ -119,7 +119,7 @@ interface DescribedError {
   readonly cause?: unknown;
 }
 
-/** An error as plain data; anything else is itself. Chains of causes are cut after 8. */
+/** Converts an error to plain data, with at most 8 causes. Other values are returned unchanged. */
 export function describeError(error: unknown, depth = 0): unknown {
   if (!(error instanceof Error)) return error;
   const described: DescribedError = {

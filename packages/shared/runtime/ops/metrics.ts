@@ -22,7 +22,7 @@ export interface FamilyOptions {
 }
 
 export interface HistogramOptions extends FamilyOptions {
-  /** Upper bounds of the buckets, rising; `+Inf` is added. */
+  /** The buckets' upper bounds in increasing order. `+Inf` is added. */
   readonly bounds: readonly number[];
 }
 
@@ -59,7 +59,7 @@ export const latencyBounds: readonly number[] = [
   0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
 ];
 
-/** Only rises. `value` may be bumped directly. */
+/** A value that only increases. `value` may be incremented directly. */
 export class Counter {
   value = 0;
 
@@ -75,7 +75,7 @@ export class Gauge {
 
 export class Histogram {
   readonly bounds: readonly number[];
-  /** Observations per bucket, not cumulated; the last one is above every bound. */
+  /** The non-cumulative count of each bucket. The last bucket is above every bound. */
   readonly counts: Float64Array;
   sum = 0;
 
@@ -92,9 +92,9 @@ export class Histogram {
   }
 }
 
-/** All series of one name; `series()` is for set-up, its result for the hot path. */
+/** All series of one metric. Call `series()` during setup, and keep its result for the hot path. */
 export interface Family<Series> {
-  /** The series of these label values, made at the first call. */
+  /** Returns the series for these label values, creating it on the first call. */
   series(...values: readonly string[]): Series;
   /** Forgets a series whose subject is gone. */
   drop(...values: readonly string[]): void;

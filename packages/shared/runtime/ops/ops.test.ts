@@ -15,7 +15,7 @@ async function start() {
 }
 
 describe('the ops listener', () => {
-  test('is alive at once, and ready when every condition holds', async () => {
+  test('is live immediately, and ready when every condition holds', async () => {
     await using ops = await start();
     assert.equal((await ops.get('/livez')).status, 200);
     const before = await ops.get('/readyz');
@@ -35,7 +35,7 @@ describe('the ops listener', () => {
     assert.equal((await ops.get('/livez')).status, 200);
   });
 
-  test('serves metrics as Prometheus text, details apart', async () => {
+  test('serves metrics as Prometheus text, with details on a separate path', async () => {
     await using ops = await start();
     ops.metrics.counter({ name: 'fleetmq_a', help: 'A.' }).add(2);
     ops.metrics.gauge({ name: 'fleetmq_b', help: 'B.', detail: true });
@@ -45,7 +45,7 @@ describe('the ops listener', () => {
     assert.match(await (await ops.get('/metrics/detail')).text(), /^fleetmq_b 0$/m);
   });
 
-  test('answers HEAD without a body, and says what is not there', async () => {
+  test('responds to HEAD without a body, and rejects unknown paths and methods', async () => {
     await using ops = await start();
     const head = await ops.get('/livez', { method: 'HEAD' });
     assert.equal(head.status, 200);
@@ -68,7 +68,7 @@ describe('the ops listener', () => {
     await closed;
   });
 
-  test('says when its port is taken', async () => {
+  test('fails to start if its port is in use', async () => {
     await using ops = await start();
     const again = startOps({
       host: '127.0.0.1',
@@ -80,7 +80,7 @@ describe('the ops listener', () => {
   });
 });
 
-test('readiness tells its listeners of changes, until they leave', () => {
+test('readiness notifies its listeners of changes until they unsubscribe', () => {
   const readiness = new Readiness(['a']);
   const seen: boolean[] = [];
   const leave = readiness.onChange((report) => seen.push(report.ready));

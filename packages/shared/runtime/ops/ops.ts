@@ -12,7 +12,7 @@ import type { Readiness } from './readiness.ts';
 
 export interface OpsOptions {
   readonly host: string;
-  /** 0 takes a free port. */
+  /** 0 selects a free port. */
   readonly port: number;
   readonly readiness: Readiness;
   readonly metrics: MetricsRegistry;
@@ -34,7 +34,7 @@ interface Answer {
 
 const PROMETHEUS_TEXT = 'text/plain; version=0.0.4; charset=utf-8';
 
-/** Resolves when it listens; rejects with the system's error (EADDRINUSE and its like) when it cannot. */
+/** Resolves once the server is listening, or rejects with the system error, such as EADDRINUSE. */
 export async function startOps(options: OpsOptions): Promise<OpsServer> {
   const server = createServer(
     { maxHeaderSize: 8 * 1024, headersTimeout: 5_000, requestTimeout: 10_000 },

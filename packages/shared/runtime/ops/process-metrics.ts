@@ -3,7 +3,7 @@ import { countOpenFiles, openFilesLimit } from '../disk/open-files.ts';
 import { observeEventLoop } from './event-loop-metrics.ts';
 import type { MetricsRegistry, Reading } from './metrics.ts';
 
-/** Adds them to the registry; disposing stops the measuring. */
+/** Adds the process metrics to the registry. Disposing of the result stops the measurement. */
 export function addProcessMetrics(
   metrics: MetricsRegistry,
   build: { readonly service: string; readonly version: string },
@@ -35,7 +35,7 @@ export function addProcessMetrics(
   return observeEventLoop(metrics);
 }
 
-/** None when the process may open no more files: Node reads one for this, and throws. */
+/** Returns no readings at the open file limit, because Node reads a file for this and throws. */
 function memoryReadings(): readonly Reading[] {
   try {
     const { rss, heapUsed, external, arrayBuffers } = process.memoryUsage();

@@ -4,7 +4,7 @@
  */
 export interface ReadinessReport {
   readonly ready: boolean;
-  /** `ok`, or what is missing, by condition. */
+  /** Maps each condition to `ok`, or to the reason that it is not met. */
   readonly conditions: Readonly<Record<string, string>>;
 }
 
@@ -17,12 +17,12 @@ export class Readiness {
     for (const name of names) this.#conditions.set(name, 'not yet');
   }
 
-  /** The condition holds. */
+  /** Marks a condition as met. */
   pass(name: string): void {
     this.#set(name, 'ok');
   }
 
-  /** The condition does not hold, or no longer; `reason` says why. A new name adds a condition. */
+  /** Marks a condition as not met, with the reason. A new name adds a condition. */
   fail(name: string, reason: string): void {
     this.#set(name, reason === 'ok' ? 'failed' : reason);
   }
