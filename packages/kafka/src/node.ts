@@ -1,10 +1,23 @@
 /** The transcoding ports for Node, apart from the checksum of FleetMQ's own batches. */
+import { createRequire } from 'node:module';
 import { promisify } from 'node:util';
 import { gunzip, type ZlibOptions } from 'node:zlib';
 import { corruptBatch, overInflationCap } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
-import { crc32c } from '@node-rs/crc32';
+import { tableCrc } from '@fleetmq/shared';
 import type { TranscodingPorts } from './batch-layout.ts';
+
+const castagnoliPolynomial = 0x82f63b78;
+const crc32c = loadCrc32c();
+
+/** Node has no CRC-32C of its own, so a slower one in JavaScript replaces an addon that does not load. */
+function loadCrc32c(): TranscodingPorts['crc32c'] {
+  try {
+    return (createRequire(import.meta.url)('@node-rs/crc32') as typeof import('@node-rs/crc32')).crc32c;
+  } catch {
+    return tableCrc(castagnoliPolynomial);
+  }
+}
 
 export const nodeTranscoding: Omit<TranscodingPorts, 'checksum'> = {
   codecs: nodeCodecs,

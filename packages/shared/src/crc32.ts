@@ -6,19 +6,21 @@ import type { Checksum } from './ports.ts';
 
 const polynomial = 0xedb88320;
 
-const table = new Uint32Array(256).map((_, index) => {
-  let value = index;
-  for (let bit = 0; bit < 8; bit++) value = value & 1 ? (value >>> 1) ^ polynomial : value >>> 1;
-  return value;
-});
+export const tableChecksum: Checksum = { crc32: tableCrc(polynomial) };
 
-export const tableChecksum: Checksum = {
-  crc32(bytes: Uint8Array, seed = 0): number {
+/** Returns the 32-bit CRC function of a polynomial, which is given with its bits reversed. */
+export function tableCrc(reversed: number): Checksum['crc32'] {
+  const table = new Uint32Array(256).map((_, index) => {
+    let value = index;
+    for (let bit = 0; bit < 8; bit++) value = value & 1 ? (value >>> 1) ^ reversed : value >>> 1;
+    return value;
+  });
+  return (bytes, seed = 0) => {
     let crc = ~seed;
     for (let i = 0; i < bytes.length; i++) crc = (table[(crc ^ (bytes[i] as number)) & 0xff] as number) ^ (crc >>> 8);
     return ~crc >>> 0;
-  },
-};
+  };
+}
 
 /**
  * Computes the CRC-32 of two adjacent ranges from their CRCs and the length of the second.

@@ -6,7 +6,7 @@ export * from './bytes.ts';
 export { chunksOf } from './chunks.ts';
 export * from './common-fields.ts';
 export { ConnectionError, type ConnectionFault, connectionFaultOf } from './connection-error.ts';
-export { combineCrc32, tableChecksum } from './crc32.ts';
+export { combineCrc32, tableChecksum, tableCrc } from './crc32.ts';
 export * from './errors.ts';
 export * from './fields.ts';
 export * from './forwarding-disk.ts';
