@@ -8,6 +8,7 @@ import { buildConsole } from './build-console.ts';
 import { ClientContents, clientName } from './package-client.ts';
 import { publishedManifest, readManifest, readModule, type WorkspacePackage } from './package-manifest.ts';
 import { assetFiles, reachableFiles, relativeSource } from './reachable.ts';
+import { shimCommand } from './shim-command.ts';
 import { root } from './tools.ts';
 
 /** These also get a CommonJS build, for Jest and other loaders that cannot `require()` an ES module. */
@@ -53,7 +54,7 @@ export async function pack(packages: readonly WorkspacePackage[], target: string
 
 /** Runs npm in a directory and returns its stdout. */
 export function npm(cwd: string, ...args: string[]): string {
-  return execFileSync('npm', args, { cwd, encoding: 'utf8', shell: process.platform === 'win32' });
+  return execFileSync(...shimCommand('npm', args, { cwd, encoding: 'utf8' as const }));
 }
 
 async function writePackage(entry: WorkspacePackage, target: string, client: ClientContents): Promise<void> {

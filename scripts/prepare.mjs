@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { basename, isAbsolute, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { privateNode } from '../apps/cli/bin/node-runtime.mjs';
-import { installEnvironment, pnpm, requireSupportedNode, setUp } from './setup.mjs';
+import { installCommand, installEnvironment, requireSupportedNode, setUp } from './setup.mjs';
 
 const root = realpathSync(fileURLToPath(new URL('..', import.meta.url)));
 const isTemporaryClone = basename(root).startsWith('git-clone');
@@ -36,12 +36,10 @@ function buildCli() {
   const node = parseInt(process.versions.node, 10) >= 24 ? process.execPath : privateNode();
   const copy = mkdtempSync(join(tmpdir(), 'fleetmq-build-'));
   const run = (program, args) => {
-    const shell = process.platform === 'win32' && program === 'npx';
     const { status } = spawnSync(program, args, {
       cwd: copy,
       env: installEnvironment(),
       stdio: ['ignore', 2, 2],
-      shell,
     });
     if (status !== 0) throw new Error(`the build failed in: ${program} ${args.join(' ')}`);
   };
@@ -50,7 +48,7 @@ function buildCli() {
     cpSync(root, copy, { recursive: true, filter });
     // Writing the declarations takes development dependencies too.
     const selection = ['scripts', 'cli...', 'testkit...', 'console...'].map((name) => `--filter=@fleetmq/${name}`);
-    run('npx', ['--yes', pnpm, 'install', '--frozen-lockfile', '--ignore-scripts', ...selection]);
+    run(...installCommand('--ignore-scripts', ...selection));
     run(node, ['scripts/package-cli.ts', join(root, 'dist', 'cli')]);
   } finally {
     rmSync(copy, { recursive: true, force: true });

@@ -11,7 +11,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { workspaceNode } from './workspace-node.mjs';
 
-export const pnpm = 'pnpm@12.21.0';
+const pnpm = 'pnpm@12.21.0';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const stampPath = join(root, 'node_modules', '.fleetmq-setup-stamp');
 
@@ -73,14 +73,19 @@ async function installIfNeeded() {
   writeFileSync(stampPath, stamp);
 }
 
+/** Returns the program and arguments that install the locked dependencies. On Windows, npx is a batch file. */
+export function installCommand(...flags) {
+  // `--yes` keeps npx from prompting. pnpm runs from npm's own cache, so nothing is added to this directory.
+  const args = ['--yes', pnpm, 'install', '--frozen-lockfile', ...flags];
+  return process.platform === 'win32' ? ['cmd.exe', ['/d', '/c', 'npx', ...args]] : ['npx', args];
+}
+
 /** Resolves with how the install ended, `{ code, signal }` or `{ error }`. Its output goes to stderr as it comes. */
 function install() {
-  // `--yes` keeps npx from asking; the package runs from npm's own cache, nothing is added to this folder.
-  const child = spawn('npx', ['--yes', pnpm, 'install', '--frozen-lockfile'], {
+  const child = spawn(...installCommand(), {
     cwd: root,
     stdio: ['ignore', 'pipe', 'pipe'],
     env: installEnvironment(),
-    shell: process.platform === 'win32',
   });
   for (const stream of [child.stdout, child.stderr]) createInterface({ input: stream }).on('line', showLine);
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => child.kill(signal));

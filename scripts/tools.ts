@@ -1,7 +1,8 @@
 /** What the scripts share: starting the workspace's tools from node_modules, and printing. */
-import { spawn } from 'node:child_process';
+import { type SpawnOptions, spawn } from 'node:child_process';
 import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { shimCommand } from './shim-command.ts';
 
 export const root: string = fileURLToPath(new URL('..', import.meta.url));
 const binaries = join(root, 'node_modules', '.bin');
@@ -24,13 +25,14 @@ export function runTool(
   options: { readonly show?: boolean; readonly folder?: string } = {},
 ): Promise<ToolResult> {
   const started = performance.now();
-  const child = spawn(join(binaries, tool + suffix), toolArguments, {
-    cwd: options.folder ?? root,
-    stdio: options.show ? 'inherit' : ['ignore', 'pipe', 'pipe'],
-    shell: process.platform === 'win32',
-    // Tools that are scripts, and plugins that tools start, find the workspace's Node and binaries first.
-    env: { ...process.env, PATH: [binaries, dirname(process.execPath), process.env['PATH'] ?? ''].join(delimiter) },
-  });
+  const child = spawn(
+    ...shimCommand<SpawnOptions>(join(binaries, tool + suffix), toolArguments, {
+      cwd: options.folder ?? root,
+      stdio: options.show ? 'inherit' : ['ignore', 'pipe', 'pipe'],
+      // Tools that are scripts, and plugins that tools start, find the workspace's Node and binaries first.
+      env: { ...process.env, PATH: [binaries, dirname(process.execPath), process.env['PATH'] ?? ''].join(delimiter) },
+    }),
+  );
   const chunks: Buffer[] = [];
   child.stdout?.on('data', (chunk: Buffer) => chunks.push(chunk));
   child.stderr?.on('data', (chunk: Buffer) => chunks.push(chunk));
