@@ -82,7 +82,9 @@ export function runNode(binary, args, { env, ipc = false, stdin = 'inherit' }) {
     env: { ...process.env, ...env },
   });
   // The child may receive one Ctrl-C twice, from the terminal and from here. Its handler allows for that.
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal));
+  // On Windows, only the console can deliver a signal, and `kill` would end the child in the middle of its shutdown.
+  const forward = isWindows ? () => undefined : (signal) => child.kill(signal);
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, forward);
   child.on('error', (error) => {
     process.stderr.write(`fleetmq: cannot start ${binary}: ${error.message}\n`);
     process.exit(1);

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { ChildProcess } from 'node:child_process';
 import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
@@ -134,4 +135,15 @@ test('planned ports do not meet, for any size', () => {
   assert.equal(new Set(all).size, all.length);
   assert.deepEqual(brokers[0], { client: 7610, internal: 7611, ops: 7619 });
   assert.throws(() => plannedPorts(65_400, { brokers: 3, controllers: 9 }), { code: 'INVALID_CONFIG' });
+});
+
+test('on Windows, stops every process gracefully without a signal', async (t) => {
+  using sandbox = makePlace();
+  await using fleet = await startFleetProcesses({ ...sandbox.options(), controllers: 1, brokers: 1 });
+  t.mock.property(process, 'platform', 'win32');
+  const kill = t.mock.method(ChildProcess.prototype, 'kill');
+  assert.throws(() => fleet.signal('broker', 1, 'SIGSTOP'), /Windows cannot send SIGSTOP to broker 1/);
+  await fleet.stop();
+  assert.deepEqual(sandbox.journal().slice(3), ['stop gateway', 'stop broker-1', 'stop controller-1']);
+  assert.equal(kill.mock.callCount(), 0);
 });

@@ -126,9 +126,16 @@ export class ServiceProcess {
     this.#listeners = outcome.listeners;
   }
 
-  /** Sends a signal and does not wait. */
+  /**
+   * Sends a signal and does not wait. Windows can only kill a process, so there SIGTERM and SIGINT close its stdin, which
+   * starts the same graceful shutdown. SIGCONT does nothing there, and other signals throw INVALID_REQUEST.
+   */
   signal(signal: NodeJS.Signals): void {
-    if (this.isRunning) this.#child.kill(signal);
+    if (!this.isRunning) return;
+    if (process.platform !== 'win32' || signal === 'SIGKILL') this.#child.kill(signal);
+    else if (signal === 'SIGTERM' || signal === 'SIGINT') this.#child.stdin?.destroy();
+    else if (signal !== 'SIGCONT')
+      throw new DomainError('INVALID_REQUEST', `Windows cannot send ${signal} to ${this.name}`);
   }
 
   /** SIGTERM, and SIGKILL when it has not ended after `timeoutMs`. */

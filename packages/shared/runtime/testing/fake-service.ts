@@ -25,10 +25,12 @@ const listener = (which: string) => ({
 // Reports the flag and the environment variable as fake listeners, since that is what the ready line can carry.
 const told = { rack: { host: flag('node.rack'), port: 0 }, env: { host: process.env['FIXTURE_LIFE'], port: 0 } };
 // Install the handler first, because the parent may send SIGTERM as soon as it reads the ready line.
-process.on('SIGTERM', () => {
+const stop = (): void => {
   note('stop');
   process.exit(0);
-});
+};
+process.on('SIGTERM', stop);
+process.stdin.on('end', stop).resume();
 note('start');
 process.stdout.write(`noise\n${JSON.stringify({ ready: true, listeners: { ops: listener('ops'), ...told } })}\n`);
 setInterval(() => undefined, 60_000);
