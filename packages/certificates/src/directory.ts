@@ -4,10 +4,11 @@
  */
 import { createPrivateKey, randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import * as path from 'node:path';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { parseCertificates } from '@fleetmq/shared/runtime/identity';
+import { renameWhenClosed } from '@fleetmq/shared/runtime/rename';
 import type { Authority, Certificate } from './issue.ts';
 
 export interface PemFiles {
@@ -58,7 +59,7 @@ export async function replaceFile(file: string, text: string, mode: number): Pro
   try {
     await mkdir(path.dirname(file), { recursive: true });
     await writeFile(temporary, text, { mode, flag: 'wx', flush: true });
-    await rename(temporary, file);
+    await renameWhenClosed(temporary, file);
   } catch (error) {
     await rm(temporary, { force: true }).catch(() => undefined);
     const { code } = error as NodeJS.ErrnoException;

@@ -1,12 +1,14 @@
 /**
  * `fleetmq server`: replaces this process with a service, or with the single-node server in `server/`. Node reads its heap and
  * thread pool sizes only at startup, so it has to start again. The process keeps its PID, and a supervisor's signals and the
- * exit code need no forwarding.
+ * exit code need no forwarding. Windows cannot replace a process, so there the service runs as a child.
  */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { type FleetRole, serviceEnvironment, serviceNodeFlags } from '@fleetmq/shared/runtime/fleet';
 import { connectionSettings } from '../connection/settings.ts';
-import { UsageError } from '../failure.ts';
+import { exitCode, UsageError } from '../failure.ts';
 import type { Terminal } from '../terminal.ts';
 
 /** These configure the other commands, and a service would reject them as unknown settings. */
@@ -20,18 +22,23 @@ export async function server(
   settings: readonly string[],
   { role }: { readonly role?: FleetRole },
 ): Promise<void> {
-  if (process.platform === 'win32' || process.execve === undefined) {
-    throw new UsageError('fleetmq server does not run on this system: use the container image, or fleetmq dev');
-  }
   if (interrupted.aborted) return;
   const main =
     role === undefined ? new URL('../server/main.ts', import.meta.url) : import.meta.resolve(`@fleetmq/${role}/main`);
   // A flag would override the same flag in NODE_OPTIONS.
   const nodeFlags = serviceNodeFlags.filter((flag) => !env['NODE_OPTIONS']?.includes(flag.replace(/=.*/, '')));
   const inherited = Object.entries(env).filter(([name]) => !clientVariables.includes(name));
-  process.execve(
-    process.execPath,
-    [process.execPath, ...nodeFlags, ...process.execArgv, fileURLToPath(main), ...settings],
-    { ...serviceEnvironment, ...Object.fromEntries(inherited) },
-  );
+  const args = [...nodeFlags, ...process.execArgv, fileURLToPath(main), ...settings];
+  const variables = { ...serviceEnvironment, ...Object.fromEntries(inherited) };
+  if (process.platform === 'win32') return await runAsChild(args, variables);
+  if (process.execve === undefined) {
+    throw new UsageError('fleetmq server does not run on this system: use the container image, or fleetmq dev');
+  }
+  process.execve(process.execPath, [process.execPath, ...args], variables);
+}
+
+/** The console delivers Ctrl-C to the child too. If this process is killed, Windows ends the child through Node's job object. */
+async function runAsChild(args: readonly string[], env: NodeJS.ProcessEnv): Promise<never> {
+  const [code] = await once(spawn(process.execPath, args, { env, stdio: 'inherit' }), 'exit');
+  process.exit(code ?? exitCode.failed);
 }

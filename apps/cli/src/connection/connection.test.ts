@@ -39,6 +39,12 @@ async function loggedIn(t) {
   return station;
 }
 
+test('without HOME, as on Windows, contexts are stored under USERPROFILE', async (t) => {
+  const { home } = workstation(t);
+  await new ContextStore({ USERPROFILE: home }).save('prod', { url: prod });
+  assert.deepEqual(await new ContextStore({ HOME: home, USERPROFILE: join(home, 'other') }).names(), ['prod']);
+});
+
 test('contexts are created, changed, listed, completed and deleted', async (t) => {
   const { run } = workstation(t);
   const list = async () => JSON.parse((await run('context list -o json')).out);

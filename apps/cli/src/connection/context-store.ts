@@ -5,8 +5,9 @@
  */
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { chmod, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, isAbsolute, join } from 'node:path';
+import { renameWhenClosed } from '@fleetmq/shared/runtime/rename';
 import { UsageError } from '../failure.ts';
 import { type Environment, type Settings, settingNames } from './settings.ts';
 
@@ -34,7 +35,8 @@ export class ContextStore {
   readonly #directory: string | undefined;
 
   constructor(env: Environment) {
-    const { XDG_CONFIG_HOME: configHome = '', HOME: home = '' } = env;
+    // Windows sets USERPROFILE instead of HOME.
+    const { XDG_CONFIG_HOME: configHome = '', USERPROFILE: profile = '', HOME: home = profile } = env;
     // The XDG specification says to ignore a relative path.
     if (isAbsolute(configHome)) this.#directory = join(configHome, 'fleetmq');
     else if (home !== '') this.#directory = join(home, '.config', 'fleetmq');
@@ -103,7 +105,7 @@ export class ContextStore {
     const temporary = `${path}.${randomUUID()}.tmp`;
     try {
       await writeFile(temporary, `${text}\n`, { mode: 0o600, flag: 'wx', flush: true });
-      await rename(temporary, path);
+      await renameWhenClosed(temporary, path);
     } finally {
       await rm(temporary, { force: true });
     }

@@ -14,6 +14,7 @@ import { assert, type Disk, type DiskFile, DomainError, type OpenMode, type Open
 import { diskError, errnoOf, isOutOfFiles } from './disk-errors.ts';
 import { checkedFolder, checkedPath } from './disk-path.ts';
 import { NodeFile } from './node-file.ts';
+import { renameWhenClosed } from './rename.ts';
 
 export interface NodeDiskOptions {
   /** The longest single read, and the largest file for `readFile`. Default 256 MiB. */
@@ -28,6 +29,8 @@ const ONLY_FOLDER = constants.O_DIRECTORY ?? 0;
 // macOS has it, too, but leaves the data in the drive's cache, where its fdatasync in Node does not.
 const DURABLE_WRITES = process.platform === 'linux' ? constants.O_DSYNC : 0;
 const foldersSync = process.platform !== 'win32';
+/** Windows may keep the name of a removed file until its last reader closes it, and the directory is not empty until then. */
+const removeRetries = process.platform === 'win32' ? 5 : 0;
 /** So often, and so long after the last time, an open is tried again when there are too many open files. */
 const openRetries = 10;
 const openRetryMs = 50;
@@ -157,7 +160,7 @@ class NodeDisk implements Disk {
   async rename(source: string, target: string): Promise<void> {
     const [from, to] = [checkedPath(source), checkedPath(target)];
     try {
-      await fs.rename(this.#absolute(from), this.#absolute(to));
+      await renameWhenClosed(this.#absolute(from), this.#absolute(to));
     } catch (error) {
       throw diskError(`rename to ${target}`, source, error);
     }
@@ -166,7 +169,7 @@ class NodeDisk implements Disk {
   async remove(path: string): Promise<void> {
     const checked = checkedPath(path);
     try {
-      await fs.rm(this.#absolute(checked), { recursive: true, force: true });
+      await fs.rm(this.#absolute(checked), { recursive: true, force: true, maxRetries: removeRetries });
     } catch (error) {
       throw diskError('remove', path, error);
     }
@@ -216,7 +219,7 @@ class NodeDisk implements Disk {
       } finally {
         await file.close();
       }
-      await fs.rename(this.#absolute(temporary), this.#absolute(path));
+      await renameWhenClosed(this.#absolute(temporary), this.#absolute(path));
     } catch (error) {
       // The write has failed already; the leftover only takes space, and the next write replaces it if this fails too.
       await fs.rm(this.#absolute(temporary), { force: true }).catch(() => undefined);

@@ -6,10 +6,11 @@
  * operation at a time, and only a few calls run at once.
  */
 import { randomUUID } from 'node:crypto';
-import { type FileHandle, mkdir, open, readdir, rename, stat, unlink } from 'node:fs/promises';
+import { type FileHandle, mkdir, open, readdir, stat, unlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { chunksOf } from '@fleetmq/shared';
+import { renameWhenClosed } from '@fleetmq/shared/runtime/rename';
 import type { ByteRange, ListOptions, ObjectStore, StoredObject } from '../shell/backup/object-store.ts';
 import { checkedKey, StoreCalls } from './store-calls.ts';
 
@@ -54,7 +55,7 @@ export class DirectoryStore implements ObjectStore, AsyncDisposable {
         await mkdir(dirname(path), { recursive: true, mode: directoryMode });
         // The caller of an abandoned write may have reused the pieces.
         abandoned.throwIfAborted();
-        await rename(temporary, path);
+        await renameWhenClosed(temporary, path);
       } catch (error) {
         await unlink(temporary).catch(() => {});
         throw error;

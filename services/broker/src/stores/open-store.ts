@@ -18,7 +18,7 @@ export function openStore(
   // `new URL` would silently resolve `..` segments.
   const [, scheme, host = '', path = ''] = /^(s3|file):\/\/([^/]*)(.*)$/is.exec(url) ?? [];
   if (scheme === undefined) {
-    const isPath = /^[^:@?~]+$/.test(url);
+    const isPath = /^([a-z]:\\)?[^:@?~]+$/i.test(url);
     const example = isPath ? `; for this directory, write ${pathToFileURL(url)}` : '';
     throw invalid(`must have the form s3://bucket/prefix or file:///absolute/path${example}`);
   }
@@ -54,6 +54,9 @@ function namesOf(path: string): string[] {
 function directoryOf(host: string, names: readonly string[], dataFolder: string): string {
   if ((host !== '' && host.toLowerCase() !== 'localhost') || names.length === 0) {
     throw invalid('must name a directory by its absolute path, with three slashes, as in file:///mnt/backup');
+  }
+  if (process.platform === 'win32' && !/^[a-z]:$/i.test(names[0] ?? '')) {
+    throw invalid('must start with a drive letter on Windows, as in file:///D:/backup');
   }
   const directory = fileURLToPath(`file:///${names.map(encodeURIComponent).join('/')}`);
   const fromData = relative(dataFolder, directory);

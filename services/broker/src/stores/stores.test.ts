@@ -118,6 +118,12 @@ test('a bad URL is refused with advice and without its secret', () => {
   }
 });
 
+test('on Windows, a directory needs a URL with a drive letter', (t) => {
+  t.mock.property(process, 'platform', 'win32');
+  assert.throws(() => open('file:///mnt/backup'), { code: 'INVALID_CONFIG', message: /drive letter/ });
+  assert.throws(() => open('D:\\backup'), { code: 'INVALID_CONFIG', message: /for this directory, write file:/ });
+});
+
 describe('a directory', () => {
   contract((name) => open(`${pathToFileURL(scratch)}/data%20${name}/`));
 
