@@ -23,15 +23,15 @@ export interface NodeDiskOptions {
 
 const FILE_MODE = 0o600;
 const FOLDER_MODE = 0o700;
-// Windows has neither flag, and no way to sync a folder; it is a place to develop on, not to keep data.
+// Windows has neither flag and cannot sync a directory, so it suits development but not durable storage.
 const NO_FOLLOW = constants.O_NOFOLLOW ?? 0;
 const ONLY_FOLDER = constants.O_DIRECTORY ?? 0;
-// macOS has it, too, but leaves the data in the drive's cache, where its fdatasync in Node does not.
+// macOS has O_DSYNC too, but it leaves the data in the drive's cache, which Node's fdatasync flushes.
 const DURABLE_WRITES = process.platform === 'linux' ? constants.O_DSYNC : 0;
 const foldersSync = process.platform !== 'win32';
 /** Windows may keep the name of a removed file until its last reader closes it, and the directory is not empty until then. */
 const removeRetries = process.platform === 'win32' ? 5 : 0;
-/** So often, and so long after the last time, an open is tried again when there are too many open files. */
+/** The retry count and interval for an open that hits the open file limit. */
 const openRetries = 10;
 const openRetryMs = 50;
 
@@ -41,7 +41,7 @@ const openFlags: Record<OpenMode, number> = {
   create: constants.O_RDWR | constants.O_CREAT | NO_FOLLOW,
 };
 
-/** Opens the tree below `root`, which is made if it is absent. */
+/** Opens the tree below `root`, creating the directory if necessary. */
 export async function openNodeDisk(root: string, options: NodeDiskOptions = {}): Promise<Disk> {
   const readBytesMax = options.readBytesMax ?? 256 * 1024 * 1024;
   assert(readBytesMax > 0, `readBytesMax is above 0, not ${readBytesMax}`);
@@ -55,7 +55,7 @@ export async function openNodeDisk(root: string, options: NodeDiskOptions = {}):
   }
 }
 
-/** Makes the names of new folders durable: each in its parent, from `last` up to `first`. */
+/** Makes new directories durable by syncing each one's parent, from `last` up to `first`. */
 async function syncNewFolders(last: string, first: string): Promise<void> {
   for (let folder = last; folder.length >= first.length; folder = dirname(folder)) await syncAbsolute(dirname(folder));
 }
@@ -69,7 +69,7 @@ async function syncAbsolute(folder: string): Promise<void> {
   }
 }
 
-/** To be synced; undefined where that is not possible. */
+/** Opens a directory for syncing. Returns undefined on platforms that cannot sync one. */
 async function openFolder(folder: string): Promise<fs.FileHandle | undefined> {
   if (!foldersSync) return undefined;
   return whenAllowed(() => fs.open(folder, constants.O_RDONLY | ONLY_FOLDER | NO_FOLLOW));
@@ -89,7 +89,7 @@ async function whenAllowed<Opened>(open: () => Promise<Opened>): Promise<Opened>
 class NodeDisk implements Disk {
   readonly #root: string;
   readonly #readBytesMax: number;
-  /** The last write of each file that is being replaced: replacements of one file follow each other. */
+  /** The latest pending replacement of each file, which serializes replacements of the same file. */
   readonly #replacing = new Map<string, Promise<void>>();
 
   constructor(root: string, readBytesMax: number) {
@@ -129,7 +129,7 @@ class NodeDisk implements Disk {
 
   writeFileAtomic(path: string, bytes: Uint8Array): Promise<void> {
     const before = this.#replacing.get(path) ?? Promise.resolve();
-    // The failure of an earlier replacement is its caller's; this one runs in any case.
+    // Run even if the previous replacement failed, since its own caller gets that error.
     const replacement = before.then(
       () => this.#replace(path, bytes),
       () => this.#replace(path, bytes),
@@ -151,7 +151,7 @@ class NodeDisk implements Disk {
       } catch (error) {
         if (errnoOf(error) !== 'EEXIST') throw diskError('make folder', folder, error);
       }
-      // Also when it was there: the run that made it may have died before its sync.
+      // Sync even if the directory existed, because the process that created it may have crashed before syncing.
       await this.syncFolder(steps.slice(0, depth - 1).join('/'));
     }
     await this.syncFolder(path);
@@ -193,7 +193,9 @@ class NodeDisk implements Disk {
     }
   }
 
-  /** The folder is open before anything changes: a new name that could not be synced would be there, and yet not for certain. */
+  /**
+   * Opens the directory first, because failing to open it after the rename would leave a change that is not durable.
+   */
   async #replace(path: string, bytes: Uint8Array): Promise<void> {
     const temporary = `${checkedPath(path)}~`;
     const parent = path.split('/').slice(0, -1).join('/');

@@ -48,7 +48,7 @@ const isAlive = (pid: number): boolean => {
   }
 };
 
-test('starts all; stops gateway, brokers, controllers; leaves no process', async () => {
+test('starts every process, stops the gateway, brokers and controllers in order, and leaks none', async () => {
   using place = makePlace();
   const fleet = await startFleetProcesses(place.options());
   const pids = fleet.members.map(({ pid }) => pid);
@@ -74,7 +74,7 @@ test('starts all; stops gateway, brokers, controllers; leaves no process', async
   for (const pid of pids) assert.equal(isAlive(pid), false);
 });
 
-test('a process that fails to start is named with its own words, and the others are stopped', async () => {
+test('a failed start reports the output of the process, and stops the others', async () => {
   using place = makePlace();
   const pids: number[] = [];
   const onStarted = ({ pid }: ServiceProcess): void => {
@@ -88,7 +88,7 @@ test('a process that fails to start is named with its own words, and the others 
   for (const pid of pids) assert.equal(isAlive(pid), false);
 });
 
-test('kills and starts again on the same ports; an end that nobody asked for is told', async () => {
+test('restarts a killed process on the same ports, and reports an unexpected exit', async () => {
   using place = makePlace();
   const unexpected: string[] = [];
   const told = Promise.withResolvers<void>();
@@ -107,7 +107,7 @@ test('kills and starts again on the same ports; an end that nobody asked for is 
   assert.deepEqual(unexpected, ['controller 2']);
 });
 
-test('members are started through what their place asks for, each time anew', async () => {
+test('applies the host, flags and wrapper command of each member on every start', async () => {
   using place = makePlace();
   const hosts: Record<string, string> = { controller: '127.0.0.2', broker: '127.0.0.3', gateway: '127.0.0.4' };
   let life = 1;
@@ -129,7 +129,7 @@ test('members are started through what their place asks for, each time anew', as
   assert.deepEqual(told(), { host: '2', port: 0 });
 });
 
-test('planned ports do not meet, for any size', () => {
+test('planned ports do not overlap, even at the maximum size', () => {
   const { gateway, brokers, controllers } = plannedPorts(7600, { brokers: 9, controllers: 9 });
   const all = [gateway, ...brokers, ...controllers].flatMap((ports) => Object.values(ports) as number[]);
   assert.equal(new Set(all).size, all.length);
