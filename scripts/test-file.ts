@@ -6,16 +6,17 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { ReportLine } from './test-reporter.ts';
 import { formatSeconds, root } from './tools.ts';
 
-const reporter = fileURLToPath(new URL('./test-reporter.ts', import.meta.url));
+const reporter = new URL('./test-reporter.ts', import.meta.url).href;
 const preload = new URL('./test-preload.mjs', import.meta.url).href;
 const OUTPUT_BYTES_MAX = 256 * 1024;
 const KILL_AFTER_MS = 5_000;
 /** How long to wait for output after the exit, in case a process outside the group still holds the pipes. */
 const PIPES_CLOSE_MS = 5_000;
+/** On Windows, a process's children end with it unless they are detached, and services stop when their stdin closes. */
+const hasProcessGroups = process.platform !== 'win32';
 const running = new Set<ChildProcess>();
 
 export interface Failure {
@@ -77,7 +78,7 @@ function execute(file: string, reportPath: string, timeoutMs: number, env: NodeJ
     [`--import=${preload}`, `--test-reporter=${reporter}`, `--test-reporter-destination=${reportPath}`, file],
     {
       cwd: root,
-      detached: true,
+      detached: hasProcessGroups,
       stdio: ['ignore', 'pipe', 'pipe'],
       env: { ...process.env, ...env, NODE_ENV: 'test', NODE_TEST_CONTEXT: undefined },
     },
@@ -119,7 +120,8 @@ function collect(child: ChildProcess): () => string {
 
 function signalGroup(child: ChildProcess, signal: NodeJS.Signals): void {
   try {
-    if (child.pid !== undefined) process.kill(-child.pid, signal);
+    if (!hasProcessGroups) child.kill(signal);
+    else if (child.pid !== undefined) process.kill(-child.pid, signal);
   } catch (error) {
     // ESRCH: the whole group has ended already, which is what the caller wants.
     if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;

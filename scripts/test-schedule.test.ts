@@ -7,29 +7,23 @@ const filesIn = (directory) => Array.from({ length: 6 }, (_, index) => `${direct
 const directories = ['packages/log', 'packages/raft', 'test/chaos', 'test/fleet', 'test/install', 'test/releases'];
 const files = directories.flatMap(filesIn);
 
-for (const [isIdle, limit] of [
-  [false, 2],
-  [true, 4],
-]) {
-  test(`${limit} files run at a time on ${isIdle ? 'an idle' : 'a busy'} machine, and each runs once`, async () => {
-    const running = new Set();
-    const snapshots = [];
-    const workers = new Set();
-    const run = async (file, worker) => {
-      assert.ok(worker >= 0 && worker < 4 && !workers.has(worker));
-      workers.add(worker);
-      snapshots.push([...running.add(file)]);
-      for (let turns = 0; turns < 5; turns++) await turn();
-      running.delete(file);
-      workers.delete(worker);
-    };
-    await runScheduled(files, run, () => turn(isIdle));
-    const started = snapshots.map((snapshot) => snapshot.at(-1));
-    assert.deepEqual(started.toSorted(), files);
-    assert.equal(running.size, 0);
-    assert.equal(Math.max(...snapshots.map(({ length }) => length)), limit);
-    for (const snapshot of snapshots) assert.ok(snapshot.filter((file) => /chaos|install/.test(file)).length <= 1);
-    for (const snapshot of snapshots) assert.ok(snapshot.length <= 2 || !snapshot.some((file) => /chaos/.test(file)));
-    assert.ok(started.indexOf('test/releases/5.test.ts') < started.indexOf('test/fleet/0.test.ts'));
-  });
-}
+test('three files run at a time, and each runs once', async () => {
+  const running = new Set();
+  const snapshots = [];
+  const workers = new Set();
+  const run = async (file, worker) => {
+    assert.ok(worker >= 0 && worker < 3 && !workers.has(worker));
+    workers.add(worker);
+    snapshots.push([...running.add(file)]);
+    for (let turns = 0; turns < 5; turns++) await turn();
+    running.delete(file);
+    workers.delete(worker);
+  };
+  await runScheduled(files, run);
+  const started = snapshots.map((snapshot) => snapshot.at(-1));
+  assert.deepEqual(started.toSorted(), files);
+  assert.equal(running.size, 0);
+  assert.equal(Math.max(...snapshots.map(({ length }) => length)), 3);
+  for (const snapshot of snapshots) assert.ok(snapshot.filter((file) => /chaos|install/.test(file)).length <= 1);
+  for (const snapshot of snapshots) assert.ok(snapshot.length <= 2 || !snapshot.some((file) => /chaos/.test(file)));
+});

@@ -1,17 +1,49 @@
-/** Decides which test files a run covers. Paths are relative to the workspace root. */
+/** Decides which test files a run covers. Paths are relative to the workspace root, with forward slashes. */
 import { globSync } from 'node:fs';
+import { posix, sep } from 'node:path';
 import { root } from './tools.ts';
 
 /** The pure packages and the `domain/` of every service: their tests need no sockets, processes or real disks. */
 const unitPath = /^(packages\/(coordinator|log|metadata|raft|record|shared)\/src|services\/[^/]+\/src\/domain)\//;
 
+/**
+ * The tests that `npm test` leaves to `npm run test:all`, as directories or as files without `.test.ts`. Every feature must keep
+ * an end-to-end test that is not listed here.
+ */
+export const extendedTests: readonly string[] = [
+  // Installs and other languages, which download packages.
+  'test/examples/languages',
+  'test/foreign',
+  'test/install',
+  // Runbooks and upgrades.
+  'test/docs/runbooks',
+  'test/docs/security',
+  'test/releases/upgrade-*',
+  // Tests that need root, Helm, Prometheus or SeaweedFS.
+  'packages/testkit/src/chaos/slot',
+  'packages/testkit/src/power/image-disk',
+  'test/backup/disaster',
+  'test/chaos',
+  'test/deploy/helm',
+  'test/fleet/disk-full',
+  'test/metrics/prometheus',
+  // Long fault and load tests.
+  'test/fleet/{hostile,kill,memory,rolling-restart,scale}',
+];
+
 export function findTestFiles(): string[] {
-  const exclude = (path: string): boolean => /(^|\/)(node_modules|dist)(\/|$)/.test(path);
-  return globSync('{apps,bench,gen,packages,scripts,services,test}/**/*.test.ts', { cwd: root, exclude }).sort();
+  const exclude = (path: string): boolean => /(^|\/)(node_modules|dist)(\/|$)/.test(withSlashes(path));
+  return globSync('{apps,bench,gen,packages,scripts,services,test}/**/*.test.ts', { cwd: root, exclude })
+    .map(withSlashes)
+    .sort();
 }
 
 export function isUnitTest(file: string): boolean {
   return unitPath.test(file);
+}
+
+export function isExtendedTest(file: string, patterns: readonly string[] = extendedTests): boolean {
+  return patterns.some((pattern) => posix.matchesGlob(file, `${pattern}{.test.ts,/**}`));
 }
 
 /** Keeps the files whose path contains one of the filters, and lists the filters that match no file. */
@@ -20,7 +52,13 @@ export function applyFilters(
   filters: readonly string[],
 ): { readonly selected: readonly string[]; readonly unmatched: readonly string[] } {
   return {
-    selected: files.filter((file) => filters.length === 0 || filters.some((filter) => file.includes(filter))),
-    unmatched: filters.filter((filter) => !files.some((file) => file.includes(filter))),
+    selected: files.filter(
+      (file) => filters.length === 0 || filters.some((filter) => file.includes(withSlashes(filter))),
+    ),
+    unmatched: filters.filter((filter) => !files.some((file) => file.includes(withSlashes(filter)))),
   };
+}
+
+function withSlashes(path: string): string {
+  return path.replaceAll(sep, '/');
 }

@@ -1,7 +1,10 @@
 /**
- * `npm test -- [--unit] [--strict] [PATH ...]` runs the type check and then every test file, in the order of test-schedule.ts.
+ * `npm test -- [--unit | --extended | --all] [--strict] [PATH ...]` runs test files, in the order of test-schedule.ts.
  *
- * - PATH selects the files whose path contains it, and `--unit` selects the unit tests. Both leave out the type check.
+ * - By default, it leaves out the extended tests that test-selection.ts lists. `--extended` selects only those, `--unit` only
+ *   the unit tests, and `--all` everything.
+ * - PATH selects the files whose path contains it, including extended ones. Their services then run from the sources instead of
+ *   bundles, so stack traces name the right lines.
  * - `--strict` fails on a skipped test unless test-skips.ts lists it. Without it, skipped tests are only reported.
  *
  * The last line is `N passed, N failed`. The exit code is 1 if anything failed, and 2 for invalid arguments.
@@ -10,15 +13,16 @@ import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { bundlePrograms } from './test-bundles.ts';
 import { type FileResult, formatFailure, formatSlowFiles, runTestFile, stopRunningTests } from './test-file.ts';
+import { type Preparation, preparations, prepare } from './test-preparation.ts';
 import { isClusterTest, runScheduled } from './test-schedule.ts';
-import { applyFilters, findTestFiles, isUnitTest } from './test-selection.ts';
+import { applyFilters, findTestFiles, isExtendedTest, isUnitTest } from './test-selection.ts';
 import { formatSkip, isExpectedSkip } from './test-skips.ts';
-import { formatSeconds, print, refuse, runTool } from './tools.ts';
+import { formatSeconds, print, refuse } from './tools.ts';
 
 const { values: flags, positionals: filters } = readArguments();
-const candidates = findTestFiles().filter((file) => !flags.unit || isUnitTest(file));
-const { selected, unmatched } = applyFilters(candidates, filters);
+const { selected, unmatched } = applyFilters(findTestFiles().filter(isCandidate), filters);
 if (unmatched.length > 0) refuse('test', `no ${flags.unit ? 'unit ' : ''}test file matches ${unmatched.join(', ')}`);
 
 const totals = { passed: 0, failed: 0 };
@@ -32,32 +36,46 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   });
 }
 
-if (filters.length === 0 && !flags.unit) await runTypeCheck();
+for (const each of preparations) if (selected.some((file) => each.neededBy.test(file))) await runPreparation(each);
 await runAll(selected);
 print(...skips, ...reminders, `${totals.passed} passed, ${totals.failed} failed`);
 process.exitCode = totals.failed === 0 ? 0 : 1;
 
 function readArguments() {
+  const flag = { type: 'boolean' } as const;
   try {
-    return parseArgs({ options: { unit: { type: 'boolean' }, strict: { type: 'boolean' } }, allowPositionals: true });
+    return parseArgs({ options: { unit: flag, extended: flag, all: flag, strict: flag }, allowPositionals: true });
   } catch (error) {
-    return refuse('test', `${(error as Error).message}\nusage: npm test -- [--unit] [--strict] [PATH ...]`);
+    return refuse(
+      'test',
+      `${(error as Error).message}\nusage: npm test -- [--unit | --extended | --all] [--strict] [PATH ...]`,
+    );
   }
 }
 
-async function runTypeCheck(): Promise<void> {
-  const types = await runTool('tsc', ['-b']);
-  if (types.code === 0) totals.passed++;
-  else totals.failed++;
-  if (types.code !== 0) print(types.output);
-  printGroup('type check', types.code === 0 ? '1 passed' : '1 FAILED', types.tookMs);
+function isCandidate(file: string): boolean {
+  if (flags.unit) return isUnitTest(file);
+  if (flags.extended) return isExtendedTest(file);
+  return flags.all === true || filters.length > 0 || !isExtendedTest(file);
+}
+
+async function runPreparation(preparation: Preparation): Promise<void> {
+  print(`preparing the ${preparation.name}...`);
+  const started = performance.now();
+  const { failure, stdout, stderr } = await prepare(preparation);
+  printGroup(preparation.name, failure === undefined ? 'prepared' : '1 FAILED', performance.now() - started);
+  if (failure === undefined) return;
+  totals.failed++;
+  reminders.push(`FAILED  preparing the ${preparation.name}: ${failure}`);
+  print(stdout + stderr);
 }
 
 async function runAll(files: readonly string[]): Promise<void> {
   using scratch = mkdtempDisposableSync(join(tmpdir(), 'fleetmq-test-run-'));
-  const resolveCache = new URL('./test-resolve-cache.mjs', import.meta.url);
-  resolveCache.searchParams.set('file', join(scratch.path, 'resolutions.json'));
-  const cached = { NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --import=${resolveCache}` };
+  if (filters.length === 0 && !flags.unit) await bundlePrograms(scratch.path);
+  const loader = new URL('./test-loader.mjs', import.meta.url);
+  loader.searchParams.set('directory', scratch.path);
+  const cached = { NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --import=${loader}` };
   const groups = Map.groupBy(files, groupOf);
   const results = new Map<string, FileResult[]>();
   await runScheduled(files, async (file, worker) => {
@@ -72,7 +90,7 @@ async function runAll(files: readonly string[]): Promise<void> {
   });
 }
 
-/** The install tests build every package, while the other tests compete for the CPU. */
+/** An install from git builds every package, while the other tests compete for the CPU. */
 function timeoutMsOf(file: string): number {
   if (groupOf(file) === 'test/install') return 600_000;
   return isClusterTest(file) ? 300_000 : 120_000;

@@ -9,11 +9,9 @@ import { startFleet } from '@fleetmq/testkit';
 import { launchChromium, needsChromium } from '../browser/testing/chromium.ts';
 import { ConsoleTab } from '../console/testing/console-tab.ts';
 import { readPage } from '../docs/testing/markdown.ts';
-import { buf, hasCommand, pythonClient } from '../foreign/toolchains.ts';
+import { buf, needsGo, needsPython, pythonClient } from '../foreign/toolchains.ts';
 
 const examples = join(import.meta.dirname, '../../examples');
-// Installing the Python packages blocks the event loop, so it must happen before the cluster starts.
-const python = hasCommand('python3', '-m', 'pip', '--version') && pythonClient().command;
 const topics = { postcards: { partitions: 3, config: { 'schema.enforce': 'true' } } };
 const fleet = await startFleet({ controllers: 1, brokers: 1, topics });
 after(() => fleet[Symbol.asyncDispose]());
@@ -45,8 +43,8 @@ async function assertGreets(language, output) {
   await tab.sees(`{"id":"${id}","text":"hello from ${language}","sent_at":"`);
 }
 
-test('Python', { skip: !python && 'pip is not installed' }, async () => {
-  await assertGreets('Python', await run('python', python, 'main.py'));
+test('Python', needsPython, async () => {
+  await assertGreets('Python', await run('python', pythonClient().command, 'main.py'));
 });
 
 test("the README's Python program", { skip: !python && 'pip is not installed' }, async () => {
@@ -57,7 +55,7 @@ test("the README's Python program", { skip: !python && 'pip is not installed' },
   assert.equal(await run('../proto', python, '-c', source), 'stored at offset 0\n');
 });
 
-test('Go', { skip: !hasCommand('go', 'version') && 'Go is not installed' }, async () => {
+test('Go', needsGo, async () => {
   await run('go', buf, 'generate');
   await assertGreets('Go', await run('go', 'go', 'run', '.'));
 });

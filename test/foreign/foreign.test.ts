@@ -10,7 +10,7 @@ import { promisify } from 'node:util';
 import { connect } from '@fleetmq/client/node';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 import { exerciseGrpcJs } from './grpc-js-client.ts';
-import { buf, designImage, goClient, hasCommand, type Program, pythonClient } from './toolchains.ts';
+import { buf, designImage, goClient, needsGo, needsPython, type Program, pythonClient } from './toolchains.ts';
 
 const execute = promisify(execFile);
 
@@ -55,15 +55,13 @@ describe('clients generated from the oldest baseline', () => {
     assertOutcome(await exerciseGrpcJs('broker', brokers, 'grpc-js'), 'broker');
   });
 
-  const python = hasCommand('python3', '-m', 'pip', '--version');
-  test('grpcio in Python', { skip: python ? false : 'python3 with pip is not installed' }, async () => {
+  test('grpcio in Python', needsPython, async () => {
     const outcomes = await runProgram(pythonClient(), 'python');
     assertOutcome(outcomes['gateway'], 'gateway');
     assertOutcome(outcomes['broker'], 'broker');
   });
 
-  const go = hasCommand('go', 'version');
-  test('grpc-go', { skip: go ? false : 'go is not installed' }, async () => {
+  test('grpc-go', needsGo, async () => {
     const outcomes = await runProgram(goClient(), 'go');
     assertOutcome(outcomes['gateway'], 'gateway');
     assertOutcome(outcomes['broker'], 'broker');

@@ -4,6 +4,7 @@
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { devNull } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -16,9 +17,13 @@ export const designImage: string = join(root, 'proto/baseline/design.binpb');
 export const buf: string = join(root, 'node_modules/.bin/buf');
 
 /** Whether a command can be run at all. */
-export function hasCommand(command: string, ...args: string[]): boolean {
+function hasCommand(command: string, ...args: string[]): boolean {
   return spawnSync(command, args, { stdio: 'ignore' }).status === 0;
 }
+
+/** Test options that skip the test if the toolchain is missing. */
+export const needsPython = { skip: !hasCommand('python3', '-m', 'pip', '--version') && 'pip is not installed' };
+export const needsGo = { skip: !hasCommand('go', 'version') && 'Go is not installed' };
 
 const run = (command: string, args: readonly string[], cwd: string, env: Record<string, string> = {}): string =>
   execFileSync(command, args, {
@@ -28,7 +33,7 @@ const run = (command: string, args: readonly string[], cwd: string, env: Record<
     stdio: ['ignore', 'pipe', 'pipe'],
   });
 
-/** Makes a folder by `make` unless an earlier run finished it; a half-made one is made again. */
+/** Has `make` fill a cache directory, unless an earlier run finished doing so. */
 function prepared(name: string, make: (folder: string) => void): string {
   const folder = join(cache, name);
   if (existsSync(join(folder, '.done'))) return folder;
@@ -102,4 +107,12 @@ export function goScramClient(): Program {
     run('go', ['build', '-o', 'login', '.'], target, { GOFLAGS: '-buildvcs=false' });
   });
   return { command: join(folder, 'login'), args: [], env: {} };
+}
+
+/** Compiles examples/go and its code generators, so that the example's own commands find everything in Go's caches. */
+export function buildGoExample(): void {
+  const directory = join(root, 'examples/go');
+  const env = { GOFLAGS: '-buildvcs=false' };
+  run(buf, ['generate'], directory, env);
+  run('go', ['build', '-o', devNull, '.'], directory, env);
 }

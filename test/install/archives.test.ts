@@ -1,19 +1,20 @@
 /** The archives of `npm run package`, installed with npm and Node 20 into a project outside the checkout. */
 import assert from 'node:assert/strict';
-import { globSync, readFileSync } from 'node:fs';
+import { cpSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 import { publint } from 'publint';
 import { formatMessage } from 'publint/utils';
 import { root, runTool } from '../../scripts/tools.ts';
-import { assertCommandWorks, Project } from './testing/user.ts';
+import { assertCommandWorks, builtArchives, Project } from './testing/user.ts';
 
 const project = new Project();
 const installed = join(project.directory, 'node_modules/@fleetmq');
 const archives = () => globSync(join(project.directory, 'archives/*.tgz'));
 
 before(async () => {
-  await project.run('"$NODE24" "$CLONE/scripts/package.ts" archives && npm install ./archives/*.tgz');
+  cpSync(builtArchives, join(project.directory, 'archives'), { recursive: true });
+  await project.run('npm install ./archives/*.tgz');
   project.write(
     'embedded.ts',
     `import { codec } from '@fleetmq/client';

@@ -1,13 +1,12 @@
 /** The client alone, installed as docs/install.md says, in each of the ways that applications load it. */
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import { build } from 'esbuild';
-import { pack, withDependencies } from '../../scripts/packages.ts';
-import { root, runTool } from '../../scripts/tools.ts';
-import { Project } from './testing/user.ts';
+import { root } from '../../scripts/tools.ts';
+import { builtArchives, Project } from './testing/user.ts';
 
 const [project, withoutPackages] = [new Project(), new Project()];
 const codecs = ['none', 'lz4', 'snappy', 'zstd'];
@@ -27,9 +26,7 @@ const program = (url) => `
   })();`;
 
 before(async () => {
-  const types = await runTool('tsc', ['-b', 'packages/client/tsconfig.node.json']);
-  assert.equal(types.code, 0, types.output);
-  await pack(withDependencies('@fleetmq/client'), join(project.directory, 'dist/packages'));
+  cpSync(builtArchives, join(project.directory, 'dist/packages'), { recursive: true });
   const [install] = /^npm install .*fleetmq-client-.*/m.exec(readFileSync(join(root, 'docs/install.md'), 'utf8'));
   const { code, stderr } = await project.attempt(
     `npm_config_loglevel=warn ${install.replace('/path/to/fleetmq', '.')}`,

@@ -1,20 +1,11 @@
 /** Logins and tokens in a secured cluster. packages/security/login tests the rules themselves in detail. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { after, test } from 'node:test';
-import { promisify } from 'node:util';
 import { deriveCredential, ScramClient } from '@fleetmq/security/scram';
 import { createLogger } from '@fleetmq/shared/runtime';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
-import { goScramClient, hasCommand, pythonScramClient } from '../foreign/toolchains.ts';
 import { openEndpoint, tokenOf, unauthenticated } from './testing/logins.ts';
-
-// Building blocks the event loop, so it must happen before the cluster starts in this process.
-const foreignClients = {
-  scramp: hasCommand('python3', '-m', 'pip', '--version') ? pythonScramClient() : 'python3 with pip is not installed',
-  'xdg-go/scram': hasCommand('go', 'version') ? goScramClient() : 'go is not installed',
-};
 
 const logs = [];
 const logger = createLogger({ level: 'debug', destination: { write: (line) => logs.push(JSON.parse(line)) } });
@@ -22,7 +13,7 @@ const stack = new AsyncDisposableStack();
 after(() => stack.disposeAsync());
 const settings = { broker: { 'security.session-ms': '2s' } };
 const fleet = stack.use(await startFleet({ controllers: 1, brokers: 1, secure: true, settings, logger }));
-const { ca, caFile } = fleet.security;
+const { ca } = fleet.security;
 const brokerUrl = `https://${fleet.brokers[0]}`;
 const gateway = stack.use(openEndpoint(fleet.url, { ca }));
 const broker = stack.use(openEndpoint(brokerUrl, { ca }));
@@ -74,21 +65,6 @@ test('a new user logs in at once at any node, and each step and the token work a
     }
   }
 });
-
-for (const [name, program] of Object.entries(foreignClients)) {
-  test(`${name} logs in at the gateway and at a broker`, { skip: typeof program === 'string' && program }, async () => {
-    const user = `${name},=é`;
-    await setUser(user, 'caf\u00E9 IX');
-    const login = (url, PASSWORD) =>
-      promisify(execFile)(program.command, [...program.args, url, caFile, user], {
-        env: { PASSWORD },
-        timeout: 60_000,
-      });
-    assert.equal(JSON.parse((await login(fleet.url, 'cafe\u0301\u00A0\u2168')).stdout), `User:${user}`);
-    assert.equal(JSON.parse((await login(brokerUrl, 'caf\u00E9 I\u00ADX')).stdout), `User:${user}`);
-    await assert.rejects(login(fleet.url, 'cafe IX'), { stderr: /401/ });
-  });
-}
 
 test('a client certificate needs no login', async () => {
   const certificate = await fleet.security.issue({ client: 'reports' });

@@ -12,7 +12,9 @@ import { privateNode } from '../../../apps/cli/bin/node-runtime.mjs';
 import { root } from '../../../scripts/tools.ts';
 import { connectWire } from '../../kafka/testing/wire-client.ts';
 
-const cache = join(root, 'node_modules', '.cache');
+export const cache = join(root, 'node_modules', '.cache');
+/** The output of `npm run package`, which prepare.ts writes once for each run. */
+export const builtArchives = join(cache, 'test-archives');
 const { npm_node_execpath: npmNode, npm_config_user_agent: agent = '', PATH = '' } = process.env;
 
 /** The Node that runs npm if it is Node 20, and a downloaded one otherwise. */

@@ -1,18 +1,34 @@
 /**
- * Shares module resolutions among the processes of one test run. A service imports about 800 modules, and resolving them takes
- * a third of its startup CPU time, which Node's compile cache does not save. `test.ts` loads this through NODE_OPTIONS, with
- * the path of a new cache file in the `file` parameter of the URL, so no entry outlives the run.
+ * Shortens the startup of the processes of one test run. A program that `test-bundles.ts` has bundled runs from its bundle. The
+ * others share their module resolutions, which take a third of their startup CPU time and are not in Node's compile cache.
+ * `test.ts` loads this through NODE_OPTIONS, with a new `directory` as a parameter of the URL, so nothing outlives the run.
  *
  * It affects only TypeScript programs in the workspace, and it never caches a failure.
  */
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import module from 'node:module';
-import { fileURLToPath } from 'node:url';
+import { join, relative } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 
 const root = new URL('..', import.meta.url).href;
-const file = new URL(import.meta.url).searchParams.get('file');
+const directory = new URL(import.meta.url).searchParams.get('directory');
+const file = join(directory, 'resolutions.json');
 const program = process.argv[1] ?? '';
-if (program.startsWith(fileURLToPath(root)) && program.endsWith('.ts')) shareResolutions();
+if (program.startsWith(fileURLToPath(root)) && program.endsWith('.ts')) {
+  const bundle = join(directory, relative(fileURLToPath(root), program));
+  if (existsSync(bundle)) substitute(bundle);
+  else shareResolutions();
+}
+
+function substitute(bundle) {
+  const entry = pathToFileURL(program).href;
+  module.registerHooks({
+    load: (url, context, nextLoad) =>
+      url === entry
+        ? { format: 'module', source: readFileSync(bundle, 'utf8'), shortCircuit: true }
+        : nextLoad(url, context),
+  });
+}
 
 function shareResolutions() {
   const cache = new Map(readEntries());

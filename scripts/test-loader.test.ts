@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 
-test('a second process uses the resolutions of the first, by directory and by condition', () => {
+test('a process uses earlier resolutions by directory and condition, or its bundle if it has one', () => {
   using scratch = mkdtempDisposableSync(join(tmpdir(), 'fleetmq-resolve-'));
   const at = (path) => join(realpathSync(scratch.path), path);
   const sources = {
@@ -22,9 +22,13 @@ test('a second process uses the resolutions of the first, by directory and by co
     mkdirSync(dirname(at(path)), { recursive: true });
     writeFileSync(at(path), text);
   }
-  cpSync(new URL('./test-resolve-cache.mjs', import.meta.url), at('scripts/cache.mjs'));
-  const file = at('cache.json');
-  const env = { NODE_OPTIONS: `--import=${pathToFileURL(at('scripts/cache.mjs'))}?${new URLSearchParams({ file })}` };
+  cpSync(new URL('./test-loader.mjs', import.meta.url), at('scripts/cache.mjs'));
+  const directory = at('run');
+  mkdirSync(directory);
+  const file = join(directory, 'resolutions.json');
+  const env = {
+    NODE_OPTIONS: `--import=${pathToFileURL(at('scripts/cache.mjs'))}?${new URLSearchParams({ directory })}`,
+  };
   const run = (...flags) => spawnSync(process.execPath, [...flags, at('main.ts')], { env, encoding: 'utf8' }).stdout;
 
   assert.equal(run(), 'top top nested\n');
@@ -32,4 +36,7 @@ test('a second process uses the resolutions of the first, by directory and by co
   assert.equal(run('--conditions=browser'), 'nested top nested\n');
   writeFileSync(file, readFileSync(file, 'utf8').replaceAll('["a/x.js"', '["x.js"'));
   assert.equal(run(), 'top top top\n');
+
+  writeFileSync(join(directory, 'main.ts'), 'console.log(import.meta.filename);');
+  assert.equal(run(), `${at('main.ts')}\n`);
 });

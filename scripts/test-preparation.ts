@@ -1,0 +1,27 @@
+/** Downloads and builds what test files need. This happens once per run and before any file's time limit starts. */
+import { join } from 'node:path';
+import { type RunResult, tryRun } from './programs.ts';
+import { root } from './tools.ts';
+
+export interface Preparation {
+  readonly name: string;
+  readonly neededBy: RegExp;
+  readonly program: string;
+}
+
+export const preparations: readonly Preparation[] = [
+  {
+    name: 'Go and Python clients',
+    neededBy: /^test\/(foreign\/|examples\/languages\.)/,
+    program: 'test/foreign/prepare.ts',
+  },
+  {
+    name: 'npm archives',
+    neededBy: /^test\/install\/(archives|client|git|launcher)\./,
+    program: 'test/install/testing/prepare.ts',
+  },
+];
+
+export function prepare({ program }: Preparation): Promise<RunResult> {
+  return tryRun(process.execPath, [join(root, program)], { cwd: root, timeoutMs: 3_600_000 });
+}

@@ -1,0 +1,20 @@
+/** Fills the caches of every toolchain that is installed. The test runner runs this before the tests that use them. */
+import {
+  buildGoExample,
+  goClient,
+  goScramClient,
+  needsGo,
+  needsPython,
+  pythonClient,
+  pythonScramClient,
+} from './toolchains.ts';
+
+if (!needsPython.skip) {
+  pythonClient();
+  pythonScramClient();
+}
+if (!needsGo.skip) {
+  goClient();
+  goScramClient();
+  buildGoExample();
+}
