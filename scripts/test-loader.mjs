@@ -13,7 +13,8 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 const root = new URL('..', import.meta.url).href;
 const directory = new URL(import.meta.url).searchParams.get('directory');
 const file = join(directory, 'resolutions.json');
-const program = process.argv[1] ?? '';
+// The command's launcher imports its main module.
+const program = (process.argv[1] ?? '').replace(join('bin', 'fleetmq.mjs'), join('src', 'main.ts'));
 if (program.startsWith(fileURLToPath(root)) && program.endsWith('.ts')) {
   const bundle = join(directory, relative(fileURLToPath(root), program));
   if (existsSync(bundle)) substitute(bundle);
