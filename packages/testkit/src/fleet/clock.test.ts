@@ -8,7 +8,7 @@ clockSuite('the clock of a fleet', () => {
   return { clock, timers: clock, advance: async (ms) => clock.advance(Math.ceil(ms)) };
 });
 
-test('a timer that is not due yet needs only the rest of its time', async () => {
+test('an advance shortens the delay of a pending timer', async () => {
   const clock = new ShiftedClock();
   const hour = 3_600_000;
   const rang = new Promise<void>((resolve) => clock.after(hour, resolve));
@@ -16,7 +16,7 @@ test('a timer that is not due yet needs only the rest of its time', async () => 
   await rang;
 });
 
-test('time does not go back, nor by halves', () => {
+test('a negative or fractional advance is refused', () => {
   for (const ms of [-1, 0.5, Number.NaN]) {
     assert.throws(() => new ShiftedClock().advance(ms), {
       code: 'INVALID_REQUEST',

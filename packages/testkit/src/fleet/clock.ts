@@ -70,7 +70,7 @@ export class ShiftedClock implements FleetClock {
     this.#aheadMs += ms;
     const nowMs = this.monotonicMs();
     for (const pending of [...this.#pending].sort((left, right) => left.dueMs - right.dueMs)) {
-      // One that ran before it may have cancelled it.
+      // An earlier callback may have cancelled this timer.
       if (!this.#pending.has(pending)) continue;
       if (!pending.isPeriodic) pending.timer.cancel();
       if (pending.dueMs <= nowMs) pending.run();

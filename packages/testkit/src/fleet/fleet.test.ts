@@ -23,8 +23,8 @@ async function send(fleet: Fleet, topic: string, count: number): Promise<string[
   return values;
 }
 
-describe('a fleet in this process', () => {
-  test('answers any client, and keeps every record while brokers and controllers are killed', async () => {
+describe('an in-process cluster', () => {
+  test('serves any client, and keeps every record while brokers and controllers are killed', async () => {
     await using fleet = await startFleet({ topics: { orders: { partitions: 2, replicationFactor: 3 } } });
     const answer = await fetch(`${fleet.url}/rustmq.client.MetadataService/ListTopics`, {
       method: 'POST',
@@ -47,7 +47,7 @@ describe('a fleet in this process', () => {
     assert.deepEqual((await valuesOf(fleet, 'orders')).sort(), sent.sort());
   });
 
-  test('goes on with a folder where the one before it has ended', async () => {
+  test('reopens the data directory of an earlier cluster', async () => {
     const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'fleetmq-fleet-'));
     try {
       const options = { controllers: 1, brokers: 1, storage: { folder }, topics: { kept: {} } };
@@ -102,7 +102,7 @@ describe('a fleet in this process', () => {
     );
   });
 
-  test('takes settings by name, and says which one it does not take', async () => {
+  test('accepts settings by name, and names one that it refuses', async () => {
     const size = { controllers: 1, brokers: 1 };
     const withSettings = (settings: Record<string, number>) => startFleet({ ...size, settings: { broker: settings } });
     const refused = (message: RegExp) => ({ code: 'INVALID_CONFIG', message });
@@ -117,7 +117,7 @@ describe('a fleet in this process', () => {
     assert.throws(() => fleet.broker(2), { code: 'INVALID_REQUEST', message: 'the cluster has no broker 2' });
   });
 
-  test('has a bound for its memory, and works again when there is room', async () => {
+  test('limits its memory, and recovers when space is freed', async () => {
     const memoryBytesMax = 2_000_000;
     await using fleet = await startFleet({
       controllers: 1,
@@ -135,7 +135,7 @@ describe('a fleet in this process', () => {
     await waitFor('writes resume', () => producer.send('other', value), { retryErrors: true });
   });
 
-  test('lets days pass, which records do not outlive and brokers do', async () => {
+  test('expires records but no brokers when its clock advances by days', async () => {
     await using fleet = await startFleet({ topics: { old: {}, kept: { config: { 'retention.ms': '-1' } } } });
     const sent = await send(fleet, 'kept', 10);
     await send(fleet, 'old', 10);
@@ -148,7 +148,7 @@ describe('a fleet in this process', () => {
     assert.equal((await valuesOf(fleet, 'old')).length, 5);
   });
 
-  test('lets days pass for producers and consumers that go on', async () => {
+  test('keeps producers and consumers working when its clock advances by days', async () => {
     await using fleet = await startFleet({ controllers: 1, brokers: 1, topics: { t: {} } });
     await using producer = fleet.client.producer({ deliveryTimeoutMs: 10_000 });
     const consumer = fleet.client.consumer({ topic: 't', from: 'earliest', value: codec.string });
@@ -161,7 +161,7 @@ describe('a fleet in this process', () => {
     await consumer.close();
   });
 
-  test('many of them side by side and one after the other leave nothing open', async () => {
+  test('leaves nothing open after many concurrent and successive clusters', async () => {
     const small = { controllers: 1, brokers: 1 };
     for (let round = 0; round < 10; round++) {
       const fleets = await Promise.all(Array.from({ length: 3 }, () => startFleet({ ...small, topics: { t: {} } })));

@@ -116,10 +116,10 @@ export interface Fleet extends AsyncDisposable {
   waitForLeader(topic: string, partition: number, timeoutMs?: number): Promise<number>;
 }
 
-/** Of the controllers together. They refuse commands while less than 64 MiB are left. */
+/** The storage of all controllers together. They refuse commands while less than 64 MiB is free. */
 const metadataBytesMax = 256 * 1024 * 1024;
 
-/** Ports are found free before they are taken: somebody else may come first. */
+/** Another process may take a free port before the cluster binds it. */
 const triesMax = 3;
 
 /**
@@ -183,7 +183,7 @@ class FleetInProcess implements Fleet {
   constructor(options: FleetOptions, plan: FleetPlan, security: FleetSecurity | undefined) {
     const { gateway = true, storage = 'memory', memoryBytesMax = 512 * 1024 * 1024 } = options;
     const { settings = {}, logger = silentLogger } = options;
-    // Apart from each other, so that a topic can be deleted when there is no room for another record.
+    // The spaces are separate, so that a topic can still be deleted when the brokers' storage is full.
     const spaces = { controller: new RamSpace(metadataBytesMax), broker: new RamSpace(memoryBytesMax) };
     const newDisk = (role: keyof typeof spaces): Disk | undefined =>
       storage === 'memory' ? new RamDisk(spaces[role]) : undefined;
@@ -214,7 +214,7 @@ class FleetInProcess implements Fleet {
     return this.#client as Client;
   }
 
-  /** Once. */
+  /** Call this once. */
   async start(): Promise<void> {
     const { startTimeoutMs = 30_000, topics = {} } = this.#options;
     await within(startTimeoutMs, this.#startMembers());
@@ -246,7 +246,7 @@ class FleetInProcess implements Fleet {
     );
   }
 
-  /** All at once, as by SIGKILL, where nothing is kept; else whoever goes on with the folder finds clean logs. */
+  /** Kills the nodes if their data is in memory. Otherwise it stops them, so that the next cluster finds clean logs. */
   async [Symbol.asyncDispose](): Promise<void> {
     const isKept = this.#isKept;
     const end = (seats: readonly FleetMember[]) =>
@@ -264,12 +264,12 @@ class FleetInProcess implements Fleet {
 
   async #startMembers(): Promise<void> {
     await Promise.all(this.#controllers.map((seat) => seat.start()));
-    // They are all there: none has to find out by a timeout that nobody leads.
+    // All controllers are up, so the first election need not wait for a timeout.
     this.#controllers[0]?.member?.node.driver.campaign();
     await Promise.all([...this.#brokers.map((seat) => seat.start()), this.#gateway?.start()]);
   }
 
-  /** Of two that believe so the one of the later epoch is right. */
+  /** If two brokers claim to lead, the one with the later epoch does. */
   #leaderOf(topic: string, partition: number): number | undefined {
     const leaders = this.#brokers.flatMap(({ member }, index) => {
       const leader = member?.partitions.byName(topic, partition)?.state.leader;

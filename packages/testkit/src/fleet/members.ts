@@ -13,7 +13,7 @@ export interface MembersOptions {
   readonly settings: Partial<Readonly<Record<FleetRole, Settings>>>;
   readonly logger: Logger;
   readonly clock: ShiftedClock;
-  /** Undefined: the plan's folder takes its place. */
+  /** Returns undefined if the node uses the plan's data directory. */
   readonly newDisk: (role: 'controller' | 'broker') => Disk | undefined;
   readonly isBrokerRunning: (id: number) => boolean;
 }

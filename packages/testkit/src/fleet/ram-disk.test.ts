@@ -9,8 +9,8 @@ diskSuite('the disk in memory', async () => new RamDisk(new RamSpace(2 ** 20)));
 
 const bytes = (length: number, value = 7): Uint8Array => new Uint8Array(length).fill(value);
 
-describe('the space of disks in memory', () => {
-  test('is shared; a write beyond it fails whole, names the numbers, and works when there is room again', async () => {
+describe('the space of in-memory disks', () => {
+  test('is shared; a write that exceeds it writes nothing, reports the sizes, and works once space is free', async () => {
     const space = new RamSpace(1_000);
     const [first, second] = [new RamDisk(space), new RamDisk(space)];
     await first.writeFileAtomic('a', bytes(600));
@@ -26,7 +26,7 @@ describe('the space of disks in memory', () => {
     assert.equal(await second.freeBytes(), 599);
   });
 
-  test('is given back by files that are cut, replaced, removed, and, where they are open, closed', async () => {
+  test('is released when a file is truncated, replaced or removed, but not while it is open', async () => {
     const space = new RamSpace(1_000);
     const disk = new RamDisk(space);
     await disk.makeFolder('deep/er');
@@ -49,7 +49,7 @@ describe('the space of disks in memory', () => {
   });
 });
 
-test('a file of pieces is as one of a single run of bytes', () => {
+test('a chunked file behaves like one contiguous buffer', () => {
   const place = fc.integer({ min: 0, max: 200_000 });
   const step = fc.oneof(
     fc.record({ write: fc.integer({ min: 1, max: 150_000 }), at: place }),

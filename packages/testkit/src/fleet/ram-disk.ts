@@ -21,7 +21,7 @@ export class RamSpace {
     return this.bytesMax - this.#usedBytes;
   }
 
-  /** Throws DISK_FULL and takes nothing. A negative number gives back. */
+  /** Throws DISK_FULL and reserves nothing if the bytes do not fit. A negative number releases space. */
   take(bytes: number, path: string): void {
     if (bytes > this.freeBytes) {
       const text =
@@ -33,7 +33,7 @@ export class RamSpace {
   }
 }
 
-/** A file and who holds it: its name, and whoever has it open. Its bytes are given back when nobody does any more. */
+/** A file and its references, which are its name and its open handles. Its space is released with the last one. */
 class Inode {
   readonly #space: RamSpace;
   readonly file = new RamFile();
@@ -126,7 +126,7 @@ export class RamDisk implements Disk {
     folder?.delete(name);
   }
 
-  /** All that is written is there for the next life. */
+  /** The next incarnation sees everything that was written. */
   async syncFolder(path: string): Promise<void> {
     if (this.#folder(checkedFolder(path)) === undefined) throw failed(`directory ${path} does not exist`);
   }
@@ -135,7 +135,7 @@ export class RamDisk implements Disk {
     return this.#space.freeBytes;
   }
 
-  /** Gives all bytes back. */
+  /** Releases all of the disk's space. */
   clear(): void {
     release(this.#root);
     this.#root.clear();
@@ -158,7 +158,7 @@ export class RamDisk implements Disk {
     return found instanceof Map ? found : undefined;
   }
 
-  /** Where a name stands, or would stand. */
+  /** Locates a path's directory entry, whether or not it exists. */
   #place(path: string): { readonly folder: Folder; readonly name: string } {
     const steps = checkedPath(path).split('/');
     const name = steps.pop() as string;
@@ -168,7 +168,7 @@ export class RamDisk implements Disk {
   }
 }
 
-/** Memory keeps what it is told, so every write is as durable as it will ever be. */
+/** Writes to memory need no sync. */
 class OpenFile implements DiskFile {
   readonly path: string;
   readonly writesAreDurable = true;

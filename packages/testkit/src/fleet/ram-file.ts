@@ -24,7 +24,7 @@ export class RamFile {
     this.#size = Math.max(this.#size, end);
   }
 
-  /** Fills `target` from `position` on; answers how many bytes there were. */
+  /** Reads into `target` from `position`, and returns the number of bytes read. */
   read(position: number, target: Uint8Array): number {
     const end = Math.min(this.#size, position + target.length);
     for (let at = position; at < end; ) {

@@ -31,13 +31,13 @@ interface Service {
   stop(options: { readonly handOver: boolean }): Promise<void>;
 }
 
-/** Begins a life. `ending` breaks off a start; `giveUp` is for a member that cannot go on. */
+/** Starts an incarnation. `ending` aborts the startup, and the member calls `giveUp` after a fatal error. */
 export type Begin<Member extends Service> = (ending: AbortSignal, giveUp: () => void) => Promise<Member>;
 
 interface Life<Member> {
   readonly ending: AbortController;
   readonly started: Promise<Member>;
-  /** Once it has started. */
+  /** Set once the member has started. */
   member: Member | undefined;
 }
 
@@ -99,7 +99,7 @@ export class Seat<Member extends Service> implements FleetMember {
       life.ending.abort(new DomainError('SHUTTING_DOWN', `${this.address} is shutting down`));
       this.#lastEnd = life.started.then(
         (member) => member.stop({ handOver }),
-        // Whoever called `start` has heard of it.
+        // The caller of `start` has already received the error.
         () => undefined,
       );
     }
