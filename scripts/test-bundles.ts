@@ -7,7 +7,13 @@ import { pathToFileURL } from 'node:url';
 import { build, type Plugin } from 'esbuild';
 import { root } from './tools.ts';
 
-const programs = ['services/*/src/main.ts', 'apps/cli/src/main.ts', 'apps/cli/src/server/main.ts'];
+const programs = [
+  'services/broker/src/main.ts',
+  'services/controller/src/main.ts',
+  'services/gateway/src/main.ts',
+  'apps/cli/src/main.ts',
+  'apps/cli/src/server/main.ts',
+];
 
 const prelude = `import { createRequire as $createRequire } from 'node:module';
 import { pathToFileURL as $pathToFileURL } from 'node:url';

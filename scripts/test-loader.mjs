@@ -21,13 +21,19 @@ if (program.startsWith(fileURLToPath(root)) && program.endsWith('.ts')) {
   else shareResolutions();
 }
 
+/** The bundle gets a URL of its own, because the compile cache has one entry for each URL. */
 function substitute(bundle) {
   const entry = pathToFileURL(program).href;
+  const url = `${entry}?bundle`;
   module.registerHooks({
-    load: (url, context, nextLoad) =>
-      url === entry
-        ? { format: 'module', source: readFileSync(bundle, 'utf8'), shortCircuit: true }
-        : nextLoad(url, context),
+    resolve(specifier, context, nextResolve) {
+      const resolved = nextResolve(specifier, context);
+      return resolved.url === entry ? { url } : resolved;
+    },
+    load(wanted, context, nextLoad) {
+      if (wanted !== url) return nextLoad(wanted, context);
+      return { format: 'module', source: readFileSync(bundle, 'utf8'), shortCircuit: true };
+    },
   });
 }
 

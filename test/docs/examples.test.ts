@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
+import { startupCaches } from '../deploy/testing/startup-caches.ts';
 import { pages, readPage, root } from './testing/markdown.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'fleetmq-docs-'));
@@ -33,7 +34,7 @@ function examplesOf(page) {
 async function run(source) {
   const file = join(directory, 'example.mts');
   writeFileSync(file, source.replaceAll('http://127.0.0.1:7600', fleet.url));
-  const env = { PATH: process.env.PATH, NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE };
+  const env = { PATH: process.env.PATH, ...startupCaches };
   const { stdout } = await promisify(execFile)(process.execPath, [file], { env, timeout: 60_000 });
   return stdout;
 }

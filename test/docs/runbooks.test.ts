@@ -12,6 +12,7 @@ import { after, describe, test } from 'node:test';
 import { promisify } from 'node:util';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { fleetmq } from '../deploy/testing/command.ts';
+import { startupCaches } from '../deploy/testing/startup-caches.ts';
 import { readPage, root } from './testing/markdown.ts';
 
 // Each run has its own addresses, so that fixed ports are free. Only Linux has all of 127.0.0.0/8.
@@ -39,8 +40,7 @@ function runbook(title) {
 
 async function bash(script) {
   const alias = `fleetmq() { "${process.execPath}" "${join(root, 'apps/cli/src/main.ts')}" "$@"; }`;
-  const NODE_COMPILE_CACHE = process.env.NODE_COMPILE_CACHE ?? join(directory, 'cache');
-  const options = { cwd: directory, env: { PATH: process.env.PATH, HOME: directory, NODE_COMPILE_CACHE } };
+  const options = { cwd: directory, env: { PATH: process.env.PATH, HOME: directory, ...startupCaches } };
   const args = ['-euo', 'pipefail', '-c', `${alias}\n${on(1, script)}`];
   return (await promisify(execFile)('bash', args, { ...options, timeout: 120_000 })).stdout;
 }

@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { mainOf } from '@fleetmq/testkit';
+import { startupCaches } from '../deploy/testing/startup-caches.ts';
 import { readPage, root } from './testing/markdown.ts';
 
 // The page's ports are fixed, so each run has its own addresses. Only Linux has all of 127.0.0.0/8.
@@ -54,7 +55,7 @@ test('the security page leads from nothing to a secured cluster', {
   const env = {
     PATH: process.env.PATH,
     HOME: directory,
-    NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE ?? join(directory, 'cache'),
+    ...startupCaches,
   };
   const alias = `fleetmq() { "${process.execPath}" "${join(root, 'apps/cli/src/main.ts')}" "$@"; }`;
   const bash = (script) =>

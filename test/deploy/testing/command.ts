@@ -4,12 +4,13 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { root } from '../../../scripts/tools.ts';
+import { startupCaches } from './startup-caches.ts';
 
 const bin = join(root, 'apps/cli/bin/fleetmq.mjs');
 
 /** Disposing of the result kills the process. `ready` resolves with its first line of JSON, and rejects if it exits first. */
 export function fleetmq(args: readonly string[], variables: NodeJS.ProcessEnv = {}) {
-  const env = { NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'], ...variables };
+  const env = { ...startupCaches, ...variables };
   const child = spawn(process.execPath, [bin, ...args], { env, stdio: ['ignore', 'pipe', 'pipe'] });
   const lines: string[] = [];
   const output = createInterface({ input: child.stdout }).on('line', (line) => lines.push(line));
