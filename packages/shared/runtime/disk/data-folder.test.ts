@@ -4,7 +4,6 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { type DataFolderOptions, openDataFolder } from './data-folder.ts';
 
 const base = await mkdtemp(join(tmpdir(), 'fleetmq-data-folder-'));
@@ -155,7 +154,7 @@ describe('the data directory lock', () => {
 
   test('excludes other processes until its holder exits, even by SIGKILL', async () => {
     const path = newPath();
-    const module = fileURLToPath(new URL('./data-folder.ts', import.meta.url));
+    const module = import.meta.resolve('./data-folder.ts');
     const program = `
       const { openDataFolder } = await import(${JSON.stringify(module)});
       globalThis.folder = await openDataFolder({ path: ${JSON.stringify(path)}, role: 'broker', nodeId: 1 });

@@ -15,10 +15,11 @@ after(() => rm(base, { recursive: true, force: true }));
 let folders = 0;
 const newFolder = (): string => join(base, `${++folders}`);
 const onLinux = { skip: process.platform !== 'linux' && 'needs the devices of Linux' };
+const onPosix = { skip: process.platform === 'win32' && 'needs file modes and symbolic links' };
 const bytes = (...values: readonly number[]): Uint8Array => Uint8Array.from(values);
 
 describe('the node:fs disk', () => {
-  test('creates its root and directories with mode 0700, and files with mode 0600', async () => {
+  test('creates its root and directories with mode 0700, and files with mode 0600', onPosix, async () => {
     const root = join(newFolder(), 'deep', 'er');
     const disk = await openNodeDisk(root);
     await disk.makeFolder('a/b');
@@ -29,7 +30,7 @@ describe('the node:fs disk', () => {
     assert.deepEqual(await Promise.all(['a/c', 'a/d'].map(modeOf)), [0o600, 0o600]);
   });
 
-  test('does not follow a symlink in the last path component', async () => {
+  test('does not follow a symlink in the last path component', onPosix, async () => {
     const root = newFolder();
     const disk = await openNodeDisk(root);
     const outside = join(base, 'outside');

@@ -107,7 +107,9 @@ test('restarts a killed process on the same ports, and reports an unexpected exi
   assert.deepEqual(unexpected, ['controller 2']);
 });
 
-test('applies the host, flags and wrapper command of each member on every start', async () => {
+test('applies the host, flags and wrapper command of each member on every start', {
+  skip: process.platform === 'win32' && 'needs the env command',
+}, async () => {
   using place = makePlace();
   const hosts: Record<string, string> = { controller: '127.0.0.2', broker: '127.0.0.3', gateway: '127.0.0.4' };
   let life = 1;
