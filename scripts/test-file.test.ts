@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type FileResult, formatFailure, runTestFile } from './test-file.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'fleetmq-test-file-'));
@@ -70,20 +71,28 @@ describe('the verdict on a test file', () => {
     assert.match(hook.failures.map(formatFailure).join('\n'), /hook/);
   });
 
-  test('a file that does not end is ended, with the processes that it started', async () => {
-    const result = await run(
+  test('a file that does not end is ended, with the processes that it started', async (t) => {
+    const pidFile = join(folder, 'pid');
+    writeFileSync(pidFile, '');
+    const timers = t.mock.method(globalThis, 'setTimeout').mock;
+    const running = run(
       `import { spawn } from 'node:child_process';
+       import { writeFileSync } from 'node:fs';
        test('a', () => {
          const child = spawn(process.execPath, ['-e', 'setInterval(() => {}, 1000)'], { stdio: 'ignore' });
-         console.log('child ' + child.pid);
+         writeFileSync(${JSON.stringify(pidFile)}, String(child.pid));
          setInterval(() => {}, 1000);
        });`,
-      6_000,
+      90_000,
     );
+    const pid = () => Number(readFileSync(pidFile, 'utf8'));
+    await waitFor('the child has started', () => pid() > 0, { timeoutMs: 60_000 });
+    const [expire] = timers.calls.find((call) => call.arguments[1] === 90_000).arguments;
+    expire();
+    const result = await running;
     assert.ok(result.failed >= 1);
     assert.match(result.failures.map((failure) => failure.error).join('\n'), /timed out/);
-    const pid = Number(/child (\d+)/.exec(result.output)?.[1]);
-    await waitUntilGone(pid);
+    await waitUntilGone(pid());
   });
 });
 
