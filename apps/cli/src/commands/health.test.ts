@@ -18,6 +18,7 @@ test('a cluster is judged by what its controllers report', () => {
       ['controller 2 is catching up: 2 entries behind'],
     ],
     [{ controllers: [leader, { ...follower, voter: false }] }, []],
+    [{ controllers: [leader], brokers: [] }, ['the cluster has no brokers']],
     [{ controllers: [leader], lostMetadata: 'it is lost' }, ['no change is accepted, because it is lost']],
     [
       { controllers: [leader], deletionPausedBrokers: [2] },
@@ -39,7 +40,12 @@ test('a cluster is judged by what its controllers report', () => {
     ],
   ] as const;
   for (const [cluster, problems] of cases) {
-    const report = reportOf(create(DescribeClusterResponseSchema, structuredClone(cluster) as never));
+    const report = reportOf(
+      create(
+        DescribeClusterResponseSchema,
+        structuredClone({ brokers: [broker(1, BrokerState.ACTIVE)], ...cluster }) as never,
+      ),
+    );
     assert.deepEqual(report.problems, problems);
     assert.equal(report.healthy, problems.length === 0);
     assert.equal(report.leaderId, 1);

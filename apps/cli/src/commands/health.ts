@@ -105,6 +105,7 @@ export function reportOf(cluster: ClusterDescription, backup?: BackupReport): He
     if (!active) problems.push(`controller ${controllerId} is unreachable`);
     else if (!voter && promoting) problems.push(`controller ${controllerId} is catching up: ${behind} entries behind`);
   }
+  if (brokers.length === 0) problems.push('the cluster has no brokers');
   for (const { broker, state } of brokers) {
     if (state !== BrokerState.ACTIVE) problems.push(`broker ${broker?.id} is ${brokerStates[state]}`);
   }

@@ -19,12 +19,13 @@ export function healthOf(
   { brokers, controllers, failedReplicas, offlinePartitionCount, underReplicatedPartitionCount }: ClusterDescription,
   backup: BackupStatus | undefined,
 ): Health {
-  const fenced = brokers.filter(({ state }) => state === BrokerState.FENCED).length;
+  const brokersIn = (state: BrokerState): number => brokers.filter((broker) => broker.state === state).length;
   const problems = (
     [
       [offlinePartitionCount, 'partition', 'offline'],
       [failedReplicas.length, 'replica', 'in a failed state'],
-      [fenced, 'broker', 'out of service'],
+      [brokersIn(BrokerState.FENCED), 'broker', 'out of service'],
+      [brokersIn(BrokerState.DRAINING), 'broker', 'draining'],
       [controllers.filter(({ active, leader }) => !active && !leader).length, 'controller', 'unreachable'],
       [underReplicatedPartitionCount, 'partition', 'under-replicated'],
     ] as const
@@ -39,6 +40,6 @@ export function healthOf(
       tone: 'good',
       sentence: 'The cluster is healthy: every node is up and every partition is fully replicated.',
     };
-  const isDown = offlinePartitionCount > 0 || fenced === brokers.length;
+  const isDown = offlinePartitionCount > 0 || brokersIn(BrokerState.ACTIVE) === 0;
   return { tone: isDown ? 'danger' : 'warning', sentence: `${new Intl.ListFormat('en-GB').format(problems)}.` };
 }
