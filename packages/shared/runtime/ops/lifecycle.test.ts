@@ -49,6 +49,19 @@ describe('a service process', () => {
     }
   });
 
+  test('ignores SIGHUP without a terminal', { skip: process.platform === 'win32' }, async () => {
+    const child = spawn(process.execPath, [fixture]);
+    const closed = once(child, 'close');
+    child.stdout.once('data', () => child.kill('SIGHUP'));
+    let log = '';
+    child.stderr.on('data', (chunk) => {
+      log += chunk;
+      if (`${chunk}`.includes('signal ignored')) child.kill('SIGTERM');
+    });
+    assert.deepEqual(await closed, [0, null]);
+    assert.match(log, /signal ignored.*"signal":"SIGTERM"/s);
+  });
+
   test('takes --config FILE and --key VALUE with a space', async (t) => {
     const directory = mkdtempSync(join(tmpdir(), 'fleetmq-lifecycle-'));
     t.after(() => rmSync(directory, { recursive: true }));
@@ -150,6 +163,14 @@ describe('what goes wrong at the start', () => {
       ended.stderr,
       new RegExp(`^fleetmq fixture: port in use: another process is listening on 127\\.0\\.0\\.1:${port};.*\n$`),
     );
+  });
+
+  test('an address or host name that may appear later exits with code 1, which supervisors retry', async () => {
+    for (const how of ['no-address', 'no-name']) {
+      const ended = await run([`--behaviour.start=${how}`]);
+      assert.equal(ended.code, 1);
+      assert.match(ended.stderr, /does not have the address to listen on \((listen|getaddrinfo) E/);
+    }
   });
 
   test('a domain error: its message, code and advice, exit code 1', async () => {

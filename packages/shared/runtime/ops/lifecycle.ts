@@ -4,10 +4,13 @@
  * - After a failed start, the service's own AsyncDisposableStack closes whatever it had opened.
  * - SIGTERM or SIGINT starts a shutdown with a deadline, and a second signal exits immediately. With `--stop-with-stdin`, so
  *   does the end of stdin, which keeps the service from outliving its parent however the parent exits.
+ * - SIGHUP stops a service that runs in a terminal. Any other service ignores it, because there it is a request to reload.
  * - An uncaught error is a bug: it is logged and the process exits with code 1. Crash recovery is a tested path.
- * Exit codes: 0 stopped, 1 failed, 2 invalid configuration, 3 port in use, 128 + n for a second signal n.
+ * Exit codes: 0 stopped, 1 failed, 2 invalid configuration, 3 port in use, 128 + n for a second signal n. Supervisors do not
+ * retry code 2, so a failure that can pass without a change to the configuration must not use it.
  */
 import { constants } from 'node:os';
+import { isatty } from 'node:tty';
 import { setFlagsFromString } from 'node:v8';
 import { DomainError, errorCatalogue, isDomainError } from '@fleetmq/shared';
 import type { z } from 'zod';
@@ -211,6 +214,12 @@ function listenForEnding(logger: LeveledLogger, deadlineMs: number): Ending {
       process.exit(128 + constants.signals[signal]);
     },
   );
+  // This is decided now, because a terminal that has closed is no longer a TTY. Windows sends SIGHUP only for a closed console.
+  const hasTerminal = process.platform === 'win32' || [0, 1, 2].some(isatty);
+  process.on('SIGHUP', (signal) => {
+    if (hasTerminal) stopFor({ signal });
+    else logger.warn({ signal }, 'signal ignored: settings need a restart, and certificates reload automatically');
+  });
   // Rejections that nobody handles come here, too.
   process.on('uncaughtException', (error) => {
     logger.error({ error }, 'uncaught error; exiting');
@@ -258,6 +267,12 @@ function reportFailedStart(name: string, error: unknown, logger: LeveledLogger):
     );
     return EXIT.portInUse;
   }
+  const missing = findInChain(error, isMissingAddress);
+  if (missing instanceof Error) {
+    const advice = 'start again when the network is up, or correct the host under "listen"';
+    say(name, `cannot start: this machine does not have the address to listen on (${missing.message}); ${advice}`);
+    return EXIT.failed;
+  }
   if (!isDomainError(error)) {
     say(name, `cannot start: ${error instanceof Error ? error.message : String(error)}`);
     logger.error({ error: describeError(error) }, 'startup failed');
@@ -269,6 +284,13 @@ function reportFailedStart(name: string, error: unknown, logger: LeveledLogger):
   }
   for (const line of error.message.split('\n')) say(name, `configuration: ${line}`);
   return EXIT.config;
+}
+
+/** At boot, an interface may get its address, or a host name may resolve, only after the service has started. */
+function isMissingAddress(error: unknown): boolean {
+  const { syscall, code } = error as NodeJS.ErrnoException;
+  // A link-local IPv6 address fails with EINVAL or ENODEV until its interface exists.
+  return syscall === 'getaddrinfo' || (syscall === 'listen' && /^(EADDRNOTAVAIL|EINVAL|ENODEV)$/.test(code ?? ''));
 }
 
 function findInChain(error: unknown, matches: (error: unknown) => boolean): unknown {

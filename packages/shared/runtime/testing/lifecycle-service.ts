@@ -9,7 +9,7 @@ import { Readiness } from '../ops/readiness.ts';
 const schema = z.object({
   listen: z.object({ port: z.number().int().min(0).max(65_535).default(0) }),
   behaviour: z.object({
-    start: z.enum(['up', 'hang', 'throw', 'wrong-cluster']).default('up'),
+    start: z.enum(['up', 'hang', 'throw', 'wrong-cluster', 'no-address', 'no-name']).default('up'),
     run: z.enum(['wait', 'throw', 'reject', 'fail']).default('wait'),
     stop: z.enum(['quick', 'hang', 'throw', 'leak']).default('quick'),
   }),
@@ -26,6 +26,8 @@ await runService({
     opened.use(await startOps({ ...port, readiness: new Readiness([]), metrics: new MetricsRegistry() }));
     if (behaviour.start === 'throw') throw new Error('broken start');
     if (behaviour.start === 'wrong-cluster') throw new DomainError('WRONG_CLUSTER', 'the folder is of cluster c1');
+    if (behaviour.start === 'no-address') throw listenError('listen', 'EADDRNOTAVAIL');
+    if (behaviour.start === 'no-name') throw listenError('getaddrinfo', 'EAI_AGAIN');
     if (behaviour.start === 'hang') {
       say('starting');
       await new Promise((_, reject) => stopping.addEventListener('abort', () => reject(stopping.reason)));
@@ -45,6 +47,12 @@ async function stop(how: 'quick' | 'hang' | 'throw' | 'leak'): Promise<void> {
   if (how === 'throw') throw new Error('broken stop');
   if (how === 'leak') setInterval(() => undefined, 1_000);
   if (how === 'hang') await new Promise(() => setInterval(() => undefined, 1_000));
+}
+
+/** Returns the error of an RPC listener whose system call failed. */
+function listenError(syscall: string, code: string): DomainError {
+  const cause = Object.assign(new Error(`${syscall} ${code}`), { syscall, code });
+  return new DomainError('INVALID_CONFIG', 'cannot listen', { cause });
 }
 
 function say(word: string): void {
