@@ -7,7 +7,7 @@ import { transform } from 'esbuild';
 import { buildConsole } from './build-console.ts';
 import { ClientContents, clientName } from './package-client.ts';
 import { publishedManifest, readManifest, readModule, type WorkspacePackage } from './package-manifest.ts';
-import { assetFiles, reachableFiles, relativeSource } from './reachable.ts';
+import { assetFiles, reachableFiles, withExtension } from './reachable.ts';
 import { shimCommand } from './shim-command.ts';
 import { root } from './tools.ts';
 
@@ -109,8 +109,4 @@ async function writePackage(entry: WorkspacePackage, target: string, client: Cli
     'README.md',
     existsSync(readme) ? readFileSync(readme, 'utf8') : `# ${manifest.name}\n\n${published.description}\n`,
   );
-}
-
-function withExtension(code: string, extension: string): string {
-  return code.replace(relativeSource, (path) => path.replace(/ts(?=.$)/, extension));
 }

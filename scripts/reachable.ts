@@ -20,6 +20,11 @@ export interface Contents {
 /** A quoted relative path to a source file. The groups are the quote, the path without its extension, and the extension. */
 export const relativeSource = /(["'])(\.{1,2}\/[^"'\n]+)(?<!\.d)\.(ts|mjs)\1/g;
 
+/** Replaces `ts` at the end of every quoted relative path. */
+export function withExtension(code: string, extension: string): string {
+  return code.replace(relativeSource, (path) => path.replace(/ts(?=.$)/, extension));
+}
+
 /** Returns the sources as sorted paths relative to the package's directory. */
 export function reachableFiles(directory: string, { exports, bin }: Contents): string[] {
   // In `exports`, a star also matches slashes.
