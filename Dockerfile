@@ -1,5 +1,4 @@
 # One image for the services and the CLI. Its entry point is `fleetmq`; see docs/operating/containers.md.
-# The workspace layout is kept as it is, because Node strips no types below node_modules.
 FROM node:24-bookworm-slim AS build
 WORKDIR /app
 RUN npm install --global --silent pnpm@12.21.0
@@ -43,7 +42,7 @@ RUN node /source/scripts/image-sources.ts /source /app
 FROM node:24-bookworm-slim
 ENV NODE_ENV=production
 # docs/operating/deployment.md, "Process settings"
-ENV NODE_OPTIONS=--max-semi-space-size=16 UV_THREADPOOL_SIZE=16
+ENV UV_THREADPOOL_SIZE=16
 WORKDIR /app
 COPY --from=build /app /app
 COPY deploy/*.sh deploy/*.mjs /app/deploy/

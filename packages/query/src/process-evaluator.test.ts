@@ -80,3 +80,14 @@ test('the child starts with the first job, is replaced if it dies, and stops whe
   await Promise.all(jobs.map((job) => assert.rejects(job, { code: 'SHUTTING_DOWN' })));
   assert.equal(evaluator.pid, undefined);
 });
+
+test('a job whose child is killed fails alone, with an error that names the lack of memory', {
+  skip: process.platform === 'win32',
+}, async () => {
+  using evaluator = start();
+  const slow = evaluator.run('scan', scanJob({ filter: 'value.exists(x, 2.0 in value)' }, [longList]));
+  await waitFor('a child', () => evaluator.pid !== undefined);
+  process.kill(evaluator.pid, 'SIGKILL');
+  await assert.rejects(slow, { code: 'LIMIT_EXCEEDED', retriable: false, message: /was killed.*more memory/ });
+  assert.equal(await count(evaluator), 2);
+});

@@ -1,6 +1,7 @@
 /** Runs the jobs of a SchemaChecker in a child process, which exists only while schemas are being checked. */
 import { DomainError, type Logger, type Timers } from '@fleetmq/shared';
 import { JobProcess } from '@fleetmq/shared/runtime/job-process';
+import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import type { SchemaJobs } from './jobs.ts';
 
 export interface ProcessCheckerOptions {
@@ -20,7 +21,7 @@ const limits = {
   gateway: recordLimits,
   controller: { deadlineMs: 20_000, code: 'INVALID_REQUEST', subject: 'checking the schema' },
 } as const;
-const heapBytes = 512 * 1024 * 1024;
+const heapBytes = scaleToMemory(512, 64) * 1024 * 1024;
 
 export function processChecker(options: ProcessCheckerOptions): JobProcess<SchemaJobs> {
   const { deadlineMs, code, subject } = limits[options.owner];
@@ -30,6 +31,8 @@ export function processChecker(options: ProcessCheckerOptions): JobProcess<Schem
     entry: new URL('./child.ts', import.meta.url),
     deadlineMs,
     heapBytes,
+    // The record or schema may well be valid.
+    isKillRetriable: true,
     onAborted(excess) {
       const amount = excess === 'time' ? `${deadlineMs} ms` : `${heapBytes} bytes of memory`;
       return new DomainError(code, `${subject} took more than ${amount}`);

@@ -3,11 +3,14 @@
  * thread would not be enough: an allocation that exceeds its heap limit can abort the whole process.
  *
  * The child starts with the first job and is stopped when it has been idle for a while. A job that overruns its deadline
- * or crashes the child fails alone, and the next job starts a new child.
+ * or crashes the child fails alone, and the next job starts a new child. If memory runs out, the child is killed rather than
+ * the service.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { createContext, Script } from 'node:vm';
 import { DomainError, type ErrorName, isDomainError, type Logger, type Timer, type Timers } from '@fleetmq/shared';
+import { MemoryGuard } from './memory-guard.ts';
+import { allocatorEnvironment, formatMemoryLimit, memoryLimitBytes, semiSpaceFlag } from './memory-limit.ts';
 
 /** The input and the result of each kind of job. Both are plain data. */
 export type JobTable<Jobs> = { readonly [Name in keyof Jobs]: { readonly input: unknown; readonly result: unknown } };
@@ -23,6 +26,8 @@ export interface JobProcessOptions {
   readonly heapBytes: number;
   /** Returns the error of a job that overran its deadline or crashed the child. */
   readonly onAborted: (excess: 'time' | 'memory') => DomainError;
+  /** Whether clients should retry a job whose child was killed for lack of memory. Default: false. */
+  readonly isKillRetriable?: boolean;
   readonly timers: Timers;
   readonly logger: Logger;
 }
@@ -42,6 +47,7 @@ type Outcome = Reply | { readonly kind: 'overdue' } | { readonly kind: 'exited';
 
 const startMs = 30_000;
 const idleMs = 60_000;
+const memoryGuard = new MemoryGuard(memoryLimitBytes());
 
 export class JobProcess<Jobs extends JobTable<Jobs>> implements Disposable {
   /** The number of jobs that overran their deadline or crashed the child. */
@@ -80,7 +86,8 @@ export class JobProcess<Jobs extends JobTable<Jobs>> implements Disposable {
     const isNewChild = this.#child === undefined;
     this.#idleTimer?.cancel();
     const child = this.#child ?? (await this.#start());
-    child.send(job);
+    // Sending fails only if the child has died, and its exit names the cause.
+    child.send(job, () => undefined);
     const outcome = await this.#nextOutcome(job.deadlineMs);
     if (outcome.kind === 'overdue' || outcome.kind === 'exited') {
       this.#stop();
@@ -98,14 +105,15 @@ export class JobProcess<Jobs extends JobTable<Jobs>> implements Disposable {
     this.#assertOpen();
     const { name, owner, entry, heapBytes, logger } = this.#options;
     const child = fork(entry, {
-      // Node 24 would grow the young generation throughout a long scan. A smaller one than this slows scans.
-      execArgv: ['--max-semi-space-size=16', `--max-old-space-size=${Math.ceil(heapBytes / 2 ** 20)}`],
+      // Node 24 would grow the young generation throughout a long scan.
+      execArgv: [semiSpaceFlag(), `--max-old-space-size=${Math.ceil(heapBytes / 2 ** 20)}`],
       // cel-js converts between time zones by way of local time, which is exact only if that has no daylight saving.
-      env: { TZ: 'UTC' },
+      env: { TZ: 'UTC', ...allocatorEnvironment() },
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
     });
     this.#child = child;
+    memoryGuard.watch(child, () => this.#onOutcome !== undefined);
     const report = (outcome: Outcome): void => {
       if (this.#child !== child) return;
       if (outcome.kind === 'exited') this.#stop();
@@ -120,6 +128,7 @@ export class JobProcess<Jobs extends JobTable<Jobs>> implements Disposable {
     this.#stop();
     const cause = outcome.kind === 'exited' ? outcome.cause : `no response in ${startMs} ms`;
     logger.error({ cause }, `the ${name} did not start`);
+    if (cause === 'SIGKILL') throw this.#killed();
     throw new DomainError('NOT_AVAILABLE', `the ${owner} could not start its ${name} (${cause})`);
   }
 
@@ -138,7 +147,17 @@ export class JobProcess<Jobs extends JobTable<Jobs>> implements Disposable {
     const { name, onAborted, logger } = this.#options;
     this.abortedJobs++;
     logger.warn({ cause: exitCause ?? 'deadline' }, `the ${name} aborted a job`);
+    if (exitCause === 'SIGKILL') return this.#killed();
     return onAborted(exitCause === undefined ? 'time' : 'memory');
+  }
+
+  /** A child that exceeds its own heap limit aborts, so SIGKILL points to the memory guard or the kernel. */
+  #killed(): DomainError {
+    const { name, owner, isKillRetriable: retriable = false } = this.#options;
+    const limitBytes = memoryLimitBytes();
+    const cause = limitBytes === undefined ? 'ran out of memory' : `reached its ${formatMemoryLimit(limitBytes)}`;
+    const text = `the ${name} was killed, probably because the ${owner} ${cause}: give it more memory or less work`;
+    return new DomainError('LIMIT_EXCEEDED', text, retriable ? { retryAfterMs: 1_000 } : { retriable });
   }
 
   #assertOpen(): void {

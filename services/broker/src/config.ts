@@ -70,7 +70,7 @@ export const brokerSchema = z.strictObject({
       /** How long deleted records and topics, and earlier points in time, can be restored. */
       'retention-ms': duration({ default: '7d', min: '1s' }),
       /** A partition's records are gathered into objects of this size. */
-      'chunk-bytes': size({ default: '16 MiB', min: '4 KiB', max: '64 MiB' }),
+      'chunk-bytes': size({ default: '16 MiB', shrinksTo: '2 MiB', min: '4 KiB', max: '64 MiB' }),
       /** They are also gathered once they are this old. */
       'chunk-ms': duration({ default: '1h', min: '1s', max: '24h' }),
       s3: z
@@ -137,19 +137,25 @@ export const brokerSchema = z.strictObject({
     /** Sealed segments that are kept open. Each log that has been written to holds one more open file. */
     'open-segments': count({ default: 2_000, min: 16, max: 1_000_000 }),
     /** Cache of the newest records of the partitions led here. With 0, every read goes to the disk. */
-    'tail-bytes': size({ default: '16 MiB', min: 0, max: '4 GiB' }),
+    'tail-bytes': size({ default: '16 MiB', shrinksTo: '2 MiB', min: 0, max: '4 GiB' }),
     /** Write buffer of all logs. When it is full, produce requests fail with LIMIT_EXCEEDED. */
-    'pending-bytes': size({ default: '64 MiB', min: frameSizeMax, max: '4 GiB' }),
+    'pending-bytes': size({
+      default: '64 MiB',
+      shrinksTo: frameSizeMax,
+      holds: 'limits.pending-bytes-per-log',
+      min: frameSizeMax,
+      max: '4 GiB',
+    }),
     /** Free disk space below which produce requests fail with DISK_FULL. 0 disables the check. */
     'disk-headroom-bytes': size({ default: '8 MiB', min: 0 }),
     /** Write buffer of one log. */
-    'pending-bytes-per-log': size({ default: '32 MiB', min: frameSizeMax, max: '1 GiB' }),
+    'pending-bytes-per-log': size({ default: '32 MiB', shrinksTo: frameSizeMax, min: frameSizeMax, max: '1 GiB' }),
     /** The most that crash recovery scans to find the end of one log. */
     'recovery-bytes-per-log': size({ default: '32 MiB', min: '4 KiB', max: '1 GiB' }),
     /** Fetches queued for decompression on behalf of consumers that lack the codec. More fail with LIMIT_EXCEEDED. */
     'inflations-waiting': count({ default: 16, min: 1, max: 1_000 }),
     /** Message buffers kept for reuse. The rest are left to the garbage collector. */
-    'idle-buffer-bytes': size({ default: '32 MiB', min: 0, max: '1 GiB' }),
+    'idle-buffer-bytes': size({ default: '32 MiB', shrinksTo: '4 MiB', min: 0, max: '1 GiB' }),
     /** Produce requests waiting for acknowledgments, per partition and ack level. */
     'ack-waiters': count({ default: 10_000, min: 1, max: 1_000_000 }),
     /** Open subscriptions. */

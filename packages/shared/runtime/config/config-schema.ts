@@ -7,6 +7,7 @@ import { assert } from '@fleetmq/shared';
 import { parse as parseYaml } from 'yaml';
 import { z } from 'zod';
 import { expandHome } from './home-path.ts';
+import { type ShrinkingDefault, shrinkingDefaults } from './setting-types.ts';
 
 export type ConfigSchema = z.ZodObject;
 
@@ -18,6 +19,8 @@ export interface Setting {
   readonly variable: string;
   readonly secret: boolean;
   readonly isBoolean: boolean;
+  /** The range of a default that depends on the memory limit. */
+  readonly shrinks?: ShrinkingDefault | undefined;
   /** Converts text to the setting's type. Anything that does not fit is returned unchanged, for the schema to judge. */
   readonly parse: (value: unknown) => unknown;
 }
@@ -58,6 +61,7 @@ function* walk(schema: ConfigSchema, path: readonly string[], prefix: string): G
         variable: [prefix, ...here.map(toVariablePart)].join('_'),
         secret: isSecret(type as z.ZodType),
         isBoolean: inner instanceof z.ZodBoolean,
+        shrinks: shrinkingDefaults.get(type),
         parse: (value) =>
           parseValue(inner, typeof value === 'string' && pathName.test(name) ? expandHome(value) : value),
       };

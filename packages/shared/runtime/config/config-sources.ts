@@ -9,7 +9,7 @@ import { expandHome } from './home-path.ts';
 
 export interface Origin {
   readonly kind: 'default' | 'file' | 'environment' | 'flag';
-  /** `broker.yaml:7`, `FLEETMQ_NODE_ID`, `--node.id`; empty for a default. */
+  /** `broker.yaml:7`, `FLEETMQ_NODE_ID`, `--node.id`; for a default, the memory limit that lowered it, if any. */
   readonly place: string;
 }
 

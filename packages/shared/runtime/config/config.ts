@@ -6,6 +6,7 @@
  */
 import { DomainError } from '@fleetmq/shared';
 import { z } from 'zod';
+import { formatMemoryLimit, scaleToMemory } from '../memory-limit.ts';
 import { readFileSource } from './config-file.ts';
 import { type ConfigSchema, listSections, listSettings, type Setting } from './config-schema.ts';
 import { type Found, type Origin, readEnvironmentSource, readFlagSource } from './config-sources.ts';
@@ -22,6 +23,8 @@ export interface ConfigInputs<Schema extends ConfigSchema> {
   readonly flags?: readonly string[];
   /** Variables that begin with `FLEETMQ_` and belong to other programs. */
   readonly ignoredVariables?: readonly string[];
+  /** Lowers the defaults of large buffers. Default: no limit. */
+  readonly memoryLimitBytes?: number | undefined;
 }
 
 export interface LoadedConfig<Config> {
@@ -49,6 +52,7 @@ export function loadConfig<Schema extends ConfigSchema>(inputs: ConfigInputs<Sch
   if (!parsed.success || problems.length > 0) throw new DomainError('INVALID_CONFIG', problems.join('\n'));
   const fallback: Origin = { kind: 'default', place: '' };
   const origins = new Map(settings.map(({ key }) => [key, winners.get(key)?.origin ?? fallback]));
+  if (inputs.memoryLimitBytes !== undefined) shrinkDefaults(parsed.data, origins, settings, inputs.memoryLimitBytes);
   return { config: parsed.data, origins, settings };
 }
 
@@ -73,6 +77,25 @@ export function configJsonSchema(schema: ConfigSchema): unknown {
       if (zodSchema instanceof z.ZodDefault) jsonSchema.default = zodSchema.def.defaultValue;
     },
   });
+}
+
+/** Lowers the defaults in `config` to fit the limit, and records that in `origins`. */
+function shrinkDefaults(
+  config: Record<string, unknown>,
+  origins: Map<string, Origin>,
+  settings: readonly Setting[],
+  limitBytes: number,
+): void {
+  const isSet = (key: string): boolean => (origins.get(key)?.kind ?? 'default') !== 'default';
+  for (const { key, path, shrinks } of settings) {
+    if (shrinks === undefined || isSet(key)) continue;
+    const { full, floor, holds } = shrinks;
+    const held = holds !== undefined && isSet(holds) ? Number(valueAt(config, holds.split('.'))) : 0;
+    const value = scaleToMemory(full, Math.max(floor, 2 * held), limitBytes);
+    if (value >= full) continue;
+    put(config, path, value);
+    origins.set(key, { kind: 'default', place: `for a ${formatMemoryLimit(limitBytes)}` });
+  }
 }
 
 function nest(schema: ConfigSchema, winners: ReadonlyMap<string, Found>): unknown {
@@ -114,6 +137,6 @@ function describeIssue(
 }
 
 function formatOrigin(origin: Origin | undefined): string {
-  if (origin === undefined || origin.kind === 'default') return 'default';
+  if (origin === undefined || origin.place === '') return 'default';
   return `${origin.kind} ${origin.place}`;
 }

@@ -19,7 +19,13 @@ export const listenerSettings = {
   /** A stream is reset if its client reads nothing for this long. */
   'stall-ms': setting.duration({ default: '60s', min: '1s', max: '1h' }),
   /** Memory for responses that clients have not read. Further reads fail with LIMIT_EXCEEDED. */
-  'answer-bytes': setting.size({ default: '64 MiB', min: '1 MiB', max: '4 GiB' }),
+  'answer-bytes': setting.size({
+    default: '64 MiB',
+    shrinksTo: '16 MiB',
+    holds: 'limits.fetch-bytes',
+    min: '1 MiB',
+    max: '4 GiB',
+  }),
   /** While that memory is over half full, a response unread for this long is dropped and its call is reset. */
   'answer-patience-ms': setting.duration({ default: '1s', min: '100ms', max: '1h' }),
 };

@@ -34,9 +34,30 @@ function quantity(parse: (text: string) => number) {
   };
 }
 
+interface Default {
+  readonly default: string | number;
+  /** Makes the default shrink under a memory limit, at most to this value. */
+  readonly shrinksTo?: string | number;
+  /** The key of a setting that must fit in this one. If that is set, this default shrinks at most to twice its value. */
+  readonly holds?: string;
+}
+
+export interface ShrinkingDefault {
+  readonly full: number;
+  readonly floor: number;
+  readonly holds: string | undefined;
+}
+
+/** The settings that have `shrinksTo`. Zod's own metadata would appear in the JSON Schema. */
+export const shrinkingDefaults = new WeakMap<z.ZodType, ShrinkingDefault>();
+
 function withDefault(parse: (text: string) => number) {
-  return (options: Range & { readonly default: string | number }) =>
-    quantity(parse)(options).default(parse(String(options.default)));
+  return ({ shrinksTo, holds, ...options }: Range & Default) => {
+    const full = parse(String(options.default));
+    const type = quantity(parse)(options).default(full);
+    if (shrinksTo !== undefined) shrinkingDefaults.set(type, { full, floor: parse(String(shrinksTo)), holds });
+    return type;
+  };
 }
 
 /** Splits at commas and white space. The brackets and quotes of a JSON or YAML list may surround the items. */

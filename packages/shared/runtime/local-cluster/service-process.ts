@@ -10,6 +10,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import * as fs from 'node:fs';
 import { createInterface } from 'node:readline';
 import { DomainError } from '@fleetmq/shared';
+import { allocatorEnvironment, semiSpaceFlag } from '../memory-limit.ts';
 
 export type FleetRole = 'controller' | 'broker' | 'gateway';
 
@@ -37,16 +38,16 @@ export interface ProcessEnd {
 }
 
 /** With its default of four threads, Node syncs only four files at a time, and a broker may be writing to thousands. */
-export const serviceEnvironment: Readonly<Record<string, string>> = { UV_THREADPOOL_SIZE: '16' };
+export const serviceEnvironment: Readonly<Record<string, string>> = {
+  UV_THREADPOOL_SIZE: '16',
+  ...allocatorEnvironment(),
+};
 
 /**
- * Limits the young generation to three semi-spaces of 16 MiB. By default it grows four times as large and keeps that memory,
+ * Limits the young generation to three semi-spaces of at most 16 MiB. By default it grows four times as large and keeps that memory,
  * without a gain in speed (docs/operating/deployment.md, "Process settings").
  */
-export const serviceNodeFlags: readonly string[] = [
-  '--disable-warning=ExperimentalWarning',
-  '--max-semi-space-size=16',
-];
+export const serviceNodeFlags: readonly string[] = ['--disable-warning=ExperimentalWarning', semiSpaceFlag()];
 
 /** How much of the end of the log is searched for the reason for a failed start. */
 const logTailBytes = 64 * 1024;

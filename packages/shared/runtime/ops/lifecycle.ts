@@ -20,6 +20,7 @@ import { splitFlags } from '../config/config-sources.ts';
 import { errnoOf } from '../disk/disk-errors.ts';
 import { openFilesWatch } from '../disk/open-files.ts';
 import type { Lane } from '../lane/server.ts';
+import { memoryLimitBytes } from '../memory-limit.ts';
 import { createLogger, describeError, type LeveledLogger, type LogLevel } from './logger.ts';
 import { onStopSignals } from './stop-signals.ts';
 
@@ -128,6 +129,7 @@ function configure<Schema extends ConfigSchema>(
       schema: definition.schema,
       ...settingSources(argv),
       environment: process.env,
+      memoryLimitBytes: memoryLimitBytes(),
       ignoredVariables: ['FLEETMQ_CONFIG', ...cliVariables],
     });
     if (print === undefined) return loaded;

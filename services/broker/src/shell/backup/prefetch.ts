@@ -1,7 +1,8 @@
 /** Overlaps requests to the store, whose latency is high, within a limit on memory. */
+import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 
 const requestsMax = 16;
-const bytesMax = 48 * 1024 * 1024;
+const bytesMax = scaleToMemory(48, 8) * 1024 * 1024;
 
 /** Yields each item with its result, in order, while later ones are being fetched. `items` is consumed lazily. */
 export async function* prefetch<Item, Result>(

@@ -11,6 +11,7 @@ import type { EnlistedPartition, EnlistRequest, TransactionCaller } from '@fleet
 import { partitionOfId, type TopicImage, transactionsTopic } from '@fleetmq/metadata';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
 import { DomainError, isDomainError } from '@fleetmq/shared';
+import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
 import type { Replica } from '../partitions/replica.ts';
 import type { TransactionPeers } from './transaction-peers.ts';
@@ -20,7 +21,7 @@ type TellRefusal = (refusal: unknown) => void;
 /** The maximum number of partitions in one call. */
 const partitionsMax = 1_000;
 /** The maximum total size of the batches that wait to be enlisted. */
-const waitingBytesMax = 32 * 1024 * 1024;
+const waitingBytesMax = scaleToMemory(32, 16) * 1024 * 1024;
 
 interface Gathering {
   readonly partitions: EnlistedPartition[];

@@ -14,6 +14,7 @@ import {
   verifyCompressed,
 } from '@fleetmq/record';
 import { DomainError, isDomainError, type Lease, type Logger, type Timers } from '@fleetmq/shared';
+import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import { ByteBudget } from '../byte-budget.ts';
 import type { BatchInflater } from '../fetch/inflater.ts';
 
@@ -36,7 +37,7 @@ interface Lane {
 
 /** What the event loop verifies itself, because a handoff would cost about as much as the work. */
 const inlineBytesMax = { compressed: 4 * 1024, decompressed: 64 * 1024, decompressedPerTurn: 256 * 1024 };
-const waitingBytesMax = 32 * 1024 * 1024;
+const waitingBytesMax = scaleToMemory(32, 16) * 1024 * 1024;
 const waitingPerPartitionMax = 1_000;
 
 export class VerificationQueue {

@@ -53,7 +53,9 @@ export class Queries {
 
   /** A query overlaps its fetches with evaluation, unless there are enough others to keep the evaluator busy. */
   get parallelism(): number {
-    return Math.min(4, Math.ceil(32 / this.count));
+    // Each fetch holds up to 1 MiB, and together they should take an eighth as much as the results may.
+    const fetches = Math.min(32, this.deps.settings['buffer-bytes'] / 2 ** 23);
+    return Math.min(4, Math.ceil(fetches / this.count));
   }
 
   /** Throws LIMIT_EXCEEDED. */

@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { formatConfig, loadConfig } from '@fleetmq/shared/runtime';
+import { serverSchema } from './config.ts';
+
+const mib = 2 ** 20;
+const load = (limit, ...flags) => loadConfig({ schema: serverSchema, flags, memoryLimitBytes: limit && limit * mib });
+
+test('defaults shrink under a memory limit below 2 GiB, and stay valid', () => {
+  assert.deepEqual(load(2048).config, load(undefined).config);
+  assert.match(formatConfig(load(512)), /query.buffer-bytes = 67108864 +# default for a memory limit of 512 MiB/);
+  for (const limit of [16, 244.1, 700, 2047]) {
+    const { limits } = serverSchema.parse(load(limit).config);
+    assert.ok(limits['pending-bytes'] < 64 * mib && limits['pending-bytes-per-log'] <= limits['pending-bytes']);
+  }
+});
+
+test('an explicit setting wins over the memory limit, and still fits the buffer that holds it', () => {
+  const flags = ['--query.heap-bytes=256MiB', '--limits.pending-bytes-per-log=48MiB', '--limits.fetch-bytes=20MiB'];
+  const { query, limits } = load(256, ...flags).config;
+  assert.deepEqual(
+    [query['heap-bytes'], limits['pending-bytes'], limits['answer-bytes']],
+    [256 * mib, 64 * mib, 40 * mib],
+  );
+});

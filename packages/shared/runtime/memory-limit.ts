@@ -1,0 +1,31 @@
+/** Reads the memory limit of this process's cgroup, such as a container or a systemd unit, and scales sizes to fit it. */
+
+/** The full sizes fit this limit. */
+const ampleBytes = 2 * 2 ** 30;
+
+/** Undefined without a limit, which Node reports as 0 or as a huge number. */
+export function memoryLimitBytes(): number | undefined {
+  const bytes = process.constrainedMemory();
+  return bytes > 0 && Number.isSafeInteger(bytes) ? bytes : undefined;
+}
+
+/** Shrinks `full` in proportion to a limit below 2 GiB, but not below `floor`. */
+export function scaleToMemory(full: number, floor: number, limitBytes = memoryLimitBytes()): number {
+  return Math.max(floor, Math.floor(full * Math.min(1, (limitBytes ?? ampleBytes) / ampleBytes)));
+}
+
+/** Returns the Node flag that limits the young generation, which has three semi-spaces. */
+export function semiSpaceFlag(): string {
+  // V8 would round the size up to a power of two.
+  return `--max-semi-space-size=${2 ** Math.floor(Math.log2(scaleToMemory(16, 2)))}`;
+}
+
+/** Under a tight limit, returns the variables that make glibc give freed buffers back to the kernel, at a cost in CPU time. */
+export function allocatorEnvironment(): Record<string, string> {
+  const isTight = (memoryLimitBytes() ?? ampleBytes) <= ampleBytes / 4;
+  return isTight ? { MALLOC_ARENA_MAX: '2', MALLOC_MMAP_THRESHOLD_: '131072' } : {};
+}
+
+export function formatMemoryLimit(limitBytes: number): string {
+  return `memory limit of ${Math.round(limitBytes / 2 ** 20)} MiB`;
+}
