@@ -116,7 +116,7 @@ function parseText(type: z.ZodType, text: string): unknown {
   return text;
 }
 
-/** `a, b, c`; the empty text is the empty list. */
+/** Parses `a, b, c`. An empty string is an empty list. */
 function parseList(type: z.ZodArray, text: string): unknown {
   const element = unwrap(type.element as z.ZodType);
   if (text.trim() === '') return [];

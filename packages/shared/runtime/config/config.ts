@@ -34,7 +34,7 @@ export interface LoadedConfig<Config> {
   readonly settings: readonly Setting[];
 }
 
-/** Throws INVALID_CONFIG whose message has one line per problem: the key, the value, where it was found, what is allowed. */
+/** Throws INVALID_CONFIG with one line per problem, giving the key, the value, its origin and what is allowed. */
 export function loadConfig<Schema extends ConfigSchema>(inputs: ConfigInputs<Schema>): LoadedConfig<z.output<Schema>> {
   const settings = listSettings(inputs.schema, PREFIX);
   const sources = [
@@ -56,7 +56,7 @@ export function loadConfig<Schema extends ConfigSchema>(inputs: ConfigInputs<Sch
   return { config: parsed.data, origins, settings };
 }
 
-/** The effective configuration, one `key = value  # origin` a line, secrets hidden. */
+/** Formats the effective configuration as `key = value  # origin` lines, with secrets hidden. */
 export function formatConfig(loaded: LoadedConfig<unknown>): string {
   const rows = loaded.settings.map(({ key, path, secret }) => {
     const value = valueAt(loaded.config, path);

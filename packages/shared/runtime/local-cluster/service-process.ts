@@ -23,7 +23,7 @@ export interface ServiceProcessOptions {
   readonly logFile: string;
   /** Default: the running executable. */
   readonly node?: string | undefined;
-  /** What it is started through: a program with arguments that becomes the service, such as `ip netns exec NAME`. Default: nothing. */
+  /** A wrapper command that execs the service, such as `ip netns exec NAME`. Default: none. */
   readonly through?: readonly string[] | undefined;
 }
 
@@ -139,7 +139,7 @@ export class ServiceProcess {
       throw new DomainError('INVALID_REQUEST', `Windows cannot send ${signal} to ${this.name}`);
   }
 
-  /** SIGTERM, and SIGKILL when it has not ended after `timeoutMs`. */
+  /** Sends SIGTERM, and then SIGKILL if the process has not exited after `timeoutMs`. */
   async stop(timeoutMs: number): Promise<ProcessEnd> {
     this.signal('SIGTERM');
     const timer = setTimeout(() => this.signal('SIGKILL'), timeoutMs);

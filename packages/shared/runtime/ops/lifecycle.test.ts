@@ -16,7 +16,7 @@ interface Ended {
   readonly stderr: string;
 }
 
-/** Runs the fixture; `steps` are done one after the other, each as soon as its word was printed. */
+/** Runs the fixture. For each of `steps` in order, it waits for the word on stdout and then sends the signals. */
 function run(
   flags: readonly string[],
   steps: Readonly<Record<string, readonly NodeJS.Signals[]>> = {},
@@ -81,25 +81,25 @@ describe('a service process', () => {
     assert.deepEqual([ended.code, ended.stdout], [0, 'up\nstopping\nclosed\n'], ended.stderr);
   });
 
-  test('a second signal ends it at once', async () => {
+  test('exits immediately on a second signal', async () => {
     const ended = await run(['--behaviour.stop=hang'], { up: ['SIGTERM'], stopping: ['SIGINT'] });
     assert.deepEqual([ended.code, ended.stdout], [130, 'up\nstopping\n']);
     assert.match(ended.stderr, /second signal/);
   });
 
-  test('a stop that takes too long is given up', async () => {
+  test('abandons a shutdown that takes too long', async () => {
     const ended = await run(['--behaviour.stop=hang'], { up: ['SIGTERM'] });
     assert.equal(ended.code, 1);
     assert.match(ended.stderr, /shutdown timed out/);
   });
 
-  test('a stop that fails is told, with code 1, and the rest is closed', async () => {
+  test('logs a failed shutdown, closes the remaining resources and exits with code 1', async () => {
     const ended = await run(['--behaviour.stop=throw'], { up: ['SIGTERM'] });
     assert.deepEqual([ended.code, ended.stdout], [1, 'up\nstopping\nclosed\n']);
     assert.match(ended.stderr, /broken stop/);
   });
 
-  test('what was left open is named, and does not keep the process', async () => {
+  test('logs leaked resources and exits anyway', async () => {
     const ended = await run(['--behaviour.stop=leak'], { up: ['SIGTERM'] });
     assert.equal(ended.code, 0);
     assert.match(ended.stderr, /"open":\[.*"Timeout".*left open/);
@@ -108,7 +108,7 @@ describe('a service process', () => {
   const full = '/dev/full';
   for (const name of ['stdout', 'stderr'] as const) {
     const skip = !existsSync(full) && `there is no ${full}`;
-    test(`it goes on when the disk behind ${name} is full`, { skip }, async () => {
+    test(`keeps running when ${name} is on a full disk`, { skip }, async () => {
       const file = openSync(full, 'w');
       const stdio = name === 'stdout' ? (['ignore', file, 'pipe'] as const) : (['ignore', 'pipe', file] as const);
       const child = spawn(process.execPath, [fixture], { stdio: [...stdio] });
@@ -124,7 +124,7 @@ describe('a service process', () => {
     });
   }
 
-  test('with --stop-with-stdin it stops in order when stdin ends, and not before', async () => {
+  test('with --stop-with-stdin, shuts down gracefully when stdin closes, and not before', async () => {
     const child = spawn(process.execPath, [fixture, '--stop-with-stdin'], { stdio: ['pipe', 'pipe', 'ignore'] });
     let told = '';
     child.stdout.on('data', (chunk) => {
@@ -136,14 +136,14 @@ describe('a service process', () => {
     assert.equal((await run(['--stop-with-stdin'])).code, 0, 'stdin that has ended before');
   });
 
-  test('a signal while it starts stops the start', async () => {
+  test('a signal during startup aborts it', async () => {
     const ended = await run(['--behaviour.start=hang'], { starting: ['SIGTERM'] });
     assert.deepEqual([ended.code, ended.stdout], [0, 'starting\nclosed\n'], ended.stderr);
   });
 });
 
-describe('what goes wrong at the start', () => {
-  test('a wrong configuration: one line, code 2', async () => {
+describe('startup failures', () => {
+  test('an invalid configuration prints one line and exits with code 2', async () => {
     const ended = await run(['--behaviour.strt=up']);
     assert.equal(ended.code, 2);
     assert.equal(
@@ -152,7 +152,7 @@ describe('what goes wrong at the start', () => {
     );
   });
 
-  test('a port in use: its address, code 3, and what was open is closed', async () => {
+  test('a port in use prints the address, closes open resources and exits with code 3', async () => {
     const taken = createServer().listen(0, '127.0.0.1');
     await new Promise((resolve) => taken.once('listening', resolve));
     const { port } = taken.address() as { port: number };
@@ -173,7 +173,7 @@ describe('what goes wrong at the start', () => {
     }
   });
 
-  test('a domain error: its message, code and advice, exit code 1', async () => {
+  test('a domain error prints its message, code and advice, and exits with code 1', async () => {
     const ended = await run(['--behaviour.start=wrong-cluster']);
     assert.deepEqual([ended.code, ended.stdout], [1, 'closed\n']);
     assert.equal(
@@ -183,7 +183,7 @@ describe('what goes wrong at the start', () => {
     );
   });
 
-  test('a bug: the message and the stack, exit code 1', async () => {
+  test('a bug prints its message and stack, and exits with code 1', async () => {
     const ended = await run(['--behaviour.start=throw']);
     assert.deepEqual([ended.code, ended.stdout], [1, 'closed\n']);
     assert.match(ended.stderr, /^fleetmq fixture: cannot start: broken start\n/);
@@ -191,9 +191,9 @@ describe('what goes wrong at the start', () => {
   });
 });
 
-describe('what goes wrong later', () => {
+describe('failures after startup', () => {
   for (const how of ['throw', 'reject']) {
-    test(`an error that nobody catches (${how}) is logged and ends the process`, async () => {
+    test(`an uncaught error (${how}) is logged and ends the process`, async () => {
       const ended = await run([`--behaviour.run=${how}`]);
       assert.equal(ended.code, 1);
       assert.match(ended.stderr, /"message":"a bug".*uncaught error; exiting/);
@@ -201,7 +201,7 @@ describe('what goes wrong later', () => {
     });
   }
 
-  test('a service that cannot go on stops in order, with code 1', async () => {
+  test('a fatal error shuts the service down gracefully with code 1', async () => {
     const ended = await run(['--behaviour.run=fail']);
     assert.deepEqual([ended.code, ended.stdout], [1, 'up\nstopping\nclosed\n'], ended.stderr);
     assert.match(ended.stderr, /the disk is gone/);
@@ -228,7 +228,7 @@ describe('printing the configuration', () => {
     assert.equal((JSON.parse(ended.stdout) as { type: string }).type, 'object');
   });
 
-  test('what can be given at all', async () => {
+  test('--help lists the available flags', async () => {
     for (const flag of ['--help', '-h']) {
       const ended = await run([flag]);
       assert.deepEqual([ended.code, ended.stderr], [0, '']);

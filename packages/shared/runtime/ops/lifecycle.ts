@@ -26,9 +26,9 @@ import { onStopSignals } from './stop-signals.ts';
 
 export interface ServiceContext {
   readonly logger: LeveledLogger;
-  /** Aborted as soon as the process is asked to stop, also while it starts. */
+  /** Aborts as soon as the process is asked to stop, even during startup. */
   readonly stopping: AbortSignal;
-  /** Stops the service from within, with exit code 1: for a failure that it cannot go on with. */
+  /** Reports a fatal error, which shuts the service down with exit code 1. */
   readonly fail: (reason: string, error?: unknown) => void;
   /** Shared by the services of one process: their internal listeners by URL, which they call without a socket. */
   readonly localLanes?: Map<string, Lane> | undefined;
@@ -38,7 +38,7 @@ export interface ServiceDefinition<Schema extends ConfigSchema, Service extends 
   /** `broker`, `controller`, `gateway`. */
   readonly name: string;
   readonly schema: Schema;
-  /** Resolves when the service is up; disposing it is the graceful stop. Undefined: all that there was to do is done. */
+  /** Resolves with the running service, which disposal stops gracefully, or with undefined if its work is done. */
   readonly start: (config: z.output<Schema>, context: ServiceContext) => Promise<Service | undefined>;
   /** The fields of the line of JSON that reports on stdout that the service has started. Default: no line is printed. */
   describe?(service: Service, config: z.output<Schema>): object;
@@ -64,14 +64,14 @@ const LINGER_MS = 2_000;
 const OPEN_FILES_CHECK_MS = 30_000;
 const EXIT = { failed: 1, config: 2, portInUse: 3 } as const;
 
-/** Runs the service until it is told to stop. Resolves when it has ended; the exit code is set then. */
+/** Runs the service until it is asked to stop. Resolves once it has stopped and the exit code is set. */
 export async function runService<Schema extends ConfigSchema, Service extends AsyncDisposable>(
   definition: ServiceDefinition<Schema, Service>,
 ): Promise<void> {
   const loaded = configure(definition);
   if (loaded === undefined) return;
   setFlagsFromString(heapGrowth);
-  // Whoever has read the line that says "ready" may be gone, and a disk behind it full.
+  // The reader of the ready line may have exited, or stdout may be on a full disk.
   process.stdout.on('error', () => undefined);
   const { config } = loaded;
   const { display } = definition;
@@ -110,7 +110,7 @@ export async function runService<Schema extends ConfigSchema, Service extends As
   ending.ended();
 }
 
-/** Undefined when there is nothing to run: the configuration is wrong, or was only to be printed. */
+/** Returns undefined if there is nothing to run, because the configuration is invalid or was only printed. */
 function configure<Schema extends ConfigSchema>(
   definition: ServiceDefinition<Schema>,
 ): LoadedConfig<z.output<Schema>> | undefined {
@@ -222,7 +222,7 @@ function listenForEnding(logger: LeveledLogger, deadlineMs: number): Ending {
     if (hasTerminal) stopFor({ signal });
     else logger.warn({ signal }, 'signal ignored: settings need a restart, and certificates reload automatically');
   });
-  // Rejections that nobody handles come here, too.
+  // Unhandled rejections also arrive here.
   process.on('uncaughtException', (error) => {
     logger.error({ error }, 'uncaught error; exiting');
     process.exit(EXIT.failed);
@@ -246,11 +246,11 @@ function listenForEnding(logger: LeveledLogger, deadlineMs: number): Ending {
 function onStdinEnd(callback: () => void): void {
   const { stdin } = process;
   stdin.on('end', callback).on('error', callback).resume();
-  // Only a file has none, and ends by itself.
+  // Only a file lacks `unref`, and a file reaches its end anyway.
   if ('unref' in stdin) stdin.unref();
 }
 
-/** The process ends by itself once nothing is open. What was forgotten must not keep it: it is named, then dropped. */
+/** The process normally exits once nothing is open. If leaked resources keep it alive, this logs them and exits. */
 function endSoon(logger: LeveledLogger): void {
   setTimeout(() => {
     logger.warn({ open: process.getActiveResourcesInfo() }, 'resources were left open after shutdown; exiting');
@@ -258,7 +258,7 @@ function endSoon(logger: LeveledLogger): void {
   }, LINGER_MS).unref();
 }
 
-/** Says in one line why the service did not start, and returns the exit code. */
+/** Prints why the service did not start, and returns the exit code. */
 function reportFailedStart(name: string, error: unknown, logger: LeveledLogger): number {
   const inUse = findInChain(error, (each) => errnoOf(each) === 'EADDRINUSE');
   if (inUse !== undefined) {
@@ -307,7 +307,7 @@ function findInChain(error: unknown, matches: (error: unknown) => boolean): unkn
   return undefined;
 }
 
-/** A start or stop that was cut short by the stop itself, which is no failure. */
+/** Whether the shutdown itself caused the error, in which case it is not a failure. */
 function isAbort(error: unknown, reason: unknown): boolean {
   return findInChain(error, (each) => each === reason || isCancellation(each)) !== undefined;
 }

@@ -1,4 +1,4 @@
-/** A service for lifecycle.test.ts: what it does is set by its configuration, what happened is told on stdout. */
+/** A service for lifecycle.test.ts. Its configuration selects its behavior, and it reports events on stdout. */
 import { DomainError } from '@fleetmq/shared';
 import { z } from 'zod';
 import { runService } from '../ops/lifecycle.ts';
