@@ -26,7 +26,7 @@ const running = (node, execPath = '/usr/bin/node') => ({ execPath, versions: { n
 describe('the Node of the workspace', { skip: process.platform === 'win32' && 'needs a POSIX shell' }, () => {
   test("is the machine's own if that is recent, even where nothing can be downloaded", (t) => {
     const modules = workspace(t, 'exit 1');
-    for (const version of ['24.11.0', '24.100.0', '26.0.0']) {
+    for (const version of ['24.21.0', '24.100.0', '26.0.0']) {
       assert.equal(workspaceNode(modules, running(version)), '/usr/bin/node');
     }
     assert.ok(!existsSync(modules));
@@ -34,7 +34,7 @@ describe('the Node of the workspace', { skip: process.platform === 'win32' && 'n
 
   test('is the pinned one, linked into .bin, under an old Node or an earlier download', (t) => {
     const modules = workspace(t, installsNodeThatExits(0));
-    for (const current of [running('20.20.2'), running('24.9.0'), running('24.12.0', join(modules, 'old', 'node'))]) {
+    for (const current of [running('20.20.2'), running('24.9.0'), running('24.22.0', join(modules, 'old', 'node'))]) {
       assert.equal(workspaceNode(modules, current), realpathSync(join(modules, '.bin', 'node')));
     }
   });
@@ -43,7 +43,7 @@ describe('the Node of the workspace', { skip: process.platform === 'win32' && 'n
     const modules = workspace(t, installsNodeThatExits(127));
     assert.throws(
       () => workspaceNode(modules, running('22.0.0')),
-      /does not run on this system\); install Node 24\.11\.0 or later$/,
+      /does not run on this system\); install Node 24\.21\.0 or later$/,
     );
     assert.ok(!existsSync(join(modules, '.bin', 'node')));
   });
