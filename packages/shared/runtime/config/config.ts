@@ -88,7 +88,7 @@ function shrinkDefaults(
 ): void {
   const isSet = (key: string): boolean => (origins.get(key)?.kind ?? 'default') !== 'default';
   for (const { key, path, shrinks } of settings) {
-    if (shrinks === undefined || isSet(key)) continue;
+    if (shrinks === undefined || isSet(key) || limitBytes >= shrinks.fullFromBytes) continue;
     const { full, floor, holds } = shrinks;
     const held = holds !== undefined && isSet(holds) ? Number(valueAt(config, holds.split('.'))) : 0;
     const value = scaleToMemory(full, Math.max(floor, 2 * held), limitBytes);

@@ -38,6 +38,8 @@ interface Default {
   readonly default: string | number;
   /** Makes the default shrink under a memory limit, at most to this value. */
   readonly shrinksTo?: string | number;
+  /** Keeps the full default from this memory limit upward, for a setting that refuses requests instead of slowing them. */
+  readonly fullFrom?: string;
   /** The key of a setting that must fit in this one. If that is set, this default shrinks at most to twice its value. */
   readonly holds?: string;
 }
@@ -45,6 +47,7 @@ interface Default {
 export interface ShrinkingDefault {
   readonly full: number;
   readonly floor: number;
+  readonly fullFromBytes: number;
   readonly holds: string | undefined;
 }
 
@@ -52,10 +55,12 @@ export interface ShrinkingDefault {
 export const shrinkingDefaults = new WeakMap<z.ZodType, ShrinkingDefault>();
 
 function withDefault(parse: (text: string) => number) {
-  return ({ shrinksTo, holds, ...options }: Range & Default) => {
+  return ({ shrinksTo, fullFrom, holds, ...options }: Range & Default) => {
     const full = parse(String(options.default));
     const type = quantity(parse)(options).default(full);
-    if (shrinksTo !== undefined) shrinkingDefaults.set(type, { full, floor: parse(String(shrinksTo)), holds });
+    if (shrinksTo === undefined) return type;
+    const fullFromBytes = fullFrom === undefined ? Number.POSITIVE_INFINITY : parseByteSize(fullFrom);
+    shrinkingDefaults.set(type, { full, floor: parse(String(shrinksTo)), fullFromBytes, holds });
     return type;
   };
 }
