@@ -7,6 +7,7 @@
  * the service.
  */
 import { type ChildProcess, fork } from 'node:child_process';
+import { flushCompileCache } from 'node:module';
 import { createContext, Script } from 'node:vm';
 import { DomainError, type ErrorName, isDomainError, type Logger, type Timer, type Timers } from '@fleetmq/shared';
 import { MemoryGuard } from './memory-guard.ts';
@@ -108,7 +109,7 @@ export class JobProcess<Jobs extends JobTable<Jobs>> implements Disposable {
       // Node 24 would grow the young generation throughout a long scan.
       execArgv: [semiSpaceFlag(), `--max-old-space-size=${Math.ceil(heapBytes / 2 ** 20)}`],
       // cel-js converts between time zones by way of local time, which is exact only if that has no daylight saving.
-      env: { TZ: 'UTC', ...allocatorEnvironment() },
+      env: { TZ: 'UTC', NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'], ...allocatorEnvironment() },
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
     });
@@ -194,5 +195,7 @@ export function serveJobs<Jobs extends JobTable<Jobs>>(
     // The parent kills this process at the deadline. This timeout ends it if the parent itself has been killed.
     process.send?.(script.runInContext(context, { timeout: 2 * job.deadlineMs }));
   });
+  // Node would write the compile cache on exit, but this process is killed.
+  flushCompileCache();
   process.send?.({ kind: 'ready' } satisfies Reply);
 }
