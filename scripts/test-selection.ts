@@ -18,7 +18,7 @@ export const extendedTests: readonly string[] = [
   // Runbooks and upgrades.
   'test/docs/runbooks',
   'test/docs/security',
-  'test/releases/upgrade-*',
+  'test/releases',
   // Tests that need root, Helm, Prometheus or SeaweedFS.
   'packages/testkit/src/chaos/slot',
   'packages/testkit/src/power/image-disk',
@@ -28,7 +28,23 @@ export const extendedTests: readonly string[] = [
   'test/fleet/disk-full',
   'test/metrics/prometheus',
   // Long fault and load tests.
-  'test/fleet/{hostile,kill,memory,rolling-restart,scale}',
+  'packages/log/src/{crash,crash-cut,compaction/compaction-crash,journal/journal}',
+  'packages/simulator',
+  'services/broker/src/{catch-up,faults,named-cases}',
+  'test/{backup,queues}/faults',
+  'test/deploy/windows',
+  'test/fleet/{all-brokers,bad-start,exactly-once,hostile,kill,last-copy,lost-metadata,membership,memory,moves}',
+  'test/fleet/{quorum-lost,rolling-restart,scale,table-counters,transactions-kill}',
+  'test/schemas/restarts',
+  'test/streaming/{load-kill,oracle,query-processes}',
+  // Exhaustive tests that start many programs or visit every screen.
+  'apps/cli/src/dev',
+  'test/{backup,security}/cli',
+  'test/browser',
+  'test/console/{backup,open,queues,schemas,secured}',
+  'test/docs/{examples,operations}',
+  'test/examples/examples',
+  'test/kafka/monitoring',
 ];
 
 export function findTestFiles(): string[] {

@@ -18,7 +18,10 @@ test('defaults shrink under a memory limit below 2 GiB, and stay valid', () => {
 test('a limit that refuses requests keeps its default where that fits', () => {
   const refusing = ({ config }) => [config.query, config.load, config.kafka['request-bytes']];
   assert.deepEqual(refusing(load(1024)), refusing(load(undefined)));
-  assert.deepEqual([512, 256].map((limit) => load(limit).config.query.concurrent), [128, 32]);
+  assert.deepEqual(
+    [512, 256].map((limit) => load(limit).config.query.concurrent),
+    [128, 32],
+  );
 });
 
 test('an explicit setting wins over the memory limit, and still fits the buffer that holds it', () => {
