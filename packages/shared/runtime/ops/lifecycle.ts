@@ -2,8 +2,8 @@
  * The lifecycle of a service process: configure, start, wait for a signal, stop and set the exit code. Every `main.ts` is one
  * call to `runService`. States: starting -> running -> stopping -> ended; a signal during startup goes straight to stopping.
  * - After a failed start, the service's own AsyncDisposableStack closes whatever it had opened.
- * - SIGTERM or SIGINT starts a shutdown with a deadline, and a second signal exits immediately. With `--stop-with-stdin`, so
- *   does the end of stdin, which keeps the service from outliving its parent however the parent exits.
+ * - SIGTERM or SIGINT starts a shutdown with a deadline, and a second signal exits immediately. With `--stop-with-stdin`, the
+ *   end of stdin starts a shutdown too, so the service never outlives its parent, however the parent exits.
  * - SIGHUP stops a service that runs in a terminal. Any other service ignores it, because there it is a request to reload.
  * - An uncaught error is a bug: it is logged and the process exits with code 1. Crash recovery is a tested path.
  * Exit codes: 0 stopped, 1 failed, 2 invalid configuration, 3 port in use, 128 + n for a second signal n. Supervisors do not

@@ -1,5 +1,5 @@
 /**
- * Collects a run's findings (violations, as text) and event counts. Only the first few findings of each kind are kept.
+ * Collects a run's findings (violations, as text) and event counts. Only the first few findings are kept.
  */
 
 const findingsMax = 50;
