@@ -62,6 +62,7 @@ test('the server serves Kafka clients, compacts, expires and deletes logs, and s
   const { code, log } = await running.stop();
   assert.equal(code, 0, log);
   assert.doesNotMatch(log, /EPERM|"level":"error"/);
+  assert.match(log, /not safe against power loss/);
 });
 
 test("the command exits with the service's code", options, async () => {

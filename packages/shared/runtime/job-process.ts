@@ -112,6 +112,8 @@ export class JobProcess<Jobs extends JobTable<Jobs>> implements Disposable {
       env: { TZ: 'UTC', NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'], ...allocatorEnvironment() },
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
+      // The services of a local cluster have no console, so Windows would open one for the child.
+      windowsHide: true,
     });
     this.#child = child;
     memoryGuard.watch(child, () => this.#onOutcome !== undefined);

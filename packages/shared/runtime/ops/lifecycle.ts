@@ -84,6 +84,12 @@ export async function runService<Schema extends ConfigSchema, Service extends As
   const ending = listenForEnding(logger, definition.stopDeadlineMs?.(config) ?? 30_000);
   if (process.argv.includes(stopWithStdin)) onStdinEnd(() => ending.stop('stdin closed'));
   logger.debug({ config: formatConfig(loaded) }, 'configuration');
+  if (process.platform === 'win32') {
+    logger.warn(
+      {},
+      'on Windows, FleetMQ cannot sync directories and is not safe against power loss: use it only for development',
+    );
+  }
   try {
     const service = await definition.start(config, { logger, stopping: ending.stopping, fail: ending.fail });
     if (service !== undefined) {
