@@ -259,21 +259,28 @@ export function writeFrame(
   stream.write(header);
   const pieces = piecesOf(message);
   for (let i = 0; i < pieces.length - 1; i++) stream.write(pieces[i]);
-  const free = stream.write(pieces.at(-1), onLeft(message, caller));
+  const free = stream.write(pieces.at(-1), onLeft(stream, message, caller));
   stream.uncork();
   return free;
 }
 
 /**
- * A stream writes in order: when its last piece has left, so has the message. Node calls back once the kernel has it, or with an error when
- * the stream was closed before, and HTTP/2 has forgotten what it was to send. Of a part that was on its way by then the socket
- * may still read: only when that has nothing more to write is the memory free. What is not free then is left to the collector.
- * Source: Http2Stream::Destroy, Http2Session::OnSendData and SendPendingData in Node's src/node_http2.cc.
+ * Returns the write callback for a message's last piece, which releases its memory once the kernel has it. If the stream closes
+ * first, the socket may still read that memory, so it is released only if the socket has nothing left to write, and is otherwise
+ * left to the garbage collector. Node 24.21 reports such a close with an error. Node 24.23 may report none, and calls back
+ * before HTTP/2 has dropped its queue.
+ * Source: Http2Stream::Destroy, Http2Session::OnSendData and SendPendingData in Node's src/node_http2.cc, and
+ * Http2Stream._destroy in lib/internal/http2/core.js.
  */
-function onLeft(message: RawMessage, caller: PeerConnection | undefined): ((error?: Error | null) => void) | undefined {
+function onLeft(
+  stream: Writable,
+  message: RawMessage,
+  caller: PeerConnection | undefined,
+): ((error?: Error | null) => void) | undefined {
   if (message instanceof Uint8Array || !('release' in message)) return undefined;
   return (error) => {
-    if (!error || (caller !== undefined && hasSentAll(caller))) message.release();
+    if (!error && !stream.destroyed) message.release();
+    else if (caller !== undefined) setImmediate(() => hasSentAll(caller) && message.release());
   };
 }
 
