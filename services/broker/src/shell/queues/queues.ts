@@ -3,9 +3,9 @@
  * current and its finished jobs are deleted. A queue's name maps to a partition of the internal topic, and its state is
  * kept by topic ID, so a queue that is deleted and created again starts empty.
  */
+
 import {
   decodeQueueRecord,
-  defaultQueueLimits,
   encodeQueueRecord,
   QueueCoordinator,
   type QueueRecord,
@@ -22,10 +22,12 @@ import {
 } from '@fleetmq/metadata';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
 import { DomainError, isDomainError, queuesTopic, type TopicId } from '@fleetmq/shared';
+import { memoryLimitBytes } from '@fleetmq/shared/runtime/memory-limit';
 import { LRUCache } from 'lru-cache';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
 import { locateTopic } from '../../domain/topics.ts';
 import { Coordinators, type CoordinatorsOptions } from '../coordinators/coordinators.ts';
+import { queueLimitsWithin } from './queue-limits.ts';
 import type { QueuePeers } from './queue-peers.ts';
 import { type QueueHost, QueueRunner, type QueueRunnerOptions } from './queue-runner.ts';
 
@@ -55,7 +57,7 @@ export class Queues implements Disposable {
     this.peers = options.peers;
     this.#runnerOptions = {
       ...options,
-      limits: defaultQueueLimits,
+      limits: queueLimitsWithin(memoryLimitBytes()),
       wall: new BoundedWall(options.clock),
       cache: new LRUCache({ maxSize: cacheBytes, sizeCalculation: (record) => record.length + entryBytes }),
     };
