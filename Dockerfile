@@ -40,6 +40,8 @@ RUN cd /source && pnpm install --prod --frozen-lockfile --ignore-scripts \
 RUN node /source/scripts/image-sources.ts /source /app
 
 FROM node:24-bookworm-slim
+# As PID 1, Node would miss a SIGTERM until it has installed its handler, and would never reap orphaned processes.
+RUN apt-get update && apt-get install -y --no-install-recommends tini && rm -rf /var/lib/apt/lists/*
 ENV NODE_ENV=production
 # docs/operating/deployment.md, "Process settings"
 ENV UV_THREADPOOL_SIZE=16
@@ -54,5 +56,5 @@ USER 1000:1000
 VOLUME /data
 STOPSIGNAL SIGTERM
 EXPOSE 7600
-ENTRYPOINT ["/app/deploy/entrypoint.sh"]
+ENTRYPOINT ["tini", "-s", "--", "/app/deploy/entrypoint.sh"]
 CMD ["--help"]
