@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { connect } from '@fleetmq/client/node';
 import { isDomainError } from '@fleetmq/shared';
+import { openDataFolder } from '@fleetmq/shared/runtime';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 import { fleetmq } from '../deploy/testing/command.ts';
@@ -18,10 +19,10 @@ const topic = 'full';
 const recordBytes = 64 * 1024;
 const sizeMb = 24;
 
-function mountSmallDisk(): { folder: string; unmount: () => void } | undefined {
+function mountSmallDisk(mode = 'rw'): { folder: string; unmount: () => void } | undefined {
   const folder = mkdtempSync(join(tmpdir(), 'fleetmq-full-'));
   try {
-    execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${sizeMb}m`, 'tmpfs', folder], { stdio: 'ignore' });
+    execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${sizeMb}m,${mode}`, 'tmpfs', folder], { stdio: 'ignore' });
   } catch {
     // Not root, or no mount here: the suite says that it was skipped.
     rmSync(folder, { recursive: true });
@@ -35,8 +36,16 @@ function mountSmallDisk(): { folder: string; unmount: () => void } | undefined {
 }
 
 const disk = mountSmallDisk();
+const needsMount = { skip: disk === undefined && 'a tmpfs cannot be mounted here' };
 
-describe('a full disk', { skip: disk === undefined ? 'a tmpfs cannot be mounted here' : false }, () => {
+test('a data directory on a read-only disk is refused with that cause', needsMount, async (t) => {
+  const { folder, unmount } = mountSmallDisk('ro');
+  t.after(unmount);
+  const opening = openDataFolder({ path: join(folder, 'server', 'broker-1'), role: 'broker', nodeId: 1 });
+  await assert.rejects(opening, { code: 'INVALID_CONFIG', message: /read-only file system/ });
+});
+
+describe('a full disk', needsMount, () => {
   const root = disk?.folder ?? '';
   const ballast = join(root, 'ballast');
   let fleet: TestFleet;

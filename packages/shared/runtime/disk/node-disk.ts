@@ -46,13 +46,19 @@ export async function openNodeDisk(root: string, options: NodeDiskOptions = {}):
   const readBytesMax = options.readBytesMax ?? 256 * 1024 * 1024;
   assert(readBytesMax > 0, `readBytesMax is above 0, not ${readBytesMax}`);
   try {
-    const made = await fs.mkdir(root, { recursive: true, mode: FOLDER_MODE });
+    const made = await fs.mkdir(root, { recursive: true, mode: FOLDER_MODE }).catch(throwRealCause);
     const folder = await fs.realpath(root);
     if (made !== undefined) await syncNewFolders(folder, await fs.realpath(made));
     return new NodeDisk(folder, readBytesMax);
   } catch (error) {
     throw diskError('open', root, error);
   }
+}
+
+/** A recursive `mkdir` reports ENOENT for a read-only or full file system. A plain one of the same path names the cause. */
+async function throwRealCause(error: NodeJS.ErrnoException): Promise<never> {
+  if (error.code === 'ENOENT' && error.path !== undefined) await fs.mkdir(error.path, FOLDER_MODE);
+  throw error;
 }
 
 /** Makes new directories durable by syncing each one's parent, from `last` up to `first`. */
