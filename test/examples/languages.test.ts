@@ -47,12 +47,12 @@ test('Python', needsPython, async () => {
   await assertGreets('Python', await run('python', pythonClient().command, 'main.py'));
 });
 
-test("the README's Python program", { skip: !python && 'pip is not installed' }, async () => {
+test("the README's Python program", needsPython, async () => {
   await fleet.client.admin.createTopic('orders');
   const source = /```python\n(.*?)```/s
     .exec(readPage('README.md'))[1]
     .replace('127.0.0.1:7600', new URL(fleet.url).host);
-  assert.equal(await run('../proto', python, '-c', source), 'stored at offset 0\n');
+  assert.equal(await run('../proto', pythonClient().command, '-c', source), 'stored at offset 0\n');
 });
 
 test('Go', needsGo, async () => {
