@@ -71,7 +71,8 @@ export const suite: Suite = {
         kcatAt(secured.address, ...login, `sasl.username=${user}`, `sasl.password=${secret}`);
       await kcatWith(password)('-P -t secrets', input);
       assert.deepEqual(linesOf(await kcatWith(password)('-C -t secrets -e')), lines);
-      await assert.rejects(kcatWith('wrong')('-L -m 3'), /SASL authentication error/);
+      // kcat retries for this many seconds, which must cover its key derivation on a busy machine.
+      await assert.rejects(kcatWith('wrong')('-L -m 20'), /SASL authentication error/);
     });
   },
 };
