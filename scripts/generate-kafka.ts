@@ -189,7 +189,7 @@ function generateField(field: FieldSpec, spec: MessageSpec, [min, max]: readonly
   const [since, until] = parseRange(field.versions);
   const [nullableSince] = parseRange(field.nullableVersions ?? 'none');
   const nested = field.fields ?? spec.commonStructs?.find((struct) => struct.name === element)?.fields;
-  if (nested === undefined ? !(element in typeNames) : !isArray && nullableSince <= max) {
+  if (nested === undefined && !(element in typeNames)) {
     throw new Error(`the codec does not support the type of ${spec.name}.${field.name}`);
   }
   const inner =

@@ -5,7 +5,7 @@
  * the number of array elements in a message is limited, because an element takes more memory decoded than encoded.
  */
 import { DomainError, viewOf } from '@fleetmq/shared';
-import { defaultOf, type Field, isInVersion, isNullable, type Message } from './schema.ts';
+import { defaultOf, type Field, isInVersion, isNullable, isNullableStruct, type Message } from './schema.ts';
 
 const elementsMax = 200_000;
 const stringBytesMax = 32_767;
@@ -99,6 +99,7 @@ export class Decoder {
         return length === null ? null : this.#slice(length);
       }
       default:
+        if (isNullableStruct(field, this.#version) && view.getInt8(this.#take(1)) < 0) return null;
         return this.#struct(field.type);
     }
   }

@@ -1,6 +1,6 @@
 /** Encodes Kafka messages by their schemas. Large bytes fields are not copied, but become pieces of their own. */
 import { assert, concatBytes, WireWriter } from '@fleetmq/shared';
-import { defaultOf, type Field, type Init, isInVersion, isNullable, type Message } from './schema.ts';
+import { defaultOf, type Field, type Init, isInVersion, isNullable, isNullableStruct, type Message } from './schema.ts';
 
 /** Shorter fields cost less to copy than to write separately. */
 const pieceBytesMin = 2_048;
@@ -56,7 +56,10 @@ export class Encoder {
 
   /** In a version that does not allow null, it becomes an empty value. */
   #field(field: Field, value: unknown): void {
-    if (value === null) {
+    if (isNullableStruct(field, this.#version)) {
+      this.#integer(value === null ? -1 : 1, 1);
+      if (value !== null) this.#value(field, value);
+    } else if (value === null) {
       this.#length(isNullable(field, this.#version) ? -1 : 0, field.type === 'string' && !field.isArray ? 2 : 4);
     } else if (field.isArray) {
       const items = value as readonly unknown[];

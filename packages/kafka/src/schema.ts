@@ -77,3 +77,8 @@ export function isInVersion({ since = 0, until = Number.POSITIVE_INFINITY }: Fie
 export function isNullable({ nullableSince = Number.POSITIVE_INFINITY }: Field, version: number): boolean {
   return version >= nullableSince;
 }
+
+/** Such a structure follows a byte that is negative for null (KIP-893). */
+export function isNullableStruct(field: Field, version: number): boolean {
+  return typeof field.type !== 'string' && !field.isArray && isNullable(field, version);
+}
