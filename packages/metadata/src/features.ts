@@ -18,7 +18,7 @@ interface Feature {
 
 export const features = {
   'metadata.version': {
-    level: 12,
+    level: 13,
     brings: [
       'replicas move to other brokers, settings of the cluster change by compare-and-set, controllers are replaced in one step',
       'replicas that left the ISR with all committed records may lead (KIP-966), brokers stay drained, moves are throttled',
@@ -31,6 +31,7 @@ export const features = {
       'continuous backup, and restoring from it',
       'job queues',
       'topic schemas and conditional appends',
+      "more of Kafka's behavior: its newer group protocol, negative committed offsets and its topic settings",
     ],
   },
 } as const satisfies Record<string, Feature>;
@@ -54,6 +55,9 @@ export const schemasLevel = { name: 'metadata.version', level: 12, what: 'a sche
 
 /** The level that conditional appends need. */
 export const appendLevel = { name: 'metadata.version', level: 12, what: 'a conditional append' } as const;
+
+/** The level that the later Kafka features need. Add `what` to pass it to `requireLevel`. */
+export const kafkaParityLevel = { name: 'metadata.version', level: 13 } as const;
 
 /** The highest supported level of each feature, sorted by name. A node advertises these to the controllers. */
 export const supportedFeatures: FeatureLevels = new Map(

@@ -9,6 +9,7 @@ export {
   type FeatureName,
   features,
   kafkaLevel,
+  kafkaParityLevel,
   levelOf,
   queuesLevel,
   requireLevel,
