@@ -1,6 +1,5 @@
 /** The requests with which Kafka clients discover the cluster, which they see as one broker. */
 import { MetadataService } from '@fleetmq/gen/client/metadata';
-import { AdminService } from '@fleetmq/gen/controller/admin';
 import { attempt, errorCodes, failureOf, type Init, KafkaError, partitionErrors, success } from '@fleetmq/kafka';
 import {
   type ApiVersionsRequest,
@@ -16,8 +15,9 @@ import {
 } from '@fleetmq/kafka/messages';
 import { type PartitionImage, replicationFactorOf, type TopicImage } from '@fleetmq/metadata';
 import type { Rights } from '@fleetmq/security';
-import { isDomainError, isTopicName } from '@fleetmq/shared';
+import { isTopicName } from '@fleetmq/shared';
 import { authorizedOperations } from './acls.ts';
+import { autoCreate } from './auto-create.ts';
 import { topicNames, unknownTopicId } from './partitions.ts';
 import { type Handler, type KafkaSession, nodeId } from './session.ts';
 
@@ -31,8 +31,6 @@ const apiKeys = Object.values(apis).map((api) => {
 const transactionVersion = { name: 'transaction.version', level: 2 };
 const coordinatorKeyTypes = { group: 0, transaction: 1 };
 const brokerEndpoints = 1;
-/** The other missing topics of a request are created when the client retries. */
-const createdTopicsMax = 100;
 
 /** A request of a later version has no body, and the client retries with one of the listed versions. */
 export const apiVersions: Handler<ApiVersionsRequest | undefined, ApiVersionsResponse> = (request) => {
@@ -86,46 +84,26 @@ async function describeNamed(
   // A repeated topic is described once, or a small request could have a huge response.
   const wanted = [...new Map(topics?.map((topic) => [`${topic.topicId} ${topic.name}`, topic])).values()];
   const names = await topicNames(session, wanted);
-  const isMissing = (name: string | undefined): boolean =>
+  const isMissing = (name: string | undefined): name is string =>
     name !== undefined &&
     isTopicName(name) &&
     image.topicByName(name) === undefined &&
     rights.allows('DESCRIBE', 'topic', name);
   if (names.some(isMissing)) await node.latest.reach();
-  const { 'auto-create-topics': creates = node.config.security.mode === 'open' } = node.config.kafka;
-  const toCreate = new Set(allowAutoTopicCreation && creates ? names.filter(isMissing).slice(0, createdTopicsMax) : []);
-  const results = wanted.map(async ({ name: given, topicId }, index): Promise<TopicResult> => {
+  const failures = await autoCreate(session, allowAutoTopicCreation ? names.filter(isMissing) : []);
+  return wanted.map(({ name: given, topicId }, index): TopicResult => {
     const name = names[index];
     try {
       if (name === undefined) throw unknownTopicId(topicId);
       rights.require('DESCRIBE', 'topic', name);
       if (!isTopicName(name)) throw new KafkaError('INVALID_TOPIC_EXCEPTION', 'invalid topic name');
-      if (toCreate.has(name)) await createTopic(session, name);
       const topic = image.topicByName(name);
       if (topic !== undefined) return describe(topic);
-      return { name, errorCode: errorCodes.UNKNOWN_TOPIC_OR_PARTITION };
+      return { name, errorCode: failures.get(name) ?? errorCodes.UNKNOWN_TOPIC_OR_PARTITION };
     } catch (error) {
-      return { name: given, topicId, ...failureOf(error, { ...partitionErrors, ...creationErrors }) };
+      return { name: given, topicId, ...failureOf(error, partitionErrors) };
     }
   });
-  return Promise.all(results);
-}
-
-const creationErrors = {
-  INVALID_REQUEST: 'INVALID_TOPIC_EXCEPTION',
-  INVALID_REPLICATION_FACTOR: 'LEADER_NOT_AVAILABLE',
-  NOT_AVAILABLE: 'LEADER_NOT_AVAILABLE',
-  TIMEOUT: 'LEADER_NOT_AVAILABLE',
-  LIMIT_EXCEEDED: 'POLICY_VIOLATION',
-} as const;
-
-async function createTopic(session: KafkaSession, name: string): Promise<void> {
-  try {
-    await session.call(AdminService.method.createTopic, { name });
-  } catch (error) {
-    if (!isDomainError(error) || error.code !== 'TOPIC_ALREADY_EXISTS') throw error;
-    await session.node.latest.reach();
-  }
 }
 
 /**
