@@ -5,6 +5,7 @@
  * the number of array elements in a message is limited, because an element takes more memory decoded than encoded.
  */
 import { DomainError, viewOf } from '@fleetmq/shared';
+import { entryBytes, RequestBudget } from './request-budget.ts';
 import { defaultOf, type Field, isInVersion, isNullable, isNullableStruct, type Message } from './schema.ts';
 
 const elementsMax = 200_000;
@@ -12,16 +13,18 @@ const stringBytesMax = 32_767;
 /** As in Kafka, invalid UTF-8 becomes U+FFFD. */
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
 
-/** Reads values in order. Its methods throw INVALID_REQUEST for malformed input. */
+/** Reads values in order. Its methods throw INVALID_REQUEST for malformed input, or BudgetExceeded. */
 export class Decoder {
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
+  readonly #budget: RequestBudget;
   #position = 0;
   #elementsLeft = elementsMax;
   #version = 0;
   #isFlexible = false;
 
-  constructor(bytes: Uint8Array) {
+  constructor(bytes: Uint8Array, budget: RequestBudget = new RequestBudget()) {
+    this.#budget = budget;
     this.#bytes = bytes;
     this.#view = viewOf(bytes);
   }
@@ -67,6 +70,7 @@ export class Decoder {
     if (count === null) return null;
     const items: unknown[] = [];
     for (let left = this.#counted(count); left > 0; left--) {
+      this.#budget.spend(entryBytes);
       const item = this.#value(field);
       if (item === null) throw this.#malformed(`${field.name} contains null`);
       items.push(item);
@@ -92,6 +96,7 @@ export class Decoder {
       case 'string': {
         const length = this.#length(field, 2);
         if (length !== null && length > stringBytesMax) throw this.#malformed(`${field.name} has ${length} bytes`);
+        this.#budget.spend(length ?? 0);
         return length === null ? null : utf8.decode(this.#slice(length));
       }
       case 'bytes': {

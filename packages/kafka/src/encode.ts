@@ -1,5 +1,6 @@
 /** Encodes Kafka messages by their schemas. Large bytes fields are not copied, but become pieces of their own. */
 import { assert, concatBytes, WireWriter } from '@fleetmq/shared';
+import { RequestBudget } from './request-budget.ts';
 import { defaultOf, type Field, type Init, isInVersion, isNullable, isNullableStruct, type Message } from './schema.ts';
 
 /** Shorter fields cost less to copy than to write separately. */
@@ -13,6 +14,12 @@ export class Encoder {
   #writer = WireWriter.transient(256);
   #version = 0;
   #isFlexible = false;
+  readonly #budget: RequestBudget;
+
+  /** The budget pays for strings, because many entries can share one, and each gets a copy here. */
+  constructor(budget: RequestBudget = new RequestBudget()) {
+    this.#budget = budget;
+  }
 
   message<Value>({ fields, flexibleSince }: Message<Value>, version: number, value: Init<Value>): this {
     this.#version = version;
@@ -42,7 +49,7 @@ export class Encoder {
     if (!this.#isFlexible) return;
     this.#writer.varint(tagged?.length ?? 0);
     for (const [field, value] of tagged ?? []) {
-      const inner = new Encoder();
+      const inner = new Encoder(this.#budget);
       inner.#version = this.#version;
       inner.#isFlexible = true;
       inner.#field(field, value);
@@ -90,6 +97,7 @@ export class Encoder {
       case 'string': {
         const bytes = utf8.encode(value as string);
         assert(this.#isFlexible || bytes.length < 2 ** 15, `${name} is too long for a Kafka string`);
+        this.#budget.spend(bytes.length);
         this.#length(bytes.length, 2);
         this.#writer.raw(bytes);
         break;

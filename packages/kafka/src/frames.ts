@@ -6,6 +6,7 @@ import { DomainError, viewOf } from '@fleetmq/shared';
 import { ApiVersions, apis } from '../gen/messages.ts';
 import { Decoder } from './decode.ts';
 import { Encoder } from './encode.ts';
+import type { RequestBudget } from './request-budget.ts';
 import type { Api, Init, Message } from './schema.ts';
 
 export const sizeBytes = 4;
@@ -45,8 +46,8 @@ const apisByKey: ReadonlyMap<number, Api> = new Map(Object.values(apis).map((api
  * Decodes a request without its size. Throws INVALID_REQUEST if it is malformed, and UNSUPPORTED_VERSION for an API or
  * version that is not served.
  */
-export function decodeRequest(bytes: Uint8Array): Request {
-  const decoder = new Decoder(bytes);
+export function decodeRequest(bytes: Uint8Array, budget?: RequestBudget): Request {
+  const decoder = new Decoder(bytes, budget);
   const header = decoder.message(requestHeader, 0);
   const { apiKey, version } = header;
   const api = apisByKey.get(apiKey);
@@ -65,8 +66,9 @@ export function encodeResponse<Response>(
   api: Api<unknown, Response>,
   { version, correlationId }: Pick<RequestHeader, 'version' | 'correlationId'>,
   response: Init<Response>,
+  budget?: RequestBudget,
 ): Uint8Array[] {
-  const encoder = new Encoder().message(responseHeader, responseHeaderVersion(api, version), { correlationId });
+  const encoder = new Encoder(budget).message(responseHeader, responseHeaderVersion(api, version), { correlationId });
   return withSize(encoder.message(api.response, version, response).finish());
 }
 

@@ -44,6 +44,8 @@ export const gatewaySchema = z.strictObject({
       'auto-create-topics': z.boolean().optional(),
       /** Size of one request. A larger one closes its connection. */
       'request-bytes': size({ default: '100 MiB', shrinksTo: '8 MiB', fullFrom: '1 GiB', min: '1 MiB', max: '1 GiB' }),
+      /** Memory for one decoded request and its response, apart from records. A request that needs more closes its connection. */
+      'decoded-bytes': size({ default: '64 MiB', shrinksTo: '4 MiB', fullFrom: '1 GiB', min: '1 MiB', max: '1 GiB' }),
       /** Total memory for requests. While it is full, only small ones are read. */
       'buffer-bytes': size({ default: '64 MiB', shrinksTo: '8 MiB', min: '1 MiB', max: '16 GiB' }),
     })

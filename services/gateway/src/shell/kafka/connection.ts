@@ -5,7 +5,14 @@
  * A request that is malformed, oversized or not supported has no response, and closes the connection after the
  * responses to the earlier ones.
  */
-import { decodeRequest, encodeResponse, type Request, type TranscodingPorts, withSize } from '@fleetmq/kafka';
+import {
+  decodeRequest,
+  encodeResponse,
+  type Request,
+  RequestBudget,
+  type TranscodingPorts,
+  withSize,
+} from '@fleetmq/kafka';
 import {
   ApiVersions,
   Fetch,
@@ -112,11 +119,12 @@ export class KafkaConnection {
 
   /** Returns true if the request is still in flight, and will release its own memory. */
   async #serve(bytes: Uint8Array): Promise<boolean> {
-    const request = decodeRequest(bytes);
+    const budget = new RequestBudget(this.#options.node.config.kafka['decoded-bytes']);
+    const request = decodeRequest(bytes, budget);
     const { api, version, clientId } = request;
     if (!apisBeforeLogin.has(api)) this.#login.assertDone(api.name);
     if (this.#login.hasLapsed) throw lapsed();
-    const call: KafkaCall = { session: this.#session, version, clientId: clientId ?? '' };
+    const call: KafkaCall = { session: this.#session, version, clientId: clientId ?? '', budget };
     const meter = new QuotaMeter(api, call);
     if (api !== Produce) await this.#responses;
     if (meter.isOver) await meter.waitUntilWithin();
@@ -125,7 +133,7 @@ export class KafkaConnection {
       const durationMs = this.#nowMs() - startedAtMs;
       this.#options.onRequest?.(api.name, durationMs);
       const throttleTimeMs = meter.charge(response, durationMs - waitedMs);
-      if (response !== undefined) await this.#respond(request, { ...response, throttleTimeMs });
+      if (response !== undefined) await this.#respond(request, { ...response, throttleTimeMs }, budget);
     };
     if (api !== Produce) {
       await finish(await handle(request, call), 0);
@@ -150,9 +158,9 @@ export class KafkaConnection {
     return true;
   }
 
-  async #respond(request: Request, response: object): Promise<void> {
+  async #respond(request: Request, response: object, budget: RequestBudget): Promise<void> {
     const { node, socket } = this.#options;
-    const pieces = encodeResponse(request.api, request, response);
+    const pieces = encodeResponse(request.api, request, response, budget);
     const length = messageLength(pieces);
     if (length < countedBytesMin) return this.#write(pieces);
     const held = node.answers.hold(length, socket.connection);

@@ -4,7 +4,7 @@
  *
  * This file holds what the connections share, and closes those that are overdue.
  */
-import type { TranscodingPorts } from '@fleetmq/kafka';
+import { BudgetExceeded, type TranscodingPorts } from '@fleetmq/kafka';
 import { kafkaLevel, requireLevel } from '@fleetmq/metadata';
 import { isDomainError, type Logger, type Timer } from '@fleetmq/shared';
 import type { KafkaSocket } from '@fleetmq/shared/runtime';
@@ -85,8 +85,10 @@ export class KafkaServer {
   }
 
   #logFailure({ connection: { address } }: KafkaSocket, error: unknown): void {
-    if (!isDomainError(error))
-      this.#options.node.ports.logger.error({ address, err: error }, 'a Kafka request failed unexpectedly');
+    if (error instanceof BudgetExceeded)
+      this.#warn({ address, code: 'REQUEST_TOO_LARGE', reason: error.message }, 'Kafka connection closed');
+    else if (!isDomainError(error))
+      this.#options.node.ports.logger.error({ address, error }, 'a Kafka request failed unexpectedly');
     else if (error.code !== 'CANCELLED')
       this.#warn({ address, code: error.code, reason: error.message }, 'Kafka connection closed');
   }

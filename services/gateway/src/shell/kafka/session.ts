@@ -13,7 +13,13 @@ import { createContextValues } from '@connectrpc/connect';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { AdminService } from '@fleetmq/gen/controller/admin';
-import { fromKafkaIdentity, type Init, type ProducerIdentity, type TranscodingPorts } from '@fleetmq/kafka';
+import {
+  fromKafkaIdentity,
+  type Init,
+  type ProducerIdentity,
+  type RequestBudget,
+  type TranscodingPorts,
+} from '@fleetmq/kafka';
 import type { MetadataImage } from '@fleetmq/metadata';
 import type { Rights } from '@fleetmq/security';
 import { admitCall, rightsOf } from '@fleetmq/security/gate';
@@ -39,6 +45,8 @@ export interface KafkaCall {
   readonly session: KafkaSession;
   readonly version: number;
   readonly clientId: string;
+  /** Pays for nested payloads, and for each part of the response that is larger than its part of the request. */
+  readonly budget: RequestBudget;
 }
 
 /** A handler reports failures in its response. If it throws, the connection is closed. */
