@@ -35,6 +35,8 @@ const served: Readonly<Record<string, number>> = {
   ListGroups: 5,
   DescribeGroups: 6,
   DeleteGroups: 2,
+  ConsumerGroupHeartbeat: 1,
+  ConsumerGroupDescribe: 1,
   InitProducerId: 5,
   AddPartitionsToTxn: 3,
   AddOffsetsToTxn: 4,

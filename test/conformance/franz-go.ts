@@ -18,7 +18,7 @@ export async function buildTests(): Promise<string> {
 
 /** Runs one test and counts its cases. Tests must be named, because some of the others dial addresses of their own. */
 export async function runTest(
-  { directory, check, skip }: SuiteContext,
+  { directory, check }: SuiteContext,
   test: 'TestGroupETL' | 'TestTxnEtl',
   options: RunOptions & { readonly env: { readonly KGO_SEEDS: string } },
 ): Promise<void> {
@@ -27,8 +27,7 @@ export async function runTest(
   writeFileSync(join(directory, `${test}.log`), stdout + stderr);
   const cases = [...stdout.matchAll(/^ +--- (PASS|FAIL|SKIP): (\S+)/gm)];
   for (const [, result, name] of cases) {
-    if (result === 'SKIP' && name.includes('/848')) skip(name, 'it needs KIP-848');
-    else await check(name, () => assert.ok(result === 'PASS', `${result}: see ${test}.log`));
+    await check(name, () => assert.ok(result === 'PASS', `${result}: see ${test}.log`));
   }
   // The test's producer reports its failures outside the cases, and a timeout reports no case at all.
   if (failure !== undefined || cases.length === 0) {

@@ -20,7 +20,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file broker/kafka.proto.
  */
 export const file_broker_kafka: GenFile = /*@__PURE__*/
-  fileDesc("ChJicm9rZXIva2Fma2EucHJvdG8SDXJ1c3RtcS5icm9rZXIiSwoNQ2xhc3NpY0NhbGxlchIRCgltZW1iZXJfaWQYASABKAkSEwoLaW5zdGFuY2VfaWQYAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBSIxCg9DbGFzc2ljUHJvdG9jb2wSDAoEbmFtZRgBIAEoCRIQCghtZXRhZGF0YRgCIAEoDCL8AgoXSm9pbkNsYXNzaWNHcm91cFJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSEAoIZ3JvdXBfaWQYAyABKAkSEQoJbWVtYmVyX2lkGAQgASgJEhMKC2luc3RhbmNlX2lkGAUgASgJEg8KB2pvaW5faWQYBiABKAkSEwoLY2xpZW50X2hvc3QYByABKAkSFQoNcHJvdG9jb2xfdHlwZRgIIAEoCRIxCglwcm90b2NvbHMYCSADKAsyHi5ydXN0bXEuYnJva2VyLkNsYXNzaWNQcm90b2NvbBIOCgZ0b3BpY3MYCiADKAkSMgoPc2Vzc2lvbl90aW1lb3V0GAsgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEjQKEXJlYmFsYW5jZV90aW1lb3V0GAwgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIr0BChhKb2luQ2xhc3NpY0dyb3VwUmVzcG9uc2USDwoHcGVuZGluZxgBIAEoCBIRCgltZW1iZXJfaWQYAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBRIVCg1wcm90b2NvbF9uYW1lGAQgASgJEhEKCWxlYWRlcl9pZBgFIAEoCRItCgdtZW1iZXJzGAYgAygLMhwucnVzdG1xLmJyb2tlci5DbGFzc2ljTWVtYmVyEhAKCGFzc2lnbmVkGAcgASgIIrgBCg1DbGFzc2ljTWVtYmVyEhEKCW1lbWJlcl9pZBgBIAEoCRITCgtpbnN0YW5jZV9pZBgCIAEoCRIQCghtZXRhZGF0YRgDIAEoDBIRCgljbGllbnRfaWQYBCABKAkSEwoLY2xpZW50X2hvc3QYBSABKAkSEgoKYXNzaWdubWVudBgGIAEoDBIxCgpwYXJ0aXRpb25zGAcgAygLMh0ucnVzdG1xLmNvbW1vbi5Ub3BpY1BhcnRpdGlvbiJtChFDbGFzc2ljQXNzaWdubWVudBIRCgltZW1iZXJfaWQYASABKAkSEgoKYXNzaWdubWVudBgCIAEoDBIxCgpwYXJ0aXRpb25zGAMgAygLMh0ucnVzdG1xLmNvbW1vbi5Ub3BpY1BhcnRpdGlvbiLPAQoXU3luY0NsYXNzaWNHcm91cFJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSEAoIZ3JvdXBfaWQYAyABKAkSLAoGY2FsbGVyGAQgASgLMhwucnVzdG1xLmJyb2tlci5DbGFzc2ljQ2FsbGVyEjUKC2Fzc2lnbm1lbnRzGAUgAygLMiAucnVzdG1xLmJyb2tlci5DbGFzc2ljQXNzaWdubWVudCJtChhTeW5jQ2xhc3NpY0dyb3VwUmVzcG9uc2USDwoHcGVuZGluZxgBIAEoCBIVCg1wcm90b2NvbF90eXBlGAIgASgJEhUKDXByb3RvY29sX25hbWUYAyABKAkSEgoKYXNzaWdubWVudBgEIAEoDCKdAQocSGVhcnRiZWF0Q2xhc3NpY0dyb3VwUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIQCghncm91cF9pZBgDIAEoCRIsCgZjYWxsZXIYBCABKAsyHC5ydXN0bXEuYnJva2VyLkNsYXNzaWNDYWxsZXIiHwodSGVhcnRiZWF0Q2xhc3NpY0dyb3VwUmVzcG9uc2UikwEKGExlYXZlQ2xhc3NpY0dyb3VwUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIQCghncm91cF9pZBgDIAEoCRIRCgltZW1iZXJfaWQYBCABKAkSEwoLaW5zdGFuY2VfaWQYBSABKAkiGwoZTGVhdmVDbGFzc2ljR3JvdXBSZXNwb25zZSKRAgobQ29tbWl0Q2xhc3NpY09mZnNldHNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEhAKCGdyb3VwX2lkGAMgASgJEiwKBmNhbGxlchgEIAEoCzIcLnJ1c3RtcS5icm9rZXIuQ2xhc3NpY0NhbGxlchIsCgdvZmZzZXRzGAUgAygLMhsucnVzdG1xLmNsaWVudC5PZmZzZXRDb21taXQSGAoQdHJhbnNhY3Rpb25hbF9pZBgGIAEoCRITCgtwcm9kdWNlcl9pZBgHIAEoBBIWCg5wcm9kdWNlcl9lcG9jaBgIIAEoDSJMChxDb21taXRDbGFzc2ljT2Zmc2V0c1Jlc3BvbnNlEiwKB29mZnNldHMYASADKAsyGy5ydXN0bXEuY2xpZW50Lk9mZnNldFJlc3VsdCKRAQobRGVsZXRlQ2xhc3NpY09mZnNldHNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEhAKCGdyb3VwX2lkGAMgASgJEg0KBXRvcGljGAQgASgJEhIKCnBhcnRpdGlvbnMYBSADKA0iHgocRGVsZXRlQ2xhc3NpY09mZnNldHNSZXNwb25zZSJuChtEZXNjcmliZUNsYXNzaWNHcm91cFJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSEAoIZ3JvdXBfaWQYAyABKAkiigEKHERlc2NyaWJlQ2xhc3NpY0dyb3VwUmVzcG9uc2USDQoFcGhhc2UYASABKAkSFQoNcHJvdG9jb2xfdHlwZRgCIAEoCRIVCg1wcm90b2NvbF9uYW1lGAMgASgJEi0KB21lbWJlcnMYBCADKAsyHC5ydXN0bXEuYnJva2VyLkNsYXNzaWNNZW1iZXIi1QEKGVJlc29sdmVUcmFuc2FjdGlvblJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSGAoQdHJhbnNhY3Rpb25hbF9pZBgDIAEoCRITCgtwcm9kdWNlcl9pZBgEIAEoBBIWCg5wcm9kdWNlcl9lcG9jaBgFIAEoDRIyCgdwdXJwb3NlGAYgASgOMiEucnVzdG1xLmJyb2tlci5UcmFuc2FjdGlvblB1cnBvc2UiSQoaUmVzb2x2ZVRyYW5zYWN0aW9uUmVzcG9uc2USFgoOcHJvZHVjZXJfZXBvY2gYASABKA0SEwoLa2VlcHNfZXBvY2gYAiABKAgiuAEKHUVuZFJlc29sdmVkVHJhbnNhY3Rpb25SZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEhgKEHRyYW5zYWN0aW9uYWxfaWQYAyABKAkSEwoLcHJvZHVjZXJfaWQYBCABKAQSFgoOcHJvZHVjZXJfZXBvY2gYBSABKA0SEQoJY29tbWl0dGVkGAYgASgIIiAKHkVuZFJlc29sdmVkVHJhbnNhY3Rpb25SZXNwb25zZSqTAQoSVHJhbnNhY3Rpb25QdXJwb3NlEiMKH1RSQU5TQUNUSU9OX1BVUlBPU0VfVU5TUEVDSUZJRUQQABIcChhUUkFOU0FDVElPTl9QVVJQT1NFX09QRU4QARIdChlUUkFOU0FDVElPTl9QVVJQT1NFX1dSSVRFEAISGwoXVFJBTlNBQ1RJT05fUFVSUE9TRV9FTkQQAzKMBgoRS2Fma2FHcm91cFNlcnZpY2USYwoQSm9pbkNsYXNzaWNHcm91cBImLnJ1c3RtcS5icm9rZXIuSm9pbkNsYXNzaWNHcm91cFJlcXVlc3QaJy5ydXN0bXEuYnJva2VyLkpvaW5DbGFzc2ljR3JvdXBSZXNwb25zZRJjChBTeW5jQ2xhc3NpY0dyb3VwEiYucnVzdG1xLmJyb2tlci5TeW5jQ2xhc3NpY0dyb3VwUmVxdWVzdBonLnJ1c3RtcS5icm9rZXIuU3luY0NsYXNzaWNHcm91cFJlc3BvbnNlEnIKFUhlYXJ0YmVhdENsYXNzaWNHcm91cBIrLnJ1c3RtcS5icm9rZXIuSGVhcnRiZWF0Q2xhc3NpY0dyb3VwUmVxdWVzdBosLnJ1c3RtcS5icm9rZXIuSGVhcnRiZWF0Q2xhc3NpY0dyb3VwUmVzcG9uc2USZgoRTGVhdmVDbGFzc2ljR3JvdXASJy5ydXN0bXEuYnJva2VyLkxlYXZlQ2xhc3NpY0dyb3VwUmVxdWVzdBooLnJ1c3RtcS5icm9rZXIuTGVhdmVDbGFzc2ljR3JvdXBSZXNwb25zZRJvChRDb21taXRDbGFzc2ljT2Zmc2V0cxIqLnJ1c3RtcS5icm9rZXIuQ29tbWl0Q2xhc3NpY09mZnNldHNSZXF1ZXN0GisucnVzdG1xLmJyb2tlci5Db21taXRDbGFzc2ljT2Zmc2V0c1Jlc3BvbnNlEm8KFERlbGV0ZUNsYXNzaWNPZmZzZXRzEioucnVzdG1xLmJyb2tlci5EZWxldGVDbGFzc2ljT2Zmc2V0c1JlcXVlc3QaKy5ydXN0bXEuYnJva2VyLkRlbGV0ZUNsYXNzaWNPZmZzZXRzUmVzcG9uc2USbwoURGVzY3JpYmVDbGFzc2ljR3JvdXASKi5ydXN0bXEuYnJva2VyLkRlc2NyaWJlQ2xhc3NpY0dyb3VwUmVxdWVzdBorLnJ1c3RtcS5icm9rZXIuRGVzY3JpYmVDbGFzc2ljR3JvdXBSZXNwb25zZTL7AQoXS2Fma2FUcmFuc2FjdGlvblNlcnZpY2USaQoSUmVzb2x2ZVRyYW5zYWN0aW9uEigucnVzdG1xLmJyb2tlci5SZXNvbHZlVHJhbnNhY3Rpb25SZXF1ZXN0GikucnVzdG1xLmJyb2tlci5SZXNvbHZlVHJhbnNhY3Rpb25SZXNwb25zZRJ1ChZFbmRSZXNvbHZlZFRyYW5zYWN0aW9uEiwucnVzdG1xLmJyb2tlci5FbmRSZXNvbHZlZFRyYW5zYWN0aW9uUmVxdWVzdBotLnJ1c3RtcS5icm9rZXIuRW5kUmVzb2x2ZWRUcmFuc2FjdGlvblJlc3BvbnNlYgZwcm90bzM", [file_client_consumer, file_common_types, file_google_protobuf_duration]);
+  fileDesc("ChJicm9rZXIva2Fma2EucHJvdG8SDXJ1c3RtcS5icm9rZXIiSwoNQ2xhc3NpY0NhbGxlchIRCgltZW1iZXJfaWQYASABKAkSEwoLaW5zdGFuY2VfaWQYAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBSIxCg9DbGFzc2ljUHJvdG9jb2wSDAoEbmFtZRgBIAEoCRIQCghtZXRhZGF0YRgCIAEoDCL8AgoXSm9pbkNsYXNzaWNHcm91cFJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSEAoIZ3JvdXBfaWQYAyABKAkSEQoJbWVtYmVyX2lkGAQgASgJEhMKC2luc3RhbmNlX2lkGAUgASgJEg8KB2pvaW5faWQYBiABKAkSEwoLY2xpZW50X2hvc3QYByABKAkSFQoNcHJvdG9jb2xfdHlwZRgIIAEoCRIxCglwcm90b2NvbHMYCSADKAsyHi5ydXN0bXEuYnJva2VyLkNsYXNzaWNQcm90b2NvbBIOCgZ0b3BpY3MYCiADKAkSMgoPc2Vzc2lvbl90aW1lb3V0GAsgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEjQKEXJlYmFsYW5jZV90aW1lb3V0GAwgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIr0BChhKb2luQ2xhc3NpY0dyb3VwUmVzcG9uc2USDwoHcGVuZGluZxgBIAEoCBIRCgltZW1iZXJfaWQYAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBRIVCg1wcm90b2NvbF9uYW1lGAQgASgJEhEKCWxlYWRlcl9pZBgFIAEoCRItCgdtZW1iZXJzGAYgAygLMhwucnVzdG1xLmJyb2tlci5DbGFzc2ljTWVtYmVyEhAKCGFzc2lnbmVkGAcgASgIIrgBCg1DbGFzc2ljTWVtYmVyEhEKCW1lbWJlcl9pZBgBIAEoCRITCgtpbnN0YW5jZV9pZBgCIAEoCRIQCghtZXRhZGF0YRgDIAEoDBIRCgljbGllbnRfaWQYBCABKAkSEwoLY2xpZW50X2hvc3QYBSABKAkSEgoKYXNzaWdubWVudBgGIAEoDBIxCgpwYXJ0aXRpb25zGAcgAygLMh0ucnVzdG1xLmNvbW1vbi5Ub3BpY1BhcnRpdGlvbiJtChFDbGFzc2ljQXNzaWdubWVudBIRCgltZW1iZXJfaWQYASABKAkSEgoKYXNzaWdubWVudBgCIAEoDBIxCgpwYXJ0aXRpb25zGAMgAygLMh0ucnVzdG1xLmNvbW1vbi5Ub3BpY1BhcnRpdGlvbiLPAQoXU3luY0NsYXNzaWNHcm91cFJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSEAoIZ3JvdXBfaWQYAyABKAkSLAoGY2FsbGVyGAQgASgLMhwucnVzdG1xLmJyb2tlci5DbGFzc2ljQ2FsbGVyEjUKC2Fzc2lnbm1lbnRzGAUgAygLMiAucnVzdG1xLmJyb2tlci5DbGFzc2ljQXNzaWdubWVudCJtChhTeW5jQ2xhc3NpY0dyb3VwUmVzcG9uc2USDwoHcGVuZGluZxgBIAEoCBIVCg1wcm90b2NvbF90eXBlGAIgASgJEhUKDXByb3RvY29sX25hbWUYAyABKAkSEgoKYXNzaWdubWVudBgEIAEoDCKdAQocSGVhcnRiZWF0Q2xhc3NpY0dyb3VwUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIQCghncm91cF9pZBgDIAEoCRIsCgZjYWxsZXIYBCABKAsyHC5ydXN0bXEuYnJva2VyLkNsYXNzaWNDYWxsZXIiHwodSGVhcnRiZWF0Q2xhc3NpY0dyb3VwUmVzcG9uc2UikwEKGExlYXZlQ2xhc3NpY0dyb3VwUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIQCghncm91cF9pZBgDIAEoCRIRCgltZW1iZXJfaWQYBCABKAkSEwoLaW5zdGFuY2VfaWQYBSABKAkiGwoZTGVhdmVDbGFzc2ljR3JvdXBSZXNwb25zZSKnAgobQ29tbWl0Q2xhc3NpY09mZnNldHNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEhAKCGdyb3VwX2lkGAMgASgJEiwKBmNhbGxlchgEIAEoCzIcLnJ1c3RtcS5icm9rZXIuQ2xhc3NpY0NhbGxlchIsCgdvZmZzZXRzGAUgAygLMhsucnVzdG1xLmNsaWVudC5PZmZzZXRDb21taXQSGAoQdHJhbnNhY3Rpb25hbF9pZBgGIAEoCRITCgtwcm9kdWNlcl9pZBgHIAEoBBIWCg5wcm9kdWNlcl9lcG9jaBgIIAEoDRIUCgxjbGFzc2ljX29ubHkYCSABKAgiTAocQ29tbWl0Q2xhc3NpY09mZnNldHNSZXNwb25zZRIsCgdvZmZzZXRzGAEgAygLMhsucnVzdG1xLmNsaWVudC5PZmZzZXRSZXN1bHQikQEKG0RlbGV0ZUNsYXNzaWNPZmZzZXRzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIQCghncm91cF9pZBgDIAEoCRINCgV0b3BpYxgEIAEoCRISCgpwYXJ0aXRpb25zGAUgAygNIh4KHERlbGV0ZUNsYXNzaWNPZmZzZXRzUmVzcG9uc2UibgobRGVzY3JpYmVDbGFzc2ljR3JvdXBSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEhAKCGdyb3VwX2lkGAMgASgJIqUBChxEZXNjcmliZUNsYXNzaWNHcm91cFJlc3BvbnNlEg0KBXBoYXNlGAEgASgJEhUKDXByb3RvY29sX3R5cGUYAiABKAkSFQoNcHJvdG9jb2xfbmFtZRgDIAEoCRItCgdtZW1iZXJzGAQgAygLMhwucnVzdG1xLmJyb2tlci5DbGFzc2ljTWVtYmVyEhkKEWNvbnN1bWVyX3Byb3RvY29sGAUgASgIIuQBChhGZXRjaEthZmthT2Zmc2V0c1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSEAoIZ3JvdXBfaWQYAyABKAkSMQoKcGFydGl0aW9ucxgEIAMoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24SFgoOcmVxdWlyZV9zdGFibGUYBSABKAgSLAoGY2FsbGVyGAYgASgLMhwucnVzdG1xLmJyb2tlci5DbGFzc2ljQ2FsbGVyIkkKGUZldGNoS2Fma2FPZmZzZXRzUmVzcG9uc2USLAoHb2Zmc2V0cxgBIAMoCzIbLnJ1c3RtcS5jbGllbnQuT2Zmc2V0UmVzdWx0IkQKDUNvbnN1bWVyVG9waWMSEAoIdG9waWNfaWQYASABKAkSEgoKcGFydGl0aW9ucxgCIAMoBRINCgV0b3BpYxgDIAEoCSJCChJDb25zdW1lclBhcnRpdGlvbnMSLAoGdG9waWNzGAEgAygLMhwucnVzdG1xLmJyb2tlci5Db25zdW1lclRvcGljIiYKFENvbnN1bWVyU3Vic2NyaXB0aW9uEg4KBnRvcGljcxgBIAMoCSLaAwodSGVhcnRiZWF0Q29uc3VtZXJHcm91cFJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSEAoIZ3JvdXBfaWQYAyABKAkSEQoJbWVtYmVyX2lkGAQgASgJEhMKC2luc3RhbmNlX2lkGAUgASgJEhQKDG1lbWJlcl9lcG9jaBgGIAEoBRITCgtjbGllbnRfaG9zdBgHIAEoCRIUCgdyYWNrX2lkGAggASgJSACIAQESNAoRcmViYWxhbmNlX3RpbWVvdXQYCSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SOQoMc3Vic2NyaXB0aW9uGAogASgLMiMucnVzdG1xLmJyb2tlci5Db25zdW1lclN1YnNjcmlwdGlvbhIaCg10b3BpY19wYXR0ZXJuGAsgASgJSAGIAQESFQoIYXNzaWdub3IYDCABKAlIAogBARIwCgVvd25lZBgNIAEoCzIhLnJ1c3RtcS5icm9rZXIuQ29uc3VtZXJQYXJ0aXRpb25zQgoKCF9yYWNrX2lkQhAKDl90b3BpY19wYXR0ZXJuQgsKCV9hc3NpZ25vciKkAQoeSGVhcnRiZWF0Q29uc3VtZXJHcm91cFJlc3BvbnNlEhQKDG1lbWJlcl9lcG9jaBgBIAEoBRI1ChJoZWFydGJlYXRfaW50ZXJ2YWwYAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SNQoKYXNzaWdubWVudBgDIAEoCzIhLnJ1c3RtcS5icm9rZXIuQ29uc3VtZXJQYXJ0aXRpb25zIm8KHERlc2NyaWJlQ29uc3VtZXJHcm91cFJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSEAoIZ3JvdXBfaWQYAyABKAkikwIKE0NvbnN1bWVyR3JvdXBNZW1iZXISEQoJbWVtYmVyX2lkGAEgASgJEhMKC2luc3RhbmNlX2lkGAIgASgJEg8KB3JhY2tfaWQYAyABKAkSFAoMbWVtYmVyX2Vwb2NoGAQgASgFEhEKCWNsaWVudF9pZBgFIAEoCRITCgtjbGllbnRfaG9zdBgGIAEoCRIOCgZ0b3BpY3MYByADKAkSFQoNdG9waWNfcGF0dGVybhgIIAEoCRIwCgphc3NpZ25tZW50GAkgAygLMhwucnVzdG1xLmJyb2tlci5Db25zdW1lclRvcGljEiwKBnRhcmdldBgKIAMoCzIcLnJ1c3RtcS5icm9rZXIuQ29uc3VtZXJUb3BpYyKEAQodRGVzY3JpYmVDb25zdW1lckdyb3VwUmVzcG9uc2USDQoFc3RhdGUYASABKAkSDQoFZXBvY2gYAiABKAUSEAoIYXNzaWdub3IYAyABKAkSMwoHbWVtYmVycxgEIAMoCzIiLnJ1c3RtcS5icm9rZXIuQ29uc3VtZXJHcm91cE1lbWJlciLVAQoZUmVzb2x2ZVRyYW5zYWN0aW9uUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRIYChB0cmFuc2FjdGlvbmFsX2lkGAMgASgJEhMKC3Byb2R1Y2VyX2lkGAQgASgEEhYKDnByb2R1Y2VyX2Vwb2NoGAUgASgNEjIKB3B1cnBvc2UYBiABKA4yIS5ydXN0bXEuYnJva2VyLlRyYW5zYWN0aW9uUHVycG9zZSJJChpSZXNvbHZlVHJhbnNhY3Rpb25SZXNwb25zZRIWCg5wcm9kdWNlcl9lcG9jaBgBIAEoDRITCgtrZWVwc19lcG9jaBgCIAEoCCK4AQodRW5kUmVzb2x2ZWRUcmFuc2FjdGlvblJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSGAoQdHJhbnNhY3Rpb25hbF9pZBgDIAEoCRITCgtwcm9kdWNlcl9pZBgEIAEoBBIWCg5wcm9kdWNlcl9lcG9jaBgFIAEoDRIRCgljb21taXR0ZWQYBiABKAgiIAoeRW5kUmVzb2x2ZWRUcmFuc2FjdGlvblJlc3BvbnNlKpMBChJUcmFuc2FjdGlvblB1cnBvc2USIwofVFJBTlNBQ1RJT05fUFVSUE9TRV9VTlNQRUNJRklFRBAAEhwKGFRSQU5TQUNUSU9OX1BVUlBPU0VfT1BFThABEh0KGVRSQU5TQUNUSU9OX1BVUlBPU0VfV1JJVEUQAhIbChdUUkFOU0FDVElPTl9QVVJQT1NFX0VORBADMt8IChFLYWZrYUdyb3VwU2VydmljZRJjChBKb2luQ2xhc3NpY0dyb3VwEiYucnVzdG1xLmJyb2tlci5Kb2luQ2xhc3NpY0dyb3VwUmVxdWVzdBonLnJ1c3RtcS5icm9rZXIuSm9pbkNsYXNzaWNHcm91cFJlc3BvbnNlEmMKEFN5bmNDbGFzc2ljR3JvdXASJi5ydXN0bXEuYnJva2VyLlN5bmNDbGFzc2ljR3JvdXBSZXF1ZXN0GicucnVzdG1xLmJyb2tlci5TeW5jQ2xhc3NpY0dyb3VwUmVzcG9uc2UScgoVSGVhcnRiZWF0Q2xhc3NpY0dyb3VwEisucnVzdG1xLmJyb2tlci5IZWFydGJlYXRDbGFzc2ljR3JvdXBSZXF1ZXN0GiwucnVzdG1xLmJyb2tlci5IZWFydGJlYXRDbGFzc2ljR3JvdXBSZXNwb25zZRJmChFMZWF2ZUNsYXNzaWNHcm91cBInLnJ1c3RtcS5icm9rZXIuTGVhdmVDbGFzc2ljR3JvdXBSZXF1ZXN0GigucnVzdG1xLmJyb2tlci5MZWF2ZUNsYXNzaWNHcm91cFJlc3BvbnNlEm8KFENvbW1pdENsYXNzaWNPZmZzZXRzEioucnVzdG1xLmJyb2tlci5Db21taXRDbGFzc2ljT2Zmc2V0c1JlcXVlc3QaKy5ydXN0bXEuYnJva2VyLkNvbW1pdENsYXNzaWNPZmZzZXRzUmVzcG9uc2USbwoURGVsZXRlQ2xhc3NpY09mZnNldHMSKi5ydXN0bXEuYnJva2VyLkRlbGV0ZUNsYXNzaWNPZmZzZXRzUmVxdWVzdBorLnJ1c3RtcS5icm9rZXIuRGVsZXRlQ2xhc3NpY09mZnNldHNSZXNwb25zZRJvChREZXNjcmliZUNsYXNzaWNHcm91cBIqLnJ1c3RtcS5icm9rZXIuRGVzY3JpYmVDbGFzc2ljR3JvdXBSZXF1ZXN0GisucnVzdG1xLmJyb2tlci5EZXNjcmliZUNsYXNzaWNHcm91cFJlc3BvbnNlEmYKEUZldGNoS2Fma2FPZmZzZXRzEicucnVzdG1xLmJyb2tlci5GZXRjaEthZmthT2Zmc2V0c1JlcXVlc3QaKC5ydXN0bXEuYnJva2VyLkZldGNoS2Fma2FPZmZzZXRzUmVzcG9uc2USdQoWSGVhcnRiZWF0Q29uc3VtZXJHcm91cBIsLnJ1c3RtcS5icm9rZXIuSGVhcnRiZWF0Q29uc3VtZXJHcm91cFJlcXVlc3QaLS5ydXN0bXEuYnJva2VyLkhlYXJ0YmVhdENvbnN1bWVyR3JvdXBSZXNwb25zZRJyChVEZXNjcmliZUNvbnN1bWVyR3JvdXASKy5ydXN0bXEuYnJva2VyLkRlc2NyaWJlQ29uc3VtZXJHcm91cFJlcXVlc3QaLC5ydXN0bXEuYnJva2VyLkRlc2NyaWJlQ29uc3VtZXJHcm91cFJlc3BvbnNlMvsBChdLYWZrYVRyYW5zYWN0aW9uU2VydmljZRJpChJSZXNvbHZlVHJhbnNhY3Rpb24SKC5ydXN0bXEuYnJva2VyLlJlc29sdmVUcmFuc2FjdGlvblJlcXVlc3QaKS5ydXN0bXEuYnJva2VyLlJlc29sdmVUcmFuc2FjdGlvblJlc3BvbnNlEnUKFkVuZFJlc29sdmVkVHJhbnNhY3Rpb24SLC5ydXN0bXEuYnJva2VyLkVuZFJlc29sdmVkVHJhbnNhY3Rpb25SZXF1ZXN0Gi0ucnVzdG1xLmJyb2tlci5FbmRSZXNvbHZlZFRyYW5zYWN0aW9uUmVzcG9uc2ViBnByb3RvMw", [file_client_consumer, file_common_types, file_google_protobuf_duration]);
 
 /**
  * Identifies the member that makes a call.
@@ -585,14 +585,14 @@ export type CommitClassicOffsetsRequest = Message<"rustmq.broker.CommitClassicOf
 
   /**
    * The calling member. Without a member ID and a generation, the group must have no members, except that a
-   * transaction may commit for a classic group.
+   * transaction may commit for a group of Kafka clients.
    *
    * @generated from field: rustmq.broker.ClassicCaller caller = 4;
    */
   caller?: ClassicCaller | undefined;
 
   /**
-   * At most 10,000 offsets.
+   * At most 10,000 offsets. From metadata.version 13, each may be any signed 64-bit number, in two's complement.
    *
    * @generated from field: repeated rustmq.client.OffsetCommit offsets = 5;
    */
@@ -618,6 +618,13 @@ export type CommitClassicOffsetsRequest = Message<"rustmq.broker.CommitClassicOf
    * @generated from field: uint32 producer_epoch = 8;
    */
   producerEpoch: number;
+
+  /**
+   * The client's request is too old for group.protocol=consumer, so a member of such a group gets UNSUPPORTED_VERSION.
+   *
+   * @generated from field: bool classic_only = 9;
+   */
+  classicOnly: boolean;
 };
 
 /**
@@ -780,6 +787,13 @@ export type DescribeClassicGroupResponse = Message<"rustmq.broker.DescribeClassi
    * @generated from field: repeated rustmq.broker.ClassicMember members = 4;
    */
   members: ClassicMember[];
+
+  /**
+   * Whether the members have group.protocol=consumer, or the last ones had.
+   *
+   * @generated from field: bool consumer_protocol = 5;
+   */
+  consumerProtocol: boolean;
 };
 
 /**
@@ -788,6 +802,461 @@ export type DescribeClassicGroupResponse = Message<"rustmq.broker.DescribeClassi
  */
 export const DescribeClassicGroupResponseSchema: GenMessage<DescribeClassicGroupResponse> = /*@__PURE__*/
   messageDesc(file_broker_kafka, 17);
+
+/**
+ * The request of FetchKafkaOffsets.
+ *
+ * @generated from message rustmq.broker.FetchKafkaOffsetsRequest
+ */
+export type FetchKafkaOffsetsRequest = Message<"rustmq.broker.FetchKafkaOffsetsRequest"> & {
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 1;
+   */
+  version?: ApiVersion | undefined;
+
+  /**
+   * Identifies the calling application.
+   *
+   * @generated from field: string client_id = 2;
+   */
+  clientId: string;
+
+  /**
+   * The group ID.
+   *
+   * @generated from field: string group_id = 3;
+   */
+  groupId: string;
+
+  /**
+   * At most 10,000 partitions. An empty list selects all of the group's offsets.
+   *
+   * @generated from field: repeated rustmq.common.TopicPartition partitions = 4;
+   */
+  partitions: TopicPartition[];
+
+  /**
+   * Whether a partition gets NOT_AVAILABLE while its offset is part of an open transaction.
+   *
+   * @generated from field: bool require_stable = 5;
+   */
+  requireStable: boolean;
+
+  /**
+   * The calling member, if any. With group.protocol=consumer, it must be in its current epoch.
+   *
+   * @generated from field: rustmq.broker.ClassicCaller caller = 6;
+   */
+  caller?: ClassicCaller | undefined;
+};
+
+/**
+ * Describes the message rustmq.broker.FetchKafkaOffsetsRequest.
+ * Use `create(FetchKafkaOffsetsRequestSchema)` to create a new message.
+ */
+export const FetchKafkaOffsetsRequestSchema: GenMessage<FetchKafkaOffsetsRequest> = /*@__PURE__*/
+  messageDesc(file_broker_kafka, 18);
+
+/**
+ * The response of FetchKafkaOffsets.
+ *
+ * @generated from message rustmq.broker.FetchKafkaOffsetsResponse
+ */
+export type FetchKafkaOffsetsResponse = Message<"rustmq.broker.FetchKafkaOffsetsResponse"> & {
+  /**
+   * One result per partition. The offsets are signed, in two's complement.
+   *
+   * @generated from field: repeated rustmq.client.OffsetResult offsets = 1;
+   */
+  offsets: OffsetResult[];
+};
+
+/**
+ * Describes the message rustmq.broker.FetchKafkaOffsetsResponse.
+ * Use `create(FetchKafkaOffsetsResponseSchema)` to create a new message.
+ */
+export const FetchKafkaOffsetsResponseSchema: GenMessage<FetchKafkaOffsetsResponse> = /*@__PURE__*/
+  messageDesc(file_broker_kafka, 19);
+
+/**
+ * Some partitions of one topic.
+ *
+ * @generated from message rustmq.broker.ConsumerTopic
+ */
+export type ConsumerTopic = Message<"rustmq.broker.ConsumerTopic"> & {
+  /**
+   * The topic's ID.
+   *
+   * @generated from field: string topic_id = 1;
+   */
+  topicId: string;
+
+  /**
+   * The partition numbers.
+   *
+   * @generated from field: repeated int32 partitions = 2;
+   */
+  partitions: number[];
+
+  /**
+   * In responses: the topic's name.
+   *
+   * @generated from field: string topic = 3;
+   */
+  topic: string;
+};
+
+/**
+ * Describes the message rustmq.broker.ConsumerTopic.
+ * Use `create(ConsumerTopicSchema)` to create a new message.
+ */
+export const ConsumerTopicSchema: GenMessage<ConsumerTopic> = /*@__PURE__*/
+  messageDesc(file_broker_kafka, 20);
+
+/**
+ * The partitions of one member.
+ *
+ * @generated from message rustmq.broker.ConsumerPartitions
+ */
+export type ConsumerPartitions = Message<"rustmq.broker.ConsumerPartitions"> & {
+  /**
+   * The partitions, by topic.
+   *
+   * @generated from field: repeated rustmq.broker.ConsumerTopic topics = 1;
+   */
+  topics: ConsumerTopic[];
+};
+
+/**
+ * Describes the message rustmq.broker.ConsumerPartitions.
+ * Use `create(ConsumerPartitionsSchema)` to create a new message.
+ */
+export const ConsumerPartitionsSchema: GenMessage<ConsumerPartitions> = /*@__PURE__*/
+  messageDesc(file_broker_kafka, 21);
+
+/**
+ * The topics to which a member subscribes by name.
+ *
+ * @generated from message rustmq.broker.ConsumerSubscription
+ */
+export type ConsumerSubscription = Message<"rustmq.broker.ConsumerSubscription"> & {
+  /**
+   * The names, which may be none.
+   *
+   * @generated from field: repeated string topics = 1;
+   */
+  topics: string[];
+};
+
+/**
+ * Describes the message rustmq.broker.ConsumerSubscription.
+ * Use `create(ConsumerSubscriptionSchema)` to create a new message.
+ */
+export const ConsumerSubscriptionSchema: GenMessage<ConsumerSubscription> = /*@__PURE__*/
+  messageDesc(file_broker_kafka, 22);
+
+/**
+ * The request of HeartbeatConsumerGroup. A field that is absent has not changed since the last heartbeat.
+ *
+ * @generated from message rustmq.broker.HeartbeatConsumerGroupRequest
+ */
+export type HeartbeatConsumerGroupRequest = Message<"rustmq.broker.HeartbeatConsumerGroupRequest"> & {
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 1;
+   */
+  version?: ApiVersion | undefined;
+
+  /**
+   * Identifies the calling application.
+   *
+   * @generated from field: string client_id = 2;
+   */
+  clientId: string;
+
+  /**
+   * The group ID.
+   *
+   * @generated from field: string group_id = 3;
+   */
+  groupId: string;
+
+  /**
+   * The member ID, which the caller chooses.
+   *
+   * @generated from field: string member_id = 4;
+   */
+  memberId: string;
+
+  /**
+   * The instance ID of a static member.
+   *
+   * @generated from field: string instance_id = 5;
+   */
+  instanceId: string;
+
+  /**
+   * The member's epoch, or 0 to join, -1 to leave, or -2 for a static member that stops and keeps its partitions.
+   *
+   * @generated from field: int32 member_epoch = 6;
+   */
+  memberEpoch: number;
+
+  /**
+   * The client's IP address.
+   *
+   * @generated from field: string client_host = 7;
+   */
+  clientHost: string;
+
+  /**
+   * The member's rack.
+   *
+   * @generated from field: optional string rack_id = 8;
+   */
+  rackId?: string | undefined;
+
+  /**
+   * How long the member may take to release a revoked partition.
+   *
+   * @generated from field: google.protobuf.Duration rebalance_timeout = 9;
+   */
+  rebalanceTimeout?: Duration | undefined;
+
+  /**
+   * The topics that the member names.
+   *
+   * @generated from field: rustmq.broker.ConsumerSubscription subscription = 10;
+   */
+  subscription?: ConsumerSubscription | undefined;
+
+  /**
+   * An RE2 pattern for further topics, or empty for none. It matches only topics that the caller may read.
+   *
+   * @generated from field: optional string topic_pattern = 11;
+   */
+  topicPattern?: string | undefined;
+
+  /**
+   * The assignor that the member votes for.
+   *
+   * @generated from field: optional string assignor = 12;
+   */
+  assignor?: string | undefined;
+
+  /**
+   * The partitions that the member is reading.
+   *
+   * @generated from field: rustmq.broker.ConsumerPartitions owned = 13;
+   */
+  owned?: ConsumerPartitions | undefined;
+};
+
+/**
+ * Describes the message rustmq.broker.HeartbeatConsumerGroupRequest.
+ * Use `create(HeartbeatConsumerGroupRequestSchema)` to create a new message.
+ */
+export const HeartbeatConsumerGroupRequestSchema: GenMessage<HeartbeatConsumerGroupRequest> = /*@__PURE__*/
+  messageDesc(file_broker_kafka, 23);
+
+/**
+ * The response of HeartbeatConsumerGroup.
+ *
+ * @generated from message rustmq.broker.HeartbeatConsumerGroupResponse
+ */
+export type HeartbeatConsumerGroupResponse = Message<"rustmq.broker.HeartbeatConsumerGroupResponse"> & {
+  /**
+   * The epoch for the member's next requests.
+   *
+   * @generated from field: int32 member_epoch = 1;
+   */
+  memberEpoch: number;
+
+  /**
+   * The delay until the next heartbeat.
+   *
+   * @generated from field: google.protobuf.Duration heartbeat_interval = 2;
+   */
+  heartbeatInterval?: Duration | undefined;
+
+  /**
+   * The partitions that the member may read. Absent if it is certain to know them.
+   *
+   * @generated from field: rustmq.broker.ConsumerPartitions assignment = 3;
+   */
+  assignment?: ConsumerPartitions | undefined;
+};
+
+/**
+ * Describes the message rustmq.broker.HeartbeatConsumerGroupResponse.
+ * Use `create(HeartbeatConsumerGroupResponseSchema)` to create a new message.
+ */
+export const HeartbeatConsumerGroupResponseSchema: GenMessage<HeartbeatConsumerGroupResponse> = /*@__PURE__*/
+  messageDesc(file_broker_kafka, 24);
+
+/**
+ * The request of DescribeConsumerGroup.
+ *
+ * @generated from message rustmq.broker.DescribeConsumerGroupRequest
+ */
+export type DescribeConsumerGroupRequest = Message<"rustmq.broker.DescribeConsumerGroupRequest"> & {
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 1;
+   */
+  version?: ApiVersion | undefined;
+
+  /**
+   * Identifies the calling application.
+   *
+   * @generated from field: string client_id = 2;
+   */
+  clientId: string;
+
+  /**
+   * The group ID.
+   *
+   * @generated from field: string group_id = 3;
+   */
+  groupId: string;
+};
+
+/**
+ * Describes the message rustmq.broker.DescribeConsumerGroupRequest.
+ * Use `create(DescribeConsumerGroupRequestSchema)` to create a new message.
+ */
+export const DescribeConsumerGroupRequestSchema: GenMessage<DescribeConsumerGroupRequest> = /*@__PURE__*/
+  messageDesc(file_broker_kafka, 25);
+
+/**
+ * A member with group.protocol=consumer.
+ *
+ * @generated from message rustmq.broker.ConsumerGroupMember
+ */
+export type ConsumerGroupMember = Message<"rustmq.broker.ConsumerGroupMember"> & {
+  /**
+   * The member ID.
+   *
+   * @generated from field: string member_id = 1;
+   */
+  memberId: string;
+
+  /**
+   * The instance ID of a static member. Empty for a dynamic member.
+   *
+   * @generated from field: string instance_id = 2;
+   */
+  instanceId: string;
+
+  /**
+   * The member's rack, if it has one.
+   *
+   * @generated from field: string rack_id = 3;
+   */
+  rackId: string;
+
+  /**
+   * The member's epoch, or -2 for a static member that has stopped.
+   *
+   * @generated from field: int32 member_epoch = 4;
+   */
+  memberEpoch: number;
+
+  /**
+   * The client ID that the member joined with.
+   *
+   * @generated from field: string client_id = 5;
+   */
+  clientId: string;
+
+  /**
+   * The client's IP address.
+   *
+   * @generated from field: string client_host = 6;
+   */
+  clientHost: string;
+
+  /**
+   * Those of the topics that it names which the caller may describe.
+   *
+   * @generated from field: repeated string topics = 7;
+   */
+  topics: string[];
+
+  /**
+   * The member's pattern, if it has one.
+   *
+   * @generated from field: string topic_pattern = 8;
+   */
+  topicPattern: string;
+
+  /**
+   * The partitions that the member has been told to read.
+   *
+   * @generated from field: repeated rustmq.broker.ConsumerTopic assignment = 9;
+   */
+  assignment: ConsumerTopic[];
+
+  /**
+   * The assignment that the member is converging to.
+   *
+   * @generated from field: repeated rustmq.broker.ConsumerTopic target = 10;
+   */
+  target: ConsumerTopic[];
+};
+
+/**
+ * Describes the message rustmq.broker.ConsumerGroupMember.
+ * Use `create(ConsumerGroupMemberSchema)` to create a new message.
+ */
+export const ConsumerGroupMemberSchema: GenMessage<ConsumerGroupMember> = /*@__PURE__*/
+  messageDesc(file_broker_kafka, 26);
+
+/**
+ * The response of DescribeConsumerGroup.
+ *
+ * @generated from message rustmq.broker.DescribeConsumerGroupResponse
+ */
+export type DescribeConsumerGroupResponse = Message<"rustmq.broker.DescribeConsumerGroupResponse"> & {
+  /**
+   * "empty", "reconciling" or "stable".
+   *
+   * @generated from field: string state = 1;
+   */
+  state: string;
+
+  /**
+   * The highest member epoch that the group has issued.
+   *
+   * @generated from field: int32 epoch = 2;
+   */
+  epoch: number;
+
+  /**
+   * The assignor that most members vote for.
+   *
+   * @generated from field: string assignor = 3;
+   */
+  assignor: string;
+
+  /**
+   * The group's members.
+   *
+   * @generated from field: repeated rustmq.broker.ConsumerGroupMember members = 4;
+   */
+  members: ConsumerGroupMember[];
+};
+
+/**
+ * Describes the message rustmq.broker.DescribeConsumerGroupResponse.
+ * Use `create(DescribeConsumerGroupResponseSchema)` to create a new message.
+ */
+export const DescribeConsumerGroupResponseSchema: GenMessage<DescribeConsumerGroupResponse> = /*@__PURE__*/
+  messageDesc(file_broker_kafka, 27);
 
 /**
  * The request of ResolveTransaction.
@@ -843,7 +1312,7 @@ export type ResolveTransactionRequest = Message<"rustmq.broker.ResolveTransactio
  * Use `create(ResolveTransactionRequestSchema)` to create a new message.
  */
 export const ResolveTransactionRequestSchema: GenMessage<ResolveTransactionRequest> = /*@__PURE__*/
-  messageDesc(file_broker_kafka, 18);
+  messageDesc(file_broker_kafka, 28);
 
 /**
  * The response of ResolveTransaction.
@@ -871,7 +1340,7 @@ export type ResolveTransactionResponse = Message<"rustmq.broker.ResolveTransacti
  * Use `create(ResolveTransactionResponseSchema)` to create a new message.
  */
 export const ResolveTransactionResponseSchema: GenMessage<ResolveTransactionResponse> = /*@__PURE__*/
-  messageDesc(file_broker_kafka, 19);
+  messageDesc(file_broker_kafka, 29);
 
 /**
  * The request of EndResolvedTransaction.
@@ -927,7 +1396,7 @@ export type EndResolvedTransactionRequest = Message<"rustmq.broker.EndResolvedTr
  * Use `create(EndResolvedTransactionRequestSchema)` to create a new message.
  */
 export const EndResolvedTransactionRequestSchema: GenMessage<EndResolvedTransactionRequest> = /*@__PURE__*/
-  messageDesc(file_broker_kafka, 20);
+  messageDesc(file_broker_kafka, 30);
 
 /**
  * The response of EndResolvedTransaction.
@@ -942,7 +1411,7 @@ export type EndResolvedTransactionResponse = Message<"rustmq.broker.EndResolvedT
  * Use `create(EndResolvedTransactionResponseSchema)` to create a new message.
  */
 export const EndResolvedTransactionResponseSchema: GenMessage<EndResolvedTransactionResponse> = /*@__PURE__*/
-  messageDesc(file_broker_kafka, 21);
+  messageDesc(file_broker_kafka, 31);
 
 /**
  * What a producer is about to do with its transaction.
@@ -993,8 +1462,9 @@ export const TransactionPurposeSchema: GenEnum<TransactionPurpose> = /*@__PURE__
   enumDesc(file_broker_kafka, 0);
 
 /**
- * Groups that use Kafka's classic protocol, in which one member, the leader, computes the assignment. They share their
- * IDs and offsets with other groups, but a group cannot have members of both kinds at once.
+ * The groups of Kafka clients. In the classic protocol one member, the leader, computes the assignment, and with
+ * group.protocol=consumer (KIP-848) the coordinator does. They share their IDs and offsets with other groups, but all
+ * members of a group must use the same protocol.
  *
  * @generated from service rustmq.broker.KafkaGroupService
  */
@@ -1032,7 +1502,7 @@ export const KafkaGroupService: GenService<{
     output: typeof HeartbeatClassicGroupResponseSchema;
   },
   /**
-   * Removes a member and starts a rebalance.
+   * Removes a member of either protocol and starts a rebalance.
    *
    * @generated from rpc rustmq.broker.KafkaGroupService.LeaveClassicGroup
    */
@@ -1043,6 +1513,7 @@ export const KafkaGroupService: GenService<{
   },
   /**
    * Stores offsets. Any member of the current generation may commit for any partition, and may lower an offset.
+   * With group.protocol=consumer, the generation is the member epoch, and a wrong one fails with STALE_MEMBER_EPOCH.
    *
    * @generated from rpc rustmq.broker.KafkaGroupService.CommitClassicOffsets
    */
@@ -1062,7 +1533,7 @@ export const KafkaGroupService: GenService<{
     output: typeof DeleteClassicOffsetsResponseSchema;
   },
   /**
-   * Describes a group of either kind, without its offsets. Fails with GROUP_NOT_FOUND.
+   * Describes a group of any kind, without its offsets. Fails with GROUP_NOT_FOUND.
    *
    * @generated from rpc rustmq.broker.KafkaGroupService.DescribeClassicGroup
    */
@@ -1070,6 +1541,39 @@ export const KafkaGroupService: GenService<{
     methodKind: "unary";
     input: typeof DescribeClassicGroupRequestSchema;
     output: typeof DescribeClassicGroupResponseSchema;
+  },
+  /**
+   * Like ConsumerService.FetchOffsets, but it returns offsets exactly as Kafka clients committed them, and does not
+   * fail as a whole while a transaction is open. Needs metadata.version 13.
+   *
+   * @generated from rpc rustmq.broker.KafkaGroupService.FetchKafkaOffsets
+   */
+  fetchKafkaOffsets: {
+    methodKind: "unary";
+    input: typeof FetchKafkaOffsetsRequestSchema;
+    output: typeof FetchKafkaOffsetsResponseSchema;
+  },
+  /**
+   * Joins, continues or leaves with group.protocol=consumer. Fails with UNKNOWN_MEMBER, STALE_EPOCH, MEMBER_FENCED,
+   * INSTANCE_IN_USE, INVALID_PATTERN or INCONSISTENT_PROTOCOL. Needs metadata.version 13.
+   *
+   * @generated from rpc rustmq.broker.KafkaGroupService.HeartbeatConsumerGroup
+   */
+  heartbeatConsumerGroup: {
+    methodKind: "unary";
+    input: typeof HeartbeatConsumerGroupRequestSchema;
+    output: typeof HeartbeatConsumerGroupResponseSchema;
+  },
+  /**
+   * Describes a group with group.protocol=consumer. Fails with GROUP_NOT_FOUND for any other, and with UNAUTHORIZED if
+   * an assignment has a topic that the caller may not describe. Needs metadata.version 13.
+   *
+   * @generated from rpc rustmq.broker.KafkaGroupService.DescribeConsumerGroup
+   */
+  describeConsumerGroup: {
+    methodKind: "unary";
+    input: typeof DescribeConsumerGroupRequestSchema;
+    output: typeof DescribeConsumerGroupResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_broker_kafka, 0);

@@ -9,8 +9,9 @@
 import { DomainError, formatTopicPartition, isTopicName, type TopicPartitionName } from '@fleetmq/shared';
 import { outdatedBaselines, unstartedPartitions } from './baselines.ts';
 import { type ClassicDescription, describeClassic } from './classic/describe.ts';
-import { ClassicGroups } from './classic/groups.ts';
-import { GroupChange } from './group-change.ts';
+import { ClassicGroups, type KafkaGroupsOptions } from './classic/groups.ts';
+import { ConsumerGroups } from './consumer/groups.ts';
+import { GroupChange, withoutMembers } from './group-change.ts';
 import type { GroupLimits } from './limits.ts';
 import { OffsetRoom } from './offset-room.ts';
 import {
@@ -19,6 +20,7 @@ import {
   decideCommit,
   decideDeletion,
   decideRestore,
+  failUnstable,
   outdatedOffsets,
   renewedOffsets,
   withoutOffsets,
@@ -26,6 +28,7 @@ import {
 import { type GroupDescription, type GroupPage, type GroupSummary, membersOf, pageOf, summaryOf } from './overview.ts';
 import {
   assertId,
+  assertProtocol,
   assignorOf,
   type CallMoment,
   type CommitRequest,
@@ -38,6 +41,7 @@ import {
   type OffsetAnswer,
   type OffsetToCommit,
   subscriptionOf,
+  unknownMember,
 } from './requests.ts';
 import { Sessions } from './sessions.ts';
 import { decideEnd, type TransactionEnd } from './staged.ts';
@@ -47,8 +51,9 @@ import {
   type Group,
   type GroupRecord,
   isClassic,
+  isSettled,
   type Member,
-  owesPartitions,
+  protocolOf,
   readableBy,
   type TopicsView,
 } from './values.ts';
@@ -59,6 +64,8 @@ const sweepMs = 60_000;
 export class GroupCoordinator {
   /** The calls of members that use Kafka's classic protocol. */
   readonly classic: ClassicGroups;
+  /** The calls of Kafka clients with `group.protocol=consumer`. */
+  readonly consumer: ConsumerGroups;
   readonly #limits: GroupLimits;
   readonly #state = new GroupState();
   readonly #sessions: Sessions;
@@ -67,13 +74,21 @@ export class GroupCoordinator {
   constructor(limits: GroupLimits) {
     this.#limits = limits;
     this.#sessions = new Sessions(limits.sessionTimeoutMs);
-    this.classic = new ClassicGroups({
+    const options: KafkaGroupsOptions = {
       limits,
       state: this.#state,
       sessions: this.#sessions,
       groupToJoin: (groupId) => this.#groupToJoin(groupId),
       assertRoom: (group) => this.#assertRoom(group),
-    });
+    };
+    this.classic = new ClassicGroups(options);
+    this.consumer = new ConsumerGroups(options);
+  }
+
+  /** Returns the protocol that serves the requests which Kafka's two protocols share. */
+  kafkaProtocolOf(groupId: string): ClassicGroups | ConsumerGroups {
+    const group = this.groups.get(groupId);
+    return group !== undefined && protocolOf(group) === 'consumer' ? this.consumer : this.classic;
   }
 
   get groups(): ReadonlyMap<string, Group> {
@@ -101,10 +116,7 @@ export class GroupCoordinator {
     const memberId = request.memberId === '' ? request.newMemberId : request.memberId;
     assertId(memberId, 'member_id');
     const group = this.#groupToJoin(groupId);
-    if (isClassic(group)) {
-      const text = `group ${groupId} has members that use a Kafka client, which FleetMQ's own client cannot join: stop them first, or use another group`;
-      throw new DomainError('INCONSISTENT_PROTOCOL', text);
-    }
+    assertProtocol(group, 'native');
     const before = predecessor(group, memberId, instanceId);
     if (before === undefined) this.#assertRoom(group);
 
@@ -181,7 +193,7 @@ export class GroupCoordinator {
     const { groupId, memberId, memberEpoch } = request;
     assertId(groupId, 'group_id');
     const group = this.#groupToJoin(groupId);
-    const member = isClassic(group) ? undefined : group.members.get(memberId);
+    const member = protocolOf(group) === 'native' ? group.members.get(memberId) : undefined;
     if (member === undefined && (memberId !== '' || group.members.size > 0)) throw unknownMember(groupId, memberId);
     if (member !== undefined) {
       if (memberEpoch > member.epoch) throw staleEpoch(member, memberEpoch);
@@ -202,7 +214,20 @@ export class GroupCoordinator {
     assertId(groupId, 'group_id');
     const group = this.groups.get(groupId);
     if (isStable && group !== undefined) assertStable(group, partitions);
-    return committedOffsets(group, partitions, topics);
+    const offsets = committedOffsets(group, partitions, topics);
+    return partitions.length > 0 ? offsets : offsets.filter(({ offset }) => offset !== undefined);
+  }
+
+  /** Like `offsets`, but negative offsets are listed too, and only the partitions that are not stable fail. */
+  kafkaOffsets(
+    groupId: string,
+    partitions: readonly TopicPartitionName[],
+    { topics, isStable }: { readonly topics: TopicsView; readonly isStable: boolean },
+  ): OffsetAnswer[] {
+    assertId(groupId, 'group_id');
+    const group = this.groups.get(groupId);
+    const offsets = committedOffsets(group, partitions, topics);
+    return isStable && group !== undefined ? failUnstable(group, offsets) : offsets;
   }
 
   /** Applies the outcome of a transaction that staged offsets for this group. */
@@ -249,7 +274,9 @@ export class GroupCoordinator {
   /** Returns all committed offsets, followed by the partitions that the group has yet to read from the beginning. */
   progress(groupId: string, topics: TopicsView): OffsetAnswer[] {
     const group = this.groups.get(groupId);
-    return group === undefined ? [] : [...committedOffsets(group, [], topics), ...unstartedPartitions(group, topics)];
+    if (group === undefined) return [];
+    const committed = committedOffsets(group, [], topics).filter(({ offset, isNew }) => offset !== undefined || isNew);
+    return [...committed, ...unstartedPartitions(group, topics)];
   }
 
   /** Throws GROUP_NOT_FOUND. */
@@ -336,7 +363,8 @@ export class GroupCoordinator {
   #memberOf({ groupId, memberId, memberEpoch }: LeaveRequest): { readonly group: Group; readonly member: Member } {
     const group = this.groups.get(groupId);
     const member = group?.members.get(memberId);
-    if (group === undefined || member === undefined || isClassic(group)) throw unknownMember(groupId, memberId);
+    if (group === undefined || member === undefined || protocolOf(group) !== 'native')
+      throw unknownMember(groupId, memberId);
     if (memberEpoch < member.knownEpoch || memberEpoch > member.epoch) throw staleEpoch(member, memberEpoch);
     return { group, member };
   }
@@ -349,9 +377,12 @@ export class GroupCoordinator {
   /** A member that is waiting for partitions, or must release some, gets the shorter heartbeat interval. */
   #memberStatus(member: Member, { topics }: CallMoment): Omit<HeartbeatAnswer, 'assignment'> {
     const { heartbeatMs, handoverHeartbeatMs } = this.#limits;
-    const isSettled = member.held.size === member.target.size && !owesPartitions(member);
     const missingTopics = member.topics.filter((topic) => topics(topic) === undefined);
-    return { memberEpoch: member.epoch, missingTopics, heartbeatMs: isSettled ? heartbeatMs : handoverHeartbeatMs };
+    return {
+      memberEpoch: member.epoch,
+      missingTopics,
+      heartbeatMs: isSettled(member) ? heartbeatMs : handoverHeartbeatMs,
+    };
   }
 }
 
@@ -375,13 +406,6 @@ function assertEmpty({ groupId, members, staged }: Group): void {
   }
 }
 
-function withoutMembers(group: Group, memberIds: readonly string[], moment: CallMoment): GroupRecord[] {
-  const change = new GroupChange(group);
-  for (const memberId of memberIds) change.remove(memberId);
-  change.assign(moment);
-  return change.records();
-}
-
 function isSameList(a: readonly string[], b: readonly string[]): boolean {
   return a.length === b.length && a.every((value, index) => value === b[index]);
 }
@@ -389,13 +413,6 @@ function isSameList(a: readonly string[], b: readonly string[]): boolean {
 function isSameSet(partitions: readonly TopicPartitionName[], keys: ReadonlySet<string>): boolean {
   const isIn = ({ topic, partition }: TopicPartitionName): boolean => keys.has(formatTopicPartition(topic, partition));
   return partitions.length === keys.size && partitions.every(isIn);
-}
-
-function unknownMember(groupId: string, memberId: string): DomainError {
-  return new DomainError(
-    'UNKNOWN_MEMBER',
-    `group "${groupId.slice(0, 260)}" has no member "${memberId.slice(0, 260)}"`,
-  );
 }
 
 function staleEpoch({ memberId, epoch }: Member, shown: number): DomainError {

@@ -63,10 +63,19 @@ export class GroupChange {
       }
     }
     const emptySinceMs = members.length === 0 ? moment.wallMs : 0;
-    // The protocol type describes the latest members, which are no longer Kafka clients.
+    // The protocol type describes the latest members, which are no longer classic.
     const classic = this.#head.classic && { ...this.#head.classic, protocolType: '' };
-    this.#head = { ...this.#head, partitionCounts, emptySinceMs, ...(classic && { classic }) };
-    if (moment.storesBaselines) this.#baselines = changedBaselines(this.#group, subscribers, moment);
+    const { isConsumer: wasConsumer, ...head } = this.#head;
+    const isConsumer = members.length === 0 ? wasConsumer : members[0]?.consumer !== undefined;
+    this.#head = {
+      ...head,
+      partitionCounts,
+      emptySinceMs,
+      ...(classic && { classic }),
+      ...(isConsumer && { isConsumer }),
+    };
+    // Kafka clients decide for themselves where to start in a new partition.
+    if (moment.storesBaselines && !isConsumer) this.#baselines = changedBaselines(this.#group, subscribers, moment);
     const targets = assignPartitions(wantedAssignor(members), subscribers, partitionCounts, moment.rackOf);
     for (const member of members) {
       const target = targets.get(member.memberId) ?? new Map();
@@ -145,10 +154,19 @@ export class GroupChange {
   }
 }
 
+export function withoutMembers(group: Group, memberIds: readonly string[], moment: CallMoment): GroupRecord[] {
+  const change = new GroupChange(group);
+  for (const memberId of memberIds) change.remove(memberId);
+  change.assign(moment);
+  return change.records();
+}
+
 /** Returns the assignor that most members request. A tie goes to the first by name. */
-function wantedAssignor(members: readonly Member[]): Assignor {
+export function wantedAssignor(members: readonly Member[]): Assignor {
   const votes = new Map<Assignor, number>();
-  for (const { assignor } of members) votes.set(assignor, (votes.get(assignor) ?? 0) + 1);
+  for (const { assignor, consumer } of members) {
+    if (consumer?.namesAssignor ?? true) votes.set(assignor, (votes.get(assignor) ?? 0) + 1);
+  }
   const [first] = [...votes].toSorted(([a, votesOfA], [b, votesOfB]) => votesOfB - votesOfA || (a < b ? -1 : 1));
   return first?.[0] ?? 'uniform';
 }

@@ -1,8 +1,9 @@
 export type { ClassicCaller, Pending } from './classic/requests.ts';
+export { type DescribedConsumer, specialEpochs } from './consumer/requests.ts';
 export { GroupCoordinator } from './coordinator.ts';
 export { defaultGroupLimits, type GroupLimits } from './limits.ts';
 export type { GroupDescription, GroupPage, GroupSummary } from './overview.ts';
-export { TopicPatterns } from './patterns.ts';
+export { assertNativePattern, kafkaPatternLimits, TopicPatterns } from './patterns.ts';
 export { QueueCoordinator } from './queues/coordinator.ts';
 export { jobOfRecord } from './queues/new-job.ts';
 export {

@@ -21,6 +21,7 @@ import type {
 } from './values.ts';
 
 const metadataMax = 4_096;
+const kafkaEarliest = -2n;
 
 /** `member` is undefined for a commit to a group without members. */
 export function decideCommit(
@@ -178,8 +179,21 @@ export function assertStable({ groupId, staged }: Group, partitions: readonly To
   }
 }
 
-function answerOf({ topic, partition, offset, metadata, topicId }: OffsetToCommit): OffsetAnswer {
-  return { target: { topic, partition }, offset, metadata, topicId };
+/** Replaces the offsets that an open transaction may still change with NOT_AVAILABLE. */
+export function failUnstable({ staged }: Group, offsets: OffsetAnswer[]): OffsetAnswer[] {
+  if (staged.size === 0) return offsets;
+  const keyOf = ({ topic, partition }: TopicPartitionName): string => formatTopicPartition(topic, partition);
+  const unstable = new Set([...staged.values()].map(keyOf));
+  const error = new DomainError('NOT_AVAILABLE', 'the offset is part of an open transaction');
+  return offsets.map((each) => (unstable.has(keyOf(each.target)) ? { target: each.target, error } : each));
+}
+
+/** Kafka clients commit a negative offset to withdraw the previous one. */
+function answerOf({ topic, partition, offset, kafkaOffset, metadata, topicId }: OffsetToCommit): OffsetAnswer {
+  const target = { topic, partition };
+  if (kafkaOffset === undefined) return { target, offset, metadata, topicId };
+  const position = kafkaOffset < 0n ? { isNew: kafkaOffset === kafkaEarliest } : { offset };
+  return { target, ...position, kafkaOffset, metadata, topicId };
 }
 
 /** Whether the same owner has already committed a higher offset, which means that this commit was delayed. */

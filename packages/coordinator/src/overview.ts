@@ -1,7 +1,7 @@
 /** The summaries and descriptions of groups that ListGroups and DescribeGroup return. */
 import { loadGroupPrefix, type TopicPartitionName } from '@fleetmq/shared';
 import type { OffsetAnswer } from './requests.ts';
-import { type Group, isClassic, type Member, owesPartitions, readableBy, type TopicsView } from './values.ts';
+import { type Group, isClassic, isSettled, type Member, readableBy, type TopicsView } from './values.ts';
 
 /** A group is `reconciling` while partitions are moving between members. */
 export type GroupStage = 'empty' | 'reconciling' | 'stable';
@@ -12,6 +12,8 @@ export interface GroupSummary {
   readonly memberCount: number;
   /** Present if the members are Kafka clients, or the last ones were. */
   readonly protocolType?: string;
+  /** Present if those clients have `group.protocol=consumer`. */
+  readonly consumerProtocol?: boolean;
 }
 
 export interface GroupDescription extends GroupSummary {
@@ -44,6 +46,7 @@ export function summaryOf(group: Group): GroupSummary {
     state: stageOf(group),
     memberCount: members.size,
     ...(classic && { protocolType: classic.protocolType }),
+    ...(head.isConsumer && { protocolType: 'consumer', consumerProtocol: true }),
   };
 }
 
@@ -81,8 +84,5 @@ function stageOf(group: Group): GroupStage {
   const { members, head } = group;
   if (members.size === 0) return 'empty';
   if (isClassic(group)) return head.classic?.phase === 'stable' ? 'stable' : 'reconciling';
-  for (const member of members.values()) {
-    if (member.held.size !== member.target.size || owesPartitions(member)) return 'reconciling';
-  }
-  return 'stable';
+  return [...members.values()].every(isSettled) ? 'stable' : 'reconciling';
 }

@@ -7,8 +7,14 @@ import { DomainError } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
 import { RE2JS } from 're2js';
 
-const lengthMax = 249;
-const instructionsMax = 250;
+interface PatternLimits {
+  readonly lengthMax: number;
+  readonly instructionsMax: number;
+}
+
+const nativeLimits: PatternLimits = { lengthMax: 249, instructionsMax: 250 };
+/** A Kafka client joins all its patterns into one. */
+export const kafkaPatternLimits: PatternLimits = { lengthMax: 2_000, instructionsMax: 2_500 };
 /** The size of the pattern cache. An evicted pattern is compiled and matched again when it is next used. */
 const patternsMax = 500;
 /** The work allowed between two yields, in instructions times characters. It takes about 2 ms. */
@@ -23,6 +29,11 @@ interface Pattern {
 
 export class TopicPatterns {
   readonly #patterns = new LRUCache<string, Pattern>({ max: patternsMax });
+  readonly #limits: PatternLimits;
+
+  constructor(limits: PatternLimits = nativeLimits) {
+    this.#limits = limits;
+  }
 
   /**
    * Returns the names that match the pattern in full, in their original order. `names` must be sorted in ascending
@@ -62,13 +73,18 @@ export class TopicPatterns {
 
   /** Returns the cached pattern, or compiles it and evicts the least recently used one if the cache is full. */
   #patternOf(text: string): Pattern {
-    const pattern = this.#patterns.get(text) ?? { program: compile(text), seen: [], found: [] };
+    const pattern = this.#patterns.get(text) ?? { program: compile(text, this.#limits), seen: [], found: [] };
     this.#patterns.set(text, pattern);
     return pattern;
   }
 }
 
-function compile(text: string): RE2JS {
+/** Throws INVALID_REQUEST unless FleetMQ's own client may subscribe to the pattern. */
+export function assertNativePattern(text: string): void {
+  if (text !== '') compile(text, nativeLimits);
+}
+
+function compile(text: string, { lengthMax, instructionsMax }: PatternLimits): RE2JS {
   if (text.length > lengthMax) throw refusal(`the pattern has ${text.length} characters; the limit is ${lengthMax}`);
   let program: RE2JS;
   try {

@@ -5,19 +5,21 @@
  *     key    1 kind (1 group, 2 member, 3 offset, 4 barrier, 5 staged, 6 baseline)   2 group id
  *            3 member id, topic or name of the baseline   4 partition   5 producer id
  *     group  1 epoch   2 topic (1 name, 2 partition count), repeated   3 empty since, ms
- *            4 classic head (`classic/codec.ts`)
+ *            4 classic head (`classic/codec.ts`)   5 has group.protocol=consumer (from metadata.version 13)
  *     member 1 instance id   2 client id   3 rack id   4 topic, repeated   5 assignor   6 rebalance timeout, ms
  *            7 epoch   8 known epoch   9 topic (1 name, 2 partitions: two varints each. The first is twice the
  *            partition number, plus 1 if it is in the target assignment. The second is the epoch since which the member
  *            has held it, or 0), repeated
- *            10 topic pattern   11 classic member (`classic/codec.ts`)
+ *            10 topic pattern   11 classic member (`classic/codec.ts`)   12 consumer member (`consumer/codec.ts`)
  *     offset 1 topic id   2 offset   3 leader epoch   4 metadata   5 member epoch   6 committed at, ms
+ *            8 Kafka's offset, in two's complement (from metadata.version 13)
  *     staged as offset, and 7 producer epoch
  *     baseline (from metadata.version 7)   1 topic id   2 partition count   3 unsubscribed at, ms
  */
 import {
   DomainError,
   formatTopicPartition,
+  readBool,
   readMessage,
   readText,
   readUint53,
@@ -29,12 +31,14 @@ import {
   writeText,
 } from '@fleetmq/shared';
 import { decodeClassicHead, decodeClassicState, encodeClassicHead, encodeClassicState } from './classic/codec.ts';
+import { decodeConsumerState, encodeConsumerState } from './consumer/codec.ts';
 import { assignorOf } from './requests.ts';
 import type {
   Baseline,
   ClassicHead,
   ClassicState,
   CommittedOffset,
+  ConsumerState,
   GroupHead,
   GroupRecord,
   HeldPartition,
@@ -136,24 +140,27 @@ function encodeValue(record: GroupRecord): Uint8Array | undefined {
   }
 }
 
-function encodeHead({ epoch, partitionCounts, emptySinceMs, classic }: GroupHead): Uint8Array {
+function encodeHead({ epoch, partitionCounts, emptySinceMs, classic, isConsumer }: GroupHead): Uint8Array {
   const writer = new WireWriter().varintField(1, epoch).varintField(3, emptySinceMs);
   for (const [topic, count] of partitionCounts) {
     writer.bytesField(2, writeText(new WireWriter(64), 1, topic).varintField(2, count).finish());
   }
   if (classic !== undefined) writer.bytesField(4, encodeClassicHead(classic));
+  if (isConsumer) writer.varintField(5, 1);
   return writer.finish();
 }
 
 function decodeHead(reader: WireReader): GroupHead {
   let epoch = 0;
   let emptySinceMs = 0;
+  let isConsumer = false;
   let classic: ClassicHead | undefined;
   const partitionCounts = new Map<string, number>();
   visitFields(reader, (field, value) => {
     if (field === 1) epoch = readUint53(value, 'epoch');
     else if (field === 3) emptySinceMs = readUint53(value, 'empty_since');
     else if (field === 4) classic = decodeClassicHead(readMessage(value, 'classic'));
+    else if (field === 5) isConsumer = readBool(value, 'is_consumer');
     else if (field === 2) {
       const entry = { topic: '', count: 0 };
       visitFields(readMessage(value, 'topic'), (part, reader) => {
@@ -163,7 +170,7 @@ function decodeHead(reader: WireReader): GroupHead {
       partitionCounts.set(entry.topic, entry.count);
     }
   });
-  return { epoch, partitionCounts, emptySinceMs, ...(classic && { classic }) };
+  return { epoch, partitionCounts, emptySinceMs, ...(classic && { classic }), ...(isConsumer ? { isConsumer } : {}) };
 }
 
 function encodeBaseline({ topicId, partitionCount, unsubscribedAtMs }: Baseline): Uint8Array {
@@ -201,6 +208,7 @@ function encodeMember(member: Member): Uint8Array {
   }
   writeText(writer, 10, member.topicPattern);
   if (member.classic !== undefined) writer.bytesField(11, encodeClassicState(member.classic));
+  if (member.consumer !== undefined) writer.bytesField(12, encodeConsumerState(member.consumer, member.held));
   return writer.finish();
 }
 
@@ -211,6 +219,7 @@ function decodeMember(reader: WireReader, memberId: string): Member {
   const target = new Map<string, TopicPartitionName>();
   const held = new Map<string, HeldPartition>();
   let classic: ClassicState | undefined;
+  let consumer: ConsumerState | undefined;
   visitFields(reader, (field, value) => {
     if (field === 1) texts.instanceId = readText(value, 'instance_id', textMax);
     else if (field === 2) texts.clientId = readText(value, 'client_id', textMax);
@@ -219,6 +228,7 @@ function decodeMember(reader: WireReader, memberId: string): Member {
     else if (field === 5) texts.assignor = readText(value, 'assignor', textMax);
     else if (field === 10) texts.topicPattern = readText(value, 'topic_pattern', textMax);
     else if (field === 11) classic = decodeClassicState(readMessage(value, 'classic'));
+    else if (field === 12) consumer = decodeConsumerState(readMessage(value, 'consumer'));
     else if (field === 6) numbers.rebalanceTimeoutMs = readUint53(value, 'rebalance_timeout');
     else if (field === 7) numbers.epoch = readUint53(value, 'epoch');
     else if (field === 8) numbers.knownEpoch = readUint53(value, 'known_epoch');
@@ -235,7 +245,7 @@ function decodeMember(reader: WireReader, memberId: string): Member {
     }
   });
   const member = { ...texts, ...numbers, memberId, assignor: assignorOf(texts.assignor), topics, target, held };
-  return classic === undefined ? member : { ...member, classic };
+  return { ...member, ...(classic && { classic }), ...(consumer && { consumer }) };
 }
 
 function readTopic(value: WireReader) {
@@ -248,13 +258,15 @@ function readTopic(value: WireReader) {
 }
 
 function encodeOffset(committed: CommittedOffset): WireWriter {
-  const { topicId, offset, leaderEpoch, metadata, memberEpoch, committedAtMs } = committed;
+  const { topicId, offset, kafkaOffset, leaderEpoch, metadata, memberEpoch, committedAtMs } = committed;
   const writer = writeText(new WireWriter(96), 1, topicId).varintField(2, offset).varintField(3, leaderEpoch);
+  if (kafkaOffset !== undefined) writer.varint64Field(8, BigInt.asUintN(64, kafkaOffset));
   return writeText(writer, 4, metadata).varintField(5, memberEpoch).varintField(6, committedAtMs);
 }
 
 function decodeOffset(reader: WireReader, target: TopicPartitionName) {
   let producerEpoch = 0;
+  let kafkaOffset: bigint | undefined;
   const decoded = { topicId: '', offset: 0, leaderEpoch: 0, metadata: '', memberEpoch: 0, committedAtMs: 0 };
   visitFields(reader, (field, value) => {
     if (field === 1) decoded.topicId = readText(value, 'topic_id', textMax);
@@ -264,6 +276,7 @@ function decodeOffset(reader: WireReader, target: TopicPartitionName) {
     else if (field === 5) decoded.memberEpoch = readUint53(value, 'member_epoch');
     else if (field === 6) decoded.committedAtMs = readUint53(value, 'committed_at');
     else if (field === 7) producerEpoch = readUint53(value, 'producer_epoch');
+    else if (field === 8) kafkaOffset = BigInt.asIntN(64, readUint64(value, 'kafka_offset'));
   });
-  return { offset: { ...target, ...decoded }, producerEpoch };
+  return { offset: { ...target, ...decoded, ...(kafkaOffset !== undefined && { kafkaOffset }) }, producerEpoch };
 }

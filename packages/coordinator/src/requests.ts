@@ -4,7 +4,14 @@
 import { DomainError, isTopicName, type TopicPartitionName } from '@fleetmq/shared';
 import type { RackView } from './assign.ts';
 import type { GroupLimits } from './limits.ts';
-import type { Assignor, GroupRecord, TopicsView } from './values.ts';
+import {
+  type Assignor,
+  type Group,
+  type GroupProtocol,
+  type GroupRecord,
+  protocolOf,
+  type TopicsView,
+} from './values.ts';
 
 /** The time and the cluster state at the moment of a call. */
 export interface CallMoment {
@@ -83,6 +90,8 @@ export interface LeaveRequest {
 
 export interface OffsetToCommit extends TopicPartitionName {
   readonly offset: number;
+  /** See `CommittedOffset`. */
+  readonly kafkaOffset?: bigint;
   readonly leaderEpoch: number;
   readonly metadata: string;
   /**
@@ -108,12 +117,17 @@ export interface CommitRequest {
 /** The result for one partition: its committed offset, or the reason why the commit failed. */
 export interface OffsetAnswer {
   readonly target: TopicPartitionName;
-  /** Undefined if no offset is committed. */
+  /** Undefined if no offset is committed, or a negative one. */
   readonly offset?: number;
+  /** See `CommittedOffset`. */
+  readonly kafkaOffset?: bigint;
   readonly metadata?: string;
   /** The ID of the topic that currently has this name, or undefined if there is none. */
   readonly topicId?: string | undefined;
-  /** There is no offset, and the partition was created after the group subscribed to its topic. */
+  /**
+   * There is no offset, and the group reads from the beginning: the partition was created after the group subscribed to
+   * its topic, or a Kafka client has committed "earliest".
+   */
   readonly isNew?: boolean;
   /** In a list of all offsets: the group has members, but none of them subscribes to this topic. */
   readonly isUnsubscribed?: boolean;
@@ -137,6 +151,42 @@ export function subscriptionOf(topics: readonly string[], { topicsMax }: GroupLi
   const names = [...new Set(topics)].sort();
   if (names.length <= topicsMax) return names;
   throw new DomainError('LIMIT_EXCEEDED', `the subscription has ${names.length} topics; the limit is ${topicsMax}`);
+}
+
+/**
+ * Like `subscriptionOf`. Kafka clients expand their patterns themselves, so they may name more topics, as long as the
+ * names need no more space than `topicsMax` of the longest.
+ */
+export function kafkaSubscriptionOf(topics: readonly string[], limits: GroupLimits): readonly string[] {
+  const names = subscriptionOf(topics, { ...limits, topicsMax: Number.POSITIVE_INFINITY });
+  const length = names.reduce((sum, name) => sum + name.length, 0);
+  const lengthMax = limits.topicsMax * idMax;
+  if (length <= lengthMax) return names;
+  const text = `the subscription's topic names have ${length} characters in total; the limit is ${lengthMax}`;
+  throw new DomainError('LIMIT_EXCEEDED', text);
+}
+
+const clientKinds: Readonly<Record<GroupProtocol, string>> = {
+  native: "FleetMQ's own client",
+  classic: 'a Kafka client with group.protocol=classic',
+  consumer: 'a Kafka client with group.protocol=consumer',
+};
+
+/** Throws INCONSISTENT_PROTOCOL if the group has members that use another protocol. */
+export function assertProtocol(group: Group, joining: GroupProtocol): void {
+  const current = protocolOf(group) ?? joining;
+  if (current === joining) return;
+  const text = `group ${group.groupId} has members that use ${clientKinds[current]}, which ${clientKinds[joining]} cannot join: stop them first, or use another group`;
+  throw new DomainError('INCONSISTENT_PROTOCOL', text);
+}
+
+export function unknownMember(groupId: string, memberId: string): DomainError {
+  const text = `group "${groupId.slice(0, 260)}" has no member "${memberId.slice(0, 260)}"`;
+  return new DomainError('UNKNOWN_MEMBER', text);
+}
+
+export function fencedInstance(groupId: string, instanceId: string): DomainError {
+  return new DomainError('MEMBER_FENCED', `another member of group ${groupId} now has instance ID "${instanceId}"`);
 }
 
 /** Throws INVALID_REQUEST for an unknown assignor. */

@@ -73,10 +73,14 @@ export class Sessions {
 }
 
 /** Each partition gets the full timeout from its own revocation, whatever else the member has to release. */
-function releasesOf({ held, target, rebalanceTimeoutMs }: Member, known: ReadonlyMap<string, number>, nowMs: number) {
+function releasesOf(
+  { held, target, consumer, rebalanceTimeoutMs }: Member,
+  known: ReadonlyMap<string, number>,
+  nowMs: number,
+) {
   const releases = new Map<string, number>();
   for (const key of held.keys()) {
-    if (!target.has(key)) releases.set(key, known.get(key) ?? nowMs + rebalanceTimeoutMs);
+    if (!target.has(key) || consumer?.revoked.has(key)) releases.set(key, known.get(key) ?? nowMs + rebalanceTimeoutMs);
   }
   return releases;
 }

@@ -50,6 +50,22 @@ export interface Member {
    * `topics`, `target` and `held` only describe it.
    */
   readonly classic?: ClassicState;
+  /** Present if the member is a Kafka client with `group.protocol=consumer`. */
+  readonly consumer?: ConsumerState;
+}
+
+export type ConsumerMember = Member & { readonly consumer: ConsumerState };
+
+export interface ConsumerState {
+  readonly clientHost: string;
+  /** A member that names no assignor has no vote. */
+  readonly namesAssignor: boolean;
+  /** A static member that has stopped keeps its partitions until it restarts or its session times out. */
+  readonly isStopped: boolean;
+  /** The IDs that the topics in `held` had when they were assigned, by name. */
+  readonly topicIds: ReadonlyMap<string, string>;
+  /** The keys in `held` that the member has been told to release. It must do so even if they return to its target. */
+  readonly revoked: ReadonlySet<string>;
 }
 
 export type ClassicMember = Member & { readonly classic: ClassicState };
@@ -85,6 +101,8 @@ export interface CommittedOffset extends TopicPartitionName {
   readonly topicId: string;
   /** The offset of the next record to read. */
   readonly offset: number;
+  /** What a Kafka client committed, if no log can have that offset. `offset` is then the nearest possible one. */
+  readonly kafkaOffset?: bigint;
   /** The leader epoch of the last record that was read, or 0 if it is unknown. */
   readonly leaderEpoch: number;
   readonly metadata: string;
@@ -122,6 +140,8 @@ export interface GroupHead {
   readonly emptySinceMs: number;
   /** Present once the group has had classic members. */
   readonly classic?: ClassicHead;
+  /** Present if the members are Kafka clients with `group.protocol=consumer`, or the last ones were. */
+  readonly isConsumer?: true;
 }
 
 export interface Group {
@@ -170,9 +190,23 @@ export interface TopicView {
 /** Looks up a topic in the metadata of the coordinator's node. Returns undefined if the topic does not exist. */
 export type TopicsView = (name: string) => TopicView | undefined;
 
-/** Whether the group has members that use the classic protocol. It never has both kinds. */
-export function isClassic({ members }: Group): boolean {
-  return members.values().next().value?.classic !== undefined;
+/** The protocol of FleetMQ's own client, or a Kafka client's `group.protocol`. */
+export type GroupProtocol = 'native' | 'classic' | 'consumer';
+
+/** Returns the protocol that all of the group's members use, or undefined if it has none. */
+export function protocolOf({ members }: Group): GroupProtocol | undefined {
+  const member = members.values().next().value;
+  if (member?.classic !== undefined) return 'classic';
+  return member && (member.consumer === undefined ? 'native' : 'consumer');
+}
+
+export function staticMemberOf(group: Group | undefined, instanceId: string): Member | undefined {
+  if (group === undefined || instanceId === '') return undefined;
+  return [...group.members.values()].find((member) => member.instanceId === instanceId);
+}
+
+export function isClassic(group: Group): boolean {
+  return protocolOf(group) === 'classic';
 }
 
 /** Estimates the memory of a classic member's subscriptions and assignment, in bytes. It is 0 for any other. */
@@ -183,9 +217,14 @@ export function classicBytes(member: Member | undefined): number {
 }
 
 /** Whether the member still holds partitions that it must release. */
-export function owesPartitions({ held, target }: Member): boolean {
+export function owesPartitions({ held, target, consumer }: Member): boolean {
   for (const key of held.keys()) if (!target.has(key)) return true;
-  return false;
+  return consumer !== undefined && consumer.revoked.size > 0;
+}
+
+/** Whether the member holds exactly its target. */
+export function isSettled(member: Member): boolean {
+  return member.held.size === member.target.size && !owesPartitions(member);
 }
 
 /** Returns the partitions that the member may read: those that it holds and that are still in its target. */

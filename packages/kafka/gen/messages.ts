@@ -1074,6 +1074,166 @@ export const DeleteGroups: Api<DeleteGroupsRequest, DeleteGroupsResponse> = {
   ] },
 };
 
+export interface ConsumerGroupHeartbeatRequest {
+  readonly groupId: string;
+  readonly memberId: string;
+  readonly memberEpoch: number;
+  readonly instanceId: string | null;
+  readonly rackId: string | null;
+  readonly rebalanceTimeoutMs: number;
+  readonly subscribedTopicNames: readonly string[] | null;
+  readonly subscribedTopicRegex: string | null;
+  readonly serverAssignor: string | null;
+  readonly topicPartitions: readonly {
+    readonly topicId: string;
+    readonly partitions: readonly number[];
+  }[] | null;
+}
+
+export interface ConsumerGroupHeartbeatResponse {
+  readonly throttleTimeMs: number;
+  readonly errorCode: number;
+  readonly errorMessage: string | null;
+  readonly memberId: string | null;
+  readonly memberEpoch: number;
+  readonly heartbeatIntervalMs: number;
+  readonly assignment: {
+    readonly topicPartitions: readonly {
+      readonly topicId: string;
+      readonly partitions: readonly number[];
+    }[];
+  } | null;
+}
+
+export const ConsumerGroupHeartbeat: Api<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse> = {
+  name: 'ConsumerGroupHeartbeat',
+  key: 68,
+  minVersion: 0,
+  maxVersion: 1,
+  request: { flexibleSince: 0, fields: [
+    { name: 'groupId', type: 'string' },
+    { name: 'memberId', type: 'string' },
+    { name: 'memberEpoch', type: 'int32' },
+    { name: 'instanceId', nullableSince: 0, default: null, type: 'string' },
+    { name: 'rackId', nullableSince: 0, default: null, type: 'string' },
+    { name: 'rebalanceTimeoutMs', default: -1, type: 'int32' },
+    { name: 'subscribedTopicNames', isArray: true, nullableSince: 0, default: null, type: 'string' },
+    { name: 'subscribedTopicRegex', since: 1, nullableSince: 1, default: null, type: 'string' },
+    { name: 'serverAssignor', nullableSince: 0, default: null, type: 'string' },
+    { name: 'topicPartitions', isArray: true, nullableSince: 0, default: null, type: [
+      { name: 'topicId', type: 'uuid' },
+      { name: 'partitions', isArray: true, type: 'int32' },
+    ] },
+  ] },
+  response: { flexibleSince: 0, fields: [
+    { name: 'throttleTimeMs', type: 'int32' },
+    { name: 'errorCode', type: 'int16' },
+    { name: 'errorMessage', nullableSince: 0, default: null, type: 'string' },
+    { name: 'memberId', nullableSince: 0, default: null, type: 'string' },
+    { name: 'memberEpoch', type: 'int32' },
+    { name: 'heartbeatIntervalMs', type: 'int32' },
+    { name: 'assignment', nullableSince: 0, default: null, type: [
+      { name: 'topicPartitions', isArray: true, type: [
+        { name: 'topicId', type: 'uuid' },
+        { name: 'partitions', isArray: true, type: 'int32' },
+      ] },
+    ] },
+  ] },
+};
+
+export interface ConsumerGroupDescribeRequest {
+  readonly groupIds: readonly string[];
+  readonly includeAuthorizedOperations: boolean;
+}
+
+export interface ConsumerGroupDescribeResponse {
+  readonly throttleTimeMs: number;
+  readonly groups: readonly {
+    readonly errorCode: number;
+    readonly errorMessage: string | null;
+    readonly groupId: string;
+    readonly groupState: string;
+    readonly groupEpoch: number;
+    readonly assignmentEpoch: number;
+    readonly assignorName: string;
+    readonly members: readonly {
+      readonly memberId: string;
+      readonly instanceId: string | null;
+      readonly rackId: string | null;
+      readonly memberEpoch: number;
+      readonly clientId: string;
+      readonly clientHost: string;
+      readonly subscribedTopicNames: readonly string[];
+      readonly subscribedTopicRegex: string | null;
+      readonly assignment: {
+        readonly topicPartitions: readonly {
+          readonly topicId: string;
+          readonly topicName: string;
+          readonly partitions: readonly number[];
+        }[];
+      };
+      readonly targetAssignment: {
+        readonly topicPartitions: readonly {
+          readonly topicId: string;
+          readonly topicName: string;
+          readonly partitions: readonly number[];
+        }[];
+      };
+      readonly memberType: number;
+    }[];
+    readonly authorizedOperations: number;
+  }[];
+}
+
+export const ConsumerGroupDescribe: Api<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse> = {
+  name: 'ConsumerGroupDescribe',
+  key: 69,
+  minVersion: 0,
+  maxVersion: 1,
+  request: { flexibleSince: 0, fields: [
+    { name: 'groupIds', isArray: true, type: 'string' },
+    { name: 'includeAuthorizedOperations', type: 'bool' },
+  ] },
+  response: { flexibleSince: 0, fields: [
+    { name: 'throttleTimeMs', type: 'int32' },
+    { name: 'groups', isArray: true, type: [
+      { name: 'errorCode', type: 'int16' },
+      { name: 'errorMessage', nullableSince: 0, default: null, type: 'string' },
+      { name: 'groupId', type: 'string' },
+      { name: 'groupState', type: 'string' },
+      { name: 'groupEpoch', type: 'int32' },
+      { name: 'assignmentEpoch', type: 'int32' },
+      { name: 'assignorName', type: 'string' },
+      { name: 'members', isArray: true, type: [
+        { name: 'memberId', type: 'string' },
+        { name: 'instanceId', nullableSince: 0, default: null, type: 'string' },
+        { name: 'rackId', nullableSince: 0, default: null, type: 'string' },
+        { name: 'memberEpoch', type: 'int32' },
+        { name: 'clientId', type: 'string' },
+        { name: 'clientHost', type: 'string' },
+        { name: 'subscribedTopicNames', isArray: true, type: 'string' },
+        { name: 'subscribedTopicRegex', nullableSince: 0, default: null, type: 'string' },
+        { name: 'assignment', type: [
+          { name: 'topicPartitions', isArray: true, type: [
+            { name: 'topicId', type: 'uuid' },
+            { name: 'topicName', type: 'string' },
+            { name: 'partitions', isArray: true, type: 'int32' },
+          ] },
+        ] },
+        { name: 'targetAssignment', type: [
+          { name: 'topicPartitions', isArray: true, type: [
+            { name: 'topicId', type: 'uuid' },
+            { name: 'topicName', type: 'string' },
+            { name: 'partitions', isArray: true, type: 'int32' },
+          ] },
+        ] },
+        { name: 'memberType', since: 1, default: -1, type: 'int8' },
+      ] },
+      { name: 'authorizedOperations', default: -2147483648, type: 'int32' },
+    ] },
+  ] },
+};
+
 export interface InitProducerIdRequest {
   readonly transactionalId: string | null;
   readonly transactionTimeoutMs: number;
@@ -2002,6 +2162,8 @@ export const apis = {
   ListGroups,
   DescribeGroups,
   DeleteGroups,
+  ConsumerGroupHeartbeat,
+  ConsumerGroupDescribe,
   InitProducerId,
   AddPartitionsToTxn,
   AddOffsetsToTxn,

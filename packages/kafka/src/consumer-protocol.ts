@@ -8,19 +8,22 @@ import { concatBytes, isDomainError, isTopicName, type TopicPartitionName } from
 import { ConsumerProtocolAssignment, ConsumerProtocolSubscription } from '../gen/messages.ts';
 import { Decoder } from './decode.ts';
 import { Encoder } from './encode.ts';
+import type { RequestBudget } from './request-budget.ts';
 import type { Init, Message } from './schema.ts';
 
 export const consumerProtocolType = 'consumer';
 const versionZero = new Uint8Array(2);
 
 /** Returns no topics if the bytes are not a subscription. */
-export function subscribedTopics(subscription: Uint8Array): string[] {
-  return decode(ConsumerProtocolSubscription, subscription)?.topics.filter(isTopicName) ?? [];
+export function subscribedTopics(subscription: Uint8Array, budget?: RequestBudget): string[] {
+  return decode(ConsumerProtocolSubscription, subscription, budget)?.topics.filter(isTopicName) ?? [];
 }
 
 /** Returns no partitions if the bytes are not an assignment. */
-export function assignedPartitions(assignment: Uint8Array): TopicPartitionName[] {
-  const topics = decode(ConsumerProtocolAssignment, assignment)?.assignedPartitions ?? [];
+export function assignedPartitions(assignment: Uint8Array, budget?: RequestBudget): TopicPartitionName[] {
+  const topics = decode(ConsumerProtocolAssignment, assignment, budget)?.assignedPartitions ?? [];
+  // Each entry of the result repeats its topic's name when it is sent to the coordinator.
+  for (const { topic, partitions } of topics) budget?.spend(topic.length * partitions.length);
   return topics
     .flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })))
     .filter(({ topic, partition }) => isTopicName(topic) && partition >= 0);
@@ -37,9 +40,9 @@ export function encodeAssignment(assignment: readonly TopicPartitionName[]): Uin
   return encode(ConsumerProtocolAssignment, { assignedPartitions });
 }
 
-function decode<Value>(message: Message<Value>, bytes: Uint8Array): Value | undefined {
+function decode<Value>(message: Message<Value>, bytes: Uint8Array, budget?: RequestBudget): Value | undefined {
   try {
-    return new Decoder(bytes.subarray(versionZero.length)).message(message, 0);
+    return new Decoder(bytes.subarray(versionZero.length), budget).message(message, 0);
   } catch (error) {
     if (isDomainError(error)) return undefined;
     throw error;

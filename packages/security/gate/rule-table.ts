@@ -138,6 +138,16 @@ const clientRules = [
     commitClassicOffsets: commitOffsets,
     deleteClassicOffsets: deleteOffsets,
     describeClassicGroup: { ...onGroup('DESCRIBE'), filters: describeTopics },
+    fetchKafkaOffsets: { ...onGroup('DESCRIBE'), each: describeTopics, filters: describeTopics },
+    heartbeatConsumerGroup: {
+      ...authenticated,
+      needs: [
+        ['READ', 'group', (r) => r.groupId],
+        ['DESCRIBE', 'topic', (r) => r.subscription?.topics ?? []],
+      ],
+      filters: readTopics,
+    },
+    describeConsumerGroup: { ...onGroup('DESCRIBE'), filters: describeTopics },
   }),
   ...rulesOf(KafkaTransactionService, {
     resolveTransaction: onTransaction('WRITE'),

@@ -228,6 +228,24 @@ export const errorCatalogue = {
     false,
     "choose the partition again, because the topic's partition count has changed",
   ),
+  STALE_MEMBER_EPOCH: entry(
+    59,
+    'failed_precondition',
+    false,
+    'send the request again with the member epoch from the next heartbeat',
+  ),
+  INSTANCE_IN_USE: entry(
+    60,
+    'failed_precondition',
+    false,
+    'stop the member that has this instance ID, or wait for its session to time out',
+  ),
+  INVALID_PATTERN: entry(
+    61,
+    'invalid_argument',
+    false,
+    'correct or shorten the topic pattern, which must use RE2 syntax',
+  ),
 } as const satisfies Record<string, ErrorEntry>;
 
 export type ErrorName = keyof typeof errorCatalogue;

@@ -15,7 +15,8 @@ public class Client extends Checks {
     check("a record that is too large", Client::tooLarge);
     check("a cooperative group", Client::cooperativeGroup);
     check("static members", Client::staticMembers);
-    check("group.protocol=consumer is reported as unsupported", Client::newGroupProtocol);
+    check("group.protocol=consumer: a handover, a pattern, commits and descriptions", Client::consumerProtocol);
+    check("group.protocol=consumer: static members", Client::staticConsumers);
     check("transactions with offsets", Client::transactions);
     check("recovery from a transaction timeout", Client::transactionTimeout);
     check("fencing", Client::fencing);
@@ -113,12 +114,67 @@ public class Client extends Checks {
     }
   }
 
-  static void newGroupProtocol() throws Exception {
-    var settings = settings("group.id=java-new", "group.protocol=consumer");
+  static KafkaConsumer<String, String> newProtocolMember(String... extra) {
+    var settings = settings(extra);
+    settings.put("group.protocol", "consumer");
+    settings.put("enable.auto.commit", "false");
     var text = new org.apache.kafka.common.serialization.StringDeserializer();
-    try (var member = new KafkaConsumer<>(settings, text, text)) {
-      member.subscribe(List.of(createTopic("java-new", 1)));
-      assertThrows(UnsupportedVersionException.class, () -> waitForShares(1, List.of(member)));
+    return new KafkaConsumer<>(settings, text, text);
+  }
+
+  static void consumerProtocol() throws Exception {
+    var name = createTopic("java-new", 4);
+    try (var first = newProtocolMember("group.id=java-new"); var producer = producer("transactional.id=java-new")) {
+      first.subscribe(List.of(name));
+      waitForShares(4, List.of(first));
+      var stale = first.groupMetadata();
+      producer.initTransactions();
+      try (var second = newProtocolMember("group.id=java-new", "group.remote.assignor=range")) {
+        second.subscribe(new SubscriptionPattern("java-ne."));
+        waitForShares(2, List.of(first, second));
+        var group = admin.describeConsumerGroups(List.of(name)).all().get().get(name);
+        assertEqual(List.of(group.type(), group.partitionAssignor(), group.members().size()), List.of(GroupType.CONSUMER, "range", 2));
+
+        var moved = second.assignment().iterator().next();
+        second.position(moved);
+        second.commitSync(Map.of(moved, new OffsetAndMetadata(9)));
+        producer.beginTransaction();
+        producer.sendOffsetsToTransaction(Map.of(moved, new OffsetAndMetadata(3)), second.groupMetadata());
+        producer.commitTransaction();
+        producer.beginTransaction();
+        assertThrows(CommitFailedException.class, () -> producer.sendOffsetsToTransaction(Map.of(moved, new OffsetAndMetadata(5)), stale));
+        producer.abortTransaction();
+        assertEqual(second.committed(Set.of(moved)).get(moved).offset(), 3L);
+      }
+      waitForShares(4, List.of(first));
+    }
+  }
+
+  static KafkaConsumer<String, String> staticConsumer(String instance) {
+    var member = newProtocolMember("group.id=java-new-static", "group.instance.id=" + instance);
+    member.subscribe(List.of("java-new-static"));
+    return member;
+  }
+
+  static void staticConsumers() throws Exception {
+    var name = createTopic("java-new-static", 2);
+    try (var other = staticConsumer("b")) {
+      waitForShares(2, List.of(other));
+      Set<TopicPartition> assignment;
+      try (var first = staticConsumer("a")) {
+        waitForShares(1, List.of(first, other));
+        assignment = first.assignment();
+        try (var duplicate = staticConsumer("a")) {
+          assertThrows(UnreleasedInstanceIdException.class, () -> waitForShares(1, List.of(duplicate)));
+        }
+      }
+      int epoch = other.groupMetadata().generationId();
+      try (var successor = staticConsumer("a")) {
+        waitForShares(1, List.of(successor, other));
+        assertEqual(List.of(successor.assignment(), other.groupMetadata().generationId()), List.of(assignment, epoch));
+      }
+      admin.removeMembersFromConsumerGroup(name, new RemoveMembersFromConsumerGroupOptions(List.of(new MemberToRemove("a")))).all().get();
+      waitForShares(2, List.of(other));
     }
   }
 
@@ -128,6 +184,8 @@ public class Client extends Checks {
     try (var producer = producer("transactional.id=java-copy"); var consumer = consumer("group.id=java-copy")) {
       consumer.subscribe(List.of(input.topic()));
       waitForShares(1, List.of(consumer));
+      // Otherwise committed() may reuse the response to an OffsetFetch that the last poll sent.
+      consumer.position(input);
       producer.initTransactions();
       for (int round = 1; round <= 4; round++) {
         producer.beginTransaction();

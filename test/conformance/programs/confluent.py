@@ -37,8 +37,9 @@ class Member:
     """A consumer in the group that is named after its topic. It notes what it reads and what is revoked."""
 
     def __init__(self, topic, settings={}):
+        heartbeat = {} if "group.protocol" in settings else {"heartbeat.interval.ms": 200}
         self.consumer = Consumer({**common, "group.id": topic, "auto.offset.reset": "earliest", "check.crcs": True,
-                                  "heartbeat.interval.ms": 200, "fetch.wait.max.ms": 100, **settings})
+                                  "fetch.wait.max.ms": 100, **heartbeat, **settings})
         self.numbers, self.revoked = [], []
         self.consumer.subscribe([topic], on_revoke=lambda _, lost: self.revoked.extend(p.partition for p in lost))
 
@@ -71,10 +72,9 @@ def produce():
     member.consumer.close()
 
 
-def cooperative():
+def hand_over(name, settings):
     """A second member takes over two partitions, and the first one keeps the others throughout."""
-    topic, producer = create_topic("cooperative"), Producer(common)
-    settings = {"partition.assignment.strategy": "cooperative-sticky"}
+    topic, producer = create_topic(name), Producer(common)
     first = Member(topic, settings)
     write(producer, topic, range(100))
     expect_numbers([first], range(100))
@@ -86,6 +86,22 @@ def cooperative():
     second.consumer.close()
     wait_for_shares([first], 4)
     first.consumer.close()
+
+
+def cooperative():
+    hand_over("cooperative", {"partition.assignment.strategy": "cooperative-sticky"})
+
+
+def consumer_protocol():
+    settings = {"group.protocol": "consumer"}
+    hand_over("new-a", settings)
+    member = Member("^new-.*", settings)
+    wait_for_shares([member], PARTITIONS)
+    create_topic("new-b")
+    wait_for_shares([member], 2 * PARTITIONS)
+    admin.delete_topics(["new-a"])["new-a"].result(60)
+    wait_for_shares([member], PARTITIONS)
+    member.consumer.close()
 
 
 def static():
@@ -147,6 +163,29 @@ def transactions():
     reader = Member(target)
     expect_numbers([reader], range(400))
     reader.consumer.close()
+    consumer.close()
+
+
+def unstable_offsets():
+    """The assignment grows while an offset is part of an open transaction. That partition resumes at the offset."""
+    topic, producer = create_topic("unstable"), transactional_producer("unstable")
+    write(Producer(common), topic, range(8))
+    consumer = Consumer({**common, "group.id": topic, "auto.offset.reset": "earliest", "enable.auto.commit": False})
+    consumer.committed([TopicPartition(topic, 0)], 60)
+    producer.begin_transaction()
+    producer.send_offsets_to_transaction([TopicPartition(topic, 0, 1)], consumer.consumer_group_metadata(), 60)
+    numbers = []
+
+    def has_read(number):
+        numbers.extend(int(message.value()) for message in consumer.consume(10, 0.05))
+        return number in numbers
+
+    consumer.incremental_assign([TopicPartition(topic, 0)])
+    consumer.incremental_assign([TopicPartition(topic, 1, 0)])
+    wait_for("the other partition", lambda: has_read(5))
+    producer.commit_transaction(60)
+    wait_for("the unstable partition", lambda: has_read(4))
+    assert numbers == [1, 5, 4], numbers
     consumer.close()
 
 

@@ -49,7 +49,8 @@ export class ClassicChange {
   }
 
   update(state: Partial<ClassicHead>): void {
-    this.#head = { ...this.#head, classic: { ...this.state, ...state } };
+    const { isConsumer: _, ...head } = this.#head;
+    this.#head = { ...head, classic: { ...this.state, ...state } };
   }
 
   /** Starts a rebalance unless one is in progress, and ends the first barrier if no member is missing. */

@@ -1,4 +1,4 @@
-/** Describes a group of either kind in the terms of Kafka's classic protocol. */
+/** Describes a group of any kind in the terms of Kafka's classic protocol. */
 import type { TopicPartitionName } from '@fleetmq/shared';
 import { summaryOf } from '../overview.ts';
 import { type ClassicHead, type ClassicMember, type Group, isClassic, readableBy } from '../values.ts';
@@ -8,6 +8,7 @@ export interface ClassicDescription {
   readonly phase: ClassicHead['phase'] | 'empty';
   readonly protocolType: string;
   readonly protocolName: string;
+  readonly consumerProtocol?: true;
   readonly members: readonly {
     readonly memberId: string;
     readonly instanceId: string;
@@ -22,12 +23,13 @@ export interface ClassicDescription {
 
 /** As in Kafka, the subscriptions and assignments of a classic group are shown only while it is stable. */
 export function describeClassic(group: Group): ClassicDescription {
-  const { state, protocolType = '' } = summaryOf(group);
+  const { state, protocolType = '', consumerProtocol } = summaryOf(group);
   const members = [...group.members.values()];
   if (!isClassic(group)) {
     return {
       phase: state === 'reconciling' ? 'syncing' : state,
       protocolType,
+      ...(consumerProtocol && { consumerProtocol }),
       protocolName: members[0]?.assignor ?? '',
       members: members.map((member) => {
         const { memberId, instanceId, clientId } = member;

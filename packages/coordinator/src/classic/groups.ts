@@ -11,10 +11,26 @@ import { DomainError, formatTopicPartition } from '@fleetmq/shared';
 import type { GroupLimits } from '../limits.ts';
 import { OffsetRoom } from '../offset-room.ts';
 import { decideCommit } from '../offsets.ts';
-import { assertId, type CallMoment, type Decision, type OffsetAnswer, subscriptionOf } from '../requests.ts';
+import {
+  assertId,
+  assertProtocol,
+  type CallMoment,
+  type Decision,
+  fencedInstance,
+  kafkaSubscriptionOf,
+  type OffsetAnswer,
+  unknownMember,
+} from '../requests.ts';
 import type { Sessions } from '../sessions.ts';
 import type { GroupState } from '../state.ts';
-import { type ClassicHead, type ClassicMember, classicBytes, type Group, isClassic } from '../values.ts';
+import {
+  type ClassicHead,
+  type ClassicMember,
+  classicBytes,
+  type Group,
+  isClassic,
+  staticMemberOf,
+} from '../values.ts';
 import { ClassicChange, hasJoined } from './change.ts';
 import { decideJoin, joinResult } from './join.ts';
 import type {
@@ -28,7 +44,7 @@ import type {
   Pending,
 } from './requests.ts';
 
-export interface ClassicGroupsOptions {
+export interface KafkaGroupsOptions {
   readonly limits: GroupLimits;
   readonly state: GroupState;
   readonly sessions: Sessions;
@@ -43,11 +59,11 @@ const bytesMax = { member: 1024 * 1024, group: 12 * 1024 * 1024 };
 const protocolsMax = 32;
 
 export class ClassicGroups {
-  readonly #options: ClassicGroupsOptions;
+  readonly #options: KafkaGroupsOptions;
   /** Since when each group has been waiting at its current barrier. */
   readonly #barriers = new WeakMap<Group, { readonly name: string; readonly sinceMs: number }>();
 
-  constructor(options: ClassicGroupsOptions) {
+  constructor(options: KafkaGroupsOptions) {
     this.#options = options;
   }
 
@@ -57,17 +73,14 @@ export class ClassicGroups {
     const { groupToJoin, assertRoom, limits } = this.#options;
     assertJoinIds(request);
     const group = groupToJoin(groupId);
-    if (group.members.size > 0 && !isClassic(group)) {
-      const text = `group ${groupId} has members that use FleetMQ's own client, which a Kafka client cannot join: stop them first, or use another group`;
-      throw new DomainError('INCONSISTENT_PROTOCOL', text);
-    }
+    assertProtocol(group, 'classic');
     const change = new ClassicChange(group, moment);
     const memberId = request.memberId || joinId;
     const isKnown = request.memberId !== '' || group.members.has(memberId);
     const before = isKnown ? memberOf(group, { groupId, memberId, instanceId }) : staticMember(group, instanceId);
     if (before === undefined) assertRoom(group);
     if (before?.classic.joinId !== joinId) {
-      decideJoin(change, { ...request, topics: subscriptionOf(request.topics, limits) }, before);
+      decideJoin(change, { ...request, topics: kafkaSubscriptionOf(request.topics, limits) }, before);
       this.#assertBytes(group, change);
     }
     const member = change.members.get(memberId) as ClassicMember;
@@ -219,18 +232,15 @@ function assertJoinIds(request: ClassicJoinRequest): void {
 }
 
 function staticMember(group: Group | undefined, instanceId: string): ClassicMember | undefined {
-  if (instanceId === '' || group === undefined || !isClassic(group)) return undefined;
-  return [...group.members.values()].find((member) => member.instanceId === instanceId) as ClassicMember | undefined;
+  const member = staticMemberOf(group, instanceId);
+  return member?.classic && (member as ClassicMember);
 }
 
 function memberOf(group: Group | undefined, { groupId, memberId, instanceId }: ClassicMemberName): ClassicMember {
   const member = group?.members.get(memberId);
   if (member?.classic !== undefined && (instanceId === '' || instanceId === member.instanceId))
     return member as ClassicMember;
-  if (staticMember(group, instanceId) !== undefined) {
-    throw new DomainError('MEMBER_FENCED', `another member of group ${groupId} now has instance ID "${instanceId}"`);
-  }
-  throw new DomainError('UNKNOWN_MEMBER', `group "${groupId.slice(0, 260)}" has no member "${memberId.slice(0, 260)}"`);
+  throw staticMember(group, instanceId) ? fencedInstance(groupId, instanceId) : unknownMember(groupId, memberId);
 }
 
 function rebalancing({ groupId }: Group): DomainError {

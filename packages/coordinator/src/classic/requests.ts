@@ -64,4 +64,7 @@ export interface ClassicSynced {
   readonly assignment: Uint8Array;
 }
 
-export type ClassicCommitRequest = ClassicCaller & Pick<CommitRequest, 'offsets' | 'transaction'>;
+export interface ClassicCommitRequest extends ClassicCaller, Pick<CommitRequest, 'offsets' | 'transaction'> {
+  /** The client's request is too old to have a member epoch instead of a generation. */
+  readonly classicOnly?: boolean;
+}

@@ -58,10 +58,10 @@ const mutants: readonly FleetMutant[] = [
     seed: 6,
     fixed: { groupSessionMs: 3_000, transactionTimeoutMs: 10_000, kafkaClients: stalling },
     apply: () =>
-      method(GroupCoordinator.prototype, 'offsets').withArguments(([groupId, partitions, { topics }]) => [
+      method(GroupCoordinator.prototype, 'kafkaOffsets').withArguments(([groupId, partitions, { topics }]) => [
         groupId,
         partitions,
-        { topics },
+        { topics, isStable: false },
       ]),
   },
   {

@@ -66,7 +66,7 @@ export function groupCalls(context: RpcContext): GroupCalls {
   };
   return {
     async joinGroup(request, call) {
-      await matcher.prepare(request.topicPattern);
+      await matcher.prepareNative(request.topicPattern);
       const topicPattern = patternFor(rightsOf(call), request.topicPattern);
       const join = { ...joinFromProto(request, newMemberId()), topicPattern };
       const host = await assigningHostOf(request.groupId);

@@ -1,13 +1,22 @@
 /** The coordinator calls with which gateways serve Kafka's protocol, on the internal listener only. */
+import type { ServiceImpl } from '@connectrpc/connect';
 import { KafkaGroupService, KafkaTransactionService, TransactionPurpose } from '@fleetmq/gen/broker/kafka';
-import { kafkaLevel, levelOf, type MetadataImage } from '@fleetmq/metadata';
-import { durationFromProto } from '@fleetmq/metadata/wire';
+import { kafkaLevel, kafkaParityLevel, levelOf, type MetadataImage } from '@fleetmq/metadata';
+import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import { rightsOf } from '@fleetmq/security/gate';
-import { DomainError } from '@fleetmq/shared';
+import { DomainError, isDomainError } from '@fleetmq/shared';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
-import { perAllowedTopic } from '../shell/coordinators/group-access.ts';
+import { perAllowedTopic, visibleConsumer, visibleOffsets } from '../shell/coordinators/group-access.ts';
 import type { GroupHost } from '../shell/coordinators/groups.ts';
-import { classicCallerFromProto, commitFromProto, offsetToProto } from '../wire/groups.ts';
+import { patternFor } from '../shell/coordinators/topic-matcher.ts';
+import {
+  classicCallerFromProto,
+  commitFromProto,
+  kafkaOffsetToProto,
+  kafkaPosition,
+  offsetToProto,
+  partitionsFromProto,
+} from '../wire/groups.ts';
 import { targetOf } from '../wire/offsets.ts';
 import { endFromProto } from '../wire/transactions.ts';
 import type { RpcContext } from './context.ts';
@@ -22,8 +31,10 @@ const purposes: Readonly<Partial<Record<TransactionPurpose, 'open' | 'write' | '
  * A gateway serves Kafka clients only at this level, so a broker that has not seen it is starting or lagging. The error
  * must be retriable, because clients treat UNSUPPORTED_VERSION as fatal.
  */
-function assertLevel({ cluster }: Pick<MetadataImage, 'cluster'>): void {
-  const { name, level } = kafkaLevel;
+function assertLevel(
+  { cluster }: Pick<MetadataImage, 'cluster'>,
+  { name, level }: { readonly name: string; readonly level: number } = kafkaLevel,
+): void {
   if (levelOf(cluster.features, name) >= level) return;
   throw new DomainError('NOT_AVAILABLE', `this broker's metadata has not reached ${name} ${level}`, {
     retryAfterMs: 50,
@@ -71,16 +82,23 @@ export function kafkaGroupRoutes(context: RpcContext): ServiceRoutes {
       return {};
     },
     async leaveClassicGroup(request) {
-      await (await hostOf(request.groupId)).call(({ classic }, moment) => classic.leave(request, moment));
+      const host = await hostOf(request.groupId);
+      await matcher.prepareGroup(host.coordinator.groups.get(request.groupId));
+      await host.call((coordinator, moment) => coordinator.kafkaProtocolOf(request.groupId).leave(request, moment));
       return {};
     },
     async commitClassicOffsets(request, call) {
-      const { offsets: all, transaction } = commitFromProto({ ...request, memberId: '', memberEpoch: 0 });
+      const { offsets: all, transaction } = commitFromProto(
+        { ...request, memberId: '', memberEpoch: 0 },
+        kafkaPosition,
+      );
+      if (all.some(({ kafkaOffset }) => kafkaOffset !== undefined)) assertLevel(image, kafkaParityLevel);
+      const caller = { ...classicCallerFromProto(request), classicOnly: request.classicOnly };
       const host = await hostOf(request.groupId);
       const results = await perAllowedTopic(rightsOf(call), 'READ', all, (offsets) => {
         const commit = () =>
-          host.call(({ classic }, moment) =>
-            classic.commit({ ...classicCallerFromProto(request), offsets, transaction }, moment),
+          host.call((coordinator, moment) =>
+            coordinator.kafkaProtocolOf(request.groupId).commit({ ...caller, offsets, transaction }, moment),
           );
         return transaction === undefined ? commit() : groupTransactions.enlisted(request, commit);
       });
@@ -104,7 +122,65 @@ export function kafkaGroupRoutes(context: RpcContext): ServiceRoutes {
       });
       return { ...group, members };
     },
+    ...parityCalls(context),
   });
+}
+
+type ParityCalls = Pick<
+  ServiceImpl<typeof KafkaGroupService>,
+  'fetchKafkaOffsets' | 'heartbeatConsumerGroup' | 'describeConsumerGroup'
+>;
+
+/** The calls that need `kafkaParityLevel`. */
+function parityCalls({ groups, matcher, image }: RpcContext): ParityCalls {
+  const hostOf = (groupId: string): Promise<GroupHost> => {
+    assertLevel(image, kafkaParityLevel);
+    return groups.hostOf(groupId, 'internal');
+  };
+  return {
+    async fetchKafkaOffsets(request, call) {
+      const { groupId, caller, requireStable: isStable } = request;
+      const rights = rightsOf(call);
+      const host = await hostOf(groupId);
+      const results = await perAllowedTopic(rights, 'DESCRIBE', partitionsFromProto(request.partitions), (allowed) =>
+        host.callForCertain((coordinator, { topics }) => {
+          if (caller !== undefined) coordinator.consumer.assertCurrent(classicCallerFromProto(request));
+          const offsets = coordinator.kafkaOffsets(groupId, allowed, { topics, isStable });
+          return { answer: visibleOffsets(rights, offsets), records: [] };
+        }),
+      );
+      return { offsets: results.map(kafkaOffsetToProto) };
+    },
+    async heartbeatConsumerGroup(request, call) {
+      const { groupId, topicPattern } = request;
+      await matcher.prepare(topicPattern ?? '').catch((error: unknown) => {
+        throw isDomainError(error) ? new DomainError('INVALID_PATTERN', error.message) : error;
+      });
+      const heartbeat = {
+        ...request,
+        rebalanceTimeoutMs: durationFromProto(request.rebalanceTimeout, 'rebalance_timeout'),
+        topics: request.subscription?.topics,
+        topicPattern: topicPattern && patternFor(rightsOf(call), topicPattern),
+        owned: request.owned?.topics,
+      };
+      const host = await hostOf(groupId);
+      await matcher.prepareGroup(host.coordinator.groups.get(groupId));
+      const status = await host.call(({ consumer }, moment) => consumer.heartbeat(heartbeat, moment));
+      return {
+        memberEpoch: status.memberEpoch,
+        heartbeatInterval: durationToProto(status.heartbeatMs),
+        ...(status.assignment && { assignment: { topics: status.assignment } }),
+      };
+    },
+    async describeConsumerGroup({ groupId }, call) {
+      const host = await hostOf(groupId);
+      const group = await host.call(({ consumer }, { topics }) => ({
+        answer: consumer.describe(groupId, topics),
+        records: [],
+      }));
+      return { ...group, members: group.members.map((member) => visibleConsumer(rightsOf(call), member)) };
+    },
+  };
 }
 
 export function kafkaTransactionRoutes({ transactions, image }: RpcContext): ServiceRoutes {

@@ -10,6 +10,7 @@ import type {
   HeartbeatRequest,
   JoinRequest,
   OffsetAnswer,
+  OffsetToCommit,
 } from '@fleetmq/coordinator';
 import type { HeartbeatClassicGroupRequest } from '@fleetmq/gen/broker/kafka';
 import {
@@ -52,12 +53,29 @@ export function classicCallerFromProto({
   return { groupId, memberId, instanceId, generation };
 }
 
-/** Throws OFFSET_OUT_OF_RANGE for an offset that no log can have. */
-export function commitFromProto(request: Omit<CommitOffsetsRequest, '$typeName'>): CommitRequest {
+type Position = Pick<OffsetToCommit, 'offset' | 'kafkaOffset'>;
+
+/** Kafka clients may commit any signed 64-bit number. */
+export function kafkaPosition(unsigned: bigint): Position {
+  if (unsigned <= Number.MAX_SAFE_INTEGER) return { offset: Number(unsigned) };
+  const kafkaOffset = BigInt.asIntN(64, unsigned);
+  return { offset: kafkaOffset < 0n ? 0 : Number.MAX_SAFE_INTEGER, kafkaOffset };
+}
+
+export function kafkaOffsetToProto(result: OffsetAnswer) {
+  const { kafkaOffset } = result;
+  return { ...offsetToProto(result), ...(kafkaOffset !== undefined && { offset: BigInt.asUintN(64, kafkaOffset) }) };
+}
+
+/** By default, throws OFFSET_OUT_OF_RANGE for an offset that no log can have. */
+export function commitFromProto(
+  request: Omit<CommitOffsetsRequest, '$typeName'>,
+  positionOf = (offset: bigint): Position => ({ offset: toOffset(offset) }),
+): CommitRequest {
   const { groupId, memberId, memberEpoch } = request;
   assertPartitionsMax(request.offsets.length);
   const offsets = request.offsets.map(({ topicPartition, offset, leaderEpoch, metadata, topicId }) => {
-    return { ...targetOf(topicPartition), offset: toOffset(offset), leaderEpoch, metadata, topicId };
+    return { ...targetOf(topicPartition), ...positionOf(offset), leaderEpoch, metadata, topicId };
   });
   const { transactionalId, producerId, producerEpoch } = request;
   const commit = { groupId, memberId, memberEpoch, offsets };
@@ -101,10 +119,10 @@ interface Lag {
 }
 
 export function summaryToProto(
-  { groupId, state, memberCount, protocolType = '' }: GroupSummary,
+  { groupId, state, memberCount, protocolType = '', consumerProtocol = false }: GroupSummary,
   lag: Lag | undefined,
 ): MessageInitShape<typeof GroupSummarySchema> {
-  return { groupId, state, memberCount, protocolType, ...lagToProto(lag) };
+  return { groupId, state, memberCount, protocolType, consumerProtocol, ...lagToProto(lag) };
 }
 
 function lagToProto(lag: Lag | undefined) {

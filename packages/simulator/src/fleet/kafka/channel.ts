@@ -43,6 +43,7 @@ const retriable: readonly Outcome[] = [
   'NOT_COORDINATOR',
   'COORDINATOR_NOT_AVAILABLE',
   'COORDINATOR_LOAD_IN_PROGRESS',
+  'UNSTABLE_OFFSET_COMMIT',
 ];
 
 const outcomes = new Map(Object.entries(errorCodes).map(([name, code]) => [code as number, name as Outcome]));

@@ -146,7 +146,14 @@ export class KafkaMember implements MemberState {
   async #committedOffsets(partitions: readonly number[]): Promise<Map<number, number>> {
     const asked = new Map(partitions.map((partition) => [partition, this.#parts.ledger.asks(inputOf(partition))]));
     const topics = [{ name: topicName, partitionIndexes: partitions }];
-    const { response } = await this.#data.call(OffsetFetch, { groupId, topics, requireStable: true });
+    const { response } = await this.#data.call(
+      OffsetFetch,
+      { groupId, topics, requireStable: true },
+      {
+        codeOf: (each) =>
+          each.errorCode || each.topics[0]?.partitions.find(({ errorCode }) => errorCode !== 0)?.errorCode,
+      },
+    );
     const positions = new Map<number, number>();
     for (const { partitionIndex, committedOffset } of response.topics[0]?.partitions ?? []) {
       asked.get(partitionIndex)?.answered(Number(committedOffset));

@@ -2,6 +2,7 @@
  * Applies a caller's rights on topics and groups to the calls of the group coordinator, which knows nothing of ACLs.
  */
 import type {
+  DescribedConsumer,
   GroupCoordinator,
   GroupDescription,
   GroupPage,
@@ -73,4 +74,17 @@ export function visibleGroups(
   if (page.topic && !rights.allows('DESCRIBE', 'topic', page.topic)) return [];
   const all = coordinator.list({ ...page, size: Number.POSITIVE_INFINITY }, topics);
   return all.filter(({ groupId }) => rights.allows('DESCRIBE', 'group', groupId)).slice(0, page.size);
+}
+
+/** As in Kafka, throws UNAUTHORIZED instead of showing a part of an assignment. The error must not name the topic. */
+export function visibleConsumer(rights: Rights, member: DescribedConsumer): DescribedConsumer & { topics: string[] } {
+  const isVisible = (topic: string): boolean => rights.allows('DESCRIBE', 'topic', topic);
+  if (![...member.assignment, ...member.target].every(({ topic }) => isVisible(topic))) {
+    throw new DomainError('UNAUTHORIZED', 'the group reads a topic that this user may not describe');
+  }
+  return {
+    ...member,
+    topics: member.topics.filter(isVisible),
+    topicPattern: splitPattern(member.topicPattern).pattern,
+  };
 }

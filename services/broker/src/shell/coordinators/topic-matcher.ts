@@ -6,7 +6,7 @@
  * identity may read. The coordinator treats the text as opaque, so its successor applies the same rights.
  */
 
-import { type Group, TopicPatterns } from '@fleetmq/coordinator';
+import { assertNativePattern, type Group, kafkaPatternLimits, TopicPatterns } from '@fleetmq/coordinator';
 import type { MetadataImage, TopicImage } from '@fleetmq/metadata';
 import { type Authorizer, decodeSubject, encodeSubject, type Rights } from '@fleetmq/security';
 import type { Timers } from '@fleetmq/shared';
@@ -44,7 +44,7 @@ interface Readable {
 
 export class TopicMatcher {
   readonly #options: TopicMatcherOptions;
-  readonly #patterns = new TopicPatterns();
+  readonly #patterns = new TopicPatterns(kafkaPatternLimits);
   /** The list of topic names for which each group's patterns were last prepared. */
   readonly #preparedFor = new WeakMap<Group, readonly string[]>();
   readonly #readable = new LRUCache<string, Readable>({ max: readableListsMax });
@@ -82,6 +82,12 @@ export class TopicMatcher {
     for (const _ of this.#patterns.lookAhead(topicPattern, this.#currentNames())) {
       await new Promise<void>((resolve) => void this.#options.timers.after(0, resolve));
     }
+  }
+
+  /** Like `prepare`, with the lower limits of FleetMQ's own client. */
+  prepareNative(topicPattern: string): Promise<void> {
+    assertNativePattern(topicPattern);
+    return this.prepare(topicPattern);
   }
 
   /** Prepares the patterns of all members of a group. Await it before making any decision about the group. */

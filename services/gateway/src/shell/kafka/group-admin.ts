@@ -1,12 +1,15 @@
 /** Lists, describes and deletes groups. Those of FleetMQ's own clients appear as classic consumer groups. */
-import { KafkaGroupService } from '@fleetmq/gen/broker/kafka';
-import { ConsumerService, type GroupSummary } from '@fleetmq/gen/client/consumer';
+import { type ClassicMember, KafkaGroupService } from '@fleetmq/gen/broker/kafka';
+import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import {
+  assignedPartitions,
   attempt,
   consumerProtocolType,
   encodeAssignment,
   encodeSubscription,
   errorCodes,
+  KafkaError,
+  subscribedTopics,
   success,
 } from '@fleetmq/kafka';
 import type {
@@ -17,9 +20,12 @@ import type {
   ListGroupsRequest,
   ListGroupsResponse,
 } from '@fleetmq/kafka/messages';
+import type { Rights } from '@fleetmq/security';
+import type { TopicPartitionName } from '@fleetmq/shared';
 import { authorizedOperations } from './acls.ts';
-import { assertGroupId, groupErrors } from './groups.ts';
-import type { Handler } from './session.ts';
+import { consumerGroupStates } from './consumer-groups.ts';
+import { callGroups, groupErrors } from './group-calls.ts';
+import type { Handler, KafkaCall } from './session.ts';
 
 /** By FleetMQ's state of a group, or by its phase. */
 const groupStates: Readonly<Record<string, string>> = {
@@ -29,86 +35,100 @@ const groupStates: Readonly<Record<string, string>> = {
   syncing: 'CompletingRebalance',
   stable: 'Stable',
 };
-const groupType = 'classic';
 
-export const listGroups: Handler<ListGroupsRequest, ListGroupsResponse> = (
-  { statesFilter, typesFilter },
-  { session },
-) =>
+export const listGroups: Handler<ListGroupsRequest, ListGroupsResponse> = (request, { session, budget }) =>
   attempt({ ...groupErrors, NOT_AVAILABLE: 'COORDINATOR_LOAD_IN_PROGRESS' }, async () => {
-    const all: GroupSummary[] = [];
+    const [hasState, hasType] = [filterOf(request.statesFilter), filterOf(request.typesFilter)];
+    const groups = [];
     let pageToken = '';
     do {
       const page = await session.call(ConsumerService.method.listGroups, { pageSize: 1_000, pageToken });
-      all.push(...page.groups);
+      for (const { groupId, state, protocolType, consumerProtocol } of page.groups) {
+        const groupState = (consumerProtocol ? consumerGroupStates : groupStates)[state] ?? 'Unknown';
+        const groupType = consumerProtocol ? 'consumer' : 'classic';
+        if (!hasState(groupState) || !hasType(groupType)) continue;
+        groups.push(
+          budget.charge({ groupId, protocolType: protocolType || consumerProtocolType, groupState, groupType }),
+        );
+      }
       pageToken = page.nextPageToken;
     } while (pageToken !== '');
-    const passes = (filter: readonly string[], value: string): boolean =>
-      filter.length === 0 || filter.some((wanted) => wanted.toLowerCase() === value.toLowerCase());
-    const groups = all.map(({ groupId, state, protocolType }) => {
-      return {
-        groupId,
-        protocolType: protocolType || consumerProtocolType,
-        groupState: groupStates[state] ?? 'Unknown',
-        groupType,
-      };
-    });
-    return {
-      groups: groups.filter(({ groupState }) => passes(statesFilter, groupState) && passes(typesFilter, groupType)),
-    };
+    return { groups };
   });
 
-export const describeGroups: Handler<DescribeGroupsRequest, DescribeGroupsResponse> = async (
-  request,
-  { session, version },
-) => {
-  const { describeClassicGroup } = KafkaGroupService.method;
-  const groups = [];
-  for (const groupId of new Set(request.groups)) {
-    const result = await attempt(groupErrors, async () => {
-      assertGroupId(groupId);
-      const { phase, protocolType, protocolName, members } = await session.call(describeClassicGroup, { groupId });
+function filterOf(values: readonly string[]): (value: string) => boolean {
+  const wanted = new Set(values.map((value) => value.trim().toLowerCase()));
+  return (value) => wanted.size === 0 || wanted.has(value.toLowerCase());
+}
+
+export const describeGroups: Handler<DescribeGroupsRequest, DescribeGroupsResponse> = async (request, call) => {
+  const { session, version } = call;
+  const method = KafkaGroupService.method.describeClassicGroup;
+  const payloadsOf = visiblePayloads(call, session.rights(method));
+  const results = await callGroups(call, request.groups, {
+    method,
+    operation: 'DESCRIBE',
+    async serve(groupId, rights) {
+      const { phase, protocolType, protocolName, members, consumerProtocol } = await session.call(method, { groupId });
+      if (consumerProtocol) throw new KafkaError('GROUP_ID_NOT_FOUND', `group "${groupId}" is not a classic group`);
       return {
         groupState: groupStates[phase],
         protocolType: protocolType || consumerProtocolType,
         protocolData: protocolName,
-        members: members.map(({ memberId, instanceId, clientId, clientHost, metadata, assignment, partitions }) => ({
-          memberId,
-          groupInstanceId: instanceId || null,
-          clientId,
-          clientHost: clientHost && `/${clientHost}`,
-          memberMetadata:
-            protocolType === '' ? encodeSubscription([...new Set(partitions.map(({ topic }) => topic))]) : metadata,
-          memberAssignment: protocolType === '' ? encodeAssignment(partitions) : assignment,
+        members: members.map((member) => ({
+          memberId: member.memberId,
+          groupInstanceId: member.instanceId || null,
+          clientId: member.clientId,
+          clientHost: member.clientHost && `/${member.clientHost}`,
+          ...payloadsOf(member, protocolType),
         })),
         authorizedOperations: request.includeAuthorizedOperations
-          ? authorizedOperations(session.rights(describeClassicGroup), 'group', groupId)
+          ? authorizedOperations(rights, 'group', groupId)
           : undefined,
       };
-    });
-    const isMissing = result.errorCode === errorCodes.GROUP_ID_NOT_FOUND;
-    // Before version 6, a missing group is not an error (KIP-1043).
-    groups.push({
-      groupId,
-      ...result,
-      ...(isMissing && { groupState: 'Dead' }),
-      ...(isMissing && version < 6 && success),
-    });
-  }
-  return { groups };
+    },
+  });
+  // Before version 6, a missing group is not an error (KIP-1043).
+  const missing = { groupState: 'Dead', ...(version < 6 && success) };
+  return {
+    groups: results.map((each) => (each.errorCode === errorCodes.GROUP_ID_NOT_FOUND ? { ...each, ...missing } : each)),
+  };
 };
 
-export const deleteGroups: Handler<DeleteGroupsRequest, DeleteGroupsResponse> = async (
-  { groupsNames },
-  { session },
-) => {
-  const results = [];
-  for (const groupId of new Set(groupsNames)) {
-    const { errorCode } = await attempt(groupErrors, () => {
-      assertGroupId(groupId);
-      return session.call(ConsumerService.method.deleteGroup, { groupId });
-    });
-    results.push({ groupId, errorCode });
-  }
-  return { results };
+interface Payloads {
+  readonly memberMetadata?: Uint8Array;
+  readonly memberAssignment?: Uint8Array;
+}
+
+/**
+ * Returns a function that gives a member's subscription and assignment as this user may see them. User data and the
+ * payloads of other protocol types can name any topic, so they are shown only to a user who may describe all topics.
+ */
+function visiblePayloads(
+  { session, budget }: KafkaCall,
+  rights: Rights,
+): (member: ClassicMember, protocolType: string) => Payloads {
+  const isVisible = (topic: string): boolean => rights.allows('DESCRIBE', 'topic', topic);
+  const encode = (topics: readonly string[], partitions: readonly TopicPartitionName[]): Payloads => ({
+    memberMetadata: encodeSubscription(topics.filter(isVisible)),
+    memberAssignment: encodeAssignment(partitions.filter(({ topic }) => isVisible(topic))),
+  });
+  let seesAllTopics: boolean | undefined;
+  return ({ metadata, assignment, partitions }, protocolType) => {
+    if (protocolType === '') return encode([...new Set(partitions.map(({ topic }) => topic))], partitions);
+    const original = { memberMetadata: metadata, memberAssignment: assignment };
+    if (rights.restriction === undefined || metadata.length + assignment.length === 0) return original;
+    seesAllTopics ??= session.image.topics().every(({ name, internal }) => internal || isVisible(name));
+    if (protocolType !== consumerProtocolType) return seesAllTopics ? original : {};
+    // These may include topics that do not exist.
+    const [topics, assigned] = [subscribedTopics(metadata, budget), assignedPartitions(assignment, budget)];
+    const hidesNothing = seesAllTopics && topics.every(isVisible) && assigned.every(({ topic }) => isVisible(topic));
+    return hidesNothing ? original : encode(topics, assigned);
+  };
+}
+
+export const deleteGroups: Handler<DeleteGroupsRequest, DeleteGroupsResponse> = async ({ groupsNames }, call) => {
+  const method = ConsumerService.method.deleteGroup;
+  const serve = (groupId: string) => call.session.call(method, { groupId });
+  return { results: await callGroups(call, groupsNames, { method, operation: 'DELETE', serve }) };
 };

@@ -7,9 +7,8 @@ import {
   assignedPartitions,
   attempt,
   consumerProtocolType,
-  coordinatorErrors,
-  type ErrorTable,
   errorCodes,
+  type Init,
   KafkaError,
   subscribedTopics,
 } from '@fleetmq/kafka';
@@ -24,47 +23,21 @@ import type {
   SyncGroupResponse,
 } from '@fleetmq/kafka/messages';
 import { durationToProto } from '@fleetmq/metadata/wire';
-import { peerHost } from '@fleetmq/security';
-import { randomId } from '@fleetmq/shared';
+import { isDomainError, randomId } from '@fleetmq/shared';
+import { authorizeGroup, callerOf, clientOf, groupErrors, type MemberFields } from './group-calls.ts';
 import type { Handler, KafkaSession } from './session.ts';
 
 const { method } = KafkaGroupService;
 
-export const groupErrors: ErrorTable = {
-  ...coordinatorErrors,
-  UNAUTHORIZED: 'GROUP_AUTHORIZATION_FAILED',
-  UNKNOWN_MEMBER: 'UNKNOWN_MEMBER_ID',
-  STALE_EPOCH: 'ILLEGAL_GENERATION',
-  MEMBER_FENCED: 'FENCED_INSTANCE_ID',
-  REBALANCE_IN_PROGRESS: 'REBALANCE_IN_PROGRESS',
-  INCONSISTENT_PROTOCOL: 'INCONSISTENT_GROUP_PROTOCOL',
-  GROUP_NOT_FOUND: 'GROUP_ID_NOT_FOUND',
-  GROUP_NOT_EMPTY: 'NON_EMPTY_GROUP',
-};
-
 const sessionTimeoutMs = { min: 1_000, max: 1_800_000 };
-const nameLengthMax = 249;
 
-export function assertGroupId(groupId: string): void {
-  if (groupId.length >= 1 && groupId.length <= nameLengthMax) return;
-  throw new KafkaError('INVALID_GROUP_ID', `a group ID has 1 to ${nameLengthMax} characters, not ${groupId.length}`);
-}
-
-interface MemberFields {
-  readonly memberId: string;
-  readonly groupInstanceId: string | null;
-}
-
-export function callerOf({ memberId, groupInstanceId }: MemberFields, generation: number) {
-  return { memberId, instanceId: groupInstanceId ?? '', generation };
-}
-
-export const joinGroup: Handler<JoinGroupRequest, JoinGroupResponse> = async (request, { session, clientId }) => {
+export const joinGroup: Handler<JoinGroupRequest, JoinGroupResponse> = async (request, call) => {
+  const { session, clientId, budget } = call;
   const { groupId, protocolType, protocols } = request;
   const instanceId = request.groupInstanceId ?? '';
   const joinId = `${(instanceId || clientId).slice(0, 200).toWellFormed()}-${randomId(session.node.ports.random)}`;
   const result = await attempt({ ...groupErrors, LIMIT_EXCEEDED: 'GROUP_MAX_SIZE_REACHED' }, async () => {
-    assertGroupId(groupId);
+    authorizeGroup(session.rights(method.joinClassicGroup), 'READ', groupId);
     const { min, max } = sessionTimeoutMs;
     if (request.sessionTimeoutMs < min || request.sessionTimeoutMs > max) {
       throw new KafkaError('INVALID_SESSION_TIMEOUT', `session.timeout.ms must be between ${min} and ${max}`);
@@ -73,13 +46,12 @@ export const joinGroup: Handler<JoinGroupRequest, JoinGroupResponse> = async (re
       groupId,
       instanceId,
       joinId,
-      clientId: clientId.slice(0, nameLengthMax).toWellFormed(),
-      clientHost: peerHost(session.socket.connection.address),
+      ...clientOf(call),
       protocolType,
       protocols: [...protocols],
       topics:
         protocolType === consumerProtocolType
-          ? [...new Set(protocols.flatMap(({ metadata }) => subscribedTopics(metadata)))]
+          ? [...new Set(protocols.flatMap(({ metadata }) => subscribedTopics(metadata, budget)))]
           : [],
       sessionTimeout: durationToProto(request.sessionTimeoutMs),
       rebalanceTimeout: durationToProto(
@@ -100,7 +72,7 @@ export const joinGroup: Handler<JoinGroupRequest, JoinGroupResponse> = async (re
       protocolName,
       leader,
       memberId,
-      members,
+      members: budget.charge(members),
       skipAssignment: joined.assigned && leader === memberId,
     };
   });
@@ -113,15 +85,15 @@ export const joinGroup: Handler<JoinGroupRequest, JoinGroupResponse> = async (re
   return { ...result, protocolName: null, memberId: request.memberId };
 };
 
-export const syncGroup: Handler<SyncGroupRequest, SyncGroupResponse> = (request, { session }) =>
+export const syncGroup: Handler<SyncGroupRequest, SyncGroupResponse> = (request, { session, budget }) =>
   attempt({ ...groupErrors, LIMIT_EXCEEDED: 'UNKNOWN_SERVER_ERROR' }, async () => {
     const { groupId, protocolType } = request;
-    assertGroupId(groupId);
+    authorizeGroup(session.rights(method.syncClassicGroup), 'READ', groupId);
     // Before version 5 the request has no protocol type, and the assignments of other types fail to decode.
     const mayBeConsumer = (protocolType ?? consumerProtocolType) === consumerProtocolType;
     const assignments = request.assignments.map((each) => ({
       ...each,
-      partitions: mayBeConsumer ? assignedPartitions(each.assignment) : [],
+      partitions: mayBeConsumer ? assignedPartitions(each.assignment, budget) : [],
     }));
     const sync = { groupId, caller: callerOf(request, request.generationId), assignments };
     return await poll(session, () => session.call(method.syncClassicGroup, sync));
@@ -132,40 +104,62 @@ export const syncGroup: Handler<SyncGroupRequest, SyncGroupResponse> = (request,
 
 export const heartbeat: Handler<HeartbeatRequest, HeartbeatResponse> = (request, { session }) =>
   attempt(groupErrors, () => {
-    assertGroupId(request.groupId);
+    authorizeGroup(session.rights(method.heartbeatClassicGroup), 'READ', request.groupId);
     return session.call(method.heartbeatClassicGroup, {
       groupId: request.groupId,
       caller: callerOf(request, request.generationId),
     });
   });
 
-export const leaveGroup: Handler<LeaveGroupRequest, LeaveGroupResponse> = async (request, { session, version }) => {
-  const { groupId } = request;
-  // A client may close its connection without waiting for the response.
-  const { signal } = new AbortController();
-  const leave = ({ memberId, groupInstanceId }: MemberFields) =>
-    attempt(groupErrors, () => {
-      assertGroupId(groupId);
-      return session.call(
-        method.leaveClassicGroup,
-        { groupId, memberId, instanceId: groupInstanceId ?? '' },
-        { signal },
-      );
-    });
-  if (version < 3) return leave({ memberId: request.memberId, groupInstanceId: null });
-  const members = [];
-  for (const member of request.members) {
-    const { errorCode } = await leave(member);
-    const memberCodes: readonly number[] = [
-      errorCodes.NONE,
-      errorCodes.UNKNOWN_MEMBER_ID,
-      errorCodes.FENCED_INSTANCE_ID,
-    ];
-    if (!memberCodes.includes(errorCode)) return { errorCode };
-    members.push({ ...member, errorCode });
-  }
-  return { members };
-};
+export const leaveGroup: Handler<LeaveGroupRequest, LeaveGroupResponse> = (request, { session, version }) =>
+  attempt(groupErrors, async (): Promise<Init<LeaveGroupResponse>> => {
+    const { groupId } = request;
+    authorizeGroup(session.rights(method.leaveClassicGroup), 'READ', groupId);
+    // A client may close its connection without waiting for the response.
+    const { signal } = new AbortController();
+    const leave = async ({ memberId, groupInstanceId }: MemberFields): Promise<number> => {
+      const member = { groupId, memberId, instanceId: groupInstanceId ?? '' };
+      return (await attempt(groupErrors, () => session.call(method.leaveClassicGroup, member, { signal }))).errorCode;
+    };
+    if (version < 3) return { errorCode: await leave({ memberId: request.memberId, groupInstanceId: null }) };
+    const refusalOf = request.members.length > 1 ? await leaveFilter(session, groupId) : undefined;
+    const members = [];
+    for (const member of request.members) {
+      const errorCode = refusalOf?.(member) ?? (await leave(member));
+      if (!memberCodes.has(errorCode)) return { errorCode };
+      members.push({ ...member, errorCode });
+    }
+    return { members };
+  });
+
+const memberCodes: ReadonlySet<number> = new Set([
+  errorCodes.NONE,
+  errorCodes.UNKNOWN_MEMBER_ID,
+  errorCodes.FENCED_INSTANCE_ID,
+]);
+
+/**
+ * Returns a function that passes each of the group's members once, and returns the error code for any other entry. A
+ * request therefore costs at most one call per member, however long it is.
+ */
+async function leaveFilter(
+  session: KafkaSession,
+  groupId: string,
+): Promise<(entry: MemberFields) => number | undefined> {
+  const { members } = await session.call(method.describeClassicGroup, { groupId }).catch((error: unknown) => {
+    if (isDomainError(error) && error.code === 'GROUP_NOT_FOUND') return { members: [] };
+    throw error;
+  });
+  const remaining = new Set(members.map(({ memberId }) => memberId));
+  const byInstance = new Map(members.map(({ instanceId, memberId }) => [instanceId, memberId]));
+  return ({ memberId, groupInstanceId }) => {
+    const found = groupInstanceId ? byInstance.get(groupInstanceId) : memberId;
+    if (found === undefined || !remaining.has(found)) return errorCodes.UNKNOWN_MEMBER_ID;
+    if (memberId !== '' && memberId !== found) return errorCodes.FENCED_INSTANCE_ID;
+    remaining.delete(found);
+    return undefined;
+  };
+}
 
 /** A gateway that is shutting down stops waiting, and the client continues at another. */
 async function poll<Response extends { readonly pending: boolean }>(

@@ -3,9 +3,11 @@ import type { Api, Request } from '@fleetmq/kafka';
 import type { apis } from '@fleetmq/kafka/messages';
 import { createAcls, deleteAcls, describeAcls } from './acls.ts';
 import { alterConfigs, describeConfigs, incrementalAlterConfigs } from './configs.ts';
+import { consumerGroupDescribe, consumerGroupHeartbeat } from './consumer-groups.ts';
 import { fetchRecords } from './fetch.ts';
 import { deleteGroups, describeGroups, listGroups } from './group-admin.ts';
-import { offsetCommit, offsetDelete, offsetFetch, txnOffsetCommit } from './group-offsets.ts';
+import { offsetFetch } from './group-offset-fetch.ts';
+import { offsetCommit, offsetDelete, txnOffsetCommit } from './group-offsets.ts';
 import { heartbeat, joinGroup, leaveGroup, syncGroup } from './groups.ts';
 import { deleteRecords, describeLogDirs, listOffsets } from './log-offsets.ts';
 import { apiVersions, describeCluster, findCoordinator, metadata } from './metadata.ts';
@@ -37,6 +39,8 @@ const handlers: Handlers = {
   ListGroups: listGroups,
   DescribeGroups: describeGroups,
   DeleteGroups: deleteGroups,
+  ConsumerGroupHeartbeat: consumerGroupHeartbeat,
+  ConsumerGroupDescribe: consumerGroupDescribe,
   InitProducerId: initProducerId,
   AddPartitionsToTxn: addPartitionsToTxn,
   AddOffsetsToTxn: addOffsetsToTxn,

@@ -5,6 +5,7 @@
 import type { Api } from '@fleetmq/kafka';
 import {
   ApiVersions,
+  ConsumerGroupHeartbeat,
   Fetch,
   type FetchResponse,
   Heartbeat,
@@ -26,6 +27,7 @@ const exemptApis: ReadonlySet<Api> = new Set<Api>([
   Heartbeat,
   JoinGroup,
   SyncGroup,
+  ConsumerGroupHeartbeat,
 ]);
 const byteLimits: ReadonlyMap<Api, QuotaLimit> = new Map<Api, QuotaLimit>([
   [Produce, 'produceBytesPerSecond'],

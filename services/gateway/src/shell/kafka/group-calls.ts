@@ -1,0 +1,106 @@
+/** What the handlers of all group requests share. */
+import type { DescMethod } from '@bufbuild/protobuf';
+import {
+  attempt,
+  coordinatorErrors,
+  type ErrorTable,
+  errorCodes,
+  type Failure,
+  failureOf,
+  KafkaError,
+} from '@fleetmq/kafka';
+import { type AclOperation, groupsTopic, kafkaParityLevel, levelOf, partitionOfId } from '@fleetmq/metadata';
+import { peerHost, type Rights } from '@fleetmq/security';
+import type { KafkaCall, KafkaSession } from './session.ts';
+
+export const groupErrors: ErrorTable = {
+  ...coordinatorErrors,
+  UNAUTHORIZED: 'GROUP_AUTHORIZATION_FAILED',
+  UNKNOWN_MEMBER: 'UNKNOWN_MEMBER_ID',
+  STALE_EPOCH: 'ILLEGAL_GENERATION',
+  STALE_MEMBER_EPOCH: 'STALE_MEMBER_EPOCH',
+  MEMBER_FENCED: 'FENCED_INSTANCE_ID',
+  REBALANCE_IN_PROGRESS: 'REBALANCE_IN_PROGRESS',
+  INCONSISTENT_PROTOCOL: 'INCONSISTENT_GROUP_PROTOCOL',
+  GROUP_NOT_FOUND: 'GROUP_ID_NOT_FOUND',
+  GROUP_NOT_EMPTY: 'NON_EMPTY_GROUP',
+};
+
+const nameLengthMax = 249;
+
+/** Call this before any other work for a group. Throws UNAUTHORIZED or a KafkaError. */
+export function authorizeGroup(rights: Rights, operation: AclOperation, groupId: string): void {
+  rights.require(operation, 'group', groupId);
+  if (groupId.length >= 1 && groupId.length <= nameLengthMax) return;
+  throw new KafkaError('INVALID_GROUP_ID', `a group ID has 1 to ${nameLengthMax} characters, not ${groupId.length}`);
+}
+
+export function hasParityLevel({ image }: KafkaSession): boolean {
+  return levelOf(image.cluster.features, kafkaParityLevel.name) >= kafkaParityLevel.level;
+}
+
+/** Returns what a coordinator stores about a member's client. */
+export function clientOf({ session, clientId }: KafkaCall): { clientId: string; clientHost: string } {
+  return {
+    clientId: clientId.slice(0, nameLengthMax).toWellFormed(),
+    clientHost: peerHost(session.socket.connection.address),
+  };
+}
+
+export interface MemberFields {
+  readonly memberId: string;
+  readonly groupInstanceId: string | null;
+}
+
+export function callerOf({ memberId, groupInstanceId }: MemberFields, generation: number) {
+  return { memberId, instanceId: groupInstanceId ?? '', generation };
+}
+
+interface GroupCall<Result> {
+  /** Denials are audited under this method's name. */
+  readonly method: DescMethod;
+  readonly operation: AclOperation;
+  /** Overrides `groupErrors` for the failures of `serve`. */
+  readonly errors?: ErrorTable;
+  readonly serve: (groupId: string, rights: Rights) => Promise<Result>;
+}
+
+const outageCodes: ReadonlySet<number> = new Set([
+  errorCodes.NOT_COORDINATOR,
+  errorCodes.COORDINATOR_NOT_AVAILABLE,
+  errorCodes.COORDINATOR_LOAD_IN_PROGRESS,
+]);
+
+/**
+ * Authorizes and serves each distinct group, and charges for its result. Each coordinator has one call in flight. Once
+ * it has been unavailable, its remaining groups get the same error without waiting for it again.
+ */
+export async function callGroups<Result extends object>(
+  { session, budget }: KafkaCall,
+  groupIds: Iterable<string>,
+  { method, operation, errors, serve }: GroupCall<Result>,
+): Promise<(Failure & Partial<Result> & { groupId: string })[]> {
+  const rights = session.rights(method);
+  const distinct = [...new Set(groupIds)];
+  const results = new Map<string, Failure>();
+  for (const groupId of distinct) {
+    try {
+      authorizeGroup(rights, operation, groupId);
+    } catch (error) {
+      results.set(groupId, budget.charge(failureOf(error, groupErrors)));
+    }
+  }
+  const table = { ...groupErrors, ...errors };
+  const serveInTurn = async (ids: readonly string[]): Promise<void> => {
+    let outage: Failure | undefined;
+    for (const groupId of ids) {
+      const result = outage ?? (await attempt(table, () => serve(groupId, rights)));
+      if (outageCodes.has(result.errorCode)) outage = result;
+      results.set(groupId, budget.charge(result));
+    }
+  };
+  const coordinators = session.image.topicByName(groupsTopic)?.partitionCount ?? 1;
+  const allowed = distinct.filter((groupId) => !results.has(groupId));
+  await Promise.all([...Map.groupBy(allowed, (id) => partitionOfId(id, coordinators)).values()].map(serveInTurn));
+  return distinct.map((groupId) => ({ ...(results.get(groupId) as Failure & Partial<Result>), groupId }));
+}
