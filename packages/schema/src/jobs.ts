@@ -46,15 +46,20 @@ export interface Validation {
   readonly next: number | undefined;
 }
 
-/** Checks a batch one time slice after another, and returns the faults of the first slice that has any. */
+/** A check ends once it has found this many records at fault. */
+export const faultsMax = 100;
+
+/** Checks a batch one time slice after another. The result does not depend on where the slices end. */
 export async function findFaults(
   checker: SchemaChecker,
   schema: IdentifiedSchema,
   batch: Uint8Array,
 ): Promise<readonly RecordError[]> {
+  const found: RecordError[] = [];
   for (let from = 0; ; ) {
     const { faults, next } = await checker.run('validate', { schema, batch, from });
-    if (faults.length > 0 || next === undefined) return faults;
+    found.push(...faults);
+    if (found.length >= faultsMax || next === undefined) return found.slice(0, faultsMax);
     from = next;
   }
 }

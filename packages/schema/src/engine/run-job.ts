@@ -2,7 +2,7 @@
 import { openBatch, RecordCursor, recordBytesField, recordField, storedInflationLimits } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import type { Clock, RecordError } from '@fleetmq/shared';
-import type { SchemaJobs, ValidateJob, Validation } from '../jobs.ts';
+import { faultsMax, type SchemaJobs, type ValidateJob, type Validation } from '../jobs.ts';
 import { Mismatch } from '../mismatch.ts';
 import { cachedBySchema } from '../schema-cache.ts';
 import { review } from './review.ts';
@@ -10,8 +10,6 @@ import { compileValidator } from './value-validator.ts';
 
 /** A job returns what it has after this time, so that a topic with slow rules takes turns with the others. */
 const timeSliceMs = 50;
-/** The rest of a batch is not checked once this many of its records have failed. */
-const faultsMax = 100;
 
 const validatorOf = cachedBySchema(compileValidator);
 
