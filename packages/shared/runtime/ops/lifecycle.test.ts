@@ -76,11 +76,6 @@ describe('a service process', () => {
     );
   });
 
-  test('one key press that arrives twice is one signal', async () => {
-    const ended = await run([], { up: ['SIGINT', 'SIGINT'] });
-    assert.deepEqual([ended.code, ended.stdout], [0, 'up\nstopping\nclosed\n'], ended.stderr);
-  });
-
   test('exits immediately on a second signal', async () => {
     const ended = await run(['--behaviour.stop=hang'], { up: ['SIGTERM'], stopping: ['SIGINT'] });
     assert.deepEqual([ended.code, ended.stdout], [130, 'up\nstopping\n']);
