@@ -40,6 +40,7 @@ interface Watched {
 
 export class TransactionCoordinator {
   readonly #limits: TransactionLimits;
+  /** In the order of their last change. */
   readonly #producers = new Map<string, TransactionalProducer>();
   readonly #ending = new Set<string>();
   /** The producers whose outcome has reached every participant, but whose records do not say so yet. */
@@ -83,8 +84,8 @@ export class TransactionCoordinator {
 
   apply({ transactionalId, value }: TransactionRecord): void {
     this.#finished.delete(transactionalId);
-    if (value === undefined) this.#producers.delete(transactionalId);
-    else this.#producers.set(transactionalId, value);
+    this.#producers.delete(transactionalId);
+    if (value !== undefined) this.#producers.set(transactionalId, value);
     if (value === undefined || !isEnding(value)) this.#ending.delete(transactionalId);
     else this.#ending.add(transactionalId);
     if (value === undefined) this.#watched.delete(transactionalId);
@@ -94,7 +95,7 @@ export class TransactionCoordinator {
    * Initializes or reinitializes a producer. Any open transaction of the previous producer is aborted, and its epoch is
    * fenced. Throws:
    * - INVALID_REQUEST if an ID or the timeout is out of range.
-   * - LIMIT_EXCEEDED if the coordinator has too many transactional IDs.
+   * - LIMIT_EXCEEDED if the coordinator is full, and has no idle transactional ID to evict.
    * - UNKNOWN_PRODUCER if the caller renews the epoch of an unknown transactional ID.
    * - PRODUCER_FENCED if the caller renews an epoch that is not the latest.
    * - DUPLICATE_REQUEST for a late init attempt by the producer that already owns the ID.
@@ -108,8 +109,8 @@ export class TransactionCoordinator {
     const known = this.find(transactionalId);
     if (known === undefined) {
       if (request.producerId !== 0n) throw unknownProducer(transactionalId);
-      this.#assertRoom();
-      return ready(fresh);
+      const { answer, records } = ready(fresh);
+      return { answer, records: [...this.#makeRoom(), ...records] };
     }
     const { producerId, producerEpoch } = known;
     if (request.producerId !== 0n) {
@@ -265,13 +266,26 @@ export class TransactionCoordinator {
     throw new DomainError('INVALID_REQUEST', `the transaction timeout is ${askedMs} ms, expected 1 to ${timeoutMaxMs}`);
   }
 
-  #assertRoom(): void {
+  /**
+   * Evicts the oldest idle ID if the coordinator is full. Within the older half, one that has had at most one transaction
+   * goes first, so that a program that takes a new ID each time, as Flink does, displaces its own.
+   */
+  #makeRoom(): TransactionRecord[] {
     const { producersMax } = this.#limits;
-    if (this.#producers.size < producersMax) return;
-    throw new DomainError(
-      'LIMIT_EXCEEDED',
-      `this coordinator has reached its limit of ${producersMax} transactional IDs`,
-    );
+    if (this.#producers.size < producersMax) return [];
+    let oldest: TransactionRecord | undefined;
+    let position = 0;
+    for (const transactionalId of this.#producers.keys()) {
+      if (oldest !== undefined && position >= producersMax / 2) break;
+      position++;
+      const { phase, producerEpoch } = this.producerOf(transactionalId);
+      if (phase !== 'idle') continue;
+      if (producerEpoch <= 1) return [{ transactionalId, value: undefined }];
+      oldest ??= { transactionalId, value: undefined };
+    }
+    if (oldest !== undefined) return [oldest];
+    const text = `all ${producersMax} transactional IDs of this coordinator have an open transaction (see transactions.per-partition)`;
+    throw new DomainError('LIMIT_EXCEEDED', text);
   }
 
   /** Returns the producer with the caller's transactional ID, provided that its producer ID matches too. */

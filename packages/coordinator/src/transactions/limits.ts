@@ -1,6 +1,6 @@
 /** A transaction coordinator's limits. */
 export interface TransactionLimits {
-  /** The maximum number of transactional IDs per coordinator. Further ones get LIMIT_EXCEEDED. Default 10,000. */
+  /** The maximum number of transactional IDs per coordinator. A further one evicts an idle one. Default 10,000. */
   readonly producersMax: number;
   /** The maximum number of partitions and groups per transaction. Further ones get LIMIT_EXCEEDED. Default 10,000. */
   readonly partitionsMax: number;

@@ -41,9 +41,12 @@ export interface ProducerView {
   readonly ageMs: number;
 }
 
+const warningIntervalMs = 600_000;
+
 export class Transactions implements Disposable {
   readonly #coordinators: Coordinators<TransactionCoordinator, TransactionRecord>;
   readonly #options: TransactionsOptions;
+  #nextWarningMs = 0;
 
   constructor(options: TransactionsOptions) {
     this.#options = options;
@@ -76,7 +79,25 @@ export class Transactions implements Disposable {
   }
 
   init(request: InitRequest, call: TransactionCall): Promise<ProducerIdentity> {
-    return this.#untilEnded(request.transactionalId, call, (coordinator) => coordinator.init(request));
+    return this.#untilEnded(request.transactionalId, call, (coordinator) => {
+      const { transactionalId } = request;
+      if (
+        coordinator.producers.size >= this.#options.limits.producersMax &&
+        !coordinator.producers.has(transactionalId)
+      )
+        this.#warnOfLimit(transactionalId);
+      return coordinator.init(request);
+    });
+  }
+
+  #warnOfLimit(transactionalId: string): void {
+    const { clock, logger, limits } = this.#options;
+    if (clock.monotonicMs() < this.#nextWarningMs) return;
+    this.#nextWarningMs = clock.monotonicMs() + warningIntervalMs;
+    logger.warn(
+      { transactionalId, limit: limits.producersMax },
+      'transactions.per-partition is reached: each new transactional ID evicts an idle one, or is refused if none is idle',
+    );
   }
 
   end(request: EndRequest, call: TransactionCall): Promise<ProducerIdentity> {
