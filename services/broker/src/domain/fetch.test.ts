@@ -18,17 +18,17 @@ for (const { ask, callMs, is } of fetches) {
   });
 }
 
-test('offsets are readable from just after the last deleted record up to the high watermark', () => {
-  const log = { startOffset: 10, deletedEndOffset: 8 };
+test('offsets are readable from just after the last deleted record up to the end of the log', () => {
+  const log = { startOffset: 10, deletedEndOffset: 8, endOffset: 22 };
   const leader = { highWatermark: 20, leaderEpoch: 3 };
   assert.deepEqual(
-    [8, 9, 10, 15, 20].map((offset) => readableFrom(offset, log, leader)),
-    [10, 10, 10, 15, 20],
+    [8, 9, 10, 15, 20, 22].map((offset) => readableFrom(offset, log, leader)),
+    [10, 10, 10, 15, 20, 22],
   );
-  for (const offset of [7, 21]) {
+  for (const offset of [7, 23]) {
     const read = () => readableFrom(offset, log, leader);
     assert.throws(read, { code: 'OFFSET_OUT_OF_RANGE', message: /outside 10..20/ });
-    assert.throws(read, (error) => error instanceof BehindEnd === (offset === 21));
+    assert.throws(read, (error) => error instanceof BehindEnd === (offset === 23));
   }
   assert.deepEqual(
     [5, 15, 25].map((offset) => clampOffset(offset, 10, 20)),

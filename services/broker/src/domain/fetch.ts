@@ -77,7 +77,7 @@ export function assertReaderEpoch(readerEpoch: number, leaderEpoch: number): voi
 }
 
 /**
- * OFFSET_OUT_OF_RANGE for an offset past the leader's high watermark. The error is correct only if no newer leader has
+ * OFFSET_OUT_OF_RANGE for an offset past the end of the leader's log. The error is correct only if no newer leader has
  * been elected.
  */
 export class BehindEnd extends DomainError {
@@ -91,14 +91,19 @@ export class BehindEnd extends DomainError {
 
 /**
  * Returns where a fetch at `offset` starts reading: at `offset`, or at the log start if no deleted record is between
- * the two. Throws `BehindEnd` past the high watermark, and OFFSET_OUT_OF_RANGE if a requested record was deleted.
+ * the two. Throws `BehindEnd` past the end of the log, and OFFSET_OUT_OF_RANGE if a requested record was deleted. An offset
+ * past the high watermark may have been acknowledged by the leader alone, so its reader waits for replication.
  */
 export function readableFrom(
   offset: number,
-  { startOffset, deletedEndOffset }: { readonly startOffset: number; readonly deletedEndOffset: number },
+  {
+    startOffset,
+    deletedEndOffset,
+    endOffset,
+  }: Readonly<Record<'startOffset' | 'deletedEndOffset' | 'endOffset', number>>,
   { highWatermark, leaderEpoch }: Pick<LeaderState, 'highWatermark' | 'leaderEpoch'>,
 ): number {
-  if (offset >= deletedEndOffset && offset <= highWatermark) return Math.max(offset, startOffset);
+  if (offset >= deletedEndOffset && offset <= endOffset) return Math.max(offset, startOffset);
   const text = `offset ${offset} is outside ${startOffset}..${highWatermark}`;
   throw offset > highWatermark ? new BehindEnd(text, leaderEpoch) : new DomainError('OFFSET_OUT_OF_RANGE', text);
 }
