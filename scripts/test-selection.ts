@@ -44,7 +44,7 @@ export const extendedTests: readonly string[] = [
   'test/console/{backup,open,queues,records,secured}',
   'test/docs/{examples,operations}',
   'test/examples/examples',
-  'test/kafka/monitoring',
+  'test/kafka/{isolation,large-requests,monitoring}',
 ];
 
 export function findTestFiles(): string[] {

@@ -95,6 +95,33 @@ test('pipelined writes are stored and acknowledged in order, and a retried batch
   );
 });
 
+test('a producer continues in a recreated topic, but no batch overtakes one that has failed', async () => {
+  await create('reborn');
+  const producer = await kafka.call(InitProducerId, { transactionalId: null });
+  const write = (baseSequence) => kafka.produce('reborn', valuesOf(`v${baseSequence}`), { ...producer, baseSequence });
+  assert.equal(await write(0), 0);
+  await fleet.client.admin.deleteTopic('reborn');
+  assert.equal(await write(1), 'UNKNOWN_TOPIC_OR_PARTITION');
+  await create('reborn');
+  assert.equal(await write(2), 'NOT_LEADER_OR_FOLLOWER');
+  assert.deepEqual(await Promise.all([1, 2, 3, 2].map(write)), [0, 1, 2, 1]);
+});
+
+test('a refused batch names all records that are at fault', async () => {
+  await create('strict', { 'cleanup.policy': 'compact', 'message.timestamp.after.max.ms': '3600000' });
+  const refusalOf = async (bad) => {
+    const good = { key: 'k', value: 'v', timestampMs: Date.now() };
+    const records = kafkaBatch([good, { ...good, ...bad }, good, { ...good, ...bad }]);
+    const request = { acks: -1, transactionalId: null, topicData: [{ name: 'strict', partitionData: [{ records }] }] };
+    const [result] = (await kafka.call(Produce, request, 11)).responses[0].partitionResponses;
+    return `${errorOf(result)} ${result.recordErrors.map(({ batchIndex }) => batchIndex)}`;
+  };
+  assert.equal(await refusalOf({ key: null }), 'INVALID_RECORD 1,3');
+  assert.equal(await refusalOf({ headers: new Array(1_001).fill(['h', null]) }), 'INVALID_RECORD 1,3');
+  assert.equal(await refusalOf({ timestampMs: Date.now() + 86_400_000 }), 'INVALID_TIMESTAMP 1,3');
+  assert.equal(await refusalOf({ timestampMs: 2 ** 50 }), 'INVALID_TIMESTAMP 1,3');
+});
+
 test('max.message.bytes applies to the size that the client sent', async () => {
   await create('small', { 'max.message.bytes': '10000' });
   const records = (count) => Array.from({ length: count }, () => ({ value: 'v', timestampMs: Date.now() }));
@@ -140,14 +167,8 @@ test('a refused write names its cause', async () => {
     await kafka.produce('keyed', valuesOf('no key')),
     await kafka.produce('missing', valuesOf('v')),
     await kafka.produce('keyed', [{ key: 'k', value: 'v' }], { acks: 2 }),
-    await kafka.produce('keyed', [{ key: 'k', value: 'v' }], { producerId: 99n, producerEpoch: 0, baseSequence: 5 }),
   ];
-  assert.deepEqual(results, [
-    'INVALID_RECORD',
-    'UNKNOWN_TOPIC_OR_PARTITION',
-    'INVALID_REQUIRED_ACKS',
-    'UNKNOWN_PRODUCER_ID',
-  ]);
+  assert.deepEqual(results, ['INVALID_RECORD', 'UNKNOWN_TOPIC_OR_PARTITION', 'INVALID_REQUIRED_ACKS']);
   assert.deepEqual(
     [(await kafka.fetch('keyed')).values, (await kafka.fetch('keyed', 5)).error],
     [[], 'OFFSET_OUT_OF_RANGE'],

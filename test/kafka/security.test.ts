@@ -10,11 +10,12 @@ import {
   JoinGroup,
   Metadata,
   OffsetCommit,
+  Produce,
   SaslAuthenticate,
   SaslHandshake,
 } from '@fleetmq/kafka/messages';
 import kafkajs from 'kafkajs';
-import { startAccessCluster } from '../security/testing/access-cluster.ts';
+import { grantOf, startAccessCluster } from '../security/testing/access-cluster.ts';
 import { connectWire, errorOf } from './testing/wire-client.ts';
 
 const cluster = await startAccessCluster();
@@ -123,6 +124,24 @@ test("ACLs apply to every kind of resource with Kafka's codes, are audited, and 
   assert.equal(await client.produce('orders', [{ value: 'v' }]), 1);
   await cluster.root.admin.deleteScramUser({ name: 'dave' });
   await client.closed;
+});
+
+test('after a second login, writes have the scope of the new token, and a denial does not name a hidden topic', async () => {
+  await cluster.createTopics('earlier', 'later');
+  using client = await connectWire(url, tls);
+  const useTokenFor = async (topic) => {
+    const { token } = await cluster.fleet.client.createToken({ scope: [grantOf(`WRITE topic ${topic}`)] });
+    await client.call(SaslHandshake, { mechanism: 'OAUTHBEARER' });
+    await client.call(SaslAuthenticate, { authBytes: Buffer.from(`n,,\x01auth=Bearer ${token}\x01\x01`) });
+    assert.equal(await client.produce(topic, [{ value: 'v' }]), 0);
+    return (await client.call(Metadata, { topics: [{ name: topic }] })).topics[0].topicId;
+  };
+  const topicId = await useTokenFor('earlier');
+  await useTokenFor('later');
+  const request = { acks: 1, transactionalId: null, topicData: [{ topicId, partitionData: [{}] }] };
+  const [result] = (await client.call(Produce, request)).responses[0].partitionResponses;
+  assert.equal(errorOf(result), 'TOPIC_AUTHORIZATION_FAILED');
+  assert.doesNotMatch(result.errorMessage, /earlier/);
 });
 
 test("ACLs are created, matched and deleted in Kafka's terms", async () => {

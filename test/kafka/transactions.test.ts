@@ -4,8 +4,11 @@ import { after, test } from 'node:test';
 import {
   AddOffsetsToTxn,
   AddPartitionsToTxn,
+  DescribeProducers,
+  DescribeTransactions,
   EndTxn,
   InitProducerId,
+  ListTransactions,
   OffsetFetch,
   TxnOffsetCommit,
 } from '@fleetmq/kafka/messages';
@@ -138,3 +141,36 @@ test('a kept epoch deduplicates across transactions and failovers, and cannot wr
   await producer.end(true);
   assert.deepEqual((await committed('continued')).values, ['one', 'two']);
 });
+
+for (const keepsEpoch of [true, false]) {
+  test(`an open transaction is found from its partition, with ${keepsEpoch ? 'a kept' : 'its own'} epoch`, async () => {
+    const name = `listed-${keepsEpoch}`;
+    const producer = await producerOf(name, { keepsEpoch });
+    const producerIdFilters = [producer.self.producerId];
+    const listed = async (...stateFilters) =>
+      (await kafka.call(ListTransactions, { stateFilters, producerIdFilters })).transactionStates.map(
+        (each) => `${each.transactionalId} ${each.transactionState}`,
+      );
+    const write = async () => [keepsEpoch && (await producer.begin()), await producer.write('v')];
+    assert.deepEqual([await listed(), await listed('Ongoing')], [[`${name} Empty`], []]);
+    await write();
+    await producer.end(true);
+    assert.deepEqual(await listed('CompleteCommit'), [`${name} CompleteCommit`]);
+    await write();
+    assert.deepEqual(await listed('Ongoing'), [`${name} Ongoing`]);
+
+    const { topics } = await kafka.call(DescribeProducers, { topics: [{ name, partitionIndexes: [0, 1] }] });
+    assert.deepEqual(topics[0].partitions.map(errorOf), ['NONE', 'UNKNOWN_TOPIC_OR_PARTITION']);
+    assert.partialDeepStrictEqual(topics[0].partitions[0].activeProducers, [
+      { producerId: producer.self.producerId, lastSequence: keepsEpoch ? 1 : 0, currentTxnStartOffset: 2n },
+    ]);
+    const [open, missing] = (await kafka.call(DescribeTransactions, { transactionalIds: [name, 'none'] }))
+      .transactionStates;
+    assert.partialDeepStrictEqual(open, {
+      ...producer.self,
+      transactionTimeoutMs: 60_000,
+      topics: [{ topic: name, partitions: [0] }],
+    });
+    assert.equal(errorOf(missing), 'TRANSACTIONAL_ID_NOT_FOUND');
+  });
+}

@@ -1441,6 +1441,151 @@ export const EndTxn: Api<EndTxnRequest, EndTxnResponse> = {
   ] },
 };
 
+export interface ListTransactionsRequest {
+  readonly stateFilters: readonly string[];
+  readonly producerIdFilters: readonly bigint[];
+  readonly durationFilter: bigint;
+}
+
+export interface ListTransactionsResponse {
+  readonly throttleTimeMs: number;
+  readonly errorCode: number;
+  readonly unknownStateFilters: readonly string[];
+  readonly transactionStates: readonly {
+    readonly transactionalId: string;
+    readonly producerId: bigint;
+    readonly transactionState: string;
+  }[];
+}
+
+export const ListTransactions: Api<ListTransactionsRequest, ListTransactionsResponse> = {
+  name: 'ListTransactions',
+  key: 66,
+  minVersion: 0,
+  maxVersion: 1,
+  request: { flexibleSince: 0, fields: [
+    { name: 'stateFilters', isArray: true, type: 'string' },
+    { name: 'producerIdFilters', isArray: true, type: 'int64' },
+    { name: 'durationFilter', since: 1, default: -1n, type: 'int64' },
+  ] },
+  response: { flexibleSince: 0, fields: [
+    { name: 'throttleTimeMs', type: 'int32' },
+    { name: 'errorCode', type: 'int16' },
+    { name: 'unknownStateFilters', isArray: true, type: 'string' },
+    { name: 'transactionStates', isArray: true, type: [
+      { name: 'transactionalId', type: 'string' },
+      { name: 'producerId', type: 'int64' },
+      { name: 'transactionState', type: 'string' },
+    ] },
+  ] },
+};
+
+export interface DescribeTransactionsRequest {
+  readonly transactionalIds: readonly string[];
+}
+
+export interface DescribeTransactionsResponse {
+  readonly throttleTimeMs: number;
+  readonly transactionStates: readonly {
+    readonly errorCode: number;
+    readonly transactionalId: string;
+    readonly transactionState: string;
+    readonly transactionTimeoutMs: number;
+    readonly transactionStartTimeMs: bigint;
+    readonly producerId: bigint;
+    readonly producerEpoch: number;
+    readonly topics: readonly {
+      readonly topic: string;
+      readonly partitions: readonly number[];
+    }[];
+  }[];
+}
+
+export const DescribeTransactions: Api<DescribeTransactionsRequest, DescribeTransactionsResponse> = {
+  name: 'DescribeTransactions',
+  key: 65,
+  minVersion: 0,
+  maxVersion: 0,
+  request: { flexibleSince: 0, fields: [
+    { name: 'transactionalIds', isArray: true, type: 'string' },
+  ] },
+  response: { flexibleSince: 0, fields: [
+    { name: 'throttleTimeMs', type: 'int32' },
+    { name: 'transactionStates', isArray: true, type: [
+      { name: 'errorCode', type: 'int16' },
+      { name: 'transactionalId', type: 'string' },
+      { name: 'transactionState', type: 'string' },
+      { name: 'transactionTimeoutMs', type: 'int32' },
+      { name: 'transactionStartTimeMs', type: 'int64' },
+      { name: 'producerId', type: 'int64' },
+      { name: 'producerEpoch', type: 'int16' },
+      { name: 'topics', isArray: true, type: [
+        { name: 'topic', type: 'string' },
+        { name: 'partitions', isArray: true, type: 'int32' },
+      ] },
+    ] },
+  ] },
+};
+
+export interface DescribeProducersRequest {
+  readonly topics: readonly {
+    readonly name: string;
+    readonly partitionIndexes: readonly number[];
+  }[];
+}
+
+export interface DescribeProducersResponse {
+  readonly throttleTimeMs: number;
+  readonly topics: readonly {
+    readonly name: string;
+    readonly partitions: readonly {
+      readonly partitionIndex: number;
+      readonly errorCode: number;
+      readonly errorMessage: string | null;
+      readonly activeProducers: readonly {
+        readonly producerId: bigint;
+        readonly producerEpoch: number;
+        readonly lastSequence: number;
+        readonly lastTimestamp: bigint;
+        readonly coordinatorEpoch: number;
+        readonly currentTxnStartOffset: bigint;
+      }[];
+    }[];
+  }[];
+}
+
+export const DescribeProducers: Api<DescribeProducersRequest, DescribeProducersResponse> = {
+  name: 'DescribeProducers',
+  key: 61,
+  minVersion: 0,
+  maxVersion: 0,
+  request: { flexibleSince: 0, fields: [
+    { name: 'topics', isArray: true, type: [
+      { name: 'name', type: 'string' },
+      { name: 'partitionIndexes', isArray: true, type: 'int32' },
+    ] },
+  ] },
+  response: { flexibleSince: 0, fields: [
+    { name: 'throttleTimeMs', type: 'int32' },
+    { name: 'topics', isArray: true, type: [
+      { name: 'name', type: 'string' },
+      { name: 'partitions', isArray: true, type: [
+        { name: 'partitionIndex', type: 'int32' },
+        { name: 'errorCode', type: 'int16' },
+        { name: 'errorMessage', nullableSince: 0, default: null, type: 'string' },
+        { name: 'activeProducers', isArray: true, type: [
+          { name: 'producerId', type: 'int64' },
+          { name: 'producerEpoch', type: 'int32' },
+          { name: 'lastSequence', default: -1, type: 'int32' },
+          { name: 'lastTimestamp', default: -1n, type: 'int64' },
+          { name: 'coordinatorEpoch', type: 'int32' },
+          { name: 'currentTxnStartOffset', default: -1n, type: 'int64' },
+        ] },
+      ] },
+    ] },
+  ] },
+};
+
 export interface CreateTopicsRequest {
   readonly topics: readonly {
     readonly name: string;
@@ -2169,6 +2314,9 @@ export const apis = {
   AddOffsetsToTxn,
   TxnOffsetCommit,
   EndTxn,
+  ListTransactions,
+  DescribeTransactions,
+  DescribeProducers,
   CreateTopics,
   DeleteTopics,
   CreatePartitions,

@@ -40,6 +40,7 @@ export interface TranscodingPorts {
   readonly crc32c: (bytes: Uint8Array) => number;
   /** Rejects with RECORD_TOO_LARGE if the output would exceed `bytesMax`, and with CORRUPT_BATCH for invalid input. */
   readonly gunzip: (bytes: Uint8Array, bytesMax: number) => Promise<Uint8Array>;
+  readonly gzip: (bytes: Uint8Array) => Promise<Uint8Array>;
   /** Returns memory whose content is arbitrary. */
   readonly allocate: (length: number) => Uint8Array;
 }

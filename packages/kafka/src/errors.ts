@@ -5,7 +5,7 @@
  * Invariant: a write whose outcome is unknown gets REQUEST_TIMED_OUT or another retriable code, never a definite
  * failure (P5).
  */
-import { boundText, type ErrorName, isDomainError } from '@fleetmq/shared';
+import { boundText, type ErrorName, isDomainError, type RecordError } from '@fleetmq/shared';
 
 export const errorCodes = {
   UNKNOWN_SERVER_ERROR: -1,
@@ -67,10 +67,13 @@ export const errorCodes = {
   UNSTABLE_OFFSET_COMMIT: 88,
   PRODUCER_FENCED: 90,
   UNKNOWN_TOPIC_ID: 100,
+  TRANSACTIONAL_ID_NOT_FOUND: 105,
   FENCED_MEMBER_EPOCH: 110,
   UNRELEASED_INSTANCE_ID: 111,
   UNSUPPORTED_ASSIGNOR: 112,
   STALE_MEMBER_EPOCH: 113,
+  MISMATCHED_ENDPOINT_TYPE: 114,
+  UNSUPPORTED_ENDPOINT_TYPE: 115,
   TRANSACTION_ABORTABLE: 120,
   INVALID_REGULAR_EXPRESSION: 128,
 } as const;
@@ -85,6 +88,16 @@ export class KafkaError extends Error {
     super(message);
     this.name = 'KafkaError';
     this.code = code;
+  }
+}
+
+/** Refuses a batch because of some of its records. */
+export class RefusedRecords extends KafkaError {
+  readonly records: readonly RecordError[];
+
+  constructor(code: KafkaErrorName, records: readonly RecordError[]) {
+    super(code, `record ${records[0]?.index} ${records[0]?.message}`);
+    this.records = records.map(({ index, message }) => ({ index, message: `the record ${message}` }));
   }
 }
 

@@ -10,6 +10,8 @@ import type { RequestBudget } from './request-budget.ts';
 import type { Api, Init, Message } from './schema.ts';
 
 export const sizeBytes = 4;
+/** A request header with the longest client ID, without its tagged fields. */
+export const headerBytesMax = 32_777;
 
 export interface RequestHeader {
   readonly apiKey: number;
@@ -50,8 +52,7 @@ export function decodeRequest(bytes: Uint8Array, budget?: RequestBudget): Reques
   const decoder = new Decoder(bytes, budget);
   const header = decoder.message(requestHeader, 0);
   const { apiKey, version } = header;
-  const api = apisByKey.get(apiKey);
-  if (api === undefined) throw new DomainError('UNSUPPORTED_VERSION', `Kafka API ${apiKey} is not supported`);
+  const api = apiOf(apiKey);
   if (version < api.minVersion || version > api.maxVersion) {
     if (api === ApiVersions) return { ...header, api, version: 0, body: undefined };
     const text = `${api.name} version ${version} is not supported: expected ${api.minVersion} to ${api.maxVersion}`;
@@ -59,6 +60,18 @@ export function decodeRequest(bytes: Uint8Array, budget?: RequestBudget): Reques
   }
   if (version >= api.request.flexibleSince) decoder.skipTags();
   return { ...header, api, body: decoder.message(api.request, version) };
+}
+
+/** Decodes the start of a request. Throws like `decodeRequest`. */
+export function decodeRequestHeader(bytes: Uint8Array): Omit<Request, 'body'> {
+  const header = new Decoder(bytes).message(requestHeader, 0);
+  return { ...header, api: apiOf(header.apiKey) };
+}
+
+function apiOf(apiKey: number): Api {
+  const api = apisByKey.get(apiKey);
+  if (api !== undefined) return api;
+  throw new DomainError('UNSUPPORTED_VERSION', `Kafka API ${apiKey} is not supported`);
 }
 
 /** Returns the pieces of a response, including its size. */

@@ -15,7 +15,7 @@ import {
   timestampBytesMax,
   writeTimestamp,
 } from '@fleetmq/record';
-import { DomainError, varintSize, viewOf, writeVarint } from '@fleetmq/shared';
+import { DomainError, type RecordError, varintSize, viewOf, writeVarint } from '@fleetmq/shared';
 import {
   attributeBits,
   compression,
@@ -27,7 +27,7 @@ import {
   type TranscodingPorts,
 } from './batch-layout.ts';
 import { decompress, storedCodecOf } from './decompress.ts';
-import { KafkaError } from './errors.ts';
+import { KafkaError, RefusedRecords } from './errors.ts';
 
 /** A Kafka batch whose header and checksum are valid. */
 export interface KafkaBatch {
@@ -48,11 +48,26 @@ export interface FromKafkaOptions {
   readonly requiresKeys: boolean;
   /** The approximate append time, which records without a timestamp will get. */
   readonly nowMs: number;
+  /** How far a timestamp may be from that time. By default there is no limit. */
+  readonly timestampLimits?: Readonly<Record<'timestampBeforeMaxMs' | 'timestampAfterMaxMs', number | undefined>>;
 }
 
 const timestampRange = { minMs: -62_135_596_800_000, maxMs: 253_402_300_799_999 };
 /** An upper bound on how much longer a record without headers becomes. */
 const recordGrowthMax = timestampBytesMax + 4;
+
+/** A refusal names at most this many records. */
+const faultsMax = 1_000;
+
+export type BatchSequence = Pick<KafkaBatch, 'producerId' | 'baseSequence'>;
+
+/** Reads the sequence of a batch without checking the batch. Returns undefined if it has no producer ID. */
+export function peekSequence(bytes: Uint8Array): BatchSequence | undefined {
+  if (bytes.length < header.records) return undefined;
+  const view = viewOf(bytes);
+  const producerId = view.getBigInt64(header.producerId);
+  return producerId < 0n ? undefined : { producerId, baseSequence: view.getInt32(header.baseSequence) };
+}
 
 /** Reads the `records` of a produce request, which must be exactly one batch. Throws a KafkaError. */
 export function readKafkaBatch(bytes: Uint8Array, { crc32c }: TranscodingPorts): KafkaBatch {
@@ -111,9 +126,10 @@ export async function fromKafkaBatch(
 function convertRecords(
   source: Uint8Array,
   { recordCount, baseTimestampMs }: KafkaBatch,
-  { requiresKeys, nowMs }: FromKafkaOptions,
+  options: FromKafkaOptions,
   ports: TranscodingPorts,
 ): ClosedRecords {
+  const { requiresKeys, nowMs } = options;
   const record = new RecordReader(source);
   const time = new EncodedTime();
   let target = ports.allocate(headerRoom + source.length + Math.min(recordCount, source.length) * recordGrowthMax);
@@ -121,10 +137,18 @@ function convertRecords(
   let firstTimestampMs = 0;
   let maxTimestampMs = 0;
   let hasUndated = false;
-  for (let index = 0; index < recordCount; index++) {
+  const faults: RecordError[] = [];
+  let hasBadTime = false;
+  for (let index = 0; index < recordCount && faults.length < faultsMax; index++) {
     record.next(index);
-    if (requiresKeys && record.keyLength < 0) throw invalid(`record ${index} has no key, but the topic is compacted`);
     const timestampMs = baseTimestampMs + record.timestampDelta;
+    const fault = contentFault(record, requiresKeys);
+    const message = fault ?? timestampFault(timestampMs, options);
+    if (message !== undefined) {
+      faults.push({ index, message });
+      hasBadTime ||= fault === undefined;
+      continue;
+    }
     time.set(timestampMs);
     if (timestampMs === noTimestamp) hasUndated = true;
     if (index === 0) firstTimestampMs = Math.max(0, timestampMs);
@@ -140,10 +164,27 @@ function convertRecords(
     if (headerCount > 0) at = record.convertHeaders(target, at);
     at = copyRange(time.bytes, 0, time.length, target, at);
   }
+  if (faults.length > 0) throw new RefusedRecords(hasBadTime ? 'INVALID_TIMESTAMP' : 'INVALID_RECORD', faults);
   if (!record.isLast) throw invalid(`the batch has more than the ${recordCount} records that it declares`);
   if (hasUndated && maxTimestampMs > 0) maxTimestampMs = Math.max(maxTimestampMs, Math.floor(nowMs));
   const facts = { byteLength: at - headerRoom, recordCount, firstTimestampMs, maxTimestampMs };
   return new ClosedRecords(target, undefined, facts);
+}
+
+function contentFault({ keyLength, headerCount }: RecordReader, requiresKeys: boolean): string | undefined {
+  const { headersMax } = defaultBatchLimits;
+  if (requiresKeys && keyLength < 0) return 'has no key, but the topic is compacted';
+  return headerCount > headersMax ? `has ${headerCount} headers; the limit is ${headersMax}` : undefined;
+}
+
+function timestampFault(timestampMs: number, { nowMs, timestampLimits }: FromKafkaOptions): string | undefined {
+  if (timestampMs < timestampRange.minMs || timestampMs > timestampRange.maxMs)
+    return `has timestamp ${timestampMs}, which is outside the years 1 to 9999`;
+  if (timestampLimits === undefined || timestampMs === noTimestamp) return undefined;
+  const isAfter = timestampMs > nowMs;
+  const limitMs = isAfter ? timestampLimits.timestampAfterMaxMs : timestampLimits.timestampBeforeMaxMs;
+  if (limitMs === undefined || Math.abs(timestampMs - nowMs) <= limitMs) return undefined;
+  return `has timestamp ${timestampMs}, which exceeds message.timestamp.${isAfter ? 'after' : 'before'}.max.ms (${limitMs})`;
 }
 
 /** The `timestamp` field of a record. Consecutive records usually have the same one. */
@@ -154,9 +195,6 @@ class EncodedTime {
 
   set(timestampMs: number): void {
     if (timestampMs === this.#timestampMs) return;
-    if (timestampMs < timestampRange.minMs || timestampMs > timestampRange.maxMs) {
-      throw new KafkaError('INVALID_TIMESTAMP', `timestamp ${timestampMs} is outside the years 1 to 9999`);
-    }
     this.#timestampMs = timestampMs;
     this.length = timestampMs === noTimestamp ? 0 : writeTimestamp(this.bytes, 2, timestampMs);
     this.bytes[0] = 0x22;
@@ -197,9 +235,7 @@ class RecordReader {
     this.valueLength = this.#length();
     this.valueStart = this.#skip(this.valueLength);
     this.headerCount = this.#varint();
-    if (this.headerCount < 0 || this.headerCount > defaultBatchLimits.headersMax) {
-      throw invalid(`record ${index} has ${this.headerCount} headers; the limit is ${defaultBatchLimits.headersMax}`);
-    }
+    if (this.headerCount < 0) throw invalid(`record ${index} has ${this.headerCount} headers`);
     this.#headersStart = this.#position;
     this.convertedHeaderBytes = 0;
     for (let left = this.headerCount; left > 0; left--) {

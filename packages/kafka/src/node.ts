@@ -1,7 +1,7 @@
 /** The transcoding ports for Node, apart from the checksum of FleetMQ's own batches. */
 import { createRequire } from 'node:module';
 import { promisify } from 'node:util';
-import { gunzip, type ZlibOptions } from 'node:zlib';
+import { gunzip, gzip, type ZlibOptions } from 'node:zlib';
 import { corruptBatch, overInflationCap } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { tableCrc } from '@fleetmq/shared';
@@ -31,6 +31,7 @@ export const nodeTranscoding: Omit<TranscodingPorts, 'checksum'> = {
       throw corruptBatch(`the gzip data is corrupt: ${message}`, error);
     }
   },
+  gzip: (bytes) => promisify<Uint8Array, ZlibOptions, Buffer>(gzip)(bytes, { level: 1, chunkSize: 256 * 1024 }),
   allocate(length) {
     const { buffer, byteOffset } = Buffer.allocUnsafe(length);
     return new Uint8Array(buffer, byteOffset, length);

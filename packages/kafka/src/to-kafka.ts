@@ -17,8 +17,21 @@ export interface ToKafkaOptions {
    * That takes a control batch, which kafka-go delivers as a record, so omit it while a later record can do the same.
    */
   readonly nextOffset?: number | undefined;
-  /** No further batch is added once the result has this size. The first is added whatever its size. */
+  /** The result ends before the record that would exceed this size. */
   readonly bytesMax: number;
+  /** No further stored batch is opened once the result has this size. Default: `bytesMax`. */
+  readonly targetBytes?: number;
+  /**
+   * Replaces `bytesMax` for the first stored batch of a response, so that a consumer always advances. As in Kafka, that
+   * batch may also take as much as it does in storage, and its first record is returned whatever its size.
+   */
+  readonly firstBytesMax?: number | undefined;
+}
+
+export interface KafkaRecords {
+  readonly records: Uint8Array;
+  /** False if records of the batches may have been left out. */
+  readonly isComplete: boolean;
 }
 
 /** A new Kafka batch starts when offsets are this far apart, which keeps their deltas within 3 bytes. */
@@ -31,26 +44,31 @@ const controlRecord = Uint8Array.of(32, 0, 0, 0, 8, 0, 0, 0, 1, 12, 0, 0, 0, 0, 
 /** `batches` are encoded RecordBatch messages in offset order. Rejects with CORRUPT_BATCH if the first is unreadable. */
 export async function toKafkaRecords(
   batches: readonly Uint8Array[],
-  { fetchOffset, nextOffset = fetchOffset, bytesMax }: ToKafkaOptions,
+  { fetchOffset, nextOffset = fetchOffset, bytesMax, targetBytes = bytesMax, firstBytesMax }: ToKafkaOptions,
   ports: TranscodingPorts,
-): Promise<Uint8Array> {
+): Promise<KafkaRecords> {
   const writer = new BatchWriter(
     ports,
     fetchOffset,
     batches.reduce((sum, batch) => sum + batch.length, 0),
   );
+  const partial = (): KafkaRecords => ({ records: writer.finish(fetchOffset), isComplete: false });
   for (const bytes of batches) {
     try {
-      if (writer.length > 0 && writer.length >= bytesMax) return writer.finish(fetchOffset);
+      const isFirst = firstBytesMax !== undefined && writer.length === 0;
+      if (!isFirst && writer.length >= Math.min(bytesMax, targetBytes)) return partial();
       const opened = openBatchInBackground(bytes, ports);
-      writer.add(opened instanceof Promise ? await opened : opened);
+      const limit = isFirst ? Math.max(firstBytesMax, bytes.length + header.records) : bytesMax;
+      if (!writer.add(opened instanceof Promise ? await opened : opened, limit, isFirst)) return partial();
     } catch (error) {
       // The consumer gets the intact records first, and the error with its next fetch.
       if (!isDomainError(error) || writer.length === 0) throw error;
-      return writer.finish(fetchOffset);
+      return partial();
     }
   }
-  return writer.finish(nextOffset);
+  const hasRoom = writer.length + header.records + controlRecord.length <= bytesMax;
+  const mustAdvance = firstBytesMax !== undefined && writer.length === 0;
+  return { records: writer.finish(hasRoom || mustAdvance ? nextOffset : fetchOffset), isComplete: true };
 }
 
 class BatchWriter {
@@ -68,7 +86,8 @@ class BatchWriter {
     this.#bytes = ports.allocate(expectedBytes === 0 ? 0 : expectedBytes + 2 * header.records);
   }
 
-  add(batch: OpenBatch): void {
+  /** Returns false if not all records fit. */
+  add(batch: OpenBatch, bytesMax: number, mustAdvance: boolean): boolean {
     const cursor = new RecordCursor(batch);
     const fields = new RecordFields(batch);
     while (cursor.next()) {
@@ -76,9 +95,13 @@ class BatchWriter {
       fields.read(cursor.start, cursor.end);
       if (cursor.offset - this.#batch.baseOffset > offsetDeltaMax) this.#close(0);
       this.#reserve(header.records + cursor.end - cursor.start + recordGrowthMax + fields.headerCount * 2);
+      const start = this.length;
       if (this.#batch.recordCount === 0) this.#open(cursor.offset, fields.timestampMs);
-      this.#write(fields, cursor.offset);
+      if (this.#write(fields, cursor.offset, mustAdvance && start === 0 ? this.#bytes.length : bytesMax)) continue;
+      this.length = start;
+      return false;
     }
+    return true;
   }
 
   /**
@@ -108,7 +131,7 @@ class BatchWriter {
     this.length += header.records;
   }
 
-  #write(fields: RecordFields, offset: number): void {
+  #write(fields: RecordFields, offset: number, bytesMax: number): boolean {
     const target = this.#bytes;
     const batch = this.#batch;
     const { bytes, timestampMs, keyStart, keyEnd, valueStart, valueEnd, headers, headerCount } = fields;
@@ -119,6 +142,7 @@ class BatchWriter {
     for (let i = 0; i < 4 * headerCount; i += 2) length += rangeSize(headers[i] as number, headers[i + 1] as number);
 
     let at = writeVarint(target, this.length, 2 * length);
+    if (at + length > bytesMax) return false;
     target[at++] = 0;
     at = writeVarint(target, writeVarint(target, at, timestampDelta), offsetDelta);
     at = writeRange(target, writeRange(target, at, bytes, keyStart, keyEnd), bytes, valueStart, valueEnd);
@@ -130,6 +154,7 @@ class BatchWriter {
     this.#nextOffset = offset + 1;
     batch.recordCount++;
     if (timestampMs > batch.maxTimestampMs) batch.maxTimestampMs = timestampMs;
+    return true;
   }
 
   #close(attributes: number): void {

@@ -66,7 +66,8 @@ async function store(bytes, baseOffset = 0, options = {}) {
 }
 
 async function fetched(frames, fetchOffset, nextOffset, bytesMax = 2 ** 20) {
-  return readKafkaRecords(await toKafkaRecords(frames.map(batchOfFrame), { fetchOffset, nextOffset, bytesMax }, ports));
+  const options = { fetchOffset, nextOffset, bytesMax, firstBytesMax: bytesMax };
+  return readKafkaRecords((await toKafkaRecords(frames.map(batchOfFrame), options, ports)).records);
 }
 
 const bytes = fc.option(

@@ -238,6 +238,10 @@ export class Log implements PartitionLog {
     return this.#state.parts.producers.table.get(producerId);
   }
 
+  producerStates(): Iterable<[bigint, ProducerState]> {
+    return this.#state.parts.producers.table.entries();
+  }
+
   openTransactions(): Iterable<OpenTransaction> {
     return this.#transactions.open();
   }

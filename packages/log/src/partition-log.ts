@@ -7,8 +7,7 @@ import type { BufferPool, Checksum, Disk, DomainError, LeaderEpoch, Lease, Offse
 import type { LogConfig } from './config.ts';
 import type { EpochEnd, EpochEntry } from './epochs.ts';
 import type { OpenSegments } from './open-segments.ts';
-import type { LeaderTime } from './producers/aging.ts';
-import type { ProducedBatch, ProducerState } from './producers/producers.ts';
+import type { ProducedBatch, ProducerState, SequenceCheck } from './producers/producers.ts';
 import type { EndedTransaction, OpenTransaction } from './producers/transactions.ts';
 import type { ReadAnswer, ReadRequest } from './reader.ts';
 import type { MaintenanceTime } from './retention.ts';
@@ -61,7 +60,7 @@ export interface AppendOutcome {
   readonly appendTimeMs: number;
 }
 
-export interface LeaderStamp extends LeaderTime {
+export interface LeaderStamp extends SequenceCheck {
   /** This must not be below the log's `lastEpoch`. */
   readonly leaderEpoch: LeaderEpoch;
 }
@@ -173,6 +172,8 @@ export interface PartitionLog {
   /** Finds the first record below `upTo` whose timestamp is `timestampMs` or later. */
   offsetForTime(timestampMs: number, upTo: Offset): Promise<TimeAnswer | undefined>;
   producerState(producerId: bigint): ProducerState | undefined;
+  /** Returns the producers by ID, starting with the one that has been idle longest. */
+  producerStates(): Iterable<[bigint, ProducerState]>;
 
   /**
    * Ends a producer's open transaction, as the partition's leader. If the producer already has this epoch, the

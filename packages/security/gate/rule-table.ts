@@ -8,6 +8,7 @@ import { BackupPeerService } from '@fleetmq/gen/broker/backup';
 import { HealthService } from '@fleetmq/gen/broker/health';
 import { KafkaGroupService, KafkaTransactionService } from '@fleetmq/gen/broker/kafka';
 import { PartitionManagementService } from '@fleetmq/gen/broker/partition';
+import { ProducerStateService } from '@fleetmq/gen/broker/producer_state';
 import { QueuePeerService } from '@fleetmq/gen/broker/queue';
 import { BrokerReplicationService } from '@fleetmq/gen/broker/replication';
 import { TransactionService } from '@fleetmq/gen/broker/transaction';
@@ -152,6 +153,9 @@ const clientRules = [
   ...rulesOf(KafkaTransactionService, {
     resolveTransaction: onTransaction('WRITE'),
     endResolvedTransaction: onTransaction('WRITE'),
+  }),
+  ...rulesOf(ProducerStateService, {
+    describeProducers: needs<{ topic: string }>(['READ', 'topic', (r) => r.topic]),
   }),
   ...rulesOf(MetadataService, {
     getTopicMetadata: { ...metadata, each: describeTopics, filters: describeTopics },

@@ -42,6 +42,8 @@ export const gatewaySchema = z.strictObject({
       advertise: z.strictObject({ client: advertised, kafka: advertised }).prefault({}),
       /** Creates a topic when a Kafka client asks for one that is missing. Default: only in open mode. */
       'auto-create-topics': z.boolean().optional(),
+      /** Compresses the records of fetch responses, which saves bandwidth and costs CPU time for each consumer. */
+      'fetch-compression': z.enum(['none', 'gzip', 'snappy', 'lz4', 'zstd']).default('none'),
       /** Size of one request. A larger one closes its connection. */
       'request-bytes': size({ default: '100 MiB', shrinksTo: '8 MiB', fullFrom: '1 GiB', min: '1 MiB', max: '1 GiB' }),
       /** Memory for one decoded request and its response, apart from records. A request that needs more closes its connection. */

@@ -13,9 +13,9 @@ import { type BatchHeader, readBatchHeader, recordsChecksum, type Trailer } from
 import { type Checksum, DomainError, type Offset, toOffset, type WireReader, type WireWriter } from '@fleetmq/shared';
 import type { LogConfig } from '../config.ts';
 import { newEnvelope, openEnvelope, sealEnvelope } from '../files.ts';
-import { type LeaderTime, UninterruptedTime } from './aging.ts';
+import { UninterruptedTime } from './aging.ts';
 import { IdempotencyWindow } from './idempotency.ts';
-import { noProducer, type ProducedBatch, ProducerTable, type StoredBatch } from './producers.ts';
+import { noProducer, type ProducedBatch, ProducerTable, type SequenceCheck, type StoredBatch } from './producers.ts';
 import { TransactionIndex } from './transactions.ts';
 
 const magic = 'FMQP';
@@ -56,7 +56,7 @@ export class ProducerMemory {
    * Returns where the batch was previously appended, or undefined if it is new. Throws the errors of the producer
    * table, the idempotency window and the transaction index.
    */
-  check(batch: IdentifiedBatch, now: LeaderTime): EarlierAppend | undefined {
+  check(batch: IdentifiedBatch, now: SequenceCheck): EarlierAppend | undefined {
     const earlier = this.table.check(batch, now) ?? this.keys.check(batch.idempotencyKey, batch, now);
     if (earlier === undefined) this.transactions.check(batch, this.#config.transactionsMax);
     return earlier;

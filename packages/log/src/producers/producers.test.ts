@@ -24,6 +24,30 @@ function verdict(table: ProducerTable, batch: ProducedBatch, nowMs = 0): string 
   }
 }
 
+test('only an unknown producer may resume its sequence, and only on request', () => {
+  const table = new ProducerTable(bounds);
+  const resume = (sequence: number) => table.check(produced(sequence), { ...at(0), resumesSequence: true });
+  assert.deepEqual([verdict(table, produced(5)), resume(5)], ['UNKNOWN_PRODUCER', undefined]);
+  table.record(produced(5), 10, at(0));
+  assert.deepEqual([resume(5).baseOffset, verdict(table, produced(6))], [10, 'new']);
+  assert.throws(() => resume(7), { code: 'OUT_OF_ORDER_SEQUENCE' });
+});
+
+test('a full table evicts a producer a minute after its transaction has ended, and keeps an older active one', () => {
+  const table = new ProducerTable({ ...defaultLogConfig, producerIdsMax: 2 });
+  table.record(produced(0, 1, 0, 1n), 0, at(0));
+  table.record({ ...produced(0, 0, 1, 2n), attributes: 3 }, 1, at(0));
+  assert.deepEqual(
+    [verdict(table, produced(0), 59_999), verdict(table, produced(0), 60_000)],
+    ['LIMIT_EXCEEDED', 'new'],
+  );
+  table.record(produced(0), 2, at(60_000));
+  assert.deepEqual(
+    Array.from(table.entries(), ([id]) => id),
+    [1n, 9n],
+  );
+});
+
 test('sequence numbers continue across the epochs that a batch names, and no further', () => {
   const table = new ProducerTable(bounds);
   const since = (first: number, epoch: number, sequence: number) => ({

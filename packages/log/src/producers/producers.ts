@@ -8,7 +8,7 @@
  * - If it is next in sequence, it is new. Any other sequence is OUT_OF_ORDER_SEQUENCE. Sequences wrap at 2^31.
  * - An older epoch is PRODUCER_FENCED, and a newer one must start at sequence 0, unless it continues the known epoch.
  *   That is for Kafka clients that do not know that each of their transactions has its own epoch.
- * - An unknown ID must start at sequence 0, or it is UNKNOWN_PRODUCER.
+ * - An unknown ID must start at sequence 0, or it is UNKNOWN_PRODUCER, unless the caller sets `resumesSequence`.
  *
  * Ages come from append times, never from a clock (aging.ts). A full table evicts the longest-idle ID if it has been
  * idle long enough. Otherwise it rejects the new ID, because forgetting an active one could admit a duplicate.
@@ -53,7 +53,13 @@ export interface ProducerBounds {
   readonly producerIdleMs: number;
 }
 
+export interface SequenceCheck extends LeaderTime {
+  /** Accepts any sequence number from an unknown producer, as Kafka does. Default false. */
+  readonly resumesSequence?: boolean | undefined;
+}
+
 const batchesKept = 5;
+const finishedKeptMs = 60_000;
 export const noProducer = 0n;
 
 export class ProducerTable {
@@ -99,12 +105,12 @@ export class ProducerTable {
   }
 
   /** Returns where this batch was previously appended, or undefined if it is new and valid. It changes nothing. */
-  check(batch: ProducedBatch, now: LeaderTime): StoredBatch | undefined {
+  check(batch: ProducedBatch, now: SequenceCheck): StoredBatch | undefined {
     if (batch.producerId === noProducer) return undefined;
     const state = this.#states.get(batch.producerId);
     if (state === undefined || isExpired(state, now, this.#aging)) {
       this.assertRoom(batch.producerId, now.appendTimeMs);
-      return expectFirst(batch, 'UNKNOWN_PRODUCER', 'is unknown');
+      return now.resumesSequence ? undefined : expectFirst(batch, 'UNKNOWN_PRODUCER', 'is unknown');
     }
     if (batch.producerEpoch < state.producerEpoch) {
       throw new DomainError(
@@ -121,7 +127,21 @@ export class ProducerTable {
 
   /** Throws LIMIT_EXCEEDED if the ID is new, the table is full and no other ID can be evicted yet. */
   assertRoom(producerId: bigint, nowMs: number): void {
-    if (!this.#states.has(producerId)) assertRoom(this.#states, nowMs, this.#aging, 'producer IDs');
+    if (this.#states.has(producerId) || this.size < this.#aging.max || this.#oldestFinished(nowMs) !== undefined)
+      return;
+    assertRoom(this.#states, nowMs, this.#aging, 'producer IDs');
+  }
+
+  /**
+   * A producer whose epoch a marker has ended has no batch to deduplicate, and its coordinator fences a late one. It can
+   * therefore be evicted sooner, which matters for programs that take a new ID for each transaction.
+   */
+  #oldestFinished(nowMs: number): bigint | undefined {
+    for (const [producerId, { batches, lastAppendTimeMs }] of this.#states) {
+      if (nowMs - lastAppendTimeMs < finishedKeptMs) break;
+      if (batches.length === 0) return producerId;
+    }
+    return undefined;
   }
 
   /** Records a batch without validating it, because it is already in the log. */
@@ -138,6 +158,7 @@ export class ProducerTable {
       batches: isControl ? batches : [...batches.slice(1 - batchesKept), stored],
       lastAppendTimeMs: appendTimeMs,
     });
+    if (this.size > this.#aging.max) this.#states.delete(this.#oldestFinished(appendTimeMs) ?? noProducer);
     forgetOld(this.#states, at, this.#aging);
   }
 

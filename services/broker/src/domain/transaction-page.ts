@@ -14,7 +14,7 @@ export interface PageParams {
 }
 
 const sizeDefault = 100;
-const sizeMax = 1_000;
+const sizeMax = 10_000;
 
 export function pageOf<
   View extends { readonly producer: { readonly transactionalId: string; readonly phase: string } },

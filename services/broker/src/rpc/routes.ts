@@ -19,6 +19,7 @@ import { kafkaGroupRoutes, kafkaTransactionRoutes } from './kafka.ts';
 import { monitoringRoutes } from './monitoring.ts';
 import { partitionRoutes } from './partition.ts';
 import { producerRoutes } from './producer.ts';
+import { producerStateRoutes } from './producer-state.ts';
 import { queuePeerRoutes, queueRoutes } from './queue.ts';
 import { replicationRoutes } from './replication.ts';
 import { transactionRoutes } from './transactions.ts';
@@ -67,6 +68,7 @@ function internalRoutes(context: RpcContext): readonly ServiceRoutes[] {
     transactionRoutes(context),
     kafkaGroupRoutes(context),
     kafkaTransactionRoutes(context),
+    producerStateRoutes(context),
     queueRoutes(context),
     queuePeerRoutes(context),
     healthRoutes(context),

@@ -49,6 +49,7 @@ export interface ProduceParams {
   readonly producerId: bigint;
   readonly producerEpoch: number;
   readonly baseSequence: number;
+  readonly resumesSequence: boolean;
   readonly transactional: boolean;
   /** Empty unless the producer is transactional. */
   readonly transactionalId: string;
@@ -75,6 +76,7 @@ const produceFields: FieldTable<ProduceParams> = {
   13: property('transactional', 'transactional', readBool),
   14: property('transactionalId', 'transactional_id', text(transactionalIdBytesMax)),
   17: property('batch', 'batch', readBytes),
+  18: property('resumesSequence', 'resumes_sequence', readBool),
 };
 
 /** Throws INVALID_REQUEST for a malformed ProduceRequest, or UNSUPPORTED_VERSION. */
@@ -93,6 +95,7 @@ export function decodeProduce(request: Uint8Array): ProduceParams {
     producerId: 0n,
     producerEpoch: 0,
     baseSequence: 0,
+    resumesSequence: false,
     transactional: false,
     transactionalId: '',
   };

@@ -59,9 +59,18 @@ interface ProducerView {
 }
 
 export function summaryToProto({ producer, ageMs }: ProducerView): TransactionSummary {
-  const { transactionalId, producerId, producerEpoch, phase, timeoutMs } = producer;
+  const { transactionalId, producerId, producerEpoch, phase, timeoutMs, ended, kept } = producer;
+  const lastOutcome = ended === undefined || ended.outcome === 'renewed' ? '' : ended.outcome;
   const times = { timeout: durationToProto(timeoutMs), age: durationToProto(ageMs) };
-  return create(TransactionSummarySchema, { transactionalId, producerId, producerEpoch, state: phase, ...times });
+  return create(TransactionSummarySchema, {
+    transactionalId,
+    producerId,
+    producerEpoch,
+    state: phase,
+    lastOutcome,
+    keptEpoch: kept?.producerEpoch,
+    ...times,
+  });
 }
 
 function assertParticipants(count: number): void {

@@ -94,6 +94,8 @@ export interface AppendCommand {
   readonly isOwn?: boolean;
   /** Whether a gateway has transcoded the batch. See `transcodedHeader`. */
   readonly isTranscoded?: boolean | undefined;
+  /** See `ProduceRequest.resumes_sequence`. */
+  readonly resumesSequence?: boolean | undefined;
   /** Empty or absent unless the producer is transactional. */
   readonly transactionalId?: string;
   /**
@@ -135,7 +137,7 @@ export class Producer {
     };
     // Spreading two objects takes V8's slow path, which is noticeable when each request has one record.
     const { target, acks, customAckCount, timeoutMs, transactionalId, condition } = ask;
-    const { callMs, listener, rights, span } = context;
+    const { callMs, listener, rights, span, isTranscoded } = context;
     const command = {
       target,
       acks,
@@ -149,7 +151,13 @@ export class Producer {
       condition,
     };
     if (ask.batch === undefined) this.#submit(command, batchOf, tell);
-    else this.appendBatch({ ...command, isTranscoded: context.isTranscoded }, ask.batch, tell, lease);
+    else
+      this.appendBatch(
+        { ...command, isTranscoded, resumesSequence: isTranscoded && ask.resumesSequence },
+        ask.batch,
+        tell,
+        lease,
+      );
   }
 
   /** Appends a prebuilt batch unchanged. `lease` covers the memory that holds it. */
@@ -248,8 +256,8 @@ export class Producer {
     }
     this.#options.headroom?.admit(ask.isOwn === true ? 'internal' : 'producer', batch.bytes.length);
     const ledMs = this.#options.clock.monotonicMs() - Math.max(leader.sinceMs, this.#wall.jumpedAtMs);
-    const stamp = { leaderEpoch: leader.leaderEpoch as LeaderEpoch, appendTimeMs, ledMs };
-    const { condition, violation } = ask;
+    const { condition, violation, resumesSequence } = ask;
+    const stamp = { leaderEpoch: leader.leaderEpoch as LeaderEpoch, appendTimeMs, ledMs, resumesSequence };
     if (violation !== undefined && log.findDuplicate(batch, stamp) === undefined) throw violation;
     if (condition !== undefined) {
       const { clock, bounds, conditions } = this.#options;

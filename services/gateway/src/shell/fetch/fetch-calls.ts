@@ -10,7 +10,7 @@
 
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { rightsOf } from '@fleetmq/security/gate';
-import { DomainError, isDomainError, type Lease, whenAborted } from '@fleetmq/shared';
+import { chunksOf, DomainError, isDomainError, type Lease, whenAborted } from '@fleetmq/shared';
 import type { RawContext, RawMessage } from '@fleetmq/shared/runtime';
 import type { Leader } from '../../domain/locate.ts';
 import {
@@ -36,7 +36,7 @@ import {
 } from '../../wire/fetch.ts';
 import { outcomesOf } from '../produce/produce-calls.ts';
 import { budgetMs } from '../routing/leader-calls.ts';
-import { forwardedHeaders, type Upstreams } from '../routing/upstreams.ts';
+import { forwardedHeaders, leaderEntriesMax, type Upstreams } from '../routing/upstreams.ts';
 
 export type FetchContext = Pick<RawContext, 'signal' | 'deadlineMs' | 'header' | 'values' | 'draining'>;
 
@@ -80,14 +80,18 @@ export interface FetchedResults {
   readonly release: () => void;
 }
 
-/** Returns one result per entry, in request order, limited to about `maxBytes` in total. */
+/**
+ * Returns one result per entry, in request order, limited to about `maxBytes` in total. If they do not all fit, the entry at
+ * `turn` comes first.
+ */
 export async function fetchPartitions(
   upstreams: Upstreams,
   ask: FetchParams,
   context: FetchContext,
+  turn?: number,
 ): Promise<FetchedResults> {
   const fetch = new PartitionsFetch(upstreams, ask, context);
-  const results = fitResults(await fetch.run(), ask.maxBytes, upstreams.nextTurn());
+  const results = fitResults(await fetch.run(), ask.maxBytes, turn ?? upstreams.nextTurn());
   return {
     results,
     release() {
@@ -182,7 +186,9 @@ class PartitionsFetch {
         else group.slots.push(slot);
       }
     }
-    return [...groups.values()];
+    return [...groups.values()].flatMap(({ leader, slots }) =>
+      chunksOf(slots, leaderEntriesMax).map((chunk) => ({ leader, slots: chunk as Slot[] })),
+    );
   }
 
   /** Whether to stop waiting, because there is enough data, an error to report, or a partition to retry. */

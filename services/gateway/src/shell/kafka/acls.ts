@@ -3,7 +3,7 @@
  * with the one to create instead, and ACLs on resource types that Kafka lacks are not shown.
  */
 import { type Acl, AdminService } from '@fleetmq/gen/controller/admin';
-import { attempt, type ErrorTable, KafkaError, success } from '@fleetmq/kafka';
+import { attempt, type ErrorTable, errorCodes, KafkaError, success } from '@fleetmq/kafka';
 import type {
   CreateAclsRequest,
   CreateAclsResponse,
@@ -133,39 +133,62 @@ function matches(filter: DescribeAclsRequest, acl: ReturnType<typeof toKafka>): 
   );
 }
 
-async function findAcls(session: KafkaSession, filter: DescribeAclsRequest): Promise<Acl[]> {
+async function listAcls(session: KafkaSession): Promise<Acl[]> {
   const { acls } = await session.call(method.listAcls, {});
-  return acls.filter((acl) => acl.resourceType in resourceTypeCodes && matches(filter, toKafka(acl)));
+  return acls.filter((acl) => acl.resourceType in resourceTypeCodes);
 }
 
 export const describeAcls: Handler<DescribeAclsRequest, DescribeAclsResponse> = (request, { session }) =>
   attempt(aclErrors, async () => {
-    const found = (await findAcls(session, request)).map(toKafka);
+    const found = (await listAcls(session)).map(toKafka).filter((acl) => matches(request, acl));
     const byResource = Map.groupBy(found, (acl) => `${acl.resourceType} ${acl.patternType} ${acl.resourceName}`);
     return { resources: [...byResource.values()].map((acls) => ({ ...acls[0], acls })) };
   });
 
-export const createAcls: Handler<CreateAclsRequest, CreateAclsResponse> = async ({ creations }, { session }) => {
+export const createAcls: Handler<CreateAclsRequest, CreateAclsResponse> = async (
+  { creations },
+  { session, budget },
+) => {
   const results = [];
   for (const creation of creations) {
-    const { errorCode, errorMessage } = await attempt(aclErrors, () =>
-      session.call(method.createAcls, { acls: [fromKafka(creation)] }),
-    );
-    results.push({ errorCode, errorMessage });
+    const { errorCode, errorMessage } = await attempt(aclErrors, () => {
+      session.admit(method.createAcls);
+      return session.call(method.createAcls, { acls: [fromKafka(creation)] });
+    });
+    results.push(budget.charge({ errorCode, errorMessage }));
+    if (endsRequest(errorCode)) break;
+    await session.pace();
   }
-  return { results };
+  return { results: padded(results, creations.length) };
 };
 
-export const deleteAcls: Handler<DeleteAclsRequest, DeleteAclsResponse> = async ({ filters }, { session }) => {
-  const filterResults = [];
+export const deleteAcls: Handler<DeleteAclsRequest, DeleteAclsResponse> = async ({ filters }, { session, budget }) => {
+  const results = [];
+  let all: Acl[] | undefined;
   for (const filter of filters) {
     const result = await attempt(aclErrors, async () => {
       session.admit(method.deleteAcls);
-      const acls = await findAcls(session, filter);
-      if (acls.length > 0) await session.call(method.deleteAcls, { acls });
+      all ??= await listAcls(session);
+      const acls = all.filter((acl) => matches(filter, toKafka(acl)));
+      if (acls.length > 0) {
+        await session.call(method.deleteAcls, { acls });
+        all = undefined;
+      }
       return { matchingAcls: acls.map((acl) => ({ ...success, ...toKafka(acl) })) };
     });
-    filterResults.push(result);
+    results.push(budget.charge(result));
+    if (endsRequest(result.errorCode)) break;
+    await session.pace();
   }
-  return { filterResults };
+  return { filterResults: padded(results, filters.length) };
 };
+
+/** The remaining entries would fail in the same way. */
+function endsRequest(errorCode: number): boolean {
+  return errorCode === errorCodes.CLUSTER_AUTHORIZATION_FAILED || errorCode === errorCodes.REQUEST_TIMED_OUT;
+}
+
+/** Repeats the last result up to this length. */
+function padded<Result>(results: readonly Result[], length: number): Result[] {
+  return Array.from({ length }, (_, index) => (results[index] ?? results.at(-1)) as Result);
+}

@@ -1,6 +1,6 @@
 /** Writes a Kafka connection's batches on one ProduceStream, which keeps them in order per partition across failovers. */
 import { fromBinary } from '@bufbuild/protobuf';
-import { ProduceResponseSchema } from '@fleetmq/gen/client/producer';
+import { ProduceResponseSchema, ProducerService } from '@fleetmq/gen/client/producer';
 import {
   concatBytes,
   DomainError,
@@ -18,14 +18,15 @@ import {
   WireWriter,
   writeText,
 } from '@fleetmq/shared';
-import type { RawContext } from '@fleetmq/shared/runtime';
-import type { GatewayNode } from '../node.ts';
 import { produceStream } from '../produce/produce-stream.ts';
+import type { KafkaSession } from './session.ts';
 
 export interface BatchWrite extends TopicPartitionName {
   /** An encoded RecordBatch. */
   readonly batch: Uint8Array;
   readonly producerId: bigint;
+  /** See `ProduceRequest.resumes_sequence`. */
+  readonly resumesSequence: boolean;
   readonly transactionalId: string;
   /** An AcknowledgmentLevel. */
   readonly acks: number;
@@ -39,19 +40,26 @@ export class BatchStream {
   /** False once the stream has ended, as it does when a broker refuses it. */
   isOpen = true;
   readonly #inFlight = new Map<number, (result: WriteResult) => void>();
+  /** The stream outlives its connection, because a client with acks=0 may close it right after its last request. */
+  readonly #cancellation = new AbortController();
   #nextId = 1;
   /** Set while the stream waits for a request. */
   #offer: ((next: IteratorResult<Uint8Array>) => void) | undefined;
   #onRoom: (() => void) | undefined;
 
-  constructor({ upstreams, config: { limits }, ports }: GatewayNode, context: RawContext) {
+  constructor(session: KafkaSession) {
+    const { upstreams, config, ports } = session.node;
+    const context = session.admit(ProducerService.method.produceStream, undefined, {
+      signal: this.#cancellation.signal,
+    });
     const next = (): Promise<IteratorResult<Uint8Array>> =>
       new Promise((resolve) => {
         this.#offer = resolve;
         if (this.isOpen) this.#onRoom?.();
         else this.close();
       });
-    const window = { requestsMax: limits['stream-requests'], bytesMax: limits['stream-bytes'] };
+    // The connection applies these limits. The window also holds the batches that have timed out early.
+    const window = { requestsMax: 3 * config.limits['stream-requests'], bytesMax: 3 * config.limits['stream-bytes'] };
     const requests = { [Symbol.asyncIterator]: () => ({ next }) };
     void this.#readResponses(
       produceStream(upstreams, requests, context, window, ports.random, { [transcodedHeader]: '1' }),
@@ -84,6 +92,11 @@ export class BatchStream {
     this.#onRoom?.();
   }
 
+  /** The batches in flight fail with an unknown outcome. */
+  cancel(): void {
+    this.#cancellation.abort();
+  }
+
   /** Rejects only if there is a bug. */
   async #readResponses(responses: AsyncIterable<Uint8Array>): Promise<void> {
     try {
@@ -109,6 +122,7 @@ function interrupted(): DomainError {
 function encodeRequest(write: BatchWrite, id: number): Uint8Array {
   const writer = WireWriter.transient(160).bytesField(3, encodeTopicPartition(write)).varintField(5, write.acks);
   writer.bytesField(7, encodeMs(write.timeoutMs)).varintField(9, id).varint64Field(10, write.producerId);
+  writer.varintField(18, Number(write.resumesSequence));
   writeText(writer, 14, write.transactionalId).bytesHeader(17, write.batch.length);
   return concatBytes([writer.finish(), write.batch]);
 }

@@ -7,7 +7,9 @@
  */
 import {
   decodeRequest,
+  decodeRequestHeader,
   encodeResponse,
+  headerBytesMax,
   type Request,
   RequestBudget,
   type TranscodingPorts,
@@ -24,11 +26,13 @@ import {
 import { DomainError } from '@fleetmq/shared';
 import { type KafkaSocket, messageLength, notTaken } from '@fleetmq/shared/runtime';
 import type { GatewayNode } from '../node.ts';
+import { withoutRecords } from './fetch.ts';
 import { handle } from './handlers.ts';
 import { KafkaLogin } from './login.ts';
 import { KafkaProducer } from './produce.ts';
 import { QuotaMeter } from './quotas.ts';
-import { type RequestMemory, RequestReader } from './request-reader.ts';
+import { freeBytes, type RequestMemory } from './request-memory.ts';
+import { RequestReader } from './request-reader.ts';
 import { type BrokerAddress, type KafkaCall, KafkaSession } from './session.ts';
 
 export interface KafkaConnectionOptions {
@@ -49,6 +53,8 @@ const idleMs = 600_000;
 const loginLimit = { bytesMax: 64 * 1024, name: 'the limit before login' };
 /** Smaller responses are not counted against `limits.answer-bytes`. */
 const countedBytesMin = 16 * 1024;
+/** Only a decoded request that is larger than this counts against `kafka.buffer-bytes`. */
+const freeDecodedBytes = 1024 * 1024;
 const never = Number.POSITIVE_INFINITY;
 const apisBeforeLogin: ReadonlySet<unknown> = new Set([ApiVersions, SaslHandshake, SaslAuthenticate]);
 
@@ -60,14 +66,18 @@ export class KafkaConnection {
   readonly #producer: KafkaProducer;
   /** Resolves when all responses so far have been sent. */
   #responses: Promise<void> = Promise.resolve();
-  #producesInFlight = 0;
+  /** For each Produce request in flight, oldest first, a promise of its end. */
+  readonly #producesInFlight: Promise<void>[] = [];
   readonly #openedAtMs: number;
   readonly #dueAtMs = { idle: never, request: never, response: never };
 
   constructor(options: KafkaConnectionOptions) {
     const { node, socket, memory } = options;
     this.#options = options;
-    this.#reader = new RequestReader(socket, memory);
+    this.#reader = new RequestReader(socket, memory, () => {
+      this.#fail(new DomainError('LIMIT_EXCEEDED', 'its requests were stalled while kafka.buffer-bytes was full'));
+      this.#producer.abandon();
+    });
     this.#login = new KafkaLogin(node, socket);
     this.#session = new KafkaSession({ ...options, login: this.#login });
     this.#producer = new KafkaProducer(this.#session);
@@ -76,12 +86,7 @@ export class KafkaConnection {
 
   async run(): Promise<void> {
     try {
-      for (let bytes = await this.#read(); bytes !== undefined; bytes = await this.#read()) {
-        if (this.#login.expectsBareMessage) await this.#write(withSize([await this.#login.bareStep(bytes)]));
-        else if (await this.#serve(bytes)) continue;
-        this.#reader.release(bytes);
-        if (this.#login.hasFailed) break;
-      }
+      for (let isOpen = true; isOpen && !this.#login.hasFailed; ) isOpen = await this.#serveNext();
     } finally {
       await this.#responses;
       this.#producer.close();
@@ -102,32 +107,72 @@ export class KafkaConnection {
     else if (!this.#login.isDone && nowMs - this.#openedAtMs >= limits['request-ms']) {
       timeout('the client did not log in within limits.request-ms');
     }
-    this.#producer.closeIfIdle(nowMs);
+    this.#producer.expire(nowMs);
+  }
+
+  /** Returns false at the end of the connection. */
+  async #serveNext(): Promise<boolean> {
+    const bytes = await this.#read();
+    this.#dueAtMs.request = never;
+    if (bytes === undefined) return false;
+    if (this.#login.expectsBareMessage) {
+      await this.#write(withSize([await this.#login.bareStep(bytes)]));
+      this.#reader.release(bytes.length);
+    } else await this.#serve(bytes);
+    return true;
   }
 
   async #read(): Promise<Uint8Array | undefined> {
-    const { kafka, limits } = this.#options.node.config;
-    const limit = this.#login.isDone ? { bytesMax: kafka['request-bytes'], name: 'kafka.request-bytes' } : loginLimit;
+    const { config, gate } = this.#options.node;
+    while (this.#isPipelineFull()) await this.#producesInFlight[0];
     this.#dueAtMs.idle = this.#nowMs() + idleMs;
-    const bytes = await this.#reader.next(limit, () => {
-      this.#dueAtMs.request = this.#nowMs() + limits['request-ms'];
-    });
+    const size = await this.#reader.readSize();
     this.#dueAtMs.idle = never;
-    this.#dueAtMs.request = never;
-    return bytes;
+    if (size === undefined) return undefined;
+    const { bytesMax, name } = this.#login.isDone
+      ? { bytesMax: config.kafka['request-bytes'], name: 'kafka.request-bytes' }
+      : loginLimit;
+    if (size > bytesMax)
+      throw new DomainError('REQUEST_TOO_LARGE', `a request of ${size} bytes exceeds ${name} (${bytesMax})`);
+    this.#dueAtMs.request = this.#nowMs() + config.limits['request-ms'];
+    if (size > freeBytes && !gate.quotas.isEmpty) await this.#waitForQuota();
+    return this.#reader.read(size);
   }
 
-  /** Returns true if the request is still in flight, and will release its own memory. */
-  async #serve(bytes: Uint8Array): Promise<boolean> {
+  #isPipelineFull(): boolean {
+    const { limits, kafka } = this.#options.node.config;
+    const bytesMax = Math.min(limits['stream-bytes'], kafka['buffer-bytes'] / 4);
+    return this.#producesInFlight.length >= limits['stream-requests'] || this.#reader.heldBytes >= bytesMax;
+  }
+
+  /** A large request waits before it is read, so that a throttled client holds no memory. */
+  async #waitForQuota(): Promise<void> {
+    const start = await this.#reader.peek(headerBytesMax);
+    if (start === undefined) return;
+    const meter = this.#meterOf(decodeRequestHeader(start));
+    this.#dueAtMs.request = never;
+    await meter.waitUntilWithin();
+    this.#dueAtMs.request = this.#nowMs() + this.#options.node.config.limits['request-ms'];
+  }
+
+  /** Throws UNAUTHENTICATED if the client may not send the request yet. */
+  #meterOf({ api, clientId }: Pick<Request, 'api' | 'clientId'>): QuotaMeter {
+    if (!apisBeforeLogin.has(api)) this.#login.assertDone(api.name);
+    if (this.#login.hasLapsed) throw lapsed();
+    return new QuotaMeter(api, { session: this.#session, clientId: clientId ?? '' });
+  }
+
+  /** A Produce request is still in flight when this resolves. */
+  async #serve(bytes: Uint8Array): Promise<void> {
     const budget = new RequestBudget(this.#options.node.config.kafka['decoded-bytes']);
     const request = decodeRequest(bytes, budget);
     const { api, version, clientId } = request;
-    if (!apisBeforeLogin.has(api)) this.#login.assertDone(api.name);
-    if (this.#login.hasLapsed) throw lapsed();
+    const heldBytes = bytes.length + Math.max(0, budget.spentBytes - freeDecodedBytes);
+    this.#reader.hold(heldBytes - bytes.length);
     const call: KafkaCall = { session: this.#session, version, clientId: clientId ?? '', budget };
-    const meter = new QuotaMeter(api, call);
+    const meter = this.#meterOf(request);
     if (api !== Produce) await this.#responses;
-    if (meter.isOver) await meter.waitUntilWithin();
+    if (bytes.length <= freeBytes && meter.isOver) await meter.waitUntilWithin();
     const startedAtMs = this.#nowMs();
     const finish = async (response: object | undefined, waitedMs: number): Promise<void> => {
       const durationMs = this.#nowMs() - startedAtMs;
@@ -138,24 +183,23 @@ export class KafkaConnection {
     if (api !== Produce) {
       await finish(await handle(request, call), 0);
       if (!this.#options.socket.closed.aborted) this.#session.releaseResponse();
-      return false;
+      this.#reader.release(heldBytes);
+      return;
     }
 
     meter.chargeProduced(bytes.length);
     const { response } = await this.#producer.submit(request.body as ProduceRequest, call);
     const submittedAtMs = this.#nowMs();
-    this.#producesInFlight++;
     this.#responses = Promise.all([response, this.#responses])
       .then(([result]) =>
         finish(result instanceof DomainError ? this.#fail(result) : result, this.#nowMs() - submittedAtMs),
       )
       .catch((error: unknown) => this.#fail(error))
       .finally(() => {
-        this.#producesInFlight--;
-        this.#reader.release(bytes);
+        void this.#producesInFlight.shift();
+        this.#reader.release(heldBytes);
       });
-    if (this.#producesInFlight >= this.#options.node.config.limits['stream-requests']) await this.#responses;
-    return true;
+    this.#producesInFlight.push(this.#responses);
   }
 
   async #respond(request: Request, response: object, budget: RequestBudget): Promise<void> {
@@ -166,7 +210,7 @@ export class KafkaConnection {
     const held = node.answers.hold(length, socket.connection);
     if (held === undefined) {
       // The client simply fetches the same offsets again.
-      if (request.api === Fetch) return this.#write(encodeResponse(request.api, request, {}));
+      if (request.api === Fetch) return this.#write(encodeResponse(request.api, request, withoutRecords(response)));
       throw new DomainError('LIMIT_EXCEEDED', "the gateway's response buffer is full (see limits.answer-bytes)");
     }
     held.watch(() => this.#fail(notTaken()));

@@ -12,6 +12,8 @@ const permits = 8;
 const holdMaxMs = 250;
 
 export class FetchQueue {
+  /** Compression shares four threads with file I/O, which must not wait for it. */
+  readonly compressions: Semaphore = new Semaphore(2);
   readonly #semaphore = new Semaphore(permits);
   readonly #timers: Timers;
 

@@ -1,34 +1,50 @@
 /**
  * Serves Fetch. There are no fetch sessions (KIP-227), which a server may decline, so every request names all of its
- * partitions. Size limits apply as in Kafka, except that a batch that was stored compressed can exceed them.
+ * partitions. Every one of them gets a result, or Java discards the whole response.
  */
 import { create, toBinary } from '@bufbuild/protobuf';
 import { ConsumerService, FetchRequestSchema } from '@fleetmq/gen/client/consumer';
 import { CompressionType } from '@fleetmq/gen/common/types';
-import { errorCodes, failureOf, type Init, KafkaError, noUuid, partitionErrors, toKafkaRecords } from '@fleetmq/kafka';
+import {
+  compressKafkaRecords,
+  errorCodes,
+  failureOf,
+  type Init,
+  type KafkaRecords,
+  noUuid,
+  partitionErrors,
+  toKafkaRecords,
+} from '@fleetmq/kafka';
 import type { FetchRequest, FetchResponse } from '@fleetmq/kafka/messages';
 import { durationToProto } from '@fleetmq/metadata/wire';
-import { chunksOf, DomainError, isDomainError, type TopicPartitionName } from '@fleetmq/shared';
+import { DomainError, isDomainError } from '@fleetmq/shared';
+import { isKnown } from '../../domain/locate.ts';
 import { fetchBounds, readFetch, readFetchResult } from '../../wire/fetch.ts';
 import { fetchPartitions } from '../fetch/fetch-calls.ts';
-import { leaderEntriesMax } from '../routing/upstreams.ts';
-import { assertPossible, topicNames, unknownTopicId } from './partitions.ts';
-import type { Handler, KafkaSession } from './session.ts';
+import type { Portion } from './fetch-shares.ts';
+import { topicNames, unknownTopicId } from './partitions.ts';
+import type { Handler, KafkaCall, KafkaSession } from './session.ts';
 
 type PartitionResult = Init<FetchResponse['responses'][number]['partitions'][number]>;
 
-interface Slot extends TopicPartitionName {
+interface Slot extends Portion {
   readonly topicId: string;
   readonly fetchOffset: bigint;
   /** Where to read on, after offsets that have no records. */
   gapEnd?: bigint;
   readonly partitionMaxBytes: number;
-  result?: PartitionResult;
+  result: PartitionResult | undefined;
 }
 
 interface Budget {
   readonly waitMs: number;
   readonly bytesMax: number;
+  /** The first batch may exceed the gateway's limit, but not this one. */
+  readonly clientBytesMax: number;
+  /** The size that each partition should get. */
+  readonly shareBytes: number;
+  /** The size of the records that the response already has. */
+  readonly usedBytes: number;
   /** The reads that may follow this one, for partitions in which it finds only offsets without records. */
   readonly rereads: number;
 }
@@ -38,76 +54,117 @@ const acceptedCodecs = [
   CompressionType.COMPRESSION_ZSTD,
   CompressionType.COMPRESSION_SNAPPY,
 ];
-/** The wait of a fetch that cannot long-poll, because it has too many partitions or the response memory is full. */
+/** The wait of a fetch that cannot long-poll, because it has no partitions or the response memory is full. */
 const pollMs = 100;
 const rereadsMax = 16;
+/** librdkafka accepts a response that exceeds its fetch size by this much. */
+const slackBytes = 512;
+/** An upper bound on the fields of a topic or a partition in a response, apart from names and records. */
+const entryBytes = 48;
+const zstdVersion = 10;
+const skipped = { records: new Uint8Array(0), isComplete: false };
 /** After a response of this size, more records are probably waiting. */
 const backlogBytesMin = 64 * 1024;
 
-export const fetchRecords: Handler<FetchRequest, FetchResponse> = (request, { session }) => {
+export const fetchRecords: Handler<FetchRequest, FetchResponse> = (request, call) => {
+  const { session } = call;
   // Epochs 0 and -1 mark a full fetch, whatever the session ID.
   if (request.sessionEpoch > 0 || request.sessionEpoch < -1)
     return { errorCode: errorCodes.FETCH_SESSION_ID_NOT_FOUND };
-  if (!session.hasBacklog) return serve(session, request);
-  return session.fetchQueue.run(() => serve(session, { ...request, maxWaitMs: 0 }));
+  if (!session.hasBacklog) return serve(call, request);
+  return session.fetchQueue.run(() => serve(call, { ...request, maxWaitMs: 0 }));
 };
 
-async function serve(session: KafkaSession, request: FetchRequest): Promise<Init<FetchResponse>> {
-  const { node, socket } = session;
-  const names = await topicNames(
-    session,
-    request.topics.map(({ topic, topicId }) => ({ name: topic, topicId })),
-  );
-  const topics = request.topics.map(({ topicId, partitions }, index) =>
-    partitions.map(({ partition, fetchOffset, partitionMaxBytes }): Slot => {
-      const slot = { topic: names[index] ?? '', partition, topicId, fetchOffset, partitionMaxBytes };
-      try {
-        if (names[index] === undefined) throw unknownTopicId(topicId);
-        assertPossible(slot);
-        if (fetchOffset >= 0n && fetchOffset <= Number.MAX_SAFE_INTEGER) return slot;
-        throw new KafkaError('OFFSET_OUT_OF_RANGE', `invalid offset ${fetchOffset}`);
-      } catch (error) {
-        return { ...slot, result: failedResult(slot, error) };
-      }
-    }),
-  );
-  const slots = topics.flat();
-  const chunks = chunksOf(
-    slots.filter(({ result }) => result === undefined),
-    leaderEntriesMax,
-  );
-  const mayWait = request.minBytes > 0 && slots.every(({ result }) => result === undefined);
-  const waitMs = mayWait ? Math.max(0, request.maxWaitMs) : 0;
-  const hasRoom = node.answers.roomFor(socket.connection) > 0;
-  const bytesMax = Math.min(
-    request.maxBytes,
-    node.config.limits['fetch-bytes'],
-    node.answers.trustIn(socket.connection),
-  );
-
-  let bytes = 0;
-  session.hasBacklog = false;
-  const first = node.upstreams.nextTurn();
-  for (let step = 0; hasRoom && step < chunks.length && (bytes === 0 || bytes < bytesMax); step++) {
-    const budget = {
-      waitMs: chunks.length === 1 ? waitMs : 0,
-      bytesMax: Math.max(1, bytesMax - bytes),
-      rereads: rereadsMax,
-    };
-    bytes += await fetchChunk(session, request, chunks[(first + step) % chunks.length] as Slot[], budget);
-  }
-  session.hasBacklog ||= bytes >= backlogBytesMin;
-  if (bytes === 0 && (!hasRoom || chunks.length !== 1))
-    await node.upstreams.pause(Math.min(waitMs, pollMs), socket.closed);
-  // A client fetches a partition without a result again from the same offset.
-  const responses = request.topics.map(({ topic, topicId }, index) => {
-    return { topic, topicId, partitions: topics[index]?.flatMap(({ result }) => result ?? []) ?? [] };
-  });
-  return { responses: responses.filter(({ partitions }) => partitions.length > 0) };
+/** Returns the response without its records, which the client then fetches again. */
+export function withoutRecords(response: Init<FetchResponse>): Init<FetchResponse> {
+  const responses = response.responses?.map((topic) => ({
+    ...topic,
+    partitions: topic.partitions?.map((partition) => ({ ...partition, records: undefined })),
+  }));
+  return { ...response, responses };
 }
 
-/** Sets the results of the slots, and returns the size of their records. */
-async function fetchChunk(
+async function serve(call: KafkaCall, request: FetchRequest): Promise<Init<FetchResponse>> {
+  const { session } = call;
+  const { node, socket, fetchShares } = session;
+  const topics = await slotsOf(call, request);
+  const slots = topics.flatMap((topic) => topic.slots);
+  const wanted = slots.filter(({ result }) => result === undefined);
+  const waitMs = request.minBytes > 0 && wanted.length === slots.length ? Math.max(0, request.maxWaitMs) : 0;
+  const fieldBytes = topics.reduce((sum, { topic, slots }) => sum + topic.length + (1 + slots.length) * entryBytes, 0);
+  const clientBytesMax = request.maxBytes - Math.max(0, fieldBytes - slackBytes);
+  const ownBytesMax = Math.min(node.config.limits['fetch-bytes'], node.answers.trustIn(socket.connection));
+  const bytesMax = Math.max(1, Math.min(clientBytesMax, ownBytesMax));
+
+  session.hasBacklog = false;
+  if (wanted.length > 0 && node.answers.roomFor(socket.connection) > 0) {
+    // Within its own limit, a client decides by the order of its request which partitions come first (KIP-74).
+    const { order, shareBytes } =
+      ownBytesMax < clientBytesMax ? fetchShares.plan(wanted, bytesMax) : { order: wanted, shareBytes: bytesMax };
+    const budget = { waitMs, bytesMax, clientBytesMax, shareBytes, usedBytes: 0, rereads: rereadsMax };
+    const bytes = await read(session, request, order, budget);
+    fetchShares.record(order);
+    session.hasBacklog ||= bytes >= backlogBytesMin;
+    await compress(call, order);
+  } else await node.upstreams.pause(Math.min(waitMs, pollMs), socket.closed);
+  return {
+    responses: topics.map(({ topic, topicId, slots }) => ({
+      topic,
+      topicId,
+      partitions: slots.map(({ result, partition }) => result ?? { partitionIndex: partition, highWatermark: -1n }),
+    })),
+  };
+}
+
+/** Returns each partition once, by topic. One that cannot be read already has its result. */
+async function slotsOf(
+  { session }: KafkaCall,
+  request: FetchRequest,
+): Promise<{ topic: string; topicId: string; slots: Slot[] }[]> {
+  const rights = session.rights(ConsumerService.method.fetch);
+  const requested = request.topics.filter(({ partitions }) => partitions.length > 0);
+  const topics = [...Map.groupBy(requested, ({ topic, topicId }) => topic || topicId).values()].map((entries) => {
+    const { topic: name, topicId } = entries[0] as FetchRequest['topics'][number];
+    const partitions = new Map(entries.flatMap((entry) => entry.partitions).map((each) => [each.partition, each]));
+    return { name, topicId, partitions: [...partitions.values()] };
+  });
+  const names = await topicNames(session, topics);
+  const result = topics.map(({ name, topicId, partitions }, index) => {
+    const topic = names[index];
+    const error = topic === undefined ? unknownTopicId(topicId) : rights.denial('READ', 'topic', topic);
+    const slots = partitions.map(({ partition, fetchOffset, partitionMaxBytes }): Slot => {
+      const result = error && failedResult(partition, error);
+      return { topic: topic ?? '', partition, topicId, fetchOffset, partitionMaxBytes, result };
+    });
+    return { topic: name, topicId, slots };
+  });
+  const allowed = result.flatMap(({ slots }) => slots).filter((slot) => slot.result === undefined);
+  await session.node.upstreams.lookFor(allowed);
+  for (const slot of allowed) {
+    const failed = (errorCode: number) => ({ partitionIndex: slot.partition, errorCode, highWatermark: -1n });
+    if (!isKnown(session.image, slot)) slot.result = failed(errorCodes.UNKNOWN_TOPIC_OR_PARTITION);
+    else if (slot.fetchOffset < 0n || slot.fetchOffset > Number.MAX_SAFE_INTEGER)
+      slot.result = failed(errorCodes.OFFSET_OUT_OF_RANGE);
+  }
+  return result;
+}
+
+async function compress({ session, version }: KafkaCall, slots: readonly Slot[]): Promise<void> {
+  const configured = session.node.config.kafka['fetch-compression'];
+  if (configured === 'none') return;
+  const type = configured === 'zstd' && version < zstdVersion ? 'gzip' : configured;
+  for (const slot of slots) {
+    const plain = slot.result?.records;
+    if (!plain?.length) continue;
+    const records = await session.fetchQueue.compressions.run(() =>
+      compressKafkaRecords(plain, type, session.transcoding),
+    );
+    slot.result = { ...slot.result, records };
+  }
+}
+
+/** Sets the results of the slots, and returns the size of all records in the response. */
+async function read(
   session: KafkaSession,
   request: FetchRequest,
   slots: readonly Slot[],
@@ -118,25 +175,32 @@ async function fetchChunk(
   const message = create(FetchRequestSchema, {
     maxWait: durationToProto(budget.waitMs),
     minBytes: Math.max(0, request.minBytes),
-    maxBytes: budget.bytesMax,
+    maxBytes: budget.bytesMax - budget.usedBytes,
     isolationLevel: request.isolationLevel === 0 ? 0 : 1,
     acceptedCodecs,
     partitions: slots.map(({ topic, partition, fetchOffset, gapEnd, partitionMaxBytes }) => {
       return {
         topicPartition: { topic, partition },
         fetchOffset: gapEnd ?? fetchOffset,
-        partitionMaxBytes: Math.max(1, partitionMaxBytes),
+        partitionMaxBytes: Math.max(1, Math.min(partitionMaxBytes, budget.shareBytes)),
       };
     }),
   });
-  const bounds = { ...fetchBounds, bytesMax: budget.bytesMax, waitMaxMs: node.config.limits['fetch-wait-ms'] };
+  const bounds = {
+    ...fetchBounds,
+    partitionsMax: slots.length,
+    bytesMax: budget.bytesMax,
+    waitMaxMs: node.config.limits['fetch-wait-ms'],
+  };
   const params = readFetch(toBinary(FetchRequestSchema, message), bounds);
   const { results, release } = await fetchPartitions(
     node.upstreams,
     params,
     session.admit(ConsumerService.method.fetch),
+    0,
   );
-  let bytes = 0;
+  let bytes = budget.usedBytes;
+  let isFull = false;
   const inGaps: Slot[] = [];
   for (const [index, slot] of slots.entries()) {
     try {
@@ -151,11 +215,17 @@ async function fetchChunk(
         fetchOffset: Number(slot.fetchOffset),
         nextOffset: isLastRead ? nextOffset : undefined,
         bytesMax: Math.min(slot.partitionMaxBytes, budget.bytesMax - bytes),
+        targetBytes: budget.shareBytes,
+        firstBytesMax: bytes === 0 ? budget.clientBytesMax : undefined,
       };
-      const isFull = bytes > 0 && bytes >= budget.bytesMax;
-      const records = isFull ? undefined : await toKafkaRecords(batches, range, transcoding);
-      bytes += records?.length ?? 0;
-      if (records?.length === 0 && !isLastRead && nextOffset > (slot.gapEnd ?? slot.fetchOffset)) {
+      const transcoded: KafkaRecords = isFull ? skipped : await toKafkaRecords(batches, range, transcoding);
+      const { records, isComplete } = transcoded;
+      // Each further partition would have a batch decompressed, only to find that it does not fit either.
+      if (!isComplete && records.length === 0 && range.bytesMax < slot.partitionMaxBytes) isFull = true;
+      bytes += records.length;
+      slot.batchBytes = records.length > 0 ? (batches[0]?.length ?? 0) : 0;
+      slot.hasMore = (isComplete ? nextOffset : slot.fetchOffset) < endOffset;
+      if (isComplete && records.length === 0 && !isLastRead && nextOffset > (slot.gapEnd ?? slot.fetchOffset)) {
         slot.gapEnd = BigInt(nextOffset);
         inGaps.push(slot);
       }
@@ -174,15 +244,14 @@ async function fetchChunk(
         );
       }
       session.hasBacklog ||= isDomainError(error) && error.code === 'LIMIT_EXCEEDED';
-      slot.result = failedResult(slot, error);
+      slot.result = failedResult(slot.partition, error);
     }
   }
   release();
   if (inGaps.length === 0 || bytes >= budget.bytesMax) return bytes;
-  const rest = { waitMs: 0, bytesMax: budget.bytesMax - bytes, rereads: budget.rereads - 1 };
-  return bytes + (await fetchChunk(session, request, inGaps, rest));
+  return read(session, request, inGaps, { ...budget, waitMs: 0, usedBytes: bytes, rereads: budget.rereads - 1 });
 }
 
-function failedResult({ partition }: TopicPartitionName, error: unknown): PartitionResult {
+function failedResult(partition: number, error: unknown): PartitionResult {
   return { partitionIndex: partition, errorCode: failureOf(error, partitionErrors).errorCode, highWatermark: -1n };
 }

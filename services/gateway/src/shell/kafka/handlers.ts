@@ -13,6 +13,7 @@ import { deleteRecords, describeLogDirs, listOffsets } from './log-offsets.ts';
 import { apiVersions, describeCluster, findCoordinator, metadata } from './metadata.ts';
 import type { Handler, KafkaCall } from './session.ts';
 import { createPartitions, createTopics, deleteTopics } from './topics.ts';
+import { describeProducers, describeTransactions, listTransactions } from './transaction-admin.ts';
 import { addOffsetsToTxn, addPartitionsToTxn, endTxn, initProducerId } from './transactions.ts';
 
 type Handlers = {
@@ -46,6 +47,9 @@ const handlers: Handlers = {
   AddOffsetsToTxn: addOffsetsToTxn,
   TxnOffsetCommit: txnOffsetCommit,
   EndTxn: endTxn,
+  ListTransactions: listTransactions,
+  DescribeTransactions: describeTransactions,
+  DescribeProducers: describeProducers,
   CreateTopics: createTopics,
   DeleteTopics: deleteTopics,
   CreatePartitions: createPartitions,

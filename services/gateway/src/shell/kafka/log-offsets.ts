@@ -18,13 +18,15 @@ import type {
   ListOffsetsRequest,
   ListOffsetsResponse,
 } from '@fleetmq/kafka/messages';
-import type { TopicPartitionName } from '@fleetmq/shared';
+import { formatTopicPartition, type TopicPartitionName } from '@fleetmq/shared';
+import { isKnown } from '../../domain/locate.ts';
 import { callPartitions } from './partitions.ts';
-import { type Handler, type KafkaSession, throwIfFailed } from './session.ts';
+import type { Handler, KafkaSession } from './session.ts';
 
 /** The timestamps with a special meaning. There is no tiered storage, so the local log is the whole log. */
 const special = { latest: -1n, earliest: -2n, highestTimestamp: -3n, earliestLocal: -4n, latestTiered: -5n };
 const timestampMaxMs = 253_402_300_799_999n;
+const repeatsMax = 1_000;
 
 interface Lookup extends TopicPartitionName {
   readonly timestamp: bigint;
@@ -59,22 +61,55 @@ function positionOf(timestamp: bigint): MessageInitShape<typeof StartPositionSch
   };
 }
 
-/** Finds the first record with the highest timestamp by bisection, which takes up to 48 lookups. */
-async function findHighest(
+/**
+ * Returns the results in order. The record with the highest timestamp is found by bisection, which takes up to 48 rounds
+ * for all partitions together.
+ */
+async function findAll(
   session: KafkaSession,
-  target: TopicPartitionName,
+  lookups: readonly Lookup[],
   isolationLevel: IsolationLevel,
-): Promise<ListOffsetsPartitionResponse> {
-  let best: ListOffsetsPartitionResponse | undefined;
-  for (let low = 0n, high = timestampMaxMs, timestamp = 0n; low <= high; timestamp = (low + high) / 2n) {
-    const [found] = (await lookUp(session, [{ ...target, timestamp }], isolationLevel)) as [
-      ListOffsetsPartitionResponse,
-    ];
-    if (found.errorCode !== 0 || (found.timestamp === undefined && best === undefined)) return found;
-    if (found.timestamp === undefined) high = timestamp - 1n;
-    else [best, low] = [found, BigInt(Math.max(Number(timestamp), timestampMs(found.timestamp))) + 1n];
+): Promise<ListOffsetsPartitionResponse[]> {
+  const results: ListOffsetsPartitionResponse[] = new Array(lookups.length);
+  let searches = lookups.map(({ topic, partition, timestamp }, index) => {
+    const isHighest = timestamp === special.highestTimestamp;
+    return { topic, partition, index, isHighest, timestamp: isHighest ? 0n : timestamp, low: 0n, high: timestampMaxMs };
+  });
+  while (searches.length > 0) {
+    const round = await lookUp(session, searches, isolationLevel);
+    searches = searches.filter((search, at) => {
+      const found = round[at] as ListOffsetsPartitionResponse;
+      if (found.timestamp || found.errorCode !== 0 || !results[search.index]) results[search.index] = found;
+      if (!search.isHighest || found.errorCode !== 0) return false;
+      if (found.timestamp === undefined) search.high = search.timestamp - 1n;
+      else search.low = BigInt(Math.max(Number(search.timestamp), timestampMs(found.timestamp))) + 1n;
+      search.timestamp = (search.low + search.high) / 2n;
+      return search.low <= search.high;
+    });
   }
-  return best as ListOffsetsPartitionResponse;
+  return results;
+}
+
+/**
+ * Returns the check of a request's entries. Only partitions that exist are sent to the brokers, and only a few of them
+ * repeatedly, so their work is limited by the size of the cluster and not by that of the request.
+ */
+async function entryCheck(
+  session: KafkaSession,
+  name: 'listOffsets' | 'deleteRecords',
+  entries: readonly TopicPartitionName[],
+): Promise<(entry: TopicPartitionName) => void> {
+  const rights = session.rights(ConsumerService.method[name]);
+  const operation = name === 'listOffsets' ? 'DESCRIBE' : 'DELETE';
+  await session.node.upstreams.lookFor(entries.filter(({ topic }) => rights.allows(operation, 'topic', topic)));
+  const seen = new Set<string>();
+  let count = 0;
+  return (entry) => {
+    rights.require(operation, 'topic', entry.topic);
+    if (!isKnown(session.image, entry)) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', 'no such partition');
+    seen.add(formatTopicPartition(entry.topic, entry.partition));
+    if (++count > seen.size + repeatsMax) throw new KafkaError('INVALID_REQUEST', 'too many partitions are repeated');
+  };
 }
 
 export const listOffsets: Handler<ListOffsetsRequest, ListOffsetsResponse> = async (request, { session }) => {
@@ -82,20 +117,16 @@ export const listOffsets: Handler<ListOffsetsRequest, ListOffsetsResponse> = asy
   const lookups = request.topics.map(({ name, partitions }) =>
     partitions.map(({ partitionIndex, timestamp }) => ({ topic: name, partition: partitionIndex, timestamp })),
   );
+  const check = await entryCheck(session, 'listOffsets', lookups.flat());
   const outcomes = await callPartitions(lookups, {
     errors: partitionErrors,
-    check({ timestamp }) {
+    check(entry) {
+      const { timestamp } = entry;
+      check(entry);
       if (timestamp < special.latestTiered)
         throw new KafkaError('UNSUPPORTED_VERSION', `unknown timestamp ${timestamp}`);
     },
-    async send(entries) {
-      const results = await lookUp(session, entries, isolationLevel);
-      for (const [index, entry] of entries.entries()) {
-        if (entry.timestamp === special.highestTimestamp)
-          results[index] = await findHighest(session, entry, isolationLevel);
-      }
-      return results;
-    },
+    send: (entries) => findAll(session, entries, isolationLevel),
   });
   const topics = request.topics.map(({ name }, index) => ({
     name,
@@ -117,9 +148,12 @@ export const deleteRecords: Handler<DeleteRecordsRequest, DeleteRecordsResponse>
   const deletions = request.topics.map(({ name, partitions }) =>
     partitions.map(({ partitionIndex, offset }) => ({ topic: name, partition: partitionIndex, offset })),
   );
+  const check = await entryCheck(session, 'deleteRecords', deletions.flat());
   const outcomes = await callPartitions(deletions, {
     errors: { ...partitionErrors, INVALID_REQUEST: 'POLICY_VIOLATION', NOT_ENOUGH_REPLICAS: 'NOT_ENOUGH_REPLICAS' },
-    check({ offset }) {
+    check(entry) {
+      const { offset } = entry;
+      check(entry);
       if (offset < special.latest || offset > Number.MAX_SAFE_INTEGER)
         throw new KafkaError('OFFSET_OUT_OF_RANGE', `invalid offset ${offset}`);
     },
@@ -156,7 +190,7 @@ export const deleteRecords: Handler<DeleteRecordsRequest, DeleteRecordsResponse>
   return { topics };
 };
 
-/** Reports one directory, with the size of each partition at its leader. A partition without a leader is left out. */
+/** Reports one directory, with the size of each partition at its leader. One whose leader is unavailable is left out. */
 export const describeLogDirs: Handler<DescribeLogDirsRequest, DescribeLogDirsResponse> = (request, { session }) =>
   attempt({ UNAUTHORIZED: 'CLUSTER_AUTHORIZATION_FAILED' }, async () => {
     const { image } = session;
@@ -173,8 +207,8 @@ export const describeLogDirs: Handler<DescribeLogDirsRequest, DescribeLogDirsRes
           .map(({ partition }) => ({ topic: name, partition, timestamp: special.latest })),
       );
     const results = lookups.length === 0 ? [] : await lookUp(session, lookups);
-    for (const result of results) throwIfFailed(result);
-    const topics = [...Map.groupBy(results, ({ topicPartition }) => topicPartition?.topic)].map(([name, sizes]) => ({
+    const sized = results.filter(({ errorCode }) => errorCode === 0);
+    const topics = [...Map.groupBy(sized, ({ topicPartition }) => topicPartition?.topic)].map(([name, sizes]) => ({
       name,
       partitions: sizes.map(({ topicPartition, sizeBytes }) => ({
         partitionIndex: topicPartition?.partition,

@@ -1,6 +1,15 @@
 /** The requests with which Kafka clients discover the cluster, which they see as one broker. */
 import { MetadataService } from '@fleetmq/gen/client/metadata';
-import { attempt, errorCodes, failureOf, type Init, KafkaError, partitionErrors, success } from '@fleetmq/kafka';
+import {
+  attempt,
+  errorCodes,
+  failureOf,
+  type Init,
+  KafkaError,
+  noUuid,
+  partitionErrors,
+  success,
+} from '@fleetmq/kafka';
 import {
   type ApiVersionsRequest,
   type ApiVersionsResponse,
@@ -13,9 +22,16 @@ import {
   type MetadataResponse,
   Produce,
 } from '@fleetmq/kafka/messages';
-import { type PartitionImage, replicationFactorOf, type TopicImage } from '@fleetmq/metadata';
+import {
+  groupsTopic,
+  type PartitionImage,
+  replicationFactorOf,
+  type TopicImage,
+  transactionsTopic,
+} from '@fleetmq/metadata';
 import type { Rights } from '@fleetmq/security';
 import { isTopicName } from '@fleetmq/shared';
+import { locationOf } from '../routing/coordinator-calls.ts';
 import { authorizedOperations } from './acls.ts';
 import { autoCreate } from './auto-create.ts';
 import { topicNames, unknownTopicId } from './partitions.ts';
@@ -44,18 +60,19 @@ export const apiVersions: Handler<ApiVersionsRequest | undefined, ApiVersionsRes
   };
 };
 
-export const metadata: Handler<MetadataRequest, MetadataResponse> = async (request, { session, version }) => {
+export const metadata: Handler<MetadataRequest, MetadataResponse> = async (request, { session, version, budget }) => {
   const { image, address } = session;
   const rights = session.rights(MetadataService.method.getTopicMetadata);
-  const describe = (topic: TopicImage): TopicResult => ({
-    name: topic.name,
-    topicId: topic.topicId,
-    isInternal: topic.internal,
-    partitions: image.partitions(topic.topicId).map(describePartition),
-    topicAuthorizedOperations: request.includeTopicAuthorizedOperations
-      ? authorizedOperations(rights, 'topic', topic.name)
-      : undefined,
-  });
+  const describe = (topic: TopicImage): TopicResult =>
+    budget.charge({
+      name: topic.name,
+      topicId: topic.topicId,
+      isInternal: topic.internal,
+      partitions: image.partitions(topic.topicId).map(describePartition),
+      topicAuthorizedOperations: request.includeTopicAuthorizedOperations
+        ? authorizedOperations(rights, 'topic', topic.name)
+        : undefined,
+    });
   const wantsAll = request.topics === null || (version === 0 && request.topics.length === 0);
   const topics = wantsAll
     ? image
@@ -82,7 +99,9 @@ async function describeNamed(
 ): Promise<TopicResult[]> {
   const { image, node } = session;
   // A repeated topic is described once, or a small request could have a huge response.
-  const wanted = [...new Map(topics?.map((topic) => [`${topic.topicId} ${topic.name}`, topic])).values()];
+  const wanted = [
+    ...new Map(topics?.map((topic) => [topic.topicId === noUuid ? topic.name : `#${topic.topicId}`, topic])).values(),
+  ];
   const names = await topicNames(session, wanted);
   const isMissing = (name: string | undefined): name is string =>
     name !== undefined &&
@@ -131,7 +150,15 @@ export const findCoordinator: Handler<FindCoordinatorRequest, FindCoordinatorRes
       return { key, ...nowhere, errorCode: errorCodes.INVALID_REQUEST, errorMessage: 'share groups are not supported' };
     }
     const denial = rights.denial('DESCRIBE', isGroup ? 'group' : 'transactional_id', key);
-    if (denial === undefined) return { key, nodeId, ...session.address, ...success };
+    if (denial === undefined) {
+      const location = locationOf(session.node.upstreams, {
+        topic: isGroup ? groupsTopic : transactionsTopic,
+        id: key,
+      });
+      if (location?.kind !== 'none') return { key, nodeId, ...session.address, ...success };
+      const errorMessage = 'the coordinator partition has no leader';
+      return { key, ...nowhere, errorCode: errorCodes.COORDINATOR_NOT_AVAILABLE, errorMessage };
+    }
     const code = isGroup ? 'GROUP_AUTHORIZATION_FAILED' : 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED';
     return { key, ...nowhere, ...failureOf(denial, { UNAUTHORIZED: code }) };
   };

@@ -6,33 +6,33 @@ import { TransactionPurpose } from '@fleetmq/gen/broker/kafka';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import {
-  type ErrorTable,
-  failureOf,
+  errorCodes,
   fromKafkaBatch,
   type Init,
   type KafkaBatch,
   KafkaError,
-  partitionErrors,
+  peekSequence,
   readKafkaBatch,
 } from '@fleetmq/kafka';
 import type { ProduceRequest, ProduceResponse } from '@fleetmq/kafka/messages';
 import { effectiveTopicConfig, type TopicConfig } from '@fleetmq/metadata';
-import type { Rights } from '@fleetmq/security';
+import type { Caller, Rights } from '@fleetmq/security';
 import {
   DomainError,
   formatTopicPartition,
-  InvalidRecords,
   isDomainError,
+  isTopicName,
   type TopicPartitionName,
 } from '@fleetmq/shared';
-import { isKnown, locate } from '../../domain/locate.ts';
+import { locate } from '../../domain/locate.ts';
 import { BatchStream, type WriteResult } from './batch-stream.ts';
 import { assertPossible, topicNames, unknownTopicId } from './partitions.ts';
+import { PendingWrites } from './pending-writes.ts';
+import { ownEpochsVersion, type PartitionResult, responseOf, resultOf } from './produce-results.ts';
+import { SequenceStarts } from './sequence-starts.ts';
 import type { KafkaCall, KafkaSession } from './session.ts';
 import { noteLeaders, producerStateErrors } from './stale-refusals.ts';
 import { type ResolvedIdentity, resolveIdentity } from './transactions.ts';
-
-type PartitionResult = Init<ProduceResponse['responses'][number]['partitionResponses'][number]>;
 
 const acknowledgmentLevels: Readonly<Record<number, AcknowledgmentLevel>> = {
   0: AcknowledgmentLevel.ACK_NONE,
@@ -40,49 +40,34 @@ const acknowledgmentLevels: Readonly<Record<number, AcknowledgmentLevel>> = {
   [-1]: AcknowledgmentLevel.ACK_ALL,
 };
 
-const produceErrors: ErrorTable = {
-  ...partitionErrors,
-  CORRUPT_BATCH: 'INVALID_RECORD',
-  INVALID_REQUEST: 'INVALID_RECORD',
-  SCHEMA_VIOLATION: 'INVALID_RECORD',
-  SCHEMA_NOT_FOUND: 'INVALID_RECORD',
-  RECORD_TOO_LARGE: 'MESSAGE_TOO_LARGE',
-  UNSUPPORTED_CODEC: 'UNSUPPORTED_COMPRESSION_TYPE',
-  NOT_ENOUGH_REPLICAS: 'NOT_ENOUGH_REPLICAS',
-  NOT_ENOUGH_REPLICAS_AFTER_APPEND: 'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
-  // Kafka uses this code too when a write must simply be retried.
-  LIMIT_EXCEEDED: 'NOT_ENOUGH_REPLICAS',
-  STORAGE_FAILED: 'REQUEST_TIMED_OUT',
-  OUT_OF_ORDER_SEQUENCE: 'OUT_OF_ORDER_SEQUENCE_NUMBER',
-  UNKNOWN_PRODUCER: 'UNKNOWN_PRODUCER_ID',
-  PRODUCER_FENCED: 'INVALID_PRODUCER_EPOCH',
-  TRANSACTION_ABORTED: 'INVALID_PRODUCER_EPOCH',
-  TRANSACTION_NOT_OPEN: 'INVALID_TXN_STATE',
-};
-/** From this version, a client may give each transaction its own epoch, and can recover from an abort by aborting too. */
-const ownEpochsVersion = 12;
-const ownEpochErrors: ErrorTable = { ...produceErrors, TRANSACTION_ABORTED: 'TRANSACTION_ABORTABLE' };
-
 /** An idle stream is closed after this long, because a broker accepts a limited number of them. */
 const streamIdleMs = 10_000;
-const failedPartitionsMax = 10_000;
+/** A client does not send a batch again after these errors. */
+const finalCodes: ReadonlySet<unknown> = new Set([errorCodes.INVALID_RECORD, errorCodes.INVALID_TIMESTAMP]);
+
+type Identity = Partial<ResolvedIdentity> & { readonly producerId: bigint };
 
 /** What the batches of one request share. */
 interface Submission {
   readonly request: ProduceRequest;
   readonly call: KafkaCall;
   readonly rights: Rights;
+  readonly requestNumber: number;
   resolved?: { readonly key: string; readonly identity: Promise<ResolvedIdentity> };
 }
 
 export class KafkaProducer {
   readonly #session: KafkaSession;
   #stream: BatchStream | undefined;
+  /** Whose rights the stream has. A client that logs in again may get others. */
+  #streamCaller: Caller | undefined;
+  #isAbandoned = false;
   #usedAtMs = 0;
+  #requestCount = 0;
   /** The transactional ID whose producer is known to give each transaction its own epoch. */
   #ownEpochsId: string | undefined;
-  /** The partitions whose latest batch failed in a way that its producer retries. */
-  readonly #retrying = new Set<string>();
+  readonly #pending = new PendingWrites();
+  readonly #starts = new SequenceStarts();
 
   constructor(session: KafkaSession) {
     this.#session = session;
@@ -96,38 +81,47 @@ export class KafkaProducer {
     request: ProduceRequest,
     call: KafkaCall,
   ): Promise<{ readonly response: Promise<Init<ProduceResponse> | DomainError | undefined> }> {
-    const submission = { request, call, rights: this.#session.rights(ProducerService.method.produceStream) };
-    const names = await topicNames(this.#session, request.topicData);
-    const topics: Promise<PartitionResult>[][] = [];
+    const session = this.#session;
+    const rights = session.rights(ProducerService.method.produceStream);
+    const submission = { request, call, rights, requestNumber: this.#requestCount++ };
+    const names = await topicNames(session, request.topicData);
+    const mayBeNew = request.topicData.some(({ partitionData }, at) => {
+      const name = names[at] ?? '';
+      const count = session.image.topicByName(name)?.partitionCount ?? 0;
+      return partitionData.some(({ index }) => index >= count) && rights.allows('WRITE', 'topic', name);
+    });
+    if (mayBeNew) await session.node.latest.reach();
+
+    const topics: PartitionResult[][] = [];
+    const writes: Promise<unknown>[] = [];
     for (const [index, { topicId, partitionData }] of request.topicData.entries()) {
-      const results: Promise<PartitionResult>[] = [];
-      for (const { index: partition, records } of partitionData) {
+      const results: PartitionResult[] = new Array(partitionData.length);
+      for (const [at, { index: partition, records }] of partitionData.entries()) {
         const target = { topic: names[index] ?? '', partition };
-        const areLeadersCurrent = noteLeaders(this.#session.node, target, request.transactionalId);
-        let result: Promise<WriteResult | KafkaError>;
-        try {
-          if (names[index] === undefined) throw unknownTopicId(topicId);
-          ({ result } = await this.#write(submission, target, records));
-        } catch (error) {
-          if (!isDomainError(error) && !(error instanceof KafkaError)) throw error;
-          result = Promise.resolve(error);
+        const { result } =
+          names[index] === undefined
+            ? { result: resultOf(target, unknownTopicId(topicId), call) }
+            : await this.#submitBatch(submission, target, records ?? new Uint8Array(0));
+        if (result instanceof Promise) writes.push(result.then((written) => results.fill(written, at, at + 1)));
+        else {
+          results[at] = call.budget.charge(result);
+          await session.pace();
         }
-        results.push(
-          result.then((outcome) => {
-            const response = this.#toResult(target, outcome, call);
-            if (!isDomainError(outcome) || !producerStateErrors.has(outcome.code)) return response;
-            return areLeadersCurrent().then((isCurrent) =>
-              isCurrent ? response : this.#toResult(target, unconfirmed(), call),
-            );
-          }),
-        );
       }
       topics.push(results);
     }
-    return { response: respond(request, topics) };
+    return { response: Promise.all(writes).then(() => responseOf(request, topics)) };
   }
 
-  closeIfIdle(nowMs: number): void {
+  /** Call this about once a second. */
+  expire(nowMs: number): void {
+    const overdue = this.#pending.expire(nowMs);
+    if (overdue.length > 0) {
+      this.#session.warn(
+        { partitions: overdue.slice(0, 10) },
+        'Kafka writes timed out early: their partitions are slow',
+      );
+    }
     if (this.#stream?.isIdle === true && nowMs - this.#usedAtMs >= streamIdleMs) this.close();
   }
 
@@ -135,34 +129,76 @@ export class KafkaProducer {
     this.#stream?.close();
   }
 
+  /** Stops waiting for the batches in flight, and frees their memory. */
+  abandon(): void {
+    this.#isAbandoned = true;
+    this.#stream?.cancel();
+  }
+
+  /** The result is a promise if the batch is in flight. */
+  async #submitBatch(
+    submission: Submission,
+    target: TopicPartitionName,
+    records: Uint8Array,
+  ): Promise<{ result: PartitionResult | Promise<PartitionResult> }> {
+    const { request, call } = submission;
+    const key = formatTopicPartition(target.topic, target.partition);
+    const sequence = isTopicName(target.topic) ? peekSequence(records) : undefined;
+    const isOldest = sequence !== undefined && this.#starts.begin(key, sequence);
+    const areLeadersCurrent = noteLeaders(this.#session.node, target, request.transactionalId);
+    const finish = (outcome: WriteResult | KafkaError): PartitionResult | Promise<PartitionResult> => {
+      const result = resultOf(target, outcome, call);
+      const isSettled = result.errorCode === undefined || (isOldest && finalCodes.has(result.errorCode));
+      if (sequence !== undefined && isSettled) this.#starts.settle(key, sequence);
+      if (!isDomainError(outcome) || !producerStateErrors.has(outcome.code)) return result;
+      const retriable = (reason: string) => resultOf(target, new DomainError('NOT_AVAILABLE', reason), call);
+      if (outcome.code === 'UNKNOWN_PRODUCER' && !isOldest) return retriable('an earlier batch must be retried first');
+      return areLeadersCurrent().then((isCurrent) =>
+        isCurrent ? result : retriable('the batch was refused by a broker that may no longer be the leader'),
+      );
+    };
+    try {
+      return { result: (await this.#write(submission, target, { key, records, isOldest })).result.then(finish) };
+    } catch (error) {
+      if (!isDomainError(error) && !(error instanceof KafkaError)) throw error;
+      return { result: finish(error) };
+    }
+  }
+
   async #write(
     submission: Submission,
     target: TopicPartitionName,
-    records: Uint8Array | null,
-  ): Promise<{ result: Promise<WriteResult> }> {
+    { key, records, isOldest }: { key: string; records: Uint8Array; isOldest: boolean },
+  ): Promise<{ result: Promise<WriteResult | KafkaError> }> {
     const session = this.#session;
     const { node, transcoding } = session;
-    const { request, rights } = submission;
+    const { request, rights, requestNumber } = submission;
     const acks = acknowledgmentLevels[request.acks];
     if (acks === undefined)
       throw new KafkaError('INVALID_REQUIRED_ACKS', `acks is ${request.acks}: expected 0, 1 or -1`);
     const denial = request.transactionalId && rights.denial('WRITE', 'transactional_id', request.transactionalId);
     if (denial) throw new KafkaError('TRANSACTIONAL_ID_AUTHORIZATION_FAILED', denial.message);
-    rights.require('WRITE', 'topic', target.topic);
+    const topicDenial = rights.denial('WRITE', 'topic', target.topic);
+    if (topicDenial !== undefined) {
+      // The request may have given only the topic's ID.
+      if (rights.allows('DESCRIBE', 'topic', target.topic)) throw topicDenial;
+      throw new KafkaError('TOPIC_AUTHORIZATION_FAILED', 'the client has no WRITE permission on this topic');
+    }
     assertPossible(target);
-    if (!isKnown(session.image, target)) await node.latest.reach();
-    const { maxMessageBytes, compacts } = configOf(session, target);
-    if (records !== null && records.length > maxMessageBytes) {
+    const config = configOf(session, target);
+    const { maxMessageBytes, compacts } = config;
+    this.#pending.assertNotStalled(key);
+    if (records.length > maxMessageBytes) {
       throw new KafkaError(
         'MESSAGE_TOO_LARGE',
         `the batch of ${records.length} bytes exceeds max.message.bytes (${maxMessageBytes})`,
       );
     }
 
-    const source = readKafkaBatch(records ?? new Uint8Array(0), transcoding);
+    const source = readKafkaBatch(records, transcoding);
     const { isTransactional: transactional } = source;
     const transactionalId = transactional ? (request.transactionalId ?? '') : '';
-    const identity = transactional
+    const identity: Identity = transactional
       ? await this.#resolve(submission, transactionalId, source)
       : session.producerOf(source);
     const baseSequence = identity.producerId === 0n ? 0 : source.baseSequence;
@@ -173,22 +209,36 @@ export class KafkaProducer {
     };
     const batch = await fromKafkaBatch(source, options, transcoding);
 
-    this.#usedAtMs = node.ports.clock.monotonicMs();
-    if (this.#stream?.isOpen !== true) {
-      // The stream outlives its connection, because a client with acks=0 may close it right after its last request.
-      const { signal } = new AbortController();
-      this.#stream = new BatchStream(node, session.admit(ProducerService.method.produceStream, undefined, { signal }));
-    }
+    const { producerId } = identity;
     const timeoutMs = Math.max(0, request.timeoutMs);
-    return this.#stream.write({ ...target, batch, producerId: identity.producerId, transactionalId, acks, timeoutMs });
+    // A transaction with its own epoch starts at sequence 0, so a log that does not know it lacks some of its records.
+    const resumesSequence = isOldest && (!transactional || identity.keepsEpoch === true);
+    const write = { ...target, batch, producerId, resumesSequence, transactionalId, acks, timeoutMs };
+    const { result } = await this.#openStream().write(write);
+    const facts = { key, requestNumber, isIdempotent: producerId !== 0n, startedAtMs: this.#usedAtMs, timeoutMs };
+    // The leader's clock decides which timestamps are valid, but only the gateway can name the records.
+    const explain = (outcome: WriteResult): WriteResult | Promise<WriteResult | KafkaError> =>
+      isDomainError(outcome) && outcome.code === 'INVALID_REQUEST'
+        ? fromKafkaBatch(source, { ...options, timestampLimits: config }, transcoding).then(
+            () => outcome,
+            (error: KafkaError) => error,
+          )
+        : outcome;
+    return { result: this.#pending.track(facts, result).then(explain) };
+  }
+
+  #openStream(): BatchStream {
+    const { node, login } = this.#session;
+    if (this.#isAbandoned) throw new DomainError('CANCELLED', 'the connection was closed');
+    this.#usedAtMs = node.ports.clock.monotonicMs();
+    if (this.#streamCaller !== login.caller) this.close();
+    this.#streamCaller = login.caller;
+    if (this.#stream?.isOpen !== true) this.#stream = new BatchStream(this.#session);
+    return this.#stream;
   }
 
   /** The version alone does not show whether the client keeps its epoch, so the coordinator is asked at least once. */
-  async #resolve(
-    submission: Submission,
-    transactionalId: string,
-    source: KafkaBatch,
-  ): Promise<Partial<ResolvedIdentity> & { producerId: bigint }> {
+  async #resolve(submission: Submission, transactionalId: string, source: KafkaBatch): Promise<Identity> {
     const { call } = submission;
     const hasOwnEpochs = call.version >= ownEpochsVersion;
     if (hasOwnEpochs && this.#ownEpochsId === transactionalId) return call.session.producerOf(source);
@@ -202,38 +252,6 @@ export class KafkaProducer {
     if (hasOwnEpochs && !identity.keepsEpoch) this.#ownEpochsId = transactionalId;
     return identity;
   }
-
-  #toResult(target: TopicPartitionName, outcome: WriteResult | KafkaError, call: KafkaCall): PartitionResult {
-    const { version, session } = call;
-    const index = target.partition;
-    const key = formatTopicPartition(target.topic, index);
-    if (typeof outcome === 'number') {
-      this.#retrying.delete(key);
-      return { index, baseOffset: BigInt(outcome) };
-    }
-    const errors = version >= ownEpochsVersion ? ownEpochErrors : produceErrors;
-    // A producer's second batch is unknown to the log if its first has failed. Both must then be retried as they are.
-    const isGap = outcome.code === 'UNKNOWN_PRODUCER' && this.#retrying.has(key);
-    if (isDomainError(outcome) && outcome.retriable && this.#retrying.size < failedPartitionsMax)
-      this.#retrying.add(key);
-    const failure = failureOf(outcome, isGap ? { UNKNOWN_PRODUCER: 'OUT_OF_ORDER_SEQUENCE_NUMBER' } : errors);
-    // Most clients show only the error code.
-    if (outcome.code === 'SCHEMA_VIOLATION' || outcome.code === 'SCHEMA_NOT_FOUND') {
-      session.warn({ ...target, reason: outcome.message }, 'Kafka records refused');
-    }
-    // Without a log start offset, Java's producer retries UNKNOWN_PRODUCER_ID forever.
-    const logStartOffset = outcome.code === 'UNKNOWN_PRODUCER' ? 0n : -1n;
-    // They tell a client which records of the batch it can send again (KIP-467).
-    const recordErrors = (outcome instanceof InvalidRecords ? outcome.records : []).map((record) => ({
-      batchIndex: record.index,
-      batchIndexErrorMessage: record.message,
-    }));
-    return { index, ...failure, baseOffset: -1n, logStartOffset, recordErrors };
-  }
-}
-
-function unconfirmed(): DomainError {
-  return new DomainError('NOT_AVAILABLE', 'the batch was refused by a broker that may no longer be the leader');
 }
 
 /** Throws if the partition does not exist. */
@@ -244,18 +262,4 @@ function configOf({ image }: KafkaSession, target: TopicPartitionName): TopicCon
   if (topic === undefined || topic.internal)
     throw new KafkaError('INVALID_TOPIC_EXCEPTION', `${target.topic} is an internal topic`);
   return effectiveTopicConfig(topic, image.cluster, image.replicationFactor(topic.topicId));
-}
-
-async function respond(
-  { acks, topicData }: ProduceRequest,
-  topics: readonly Promise<PartitionResult>[][],
-): Promise<Init<ProduceResponse> | DomainError | undefined> {
-  const results = await Promise.all(topics.map((partitions) => Promise.all(partitions)));
-  if (acks !== 0) {
-    return {
-      responses: topicData.map(({ name, topicId }, index) => ({ name, topicId, partitionResponses: results[index] })),
-    };
-  }
-  const failed = results.flat().find(({ errorCode }) => errorCode !== undefined);
-  return failed && new DomainError('INVALID_REQUEST', `a write with acks=0 failed: ${failed.errorMessage}`);
 }

@@ -38,9 +38,9 @@ const recheckMs = 1_000;
 
 export class QuotaMeter {
   readonly #api: Api;
-  readonly #call: KafkaCall;
+  readonly #call: Pick<KafkaCall, 'session' | 'clientId'>;
 
-  constructor(api: Api, call: KafkaCall) {
+  constructor(api: Api, call: Pick<KafkaCall, 'session' | 'clientId'>) {
     this.#api = api;
     this.#call = call;
   }

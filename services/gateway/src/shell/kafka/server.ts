@@ -11,7 +11,7 @@ import type { KafkaSocket } from '@fleetmq/shared/runtime';
 import type { GatewayNode } from '../node.ts';
 import { KafkaConnection } from './connection.ts';
 import { FetchQueue } from './fetch-queue.ts';
-import { RequestMemory } from './request-reader.ts';
+import { RequestMemory } from './request-memory.ts';
 import type { BrokerAddress } from './session.ts';
 
 export interface KafkaServerOptions {
@@ -22,7 +22,7 @@ export interface KafkaServerOptions {
 }
 
 const sweepMs = 1_000;
-/** Anyone who can connect can cause a warning, so further ones within this time are logged at debug level. */
+/** Anyone who can connect can cause a warning, so repetitions within this time are logged at debug level. */
 const warningIntervalMs = 1_000;
 
 export class KafkaServer {
@@ -31,7 +31,8 @@ export class KafkaServer {
   readonly #fetchQueue: FetchQueue;
   readonly #connections = new Set<KafkaConnection>();
   #sweep: Timer | undefined;
-  #nextWarningMs = 0;
+  /** By message. */
+  readonly #nextWarningMs = new Map<string, number>();
 
   constructor(options: KafkaServerOptions) {
     this.#options = options;
@@ -68,6 +69,8 @@ export class KafkaServer {
     this.#connections.add(connection);
     this.#sweep ??= node.ports.timers.every(sweepMs, () => {
       for (const each of this.#connections) each.closeIfOverdue();
+      const waiting = this.#memory.relieve();
+      if (waiting > 0) this.#warn({ waiting }, 'Kafka requests are waiting for memory (see kafka.buffer-bytes)');
     });
     try {
       if (node.watch.image.version === 0) return;
@@ -95,8 +98,8 @@ export class KafkaServer {
 
   #warn(fields: Record<string, unknown>, message: string): void {
     const { logger, clock } = this.#options.node.ports;
-    const isNews = clock.monotonicMs() >= this.#nextWarningMs;
-    if (isNews) this.#nextWarningMs = clock.monotonicMs() + warningIntervalMs;
+    const isNews = clock.monotonicMs() >= (this.#nextWarningMs.get(message) ?? 0);
+    if (isNews) this.#nextWarningMs.set(message, clock.monotonicMs() + warningIntervalMs);
     logger[isNews ? 'warn' : 'debug'](fields, message);
   }
 }

@@ -10,6 +10,7 @@ import {
   toBinary,
 } from '@bufbuild/protobuf';
 import { createContextValues } from '@connectrpc/connect';
+import { DescribeProducersRequestSchema, ProducerStateService } from '@fleetmq/gen/broker/producer_state';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { AdminService } from '@fleetmq/gen/controller/admin';
@@ -27,10 +28,13 @@ import { concatBytes, DomainError, errorName, type Lease, type Logger } from '@f
 import type { KafkaSocket, RawContext } from '@fleetmq/shared/runtime';
 import type { GatewayNode } from '../node.ts';
 import { callAdmin } from '../routing/admin-calls.ts';
-import { callAnyBroker } from '../routing/broker-calls.ts';
+import { callAnyBroker, callPartitionLeader } from '../routing/broker-calls.ts';
 import { callCoordinator, idOf } from '../routing/coordinator-calls.ts';
 import { callOffsets } from '../routing/offset-calls.ts';
+import { listTransactions } from '../routing/transaction-list.ts';
+import type { RoutingPolicy } from '../routing/upstreams.ts';
 import type { FetchQueue } from './fetch-queue.ts';
+import { FetchShares } from './fetch-shares.ts';
 import type { KafkaLogin } from './login.ts';
 
 export interface BrokerAddress {
@@ -61,7 +65,8 @@ type SessionOptions = Pick<
 >;
 
 /** Well within the 30 s for which Kafka clients wait by default. */
-const timeoutDefaultMs = 10_000;
+export const timeoutDefaultMs = 10_000;
+const entriesPerTurn = 1_000;
 
 export class KafkaSession {
   readonly node: GatewayNode;
@@ -73,6 +78,8 @@ export class KafkaSession {
   readonly fetchQueue: FetchQueue;
   /** Whether the last fetch was large, or was refused for lack of memory. */
   hasBacklog = false;
+  readonly fetchShares: FetchShares = new FetchShares();
+  #pacedEntries = 0;
   /** The pooled memory of the response in progress. */
   readonly #leases: Lease[] = [];
   /** Logs what Kafka's protocol cannot tell the client. */
@@ -101,6 +108,12 @@ export class KafkaSession {
     for (const lease of this.#leases.splice(0)) lease.release();
   }
 
+  /** Await this after each entry of a request that can have very many, so that other connections get their turn. */
+  pace(): Promise<void> | undefined {
+    const { timers } = this.node.ports;
+    return ++this.#pacedEntries % entriesPerTurn === 0 ? new Promise((resolve) => timers.after(0, resolve)) : undefined;
+  }
+
   get image(): MetadataImage {
     return this.node.watch.image;
   }
@@ -118,9 +131,9 @@ export class KafkaSession {
     method: DescMethod,
     request?: unknown,
     overrides?: Partial<Pick<RawContext, 'signal' | 'deadlineMs'>>,
-  ): RawContext {
+  ): RawContext & RoutingPolicy {
     const { connection, closed: signal, draining } = this.socket;
-    const context: RawContext = {
+    const context: RawContext & RoutingPolicy = {
       method,
       signal,
       draining,
@@ -129,6 +142,7 @@ export class KafkaSession {
       peer: connection.address,
       connection,
       values: createContextValues(),
+      failsFast: true,
       ...overrides,
     };
     admitCall(this.node.gate, this.login.caller, context, request);
@@ -148,6 +162,8 @@ export class KafkaSession {
   ): Promise<MessageShape<Output>> {
     const request = create(method.input, init);
     const context = this.admit(method, request, { deadlineMs: timeoutDefaultMs, ...overrides });
+    if (context.deadlineMs !== undefined && context.deadlineMs <= 0)
+      throw new DomainError('TIMEOUT', 'the earlier entries of the request have used up its time');
     if (method.parent === AdminService) return callAdmin(this.node, method, request, context);
     const response = fromBinary(
       method.output,
@@ -163,6 +179,11 @@ export class KafkaSession {
     if (method === listOffsets || method === deleteRecords) {
       const name = method === listOffsets ? 'listOffsets' : 'deleteRecords';
       return concatBytes(await callOffsets(upstreams, name, request, context, Number.POSITIVE_INFINITY));
+    }
+    if (method === ProducerService.method.listTransactions) return listTransactions(upstreams, request, context);
+    if (method === ProducerStateService.method.describeProducers) {
+      const target = fromBinary(DescribeProducersRequestSchema, request);
+      return callPartitionLeader(upstreams, { method, request, target }, context);
     }
     const needsNoCoordinator =
       method === listGroups || (method === ProducerService.method.initTransaction && idOf(request) === '');

@@ -25,7 +25,7 @@ import type { ProduceHead } from '../../domain/produce-pipeline.ts';
 import { type PipelinedRequest, ProducePipeline } from '../../domain/produce-pipeline.ts';
 import { type Failure, failureInBody, stepAfter } from '../../domain/retry.ts';
 import { produceError, readProduce, readProduceCode } from '../../wire/produce.ts';
-import { forwardedHeaders, type Upstreams } from '../routing/upstreams.ts';
+import { forwardedHeaders, type RoutingPolicy, type Upstreams } from '../routing/upstreams.ts';
 import { ProduceUpstream } from './produce-upstream.ts';
 
 export interface StreamWindow {
@@ -43,7 +43,7 @@ const graceMs = 1_000;
 export async function* produceStream(
   upstreams: Upstreams,
   requests: AsyncIterable<Uint8Array>,
-  context: RawContext,
+  context: RawContext & RoutingPolicy,
   window: StreamWindow,
   random: Random,
   headers: Readonly<Record<string, string>> = {},
@@ -65,7 +65,7 @@ interface Attempt {
 
 class ProduceStream {
   readonly #upstreams: Upstreams;
-  readonly #context: RawContext;
+  readonly #context: RawContext & RoutingPolicy;
   readonly #window: StreamWindow;
   readonly #random: Random;
   readonly #headers: Readonly<Record<string, string>>;
@@ -86,7 +86,7 @@ class ProduceStream {
 
   constructor(
     upstreams: Upstreams,
-    context: RawContext,
+    context: RawContext & RoutingPolicy,
     window: StreamWindow,
     random: Random,
     headers: Readonly<Record<string, string>>,
@@ -212,6 +212,9 @@ class ProduceStream {
         if (request === undefined) break;
         upstream.send(request.head, { pipeline, request, attempt: request.attempt });
       }
+    } else if (this.#context.failsFast) {
+      const text = `partition ${pipeline.partition} of ${pipeline.topic} has no leader`;
+      pipeline.refuseWaiting(new DomainError('NOT_AVAILABLE', text));
     }
   }
 
@@ -261,6 +264,11 @@ class ProduceStream {
    * retry.
    */
   #followLeaders(): void {
+    for (const upstream of this.#context.failsFast ? [...this.#leaders.values()] : []) {
+      if (!this.#upstreams.isFenced(upstream.leader)) continue;
+      upstream.close();
+      this.#lose(upstream, new DomainError('NOT_AVAILABLE', 'its leader is not responding', { outcomeUnknown: true }));
+    }
     for (const pipeline of [...this.#pipelines.values()]) {
       const { upstream } = pipeline;
       const location = this.#upstreams.locate(pipeline);

@@ -6,19 +6,19 @@
 import type { DescMessage, DescMethod, DescMethodUnary, MessageShape } from '@bufbuild/protobuf';
 import type { HandlerContext } from '@connectrpc/connect';
 import { callerHeaders, rightsOf } from '@fleetmq/security/gate';
-import { DomainError, type ErrorName, isDomainError } from '@fleetmq/shared';
+import { DomainError, type ErrorName, isDomainError, type TopicPartitionName } from '@fleetmq/shared';
 import type { RawContext } from '@fleetmq/shared/runtime';
 import { brokersInService, type Leader, leaderOf } from '../../domain/locate.ts';
 import { isOpen, stepAfter, unansweredError } from '../../domain/retry.ts';
-import { budgetMs, untilLeft } from './leader-calls.ts';
-import { forwardedHeaders, type Upstreams } from './upstreams.ts';
+import { budgetMs, isLedBy, untilLeft } from './leader-calls.ts';
+import { forwardedHeaders, type RoutingPolicy, type Upstreams } from './upstreams.ts';
 
 const deadlineDefaultMs = 30_000;
 const brokerTimeoutMs = 2_000;
 /** Encodes a successful response with no fields set. */
 const emptyResponse = new Uint8Array(0);
 
-export type CallContext = Pick<RawContext, 'signal' | 'deadlineMs' | 'header' | 'values'>;
+export type CallContext = Pick<RawContext, 'signal' | 'deadlineMs' | 'header' | 'values'> & RoutingPolicy;
 
 export interface BrokerCall {
   readonly method: DescMethod;
@@ -36,7 +36,7 @@ export interface BrokerCall {
 /** Returns the broker's encoded response. */
 export async function callBroker(upstreams: Upstreams, call: BrokerCall, context: CallContext): Promise<Uint8Array> {
   const { method, request, choose, isCurrent } = call;
-  const { signal } = context;
+  const { signal, failsFast } = context;
   const headers = forwardedHeaders(context);
   const startedAtMs = upstreams.clock.monotonicMs();
   const limitMs = budgetMs(context.deadlineMs, deadlineDefaultMs);
@@ -45,9 +45,10 @@ export async function callBroker(upstreams: Upstreams, call: BrokerCall, context
   let mayBeDone = false;
   for (let attempt = 1; leftMs() > 0; attempt++) {
     const broker = choose();
+    if (broker === undefined && failsFast) throw unansweredError(method.name, limitMs - leftMs(), call.noBrokerText);
     try {
       if (broker !== undefined) {
-        const isLeft = (): boolean => !isCurrent(broker);
+        const isLeft = (): boolean => (failsFast && upstreams.isFenced(broker)) || !isCurrent(broker);
         const timeoutMs = leftMs();
         return await untilLeft(upstreams, signal, isLeft, (attempt) =>
           upstreams.transportTo(broker).rawUnary(method, request, { signal: attempt, headers, timeoutMs }),
@@ -64,6 +65,25 @@ export async function callBroker(upstreams: Upstreams, call: BrokerCall, context
     if (signal.aborted) throw signal.reason;
   }
   throw unansweredError(method.name, limitMs, lastFailure);
+}
+
+/** Forwards a call to the leader of a partition. */
+export function callPartitionLeader(
+  upstreams: Upstreams,
+  { method, request, target }: Pick<BrokerCall, 'method' | 'request'> & { readonly target: TopicPartitionName },
+  context: CallContext,
+): Promise<Uint8Array> {
+  const call: BrokerCall = {
+    method,
+    request,
+    choose() {
+      const location = upstreams.locate(target);
+      return location.kind === 'leader' ? location.leader : undefined;
+    },
+    isCurrent: (broker) => isLedBy(upstreams.locate(target), broker),
+    noBrokerText: 'the partition has no leader',
+  };
+  return callBroker(upstreams, call, context);
 }
 
 /** Forwards a call that any broker can serve. Attempts go to the brokers in service, round robin. */

@@ -93,7 +93,7 @@ function coordinatorOf(upstreams: Upstreams, place: CoordinatorKey): Leader | un
 }
 
 /** Returns undefined if the internal topic does not exist yet. */
-function locationOf(upstreams: Upstreams, { topic, id }: CoordinatorKey): Location | undefined {
+export function locationOf(upstreams: Upstreams, { topic, id }: CoordinatorKey): Location | undefined {
   const image = upstreams.image.topicByName(topic);
   return image && upstreams.locate({ topic, partition: partitionOfId(id, image.partitionCount) });
 }

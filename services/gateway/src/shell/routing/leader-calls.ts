@@ -17,7 +17,7 @@ import {
   unansweredError,
   unknownError,
 } from '../../domain/retry.ts';
-import type { Upstreams } from './upstreams.ts';
+import type { RoutingPolicy, Upstreams } from './upstreams.ts';
 
 /** A leader's encoded result for one part, with its error code and message. */
 export interface PartOutcome {
@@ -32,7 +32,7 @@ export interface AttemptOptions {
   readonly timeoutMs: number;
 }
 
-export interface LeaderCall<Part extends TopicPartitionName> {
+export interface LeaderCall<Part extends TopicPartitionName> extends RoutingPolicy {
   readonly parts: readonly Part[];
   /** The ID that the parts' topic must have. By default, any topic with that name matches. */
   readonly topicId?: string | undefined;
@@ -116,7 +116,11 @@ class CallRun<Part extends TopicPartitionName> {
   }
 
   async #settleGroup({ leader, pending }: Group<Part>, attempt: number): Promise<void> {
-    const { retryMs, signal } = this.#call;
+    const { retryMs, signal, failsFast } = this.#call;
+    if (leader === undefined && failsFast) {
+      for (const each of pending) this.#giveUp(each);
+      return;
+    }
     const again = leader === undefined ? pending : await this.#ask(leader, pending);
     if (again.length === 0) return;
     await this.#upstreams.beforeRetry(attempt, Math.max(0, retryMs - this.#spentMs()), signal);
@@ -149,11 +153,13 @@ class CallRun<Part extends TopicPartitionName> {
 
   /** Makes one attempt at one leader, and returns the parts that must be retried. */
   async #ask(leader: Leader, pending: readonly Pending<Part>[]): Promise<Pending<Part>[]> {
-    const { attemptMs, signal, isSafe, failsWhole = false } = this.#call;
+    const { attemptMs, signal, isSafe, failsWhole = false, failsFast } = this.#call;
     const parts = pending.map((each) => each.part);
     const timeoutMs = Math.max(1, attemptMs - this.#spentMs());
     const send = (attempt: AbortSignal) => this.#call.send(leader, parts, { signal: attempt, timeoutMs });
-    const isLeft = (): boolean => !parts.some((part) => isLedBy(this.#upstreams.locate(part), leader));
+    const isLeft = (): boolean =>
+      (failsFast && this.#upstreams.isFenced(leader)) ||
+      !parts.some((part) => isLedBy(this.#upstreams.locate(part), leader));
     let outcomes: readonly PartOutcome[];
     try {
       outcomes = await (parts.every(isSafe) ? untilLeft(this.#upstreams, signal, isLeft, send) : send(signal));

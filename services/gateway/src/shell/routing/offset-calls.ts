@@ -21,7 +21,7 @@ import {
 } from '../../wire/entries.ts';
 import { outcomesOf } from '../produce/produce-calls.ts';
 import { budgetMs, callLeaders } from './leader-calls.ts';
-import { forwardedHeaders, leaderEntriesMax, type Upstreams } from './upstreams.ts';
+import { forwardedHeaders, leaderEntriesMax, type RoutingPolicy, type Upstreams } from './upstreams.ts';
 
 type OffsetsMethod = 'listOffsets' | 'deleteRecords';
 
@@ -33,14 +33,14 @@ export async function callOffsets(
   upstreams: Upstreams,
   name: OffsetsMethod,
   request: Uint8Array,
-  context: RawContext,
+  context: OffsetsContext,
   entriesMax: number,
 ): Promise<readonly Uint8Array[]> {
   const split = splitRequest(request, offsetsLayout, { entriesMax });
   return joinAnswer(await askOffsets(upstreams, name, split, context), offsetsLayout);
 }
 
-interface OffsetsContext extends Pick<RawContext, 'signal' | 'deadlineMs' | 'header' | 'values'> {
+interface OffsetsContext extends Pick<RawContext, 'signal' | 'deadlineMs' | 'header' | 'values'>, RoutingPolicy {
   /** How long to keep retrying a partition that no leader has served. Defaults to the deadline. */
   readonly patienceMs?: number;
 }
@@ -73,6 +73,7 @@ function askOffsets(
     refuse: (entry, error) => errorResult(entry, error, offsetsLayout),
     retryMs: Math.min(deadlineMs, context.patienceMs ?? deadlineMs),
     attemptMs: deadlineMs,
+    failsFast: context.failsFast,
     signal,
   });
 }

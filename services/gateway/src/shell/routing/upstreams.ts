@@ -9,6 +9,7 @@ import type { LatestMetadata, MetadataWatch } from '@fleetmq/metadata/link';
 import { callerHeaders, rightsOf } from '@fleetmq/security/gate';
 import {
   type BackoffOptions,
+  type BrokerId,
   type BufferPool,
   backoffMs,
   type Clock,
@@ -26,6 +27,14 @@ import { brokersInService, isKnown, type Leader, type Location, locate } from '.
 
 /** The maximum number of partitions that a broker accepts in one call or subscription. */
 export const leaderEntriesMax = 1_000;
+
+export interface RoutingPolicy {
+  /**
+   * Fails at once for a partition without a leader, instead of waiting for one. This is for callers whose other requests
+   * would wait too, and that retry themselves. Default false.
+   */
+  readonly failsFast?: boolean | undefined;
+}
 
 export interface UpstreamsOptions {
   readonly watch: Pick<MetadataWatch, 'image' | 'onChange' | 'waitForVersion'>;
@@ -91,6 +100,11 @@ export class Upstreams {
 
   subscriptionTo(leader: Leader): LaneTransport {
     return this.#options.subscriptionTransportAt(leader.url);
+  }
+
+  /** Whether the controllers have stopped hearing from this broker. */
+  isFenced({ brokerId }: Leader): boolean {
+    return this.image.broker(brokerId as BrokerId)?.state === 'fenced';
   }
 
   /** Returns the lease on a large message's buffer. Release it once the bytes have been sent. */
