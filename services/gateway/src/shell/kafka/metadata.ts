@@ -46,7 +46,7 @@ const apiKeys = Object.values(apis).map((api) => {
 /** Clients that know KIP-890 then give each transaction its own epoch. */
 const transactionVersion = { name: 'transaction.version', level: 2 };
 const coordinatorKeyTypes = { group: 0, transaction: 1 };
-const brokerEndpoints = 1;
+const endpointTypes = { broker: 1, controller: 2 };
 
 /** A request of a later version has no body, and the client retries with one of the listed versions. */
 export const apiVersions: Handler<ApiVersionsRequest | undefined, ApiVersionsResponse> = (request) => {
@@ -168,9 +168,9 @@ export const findCoordinator: Handler<FindCoordinatorRequest, FindCoordinatorRes
 
 export const describeCluster: Handler<DescribeClusterRequest, DescribeClusterResponse> = (request, { session }) =>
   attempt({}, () => {
-    if (request.endpointType !== brokerEndpoints) {
+    if (request.endpointType !== endpointTypes.broker) {
       throw new KafkaError(
-        'INVALID_REQUEST',
+        request.endpointType === endpointTypes.controller ? 'MISMATCHED_ENDPOINT_TYPE' : 'UNSUPPORTED_ENDPOINT_TYPE',
         "controllers do not serve Kafka's protocol: connect to a gateway as a broker",
       );
     }

@@ -146,8 +146,14 @@ export class KafkaProducer {
     const sequence = isTopicName(target.topic) ? peekSequence(records) : undefined;
     const isOldest = sequence !== undefined && this.#starts.begin(key, sequence);
     const areLeadersCurrent = noteLeaders(this.#session.node, target, request.transactionalId);
+    // Either the coordinator has forgotten the transactional ID, or the log lacks the start of the transaction.
+    const inTransaction = (outcome: WriteResult | KafkaError): WriteResult | KafkaError => {
+      if (!isDomainError(outcome) || outcome.code !== 'UNKNOWN_PRODUCER') return outcome;
+      const isGap = this.#ownEpochsId === request.transactionalId && sequence?.baseSequence !== 0;
+      return new KafkaError(isGap ? 'OUT_OF_ORDER_SEQUENCE_NUMBER' : 'INVALID_PRODUCER_ID_MAPPING', outcome.message);
+    };
     const finish = (outcome: WriteResult | KafkaError): PartitionResult | Promise<PartitionResult> => {
-      const result = resultOf(target, outcome, call);
+      const result = resultOf(target, request.transactionalId ? inTransaction(outcome) : outcome, call);
       const isSettled = result.errorCode === undefined || (isOldest && finalCodes.has(result.errorCode));
       if (sequence !== undefined && isSettled) this.#starts.settle(key, sequence);
       if (!isDomainError(outcome) || !producerStateErrors.has(outcome.code)) return result;
