@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { valueCodecOf } from '@fleetmq/client/formats';
 import { codec, connect } from '@fleetmq/client/node';
+import { connect as connectWeb } from '@fleetmq/client/web';
 import { Produce } from '@fleetmq/kafka/messages';
 import { kafkaBatch } from '@fleetmq/kafka/testing/batches';
 import { buildOrder } from '@fleetmq/schema/testing';
@@ -266,4 +267,13 @@ test('a restored topic has its versions and enforces them', async () => {
   assert.deepEqual(await withoutTopic('restored'), await withoutTopic('saved'));
   await using producer = client.producer();
   await assert.rejects(producer.send({ topic: 'restored', value: encode({}) }), { code: 'SCHEMA_VIOLATION' });
+});
+
+test('a request that is too large is refused as not retriable, over either transport', async () => {
+  await create('oversized');
+  await using web = await connectWeb({ url: fleet.url });
+  for (const each of [client, web]) {
+    const setting = each.admin.schemas.set('oversized', { jsonSchema: { description: 'x'.repeat(5e6) } });
+    await assert.rejects(setting, { code: 'REQUEST_TOO_LARGE', retriable: false });
+  }
 });

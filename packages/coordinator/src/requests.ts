@@ -150,7 +150,9 @@ export function subscriptionOf(topics: readonly string[], { topicsMax }: GroupLi
     throw new DomainError('INVALID_REQUEST', `"${wrong.slice(0, 260)}" is not a valid topic name`);
   const names = [...new Set(topics)].sort();
   if (names.length <= topicsMax) return names;
-  throw new DomainError('LIMIT_EXCEEDED', `the subscription has ${names.length} topics; the limit is ${topicsMax}`);
+  throw new DomainError('LIMIT_EXCEEDED', `the subscription has ${names.length} topics; the limit is ${topicsMax}`, {
+    retriable: false,
+  });
 }
 
 /**

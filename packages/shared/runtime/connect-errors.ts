@@ -17,16 +17,15 @@ const unknownOutcome: ReadonlySet<Code> = new Set([
   Code.DataLoss,
 ]);
 
-/** Connect's text for an oversized message. Its status alone would mean LIMIT_EXCEEDED, which clients retry. */
-const tooLarge = /larger than configured (read|write)MaxBytes/;
-
 /** Uses the DomainError that caused the error, else its ErrorResponse detail, else its status alone. */
 export function fromConnectError(error: ConnectError): DomainError {
   if (isDomainError(error.cause)) return error.cause;
   const detail = error.findDetails(ErrorResponseSchema)[0];
   if (detail !== undefined) return fromErrorResponse(detail, error);
-  const isTooLarge = error.code === Code.ResourceExhausted && tooLarge.test(error.rawMessage);
-  return new DomainError(isTooLarge ? 'REQUEST_TOO_LARGE' : errorNameOfStatus(error.code), error.rawMessage, {
+  // Connect reports a proxy's HTTP status only in its message.
+  if (error.rawMessage === 'HTTP 413')
+    return new DomainError('REQUEST_TOO_LARGE', 'the server returned HTTP 413', { cause: error });
+  return new DomainError(errorNameOfStatus(error.code, error.rawMessage), error.rawMessage, {
     cause: error,
     outcomeUnknown: unknownOutcome.has(error.code),
   });

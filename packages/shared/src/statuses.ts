@@ -41,8 +41,15 @@ export function statusOf(code: ErrorName): number {
   return statuses[errorCatalogue[code].status].number;
 }
 
+/**
+ * How Connect and gRPC's libraries refuse an oversized message. They send no detail, and their status alone would mean
+ * LIMIT_EXCEEDED, which clients retry.
+ */
+const tooLarge = /larger than (configured (read|write)MaxBytes|max)/;
+
 /** The code that stands for a bare status number, when the peer sent no ErrorResponse. */
-export function errorNameOfStatus(status: number): ErrorName {
+export function errorNameOfStatus(status: number, message = ''): ErrorName {
+  if (status === statusOf('REQUEST_TOO_LARGE') && tooLarge.test(message)) return 'REQUEST_TOO_LARGE';
   return namesByStatus.get(status) ?? 'UNKNOWN_ERROR';
 }
 

@@ -68,7 +68,7 @@ export function errorOfTrailers(headers: IncomingHttpHeaders): DomainError | und
   const text = headers['grpc-message'];
   const message =
     typeof text === 'string' && text !== '' ? decodeStatusMessage(text) : `the server returned status ${status}`;
-  return new DomainError(errorNameOfStatus(code), message);
+  return new DomainError(errorNameOfStatus(code, message), message);
 }
 
 function findErrorResponse(header: string | string[] | undefined): ErrorResponse | undefined {
@@ -113,7 +113,6 @@ const statusOfHttp: ReadonlyMap<number, number> = new Map([
   [401, 16],
   [403, 7],
   [404, 12],
-  [413, 8],
   [429, 14],
   [502, 14],
   [503, 14],
@@ -122,6 +121,7 @@ const statusOfHttp: ReadonlyMap<number, number> = new Map([
 
 /** For a peer that answered plain HTTP: https://github.com/grpc/grpc/blob/master/doc/http-grpc-status-mapping.md */
 export function errorOfHttpStatus(status: number): DomainError {
+  if (status === 413) return new DomainError('REQUEST_TOO_LARGE', 'the server returned HTTP 413');
   if (status === 431) return headersTooLarge('the server returned HTTP 431');
   const code = errorNameOfStatus(statusOfHttp.get(status) ?? 2);
   return new DomainError(code, `the server returned HTTP ${status}, not gRPC`, { outcomeUnknown: status >= 500 });

@@ -69,6 +69,8 @@ function checkCapacity(
       throw new DomainError(
         'LIMIT_EXCEEDED',
         `a cluster can hold at most ${entriesMax[kind]} entries of kind "${kind}"`,
+        // Only revocations expire.
+        { retriable: kind === 'revocation' },
       );
     }
     for (const entry of added) {
