@@ -5,3 +5,4 @@ export { loadMessageType, pruneProtobuf, reachableMessages } from './descriptors
 export { parseJsonSchema } from './json-document.ts';
 export { Mismatch } from './mismatch.ts';
 export { ProtobufCodec, shortestFloat } from './protobuf-codec.ts';
+export { afterSchemaId, prefixedJson, protobufPayload } from './registry-prefix.ts';

@@ -192,3 +192,31 @@ test('load stops at a row that does not encode or breaks a rule, and resumes exa
   await fails(['load', 'enforced-json', '-'], lines('{"id":1}', '', '{}'), 2, /line 3: .*id/);
   await fails(['load', 'enforced', '-'], await valuesOf('typed', '-o', 'ndjson'), 2, /record 2: .*quantity/);
 });
+
+async function fill(topic, values) {
+  await using producer = fleet.client.producer();
+  for (const value of values) await producer.send({ topic, value });
+}
+
+test("JSON is read after a schema registry's prefix, and an export keeps the prefix", async () => {
+  const prefixed = (text) => Buffer.concat([Buffer.of(0, 0, 0, 1, 200), Buffer.from(text)]);
+  await create('prefixed');
+  await fill('prefixed', [prefixed('{"n":100}'), prefixed('{\r\n\t"n": 20\n}\n'), '{"n":3}']);
+  assert.equal(await valuesOf('prefixed'), lines('{"n":100}', '{"n": 20}', '{"n":3}'));
+  const sum = () => succeed(['query', 'prefixed', '--select', 'sum(value.n) as n', '-o', 'ndjson']);
+  assert.equal(await sum(), lines('{"n":123}'));
+  await admin.schemas.set('prefixed', { jsonSchema: { type: 'object' } });
+  assert.equal(await sum(), lines('{"n":123}'));
+
+  await fill('prefixed', [prefixed('['.repeat(50_000) + ']'.repeat(50_000))]);
+  await create('prefixed-copy');
+  await succeed(['produce', 'prefixed-copy', '--ndjson'], await valuesOf('prefixed', '-o', 'ndjson'));
+  assert.deepEqual(await bytesOf('prefixed-copy'), await bytesOf('prefixed'));
+});
+
+test("protobuf is read after a schema registry's prefix", async () => {
+  await create('indexed', v1);
+  await fill('indexed', [Buffer.of(0, 0, 0, 0, 1, 0, 8, 7, 24, 1), Buffer.of(8, 2, 24, 1)]);
+  assert.equal(await valuesOf('indexed'), lines(order(7), order(2)));
+  assert.equal(await succeed(['query', 'indexed', '--select', 'sum(value.id) as n', '-o', 'ndjson']), lines('{"n":9}'));
+});

@@ -32,7 +32,7 @@ export function addConsume(program: Command, terminal: Terminal): void {
     .addOption(partitionsOption().conflicts('group'))
     .option('-f, --format <format>', 'print each record in this format (see below)')
     .option('--raw', 'print the exact bytes, without decoding protobuf or escaping control characters')
-    .option('--no-schema', 'do not decode protobuf values to JSON')
+    .option('--no-schema', 'do not decode protobuf or registry-prefixed values')
     .addOption(
       new Option('--out-of-range <policy>', 'what to do if an offset is not in the log')
         .choices(['error', 'earliest', 'latest'])

@@ -80,7 +80,7 @@ export function addEvents(program: Command, terminal: Terminal): void {
 function filtering(command: Command): Command {
   return command
     .option('-w, --where <expression>', 'only records for which this is true')
-    .option('--no-schema', 'print whole records without decoding protobuf values to JSON')
+    .option('--no-schema', 'print whole records without decoding protobuf or registry-prefixed values')
     .option('--uncommitted', 'also read open and aborted transactions')
     .addHelpText('after', expressions);
 }

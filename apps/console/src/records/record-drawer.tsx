@@ -92,7 +92,7 @@ export function ShortContent({ bytes, absent }: { bytes: Uint8Array | undefined;
   return <>{preview(bytes)}</>;
 }
 
-/** Like ShortContent, but decoded if the topic has a protobuf schema. */
+/** Like ShortContent, but decoded if the topic has a protobuf schema or the value a registry's prefix. */
 export function ShortValue({ bytes, absent }: { bytes: Uint8Array | undefined; absent: string }) {
   const json = useTopicSchema().decode(bytes)?.json;
   return json === undefined ? <ShortContent bytes={bytes} absent={absent} /> : previewJson(json);

@@ -1,5 +1,5 @@
 /** Gives the parts of a topic's screen its newest schema. Records keep their bytes, and are decoded only to be shown. */
-import { type DecodedValue, type ValueCodec, valueCodecOf } from '@fleetmq/client/formats';
+import { type DecodedValue, decodePrefixedJson, type ValueCodec, valueCodecOf } from '@fleetmq/client/formats';
 import type { TopicDescription, TopicSchema } from '@fleetmq/client/web';
 import { type ComponentChildren, createContext } from 'preact';
 import { useContext, useMemo, useRef } from 'preact/hooks';
@@ -10,7 +10,7 @@ interface TopicValues {
   readonly schema: TopicSchema | undefined;
   /** Undefined unless the schema is protobuf. */
   readonly codec: ValueCodec | undefined;
-  /** Returns undefined for a tombstone, and without a codec. */
+  /** Returns undefined for a tombstone, and for a value that is neither protobuf nor JSON with a registry's prefix. */
   readonly decode: (bytes: Uint8Array | undefined) => DecodedValue | undefined;
 }
 
@@ -59,10 +59,10 @@ export function TopicSchemaProvider({
 
 function valuesOf(schema: TopicSchema | undefined): TopicValues {
   const codec = schema && valueCodecOf(schema);
-  const cache = new WeakMap<Uint8Array, DecodedValue>();
+  const cache = new WeakMap<Uint8Array, DecodedValue | undefined>();
   const decode: TopicValues['decode'] = (bytes) => {
-    if (codec === undefined || bytes === undefined) return undefined;
-    if (!cache.has(bytes)) cache.set(bytes, codec.decode(bytes));
+    if (bytes === undefined) return undefined;
+    if (!cache.has(bytes)) cache.set(bytes, codec ? codec.decode(bytes) : decodePrefixedJson(bytes));
     return cache.get(bytes);
   };
   return { schema, codec, decode };

@@ -16,5 +16,5 @@ export {
   recordToJson,
   toBase64,
 } from './record-json.ts';
-export { type DecodedValue, type ValueCodec, valueCodecOf } from './schema.ts';
+export { type DecodedValue, decodePrefixedJson, type ValueCodec, valueCodecOf } from './schema.ts';
 export { type FieldOutline, jsonSchemaText, type MessageOutline, outlineMessages } from './schema-outline.ts';

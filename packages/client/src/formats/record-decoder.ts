@@ -7,7 +7,7 @@ import type { TopicSchema } from '../admin/schemas.ts';
 import type { Admin } from '../admin.ts';
 import { countOf } from './quantities.ts';
 import type { ExportedRecord } from './record-json.ts';
-import { type DecodedValue, type ValueCodec, valueCodecOf } from './schema.ts';
+import { type DecodedValue, decodePrefixedJson, type ValueCodec, valueCodecOf } from './schema.ts';
 
 type SchemaReader = Pick<Admin, 'listTopics' | 'schemas'>;
 type Decodable = Pick<ExportedRecord, 'topic' | 'partition' | 'offset' | 'valueBytes'>;
@@ -68,7 +68,7 @@ export class RecordDecoder {
 
   /**
    * Returns the JSON of each value. It is undefined for a tombstone, for a value that does not decode, and for a topic
-   * that had no protobuf schema at its first record. Calls must not overlap.
+   * that had no protobuf schema at its first record, unless the value is prefixed JSON. Calls must not overlap.
    */
   async decode(records: readonly Decodable[]): Promise<(string | undefined)[]> {
     const nowMs = this.#nowMs();
@@ -82,6 +82,7 @@ export class RecordDecoder {
         await this.#refresh(topic, state);
         decoded = state.codec?.decode(value);
       }
+      decoded ??= record.valueBytes && decodePrefixedJson(record.valueBytes);
       this.tally.add(record, decoded);
       results.push(decoded?.json);
     }

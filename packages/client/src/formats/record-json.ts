@@ -7,7 +7,7 @@
  * a tombstone, and `headers` is left out if there are none. Only an object with exactly these fields counts as an
  * export, so a user's own data is not mistaken for one because it has a `key` or a `value`.
  *
- * A record of a protobuf topic also has `decoded`, its value as JSON. Only `value` is read back, so `decodedChecksum`
+ * A record with protobuf or prefixed JSON also has `decoded`, its value as JSON. Only `value` is read back, so `decodedChecksum`
  * reveals an edit of `decoded` that would be lost. That needs no schema, which the target topic may lack or have in
  * another version.
  */
@@ -60,7 +60,14 @@ export function recordToObject({
 export function recordToJson(record: ExportedRecord, decoded?: string): string {
   const plain = escapeJson(JSON.stringify(recordToObject(record)));
   if (decoded === undefined) return plain;
-  const checksum = checksumOf(JSON.parse(decoded));
+  let checksum: string;
+  try {
+    checksum = checksumOf(JSON.parse(decoded));
+  } catch (error) {
+    // A producer's JSON can be nested deeply enough to overflow the stack.
+    if (error instanceof SyntaxError) throw error;
+    return plain;
+  }
   const line = `${plain.slice(0, -1)},"decoded":${escapeJson(decoded)},"decodedChecksum":"${checksum}"}`;
   const fits = 3 * line.length < exportedLineBytesMax || encoder.encode(line).length < exportedLineBytesMax;
   return fits ? line : plain;

@@ -1,10 +1,10 @@
-/** Shows the values of a protobuf topic as JSON, and encodes JSON for such a topic. */
-import { Mismatch, ProtobufCodec } from '@fleetmq/schema';
+/** Shows protobuf values, and JSON with a schema registry's prefix, as plain JSON. Encodes JSON for a protobuf topic. */
+import { Mismatch, ProtobufCodec, prefixedJson, protobufPayload } from '@fleetmq/schema';
 import type { TopicSchema } from '../admin/schemas.ts';
 
 export type DecodedValue =
   | {
-      /** Canonical protobuf JSON on one line. 64-bit integers are strings, so parsing it rounds nothing. */
+      /** JSON on one line. Protobuf's is canonical: its 64-bit integers are strings, so parsing it rounds nothing. */
       readonly json: string;
       /** Whether the value also has fields that the schema does not define, which the JSON leaves out. */
       readonly hasUnknownFields: boolean;
@@ -25,7 +25,7 @@ export function valueCodecOf(schema: TopicSchema): ValueCodec | undefined {
   return {
     decode(value) {
       try {
-        const { message, unknownField } = codec.parse(value);
+        const { message, unknownField } = codec.parse(protobufPayload(value, codec.desc));
         return { json: JSON.stringify(codec.toJson(message)), hasUnknownFields: unknownField !== undefined };
       } catch (error) {
         if (error instanceof Mismatch) return { failure: error.message };
@@ -34,4 +34,13 @@ export function valueCodecOf(schema: TopicSchema): ValueCodec | undefined {
     },
     encode: (json) => codec.encode(json),
   };
+}
+
+/** Returns undefined unless the value is JSON with a schema registry's prefix. */
+export function decodePrefixedJson(value: Uint8Array): DecodedValue | undefined {
+  // Valid JSON has these characters only between its tokens.
+  const json = prefixedJson(value)
+    ?.replace(/[\t\n\r] */g, '')
+    .trim();
+  return json === undefined ? undefined : { json, hasUnknownFields: false };
 }

@@ -4,7 +4,7 @@
  */
 import { type DescField, type DescMessage, isMessage, type Message, ScalarType } from '@bufbuild/protobuf';
 import { hasCustomJsonRepresentation, isWrapperDesc, type Timestamp, timestampDate } from '@bufbuild/protobuf/wkt';
-import { type ProtobufCodec, shortestFloat } from '@fleetmq/schema';
+import { type ProtobufCodec, protobufPayload, shortestFloat } from '@fleetmq/schema';
 import { parseJson } from './json.ts';
 
 type Convert = (value: never) => unknown;
@@ -21,7 +21,7 @@ const unchanged: Convert = (value) => value;
 /** The result throws a Mismatch for a value that does not decode. */
 export function protobufDecoder(codec: ProtobufCodec): (bytes: Uint8Array) => unknown {
   const convert = new Converters(codec).ofMessage(codec.desc);
-  return (bytes) => convert(codec.parse(bytes).message as never);
+  return (bytes) => convert(codec.parse(protobufPayload(bytes, codec.desc)).message as never);
 }
 
 class Converters {

@@ -1,5 +1,6 @@
 /** The variables of one record at a time. Each is decoded only if an expression reads it. */
 import { type OpenBatch, RecordView, recordBytesField, recordField } from '@fleetmq/record';
+import { prefixedJson } from '@fleetmq/schema';
 import type { Chunk } from '../jobs.ts';
 import { parseJson } from './json.ts';
 import { type TypedValues, typedValuesOf } from './typed-values.ts';
@@ -59,7 +60,9 @@ export class RecordVariables {
   }
 
   get text(): string | null {
-    this.#text ??= textOf(this.field(recordField.value));
+    if (this.#text !== undefined) return this.#text;
+    const bytes = this.field(recordField.value);
+    this.#text = (bytes && prefixedJson(bytes)) ?? textOf(bytes);
     return this.#text;
   }
 

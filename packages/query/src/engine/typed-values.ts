@@ -1,5 +1,5 @@
 /** What a topic's schema means for a query: how `value` is decoded, and which fields it has. */
-import { type IdentifiedSchema, Mismatch, ProtobufCodec, parseJsonSchema } from '@fleetmq/schema';
+import { afterSchemaId, type IdentifiedSchema, Mismatch, ProtobufCodec, parseJsonSchema } from '@fleetmq/schema';
 import { cachedBySchema } from '@fleetmq/schema/cache';
 import { parseJson } from './json.ts';
 import { protobufDecoder } from './protobuf-value.ts';
@@ -21,7 +21,7 @@ export const typedValuesOf: (schema: IdentifiedSchema) => TypedValues = cachedBy
 });
 
 function decodeJson(bytes: Uint8Array): unknown {
-  const value = parseJson(utf8.decode(bytes));
+  const value = parseJson(utf8.decode(afterSchemaId(bytes) ?? bytes));
   if (value === undefined) throw new Mismatch('', 'is not JSON');
   return value;
 }
