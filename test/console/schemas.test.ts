@@ -69,6 +69,15 @@ describe('schemas in the console', needsChromium, () => {
     await tab.page.keyboard.press('Escape');
   });
 
+  test('a topic from Kafka shows its prefixed JSON, and the settings that have no effect', async () => {
+    await client.admin.createTopic('moved', { config: { 'compression.type': 'lz4' } });
+    await client.producer().send({ topic: 'moved', value: '\0\0\0\0\x01{"n":1}' });
+    await tab.go('topics/moved');
+    await tab.seesRows('Records', columns(4), ['{"n":1}']);
+    await tab.go('topics/moved/settings');
+    await tab.sees('no effect: producers choose the compression');
+  });
+
   test('CSV is imported by the types of the fields', async () => {
     await startImport('imported', 'bad.csv', 'id,zip\n1,12345\nx,\n');
     await tab.sees(/line 3: .*shop\.Order\.id/);

@@ -109,9 +109,12 @@ test('topics and their settings are managed, and a setting that FleetMQ lacks is
     await create('managed', { 'retention.ms': '9223372036854775807', 'message.timestamp.type': 'CreateTime' }),
     true,
   );
-  assert.deepEqual([await create('managed', {}), await overrides()], [false, ['retention.ms=-1']]);
+  assert.deepEqual(
+    [await create('managed', {}), await overrides()],
+    [false, ['message.timestamp.type=CreateTime', 'retention.ms=-1']],
+  );
   await assert.rejects(
-    create('other', { 'message.timestamp.type': 'LogAppendTime' }),
+    create('other', { 'unclean.leader.election.enable': 'true' }),
     ({ errors }) => errors[0].type === 'INVALID_CONFIG',
   );
   await admin.alterConfigs({ resources: [{ ...resource, configEntries: entries({ 'cleanup.policy': 'compact' }) }] });

@@ -127,7 +127,7 @@ export class Log implements PartitionLog {
 
   #append(batch: ValidatedBatch, at: LeaderStamp, lease?: Lease): AppendOutcome {
     const { parts, config, end: baseOffset } = this.#state;
-    const byteLength = frameSize(batch.bytes.length);
+    const byteLength = frameSize(batch.bytes.length, batch.usesAppendTime);
     if (byteLength > config.maxFrameBytes) {
       throw new DomainError(
         'RECORD_TOO_LARGE',
@@ -139,13 +139,13 @@ export class Log implements PartitionLog {
     // A marker has no records, but still occupies one offset.
     const lastOffsetDelta = Math.max(0, batch.recordCount - 1);
     const endOffset = toOffset(baseOffset + lastOffsetDelta + 1);
-    const { bytes, recordCount, bytesCrc } = batch;
+    const { bytes, recordCount, bytesCrc, usesAppendTime } = batch;
     const sealed = sealFrame(
-      { bytes, recordCount, lastOffsetDelta, bytesCrc },
+      { bytes, recordCount, lastOffsetDelta, bytesCrc, usesAppendTime },
       { baseOffset, leaderEpoch, appendTimeMs },
       parts.segments.folder.checksum,
     );
-    const timeMs = frameTime(batch.maxTimestampMs, appendTimeMs);
+    const timeMs = usesAppendTime ? appendTimeMs : frameTime(batch.maxTimestampMs, appendTimeMs);
     const pieces = [sealed.head, sealed.body, sealed.trailer];
     lease?.retain();
     this.#state.queue({

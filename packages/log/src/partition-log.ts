@@ -247,6 +247,8 @@ export interface CompactionRequest extends MaintenanceTime {
   readonly deleteRetentionMs: number;
   /** Records are kept for at least this long after their append, even if they are superseded. */
   readonly minLagMs: number;
+  /** Once an uncompacted record is this old, its segment is sealed and `dirtyRatioMin` does not apply. Default: never. */
+  readonly maxLagMs?: number | undefined;
   /** A pass runs only if this fraction (0 to 1) of the compactable bytes is new since the last one. Default 0.5. */
   readonly dirtyRatioMin?: number;
   /** The key map's memory limit. The default and minimum is 16 MiB, which always holds one batch's keys. */

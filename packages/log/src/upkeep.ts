@@ -167,6 +167,12 @@ export class Upkeep {
       {
         state,
         change: (steps) => this.#change(() => this.#orFail(steps)),
+        rollIf: (isDue) =>
+          this.#change(async () => {
+            const { active } = segments;
+            if (active === undefined || active.size === 0) return;
+            if (await segments.with(active, async (_, index) => isDue(index.firstAppendMs))) await this.writer.roll();
+          }),
         checkpoint: () =>
           this.#change(async () => {
             if (books.recorded.recovery.segment !== segments.active?.baseOffset) await this.#checkpoint(false);

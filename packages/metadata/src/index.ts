@@ -21,13 +21,17 @@ export {
 export type { BrokerHolding } from './holdings.ts';
 export { MetadataImage } from './image.ts';
 export { groupsTopic, isInternalTopic, partitionOfId, transactionsTopic } from './internal-topics.ts';
+export { kafkaSettings, longMax } from './kafka-settings.ts';
 export { joinSnapshotParts, snapshotParts } from './parts.ts';
 export { effectiveQueueConfig, type QueueConfig } from './queues.ts';
+export { RefusedTopics } from './refused-topics.ts';
 export * from './schemas.ts';
 export * from './security.ts';
 export type { SecurityView } from './security-image.ts';
+export { assertNoConflict } from './setting-conflicts.ts';
 export {
   describeClusterConfig,
+  describeKafkaSettings,
   describeTopicConfig,
   effectiveTopicConfig,
   isQueue,

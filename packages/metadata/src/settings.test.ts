@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import {
+  assertNoConflict,
   describeTopicConfig,
   effectiveTopicConfig,
   normalizeTopicConfig,
@@ -26,6 +27,11 @@ describe('topic settings', () => {
       ['retention.bytes', 'Unlimited', '-1'],
       ['segment.bytes', '64 MiB', '67108864'],
       ['flush.interval.ms', '3,600,000', '3600000'],
+      ['max.message.bytes', '50000000', '3145728'],
+      ['max.compaction.lag.ms', '9223372036854775807', '-1'],
+      ['message.timestamp.type', 'logappendtime', 'LogAppendTime'],
+      ['local.retention.ms', '1d', '86400000'],
+      ['remote.storage.enable', ' True', 'true'],
       ['min.insync.replicas', '02', '2'],
       ['cleanup.policy', '[Delete, compact]', 'compact,delete'],
     ]) {
@@ -64,11 +70,20 @@ describe('topic settings', () => {
     ['segment.bytes', '4095', /between 4096 and 1073741824 bytes$/],
     ['segment.bytes', '-1', /must be between/],
     ['segment.bytes', '64M', /binary or decimal/],
-    ['max.message.bytes', '4 MiB', /must be between/],
+    ['max.message.bytes', '4', /must be between/],
     ['min.insync.replicas', '0', /between 1 and 100$/],
     ['min.insync.replicas', '4', /above the replication factor 3/],
     ['flush.policy', 'never', /one of "fsync", "unsafe-interval", "unsafe-os-cache"/],
-    ['retention.msec', '1', /there is no setting retention.msec; expected one of cleanup.policy, delete/],
+    ['retention.msec', '1', /there is no setting retention.msec.*retention\.ms\b/],
+    ['compresion.type', 'lz4', /there is no setting compresion.type.*compression.type/],
+    ['colour', '1', /expected one of cleanup.policy, delete/],
+    ['compression.type', 'brotli', /must be producer, uncompressed/],
+    ['min.cleanable.dirty.ratio', '1.5', /from 0 to 1/],
+    ['min.cleanable.dirty.ratio', '', /from 0 to 1/],
+    ['local.retention.ms', '-3', /from -2/],
+    ['flush.ms', '9223372036854775808', /whole number/],
+    ['unclean.leader.election.enable', 'true', /only an operator/],
+    ['max.decompressed.message.bytes', '1000', /from 4128768/],
     ['__proto__', '1', /there is no setting/],
     ['toString', '1', /there is no setting/],
   ];
@@ -125,4 +140,39 @@ describe('topic settings', () => {
       assert.equal(effective.minInsyncReplicas, expected);
     });
   }
+});
+
+test('settings that contradict each other are refused', () => {
+  const parse = (text) => new Map(text.split(' ').map((each) => each.split('=')));
+  const tiered = 'remote.storage.enable=true';
+  for (const [text, message, previous] of [
+    ['min.compaction.lag.ms=2 max.compaction.lag.ms=1', /must not exceed max.compaction/],
+    ['flush.messages=1 flush.policy=unsafe-interval', /needs flush.policy=fsync/],
+    ['local.retention.ms=9000'],
+    [`${tiered} local.retention.ms=9000`, /retention.ms, which is 5000/],
+    [`${tiered} local.retention.ms=9000 retention.ms=-1`],
+    [`${tiered} local.retention.bytes=-1 retention.bytes=9`, /must not exceed retention.bytes/],
+    [`${tiered} cleanup.policy=compact`, /needs cleanup.policy=delete/],
+    [`${tiered} local.retention.ms=5 remote.copy.lag.ms=6`, /must not exceed local.retention.ms/],
+    [`${tiered} local.retention.ms=5 remote.log.copy.disable=true`, /needs local.retention.ms=5000/],
+    ['remote.storage.enable=false', /needs remote.log.delete.on.disable=true/, tiered],
+    ['remote.log.delete.on.disable=true', undefined, tiered],
+  ]) {
+    const check = () => assertNoConflict(parse(text), config({ 'retention.ms': '5000' }), previous && parse(previous));
+    if (message === undefined) check();
+    else assert.throws(check, { code: 'INVALID_CONFIG', message }, text);
+  }
+});
+
+test("Kafka's settings for syncing and for timestamps are honored", () => {
+  const topic = config({
+    'flush.messages': '1',
+    'message.timestamp.difference.max.ms': '5000',
+    'message.timestamp.after.max.ms': '2000',
+  });
+  assert.partialDeepStrictEqual(effectiveTopicConfig(topic, config({ 'flush.policy': 'unsafe-os-cache' }), 1), {
+    flushPolicy: 'fsync',
+    timestampBeforeMaxMs: 5000,
+    timestampAfterMaxMs: 2000,
+  });
 });

@@ -1,14 +1,24 @@
 /**
  * The topic settings, as one table of kinds, defaults, ranges and descriptions. A value comes from the topic, then the
  * cluster-wide defaults, then this table. Controllers normalize and validate changes with it; brokers and describe
- * calls read through it. Names follow Kafka's topic configs where the meaning is the same.
+ * calls read through it. Names follow Kafka's topic configs where the meaning is the same, and kafka-settings.ts has
+ * the rest of Kafka's.
  *
  * Invariants: values are stored only in normal form (plain decimal numbers and exact choices), which every release can
  * read. A topic's own min.insync.replicas never exceeds its replication factor, and a cluster-wide one is capped at it,
  * so that a topic with one replica stays writable.
  */
-import { DomainError, isDomainError, jobDelayMaxMs, parseByteSize, parseCount, parseDuration } from '@fleetmq/shared';
-import { queuesLevel, schemasLevel } from './features.ts';
+import {
+  DomainError,
+  isDomainError,
+  jobDelayMaxMs,
+  parseByteSize,
+  parseCount,
+  parseDuration,
+  suggestion,
+} from '@fleetmq/shared';
+import { kafkaParityLevel, queuesLevel, schemasLevel } from './features.ts';
+import { flushDemandOf, kafkaSettings, longMax } from './kafka-settings.ts';
 import type { ClusterImage, TopicImage } from './values.ts';
 
 const quantities = {
@@ -23,6 +33,8 @@ interface IntegerSetting {
   readonly max: number;
   /** The value that means "no limit", if the setting has one. */
   readonly unlimited?: -1;
+  /** Whether a value above `max` is lowered to it instead of being refused. */
+  readonly isCapped?: boolean;
 }
 
 interface ChoiceSetting {
@@ -65,6 +77,16 @@ export const topicSettings = {
     defaultValue: '0',
     description: 'Minimum time between appending a record and compacting it, in milliseconds.',
   },
+  'max.compaction.lag.ms': {
+    kind: 'duration',
+    min: 1,
+    max: safeMax,
+    unlimited: -1,
+    defaultValue: '-1',
+    level: kafkaParityLevel.level,
+    description:
+      'Compaction starts once a record has waited this many milliseconds for it, even in the active segment. -1 is unlimited.',
+  },
   'retention.ms': {
     kind: 'duration',
     min: 1,
@@ -101,8 +123,10 @@ export const topicSettings = {
     kind: 'size',
     min: kib,
     max: 3 * mib,
+    isCapped: true,
     defaultValue: String(mib),
-    description: 'Largest accepted batch in bytes, after compression, from 1 KiB to 3 MiB.',
+    description:
+      'Largest accepted batch in bytes, after compression, from 1 KiB to 3 MiB. A larger value is lowered to 3 MiB.',
   },
   'min.insync.replicas': {
     kind: 'count',
@@ -126,6 +150,14 @@ export const topicSettings = {
     defaultValue: '1000',
     description:
       'Sync interval in milliseconds for flush.policy=unsafe-interval, from 10 to 3,600,000. Other policies ignore it.',
+  },
+  'message.timestamp.type': {
+    kind: 'choice',
+    choices: ['CreateTime', 'LogAppendTime'],
+    defaultValue: 'CreateTime',
+    level: kafkaParityLevel.level,
+    description:
+      "CreateTime keeps the timestamps that producers set. LogAppendTime gives new records the leader's time instead.",
   },
   'message.timestamp.before.max.ms': {
     kind: 'duration',
@@ -215,6 +247,7 @@ export interface TopicConfig {
   readonly compacts: boolean;
   readonly deleteRetentionMs: number;
   readonly minCompactionLagMs: number;
+  readonly maxCompactionLagMs?: number | undefined;
   readonly retentionMs: number | undefined;
   readonly retentionBytes: number | undefined;
   readonly segmentBytes: number;
@@ -224,17 +257,21 @@ export interface TopicConfig {
   readonly minInsyncReplicas: number;
   readonly flushPolicy: FlushPolicy;
   readonly flushIntervalMs: number;
+  /** Whether `message.timestamp.type` is LogAppendTime. */
+  readonly usesAppendTime?: boolean;
   readonly timestampBeforeMaxMs: number | undefined;
   readonly timestampAfterMaxMs: number | undefined;
   readonly enforcesSchema: boolean;
 }
 
 /** A setting's value and where it was set. */
-export interface TopicConfigEntry {
-  readonly name: TopicSettingName;
+export interface TopicConfigEntry<Name = TopicSettingName> {
+  readonly name: Name;
   readonly value: string;
   readonly source: 'default' | 'cluster' | 'topic';
   readonly description: string;
+  /** Present if the value may not do what its author expects. */
+  readonly note?: string;
 }
 
 export function isTopicSettingName(name: string): name is TopicSettingName {
@@ -254,6 +291,7 @@ function isOfQueue(name: string, value?: string): boolean {
 /** The `metadata.version` from which a setting may be stored. An unknown name has 1, and fails validation instead. */
 export function topicSettingLevel(name: string, value?: string): number {
   if (name === 'cleanup.policy' && value === 'queue') return queuesLevel.level;
+  if (kafkaSettings.has(name)) return kafkaParityLevel.level;
   const setting: TopicSetting | undefined = isTopicSettingName(name) ? topicSettings[name] : undefined;
   return setting?.level ?? 1;
 }
@@ -270,7 +308,8 @@ export function normalizeTopicConfig(config: ReadonlyMap<string, string>): Map<s
 export function validateClusterConfig(config: ReadonlyMap<string, string>): void {
   for (const [name, value] of normalizeTopicConfig(config)) {
     if (isOfQueue(name, value)) throw invalid(name, value, 'cannot be a cluster-wide default: set it on each queue');
-    if (name === 'schema.enforce') throw invalid(name, value, 'cannot be a cluster-wide default: set it on each topic');
+    if (name === 'schema.enforce' || kafkaSettings.has(name))
+      throw invalid(name, value, 'cannot be a cluster-wide default: set it on each topic');
   }
 }
 
@@ -290,8 +329,11 @@ export function validateTopicConfig(config: ReadonlyMap<string, string>, replica
 }
 
 export function unknownTopicSetting(name: string): DomainError {
-  const text = `there is no setting ${name.slice(0, 100)}; expected one of ${topicSettingNames.join(', ')}`;
-  return new DomainError('INVALID_CONFIG', text);
+  const shown = name.slice(0, 100);
+  const hint =
+    suggestion(shown, [...topicSettingNames, ...kafkaSettings.keys()]) ||
+    `; expected one of ${topicSettingNames.join(', ')}`;
+  return new DomainError('INVALID_CONFIG', `there is no setting ${shown}${hint}`);
 }
 
 /** Returns all of a topic's settings as typed values. The `config` values must already have been validated. */
@@ -307,6 +349,7 @@ export function effectiveTopicConfig(
     compacts: cleanup.includes('compact'),
     deleteRetentionMs: Number(text('delete.retention.ms')),
     minCompactionLagMs: Number(text('min.compaction.lag.ms')),
+    maxCompactionLagMs: limitOf(text('max.compaction.lag.ms')),
     retentionMs: limitOf(text('retention.ms')),
     retentionBytes: limitOf(text('retention.bytes')),
     segmentBytes: Number(text('segment.bytes')),
@@ -315,6 +358,7 @@ export function effectiveTopicConfig(
     minInsyncReplicas: Number(text('min.insync.replicas')),
     flushPolicy: text('flush.policy') as FlushPolicy,
     flushIntervalMs: Number(text('flush.interval.ms')),
+    usesAppendTime: text('message.timestamp.type') === 'LogAppendTime',
     timestampBeforeMaxMs: limitOf(text('message.timestamp.before.max.ms')),
     timestampAfterMaxMs: limitOf(text('message.timestamp.after.max.ms')),
     enforcesSchema: text('schema.enforce') === 'true',
@@ -328,11 +372,22 @@ export function describeTopicConfig(
   replicationFactor: number,
 ): TopicConfigEntry[] {
   const names = topicSettingNames.filter((name) => isQueue(topic) || !isOfQueue(name));
-  return names.map((name) => ({
-    name,
-    ...lookUp(name, topic, cluster, replicationFactor),
-    description: topicSettings[name].description,
-  }));
+  return names.map((name) => {
+    const setting: TopicSetting = topicSettings[name];
+    const entry = { name, ...lookUp(name, topic, cluster, replicationFactor), description: setting.description };
+    const isAtCap = setting.kind !== 'choice' && setting.isCapped && Number(entry.value) === setting.max;
+    return isAtCap ? { ...entry, note: 'the maximum, to which any larger value is lowered' } : entry;
+  });
+}
+
+/** Returns those of the `kafkaSettings` that the topic has set. */
+export function describeKafkaSettings({ config }: Pick<TopicImage, 'config'>): TopicConfigEntry<string>[] {
+  return [...kafkaSettings].flatMap(([name, { note }]) => {
+    const value = config.get(name);
+    return value === undefined
+      ? []
+      : { name, value, source: 'topic', description: `Accepted for Kafka; ${note}.`, note };
+  });
 }
 
 /** Returns the cluster-wide defaults with their sources, sorted by name. */
@@ -347,7 +402,7 @@ function lookUp(
   cluster: Pick<ClusterImage, 'config'>,
   replicationFactor: number,
 ): Pick<TopicConfigEntry, 'value' | 'source'> {
-  const own = topic.config.get(name);
+  const own = topic.config.get(name) ?? impliedValue(name, topic.config);
   if (own !== undefined) return { value: own, source: 'topic' };
   const shared = cluster.config.get(name);
   const value = shared ?? topicSettings[name].defaultValue;
@@ -355,7 +410,22 @@ function lookUp(
   return { value: capped ? String(replicationFactor) : value, source: shared === undefined ? 'default' : 'cluster' };
 }
 
+/** Returns the value that follows from one of the topic's `kafkaSettings`. */
+function impliedValue(name: TopicSettingName, config: TopicImage['config']): string | undefined {
+  if (name === 'flush.policy') return flushDemandOf(config) && 'fsync';
+  if (name !== 'message.timestamp.before.max.ms' && name !== 'message.timestamp.after.max.ms') return undefined;
+  const difference = config.get('message.timestamp.difference.max.ms');
+  if (difference === undefined) return undefined;
+  return String(Number(difference) > safeMax ? -1 : Math.max(Number(difference), topicSettings[name].min));
+}
+
 function normalizeValue(name: string, value: string): string {
+  const ofKafka = kafkaSettings.get(name);
+  if (ofKafka !== undefined) {
+    const normal = ofKafka.normalize(value.trim());
+    if (normal === undefined) throw invalid(name, value, `must be ${ofKafka.expected}`);
+    return normal;
+  }
   if (!isTopicSettingName(name)) throw unknownTopicSetting(name);
   const setting: TopicSetting = topicSettings[name];
   return setting.kind === 'choice' ? parseChoice(name, value, setting) : String(parseInteger(name, value, setting));
@@ -364,17 +434,19 @@ function normalizeValue(name: string, value: string): string {
 /** A choice of several words is a list, in any order and with or without the brackets that Kafka's tools require. */
 function parseChoice(name: string, value: string, { choices }: ChoiceSetting): string {
   const words = value.toLowerCase().match(/[^\s,"'[\]]+/g) ?? [];
-  const choice = words.sort().join(',');
-  if (choices.includes(choice)) return choice;
+  const wanted = words.sort().join(',');
+  const choice = choices.find((each) => each.toLowerCase() === wanted);
+  if (choice !== undefined) return choice;
   throw invalid(name, value, `must be one of ${choices.map((each) => `"${each}"`).join(', ')}`);
 }
 
-function parseInteger(name: string, value: string, { kind, min, max, unlimited }: IntegerSetting): number {
+function parseInteger(name: string, value: string, { kind, min, max, unlimited, isCapped }: IntegerSetting): number {
+  if (max === safeMax && value.trim() === longMax) return unlimited ?? max;
   if (unlimited !== undefined && /^(-1|unlimited|infinite)$/i.test(value.trim())) return unlimited;
   const { parse, unit } = quantities[kind];
   try {
     const number = value.trim().startsWith('-') ? Number.NaN : parse(value);
-    if (number >= min && number <= max) return number;
+    if (number >= min && (number <= max || isCapped)) return Math.min(number, max);
   } catch (error) {
     throw isDomainError(error) ? new DomainError('INVALID_CONFIG', `${name}: ${error.message}`) : error;
   }

@@ -77,7 +77,7 @@ const sources: Readonly<Record<TopicConfigEntry['source'], ConfigSource>> = {
   topic: ConfigSource.TOPIC,
 };
 
-export function configEntryToProto(entry: TopicConfigEntry): ConfigEntry {
+export function configEntryToProto(entry: TopicConfigEntry<string>): ConfigEntry {
   return create(ConfigEntrySchema, { ...entry, source: sources[entry.source] });
 }
 

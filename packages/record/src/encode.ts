@@ -20,6 +20,8 @@ export interface BatchFields {
   readonly producerEpoch: number;
   readonly baseSequence: number;
   readonly continuedEpochs?: number | undefined;
+  /** Set only when a stored batch is rewritten. */
+  readonly usesAppendTime?: boolean;
   readonly attributes: number;
   readonly idempotencyKey: string;
 }
@@ -41,6 +43,7 @@ export function encodeHeader(fields: BatchFields): Uint8Array {
   writer.varintField(batchField.baseSequence, fields.baseSequence);
   writer.varintField(batchField.continuedEpochs, fields.continuedEpochs ?? 0);
   writer.varintField(batchField.attributes, fields.attributes);
+  if (fields.usesAppendTime) writer.varintField(batchField.usesAppendTime, 1);
   if (fields.idempotencyKey !== '') {
     writer.textField(batchField.idempotencyKey, fields.idempotencyKey);
   }

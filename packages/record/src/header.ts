@@ -20,7 +20,7 @@ export interface BatchHeader {
   lastOffsetDelta: number;
   /** 0 when absent. */
   firstTimestampMs: number;
-  /** 0 when absent. */
+  /** 0 when absent, and with `usesAppendTime`. */
   maxTimestampMs: number;
   /** The CRC-32 of the record bytes as transmitted, or 0 if the sender did not compute one. */
   crc: number;
@@ -34,6 +34,8 @@ export interface BatchHeader {
   idempotencyKey: string;
   leaderEpoch: number;
   appendTimeMs: number;
+  /** Whether `appendTimeMs` overrides the timestamps of the records. */
+  usesAppendTime: boolean;
   /** Whether any field that only a leader sets is present. */
   hasLeaderFields: boolean;
   /** The number of `records` entries actually found. */
@@ -67,6 +69,7 @@ function emptyHeader(): BatchHeader {
     idempotencyKey: '',
     leaderEpoch: 0,
     appendTimeMs: 0,
+    usesAppendTime: false,
     hasLeaderFields: false,
     recordEntries: 0,
     recordsStart: 0,
@@ -194,6 +197,13 @@ function readRareField(reader: WireReader, header: BatchHeader, field: number, w
       expectType(wireType, wireFixed64, 'append_time_ms');
       header.appendTimeMs = Number(reader.fixed64());
       header.hasLeaderFields = true;
+      return;
+    case batchField.usesAppendTime:
+      // Earlier releases stored a producer's unknown fields, whatever their type.
+      if (wireType === 0) header.usesAppendTime = reader.varint64() !== 0n;
+      else reader.skip(wireType);
+      header.hasLeaderFields ||= wireType !== 0 || header.usesAppendTime;
+      if (header.usesAppendTime) header.maxTimestampMs = 0;
       return;
     case batchField.batchChecksum:
       expectType(wireType, wireFixed32, 'batch_checksum');

@@ -17,6 +17,8 @@
  *     -16  89 01     fixed64                append_time_ms      (field 17)
  *      -6  95 01     fixed32                batch_checksum      (field 18)
  *
+ * For a topic with LogAppendTime, the leader also writes `a0 01 01` (uses_append_time, field 20) before the trailer.
+ *
  * `batch_checksum` is the CRC-32 (IEEE) of all bytes of the batch before its own 4 value bytes, including its tag. A
  * frame is never changed after it is stored, and followers store exactly the leader's bytes.
  */
@@ -42,6 +44,7 @@ export const batchField = {
   appendTimeMs: 17,
   batchChecksum: 18,
   continuedEpochs: 19,
+  usesAppendTime: 20,
 } as const;
 
 /** Field numbers of Record. */

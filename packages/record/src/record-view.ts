@@ -5,13 +5,13 @@
  *
  * Invariant: offsets increase from `base_offset` to `base_offset + last_offset_delta`. Anything else is CORRUPT_BATCH.
  */
-import { type Offset, WireReader, wireBytes, wireVarint } from '@fleetmq/shared';
+import { type Offset, WireReader, WireWriter, wireBytes, wireVarint } from '@fleetmq/shared';
 import type { RecordHeader } from './builder.ts';
 import type { OpenBatch } from './decode.ts';
 import { asCorruptBatch, decodeText } from './header.ts';
 import { recordField, recordTag } from './layout.ts';
 import { corruptBatch } from './limits.ts';
-import { readTimestampMs } from './timestamp.ts';
+import { readTimestampMs, timestampBytesMax, writeTimestamp } from './timestamp.ts';
 
 /** A record with all its fields decoded. The fields may share memory with the batch. */
 export interface DecodedRecord {
@@ -123,6 +123,24 @@ export class RecordView {
     return this.#batch.bytes.subarray(this.#start, this.#end);
   }
 
+  /** The Record message for a reader that does not get the batch, with the timestamp that applies. */
+  get standaloneBytes(): Uint8Array {
+    if (this.hasTimestamp) return this.bytes;
+    const { bytes } = this;
+    const writer = new WireWriter(bytes.length + 2 + timestampBytesMax);
+    // Protobuf would merge an overridden timestamp with the new one.
+    for (const reader = new WireReader(bytes); !reader.done; ) {
+      const start = reader.position;
+      const field = reader.next();
+      reader.skip(reader.wireType);
+      if (field !== recordField.timestamp) writer.raw(bytes.subarray(start, reader.position));
+    }
+    const time = new Uint8Array(timestampBytesMax);
+    return writer
+      .bytesField(recordField.timestamp, time.subarray(0, writeTimestamp(time, 0, this.timestampMs)))
+      .finish();
+  }
+
   get offset(): Offset {
     return this.#offset as Offset;
   }
@@ -146,13 +164,15 @@ export class RecordView {
     return headers;
   }
 
-  /** Whether the record has a timestamp of its own. */
+  /** Whether the record has a timestamp of its own that its batch does not override. */
   get hasTimestamp(): boolean {
+    if (this.#batch.header.usesAppendTime) return false;
     return recordBytesField(this.#batch, this.#start, this.#end, recordField.timestamp) !== undefined;
   }
 
-  /** The record's own timestamp or, if it has none, the batch's append time. It is 0 if both are missing. */
+  /** The record's own timestamp if `hasTimestamp`, or else the batch's append time. It is 0 if both are missing. */
   get timestampMs(): number {
+    if (this.#batch.header.usesAppendTime) return this.#batch.header.appendTimeMs;
     let timestampMs: number | undefined;
     eachField(this.#batch.bytes, this.#start, this.#end, (field, reader) => {
       if (field !== recordField.timestamp) return false;

@@ -4,11 +4,12 @@
  *
  * Invariant: `nextValidFrame` accepts every frame that `sealFrame` returns.
  */
-import { assert, type Checksum, Slabs, varintSize, writePaddedVarint, writeVarint } from '@fleetmq/shared';
+import { assert, type Checksum, concatBytes, Slabs, varintSize, writePaddedVarint, writeVarint } from '@fleetmq/shared';
 import { checksumBytes, frameBytesMax, frameTag, trailerBytes } from './layout.ts';
 
 /** The slabs are small, because a frame in a log's tail keeps its slab in memory. */
 const endsMemory = new Slabs(1024);
+const usesAppendTimeField = Uint8Array.of(0xa0, 0x01, 0x01);
 
 /** The fields that a partition's leader adds to a batch. */
 export interface LeaderFields {
@@ -27,6 +28,8 @@ export interface SealableBatch {
   readonly lastOffsetDelta?: number;
   /** The CRC-32 of `bytes`, if it is already known. */
   readonly bytesCrc?: number | undefined;
+  /** Adds `uses_append_time` after the batch's bytes. */
+  readonly usesAppendTime?: boolean | undefined;
 }
 
 export interface SealedFrame {
@@ -40,8 +43,8 @@ export interface SealedFrame {
 }
 
 /** Returns the length of the frame for a batch of `batchBytes`. */
-export function frameSize(batchBytes: number): number {
-  const content = batchBytes + trailerBytes;
+export function frameSize(batchBytes: number, usesAppendTime = false): number {
+  const content = batchBytes + (usesAppendTime ? usesAppendTimeField.length : 0) + trailerBytes;
   return 1 + varintSize(content) + content;
 }
 
@@ -50,8 +53,17 @@ export function sealFrame(batch: SealableBatch, fields: LeaderFields, checksum: 
   const { bytes: body, recordCount, lastOffsetDelta } = batch;
   const bytesCrc = batch.bytesCrc ?? checksum.crc32(body);
   const measured = { byteLength: body.length, bytesCrc, recordCount, lastOffsetDelta };
+  if (batch.usesAppendTime) {
+    measured.byteLength += usesAppendTimeField.length;
+    measured.bytesCrc = checksum.crc32(usesAppendTimeField, bytesCrc);
+  }
   const { head, trailer, byteLength } = frameEnds(measured, fields, checksum);
-  return { head, body, trailer, byteLength };
+  return {
+    head,
+    body,
+    trailer: batch.usesAppendTime ? concatBytes([usesAppendTimeField, trailer]) : trailer,
+    byteLength,
+  };
 }
 
 /** A batch described by its size, counts and checksum, without its bytes. */

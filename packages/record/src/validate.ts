@@ -23,6 +23,8 @@ export interface ValidatedBatch {
   readonly codec: number;
   /** 0 if the sender did not set it. */
   readonly maxTimestampMs: number;
+  /** The leader sets this to make the append time the timestamp of every record. */
+  readonly usesAppendTime?: boolean;
   /** 0n if there is no producer ID. */
   readonly producerId: bigint;
   readonly producerEpoch: number;
@@ -94,7 +96,7 @@ function checkOrigin(header: BatchHeader, limits: BatchLimits): void {
   if (header.hasLeaderFields) {
     throw new DomainError(
       'INVALID_REQUEST',
-      'leader_epoch, append_time_ms and batch_checksum may be set only by the leader',
+      'leader_epoch, append_time_ms, uses_append_time and batch_checksum may be set only by the leader',
     );
   }
   if (header.unknownFields > limits.unknownFieldsMax) {

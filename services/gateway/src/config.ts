@@ -44,6 +44,8 @@ export const gatewaySchema = z.strictObject({
       'auto-create-topics': z.boolean().optional(),
       /** Compresses the records of fetch responses, which saves bandwidth and costs CPU time for each consumer. */
       'fetch-compression': z.enum(['none', 'gzip', 'snappy', 'lz4', 'zstd']).default('none'),
+      /** The partitions of a topic that a Kafka client creates without giving their number. Kafka: `num.partitions`. */
+      'num-partitions': count({ default: 1, min: 1, max: 10_000 }),
       /** Size of one request. A larger one closes its connection. */
       'request-bytes': size({ default: '100 MiB', shrinksTo: '8 MiB', fullFrom: '1 GiB', min: '1 MiB', max: '1 GiB' }),
       /** Memory for one decoded request and its response, apart from records. A request that needs more closes its connection. */

@@ -67,7 +67,13 @@ export const suite: Suite = {
         }),
       );
 
-    const settings = { 'segment.ms': '86400000', 'min.cleanable.dirty.ratio': '0.1', 'compression.type': 'lz4' };
+    const settings = {
+      'segment.ms': '86400000',
+      'min.cleanable.dirty.ratio': '0.1',
+      'compression.type': 'lz4',
+      'max.compaction.lag.ms': '604800000',
+      'max.message.bytes': '10000000',
+    };
     const configEntries = Object.entries(settings).map(([name, value]) => ({ name, value }));
     await admin.createTopics({
       topics: [{ topic, numPartitions: partitions.length, configEntries }],
@@ -112,9 +118,9 @@ export const suite: Suite = {
         );
       },
     );
-    await check('the settings that FleetMQ has are copied', async () => {
-      const { config } = await fleet.client.admin.describeTopic(topic);
-      assert.equal(config.find(({ name }) => name === 'segment.ms').value, '86400000');
+    await check('the settings are copied', async () => {
+      const { config } = (await fleet.client.admin.describeTopic(topic)).topic;
+      assert.partialDeepStrictEqual(config, { ...settings, 'max.message.bytes': '3145728' });
     });
     await check('a group that has caught up continues with the next record', async () => {
       await admin.setOffsets({ groupId: 'billing', topic, partitions: await admin.fetchTopicOffsets(topic) });

@@ -12,7 +12,7 @@ const sources = ['', 'default', 'cluster', 'topic'];
 export const configColumns: Column<ConfigEntry>[] = [
   { title: 'SETTING', value: ({ name }) => name },
   { title: 'VALUE', value: ({ value }) => value },
-  { title: 'SOURCE', value: ({ source }) => sources[source] ?? '' },
+  { title: 'SOURCE', value: ({ source, note }) => (sources[source] ?? '') + (note && ` (${note})`) },
 ];
 
 export async function printConfig(

@@ -44,6 +44,12 @@ export async function createTopic(terminal: Terminal, name: string, options: Cre
     await printOne(terminal, options.output, plainOf(TopicMetadataSchema, topic), () => [
       `topic ${name}: ${countOf(topic.partitions.length, 'partition')}, ${countOf(replicas, 'replica')} each`,
     ]);
+    if (config.length === 0) return;
+    // The topic exists by now, so the command succeeds even if it cannot be described.
+    const described = await admin.describeTopic(name).catch(() => undefined);
+    for (const entry of described?.config ?? []) {
+      if (entry.note !== '') await say(terminal, options, `${entry.name}=${entry.value} (${entry.note})`);
+    }
   });
 }
 

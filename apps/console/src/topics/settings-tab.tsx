@@ -82,7 +82,13 @@ export function SettingsTable({ topic, config }: { topic: string; config: readon
   );
 }
 
-function SettingValue({ name, value }: ConfigEntry) {
+function SettingValue({ name, value, note }: ConfigEntry) {
+  if (note !== '')
+    return (
+      <>
+        {value} <span class="muted">({note})</span>
+      </>
+    );
   const format = name.endsWith('.ms') ? formatDuration : name.endsWith('.bytes') ? formatBytes : undefined;
   return (
     <>

@@ -392,3 +392,18 @@ test('a batch whose idempotency key has not expired is left intact, and is still
   await compact(log, { ...compactRequest, nowMs: 1701 });
   assert.ok(!(await served(log)).includes('a=1'));
 });
+
+test('after the maximum lag, an idle active segment is compacted, however little of the log is new', async () => {
+  const log = await logOf(['k=1', ...many(20, (i) => `other${i}=x`), 'k=2'], { ...config, segmentBytes: 100_000 });
+  const valuesAt = async (nowMs) => {
+    await compact(log, { nowMs, maxLagMs: 500, dirtyRatioMin: 0.5 });
+    return (await served(log)).filter((text) => text.startsWith('k='));
+  };
+  assert.deepEqual(await valuesAt(1499), ['k=1', 'k=2']);
+  assert.deepEqual(await valuesAt(1500), ['k=2']);
+  log.appendAsLeader(keyedBatch(['k=3']), at(2000));
+  await log.flush();
+  assert.deepEqual(await valuesAt(2499), ['k=2', 'k=3']);
+  assert.deepEqual(await valuesAt(2500), ['k=3']);
+  assert.equal((await compact(log, { nowMs: 9000, maxLagMs: 500 })).readBytes, 0);
+});

@@ -32,6 +32,8 @@ export interface CompactionAccess {
   change<Result>(change: () => Promise<Result>): Promise<Result>;
   /** Moves the recovery point into the active segment. */
   checkpoint(): Promise<void>;
+  /** Seals the active segment if it has records and `isDue` holds for the append time of the first. */
+  rollIf(isDue: (firstAppendMs: number) => boolean): Promise<void>;
 }
 
 /** Compaction yields to other work after each chunk of this size. */
@@ -74,8 +76,10 @@ export class Compaction {
     const { state, checkpoint } = this.#access;
     const { books } = state.parts;
     const { cleanedTo } = books.compaction;
+    if (this.#request.maxLagMs !== undefined) await this.#access.rollIf((timeMs) => this.#isOverdue(timeMs));
     const cleanable = await this.#cleanable();
-    if (!this.#isTombstoneDue && !this.#isWorthwhile(cleanable)) return this.#report(cleanedTo, false);
+    const isDue = this.#isTombstoneDue || this.#isWorthwhile(cleanable) || (await this.#hasOverdue(cleanable));
+    if (!isDue) return this.#report(cleanedTo, false);
     await checkpoint();
     const end = await this.#mapKeys(cleanable);
     if (this.#mapEnd <= cleanedTo && !this.#isTombstoneDue) return this.#report(cleanedTo, false);
@@ -125,6 +129,19 @@ export class Compaction {
   get #isTombstoneDue(): boolean {
     const { hasTombstones, droppedTo } = this.#access.state.parts.books.compaction;
     return hasTombstones && this.#tombstonesEnd > droppedTo;
+  }
+
+  /** An append time in the future came from an incorrect clock, and must not postpone compaction. */
+  #isOverdue(appendTimeMs: number): boolean {
+    const { nowMs, latestMs = nowMs, maxLagMs = Number.POSITIVE_INFINITY } = this.#request;
+    return Math.abs(latestMs - appendTimeMs) >= maxLagMs;
+  }
+
+  async #hasOverdue(cleanable: readonly Segment[]): Promise<boolean> {
+    const { books, segments } = this.#access.state.parts;
+    const oldest = cleanable.find(({ endOffset }) => endOffset > books.compaction.cleanedTo);
+    if (oldest === undefined || this.#request.maxLagMs === undefined) return false;
+    return this.#reading(oldest, () => segments.with(oldest, async (_, index) => this.#isOverdue(index.firstAppendMs)));
   }
 
   #isWorthwhile(cleanable: readonly Segment[]): boolean {

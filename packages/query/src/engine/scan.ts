@@ -5,17 +5,9 @@
  * records that it has accounted for from the rest.
  */
 import { crc32 } from 'node:zlib';
-import {
-  FrameCursor,
-  nextValidFrame,
-  type OpenBatch,
-  openBatch,
-  RecordCursor,
-  readOffsets,
-  recordField,
-} from '@fleetmq/record';
+import { FrameCursor, nextValidFrame, type OpenBatch, openBatch, RecordCursor, readOffsets } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
-import { concatBytes, DomainError, encodeMs, isDomainError, WireWriter } from '@fleetmq/shared';
+import { DomainError, isDomainError } from '@fleetmq/shared';
 import {
   type Accumulator,
   type Aggregate,
@@ -153,10 +145,8 @@ class Scan {
         if (length <= queryLimits.rowBytes) return cell;
         throw limitExceeded(`the row for ${nameOf(record)} is larger than ${queryLimits.rowBytes} bytes: select less`);
       });
-    } else if (record.field(recordField.timestamp) === undefined) {
-      // The record's time is the append time of its batch, which the caller does not get.
-      const field = new WireWriter(24).bytesField(recordField.timestamp, encodeMs(timestampMs));
-      content = concatBytes([encoded, field.finish()]);
+    } else {
+      content = record.view.standaloneBytes;
     }
     const bytes = length + matchOverheadBytes;
     this.#matchCount++;

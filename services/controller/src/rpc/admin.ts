@@ -73,6 +73,8 @@ export interface AdminRoutesOptions extends SecurityCallsOptions, SchemaCallsOpt
   readonly reserve: Pick<DiskReserve, 'freeBytesIfFull'>;
 }
 
+/** The caller may rely on brokers applying a change of these settings as soon as it has the response. */
+const immediateSettings = new Set(['schema.enforce', 'message.timestamp.type']);
 const noReassignment = { reassignmentId: '' };
 
 type ControllerCalls = Pick<
@@ -99,7 +101,9 @@ export function adminRoutes(options: AdminRoutesOptions): ServiceRoutes {
   const { image, topics, sessions, reads, quorum } = options;
   return typedRoutes(AdminService, {
     async createTopic(request, { signal }) {
-      const answer = await topics.create(createTopicFromProto(request), { signal, validateOnly: request.validateOnly });
+      const answer = await topics.guard.run(request, signal, () =>
+        topics.create(createTopicFromProto(request), { signal, validateOnly: request.validateOnly }),
+      );
       return create(CreateTopicResponseSchema, {
         topic: topicAnswerToProto(answer),
         metadataVersion: BigInt(answer.version),
@@ -122,8 +126,8 @@ export function adminRoutes(options: AdminRoutesOptions): ServiceRoutes {
     async alterTopicConfig(request, { signal }) {
       const change = { name: request.name, set: toMap(request.set), remove: request.remove };
       const answer = await topics.alterTopicConfig(change, { signal, validateOnly: request.validateOnly });
-      // The caller may rely on enforcement having started, or ended, as soon as it has the response.
-      if ([...change.set.keys(), ...change.remove].includes('schema.enforce')) await sessions.versions.catchUp(signal);
+      if ([...change.set.keys(), ...change.remove].some((name) => immediateSettings.has(name)))
+        await sessions.versions.catchUp(signal);
       return create(AlterTopicConfigResponseSchema, {
         config: topicConfigToProto(image(), answer),
         metadataVersion: BigInt(answer.version),

@@ -6,7 +6,14 @@ import { create } from '@bufbuild/protobuf';
 import { type ConfigEntry, type TopicMetadata, TopicMetadataSchema } from '@fleetmq/gen/common/metadata';
 import type { TopicPartition as TopicPartitionMessage } from '@fleetmq/gen/common/types';
 import type { AlterClusterConfigRequest, CreateTopicRequest } from '@fleetmq/gen/controller/admin';
-import { describeClusterConfig, describeTopicConfig, type MetadataImage, replicationFactorOf } from '@fleetmq/metadata';
+import {
+  compareText,
+  describeClusterConfig,
+  describeKafkaSettings,
+  describeTopicConfig,
+  type MetadataImage,
+  replicationFactorOf,
+} from '@fleetmq/metadata';
 import { configEntryToProto, newestSchemaToProto, partitionToProto } from '@fleetmq/metadata/wire';
 import { DomainError, type PartitionId, type TopicPartition } from '@fleetmq/shared';
 import type { AlterConfig } from '../domain/commands.ts';
@@ -45,7 +52,8 @@ export function topicAnswerToProto({ topic, partitions }: TopicAnswer): TopicMet
 /** Returns all of the topic's settings with their sources, sorted by name. */
 export function topicConfigToProto(image: MetadataImage, { topic, partitions }: TopicAnswer): ConfigEntry[] {
   const replicationFactor = partitions[0] === undefined ? 0 : replicationFactorOf(partitions[0]);
-  return describeTopicConfig(topic, image.cluster, replicationFactor).map(configEntryToProto);
+  const entries = [...describeTopicConfig(topic, image.cluster, replicationFactor), ...describeKafkaSettings(topic)];
+  return entries.sort((left, right) => compareText(left.name, right.name)).map(configEntryToProto);
 }
 
 /** Accepts the request of either service that has this call. */

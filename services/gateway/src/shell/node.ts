@@ -3,6 +3,7 @@
  * response memory, built on ports. It stores nothing on disk, so dropping one at any point is equivalent to killing it.
  */
 
+import { RefusedTopics } from '@fleetmq/metadata';
 import {
   authorityOf,
   type ControllerAddress,
@@ -71,6 +72,7 @@ export interface GatewayNode extends ClientAccess, AsyncDisposable {
   readonly answers: AnswerMemory;
   readonly queries: Queries;
   readonly loads: Loads;
+  readonly refusedTopics: RefusedTopics;
   /** Starts watching the metadata. Call it once. */
   start(): void;
   /** Resolves when the first metadata has arrived. Rejects with the signal's reason if the signal aborts. */
@@ -100,6 +102,10 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
   const upstreams = new Upstreams({ ...ports, watch, latest });
   const loads = new Loads({ later: (run) => timers.after(0, run), ...ports, upstreams, settings: config.load });
   const multiplexer = new ProduceMultiplexer(upstreams);
+  const refusedTopics = new RefusedTopics();
+  watch.onChange((events) => {
+    for (const event of events) if (event.kind === 'topic-changed') refusedTopics.forget(event.topic.name);
+  });
   return {
     config,
     ports,
@@ -114,6 +120,7 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     multiplexer,
     sharedUpstreams: new SharedUpstreams(upstreams, config.limits['subscription-buffer-bytes']),
     loads,
+    refusedTopics,
     start: () => watch.start(),
     whenReady: (signal) => watch.waitForVersion(1, signal),
     [Symbol.asyncDispose]() {

@@ -89,9 +89,10 @@ export function emptyPosition({ topicId, partition }: PartitionRef, series = 0, 
 /** Retention and compaction wait for chunks, so a topic's own limits apply if they are lower than the broker's. */
 export function chunkLimitsOf(limits: ChunkLimits, topic: TopicConfig): ChunkLimits {
   const retentionMs = (topic.deletes ? topic.retentionMs : undefined) ?? Number.POSITIVE_INFINITY;
+  const compactionLagMs = (topic.compacts ? topic.maxCompactionLagMs : undefined) ?? Number.POSITIVE_INFINITY;
   return {
     bytes: Math.min(limits.bytes, topic.segmentBytes),
-    ageMs: Math.min(limits.ageMs, topic.segmentMs, retentionMs),
+    ageMs: Math.min(limits.ageMs, topic.segmentMs, retentionMs, compactionLagMs),
   };
 }
 

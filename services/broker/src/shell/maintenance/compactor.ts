@@ -80,6 +80,7 @@ export class Compactor {
       ...this.#ages.of(replica, log, config.minCompactionLagMs),
       deleteRetentionMs: tombstonesStayMs(replica),
       minLagMs: config.minCompactionLagMs,
+      maxLagMs: config.maxCompactionLagMs,
       keyBytesMax: this.#options.config.broker['compaction-key-bytes'],
       codecs,
       pace: (bytes) => this.#pause(bytes),

@@ -348,12 +348,13 @@ export class Producer {
     if (batch.continuedEpochs !== 0 && !ask.isTranscoded) {
       throw new DomainError('INVALID_REQUEST', "continued_epochs is reserved for a gateway's Kafka clients");
     }
+    assertPartOfTransaction(ask.transactionalId ?? '', batch.attributes);
+    if (config.usesAppendTime) return { ...batch, usesAppendTime: true };
     assertTimestamp(
       batch.maxTimestampMs,
       { earliestMs: this.#wall.earliestMs(), latestMs: this.#wall.latestMs() },
       config,
     );
-    assertPartOfTransaction(ask.transactionalId ?? '', batch.attributes);
     return batch;
   }
 

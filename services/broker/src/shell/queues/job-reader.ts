@@ -134,8 +134,8 @@ export class JobReader {
     const { batches } = await this.#read(job.offset, readBytesMax, 0);
     this.#eachRecord(batches, (record) => {
       const other = queue.table.get({ partition, offset: record.offset });
-      if (record.offset === job.offset) found = record.bytes.slice();
-      else if (other !== undefined && isNearby(other)) cache.set(other, record.bytes.slice());
+      if (record.offset === job.offset) found = record.standaloneBytes.slice();
+      else if (other !== undefined && isNearby(other)) cache.set(other, record.standaloneBytes.slice());
     });
     // This one is cached last, so that its neighbors cannot evict it.
     if (found !== undefined) cache.set(job, found);
@@ -157,7 +157,7 @@ export class JobReader {
       const job = queue.add(jobOfRecord(partition, record, addedMs));
       queue.table.setCursor(partition, record.offset + 1);
       this.readUpToMs = addedMs;
-      if (job !== undefined && this.#runsSoon(job)) cache.set(job, record.bytes.slice());
+      if (job !== undefined && this.#runsSoon(job)) cache.set(job, record.standaloneBytes.slice());
     });
     queue.table.setCursor(partition, Math.max(this.#cursor, nextOffset));
     onChange();

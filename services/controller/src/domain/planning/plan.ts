@@ -6,9 +6,11 @@
  * once, here, and never when the command is applied.
  */
 import {
+  assertNoConflict,
   isInternalTopic,
   isQueue,
   isTopicSettingName,
+  kafkaSettings,
   noBroker,
   normalizeTopicConfig,
   type PartitionImage,
@@ -77,6 +79,8 @@ export function planCreateTopic(view: MetadataView, plan: CreateTopicPlan, limit
   const assignments = chooseAssignments(view, plan, partitionCount, limits);
   const config = normalizeTopicConfig(plan.config);
   validateTopicConfig(config, assignments[0]?.length ?? 0);
+  // A restore must not fail because a cluster-wide default has changed since the topic was created.
+  if (restoreId === undefined) assertNoConflict(config, view.cluster);
   return {
     kind: 'create-topic',
     name,
@@ -137,6 +141,7 @@ export function planAlterConfig(
   refuseUnknown(remove, (topic ?? view.cluster).config);
   if (topic === undefined) {
     validateClusterConfig(set);
+    assertNoConflict(new Map(), { config: alteredConfig(view.cluster.config, { set, remove }) });
     return { kind: 'alter-config', topicId: undefined, set, remove, expectedVersion };
   }
   const config = alteredConfig(topic.config, { set, remove });
@@ -150,12 +155,13 @@ export function planAlterConfig(
     .partitions(topic.topicId)
     .reduce((least, each) => Math.min(least, replicationFactorOf(each)), Infinity);
   validateTopicConfig(config, fewest);
+  assertNoConflict(config, view.cluster, topic.config);
   return { kind: 'alter-config', topicId: topic.topicId, set, remove };
 }
 
 /** A setting that another release has stored can be removed even if this release does not know it. */
 function refuseUnknown(names: readonly string[], config: ReadonlyMap<string, string>): void {
-  const unknown = names.find((name) => !isTopicSettingName(name) && !config.has(name));
+  const unknown = names.find((name) => !isTopicSettingName(name) && !kafkaSettings.has(name) && !config.has(name));
   if (unknown !== undefined) throw unknownTopicSetting(unknown);
 }
 

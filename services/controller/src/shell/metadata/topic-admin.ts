@@ -29,6 +29,7 @@ import {
 } from '../../domain/planning/plan.ts';
 import type { ClusterAnswer, TopicAnswer } from '../../domain/view.ts';
 import type { Proposals } from '../raft/propose.ts';
+import { CreationGuard } from './creation-guard.ts';
 import type { CallOptions, LeaderView } from './leader-view.ts';
 
 export interface TopicAdminOptions {
@@ -40,6 +41,7 @@ export interface TopicAdminOptions {
 }
 
 export class TopicAdmin {
+  readonly guard: CreationGuard = new CreationGuard((signal) => this.#options.leader.confirmed(signal));
   readonly #options: TopicAdminOptions;
 
   constructor(options: TopicAdminOptions) {

@@ -1,11 +1,28 @@
-/** Decides which of the missing topics in a Metadata request are created automatically, and creates them. */
+/**
+ * Decides which of the missing topics in a Metadata request are created automatically, and creates them.
+ *
+ * Invariant: a topic whose creation was refused is not, because many applications log the refusal and continue, and their
+ * records would get the default retention. The controllers' leader remembers refusals for all gateways, and each gateway
+ * keeps those that it has seen, which outlast a change of that leader.
+ */
 import { AdminService } from '@fleetmq/gen/controller/admin';
-import { type ErrorTable, failureOf, partitionErrors } from '@fleetmq/kafka';
-import { isDomainError } from '@fleetmq/shared';
+import { type ErrorTable, failureOf, KafkaError, partitionErrors } from '@fleetmq/kafka';
+import { isInternalTopic } from '@fleetmq/metadata';
+import { boundText, isDomainError, isTopicName } from '@fleetmq/shared';
+import type { GatewayConfig } from '../../config.ts';
 import type { KafkaSession } from './session.ts';
 
 /** The other missing topics of a request are created when the client retries. */
 const createdTopicsMax = 100;
+
+/** Monitoring tools ask for these, and would mistake an empty topic for a cluster without groups or transactions. */
+const kafkaInternalTopics = new Set([
+  '__cluster_metadata',
+  '__consumer_offsets',
+  '__remote_log_metadata',
+  '__share_group_state',
+  '__transaction_state',
+]);
 
 const creationErrors: ErrorTable = {
   ...partitionErrors,
@@ -16,12 +33,16 @@ const creationErrors: ErrorTable = {
   LIMIT_EXCEEDED: 'POLICY_VIOLATION',
 };
 
+export function createsAutomatically({ kafka, security }: GatewayConfig): boolean {
+  return kafka['auto-create-topics'] ?? security.mode === 'open';
+}
+
 /** Returns Kafka's error code for each topic whose creation failed. */
 export async function autoCreate(session: KafkaSession, missing: readonly string[]): Promise<Map<string, number>> {
-  const { kafka, security } = session.node.config;
   const failures = new Map<string, number>();
-  if (!(kafka['auto-create-topics'] ?? security.mode === 'open')) return failures;
+  if (!createsAutomatically(session.node.config)) return failures;
   const creations = [...new Set(missing)]
+    .filter((name) => mayCreate(session, name))
     .slice(0, createdTopicsMax)
     .map((name) =>
       createTopic(session, name).catch((error) => failures.set(name, failureOf(error, creationErrors).errorCode)),
@@ -30,11 +51,43 @@ export async function autoCreate(session: KafkaSession, missing: readonly string
   return failures;
 }
 
+function mayCreate({ node, warn }: KafkaSession, topic: string): boolean {
+  const reason = node.refusedTopics.reasonFor(topic);
+  if (reason === undefined) return !kafkaInternalTopics.has(topic) && !isInternalTopic(topic);
+  warn({ topic, reason }, 'topic not created automatically, because its creation was refused: create it explicitly');
+  return false;
+}
+
 async function createTopic(session: KafkaSession, name: string): Promise<void> {
+  const { config, latest, refusedTopics } = session.node;
   try {
-    await session.call(AdminService.method.createTopic, { name });
+    await session.call(AdminService.method.createTopic, {
+      name,
+      partitionCount: config.kafka['num-partitions'],
+      automatic: true,
+    });
   } catch (error) {
-    if (!isDomainError(error) || error.code !== 'TOPIC_ALREADY_EXISTS') throw error;
-    await session.node.latest.reach();
+    if (!isDomainError(error)) throw error;
+    if (error.code === 'TOPIC_NOT_FOUND') refusedTopics.add(name, error.message);
+    else if (error.code === 'TOPIC_ALREADY_EXISTS') await latest.reach();
+    else throw error;
   }
+}
+
+/** Call this only for a client that may create the topic, or anyone could keep it from being created. */
+export async function noteRefusal(session: KafkaSession, name: string, error: Error): Promise<void> {
+  const exists = isDomainError(error) && error.code === 'TOPIC_ALREADY_EXISTS';
+  if (exists || !isTopicName(name) || session.image.topicByName(name) !== undefined) return;
+  const reason = boundText(error.message);
+  const { refusedTopics, ports } = session.node;
+  // `session.warn` would log only the first of the topics that an application declares together.
+  if (refusedTopics.reasonFor(name) === undefined) ports.logger.warn({ topic: name, reason }, 'topic creation refused');
+  refusedTopics.add(name, reason);
+  // Any other error came from the controllers.
+  if (!(error instanceof KafkaError)) return;
+  await session
+    .call(AdminService.method.createTopic, { name, refusal: reason, validateOnly: true })
+    .catch((failure) => {
+      if (!isDomainError(failure)) throw failure;
+    });
 }

@@ -1,7 +1,4 @@
-/**
- * Reads and changes topic settings. Most have Kafka's names already. Of Kafka's other settings, a value is accepted only
- * if it describes what FleetMQ does anyway, and is refused by name otherwise.
- */
+/** Reads and changes topic settings, and shows their cluster-wide defaults as the settings of the one broker. */
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import { attempt, type ErrorTable, type Init, KafkaError } from '@fleetmq/kafka';
@@ -12,41 +9,21 @@ import type {
   DescribeConfigsResponse,
   IncrementalAlterConfigsRequest,
 } from '@fleetmq/kafka/messages';
-import {
-  type ClusterImage,
-  describeTopicConfig,
-  isTopicSettingName,
-  type TopicImage,
-  type TopicSetting,
-  topicSettingNames,
-  topicSettings,
-} from '@fleetmq/metadata';
-import { DomainError } from '@fleetmq/shared';
-import { type Handler, type KafkaSession, nodeId } from './session.ts';
+import { replicationFactorOf, type TopicImage } from '@fleetmq/metadata';
+import { DomainError, isTopicName } from '@fleetmq/shared';
+import { createsAutomatically } from './auto-create.ts';
+import { type Handler, type KafkaCall, type KafkaSession, nodeId } from './session.ts';
+import { describeSettings, listItems, type Setting, sources, toOwnSettings, valueTypes } from './topic-settings.ts';
 
-type Setting = Init<DescribeConfigsResponse['results'][number]['configs'][number]> & { name: string; value: string };
+type DescribedResource = DescribeConfigsRequest['resources'][number];
 
 const resourceTypes = { topic: 2, broker: 4 };
-const sources = { topic: 1, cluster: 3, static: 4, default: 5 };
-const valueTypes = { string: 2, long: 5, list: 7 };
 const operations = { set: 0, delete: 1, append: 2, subtract: 3 };
-/** The response has about 2 KiB for each. */
-const resourcesMax = 10_000;
-/** Kafka's way to say "no limit". */
-const longMax = '9223372036854775807';
-
-const fixedSettings: ReadonlyMap<string, string> = new Map([
-  ['compression.type', 'producer'],
-  ['max.compaction.lag.ms', longMax],
-  ['message.timestamp.type', 'CreateTime'],
-  ['preallocate', 'false'],
-  ['remote.storage.enable', 'false'],
-  ['unclean.leader.election.enable', 'false'],
-]);
 
 /** The broker settings that tools read, by the topic setting whose cluster-wide default they are. */
 const brokerNames: Readonly<Record<string, string>> = {
   'cleanup.policy': 'log.cleanup.policy',
+  'max.compaction.lag.ms': 'log.cleaner.max.compaction.lag.ms',
   'max.message.bytes': 'message.max.bytes',
   'message.timestamp.type': 'log.message.timestamp.type',
   'min.insync.replicas': 'min.insync.replicas',
@@ -57,94 +34,72 @@ const brokerNames: Readonly<Record<string, string>> = {
 
 const configErrors: ErrorTable = { UNAUTHORIZED: 'TOPIC_AUTHORIZATION_FAILED', DISK_FULL: 'KAFKA_STORAGE_ERROR' };
 
-/** Returns the settings to store. Throws a KafkaError for one that FleetMQ does not have. */
-export function toOwnSettings(
-  settings: readonly { readonly name: string; readonly value: string | null }[],
-): Map<string, string> {
-  const own = new Map<string, string>();
-  for (const { name, value } of settings) {
-    if (value === null) throw new KafkaError('INVALID_CONFIG', `${name} has no value`);
-    if (isTopicSettingName(name)) {
-      own.set(name, value === longMax ? highestValue(topicSettings[name]) : value);
-      continue;
-    }
-    const fixed = fixedSettings.get(name);
-    if (fixed?.toLowerCase() === value.trim().toLowerCase()) continue;
-    const reason =
-      fixed === undefined ? `FleetMQ's topic settings are ${topicSettingNames.join(', ')}` : `it is always ${fixed}`;
-    throw new KafkaError('INVALID_CONFIG', `${name}=${value} is not supported: ${reason}`);
-  }
-  return own;
+/** Returns a lookup that catches up once, because the settings may just have been changed through another gateway. */
+function topicFinder(session: KafkaSession): (name: string) => Promise<TopicImage> {
+  let caughtUp: Promise<unknown> | undefined;
+  return async (name) => {
+    caughtUp ??= session.node.latest.reach();
+    await caughtUp;
+    const topic = session.image.topicByName(name);
+    if (topic !== undefined) return topic;
+    throw new DomainError('TOPIC_NOT_FOUND', `topic ${name} does not exist`);
+  };
 }
 
-function highestValue(setting: TopicSetting): string {
-  return setting.kind === 'duration' || setting.kind === 'size'
-    ? String(setting.unlimited ?? Number.MAX_SAFE_INTEGER)
-    : longMax;
-}
-
-export function describeSettings(
-  topic: Pick<TopicImage, 'config'>,
-  cluster: ClusterImage,
-  replicationFactor: number,
-): Setting[] {
-  const own = describeTopicConfig(topic, cluster, replicationFactor).map(({ name, value, source, description }) => {
-    const choiceType = name === 'cleanup.policy' ? valueTypes.list : valueTypes.string;
-    const configType = topicSettings[name].kind === 'choice' ? choiceType : valueTypes.long;
-    return { name, value, configSource: sources[source], configType, documentation: description };
-  });
-  const fixed = [...fixedSettings].map(([name, value]) => {
-    return { name, value, readOnly: true, configSource: sources.default, configType: valueTypes.string };
-  });
-  return [...own, ...fixed];
-}
-
-async function existingTopic({ image, node }: KafkaSession, name: string): Promise<TopicImage> {
-  // The settings may just have been changed through another gateway.
-  await node.latest.reach();
-  const topic = image.topicByName(name);
-  if (topic !== undefined) return topic;
-  throw new DomainError('TOPIC_NOT_FOUND', `topic ${name} does not exist`);
+function settingsOf({ image }: KafkaSession, topic: TopicImage): Setting[] {
+  return describeSettings(topic, image.cluster, image.replicationFactor(topic.topicId));
 }
 
 export const describeConfigs: Handler<DescribeConfigsRequest, DescribeConfigsResponse> = async (
   request,
-  { session },
+  { session, budget },
 ) => {
-  if (request.resources.length > resourcesMax) {
-    throw new DomainError('REQUEST_TOO_LARGE', `DescribeConfigs has more than ${resourcesMax} resources`);
+  const rights = session.rights(MetadataService.method.getTopicMetadata);
+  const findTopic = topicFinder(session);
+  // Most topics have the same settings as another, and then share their description.
+  const described = new Map<string, Setting[]>();
+  const once = (key: string, describe: () => Setting[]): Setting[] => {
+    const settings = described.get(key) ?? budget.charge(describe().map((setting) => present(setting, request)));
+    described.set(key, settings);
+    return settings;
+  };
+  const describe = async ({ resourceType, resourceName: name }: DescribedResource): Promise<Setting[]> => {
+    if (resourceType === resourceTypes.broker) return once(`broker ${name}`, () => describeBroker(session, name));
+    if (resourceType !== resourceTypes.topic)
+      throw new KafkaError('INVALID_REQUEST', 'only topics and the broker have settings');
+    rights.require('DESCRIBE', 'topic', name);
+    if (!isTopicName(name)) throw new KafkaError('INVALID_TOPIC_EXCEPTION', 'invalid topic name');
+    const topic = await findTopic(name);
+    const key = JSON.stringify([session.image.replicationFactor(topic.topicId), ...topic.config]);
+    budget.spend(key.length);
+    return once(key, () => settingsOf(session, topic));
+  };
+  const results = [];
+  for (const resource of request.resources) {
+    const { resourceType, resourceName, configurationKeys } = resource;
+    const errors: ErrorTable =
+      resourceType === resourceTypes.broker ? { UNAUTHORIZED: 'CLUSTER_AUTHORIZATION_FAILED' } : configErrors;
+    const { all = [], ...outcome } = await attempt(errors, async () => ({ all: await describe(resource) }));
+    const wanted = new Set(configurationKeys);
+    const configs = wanted.size === 0 ? all : all.filter(({ name }) => wanted.has(name));
+    for (const setting of configs) budget.spend(encodedBytesOf(setting));
+    results.push({ ...budget.charge({ resourceType, resourceName, ...outcome }), configs });
   }
-  const results = request.resources.map(async ({ resourceType, resourceName, configurationKeys }) => {
-    const isBroker = resourceType === resourceTypes.broker;
-    const result = await attempt(
-      isBroker ? { UNAUTHORIZED: 'CLUSTER_AUTHORIZATION_FAILED' } : configErrors,
-      async () => {
-        const all = isBroker
-          ? describeBroker(session, resourceName)
-          : await describeTopic(session, resourceType, resourceName);
-        const configs = all
-          .filter(({ name }) => !configurationKeys?.length || configurationKeys.includes(name))
-          .map(({ documentation = null, ...setting }) => ({
-            ...setting,
-            synonyms: request.includeSynonyms
-              ? [{ name: setting.name, value: setting.value, source: setting.configSource }]
-              : [],
-            documentation: request.includeDocumentation ? documentation : null,
-          }));
-        return { configs };
-      },
-    );
-    return { resourceType, resourceName, ...result };
-  });
-  return { results: await Promise.all(results) };
+  return { results };
 };
 
-async function describeTopic(session: KafkaSession, resourceType: number, name: string): Promise<Setting[]> {
-  if (resourceType !== resourceTypes.topic)
-    throw new KafkaError('INVALID_REQUEST', 'only topics and the broker have settings');
-  session.rights(MetadataService.method.getTopicMetadata).require('DESCRIBE', 'topic', name);
-  const topic = await existingTopic(session, name);
-  return describeSettings(topic, session.image.cluster, session.image.replicationFactor(topic.topicId));
+function present({ documentation = null, ...setting }: Setting, request: DescribeConfigsRequest): Setting {
+  const { name, value, configSource: source } = setting;
+  return {
+    ...setting,
+    synonyms: request.includeSynonyms ? [{ name, value, source }] : [],
+    documentation: request.includeDocumentation ? documentation : null,
+  };
+}
+
+function encodedBytesOf({ name, value, synonyms = [], documentation }: Setting): number {
+  const fixedBytes = 16;
+  return (fixedBytes + name.length + value.length) * (1 + synonyms.length) + (documentation?.length ?? 0);
 }
 
 /** An empty name asks for the cluster-wide defaults that have been set. */
@@ -155,37 +110,43 @@ function describeBroker(session: KafkaSession, name: string): Setting[] {
   const defaults = describeSettings({ config: new Map() }, session.image.cluster, Number.POSITIVE_INFINITY)
     .filter((setting) => setting.name in brokerNames && (name !== '' || setting.configSource === sources.cluster))
     .map((setting) => ({ ...setting, name: brokerNames[setting.name] as string, readOnly: true }));
-  return name === '' ? defaults : [describeListener(session), ...defaults];
+  return name === '' ? defaults : [...describeGateway(session), ...defaults];
 }
 
-/** Only the listener that the client is connected to. */
-function describeListener({ address: { host, port }, node, socket }: KafkaSession): Setting {
+/** The only listener shown is the one that the client is connected to. */
+function describeGateway({ address: { host, port }, node, socket }: KafkaSession): Setting[] {
   const sasl = node.config.security.mode === 'open' ? '' : 'SASL_';
   const transport = socket.connection.encrypted ? 'SSL' : 'PLAINTEXT';
   const value = `${sasl}${transport}://${host.includes(':') ? `[${host}]` : host}:${port}`;
-  return {
-    name: 'advertised.listeners',
-    value,
-    readOnly: true,
-    configSource: sources.static,
-    configType: valueTypes.list,
-  };
+  return [
+    { name: 'advertised.listeners', value, configType: valueTypes.list },
+    {
+      name: 'auto.create.topics.enable',
+      value: String(createsAutomatically(node.config)),
+      configType: valueTypes.boolean,
+    },
+    { name: 'num.partitions', value: String(node.config.kafka['num-partitions']), configType: valueTypes.int },
+  ].map((setting) => ({ ...setting, readOnly: true, configSource: sources.static }));
 }
 
+type AlteredResource = AlterConfigsRequest['resources'][number];
+
 interface Change {
-  readonly set: ReadonlyMap<string, string>;
+  readonly set: AlteredResource['configs'];
   readonly remove: readonly string[];
 }
 
-async function alter<Resource extends { readonly resourceType: number; readonly resourceName: string }>(
-  session: KafkaSession,
+async function alter<Resource extends AlteredResource>(
+  { session, budget }: KafkaCall,
   { resources, validateOnly }: { readonly resources: readonly Resource[]; readonly validateOnly: boolean },
-  changeOf: (resource: Resource) => Change | Promise<Change>,
+  changeOf: (resource: Resource, topic: TopicImage) => Change,
 ): Promise<Init<AlterConfigsResponse>> {
   const { alterTopicConfig } = AdminService.method;
+  const findTopic = topicFinder(session);
   const responses = [];
-  for (const resource of resources) {
-    const { resourceType, resourceName: name } = resource;
+  for (const entries of Map.groupBy(resources, (each) => `${each.resourceType} ${each.resourceName}`).values()) {
+    const resource = entries[0] as Resource;
+    const { resourceType, resourceName: name, configs } = resource;
     const { errorCode, errorMessage } = await attempt(configErrors, async () => {
       if (resourceType !== resourceTypes.topic) {
         throw new KafkaError(
@@ -194,52 +155,60 @@ async function alter<Resource extends { readonly resourceType: number; readonly 
         );
       }
       session.admit(alterTopicConfig, { name });
-      const { set, remove } = await changeOf(resource);
-      if (set.size + remove.length === 0) return existingTopic(session, name);
-      return session.call(alterTopicConfig, { name, set: Object.fromEntries(set), remove: [...remove], validateOnly });
+      if (entries.length > 1 || new Set(configs.map((each) => each.name)).size < configs.length) {
+        throw new KafkaError('INVALID_REQUEST', `topic ${name} or one of its settings is listed twice`);
+      }
+      const topic = await findTopic(name);
+      const change = changeOf(resource, topic);
+      const set = toOwnSettings(change.set, session.image.cluster, fewestReplicas(session, topic));
+      const remove = change.remove.filter((each) => topic.config.has(each) && !set.has(each));
+      if (set.size + remove.length === 0) return {};
+      return session.call(alterTopicConfig, { name, set: Object.fromEntries(set), remove, validateOnly });
     });
-    responses.push({ resourceType, resourceName: name, errorCode, errorMessage });
+    for (const { resourceName } of entries)
+      responses.push(budget.charge({ resourceType, resourceName, errorCode, errorMessage }));
   }
   return { responses };
 }
 
+function fewestReplicas({ image }: KafkaSession, { topicId }: TopicImage): number {
+  return image
+    .partitions(topicId)
+    .reduce((fewest, each) => Math.min(fewest, replicationFactorOf(each)), Number.POSITIVE_INFINITY);
+}
+
 /** Replaces all of a topic's settings. */
-export const alterConfigs: Handler<AlterConfigsRequest, AlterConfigsResponse> = (request, { session }) =>
-  alter(session, request, ({ configs }) => {
-    const set = toOwnSettings(configs.filter(({ value }) => value !== null));
-    return { set, remove: topicSettingNames.filter((name) => !set.has(name)) };
-  });
+export const alterConfigs: Handler<AlterConfigsRequest, AlterConfigsResponse> = (request, call) =>
+  alter(call, request, ({ configs }, topic) => ({
+    set: configs.filter(({ value }) => value !== null),
+    remove: [...topic.config.keys()],
+  }));
 
-export const incrementalAlterConfigs: Handler<IncrementalAlterConfigsRequest, AlterConfigsResponse> = (
-  request,
-  { session },
-) =>
-  alter(session, request, async ({ resourceName, configs }) => {
-    const values = [];
+export const incrementalAlterConfigs: Handler<IncrementalAlterConfigsRequest, AlterConfigsResponse> = (request, call) =>
+  alter(call, request, ({ configs }, topic) => {
+    const set = [];
+    const remove = [];
     for (const { name, configOperation: operation, value } of configs) {
-      if (operation === operations.set) values.push({ name, value });
-      else if (operation !== operations.delete)
-        values.push({ name, value: await editList(session, resourceName, { name, operation, value }) });
+      if (operation === operations.delete) remove.push(name);
+      else if (value === null) throw new KafkaError('INVALID_REQUEST', `${name} has no value`);
+      else if (operation === operations.set) set.push({ name, value });
+      else set.push({ name, value: editList(settingsOf(call.session, topic), name, operation, value) });
     }
-    // A setting that FleetMQ does not have is never set, so there is nothing to delete.
-    const remove = configs.filter(
-      ({ name, configOperation }) => configOperation === operations.delete && isTopicSettingName(name),
-    );
-    return { set: toOwnSettings(values), remove: remove.map(({ name }) => name) };
+    return { set, remove };
   });
 
-async function editList(
-  session: KafkaSession,
-  topic: string,
-  { name, operation, value }: { name: string; operation: number; value: string | null },
-): Promise<string> {
-  if (name !== 'cleanup.policy' || (operation !== operations.append && operation !== operations.subtract)) {
+function editList(settings: readonly Setting[], name: string, operation: number, value: string): string {
+  const setting = settings.find((each) => each.name === name);
+  if (
+    setting?.configType !== valueTypes.list ||
+    (operation !== operations.append && operation !== operations.subtract)
+  ) {
     throw new KafkaError('INVALID_CONFIG', `operation ${operation} is not allowed for ${name}`);
   }
-  const settings = await describeTopic(session, resourceTypes.topic, topic);
-  const current = settings.find((setting) => setting.name === name)?.value.split(',') ?? [];
-  const items = (value ?? '').split(',').map((item) => item.trim());
-  const edited =
-    operation === operations.append ? [...current, ...items] : current.filter((item) => !items.includes(item));
-  return [...new Set(edited)].join(',');
+  const items = new Set(listItems(setting.value));
+  for (const item of listItems(value)) {
+    if (operation === operations.append) items.add(item);
+    else items.delete(item);
+  }
+  return [...items].join(',');
 }

@@ -9,11 +9,13 @@ import type {
   DeleteTopicsRequest,
   DeleteTopicsResponse,
 } from '@fleetmq/kafka/messages';
-import { normalizeTopicConfig } from '@fleetmq/metadata';
 import { isTopicName } from '@fleetmq/shared';
-import { describeSettings, toOwnSettings } from './configs.ts';
+import { noteRefusal } from './auto-create.ts';
 import { topicNames, unknownTopicId } from './partitions.ts';
 import { type Handler, type KafkaSession, nodeId } from './session.ts';
+import { describeSettings, toOwnSettings } from './topic-settings.ts';
+
+type NewTopic = CreateTopicsRequest['topics'][number];
 
 const { method } = AdminService;
 
@@ -25,23 +27,39 @@ const topicErrors: ErrorTable = {
   DISK_FULL: 'KAFKA_STORAGE_ERROR',
 };
 
+/** Yields the first entry for each topic, with a check that throws if the request has another. */
+function* distinct<Entry>(entries: readonly Entry[], keyOf: (entry: Entry) => string): Generator<[Entry, () => void]> {
+  for (const [key, group] of Map.groupBy(entries, keyOf)) {
+    const assertListedOnce = (): void => {
+      if (group.length > 1) throw new KafkaError('INVALID_REQUEST', `topic ${key} is listed twice`);
+    };
+    yield [group[0] as Entry, assertListedOnce];
+  }
+}
+
 export const createTopics: Handler<CreateTopicsRequest, CreateTopicsResponse> = async (
   { topics, validateOnly },
-  { session },
+  { session, budget },
 ) => {
   const results = [];
-  for (const [name, [topic, ...repeated]] of Map.groupBy(topics, (each) => each.name)) {
-    const result = await attempt(topicErrors, () => {
-      if (topic === undefined || repeated.length > 0)
-        throw new KafkaError('INVALID_REQUEST', `topic ${name} is listed twice`);
-      return createTopic(session, topic, validateOnly);
+  for (const [topic, assertListedOnce] of distinct(topics, ({ name }) => name)) {
+    const { name } = topic;
+    const result = await attempt(topicErrors, async () => {
+      session.admit(method.createTopic, { name });
+      try {
+        assertListedOnce();
+        return await createTopic(session, topic, validateOnly);
+      } catch (error) {
+        if (!validateOnly) await noteRefusal(session, name, error as Error);
+        throw error;
+      }
     });
-    results.push({ name, configs: null, ...result });
+    results.push(budget.charge({ name, configs: null, ...result }));
   }
   return { topics: results };
 };
 
-async function createTopic(session: KafkaSession, topic: CreateTopicsRequest['topics'][number], validateOnly: boolean) {
+async function createTopic(session: KafkaSession, topic: NewTopic, validateOnly: boolean) {
   const { name, assignments } = topic;
   if (!isTopicName(name)) {
     throw new KafkaError('INVALID_TOPIC_EXCEPTION', 'a topic name has 1 to 249 characters from A-Z a-z 0-9 . _ and -');
@@ -53,17 +71,28 @@ async function createTopic(session: KafkaSession, topic: CreateTopicsRequest['to
     throw new KafkaError('INVALID_PARTITIONS', 'the number of partitions must be positive, or -1');
   if (replicas < -1 || replicas === 0)
     throw new KafkaError('INVALID_REPLICATION_FACTOR', 'the replication factor must be positive, or -1');
-  const config = toOwnSettings(topic.configs);
-  const created = await session.call(method.createTopic, {
+  const shape = {
     name,
-    partitionCount: Math.max(0, partitionCount),
+    partitionCount: partitionCount === -1 ? session.node.config.kafka['num-partitions'] : partitionCount,
     replicationFactor: Math.max(0, replicas),
-    config: Object.fromEntries(config),
+  };
+  if (replicas === -1 && topic.configs.some((each) => each.name === 'min.insync.replicas')) {
+    // The setting is capped at the replication factor, which the controllers choose.
+    const preview = await session.call(method.createTopic, { name, validateOnly: true });
+    shape.replicationFactor = preview.topic?.partitions[0]?.replicas.length ?? 0;
+  }
+  const { cluster } = session.image;
+  const settings = toOwnSettings(topic.configs, cluster, shape.replicationFactor);
+  const created = await session.call(method.createTopic, {
+    ...shape,
+    config: Object.fromEntries(settings),
     validateOnly,
   });
-  const { topicId, partitions = [] } = created.topic ?? {};
+  const { topicId, partitions = [], config = {} } = created.topic ?? {};
   const replicationFactor = partitions[0]?.replicas.length ?? 0;
-  const configs = describeSettings({ config: normalizeTopicConfig(config) }, session.image.cluster, replicationFactor);
+  const configs = describeSettings({ config: new Map(Object.entries(config)) }, cluster, replicationFactor).map(
+    ({ name, value, configSource }) => ({ name, value, configSource }),
+  );
   return { topicId: topicId || undefined, numPartitions: partitions.length, replicationFactor, configs };
 }
 
@@ -75,13 +104,14 @@ function assertOwnBroker(assignments: readonly { readonly brokerIds: readonly nu
 
 export const createPartitions: Handler<CreatePartitionsRequest, CreatePartitionsResponse> = async (
   { topics, validateOnly },
-  { session },
+  { session, budget },
 ) => {
   const results = [];
-  for (const { name, count, assignments } of topics) {
+  for (const [{ name, count, assignments }, assertListedOnce] of distinct(topics, (each) => each.name)) {
     const result = await attempt({ ...topicErrors, INVALID_REQUEST: 'INVALID_PARTITIONS' }, async () => {
-      assertOwnBroker(assignments);
       session.admit(method.addPartitions, { name });
+      assertListedOnce();
+      assertOwnBroker(assignments);
       await session.node.upstreams.lookFor([{ topic: name, partition: 0 }]);
       const current = session.image.topicByName(name)?.partitionCount ?? 0;
       if (count <= current)
@@ -89,23 +119,35 @@ export const createPartitions: Handler<CreatePartitionsRequest, CreatePartitions
       await session.call(method.addPartitions, { name, totalCount: count, validateOnly });
       return {};
     });
-    results.push({ name, ...result });
+    results.push(budget.charge({ name, ...result }));
   }
   return { results };
 };
 
-export const deleteTopics: Handler<DeleteTopicsRequest, DeleteTopicsResponse> = async (request, { session }) => {
+export const deleteTopics: Handler<DeleteTopicsRequest, DeleteTopicsResponse> = async (
+  request,
+  { session, budget },
+) => {
   const topics = [...request.topics, ...request.topicNames.map((name) => ({ name, topicId: noUuid }))];
   const names = await topicNames(session, topics);
   const responses = [];
-  for (const [index, topic] of topics.entries()) {
-    const name = names[index];
+  const rights = session.rights(method.deleteTopic);
+  const entries = topics.map((topic, index) => ({ topic, name: names[index] }));
+  for (const [{ topic, name }, assertListedOnce] of distinct(entries, ({ topic }) => topic.name ?? topic.topicId)) {
     const result = await attempt(topicErrors, async () => {
+      assertListedOnce();
       if (name === undefined) throw unknownTopicId(topic.topicId);
+      // The usual denial would reveal the name of a topic that the client gave by its ID.
+      if (topic.topicId !== noUuid && rights.denial('DELETE', 'topic', name) !== undefined) {
+        throw new KafkaError(
+          'TOPIC_AUTHORIZATION_FAILED',
+          `not allowed to delete the topic with the ID ${topic.topicId}`,
+        );
+      }
       await session.call(method.deleteTopic, { name, topicId: topic.topicId === noUuid ? '' : topic.topicId });
       return { name };
     });
-    responses.push({ ...topic, ...result });
+    responses.push(budget.charge({ ...topic, ...result }));
   }
   return { responses };
 };

@@ -1,0 +1,49 @@
+/**
+ * Refuses topic settings that are valid alone but contradict each other. The rules for compaction lags and tiered storage
+ * are those of LogConfig in Kafka 4.4.
+ */
+import { DomainError } from '@fleetmq/shared';
+import { flushDemandOf, kafkaSettings } from './kafka-settings.ts';
+import { describeTopicConfig } from './settings.ts';
+import type { ClusterImage } from './values.ts';
+
+type Config = ReadonlyMap<string, string>;
+type LookUp = (name: string) => string | undefined;
+
+/** Throws INVALID_CONFIG. `config` has a topic's own settings in normal form, and `previous` those that they replace. */
+export function assertNoConflict(config: Config, cluster: Pick<ClusterImage, 'config'>, previous?: Config): void {
+  const values = new Map<string, string>(
+    describeTopicConfig({ config }, cluster, 1).map(({ name, value }) => [name, value]),
+  );
+  const get: LookUp = (name) => values.get(name) ?? config.get(name) ?? kafkaSettings.get(name)?.defaultValue;
+  assertAtMost(get, 'min.compaction.lag.ms', 'max.compaction.lag.ms');
+  const flushDemand = flushDemandOf(config);
+  if (flushDemand !== undefined) assertNeeded(get, flushDemand, 'flush.policy', 'fsync');
+  if (get('remote.storage.enable') === 'true') {
+    assertNeeded(get, 'remote.storage.enable', 'cleanup.policy', 'delete');
+    assertTiers(get, 'ms');
+    assertTiers(get, 'bytes');
+  } else if (previous?.get('remote.storage.enable') === 'true') {
+    assertNeeded(get, 'remote.storage.enable', 'remote.log.delete.on.disable', 'true');
+  }
+}
+
+function assertTiers(get: LookUp, unit: 'ms' | 'bytes'): void {
+  const total = `retention.${unit}`;
+  // A local retention of -2 means the same as the total.
+  const local = get(`local.${total}`) === '-2' ? total : `local.${total}`;
+  assertAtMost(get, local, total);
+  if (get(`remote.copy.lag.${unit}`) !== '-1') assertAtMost(get, `remote.copy.lag.${unit}`, local);
+  if (get('remote.log.copy.disable') === 'true') assertNeeded(get, 'remote.log.copy.disable', local, get(total));
+}
+
+function assertAtMost(get: LookUp, name: string, limit: string): void {
+  const amount = (each: string): number => (get(each) === '-1' ? Number.POSITIVE_INFINITY : Number(get(each)));
+  if (amount(name) <= amount(limit)) return;
+  throw new DomainError('INVALID_CONFIG', `${name}=${get(name)} must not exceed ${limit}, which is ${get(limit)}`);
+}
+
+function assertNeeded(get: LookUp, name: string, other: string, value: string | undefined): void {
+  if (get(other) === value) return;
+  throw new DomainError('INVALID_CONFIG', `${name}=${get(name)} needs ${other}=${value}, but that is ${get(other)}`);
+}
