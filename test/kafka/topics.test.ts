@@ -5,6 +5,7 @@ import { AdminService } from '@fleetmq/gen/controller/admin';
 import {
   AlterConfigs,
   CreateTopics,
+  DeleteTopics,
   DescribeConfigs,
   IncrementalAlterConfigs,
   Metadata,
@@ -89,6 +90,20 @@ test('a value that Kafka accepts is reported as the nearest one that can apply',
     const result = await create('ranges', { [name]: value }, { validateOnly: true });
     assert.equal(result.errorCode === 0 ? ownOf(result)[name] : errorOf(result), expected, `${name}=${value}`);
   }
+});
+
+test('a malformed or repeated entry changes nothing', async () => {
+  assert.equal(
+    errorOf(await create('gap', {}, { assignments: [{ partitionIndex: 1, brokerIds: [0] }] })),
+    'INVALID_REPLICA_ASSIGNMENT',
+  );
+  assert.equal(errorOf(await create('huge', {}, { numPartitions: 100_001 })), 'POLICY_VIOLATION');
+  await create('twice');
+  const { responses } = await kafka.call(DeleteTopics, {
+    topics: [{ name: 'twice' }, { name: 'twice' }, { name: null }],
+  });
+  assert.deepEqual(responses.map(errorOf), ['INVALID_REQUEST', 'INVALID_REQUEST']);
+  assert.equal(errorOf(await describe('twice')), 'NONE');
 });
 
 test('num.partitions applies wherever a Kafka client gives no count', async () => {

@@ -26,6 +26,8 @@ const topicErrors: ErrorTable = {
   LIMIT_EXCEEDED: 'POLICY_VIOLATION',
   DISK_FULL: 'KAFKA_STORAGE_ERROR',
 };
+/** After the checks here, the controllers find a request invalid only if it exceeds their limit on partitions. */
+const creationErrors: ErrorTable = { ...topicErrors, INVALID_REQUEST: 'POLICY_VIOLATION' };
 
 /** Yields the first entry for each topic, with a check that throws if the request has another. */
 function* distinct<Entry>(entries: readonly Entry[], keyOf: (entry: Entry) => string): Generator<[Entry, () => void]> {
@@ -44,7 +46,7 @@ export const createTopics: Handler<CreateTopicsRequest, CreateTopicsResponse> = 
   const results = [];
   for (const [topic, assertListedOnce] of distinct(topics, ({ name }) => name)) {
     const { name } = topic;
-    const result = await attempt(topicErrors, async () => {
+    const result = await attempt(creationErrors, async () => {
       session.admit(method.createTopic, { name });
       try {
         assertListedOnce();
@@ -65,6 +67,17 @@ async function createTopic(session: KafkaSession, topic: NewTopic, validateOnly:
     throw new KafkaError('INVALID_TOPIC_EXCEPTION', 'a topic name has 1 to 249 characters from A-Z a-z 0-9 . _ and -');
   }
   assertOwnBroker(assignments);
+  const indexes = new Set(assignments.map(({ partitionIndex }) => partitionIndex));
+  if (
+    assignments.some(
+      ({ brokerIds }, index) => !indexes.has(index) || brokerIds.length !== assignments[0]?.brokerIds.length,
+    )
+  ) {
+    throw new KafkaError(
+      'INVALID_REPLICA_ASSIGNMENT',
+      'an assignment must list each partition from 0 once, with the same number of replicas',
+    );
+  }
   const partitionCount = assignments.length || topic.numPartitions;
   const replicas = assignments[0]?.brokerIds.length ?? topic.replicationFactor;
   if (partitionCount < -1 || partitionCount === 0)
@@ -136,6 +149,8 @@ export const deleteTopics: Handler<DeleteTopicsRequest, DeleteTopicsResponse> = 
   for (const [{ topic, name }, assertListedOnce] of distinct(entries, ({ topic }) => topic.name ?? topic.topicId)) {
     const result = await attempt(topicErrors, async () => {
       assertListedOnce();
+      if (topic.name === null && topic.topicId === noUuid)
+        throw new KafkaError('INVALID_REQUEST', 'a topic needs a name or an ID');
       if (name === undefined) throw unknownTopicId(topic.topicId);
       // The usual denial would reveal the name of a topic that the client gave by its ID.
       if (topic.topicId !== noUuid && rights.denial('DELETE', 'topic', name) !== undefined) {
