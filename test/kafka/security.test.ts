@@ -5,6 +5,7 @@ import {
   CreateAcls,
   CreateTopics,
   DeleteAcls,
+  DeleteTopics,
   DescribeAcls,
   InitProducerId,
   JoinGroup,
@@ -74,6 +75,16 @@ test('nothing is served before a login, and a connection cannot change its user'
   assert.ok((await plainLogin(client, bob)).sessionLifetimeMs > 0n);
   assert.equal(errorOf(await plainLogin(client, carol)), 'SASL_AUTHENTICATION_FAILED');
   await client.closed;
+});
+
+test('a client without rights learns nothing from creating or deleting a topic', async () => {
+  using owner = await loggedIn(await cluster.user('keeper', 'DESCRIBE topic secrets'));
+  const [{ topicId }] = (await owner.call(Metadata, { topics: [{ name: 'secrets' }] })).topics;
+  using client = await loggedIn(await cluster.user('outsider'));
+  const [deleted] = (await client.call(DeleteTopics, { topics: [{ name: null, topicId }] })).responses;
+  const [created] = (await client.call(CreateTopics, { topics: [{ name: 'secrets', numPartitions: 0 }] })).topics;
+  for (const result of [deleted, created]) assert.equal(errorOf(result), 'TOPIC_AUTHORIZATION_FAILED');
+  assert.doesNotMatch(JSON.stringify(deleted), /secrets/);
 });
 
 test('a client certificate needs no SASL, and version 0 of the handshake works', async () => {

@@ -28,7 +28,7 @@ export const header = {
 } as const;
 
 export const magic = 2;
-export const attributeBits = { compression: 0x07, transactional: 0x10, control: 0x20 } as const;
+export const attributeBits = { compression: 0x07, logAppendTime: 0x08, transactional: 0x10, control: 0x20 } as const;
 export const compression = { none: 0, gzip: 1, snappy: 2, lz4: 3, zstd: 4 } as const;
 export const noTimestamp = -1;
 

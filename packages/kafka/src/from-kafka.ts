@@ -48,6 +48,8 @@ export interface FromKafkaOptions {
   readonly requiresKeys: boolean;
   /** The approximate append time, which records without a timestamp will get. */
   readonly nowMs: number;
+  /** Drops the records' timestamps unchecked, for a topic with LogAppendTime. */
+  readonly usesAppendTime?: boolean | undefined;
   /** How far a timestamp may be from that time. By default there is no limit. */
   readonly timestampLimits?: Readonly<Record<'timestampBeforeMaxMs' | 'timestampAfterMaxMs', number | undefined>>;
 }
@@ -141,7 +143,7 @@ function convertRecords(
   let hasBadTime = false;
   for (let index = 0; index < recordCount && faults.length < faultsMax; index++) {
     record.next(index);
-    const timestampMs = baseTimestampMs + record.timestampDelta;
+    const timestampMs = options.usesAppendTime ? noTimestamp : baseTimestampMs + record.timestampDelta;
     const fault = contentFault(record, requiresKeys);
     const message = fault ?? timestampFault(timestampMs, options);
     if (message !== undefined) {

@@ -79,6 +79,8 @@ class BatchWriter {
   #nextOffset: number;
   /** The Kafka batch in progress, which exists if it has records. */
   #batch = { start: 0, recordCount: 0, baseOffset: 0, baseTimestampMs: 0, maxTimestampMs: 0 };
+  /** Present if the batch in progress has LogAppendTime, which gives all its records one timestamp. */
+  #appendTimeMs: number | undefined;
 
   constructor(ports: TranscodingPorts, fetchOffset: number, expectedBytes: number) {
     this.#ports = ports;
@@ -90,9 +92,13 @@ class BatchWriter {
   add(batch: OpenBatch, bytesMax: number, mustAdvance: boolean): boolean {
     const cursor = new RecordCursor(batch);
     const fields = new RecordFields(batch);
+    const appendTimeMs = batch.header.usesAppendTime ? batch.header.appendTimeMs : undefined;
+    if (appendTimeMs !== this.#appendTimeMs) this.#close(0);
+    this.#appendTimeMs = appendTimeMs;
     while (cursor.next()) {
       if (cursor.offset < this.#nextOffset) continue;
       fields.read(cursor.start, cursor.end);
+      if (appendTimeMs !== undefined) fields.timestampMs = appendTimeMs;
       if (cursor.offset - this.#batch.baseOffset > offsetDeltaMax) this.#close(0);
       this.#reserve(header.records + cursor.end - cursor.start + recordGrowthMax + fields.headerCount * 2);
       const start = this.length;
@@ -112,6 +118,7 @@ class BatchWriter {
     this.#close(0);
     if (endOffset > this.#nextOffset) {
       this.#reserve(header.records + controlRecord.length);
+      this.#appendTimeMs = undefined;
       this.#open(endOffset - 1, 0);
       this.length = copyRange(controlRecord, 0, controlRecord.length, this.#bytes, this.length);
       this.#batch.recordCount = 1;
@@ -167,7 +174,7 @@ class BatchWriter {
     view.setBigInt64(header.baseOffset, BigInt(baseOffset));
     view.setInt32(header.length, bytes.length - header.leaderEpoch);
     view.setInt8(header.magic, magic);
-    view.setInt16(header.attributes, attributes);
+    view.setInt16(header.attributes, attributes | (this.#appendTimeMs === undefined ? 0 : attributeBits.logAppendTime));
     view.setInt32(header.lastOffsetDelta, this.#nextOffset - 1 - baseOffset);
     view.setBigInt64(header.baseTimestamp, BigInt(baseTimestampMs));
     view.setBigInt64(header.maxTimestamp, BigInt(maxTimestampMs));

@@ -33,8 +33,8 @@ export interface BatchWrite extends TopicPartitionName {
   readonly timeoutMs: number;
 }
 
-/** The offset of the batch's first record, or why it failed. */
-export type WriteResult = number | DomainError;
+/** The offset of the batch's first record and its append time, or why it failed. */
+export type WriteResult = { readonly offset: number; readonly appendTimeMs: number } | DomainError;
 
 export class BatchStream {
   /** False once the stream has ended, as it does when a broker refuses it. */
@@ -131,15 +131,17 @@ function decodeResponse(response: Uint8Array): { readonly id: number; readonly r
   let code: ErrorName | undefined;
   let message = '';
   let offset = 0;
+  let appendTimeMs = 0;
   let id = 0;
   visitFields(new WireReader(response), (field, reader) => {
     if (field === 1) code = readErrorCode(reader);
     else if (field === 2) message = readErrorMessage(reader);
     else if (field === 3) offset = readUint53(reader, 'offset');
+    else if (field === 5) appendTimeMs = readUint53(reader, 'log_append_time');
     else if (field === 7) id = readUint53(reader, 'correlation_id');
   });
   if (code === 'SCHEMA_VIOLATION') {
     return { id, result: new InvalidRecords(message, fromBinary(ProduceResponseSchema, response).recordErrors) };
   }
-  return { id, result: code === undefined ? offset : new DomainError(code, message) };
+  return { id, result: code === undefined ? { offset, appendTimeMs } : new DomainError(code, message) };
 }

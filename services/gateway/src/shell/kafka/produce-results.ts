@@ -45,7 +45,8 @@ export function resultOf(
   { version, session }: KafkaCall,
 ): PartitionResult {
   const index = target.partition;
-  if (typeof outcome === 'number') return { index, baseOffset: BigInt(outcome) };
+  if ('appendTimeMs' in outcome)
+    return { index, baseOffset: BigInt(outcome.offset), logAppendTimeMs: BigInt(outcome.appendTimeMs) };
   const { errorCode, errorMessage } = failureOf(outcome, version >= ownEpochsVersion ? ownEpochErrors : produceErrors);
   if (unexplainedCodes.has(outcome.code)) {
     session.warn({ ...target, reason: outcome.message }, 'Kafka records refused');

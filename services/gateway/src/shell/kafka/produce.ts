@@ -192,7 +192,7 @@ export class KafkaProducer {
     }
     assertPossible(target);
     const config = configOf(session, target);
-    const { maxMessageBytes, compacts } = config;
+    const { maxMessageBytes, compacts, usesAppendTime } = config;
     this.#pending.assertNotStalled(key);
     if (records.length > maxMessageBytes) {
       throw new KafkaError(
@@ -211,6 +211,7 @@ export class KafkaProducer {
     const options = {
       producer: { ...identity, baseSequence, transactional },
       requiresKeys: compacts,
+      usesAppendTime,
       nowMs: node.ports.clock.wallMs(),
     };
     const batch = await fromKafkaBatch(source, options, transcoding);
@@ -222,14 +223,16 @@ export class KafkaProducer {
     const write = { ...target, batch, producerId, resumesSequence, transactionalId, acks, timeoutMs };
     const { result } = await this.#openStream().write(write);
     const facts = { key, requestNumber, isIdempotent: producerId !== 0n, startedAtMs: this.#usedAtMs, timeoutMs };
-    // The leader's clock decides which timestamps are valid, but only the gateway can name the records.
-    const explain = (outcome: WriteResult): WriteResult | Promise<WriteResult | KafkaError> =>
-      isDomainError(outcome) && outcome.code === 'INVALID_REQUEST'
-        ? fromKafkaBatch(source, { ...options, timestampLimits: config }, transcoding).then(
-            () => outcome,
-            (error: KafkaError) => error,
-          )
-        : outcome;
+    const explain = (outcome: WriteResult): WriteResult | Promise<WriteResult | KafkaError> => {
+      // A client takes any append time but -1 for the timestamp of its records.
+      if (!isDomainError(outcome)) return usesAppendTime ? outcome : { offset: outcome.offset, appendTimeMs: -1 };
+      if (outcome.code !== 'INVALID_REQUEST') return outcome;
+      // The leader's clock decides which timestamps are valid, but only the gateway can name the records.
+      return fromKafkaBatch(source, { ...options, timestampLimits: config }, transcoding).then(
+        () => outcome,
+        (error: KafkaError) => error,
+      );
+    };
     return { result: this.#pending.track(facts, result).then(explain) };
   }
 
