@@ -79,11 +79,13 @@ function listsOf(fields, version) {
 }
 
 /** Builds a structure in which the list `long` has very many entries. Other lists have one entry, or are null for "all". */
-function build(fields, long, index = 0) {
+function build(fields, long, index = 0, isInLong = false) {
   const entryOf = (field, index) => {
-    if (Array.isArray(field.type)) return build(field.type, long, index);
+    const isRepeated = isInLong || field === long.list;
+    if (Array.isArray(field.type)) return build(field.type, long, index, isRepeated);
+    const text = long.hasLongName && !isRepeated && /^(name|topic|resourceName)$/.test(field.name) ? 'n'.repeat(32_000) : name;
     const values = {
-      string: index ? `${name}${index}` : name,
+      string: index ? `${name}${index}` : text,
       uuid: topicId,
       int32: field.default ?? index,
       int64: field.default ?? 0n,
@@ -107,16 +109,18 @@ function build(fields, long, index = 0) {
 }
 
 for (const api of Object.values(apis)) {
-  const version = api.maxVersion;
+  // Later versions of these have topic IDs, which are shorter than names.
+  const version = api === apis.Produce || api === apis.Fetch ? 12 : api.maxVersion;
   for (const list of listsOf(api.request.fields, version)) {
     test(`${api.name} with ${entries} ${list.name}`, async () => {
-      for (const [token, isDistinct] of [
+      for (const [token, isDistinct, hasLongName] of [
         [guest, true],
         [member, true],
         [member, false],
+[member, true, true],
       ]) {
         using client = await connect(token);
-        client.send(api, build(api.request.fields, { list, version, isDistinct }));
+        client.send(api, build(api.request.fields, { list, version, isDistinct, hasLongName }));
         await client.nextFrame().catch(() => client.closed);
         assert.equal(typeof (await bystander.produce(name, [{ value: 'still served' }])), 'number');
       }
