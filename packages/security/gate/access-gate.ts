@@ -19,7 +19,7 @@ import {
   type Subject,
   unknownGroups,
 } from '@fleetmq/security';
-import { type Clock, DomainError, isDomainError, type Logger, type Timers } from '@fleetmq/shared';
+import { type Clock, DomainError, isDomainError, type Logger, type Timers, withoutStack } from '@fleetmq/shared';
 import type { GateCall, MetricsRegistry, PeerConnection } from '@fleetmq/shared/runtime';
 import { LRUCache } from 'lru-cache';
 import { type Admission, aclVersionHeader, admissionKey, callerHeader, userOf } from './admission.ts';
@@ -190,7 +190,7 @@ export class AccessGate implements Disposable {
     const reason = `${source.principal} ${what}`;
     this.counts.denials++;
     this.audit.refusal({ ...source, ...access, reason }, 'access denied');
-    return new DomainError('UNAUTHORIZED', reason);
+    return withoutStack(() => new DomainError('UNAUTHORIZED', reason));
   }
 
   #forwardedSubject(text: string): Subject {

@@ -31,3 +31,4 @@ export * from './trace-context.ts';
 export { parseByteRate, parseByteSize, parseCount, parseDuration } from './units.ts';
 export { apiVersion, assertMajor, readVersion } from './version.ts';
 export { whenAborted } from './when-aborted.ts';
+export { withoutStack } from './without-stack.ts';

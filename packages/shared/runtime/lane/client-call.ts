@@ -12,7 +12,7 @@
 import { type ClientHttp2Stream, constants, type IncomingHttpHeaders } from 'node:http2';
 import { addAbortSignal } from 'node:stream';
 import type { DescMethod } from '@bufbuild/protobuf';
-import { ConnectionError, DomainError, isDomainError } from '@fleetmq/shared';
+import { ConnectionError, DomainError, isDomainError, withoutStack } from '@fleetmq/shared';
 import { AnswerStatus, errorOfAnswer, errorOfReset } from './answer-status.ts';
 import { cancellation, timeout } from './client-errors.ts';
 import { letGoOfStream } from './closed-stream.ts';
@@ -330,8 +330,5 @@ const aborted = AbortSignal.abort();
  */
 function cancel(stream: ClientHttp2Stream): void {
   if (stream.destroyed) return;
-  const { stackTraceLimit } = Error;
-  Error.stackTraceLimit = 0;
-  addAbortSignal(aborted, stream);
-  Error.stackTraceLimit = stackTraceLimit;
+  withoutStack(() => addAbortSignal(aborted, stream));
 }

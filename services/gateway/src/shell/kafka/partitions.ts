@@ -1,6 +1,6 @@
 /** Kafka's requests nest partitions in topics, and FleetMQ's list them. This file converts, and checks their names. */
 import { attempt, type ErrorTable, type Failure, failureOf, KafkaError, noUuid } from '@fleetmq/kafka';
-import { isTopicName, type TopicId, type TopicPartitionName } from '@fleetmq/shared';
+import { isTopicName, type TopicId, type TopicPartitionName, withoutStack } from '@fleetmq/shared';
 import { type KafkaSession, throwIfFailed } from './session.ts';
 
 /** Throws a KafkaError for a partition that cannot exist, and that a broker might refuse the whole call for. */
@@ -23,7 +23,7 @@ export async function topicNames(
 }
 
 export function unknownTopicId(topicId: string): KafkaError {
-  return new KafkaError('UNKNOWN_TOPIC_ID', `no topic has the ID ${topicId}`);
+  return withoutStack(() => new KafkaError('UNKNOWN_TOPIC_ID', `no topic has the ID ${topicId}`));
 }
 
 export interface PartitionCall<Entry, Result> {
@@ -45,8 +45,10 @@ export async function callPartitions<
   const refusals = new Map<Entry, Failure>();
   for (const entry of topics.flat()) {
     try {
-      assertPossible(entry);
-      check?.(entry);
+      withoutStack(() => {
+        assertPossible(entry);
+        check?.(entry);
+      });
     } catch (error) {
       refusals.set(entry, failureOf(error, errors));
     }
