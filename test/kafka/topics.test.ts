@@ -5,11 +5,14 @@ import { AdminService } from '@fleetmq/gen/controller/admin';
 import {
   AlterConfigs,
   CreateTopics,
+  DeleteRecords,
   DeleteTopics,
   DescribeConfigs,
   IncrementalAlterConfigs,
   Metadata,
+  Produce,
 } from '@fleetmq/kafka/messages';
+import { kafkaBatch } from '@fleetmq/kafka/testing/batches';
 import { createLogger } from '@fleetmq/shared/runtime';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
@@ -104,6 +107,22 @@ test('a malformed or repeated entry changes nothing', async () => {
   });
   assert.deepEqual(responses.map(errorOf), ['INVALID_REQUEST', 'INVALID_REQUEST']);
   assert.equal(errorOf(await describe('twice')), 'NONE');
+});
+
+test('a write reports where the log starts', async () => {
+  const name = 'trimmed';
+  await create(name, { 'retention.ms': '-1' });
+  await waitFor('the first write', async () => typeof (await kafka.produce(name, [{ value: 'v' }])) === 'number');
+  await kafka.call(DeleteRecords, { timeoutMs: 20_000, topics: [{ name, partitions: [{ offset: 1n }] }] });
+  const topicData = [{ name, partitionData: [{ records: kafkaBatch([{ value: 'v' }]) }] }];
+  const { responses } = await kafka.call(Produce, { acks: -1, timeoutMs: 20_000, topicData }, 11);
+  assert.equal(responses[0].partitionResponses[0].logStartOffset, 1n);
+});
+
+test('the settings of more than 10,000 topics fit in one response', async () => {
+  await create('many');
+  const resources = new Array(10_001).fill({ ...resource('many'), configurationKeys: ['cleanup.policy'] });
+  assert.equal((await kafka.call(DescribeConfigs, { resources })).results[10_000].configs[0].value, 'delete');
 });
 
 test('num.partitions applies wherever a Kafka client gives no count', async () => {

@@ -222,6 +222,7 @@ export function encodeProduceAnswer(outcome: ProduceOutcome, correlationId: bigi
     writer.bytesField(4, encodeMs(outcome.appendTimeMs));
     writer.varintField(5, outcome.appendTimeMs);
     writeText(writer, 6, String(outcome.leaderId));
+    writer.varintField(12, outcome.logStartOffset);
   }
   return writer.varint64Field(7, correlationId).finish();
 }

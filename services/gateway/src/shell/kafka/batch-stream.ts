@@ -33,8 +33,10 @@ export interface BatchWrite extends TopicPartitionName {
   readonly timeoutMs: number;
 }
 
-/** The offset of the batch's first record and its append time, or why it failed. */
-export type WriteResult = { readonly offset: number; readonly appendTimeMs: number } | DomainError;
+/** Where and when the batch was appended, or why it failed. */
+export type WriteResult =
+  | { readonly offset: number; readonly appendTimeMs: number; readonly logStartOffset: number }
+  | DomainError;
 
 export class BatchStream {
   /** False once the stream has ended, as it does when a broker refuses it. */
@@ -132,6 +134,7 @@ function decodeResponse(response: Uint8Array): { readonly id: number; readonly r
   let message = '';
   let offset = 0;
   let appendTimeMs = 0;
+  let logStartOffset = 0;
   let id = 0;
   visitFields(new WireReader(response), (field, reader) => {
     if (field === 1) code = readErrorCode(reader);
@@ -139,9 +142,10 @@ function decodeResponse(response: Uint8Array): { readonly id: number; readonly r
     else if (field === 3) offset = readUint53(reader, 'offset');
     else if (field === 5) appendTimeMs = readUint53(reader, 'log_append_time');
     else if (field === 7) id = readUint53(reader, 'correlation_id');
+    else if (field === 12) logStartOffset = readUint53(reader, 'log_start_offset');
   });
   if (code === 'SCHEMA_VIOLATION') {
     return { id, result: new InvalidRecords(message, fromBinary(ProduceResponseSchema, response).recordErrors) };
   }
-  return { id, result: code === undefined ? { offset, appendTimeMs } : new DomainError(code, message) };
+  return { id, result: code === undefined ? { offset, appendTimeMs, logStartOffset } : new DomainError(code, message) };
 }

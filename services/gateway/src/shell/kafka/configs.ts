@@ -84,6 +84,7 @@ export const describeConfigs: Handler<DescribeConfigsRequest, DescribeConfigsRes
     const configs = wanted.size === 0 ? all : all.filter(({ name }) => wanted.has(name));
     for (const setting of configs) budget.spend(encodedBytesOf(setting));
     results.push({ ...budget.charge({ resourceType, resourceName, ...outcome }), configs });
+    await session.pace();
   }
   return { results };
 };
@@ -167,6 +168,7 @@ async function alter<Resource extends AlteredResource>(
     });
     for (const { resourceName } of entries)
       responses.push(budget.charge({ resourceType, resourceName, errorCode, errorMessage }));
+    await session.pace();
   }
   return { responses };
 }

@@ -45,8 +45,14 @@ export function resultOf(
   { version, session }: KafkaCall,
 ): PartitionResult {
   const index = target.partition;
-  if ('appendTimeMs' in outcome)
-    return { index, baseOffset: BigInt(outcome.offset), logAppendTimeMs: BigInt(outcome.appendTimeMs) };
+  if ('appendTimeMs' in outcome) {
+    return {
+      index,
+      baseOffset: BigInt(outcome.offset),
+      logAppendTimeMs: BigInt(outcome.appendTimeMs),
+      logStartOffset: BigInt(outcome.logStartOffset),
+    };
+  }
   const { errorCode, errorMessage } = failureOf(outcome, version >= ownEpochsVersion ? ownEpochErrors : produceErrors);
   if (unexplainedCodes.has(outcome.code)) {
     session.warn({ ...target, reason: outcome.message }, 'Kafka records refused');

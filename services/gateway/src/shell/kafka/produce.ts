@@ -225,7 +225,7 @@ export class KafkaProducer {
     const facts = { key, requestNumber, isIdempotent: producerId !== 0n, startedAtMs: this.#usedAtMs, timeoutMs };
     const explain = (outcome: WriteResult): WriteResult | Promise<WriteResult | KafkaError> => {
       // A client takes any append time but -1 for the timestamp of its records.
-      if (!isDomainError(outcome)) return usesAppendTime ? outcome : { offset: outcome.offset, appendTimeMs: -1 };
+      if (!isDomainError(outcome)) return usesAppendTime ? outcome : { ...outcome, appendTimeMs: -1 };
       if (outcome.code !== 'INVALID_REQUEST') return outcome;
       // The leader's clock decides which timestamps are valid, but only the gateway can name the records.
       return fromKafkaBatch(source, { ...options, timestampLimits: config }, transcoding).then(

@@ -57,6 +57,7 @@ export const createTopics: Handler<CreateTopicsRequest, CreateTopicsResponse> = 
       }
     });
     results.push(budget.charge({ name, configs: null, ...result }));
+    await session.pace();
   }
   return { topics: results };
 };
@@ -133,6 +134,7 @@ export const createPartitions: Handler<CreatePartitionsRequest, CreatePartitions
       return {};
     });
     results.push(budget.charge({ name, ...result }));
+    await session.pace();
   }
   return { results };
 };
@@ -163,6 +165,7 @@ export const deleteTopics: Handler<DeleteTopicsRequest, DeleteTopicsResponse> = 
       return { name };
     });
     responses.push(budget.charge({ ...topic, ...result }));
+    await session.pace();
   }
   return { responses };
 };
