@@ -13,6 +13,8 @@ import type { Init, Message } from './schema.ts';
 
 export const consumerProtocolType = 'consumer';
 const versionZero = new Uint8Array(2);
+/** What a malformed payload costs, however short it is: an error with its stack trace. */
+const errorBytes = 2_048;
 
 /** Returns no topics if the bytes are not a subscription. */
 export function subscribedTopics(subscription: Uint8Array, budget?: RequestBudget): string[] {
@@ -44,8 +46,9 @@ function decode<Value>(message: Message<Value>, bytes: Uint8Array, budget?: Requ
   try {
     return new Decoder(bytes.subarray(versionZero.length), budget).message(message, 0);
   } catch (error) {
-    if (isDomainError(error)) return undefined;
-    throw error;
+    if (!isDomainError(error)) throw error;
+    budget?.spend(errorBytes);
+    return undefined;
   }
 }
 

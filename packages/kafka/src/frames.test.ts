@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { concatBytes, isDomainError } from '@fleetmq/shared';
 import fc from 'fast-check';
-import { ApiVersions, apis, Metadata } from '../gen/messages.ts';
+import { ApiVersions, apis, ConsumerGroupHeartbeat, Metadata } from '../gen/messages.ts';
 import { decodeRequest, decodeResponse, encodeRequest, encodeResponse } from './frames.ts';
 import { fromKafkaIdentity, toKafkaIdentity } from './producer-identity.ts';
 import { defaultOf, isInVersion, isNullable } from './schema.ts';
@@ -130,4 +130,11 @@ test("every producer ID and epoch fits Kafka's fields", () => {
       assert.deepEqual(fromKafkaIdentity(kafka, identity.producerId + issuedSince), identity);
     }),
   );
+});
+
+test('a nullable structure starts with -1 or 1', () => {
+  const endOf = (assignment, length) =>
+    unsized(encodeResponse(ConsumerGroupHeartbeat, { version: 1, correlationId: 1 }, { assignment })).slice(-length);
+  assert.deepEqual(endOf(null, 3), hex('00 ff 00'));
+  assert.deepEqual(endOf({ topicPartitions: [] }, 5), hex('00 01 01 00 00'));
 });

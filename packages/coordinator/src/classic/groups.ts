@@ -142,8 +142,9 @@ export class ClassicGroups {
     const { groupToJoin, limits, state } = this.#options;
     assertId(groupId, 'group_id');
     const group = groupToJoin(groupId);
-    const mayBeAnonymous = group.members.size === 0 || (transaction !== undefined && isClassic(group));
-    if (memberId !== '' || generation >= 0 || !mayBeAnonymous) {
+    const mayBeAnonymous =
+      group.members.size === 0 || (memberId === '' && transaction !== undefined && isClassic(group));
+    if (generation >= 0 || !mayBeAnonymous) {
       const { phase } = this.#current(request, moment).state;
       if (phase === 'syncing' && transaction === undefined) throw rebalancing(group);
     }

@@ -131,6 +131,8 @@ export interface FleetSeed extends ControllersSeed {
   readonly resetsOffsets: boolean;
   /** Set only in the "kafka" scenario. */
   readonly kafkaClients?: KafkaClientSeed;
+  /** The `group.protocol` of the Kafka clients. By default, odd seeds have `classic` and even ones `consumer`. */
+  readonly kafkaGroupProtocol?: 'classic' | 'consumer';
   /** Set only in the "backup" scenario. */
   readonly backup?: BackupSeed;
 }
@@ -319,7 +321,7 @@ export const kafka: FleetSeedPart = {
   ...unchanged,
   kafkaClients: {
     stallRate: 0.02,
-    misroutedApis: ['Produce', 'Fetch', 'EndTxn', 'SyncGroup', 'Heartbeat', 'OffsetFetch'],
+    misroutedApis: ['Produce', 'Fetch', 'EndTxn', 'SyncGroup', 'Heartbeat', 'ConsumerGroupHeartbeat', 'OffsetFetch'],
   },
   faultsMs: 30_000,
   transactionalIds: 0,

@@ -1,7 +1,7 @@
-/** The mutants of the kafka scenario. Each disables one rule of classic groups, or of producers that keep one epoch. */
+/** The mutants of the kafka scenario. Each disables one rule of Kafka's groups, or of producers that keep one epoch. */
 import { CoordinatorHost } from '@fleetmq/broker/sim';
 import { GroupCoordinator, TransactionCoordinator } from '@fleetmq/coordinator';
-import { ClassicChange, ClassicGroups } from '@fleetmq/coordinator/sim';
+import { ClassicChange, ClassicGroups, ConsumerGroups } from '@fleetmq/coordinator/sim';
 import { ProducerTable } from '@fleetmq/log/sim';
 import { LatestMetadata } from '@fleetmq/metadata/link';
 import { type FleetSeedPart, type KafkaClientSeed, kafka } from '../fleet/seed.ts';
@@ -11,6 +11,7 @@ import { method, patch, together } from './mutant.ts';
 /** The Kafka clients and their own faults catch these mutants, so the rest of the run is as light as possible. */
 const fixed: FleetSeedPart = {
   ...kafka,
+  kafkaGroupProtocol: 'classic',
   brokers: 3,
   partitions: 2,
   producers: [{ acks: 'all', viaGateway: false, compression: 'none' }],
@@ -48,8 +49,19 @@ const mutants: readonly FleetMutant[] = [
   {
     name: 'heartbeats-hide-rebalances',
     about: 'a heartbeat succeeds although its member must join again',
-    caughtBy: 'the classic group becomes stable within a bounded time',
+    caughtBy: 'the Kafka group becomes stable within a bounded time',
     apply: () => patch(ClassicGroups.prototype, 'heartbeat', () => () => ({ answer: undefined, records: [] })),
+  },
+  {
+    name: 'unchanged-list-releases-partitions',
+    about: 'a heartbeat without a list of partitions counts as one with an empty list (KIP-848)',
+    caughtBy: 'a partition has one reader of its group',
+    fixed: { kafkaGroupProtocol: 'consumer', kafkaClients: stalling },
+    apply: () =>
+      method(ConsumerGroups.prototype, 'heartbeat').withArguments(([request, moment]) => [
+        { ...request, owned: request.owned ?? [] },
+        moment,
+      ]),
   },
   {
     name: 'unstable-offsets-returned',

@@ -1,8 +1,11 @@
 /**
- * Records what the members of a classic group are told, and checks that:
+ * Records what the members of a Kafka group are told. For a classic group, it checks that:
  * - No commit is accepted that was sent after a later generation had begun.
  * - A generation includes no dynamic member that still works on the partitions of an earlier one.
  * - After the faults, all members are in one generation, which assigns each partition once.
+ *
+ * With `group.protocol=consumer`, each member has epochs of its own instead. No member may then be assigned a partition
+ * that another still works on, and after the faults each partition has one owner.
  */
 import { callsLastMs, type FleetWorld } from '../world.ts';
 
@@ -21,6 +24,9 @@ export interface MemberState {
   /** When it last sent a JoinGroup that had no definite outcome, and may still take effect. */
   abandonedJoinMs: number;
 }
+
+/** Allows for a coordinator whose clock runs fast. */
+const clockMargin = 0.95;
 
 export class Generations {
   readonly members: Set<MemberState> = new Set();
@@ -43,6 +49,28 @@ export class Generations {
     }
   }
 
+  /** Notes an assignment in a ConsumerGroupHeartbeat response. */
+  assigned(member: MemberState, assignment: Membership): void {
+    const { fail, scheduler, seed, counts } = this.#world;
+    const { nowMs } = scheduler.time;
+    // A member loses its partitions unknowingly when its session ends, or when an abandoned join takes effect.
+    const isCertain = ({ abandonedJoinMs }: MemberState, { confirmedMs }: Membership): boolean =>
+      nowMs - confirmedMs < seed.groupSessionMs * clockMargin && nowMs - abandonedJoinMs >= callsLastMs;
+    if (!isCertain(member, assignment)) return;
+    counts.add('kafka: assignments checked for a second owner');
+    for (const other of this.members) {
+      const { membership } = other;
+      if (other === member || membership === undefined || !isCertain(other, membership)) continue;
+      const shared = assignment.partitions.filter((partition) => membership.partitions.includes(partition));
+      if (shared.length === 0) continue;
+      fail(
+        'safety',
+        'a partition has one reader of its group',
+        `${shared}: ${membership.memberId} and ${assignment.memberId}`,
+      );
+    }
+  }
+
   /** Call this before a commit is sent, and call the returned function if the commit is accepted. */
   commits({ memberId, generation }: Membership): () => void {
     const newest = this.#newest;
@@ -56,7 +84,9 @@ export class Generations {
   /** Returns why the group has not been stable since `sinceMs`, or undefined if it has. */
   wants(sinceMs: number, membersMin: number): string | undefined {
     const memberships = [...this.members].map(({ membership }) => membership);
-    const isCurrent = memberships.every((each) => each?.generation === this.#newest && each.confirmedMs >= sinceMs);
+    const isCurrent = memberships.every(
+      (each) => each !== undefined && each.generation >= this.#newest && each.confirmedMs >= sinceMs,
+    );
     const assigned = memberships.flatMap((each) => each?.partitions ?? []);
     const isComplete = assigned.length === this.#world.seed.partitions && new Set(assigned).size === assigned.length;
     return isCurrent && isComplete && memberships.length >= membersMin ? undefined : JSON.stringify(memberships);

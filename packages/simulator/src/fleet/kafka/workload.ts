@@ -17,6 +17,7 @@ import { SimGateway } from '../gateway.ts';
 import type { KafkaClientSeed } from '../seed.ts';
 import { addressesOfBroker, type FleetWorld, gatewayAddress, secondGatewayAddress } from '../world.ts';
 import type { KafkaClient } from './connection.ts';
+import { ConsumerMember } from './consumer-member.ts';
 import { Generations } from './generations.ts';
 import { KafkaMember } from './member.ts';
 import { KafkaWriter } from './writer.ts';
@@ -92,7 +93,7 @@ export class KafkaWorkload {
   stablePhase(elapsedMs: number): Phase {
     const sinceMs = this.#world.scheduler.time.nowMs;
     return {
-      name: 'the classic group becomes stable within a bounded time',
+      name: 'the Kafka group becomes stable within a bounded time',
       withinMs: elapsedMs + stableWithinMs,
       begin: () => undefined,
       wants: () => (this.#isLost ? undefined : this.#generations.wants(sinceMs, memberCount)),
@@ -118,10 +119,12 @@ export class KafkaWorkload {
   #startMember(name: string): void {
     const generations = this.#generations;
     const parts = { ...this.#parts, generations, name, isStatic: this.#random.next() < staticRate };
+    const { seed, kafkaGroupProtocol = seed % 2 === 0 ? 'consumer' : 'classic' } = this.#world.seed;
+    const Member = kafkaGroupProtocol === 'consumer' ? ConsumerMember : KafkaMember;
     let incarnation = 0;
     const start = (): void => {
       const process = lives.newProcess(`${name}.${incarnation++}`);
-      const member = new KafkaMember(this.#clientOf(process), parts);
+      const member = new Member(this.#clientOf(process), parts);
       const end = (): void => void generations.members.delete(member);
       generations.members.add(member);
       lives.befall({ process, leave: () => member.leave(), end });

@@ -31,10 +31,12 @@ const heartbeatErrors: ErrorTable = {
   STALE_EPOCH: 'FENCED_MEMBER_EPOCH',
   INSTANCE_IN_USE: 'UNRELEASED_INSTANCE_ID',
   INVALID_PATTERN: 'INVALID_REGULAR_EXPRESSION',
-  LIMIT_EXCEEDED: 'GROUP_MAX_SIZE_REACHED',
   // Kafka returns this code for a classic group that it may not convert.
   INCONSISTENT_PROTOCOL: 'GROUP_ID_NOT_FOUND',
 };
+
+/** This code is fatal, so a member that has already joined must not get it from an overloaded broker. */
+const joinErrors: ErrorTable = { ...heartbeatErrors, LIMIT_EXCEEDED: 'GROUP_MAX_SIZE_REACHED' };
 
 /** Clients report these codes without the message that explains them. */
 const loggedCodes: ReadonlySet<number> = new Set([errorCodes.UNSUPPORTED_VERSION, errorCodes.GROUP_ID_NOT_FOUND]);
@@ -48,7 +50,7 @@ export const consumerGroupHeartbeat: Handler<ConsumerGroupHeartbeatRequest, Cons
 ) => {
   const { session, version } = call;
   const { groupId, subscribedTopicNames: topics } = request;
-  const result = await attempt(heartbeatErrors, () => {
+  const result = await attempt(request.memberEpoch === specialEpochs.join ? joinErrors : heartbeatErrors, () => {
     requireLevel(session.image.cluster.features, { ...kafkaParityLevel, what: 'group.protocol=consumer' });
     const rights = session.rights(heartbeatConsumerGroup);
     rights.require('READ', 'group', groupId);

@@ -74,7 +74,7 @@ export const describeGroups: Handler<DescribeGroupsRequest, DescribeGroupsRespon
       return {
         groupState: groupStates[phase],
         protocolType: protocolType || consumerProtocolType,
-        protocolData: protocolName,
+        protocolData: phase === 'stable' ? protocolName : '',
         members: members.map((member) => ({
           memberId: member.memberId,
           groupInstanceId: member.instanceId || null,

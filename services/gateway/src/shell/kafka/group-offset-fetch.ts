@@ -6,7 +6,7 @@ import type { OffsetFetchRequest, OffsetFetchResponse } from '@fleetmq/kafka/mes
 import type { Rights } from '@fleetmq/security';
 import { chunksOf, errorName, isTopicName, type TopicPartitionName } from '@fleetmq/shared';
 import { callGroups, hasParityLevel } from './group-calls.ts';
-import type { Handler, KafkaSession } from './session.ts';
+import type { Handler, KafkaCall, KafkaSession } from './session.ts';
 
 type WantedGroup = OffsetFetchRequest['groups'][number];
 type PartitionResult = Init<OffsetFetchResponse['topics'][number]['partitions'][number]>;
@@ -25,7 +25,7 @@ const stableWaitMs = 2_000;
 
 /** Version 2 adds the group's error code, version 8 takes many groups, and version 9 names the member (KIP-848). */
 export const offsetFetch: Handler<OffsetFetchRequest, OffsetFetchResponse> = async (request, call) => {
-  const { session, version } = call;
+  const { version } = call;
   const entries = version >= 8 ? request.groups : [{ ...request, memberId: null, memberEpoch: -1 }];
   const wanted = Map.groupBy(entries, ({ groupId }) => groupId);
   const groups = await callGroups(call, wanted.keys(), {
@@ -33,7 +33,7 @@ export const offsetFetch: Handler<OffsetFetchRequest, OffsetFetchResponse> = asy
     operation: 'DESCRIBE',
     // Clients retry this code after a pause, without looking for another coordinator.
     errors: { NOT_AVAILABLE: 'COORDINATOR_LOAD_IN_PROGRESS' },
-    serve: (groupId, rights) => readGroup(session, rights, wanted.get(groupId) ?? [], request.requireStable),
+    serve: (groupId, rights) => readGroup(call, rights, wanted.get(groupId) ?? [], request.requireStable),
   });
   if (version >= 8) return { groups };
   const { errorCode, topics } = groups[0] as (typeof groups)[number];
@@ -48,7 +48,7 @@ export const offsetFetch: Handler<OffsetFetchRequest, OffsetFetchResponse> = asy
 
 /** `entries` are those of one group. Null `topics` means all of its offsets. */
 async function readGroup(
-  session: KafkaSession,
+  { session, budget }: KafkaCall,
   rights: Rights,
   entries: readonly WantedGroup[],
   requireStable: boolean,
@@ -79,6 +79,7 @@ async function readGroup(
     const { offsets } = await callCoordinator(session, entries[0] as WantedGroup, partitions, requireStable);
     for (const result of offsets) {
       const { topic = '', partition = 0 } = result.topicPartition ?? {};
+      budget.spend(result.metadata.length);
       resultsOf(topic).set(partition, { partitionIndex: partition, metadata: result.metadata, ...outcomeOf(result) });
     }
   }
