@@ -12,6 +12,8 @@ const elementsMax = 200_000;
 const stringBytesMax = 32_767;
 /** As in Kafka, invalid UTF-8 becomes U+FFFD. */
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
+const hexDigits = '0123456789abcdef';
+const uuidText = new Uint8Array(32);
 
 /** Reads values in order. Its methods throw INVALID_REQUEST for malformed input, or BudgetExceeded. */
 export class Decoder {
@@ -92,7 +94,7 @@ export class Decoder {
       case 'int64':
         return view.getBigInt64(this.#take(8));
       case 'uuid':
-        return Array.from(this.#slice(16), (byte) => byte.toString(16).padStart(2, '0')).join('');
+        return this.#uuid();
       case 'string': {
         const length = this.#length(field, 2);
         if (length !== null && length > stringBytesMax) throw this.#malformed(`${field.name} has ${length} bytes`);
@@ -107,6 +109,15 @@ export class Decoder {
         if (isNullableStruct(field, this.#version) && view.getInt8(this.#take(1)) < 0) return null;
         return this.#struct(field.type);
     }
+  }
+
+  #uuid(): string {
+    const start = this.#take(16);
+    for (let digit = 0; digit < 32; digit++) {
+      const byte = this.#bytes[start + (digit >> 1)] as number;
+      uuidText[digit] = hexDigits.charCodeAt(digit % 2 === 0 ? byte >> 4 : byte & 15);
+    }
+    return utf8.decode(uuidText);
   }
 
   /** `width` is the size of the length in versions that are not flexible. */

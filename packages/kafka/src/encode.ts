@@ -8,6 +8,13 @@ const pieceBytesMin = 2_048;
 const utf8 = new TextEncoder();
 const int64 = new DataView(new ArrayBuffer(8));
 const int64Bytes = new Uint8Array(int64.buffer);
+const shortText = new Uint8Array(3 * 1_024);
+
+/** The result is valid until the next call. Allocating memory for each short string would cost more than encoding it. */
+function encodeText(text: string): Uint8Array {
+  if (3 * text.length > shortText.length) return utf8.encode(text);
+  return shortText.subarray(0, utf8.encodeInto(text, shortText).written);
+}
 
 export class Encoder {
   readonly #pieces: Uint8Array[] = [];
@@ -95,7 +102,7 @@ export class Encoder {
         for (let at = 0; at < 32; at += 8) this.#integer(Number.parseInt((value as string).slice(at, at + 8), 16), 4);
         break;
       case 'string': {
-        const bytes = utf8.encode(value as string);
+        const bytes = encodeText(value as string);
         assert(this.#isFlexible || bytes.length < 2 ** 15, `${name} is too long for a Kafka string`);
         this.#budget.spend(bytes.length);
         this.#length(bytes.length, 2);

@@ -16,10 +16,14 @@ export async function connectWire(url: string, tls = undefined) {
   await once(socket, tls ? 'secureConnect' : 'connect');
   const waiting = [];
   let buffered = Buffer.alloc(0);
+  const chunks = [];
   let correlationId = 0;
   socket.on('error', () => undefined);
   socket.on('data', (chunk) => {
-    buffered = Buffer.concat([buffered, chunk]);
+    chunks.push(chunk);
+    const length = chunks.reduce((sum, each) => sum + each.length, buffered.length);
+    if (buffered.length >= 4 && length < 4 + buffered.readUInt32BE(0)) return;
+    buffered = Buffer.concat([buffered, ...chunks.splice(0)]);
     while (buffered.length >= 4 && buffered.length >= 4 + buffered.readUInt32BE(0)) {
       const end = 4 + buffered.readUInt32BE(0);
       waiting.shift().resolve(buffered.subarray(4, end));

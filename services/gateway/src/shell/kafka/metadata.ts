@@ -34,6 +34,7 @@ import { isTopicName } from '@fleetmq/shared';
 import { locationOf } from '../routing/coordinator-calls.ts';
 import { authorizedOperations } from './acls.ts';
 import { autoCreate } from './auto-create.ts';
+import { mapEntries } from './entries.ts';
 import { topicNames, unknownTopicId } from './partitions.ts';
 import { type Handler, type KafkaSession, nodeId } from './session.ts';
 
@@ -141,7 +142,8 @@ function describePartition(partition: PartitionImage): Init<MetadataResponse['to
   };
 }
 
-export const findCoordinator: Handler<FindCoordinatorRequest, FindCoordinatorResponse> = (request, { session }) => {
+export const findCoordinator: Handler<FindCoordinatorRequest, FindCoordinatorResponse> = async (request, call) => {
+  const { session } = call;
   const rights = session.rights(MetadataService.method.getBrokerList);
   const nowhere = { nodeId: -1, host: '', port: -1 };
   const find = (key: string): Init<FindCoordinatorResponse['coordinators'][number]> => {
@@ -163,7 +165,8 @@ export const findCoordinator: Handler<FindCoordinatorRequest, FindCoordinatorRes
     return { key, ...nowhere, ...failureOf(denial, { UNAUTHORIZED: code }) };
   };
   // Versions before 4 have one key, and the others a list.
-  return request.coordinatorKeys.length > 0 ? { coordinators: request.coordinatorKeys.map(find) } : find(request.key);
+  if (request.coordinatorKeys.length === 0) return find(request.key);
+  return { coordinators: await mapEntries(call, request.coordinatorKeys, async (key) => find(key)) };
 };
 
 export const describeCluster: Handler<DescribeClusterRequest, DescribeClusterResponse> = (request, { session }) =>
