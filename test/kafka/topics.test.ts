@@ -67,8 +67,7 @@ test('storage settings are reported back, are shown to have no effect, and can b
     { name: 'preallocate', configOperation: 1 },
     { name: 'cleanup.policy', configOperation: 2, value: 'compact' },
   ];
-  assert.equal(await alter(IncrementalAlterConfigs, [...edits, ...edits]), 'INVALID_REQUEST');
-  assert.equal(await alter(IncrementalAlterConfigs, edits), 'NONE');
+  assert.equal(await alter(IncrementalAlterConfigs, [...edits, ...edits]), 'NONE');
   assert.deepEqual(ownOf(await describe('tuned')), { 'cleanup.policy': 'compact,delete' });
 });
 

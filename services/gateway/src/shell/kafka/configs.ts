@@ -145,9 +145,9 @@ async function alter<Resource extends AlteredResource>(
   const { alterTopicConfig } = AdminService.method;
   const findTopic = topicFinder(session);
   const responses = [];
-  for (const entries of Map.groupBy(resources, (each) => `${each.resourceType} ${each.resourceName}`).values()) {
-    const resource = entries[0] as Resource;
-    const { resourceType, resourceName: name, configs } = resource;
+  // Kafka refuses a repeated topic or setting. Earlier releases applied them in order, so that must keep working.
+  for (const resource of resources) {
+    const { resourceType, resourceName: name } = resource;
     const { errorCode, errorMessage } = await attempt(configErrors, async () => {
       if (resourceType !== resourceTypes.topic) {
         throw new KafkaError(
@@ -156,9 +156,6 @@ async function alter<Resource extends AlteredResource>(
         );
       }
       session.admit(alterTopicConfig, { name });
-      if (entries.length > 1 || new Set(configs.map((each) => each.name)).size < configs.length) {
-        throw new KafkaError('INVALID_REQUEST', `topic ${name} or one of its settings is listed twice`);
-      }
       const topic = await findTopic(name);
       const change = changeOf(resource, topic);
       const set = toOwnSettings(change.set, session.image.cluster, fewestReplicas(session, topic));
@@ -166,8 +163,7 @@ async function alter<Resource extends AlteredResource>(
       if (set.size + remove.length === 0) return {};
       return session.call(alterTopicConfig, { name, set: Object.fromEntries(set), remove, validateOnly });
     });
-    for (const { resourceName } of entries)
-      responses.push(budget.charge({ resourceType, resourceName, errorCode, errorMessage }));
+    responses.push(budget.charge({ resourceType, resourceName: name, errorCode, errorMessage }));
     await session.pace();
   }
   return { responses };
