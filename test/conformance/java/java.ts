@@ -13,8 +13,10 @@ const here = import.meta.dirname;
 export const smallJvm = ['-Xmx384m', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
 const jvmFlags = [...smallJvm, `-Dlog4j2.configurationFile=${join(here, 'log4j2.properties')}`];
 
+type Pom = 'clients' | 'connect' | 'debezium' | 'flink';
+
 /** Returns the class path with the dependencies of `NAME.pom.xml`. */
-async function classPathOf(name: 'clients' | 'connect'): Promise<string> {
+async function classPathOf(name: Pom): Promise<string> {
   const pom = join(here, `${name}.pom.xml`);
   const digest = createHash('sha256').update(readFileSync(pom)).digest('hex').slice(0, 8);
   const jars = await cached(`java-${name}-${digest}`, (directory) =>
@@ -24,8 +26,13 @@ async function classPathOf(name: 'clients' | 'connect'): Promise<string> {
 }
 
 /** Compiles and runs a program of this directory, and counts the checks that it prints. */
-export async function runChecks({ directory, check }: SuiteContext, program: string, args: string[]): Promise<void> {
-  const jars = await classPathOf('clients');
+export async function runChecks(
+  { directory, check }: SuiteContext,
+  program: string,
+  args: string[],
+  pom: Pom = 'clients',
+): Promise<void> {
+  const jars = await classPathOf(pom);
   const compiler = [...smallJvm.map((flag) => `-J${flag}`), '-proc:none', '-sourcepath', here, '-d', directory];
   await run('javac', [...compiler, '-cp', jars, join(here, `${program}.java`)]);
   const classPath = `${directory}:${jars}`;
@@ -38,10 +45,10 @@ export async function runChecks({ directory, check }: SuiteContext, program: str
 }
 
 /** Runs a main class of Kafka Connect with these properties, until the result is disposed of, which kills it. */
-export async function startConnect(directory: string, mainClass: string, properties: string) {
+export async function startConnect(directory: string, mainClass: string, properties: string, pom: Pom = 'connect') {
   const file = join(directory, 'worker.properties');
   writeFileSync(file, properties);
-  const args = [...jvmFlags, '-cp', await classPathOf('connect'), `org.apache.kafka.connect.${mainClass}`, file];
+  const args = [...jvmFlags, '-cp', await classPathOf(pom), `org.apache.kafka.connect.${mainClass}`, file];
   const stop = new AbortController();
   const ended = tryRun('java', args, { signal: stop.signal });
   return {

@@ -4,46 +4,18 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { codec } from '@fleetmq/client';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import { freePorts } from '../../../bench/targets/server-process.ts';
-import { jvmWait, startConnect } from '../java/java.ts';
+import { connectWorker } from '../java/connect-worker.ts';
+import { jvmWait } from '../java/java.ts';
 import type { Suite } from '../suite.ts';
-
-const workerProperties = (address: string, port: number) => `
-bootstrap.servers=${address}
-listeners=http://127.0.0.1:${port}
-group.id=connect
-plugin.discovery=service_load
-key.converter=org.apache.kafka.connect.storage.StringConverter
-value.converter=org.apache.kafka.connect.storage.StringConverter
-config.storage.topic=connect-configs
-offset.storage.topic=connect-offsets
-status.storage.topic=connect-status
-config.storage.replication.factor=-1
-offset.storage.replication.factor=-1
-status.storage.replication.factor=-1
-exactly.once.source.support=enabled
-offset.flush.interval.ms=500
-scheduled.rebalance.max.delay.ms=0
-consumer.isolation.level=read_committed
-consumer.session.timeout.ms=10000
-`;
 
 export const suite: Suite = {
   client: 'Kafka Connect 4.3.1',
   covers: 'A distributed worker with an exactly-once file source and a file sink, killed and replaced',
   async run({ directory, startCluster, check }) {
     const { address, fleet } = await startCluster();
-    const [port] = await freePorts(1);
+    const { startWorker, rest } = await connectWorker(directory, address, 'connect');
     const [input, output] = [join(directory, 'input.txt'), join(directory, 'output.txt')];
     const lines = Array.from({ length: 200 }, (_, index) => `line ${index}\n`);
-    const startWorker = () => startConnect(directory, 'cli.ConnectDistributed', workerProperties(address, port));
-
-    async function rest(method: string, path: string, body = undefined) {
-      const options = { method, headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) };
-      const response = await fetch(`http://127.0.0.1:${port}/connectors/${path}`, options);
-      assert.ok(response.ok, `${method} ${path}: ${await response.clone().text()}`);
-      return response;
-    }
 
     async function assertCopied(count: number) {
       await waitFor(
