@@ -2,10 +2,11 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
+import { parseArgs } from 'node:util';
 import { startTestFleet } from '@fleetmq/testkit';
 import type { Suite, SuiteContext } from './suite.ts';
 
-async function runSuite(name: string, suite: Suite) {
+async function runSuite(name: string, suite: Suite, options: SuiteContext['options']) {
   const counts = { passed: 0, failed: 0, skipped: 0 };
   const directory = mkdtempSync(join(tmpdir(), `fleetmq-${name}-`));
   const clusters = new AsyncDisposableStack();
@@ -15,9 +16,10 @@ async function runSuite(name: string, suite: Suite) {
   };
   const context: SuiteContext = {
     directory,
-    async startCluster(options = {}) {
+    options,
+    async startCluster(fleetOptions = {}) {
       const dataFolder = mkdtempSync(join(directory, 'cluster-'));
-      const fleet = clusters.use(await startTestFleet({ controllers: 1, brokers: 1, dataFolder, ...options }));
+      const fleet = clusters.use(await startTestFleet({ controllers: 1, brokers: 1, dataFolder, ...fleetOptions }));
       return { fleet, address: new URL(fleet.url).host };
     },
     async check(test, body) {
@@ -48,18 +50,34 @@ async function runSuite(name: string, suite: Suite) {
 const known = readdirSync(new URL('suites', import.meta.url))
   .filter((file) => file.endsWith('.ts'))
   .map((file) => basename(file, '.ts'));
-const selected = process.argv.length > 2 ? process.argv.slice(2) : known;
-const unknown = selected.find((name) => !known.includes(name));
-if (unknown !== undefined) {
-  console.error(`unknown suite "${unknown}"\nusage: npm run conformance -- [${known.join(' | ')}] ...`);
-  process.exit(2);
+
+function readArguments() {
+  try {
+    const { positionals, values } = parseArgs({
+      allowPositionals: true,
+      options: { seed: { type: 'string' }, minutes: { type: 'string' } },
+    });
+    const unknown = positionals.find((name) => !known.includes(name));
+    if (unknown !== undefined) throw new Error(`unknown suite "${unknown}"`);
+    const numbers = Object.entries(values).map(([name, value]) => {
+      if (!/^\d+$/.test(value)) throw new Error(`invalid --${name} "${value}": expected a whole number`);
+      return [name, Number(value)];
+    });
+    return { selected: positionals.length > 0 ? positionals : known, options: Object.fromEntries(numbers) };
+  } catch (error) {
+    console.error(
+      `${error.message}\nusage: npm run conformance -- [${known.join(' | ')}] ... [--seed N] [--minutes N]`,
+    );
+    process.exit(2);
+  }
 }
 
+const { selected, options } = readArguments();
 const table = ['| Client | What runs | Result |', '|---|---|---|'];
 const total = { passed: 0, failed: 0 };
 for (const name of selected) {
   const { suite }: { suite: Suite } = await import(`./suites/${name}.ts`);
-  const { passed, failed, skipped } = await runSuite(name, suite);
+  const { passed, failed, skipped } = await runSuite(name, suite, options);
   const result = [`${passed} passed`, failed > 0 && `${failed} failed`, skipped > 0 && `${skipped} left out`];
   table.push(`| ${suite.client} | ${suite.covers} | ${result.filter(Boolean).join(', ')} |`);
   total.passed += passed;

@@ -13,6 +13,8 @@ export interface Suite {
 export interface SuiteContext {
   /** An empty directory, which is kept if the suite fails. */
   readonly directory: string;
+  /** For a seeded suite: `--seed` replays one seed, and `--minutes` runs fresh ones for that long. */
+  readonly options: { readonly seed?: number; readonly minutes?: number };
   /**
    * Starts a cluster of real processes, by default with one controller and one broker. `address` is its `host:port` for
    * Kafka clients. The cluster stops when the suite ends.
