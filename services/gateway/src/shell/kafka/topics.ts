@@ -161,8 +161,9 @@ export const deleteTopics: Handler<DeleteTopicsRequest, DeleteTopicsResponse> = 
           `not allowed to delete the topic with the ID ${topic.topicId}`,
         );
       }
+      const { topicId } = session.image.topicByName(name) ?? topic;
       await session.call(method.deleteTopic, { name, topicId: topic.topicId === noUuid ? '' : topic.topicId });
-      return { name };
+      return { name, topicId };
     });
     responses.push(budget.charge({ ...topic, ...result }));
     await session.pace();
