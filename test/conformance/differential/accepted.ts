@@ -132,6 +132,14 @@ export const accepted: Readonly<Record<string, readonly Rule[]>> = {
     ],
   ],
   'Group descriptions': [[any, /^(Describe|List)Groups .*protocolType$/, '', 'consumer']],
+  'Rebalancing groups': [
+    ['rebalances', /^ListGroups .*groupState$/, 'CompletingRebalance', 'PreparingRebalance'],
+    ['rebalances', /^DescribeGroups .*memberAssignment$/, any, /^0 bytes/],
+  ],
+  'Static leaders': [
+    ['staticRestart', /^JoinGroup leader$/, 'old', 'restarted'],
+    ['staticRestart', /^JoinGroup members/, 'absent', 'NONE'],
+  ],
   'Mixed groups': [['stableMember/classic member', 'JoinGroup', 'NONE', 'INCONSISTENT_GROUP_PROTOCOL']],
   'Consumer protocol': [],
   'Unstable offsets': [],

@@ -197,7 +197,9 @@ export async function lastMemberLeaves(s) {
 export async function staticRestart(s) {
   const topic = await createTopic(s);
   const groupId = s.name();
-  const [old, restarted] = range(2).map(() => newMember(s, groupId, topic, { groupInstanceId: 'static' }));
+  const [old, restarted] = ['old', 'restarted'].map((alias) =>
+    newMember(s, groupId, topic, { alias, groupInstanceId: 'static' }),
+  );
   for (const member of [old, restarted]) {
     await join(s, member);
     await sync(s, [member], topic);

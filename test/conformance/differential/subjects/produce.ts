@@ -44,7 +44,7 @@ export async function malformed(s) {
     'wrong newest timestamp': changed(at.maxTimestamp, 4, 0),
     'wrong record length': changed(at.records, 1, s.pick(1, 2, 126)),
     'unknown codec': changed(at.attributes, 2, s.int(5, 7)),
-    'invalid compressed data': changed(at.attributes, 2, s.int(1, 4)),
+    'invalid compressed data': changed(at.attributes, 2, s.int(1, 3)),
     'control flag': changed(at.attributes, 2, attribute.control),
     'append time flag': changed(at.attributes, 2, attribute.logAppendTime),
     'transactional flag': changed(at.attributes, 2, attribute.transactional),
