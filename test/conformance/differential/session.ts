@@ -16,6 +16,12 @@ export interface Server {
 
 const timeoutMs = 60_000;
 
+/**
+ * Every client retries these errors, which depend on timing: FleetMQ's leader was slow to read, or Kafka is still writing
+ * the markers of the previous transaction. One that persists fails the case.
+ */
+const transientErrorOf = ({ name }) => (name === 'Fetch' ? 'NOT_LEADER_OR_FOLLOWER' : 'CONCURRENT_TRANSACTIONS');
+
 export const range = (length: number) => Array.from({ length }, (_, index) => index);
 
 export class Session {
@@ -93,8 +99,7 @@ export class Session {
         const response = await wire.call(api, request, version);
         // A server may close the connection after a failed login.
         if (!api.name.startsWith('Sasl')) this.#idle.push(wire);
-        // Kafka returns this while it writes the markers of the previous transaction, and every client retries.
-        return !errorsIn(response).includes('CONCURRENT_TRANSACTIONS') && response;
+        return !errorsIn(response).includes(transientErrorOf(api)) && response;
       } catch (error) {
         if (!wire.socket.closed) throw error;
         if (wire.socket.errored && !wire.socket.errored.code) throw wire.socket.errored;
