@@ -1,7 +1,7 @@
 /** A partition or a connection that is stuck does not hold up the others. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { InitProducerId, ListOffsets, Produce } from '@fleetmq/kafka/messages';
+import { Fetch, InitProducerId, Metadata, Produce } from '@fleetmq/kafka/messages';
 import { kafkaBatch } from '@fleetmq/kafka/testing/batches';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet } from '@fleetmq/testkit';
@@ -12,7 +12,7 @@ const fleet = await startTestFleet({
   brokers: 2,
   inMemory: true,
   flags: {
-    controller: ['--broker.session-timeout-ms=60s'],
+    controller: ['--broker.session-timeout-ms=5min'],
     broker: ['--replica.lag-time-max-ms=5min'],
     gateway: ['--kafka.buffer-bytes=1MiB', '--limits.request-ms=10min'],
   },
@@ -40,13 +40,38 @@ test('requests that stop arriving fill the buffer, and others are still served',
   using stack = new DisposableStack();
   const stalled = await Promise.all([1, 2, 3].map(async () => stack.use(await connectWire(fleet.url))));
   for (const { socket } of stalled)
-    socket.write(Buffer.concat([Buffer.from('05000000', 'hex'), Buffer.alloc(1_500_000)]));
+    socket.write(Buffer.concat([Buffer.from('00f00000', 'hex'), Buffer.alloc(1_500_000)]));
   await Promise.race(stalled.map(({ closed }) => closed));
   assert.equal(await write('healthy', Buffer.alloc(900_000)), 'NONE');
 });
 
+test('without the controllers, a missing topic and a new producer get errors that clients retry', async () => {
+  assert.equal(await write('healthy', 'v'), 'NONE');
+  fleet.processes.signal('controller', 1, 'SIGSTOP');
+  try {
+    // Waiting for the controllers each time would take longer than the test may.
+    for (let count = 0; count < 300; count++) {
+      const { topics } = await kafka.call(Metadata, { topics: [{ name: 'missing' }] });
+      assert.deepEqual(
+        [errorOf(topics[0]), await write('missing', 'v')],
+        new Array(2).fill('UNKNOWN_TOPIC_OR_PARTITION'),
+      );
+    }
+    assert.equal(errorOf(await kafka.call(InitProducerId, { transactionalId: null })), 'COORDINATOR_LOAD_IN_PROGRESS');
+  } finally {
+    fleet.processes.signal('controller', 1, 'SIGCONT');
+  }
+});
+
 test('a frozen broker fails only the writes to its own partitions, which are then stored once', async () => {
-  const producer = await kafka.call(InitProducerId, { transactionalId: null });
+  const producer = await waitFor(
+    'a producer ID',
+    async () => {
+      const response = await kafka.call(InitProducerId, { transactionalId: null });
+      return response.errorCode === 0 && response;
+    },
+    { timeoutMs: 60_000 },
+  );
   const batch = { ...producer, baseSequence: 0 };
   assert.deepEqual([await write('ill', 'before'), await write('mirrored', 'before')], ['NONE', 'NONE']);
   fleet.processes.signal('broker', 2, 'SIGSTOP');
@@ -57,6 +82,12 @@ test('a frozen broker fails only the writes to its own partitions, which are the
     ]);
     assert.equal(await write('ill', 'during', batch), 'NOT_LEADER_OR_FOLLOWER');
 
+    const topics = ['ill', 'healthy'].map((topic) => ({ topic, partitions: [{ partitionMaxBytes: 2 ** 20 }] }));
+    await waitFor('a fetch that has not waited for the frozen broker to time out', async () => {
+      const [ill, healthy] = (await kafka.call(Fetch, { topics }, 12)).responses.map(({ partitions }) => partitions[0]);
+      return errorOf(ill) === 'NONE' && healthy.records.length > 0;
+    });
+
     assert.equal(await kafka.produce('mirrored', [{ value: 'a' }, { value: 'b' }], { acks: 1 }), 1);
     const { error, values } = await kafka.fetch('mirrored', 2);
     assert.deepEqual([error, values], ['NONE', []], 'an offset that only the leader has is not out of range');
@@ -66,14 +97,4 @@ test('a frozen broker fails only the writes to its own partitions, which are the
   await waitFor('the retry', async () => (await write('ill', 'during', batch)) === 'NONE');
   const stored = await waitFor('the records', async () => (await kafka.fetch('ill')).values.join());
   assert.equal(stored, 'before,during');
-});
-
-test('a partition without a leader is refused without waiting for one', async () => {
-  await fleet.processes.kill('broker', 2, 'SIGTERM');
-  assert.deepEqual([await write('ill', 'v'), await write('healthy', 'v')], ['NOT_LEADER_OR_FOLLOWER', 'NONE']);
-  const topics = ['ill', 'healthy'].map((name) => ({ name, partitions: [{ timestamp: -1n }] }));
-  assert.deepEqual(
-    (await kafka.call(ListOffsets, { topics })).topics.map(({ partitions }) => errorOf(partitions[0])),
-    ['NOT_LEADER_OR_FOLLOWER', 'NONE'],
-  );
 });

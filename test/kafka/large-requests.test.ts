@@ -83,7 +83,8 @@ function build(fields, long, index = 0, isInLong = false) {
   const entryOf = (field, index) => {
     const isRepeated = isInLong || field === long.list;
     if (Array.isArray(field.type)) return build(field.type, long, index, isRepeated);
-    const text = long.hasLongName && !isRepeated && /^(name|topic|resourceName)$/.test(field.name) ? 'n'.repeat(32_000) : name;
+    const text =
+      long.hasLongName && !isRepeated && /^(name|topic|resourceName)$/.test(field.name) ? 'n'.repeat(32_000) : name;
     const values = {
       string: index ? `${name}${index}` : text,
       uuid: topicId,
@@ -117,7 +118,7 @@ for (const api of Object.values(apis)) {
         [guest, true],
         [member, true],
         [member, false],
-[member, true, true],
+        [member, true, true],
       ]) {
         using client = await connect(token);
         client.send(api, build(api.request.fields, { list, version, isDistinct, hasLongName }));

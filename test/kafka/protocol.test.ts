@@ -279,6 +279,19 @@ test('clients that announce large requests and stall do not hold up others, whos
   assert.deepEqual(offsets.sort(), [0, 1, 2, 3]);
 });
 
+test('a partition without a leader is refused without waiting for one', async () => {
+  await fleet.client.admin.createTopic('offline', { assignments: [[3]] });
+  await fleet.client.admin.createTopic('online', { assignments: [[1]] });
+  await fleet.broker(3).kill();
+  await fleet.waitForActiveBrokers(2);
+  const names = ['offline', 'online'];
+  const topicData = names.map((name) => ({ name, partitionData: [{ records: kafkaBatch(valuesOf('v')) }] }));
+  const { responses } = await kafka.call(Produce, { acks: -1, timeoutMs: 600_000, topicData }, 11);
+  const { topics } = await kafka.call(ListOffsets, { topics: names.map((name) => ({ name, partitions: [{}] })) });
+  for (const results of [responses.map((each) => each.partitionResponses[0]), topics.map((each) => each.partitions[0])])
+    assert.deepEqual(results.map(errorOf), ['NOT_LEADER_OR_FOLLOWER', 'NONE']);
+});
+
 test('kafka.enabled=false closes Kafka connections, and the advertised address can be set', async () => {
   const start = (gateway) => startFleet({ controllers: 1, brokers: 1, logger, settings: { gateway } });
   await using off = await start({ 'kafka.enabled': false });

@@ -33,12 +33,16 @@ export interface LatestMetadataOptions {
   readonly patienceMs?: number;
 }
 
+/** How long the controllers count as down after a request has failed. */
+const downMs = 10_000;
+
 export class LatestMetadata {
   readonly #options: LatestMetadataOptions;
   /** The request that has not been sent yet. Callers that arrive before it is sent share its result. */
   #next: Promise<boolean> | undefined;
   #last: Promise<unknown> = Promise.resolve();
   #askedAtMs = Number.NEGATIVE_INFINITY;
+  #downUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: LatestMetadataOptions) {
     this.#options = options;
@@ -51,6 +55,12 @@ export class LatestMetadata {
   reach(): Promise<boolean> {
     this.#next ??= this.#askAfter(this.#last);
     return this.#next;
+  }
+
+  /** Like `reach`, but does not wait if the last request has recently failed. The next one is still sent. */
+  reachUnlessDown(): Promise<boolean> {
+    const reached = this.reach();
+    return this.#options.clock.monotonicMs() < this.#downUntilMs ? Promise.resolve(false) : reached;
   }
 
   async #askAfter(last: Promise<unknown>): Promise<boolean> {
@@ -67,10 +77,12 @@ export class LatestMetadata {
     });
     try {
       await this.#ask(late.signal, patienceMs);
+      this.#downUntilMs = Number.NEGATIVE_INFINITY;
       return true;
     } catch (error) {
       if (!isDomainError(error)) throw error;
       logger.debug({ code: error.code, reason: error.message }, 'could not get the latest metadata version');
+      this.#downUntilMs = clock.monotonicMs() + downMs;
       return false;
     } finally {
       timer.cancel();

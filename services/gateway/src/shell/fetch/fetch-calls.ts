@@ -37,8 +37,15 @@ import {
 import { outcomesOf } from '../produce/produce-calls.ts';
 import { budgetMs } from '../routing/leader-calls.ts';
 import { forwardedHeaders, leaderEntriesMax, type Upstreams } from '../routing/upstreams.ts';
+import { type LateReads, lateAfterMs } from './late-reads.ts';
 
-export type FetchContext = Pick<RawContext, 'signal' | 'deadlineMs' | 'header' | 'values' | 'draining'>;
+export interface FetchContext extends Pick<RawContext, 'signal' | 'deadlineMs' | 'header' | 'values' | 'draining'> {
+  /**
+   * The state of one consumer at one isolation level, with which a fetch does not wait for the slowest of several leaders.
+   * The results of that leader's partitions then have no bytes.
+   */
+  readonly lateReads?: LateReads<Result>;
+}
 
 /** The state of one partition in a fetch. */
 interface Slot {
@@ -52,6 +59,9 @@ interface Slot {
 interface Group {
   readonly leader: Leader;
   readonly slots: Slot[];
+  /** Present if the fetch may end without this leader's response. */
+  readonly lateReads?: LateReads<Result> | undefined;
+  isLate?: boolean;
 }
 
 /** Applies to a call without a deadline. */
@@ -186,8 +196,9 @@ class PartitionsFetch {
         else group.slots.push(slot);
       }
     }
+    const lateReads = groups.size > 1 ? this.#context.lateReads : undefined;
     return [...groups.values()].flatMap(({ leader, slots }) =>
-      chunksOf(slots, leaderEntriesMax).map((chunk) => ({ leader, slots: chunk as Slot[] })),
+      chunksOf(slots, leaderEntriesMax).map((chunk) => ({ leader, slots: chunk as Slot[], lateReads })),
     );
   }
 
@@ -228,14 +239,20 @@ class PartitionsFetch {
       if (this.#hasNewLeader()) stop();
     });
     if (signal.aborted || draining.aborted || this.#hasNewLeader()) stop();
+    const lateReads = groups[0]?.lateReads;
+    const lateTimer = lateReads && this.#upstreams.timers.after(budget.maxWaitMs + lateAfterMs, stop);
+    if (lateReads !== undefined) lateReads.onEnd = stop;
+    if (groups.some(({ leader }) => lateReads?.hasEnded(leader.brokerId))) stop();
+    const polled = groups.filter(({ isLate }) => !isLate);
     try {
-      await this.#askAll(groups, budget, enough.signal, () => {
+      await this.#askAll(polled, budget, enough.signal, () => {
         if (this.#isOver(groups)) stop();
       });
     } finally {
       signal.removeEventListener('abort', stop);
       stopListening();
       stopFollowing();
+      lateTimer?.cancel();
     }
   }
 
@@ -247,18 +264,29 @@ class PartitionsFetch {
   }
 
   /** Calls one leader and records the results or failures in the slots. A canceled poll leaves the slots unchanged. */
-  async #askLeader({ leader, slots }: Group, budget: FetchBudget, signal: AbortSignal): Promise<void> {
+  async #askLeader(group: Group, budget: FetchBudget, signal: AbortSignal): Promise<void> {
+    const { leader, slots, lateReads } = group;
     const entries = slots.map((slot) => slot.entry);
     const message = joinRequest(this.#ask.common, entries, encodeBudget(budget));
     const timeoutMs = Math.min(Math.max(1, this.#budgetMs - this.#spentMs()), budget.maxWaitMs + graceMs);
     const options = { signal, timeoutMs, headers: forwardedHeaders(this.#context) };
-    try {
+    const send = async (): Promise<readonly Result[]> => {
       const { fetch: method } = ConsumerService.method;
       const answer = await this.#upstreams.transportTo(leader).rawUnary(method, message, options);
       const lease = this.#upstreams.leaseOf(answer);
-      if (lease !== undefined) this.leases.push(lease);
-      const outcomes = outcomesOf(answer, entries, fetchLayout);
-      for (const [index, slot] of slots.entries()) takeResult(slot, outcomes[index] as Result);
+      // A late response outlives this fetch.
+      if (lease !== undefined && !group.isLate) this.leases.push(lease);
+      return outcomesOf(answer, entries, fetchLayout);
+    };
+    const keyOf = ({ entry, fetchOffset }: Slot): string =>
+      `${this.#upstreams.image.topicByName(entry.topic)?.topicId} ${entry.partition} ${fetchOffset}`;
+    try {
+      const mayBeLate = lateReads !== undefined && budget.maxWaitMs === 0;
+      const onLate = (): void => {
+        group.isLate = true;
+      };
+      const results = await (mayBeLate ? lateReads.read(leader.brokerId, slots.map(keyOf), send, onLate) : send());
+      for (const [index, result] of results.entries()) if (result) takeResult(slots[index] as Slot, result);
     } catch (thrown) {
       if (!isDomainError(thrown)) throw thrown;
       if (signal.aborted) return;
@@ -268,7 +296,9 @@ class PartitionsFetch {
   }
 
   #refused(slot: Slot): Fetched {
-    const { entry, failure } = slot;
+    const { entry, failure, fetchOffset } = slot;
+    if (failure === undefined && this.#context.lateReads !== undefined)
+      return { content: new Uint8Array(0), dataBytes: 0, fetchOffset, isError: false };
     const what = `partition ${entry.partition} of ${entry.topic}`;
     return failedResult(slot, unansweredError(what, this.#spentMs(), failure?.message ?? 'its leader did not respond'));
   }

@@ -108,6 +108,7 @@ export class KafkaConnection {
       timeout('the client did not log in within limits.request-ms');
     }
     this.#producer.expire(nowMs);
+    for (const reads of this.#session.lateReads) reads.expire();
   }
 
   /** Returns false at the end of the connection. */

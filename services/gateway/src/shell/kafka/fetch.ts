@@ -139,7 +139,7 @@ async function slotsOf(
     return { topic: name, topicId, slots };
   });
   const allowed = result.flatMap(({ slots }) => slots).filter((slot) => slot.result === undefined);
-  await session.node.upstreams.lookFor(allowed);
+  await session.lookFor(allowed);
   for (const slot of allowed) {
     const failed = (errorCode: number) => ({ partitionIndex: slot.partition, errorCode, highWatermark: -1n });
     if (!isKnown(session.image, slot)) slot.result = failed(errorCodes.UNKNOWN_TOPIC_OR_PARTITION);
@@ -172,11 +172,12 @@ async function read(
 ): Promise<number> {
   const { node, image } = session;
   const transcoding = { ...session.transcoding, allocate: (length: number) => session.allocateForResponse(length) };
+  const isolationLevel = request.isolationLevel === 0 ? 0 : 1;
   const message = create(FetchRequestSchema, {
     maxWait: durationToProto(budget.waitMs),
     minBytes: Math.max(0, request.minBytes),
     maxBytes: budget.bytesMax - budget.usedBytes,
-    isolationLevel: request.isolationLevel === 0 ? 0 : 1,
+    isolationLevel,
     acceptedCodecs,
     partitions: slots.map(({ topic, partition, fetchOffset, gapEnd, partitionMaxBytes }) => {
       return {
@@ -196,13 +197,14 @@ async function read(
   const { results, release } = await fetchPartitions(
     node.upstreams,
     params,
-    session.admit(ConsumerService.method.fetch),
+    { ...session.admit(ConsumerService.method.fetch), lateReads: session.lateReads[isolationLevel] },
     0,
   );
   let bytes = budget.usedBytes;
   let isFull = false;
   const inGaps: Slot[] = [];
   for (const [index, slot] of slots.entries()) {
+    if (results[index]?.length === 0) continue;
     try {
       const { code, message, batches, nextOffset, ...offsets } = readFetchResult(results[index] as Uint8Array);
       if (code !== 'OK') throw new DomainError(code, message);

@@ -134,7 +134,7 @@ async function partitionChecks(
   const mayBeOutdated = topics.some(({ name, partitions }) =>
     partitions.some(({ partitionIndex }) => refusalOf(name, partitionIndex) === errorCodes.UNKNOWN_TOPIC_OR_PARTITION),
   );
-  if (mayBeOutdated) await node.latest.reach();
+  if (mayBeOutdated) await node.latest.reachUnlessDown();
   return refusalOf;
 }
 

@@ -18,7 +18,7 @@ import type {
   ListOffsetsRequest,
   ListOffsetsResponse,
 } from '@fleetmq/kafka/messages';
-import { formatTopicPartition, type TopicPartitionName } from '@fleetmq/shared';
+import { errorName, formatTopicPartition, type TopicPartitionName } from '@fleetmq/shared';
 import { isKnown } from '../../domain/locate.ts';
 import { callPartitions } from './partitions.ts';
 import type { Handler, KafkaSession } from './session.ts';
@@ -26,6 +26,7 @@ import type { Handler, KafkaSession } from './session.ts';
 /** The timestamps with a special meaning. There is no tiered storage, so the local log is the whole log. */
 const special = { latest: -1n, earliest: -2n, highestTimestamp: -3n, earliestLocal: -4n, latestTiered: -5n };
 const timestampMaxMs = 253_402_300_799_999n;
+const probeIntervalMs = 500;
 const repeatsMax = 1_000;
 
 interface Lookup extends TopicPartitionName {
@@ -42,6 +43,19 @@ async function lookUp(
     position: positionOf(timestamp),
   }));
   return (await session.call(ConsumerService.method.listOffsets, { partitions, isolationLevel })).partitions;
+}
+
+/** Resolves once the partition's leader responds to a lookup, or the connection has closed. */
+export async function untilResponsive(session: KafkaSession, target: TopicPartitionName): Promise<void> {
+  const { closed } = session.socket;
+  while (!closed.aborted) {
+    const { code } = await attempt({}, async () => {
+      const [result] = await lookUp(session, [{ ...target, timestamp: special.latest }]);
+      return { code: errorName(result?.errorCode ?? 0) };
+    });
+    if (code !== 'NOT_AVAILABLE') return;
+    await session.node.upstreams.pause(probeIntervalMs, closed);
+  }
 }
 
 function positionOf(timestamp: bigint): MessageInitShape<typeof StartPositionSchema> {
@@ -101,7 +115,7 @@ async function entryCheck(
 ): Promise<(entry: TopicPartitionName) => void> {
   const rights = session.rights(ConsumerService.method[name]);
   const operation = name === 'listOffsets' ? 'DESCRIBE' : 'DELETE';
-  await session.node.upstreams.lookFor(entries.filter(({ topic }) => rights.allows(operation, 'topic', topic)));
+  await session.lookFor(entries.filter(({ topic }) => rights.allows(operation, 'topic', topic)));
   const seen = new Set<string>();
   let count = 0;
   return (entry) => {

@@ -109,8 +109,9 @@ async function describeNamed(
     isTopicName(name) &&
     image.topicByName(name) === undefined &&
     rights.allows('DESCRIBE', 'topic', name);
-  if (names.some(isMissing)) await node.latest.reach();
-  const failures = await autoCreate(session, allowAutoTopicCreation ? names.filter(isMissing) : []);
+  // Without the controllers, waiting for a creation would only hold up the client's other topics.
+  const canCreate = names.some(isMissing) && (await node.latest.reachUnlessDown());
+  const failures = await autoCreate(session, allowAutoTopicCreation && canCreate ? names.filter(isMissing) : []);
   return wanted.map(({ name: given, topicId }, index): TopicResult => {
     const name = names[index];
     try {

@@ -18,7 +18,7 @@ export async function topicNames(
     topics.map(({ name, topicId }) => (topicId === noUuid ? (name ?? '') : image.topicById(topicId as TopicId)?.name));
   const names = lookUp();
   if (!names.includes(undefined)) return names;
-  await node.latest.reach();
+  await node.latest.reachUnlessDown();
   return lookUp();
 }
 

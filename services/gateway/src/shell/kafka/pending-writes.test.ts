@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { DomainError } from '@fleetmq/shared';
 import { PendingWrites } from './pending-writes.ts';
 
 function setUp(isIdempotent, timeoutMs = 30_000) {
-  const pending = new PendingWrites();
+  const recovery = Promise.withResolvers();
+  const pending = new PendingWrites(() => recovery.promise);
   let requestNumber = 0;
   const write = (key) => {
     const { promise, resolve } = Promise.withResolvers();
@@ -11,9 +13,9 @@ function setUp(isIdempotent, timeoutMs = 30_000) {
       { key, requestNumber: requestNumber++, isIdempotent, startedAtMs: 0, timeoutMs },
       promise,
     );
-    return { result, acknowledge: async () => resolve(7) };
+    return { result, acknowledge: async (outcome = 7) => resolve(outcome) };
   };
-  return { pending, write };
+  return { pending, write, recover: async () => recovery.resolve() };
 }
 
 test('a batch that a retry would duplicate fails early only if an acknowledgment waits for it', async () => {
@@ -39,4 +41,15 @@ test("an idempotent batch fails within half of its client's timeout, if the conn
   assert.deepEqual(pending.expire(3_000), []);
   await write('fast').acknowledge();
   assert.deepEqual([pending.expire(1_999), pending.expire(2_000)], [[], ['slow']]);
+});
+
+test('a partition whose overdue write has failed refuses retries until its leader responds', async () => {
+  const { pending, write, recover } = setUp(false);
+  const slow = write('slow');
+  await write('fast').acknowledge();
+  pending.expire(5_000);
+  await slow.acknowledge(new DomainError('TIMEOUT', 'the connection was lost'));
+  assert.throws(() => pending.assertNotStalled('slow'), { code: 'NOT_AVAILABLE' });
+  await recover();
+  pending.assertNotStalled('slow');
 });

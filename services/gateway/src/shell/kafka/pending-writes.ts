@@ -3,17 +3,18 @@
  * connections of their own, but here their responses wait in one line, and a client that times out sends them all again.
  *
  * A batch that is overdue therefore gets a retriable error early, and its partition refuses further batches until that
- * write has ended. Retrying a batch without a producer ID can duplicate it, so that one fails early only while the
- * acknowledgment of another is waiting for it.
+ * write has ended and its leader responds again. Retrying a batch without a producer ID can duplicate it, so that one fails
+ * early only while the acknowledgment of another is waiting for it.
  */
-import { DomainError } from '@fleetmq/shared';
+import { DomainError, type TopicPartitionName } from '@fleetmq/shared';
 import type { WriteResult } from './batch-stream.ts';
 
 /** Longer than a failover with the default settings. */
 const holdMaxMs = 5_000;
 
 export interface WriteFacts {
-  /** Identifies the partition. */
+  readonly target: TopicPartitionName;
+  /** The partition as text. */
   readonly key: string;
   /** The position of its request on the connection. */
   readonly requestNumber: number;
@@ -29,6 +30,11 @@ export class PendingWrites {
   #acknowledgedRequest = -1;
   #firstKey: string | undefined;
   #hasSeveralPartitions = false;
+  readonly #untilResponsive: (target: TopicPartitionName) => Promise<void>;
+
+  constructor(untilResponsive: (target: TopicPartitionName) => Promise<void>) {
+    this.#untilResponsive = untilResponsive;
+  }
 
   /** Throws NOT_AVAILABLE. */
   assertNotStalled(key: string): void {
@@ -42,12 +48,15 @@ export class PendingWrites {
     this.#hasSeveralPartitions ||= write.key !== this.#firstKey;
     return new Promise((resolve) => {
       this.#pending.set(write, resolve);
-      void result.then((outcome) => {
+      void result.then(async (outcome) => {
         this.#pending.delete(write);
-        if (this.#stalled.get(write.key) === write) this.#stalled.delete(write.key);
         if (!(outcome instanceof DomainError))
           this.#acknowledgedRequest = Math.max(this.#acknowledgedRequest, write.requestNumber);
         resolve(outcome);
+        if (this.#stalled.get(write.key) !== write) return;
+        // Each retry that reached a frozen broker would be stored when that broker resumes.
+        if (outcome instanceof DomainError) await this.#untilResponsive(write.target);
+        this.#stalled.delete(write.key);
       });
     });
   }

@@ -26,6 +26,7 @@ import {
 } from '@fleetmq/shared';
 import { locate } from '../../domain/locate.ts';
 import { BatchStream, type WriteResult } from './batch-stream.ts';
+import { untilResponsive } from './log-offsets.ts';
 import { assertPossible, topicNames, unknownTopicId } from './partitions.ts';
 import { PendingWrites } from './pending-writes.ts';
 import { ownEpochsVersion, type PartitionResult, responseOf, resultOf } from './produce-results.ts';
@@ -66,7 +67,7 @@ export class KafkaProducer {
   #requestCount = 0;
   /** The transactional ID whose producer is known to give each transaction its own epoch. */
   #ownEpochsId: string | undefined;
-  readonly #pending = new PendingWrites();
+  readonly #pending = new PendingWrites((target) => untilResponsive(this.#session, target));
   readonly #starts = new SequenceStarts();
 
   constructor(session: KafkaSession) {
@@ -90,7 +91,7 @@ export class KafkaProducer {
       const count = session.image.topicByName(name)?.partitionCount ?? 0;
       return partitionData.some(({ index }) => index >= count) && rights.allows('WRITE', 'topic', name);
     });
-    if (mayBeNew) await session.node.latest.reach();
+    if (mayBeNew) await session.node.latest.reachUnlessDown();
 
     const topics: PartitionResult[][] = [];
     const writes: Promise<unknown>[] = [];
@@ -222,7 +223,14 @@ export class KafkaProducer {
     const resumesSequence = isOldest && (!transactional || identity.keepsEpoch === true);
     const write = { ...target, batch, producerId, resumesSequence, transactionalId, acks, timeoutMs };
     const { result } = await this.#openStream().write(write);
-    const facts = { key, requestNumber, isIdempotent: producerId !== 0n, startedAtMs: this.#usedAtMs, timeoutMs };
+    const facts = {
+      target,
+      key,
+      requestNumber,
+      isIdempotent: producerId !== 0n,
+      startedAtMs: this.#usedAtMs,
+      timeoutMs,
+    };
     const explain = (outcome: WriteResult): WriteResult | Promise<WriteResult | KafkaError> => {
       // A client takes any append time but -1 for the timestamp of its records.
       if (!isDomainError(outcome)) return usesAppendTime ? outcome : { ...outcome, appendTimeMs: -1 };

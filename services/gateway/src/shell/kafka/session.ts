@@ -24,8 +24,11 @@ import {
 import type { MetadataImage } from '@fleetmq/metadata';
 import type { Rights } from '@fleetmq/security';
 import { admitCall, rightsOf } from '@fleetmq/security/gate';
-import { concatBytes, DomainError, errorName, type Lease, type Logger } from '@fleetmq/shared';
+import { concatBytes, DomainError, errorName, type Lease, type Logger, type TopicPartitionName } from '@fleetmq/shared';
 import type { KafkaSocket, RawContext } from '@fleetmq/shared/runtime';
+import { isKnown } from '../../domain/locate.ts';
+import type { Result } from '../../wire/entries.ts';
+import { LateReads } from '../fetch/late-reads.ts';
 import type { GatewayNode } from '../node.ts';
 import { callAdmin } from '../routing/admin-calls.ts';
 import { callAnyBroker, callPartitionLeader } from '../routing/broker-calls.ts';
@@ -79,6 +82,8 @@ export class KafkaSession {
   /** Whether the last fetch was large, or was refused for lack of memory. */
   hasBacklog = false;
   readonly fetchShares: FetchShares = new FetchShares();
+  /** By isolation level. */
+  readonly lateReads: readonly [LateReads<Result>, LateReads<Result>];
   #pacedEntries = 0;
   /** The pooled memory of the response in progress. */
   readonly #leases: Lease[] = [];
@@ -93,6 +98,7 @@ export class KafkaSession {
     this.transcoding = transcoding;
     this.fetchQueue = fetchQueue;
     this.warn = warn;
+    this.lateReads = [new LateReads(node.ports.timers), new LateReads(node.ports.timers)];
   }
 
   /** Returns memory that is reused after `releaseResponse`. Fresh memory would cause a full GC every few responses. */
@@ -112,6 +118,11 @@ export class KafkaSession {
   pace(): Promise<void> | undefined {
     const { timers } = this.node.ports;
     return ++this.#pacedEntries % entriesPerTurn === 0 ? new Promise((resolve) => timers.after(0, resolve)) : undefined;
+  }
+
+  /** Await this before reporting a partition as missing, because it may just have been created through another node. */
+  async lookFor(targets: readonly TopicPartitionName[]): Promise<void> {
+    if (targets.some((target) => !isKnown(this.image, target))) await this.node.latest.reachUnlessDown();
   }
 
   get image(): MetadataImage {

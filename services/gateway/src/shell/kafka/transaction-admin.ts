@@ -120,7 +120,7 @@ export const describeProducers: Handler<DescribeProducersRequest, DescribeProduc
     partitionIndexes.map((partition) => ({ topic: name, partition })),
   );
   const rights = session.rights(ProducerStateService.method.describeProducers);
-  await session.node.upstreams.lookFor(targets.filter(({ topic }) => rights.allows('READ', 'topic', topic)));
+  await session.lookFor(targets.filter(({ topic }) => rights.allows('READ', 'topic', topic)));
   const results = await mapEntries(call, targets, async (target, bounds) => ({
     partitionIndex: target.partition,
     ...(await attempt({ ...partitionErrors, UNIMPLEMENTED: 'UNSUPPORTED_VERSION' }, () => {

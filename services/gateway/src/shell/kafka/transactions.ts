@@ -115,7 +115,13 @@ export const initProducerId: Handler<InitProducerIdRequest, InitProducerIdRespon
       return toKafkaIdentity(await session.call(initTransaction, init));
     }
   });
-  return { producerEpoch: -1, ...result };
+  // Without a transactional ID there is no coordinator, and Java's producer crashes if it is told to look for one.
+  const isUnavailable = [errorCodes.NOT_COORDINATOR, errorCodes.COORDINATOR_NOT_AVAILABLE].some(
+    (code) => code === result.errorCode,
+  );
+  const errorCode =
+    transactionalId === null && isUnavailable ? errorCodes.COORDINATOR_LOAD_IN_PROGRESS : result.errorCode;
+  return { producerEpoch: -1, ...result, errorCode };
 };
 
 /** This only opens the transaction. As for any producer, a leader enlists its partition with the first write. */
@@ -126,7 +132,7 @@ export const addPartitionsToTxn: Handler<AddPartitionsToTxnRequest, AddPartition
   const { v3AndBelowTopics: topics, v3AndBelowTransactionalId: transactionalId } = request;
   const rights = session.rights(resolveTransaction);
   const visible = topics.filter(({ name }) => rights.allows('WRITE', 'topic', name));
-  await session.node.upstreams.lookFor(
+  await session.lookFor(
     visible.flatMap(({ name, partitions }) => partitions.map((partition) => ({ topic: name, partition }))),
   );
   const refusals = topics.map(({ name, partitions }) =>
