@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { TopicPatterns } from './patterns.ts';
+import { RE2JS } from 're2js';
+import { kafkaPatternLimits, TopicPatterns } from './patterns.ts';
 
 const names = ['audit', 'orders', 'orders-eu', 'orders-us'];
 
@@ -34,4 +35,13 @@ test('a long topic list is matched in slices, and each topic is checked once', (
   assert.ok(slices(many) > 50);
   assert.equal(slices([...many, 'b']), 0);
   assert.equal(patterns.matching(dear, many).length, 500);
+});
+
+test('a long pattern with many repetitions is refused without being compiled', ({ mock }) => {
+  const compile = mock.method(RE2JS, 'compile');
+  assert.throws(
+    () => new TopicPatterns(kafkaPatternLimits).matching(`(${'a'.repeat(1_900)}){999,}`, names),
+    /too large/,
+  );
+  assert.equal(compile.mock.callCount(), 0);
 });

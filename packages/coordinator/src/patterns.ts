@@ -15,6 +15,10 @@ interface PatternLimits {
 const nativeLimits: PatternLimits = { lengthMax: 249, instructionsMax: 250 };
 /** A Kafka client joins all its patterns into one. */
 export const kafkaPatternLimits: PatternLimits = { lengthMax: 2_000, instructionsMax: 2_500 };
+/** RE2's own limit, which includes nested repetitions. */
+const repetitionsMax = 1_000;
+/** Limits the cost of compiling a pattern, which has to be done before its instructions can be counted. */
+const expandedMax = nativeLimits.lengthMax * repetitionsMax;
 /** The size of the pattern cache. An evicted pattern is compiled and matched again when it is next used. */
 const patternsMax = 500;
 /** The work allowed between two yields, in instructions times characters. It takes about 2 ms. */
@@ -86,6 +90,7 @@ export function assertNativePattern(text: string): void {
 
 function compile(text: string, { lengthMax, instructionsMax }: PatternLimits): RE2JS {
   if (text.length > lengthMax) throw refusal(`the pattern has ${text.length} characters; the limit is ${lengthMax}`);
+  if (text.length * repetitionsOf(text) > expandedMax) throw tooLarge();
   let program: RE2JS;
   try {
     program = RE2JS.compile(text);
@@ -93,7 +98,17 @@ function compile(text: string, { lengthMax, instructionsMax }: PatternLimits): R
     throw refusal(error instanceof Error ? error.message : String(error));
   }
   if (program.programSize() <= instructionsMax) return program;
-  throw refusal('the pattern is too large once its repetitions are expanded');
+  throw tooLarge();
+}
+
+/** Returns an upper bound for how often any part of the pattern is repeated. */
+function repetitionsOf(text: string): number {
+  const counts = [...text.matchAll(/(\d+),?\}/g)].map(([, count]) => Math.max(1, Number(count)));
+  return counts.reduce((product, count) => Math.min(repetitionsMax, product * count), 1);
+}
+
+function tooLarge(): DomainError {
+  return refusal('the pattern is too large once its repetitions are expanded');
 }
 
 function refusal(reason: string): DomainError {

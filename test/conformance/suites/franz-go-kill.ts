@@ -4,9 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { ListGroups } from '@fleetmq/kafka/messages';
 import { ServiceProcess } from '@fleetmq/shared/runtime/fleet';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { mainOf } from '@fleetmq/testkit';
+import { connectWire } from '../../kafka/testing/wire-client.ts';
 import { startBalancer } from '../balancer.ts';
 import { buildTests, runTest, version } from '../franz-go.ts';
 import type { Suite } from '../suite.ts';
@@ -45,17 +47,27 @@ export const suite: Suite = {
     });
 
     // A kill proves nothing unless it interrupts work: a group has committed a transaction and has more to read.
-    const isBusy = async () => (await client.admin.groups.list({ lag: true })).some(({ lag = 0 }) => lag > 1_000);
-    await context.check('the kills and restarts happen during the test', async () => {
-      await waitFor('transactions in flight', isBusy, polling);
-      await processes.kill('broker', 1);
-      await fleet.waitForActiveBrokers(2, timeoutMs);
-      await waitFor('transactions in flight', isBusy, polling);
-      await processes.kill('gateway', 1);
-      await Promise.all([processes.restart('gateway', 1), processes.restart('broker', 1)]);
-      assert.ok(isRunning, 'the test ended before the restarts');
-      await fleet.waitForActiveBrokers(3, timeoutMs);
-    });
+    const isBusy = async (protocol: string) => {
+      using wire = await connectWire(fleet.url);
+      const { groups } = await wire.call(ListGroups, { typesFilter: [protocol] });
+      const ids = new Set(groups.map(({ groupId }) => groupId));
+      return (await client.admin.groups.list({ lag: true })).some(
+        ({ groupId, lag = 0 }) => ids.has(groupId) && lag > 1_000,
+      );
+    };
+    // The test starts with classic groups, and ends with the others.
+    for (const [index, protocol] of ['classic', 'consumer'].entries()) {
+      await context.check(`the kills interrupt groups with group.protocol=${protocol}`, async () => {
+        await waitFor('transactions in flight', () => isBusy(protocol), polling);
+        await processes.kill('broker', index + 1);
+        await fleet.waitForActiveBrokers(2, timeoutMs);
+        await waitFor('transactions in flight', () => isBusy(protocol), polling);
+        await processes.kill('gateway', 1);
+        assert.ok(isRunning, 'the test ended before the kills');
+        await Promise.all([processes.restart('gateway', 1), processes.restart('broker', index + 1)]);
+        await fleet.waitForActiveBrokers(3, timeoutMs);
+      });
+    }
     await test;
   },
 };

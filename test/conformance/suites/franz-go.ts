@@ -4,7 +4,7 @@ import type { Suite } from '../suite.ts';
 
 export const suite: Suite = {
   client: `franz-go ${version}`,
-  covers: 'Its own `TestGroupETL` and `TestTxnEtl`',
+  covers: 'Its own `TestGroupETL` and `TestTxnEtl`, with both group protocols',
   async run(context) {
     await buildTests();
     const { address } = await context.startCluster();

@@ -11,7 +11,7 @@ const image = {
   topicByName: () => ({ partitionCount: 2 }),
   cluster: { features: new Map([['metadata.version', 12]]) },
 };
-const session = { image, rights: () => Rights.unrestricted, warn: () => undefined };
+const session = { image, rights: () => Rights.unrestricted, pace: () => undefined, warn: () => undefined };
 const groupIds = Array.from({ length: 20 }, (_, index) => `g${index}`);
 
 test('an unavailable coordinator is called once, and the groups of the others are served once each', async () => {

@@ -89,6 +89,7 @@ export async function callGroups<Result extends object>(
     } catch (error) {
       results.set(groupId, budget.charge(failureOf(error, groupErrors)));
     }
+    await session.pace();
   }
   const table = { ...groupErrors, ...errors };
   const serveInTurn = async (ids: readonly string[]): Promise<void> => {

@@ -64,6 +64,7 @@ async function readGroup(
     entries.flatMap(({ topics }) => topics ?? []),
     ({ name }) => name,
   )) {
+    await session.pace();
     const results = resultsOf(topic);
     const isDenied = rights.denial('DESCRIBE', 'topic', topic) !== undefined;
     const errorCode = isDenied ? errorCodes.TOPIC_AUTHORIZATION_FAILED : errorCodes.NONE;

@@ -120,12 +120,16 @@ function valueRefusal(session: KafkaSession, { committedOffset, committedMetadat
 
 /** Returns a function that gives the error code for a partition of `topics` that is denied or does not exist. */
 async function partitionChecks(
-  { image, node }: KafkaSession,
+  session: KafkaSession,
   rights: Rights,
   topics: OffsetDeleteRequest['topics'],
 ): Promise<(topic: string, partition: number) => number | undefined> {
-  const names = [...new Set(topics.map(({ name }) => name))];
-  const denied = new Set(names.filter((name) => rights.denial('READ', 'topic', name) !== undefined));
+  const { image, node } = session;
+  const denied = new Set<string>();
+  for (const name of new Set(topics.map((topic) => topic.name))) {
+    if (rights.denial('READ', 'topic', name) !== undefined) denied.add(name);
+    await session.pace();
+  }
   const refusalOf = (topic: string, partition: number): number | undefined => {
     if (denied.has(topic)) return errorCodes.TOPIC_AUTHORIZATION_FAILED;
     const exists = partition >= 0 && partition < (image.topicByName(topic)?.partitionCount ?? 0);
