@@ -217,7 +217,7 @@ export function classicBytes(member: Member | undefined): number {
 }
 
 /** Whether the member still holds partitions that it must release. */
-export function owesPartitions({ held, target, consumer }: Member): boolean {
+function owesPartitions({ held, target, consumer }: Member): boolean {
   for (const key of held.keys()) if (!target.has(key)) return true;
   return consumer !== undefined && consumer.revoked.size > 0;
 }
