@@ -7,13 +7,15 @@
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
+import type { ApiVersion } from "../common/types_pb.ts";
+import { file_common_types } from "../common/types_pb.ts";
 import type { Message } from "@bufbuild/protobuf";
 
 /**
  * Describes the file broker/producer_state.proto.
  */
 export const file_broker_producer_state: GenFile = /*@__PURE__*/
-  fileDesc("Chticm9rZXIvcHJvZHVjZXJfc3RhdGUucHJvdG8SDXJ1c3RtcS5icm9rZXIiPAoYRGVzY3JpYmVQcm9kdWNlcnNSZXF1ZXN0Eg0KBXRvcGljGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDSJQChlEZXNjcmliZVByb2R1Y2Vyc1Jlc3BvbnNlEjMKCXByb2R1Y2VycxgBIAMoCzIgLnJ1c3RtcS5icm9rZXIuUGFydGl0aW9uUHJvZHVjZXIizwEKEVBhcnRpdGlvblByb2R1Y2VyEhMKC3Byb2R1Y2VyX2lkGAEgASgEEhYKDnByb2R1Y2VyX2Vwb2NoGAIgASgNEhoKDWxhc3Rfc2VxdWVuY2UYAyABKA1IAIgBARIbChNsYXN0X2FwcGVuZF90aW1lX21zGAQgASgDEiUKGHRyYW5zYWN0aW9uX3N0YXJ0X29mZnNldBgFIAEoBEgBiAEBQhAKDl9sYXN0X3NlcXVlbmNlQhsKGV90cmFuc2FjdGlvbl9zdGFydF9vZmZzZXQygwEKFFByb2R1Y2VyU3RhdGVTZXJ2aWNlEmsKEURlc2NyaWJlUHJvZHVjZXJzEicucnVzdG1xLmJyb2tlci5EZXNjcmliZVByb2R1Y2Vyc1JlcXVlc3QaKC5ydXN0bXEuYnJva2VyLkRlc2NyaWJlUHJvZHVjZXJzUmVzcG9uc2UiA5ACAWIGcHJvdG8z");
+  fileDesc("Chticm9rZXIvcHJvZHVjZXJfc3RhdGUucHJvdG8SDXJ1c3RtcS5icm9rZXIiaAoYRGVzY3JpYmVQcm9kdWNlcnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SDQoFdG9waWMYAiABKAkSEQoJcGFydGl0aW9uGAMgASgNIlAKGURlc2NyaWJlUHJvZHVjZXJzUmVzcG9uc2USMwoJcHJvZHVjZXJzGAEgAygLMiAucnVzdG1xLmJyb2tlci5QYXJ0aXRpb25Qcm9kdWNlciLPAQoRUGFydGl0aW9uUHJvZHVjZXISEwoLcHJvZHVjZXJfaWQYASABKAQSFgoOcHJvZHVjZXJfZXBvY2gYAiABKA0SGgoNbGFzdF9zZXF1ZW5jZRgDIAEoDUgAiAEBEhsKE2xhc3RfYXBwZW5kX3RpbWVfbXMYBCABKAMSJQoYdHJhbnNhY3Rpb25fc3RhcnRfb2Zmc2V0GAUgASgESAGIAQFCEAoOX2xhc3Rfc2VxdWVuY2VCGwoZX3RyYW5zYWN0aW9uX3N0YXJ0X29mZnNldDKDAQoUUHJvZHVjZXJTdGF0ZVNlcnZpY2USawoRRGVzY3JpYmVQcm9kdWNlcnMSJy5ydXN0bXEuYnJva2VyLkRlc2NyaWJlUHJvZHVjZXJzUmVxdWVzdBooLnJ1c3RtcS5icm9rZXIuRGVzY3JpYmVQcm9kdWNlcnNSZXNwb25zZSIDkAIBYgZwcm90bzM", [file_common_types]);
 
 /**
  * The request of DescribeProducers.
@@ -22,16 +24,23 @@ export const file_broker_producer_state: GenFile = /*@__PURE__*/
  */
 export type DescribeProducersRequest = Message<"rustmq.broker.DescribeProducersRequest"> & {
   /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 1;
+   */
+  version?: ApiVersion | undefined;
+
+  /**
    * The topic's name.
    *
-   * @generated from field: string topic = 1;
+   * @generated from field: string topic = 2;
    */
   topic: string;
 
   /**
    * The partition's number.
    *
-   * @generated from field: uint32 partition = 2;
+   * @generated from field: uint32 partition = 3;
    */
   partition: number;
 };

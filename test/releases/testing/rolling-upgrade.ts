@@ -76,6 +76,8 @@ export function testUpgradeFrom(version, commit) {
       await assert.rejects(admin.schemas.set(topic, { jsonSchema: {} }), needsUpgrade);
       await assert.rejects(admin.alterTopicConfig(topic, { set: { 'schema.enforce': 'true' } }), needsUpgrade);
     }
+    for (const set of level < 13 ? [{ 'message.timestamp.type': 'LogAppendTime' }, { 'compression.type': 'lz4' }] : [])
+      await assert.rejects(admin.alterTopicConfig(topic, { set }), needsUpgrade);
 
     // A release below level 9 could not replay a journal.
     const hasJournal = () => existsSync(join(fleet.dataFolder, 'broker-1', 'journal'));
