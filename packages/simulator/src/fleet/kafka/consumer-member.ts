@@ -31,6 +31,7 @@ export class ConsumerMember implements MemberState {
   /** The assignment that the application is working on. */
   membership: Assignment | undefined;
   abandonedJoinMs: number = Number.NEGATIVE_INFINITY;
+  isStandby = false;
   readonly #client: KafkaClient;
   readonly #parts: MemberParts;
   readonly #transformer: Transformer;
@@ -104,6 +105,7 @@ export class ConsumerMember implements MemberState {
     }
     if (outcome === 'NONE' && response !== undefined) this.#accept(response, sentMs);
     else this.#latest = undefined;
+    this.isStandby = outcome === 'UNRELEASED_INSTANCE_ID';
     if (outcome === 'FENCED_INSTANCE_ID') this.leave();
     await sleep(this.#client, response?.heartbeatIntervalMs || rejoinMs);
   }

@@ -23,6 +23,8 @@ export interface MemberState {
   membership: Membership | undefined;
   /** When it last sent a JoinGroup that had no definite outcome, and may still take effect. */
   abandonedJoinMs: number;
+  /** It is waiting for an instance ID that another process uses, and may rightly wait forever. */
+  readonly isStandby?: boolean;
 }
 
 /** Allows for a coordinator whose clock runs fast. */
@@ -83,7 +85,7 @@ export class Generations {
 
   /** Returns why the group has not been stable since `sinceMs`, or undefined if it has. */
   wants(sinceMs: number, membersMin: number): string | undefined {
-    const memberships = [...this.members].map(({ membership }) => membership);
+    const memberships = [...this.members].filter(({ isStandby }) => !isStandby).map(({ membership }) => membership);
     const isCurrent = memberships.every(
       (each) => each !== undefined && each.generation >= this.#newest && each.confirmedMs >= sinceMs,
     );
