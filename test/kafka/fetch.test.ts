@@ -43,21 +43,6 @@ async function consumerOf(topic, count, batches) {
   return { offsets, fetch, [Symbol.dispose]: kafka[Symbol.dispose] };
 }
 
-test('every partition has a result, also beyond the number that a broker accepts in one call', async () => {
-  using consumer = await consumerOf('wide', 1_050, []);
-  await waitFor('all leaders', async () => (await consumer.fetch()).every((each) => errorOf(each) === 'NONE'), {
-    timeoutMs: 120_000,
-  });
-  await fleet.client.producer().send([0, 1_049].map((partition) => ({ topic: 'wide', partition, value: 'v' })));
-  await waitFor('both records', async () => {
-    assert.deepEqual(
-      (await consumer.fetch({ maxBytes: 1 })).map(({ partitionIndex }) => partitionIndex),
-      range(1_050),
-    );
-    return consumer.offsets[0] === 1 && consumer.offsets[1_049] === 1;
-  });
-});
-
 for (const size of [10, 100]) {
   test(`partitions with a backlog of ${size} kB batches advance together`, async () => {
     using consumer = await consumerOf(
@@ -100,4 +85,19 @@ test('kafka.fetch-compression=zstd uses gzip for a client that cannot read zstd'
     const plain = sealBatch(Buffer.concat([batch.subarray(0, 61), decompress(batch.subarray(61))]).fill(0, 21, 23));
     assert.equal(String(readKafkaRecords(plain).records[0].value), value);
   }
+});
+
+test('every partition has a result, also beyond the number that a broker accepts in one call', async () => {
+  using consumer = await consumerOf('wide', 1_050, []);
+  await waitFor('all leaders', async () => (await consumer.fetch()).every((each) => errorOf(each) === 'NONE'), {
+    timeoutMs: 120_000,
+  });
+  await fleet.client.producer().send([0, 1_049].map((partition) => ({ topic: 'wide', partition, value: 'v' })));
+  await waitFor('both records', async () => {
+    assert.deepEqual(
+      (await consumer.fetch({ maxBytes: 1 })).map(({ partitionIndex }) => partitionIndex),
+      range(1_050),
+    );
+    return consumer.offsets[0] === 1 && consumer.offsets[1_049] === 1;
+  });
 });
