@@ -58,6 +58,10 @@ export class Channel {
     this.#client = client;
   }
 
+  get isOpen(): boolean {
+    return this.#connection?.isOpen === true;
+  }
+
   /** Retries until the request succeeds or fails permanently. */
   async call<Request, Response>(
     api: Api<Request, Response>,

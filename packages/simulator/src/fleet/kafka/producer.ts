@@ -165,11 +165,16 @@ export class KafkaProducer {
     const batchSize = Math.max(2, Math.ceil(records.length / inFlightMax));
     const pending = chunksOf(records, batchSize).map((batch) => ({ batch, request: this.#requestOf(batch) }));
     for (;;) {
-      const attempts = pending.map(({ request }) =>
-        this.#data.attempt(Produce, request, {
-          codeOf: ({ responses }) => responses[0]?.partitionResponses[0]?.errorCode,
-        }),
-      );
+      const attempts = [];
+      for (const { request } of pending) {
+        attempts.push(
+          this.#data.attempt(Produce, request, {
+            codeOf: ({ responses }) => responses[0]?.partitionResponses[0]?.errorCode,
+          }),
+        );
+        // As in Kafka's clients, a new connection starts with the oldest batch.
+        if (!this.#data.isOpen) break;
+      }
       const results = await Promise.all(attempts);
       for (const { outcome, response } of results) {
         if (outcome !== 'NONE') break;
