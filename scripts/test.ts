@@ -90,9 +90,9 @@ async function runAll(files: readonly string[]): Promise<void> {
   });
 }
 
-/** An install from git builds every package, while the other tests compete for the CPU. */
+/** The limit only ends a hang. An extended test can need minutes of CPU time, for which the others compete. */
 function timeoutMsOf(file: string): number {
-  if (groupOf(file) === 'test/install') return 600_000;
+  if (isExtendedTest(file)) return 900_000;
   return isClusterTest(file) ? 300_000 : 120_000;
 }
 

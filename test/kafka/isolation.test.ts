@@ -50,7 +50,7 @@ test('without the controllers, a missing topic and a new producer get errors tha
   fleet.processes.signal('controller', 1, 'SIGSTOP');
   try {
     // Waiting for the controllers each time would take longer than the test may.
-    for (let count = 0; count < 300; count++) {
+    for (let count = 0; count < 500; count++) {
       const { topics } = await kafka.call(Metadata, { topics: [{ name: 'missing' }] });
       assert.deepEqual(
         [errorOf(topics[0]), await write('missing', 'v')],
