@@ -111,7 +111,7 @@ export type FetchPartition = Message<"rustmq.client.FetchPartition"> & {
   topicPartition?: TopicPartition | undefined;
 
   /**
-   * The first offset to read. Fails with OFFSET_OUT_OF_RANGE if it is past the high watermark or before a record that
+   * The first offset to read. Fails with OFFSET_OUT_OF_RANGE if it is past the end of the log or before a record that
    * has been deleted from the start of the log.
    *
    * @generated from field: uint64 fetch_offset = 2;

@@ -67,7 +67,7 @@ const mutants: readonly FleetMutant[] = [
     name: 'unstable-offsets-returned',
     about: 'a new owner gets the offsets from before a transaction that is still open (KIP-447)',
     caughtBy: 'each input is in the output once',
-    seed: 6,
+    seed: 11,
     fixed: { groupSessionMs: 3_000, transactionTimeoutMs: 10_000, kafkaClients: stalling },
     apply: () =>
       method(GroupCoordinator.prototype, 'kafkaOffsets').withArguments(([groupId, partitions, { topics }]) => [
@@ -80,7 +80,7 @@ const mutants: readonly FleetMutant[] = [
     name: 'kept-epoch-survives-timeout',
     about: 'a producer whose transaction has timed out opens another, and commits only the rest of its work',
     caughtBy: 'the history of records is in order',
-    seed: 7,
+    seed: 14,
     fixed: { transactionTimeoutMs: 2_000, kafkaClients: stalling },
     apply: () =>
       method(TransactionCoordinator.prototype, 'expire').withAnswer(function* (decisions) {
@@ -109,7 +109,7 @@ const mutants: readonly FleetMutant[] = [
     name: 'deposed-leader-refuses-sequence',
     about: 'a gateway with outdated metadata reports the sequence gap that a deposed leader sees',
     caughtBy: 'a Kafka client gets no fatal error',
-    seed: 2,
+    seed: 5,
     fixed: { kafkaClients: { stallRate: 0, misroutedApis: ['Produce'] } },
     apply: () => patch(LatestMetadata.prototype, 'reach', () => async () => true),
   },

@@ -120,10 +120,19 @@ export const acknowledgmentMutants: readonly FleetMutant[] = [
   },
   {
     name: 'served-before-confirmed',
-    about: 'a new leader serves the high watermark that it knows, which may be stale (P9)',
+    about: 'a new leader serves the high watermark that it knows, which may be stale, and refuses readers past it (P9)',
     caughtBy: 'a reader keeps its position',
     seed: 4,
     fixed: { fleetFaults: ['power-loss-of-all'], faultEveryMs: 4_000, faultLastsMs: 500, sendEveryMs: 150 },
-    apply: () => patchGetter(LeaderState.prototype, 'servable', () => true),
+    // Either rule alone keeps a reader's position, so both are disabled.
+    apply: () =>
+      together(
+        patchGetter(LeaderState.prototype, 'servable', () => true),
+        method(Fetcher.prototype, 'read').withAnswer(async (reading) => {
+          const result = await reading;
+          if (result.error !== undefined || result.nextOffset <= result.highWatermark) return result;
+          return { ...result, error: new DomainError('OFFSET_OUT_OF_RANGE', 'the offset is past the high watermark') };
+        }),
+      ),
   },
 ];
