@@ -111,7 +111,7 @@ async function serve(call: KafkaCall, request: FetchRequest): Promise<Init<Fetch
     responses: topics.map(({ topic, topicId, slots }) => ({
       topic,
       topicId,
-      partitions: slots.map(({ result, partition }) => result ?? { partitionIndex: partition, highWatermark: -1n }),
+      partitions: slots.map(({ result, partition }) => result ?? unreadResult(partition, errorCodes.NONE)),
     })),
   };
 }
@@ -141,10 +141,10 @@ async function slotsOf(
   const allowed = result.flatMap(({ slots }) => slots).filter((slot) => slot.result === undefined);
   await session.lookFor(allowed);
   for (const slot of allowed) {
-    const failed = (errorCode: number) => ({ partitionIndex: slot.partition, errorCode, highWatermark: -1n });
-    if (!isKnown(session.image, slot)) slot.result = failed(errorCodes.UNKNOWN_TOPIC_OR_PARTITION);
+    if (!isKnown(session.image, slot))
+      slot.result = unreadResult(slot.partition, errorCodes.UNKNOWN_TOPIC_OR_PARTITION);
     else if (slot.fetchOffset < 0n || slot.fetchOffset > Number.MAX_SAFE_INTEGER)
-      slot.result = failed(errorCodes.OFFSET_OUT_OF_RANGE);
+      slot.result = unreadResult(slot.partition, errorCodes.OFFSET_OUT_OF_RANGE);
   }
   return result;
 }
@@ -255,5 +255,9 @@ async function read(
 }
 
 function failedResult(partition: number, error: unknown): PartitionResult {
-  return { partitionIndex: partition, errorCode: failureOf(error, partitionErrors).errorCode, highWatermark: -1n };
+  return unreadResult(partition, failureOf(error, partitionErrors).errorCode);
+}
+
+function unreadResult(partition: number, errorCode: number): PartitionResult {
+  return { partitionIndex: partition, errorCode, highWatermark: -1n };
 }
