@@ -1,5 +1,5 @@
 /** Reads a process's resource usage from the Linux kernel. On other systems, the figures are NaN. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 
 interface Process {
   readonly pid: number;
@@ -9,14 +9,31 @@ export const ticksPerSecond = 100;
 
 /** User and system CPU seconds of all threads since the process started, including children that have exited. */
 export function cpuSeconds({ pid }: Process): number {
+  return secondsIn(readStat(`/proc/${pid}`), 4);
+}
+
+/** The CPU seconds of HotSpot's compiler threads, which is 0 unless a process is a JVM. */
+export function compilerSeconds(processes: readonly Process[]): number {
+  return processes
+    .flatMap(({ pid }) => readdirSync(`/proc/${pid}/task`).map((thread) => readStat(`/proc/${pid}/task/${thread}`)))
+    .filter((stat) => /\(C[12] Compiler/.test(stat))
+    .reduce((sum, stat) => sum + secondsIn(stat, 2), 0);
+}
+
+/** Returns an empty string if the process or thread has exited. */
+function readStat(directory: string): string {
   try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    const ticks = fields.slice(11, 15).reduce((sum, field) => sum + Number(field), 0);
-    return ticks / ticksPerSecond;
+    return readFileSync(`${directory}/stat`, 'utf8');
   } catch {
-    return Number.NaN;
+    return '';
   }
+}
+
+/** Adds up the first `count` of utime, stime, cutime and cstime. */
+function secondsIn(stat: string, count: number): number {
+  if (stat === '') return Number.NaN;
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  return fields.slice(11, 11 + count).reduce((sum, field) => sum + Number(field), 0) / ticksPerSecond;
 }
 
 export function totalCpuSeconds(processes: readonly Process[]): number {

@@ -1,4 +1,8 @@
-/** Medians and quantiles of samples that fit in memory. */
+/** Means, medians and quantiles of samples that fit in memory. */
+
+export function mean(values: readonly number[]): number {
+  return values.reduce((sum, value) => sum + value, 0) / values.length;
+}
 
 /** Returns the middle value, the mean of the two middle values, or NaN if there are no values. */
 export function median(values: readonly number[]): number {

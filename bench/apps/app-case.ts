@@ -4,6 +4,7 @@
  */
 import type { FleetTarget } from '../targets/fleet.ts';
 import type { Target } from '../targets/target.ts';
+import type { WarmUpContext } from '../warm-up.ts';
 import { plainWorkload, type Workload } from '../workload.ts';
 
 export interface AppCase<Cluster extends Target = FleetTarget> {
@@ -23,13 +24,11 @@ export interface AppCase<Cluster extends Target = FleetTarget> {
 /** Returns the same comparisons, in the same order, on every call. The first call is a warm-up and is not counted. */
 export type Round = () => Promise<readonly Comparison[]>;
 
-export interface AppContext<Cluster extends Target = FleetTarget> {
+export interface AppContext<Cluster extends Target = FleetTarget> extends WarmUpContext {
   /** A FleetMQ cluster that only this case uses. */
   readonly target: Cluster;
   /** An empty directory for other servers, on the same disk as the cluster's data. */
   readonly folder: string;
-  /** Multiplies durations and record counts. The full size is 1. */
-  readonly scale: number;
   /** Disposed of after the last round, before the cluster stops. */
   readonly stack: AsyncDisposableStack;
 }

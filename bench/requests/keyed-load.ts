@@ -7,6 +7,7 @@ import { formatCount, formatNumber } from '../page.ts';
 import { cpuSeconds, totalCpuSeconds } from '../processes.ts';
 import { say } from '../say.ts';
 import type { Target } from '../targets/target.ts';
+import { type Load, warmUp } from '../warm-up.ts';
 
 export interface KeyedLoad {
   readonly title: string;
@@ -40,24 +41,27 @@ let topicCount = 0;
 
 /** Warms up each client of the endpoint, and returns the function that measures the fastest. */
 export async function prepareKeyed(context: AppContext<Target>, load: KeyedLoad): Promise<MeasureKeyed> {
-  const { topics: length = 1, partitions = 1, replication = 1, callers, clients = 1, warmUpSeconds = 1 } = load;
+  const [fastest] = await warmUp(context, load.target, load.warmUpSeconds ?? 1, [await openKeyed(context, load)]);
+  return fastest as MeasureKeyed;
+}
+
+/** Connects each client of the endpoint, and writes to every partition. */
+export async function openKeyed(context: AppContext<Target>, load: KeyedLoad): Promise<Load<KeyedFigures>> {
+  const { topics: length = 1, partitions = 1, replication = 1, callers, clients = 1 } = load;
   const workload = { ...appWorkload, partitions, replication };
   const topics = Array.from({ length }, () => `keyed-${++topicCount}`);
   const job = { topics, workload, callers, clients };
-  const candidates: { client: ClientProcess; measure: MeasureKeyed; perSecond: number }[] = [];
+  const candidates: MeasureKeyed[] = [];
   for (const driver of load.target.entrances[load.entrance]?.drivers ?? []) {
     const client = context.stack.use(await ClientProcess.open(driver));
     const isFirst = candidates.length === 0;
     if (isFirst) for (const topic of topics) await client.createTopic(topic, workload);
     await client.openKeyed(job);
-    await client.keyed({ seconds: warmUpSeconds * context.scale, records: isFirst ? recordsToCover(job) : 1 });
-    candidates.push({ client, measure: () => measure(load, driver, client, context.scale), perSecond: 0 });
+    await client.keyed({ seconds: 0, records: isFirst ? recordsToCover(job) : 1 });
+    candidates.push(() => measure(load, driver, client, context.scale));
   }
-  if (candidates.length > 1) for (const each of candidates) each.perSecond = (await each.measure()).perSecond;
-  const [fastest, ...others] = candidates.sort((one, other) => other.perSecond - one.perSecond);
-  if (fastest === undefined) throw new Error(`${load.title}: the target has no entrance "${load.entrance}"`);
-  for (const { client } of others) await client[Symbol.asyncDispose]();
-  return fastest.measure;
+  if (candidates.length === 0) throw new Error(`${load.title}: the target has no entrance "${load.entrance}"`);
+  return candidates;
 }
 
 async function measure(
@@ -78,13 +82,13 @@ async function measure(
   return { client: kind, perSecond, serverUs, clientUs };
 }
 
-export function compareRates(title: string, value: KeyedFigures, baseline: KeyedFigures, atLeast: number): Comparison {
+export function compareRates(title: string, value: KeyedFigures, baseline: KeyedFigures, atLeast?: number): Comparison {
   return {
     title,
     unit: 'records/s',
     value: value.perSecond,
     baseline: baseline.perSecond,
-    target: { atLeast },
+    ...(atLeast !== undefined && { target: { atLeast } }),
     details: { value, baseline },
   };
 }

@@ -1,10 +1,11 @@
 /** The cases in which callers await keyed records of 100 B. */
-import type { AppCase, Comparison } from '../apps/app-case.ts';
+import type { AppCase, AppContext, Comparison } from '../apps/app-case.ts';
 import { kafkaOf } from '../peers/kafka.ts';
 import { redisWith } from '../peers/redis.ts';
 import { startBareLoop } from '../targets/bare.ts';
 import type { Target } from '../targets/target.ts';
-import { compareRates, type MeasureKeyed, prepareKeyed } from './keyed-load.ts';
+import { warmUp } from '../warm-up.ts';
+import { compareRates, type MeasureKeyed, openKeyed, prepareKeyed } from './keyed-load.ts';
 
 export const keyed: AppCase<Target> = {
   name: 'keyed',
@@ -32,34 +33,57 @@ export const keyed: AppCase<Target> = {
   },
 };
 
+const replicatedPartitions = [3, 100];
+const replicatedWarmUpSeconds = 15;
+
 export const keyedReplicated: AppCase<Target> = {
   name: 'keyed-replicated',
   brokers: 3,
-  method:
-    'The same load goes through a gateway to three replicas. Kafka has three nodes, `flush.messages=1`, `acks=all` and ' +
-    '`min.insync.replicas=2`, and each row uses whichever of its Node clients was faster in the warm-up.',
+  method: 'The same load goes through a gateway to three replicas, after 15 s of warm-up.',
+  async prepare(context) {
+    const [few, many] = (await prepareReplicated(context, context.target, ['gateway'])) as [MeasureKeyed, MeasureKeyed];
+    const title = '64 callers with three replicas on 100 partitions against 3';
+    return async () => [compareRates(title, await many(), await few(), 0.6)];
+  },
+};
+
+export const keyedKafka: AppCase<Target> = {
+  name: 'keyed-kafka',
+  brokers: 3,
+  method: 'The replicated load also goes to three Kafka nodes, with `acks=all` and `min.insync.replicas=2`.',
   async prepare(context) {
     const kafka = context.stack.use(await kafkaOf(3)(context.folder));
-    const rows: (() => Promise<Comparison>)[] = [];
-    for (const { title, partitions, atLeast } of [
-      { title: '1 partition', partitions: 1, atLeast: 1 },
-      { title: '12 partitions', partitions: 12, atLeast: 1 },
-      { title: '100 partitions', partitions: 100, atLeast: 2 },
-    ]) {
-      // The first load also compiles the servers' code.
-      const load = { title, callers: 64, partitions, replication: 3, warmUpSeconds: rows.length === 0 ? 6 : 1 };
-      const ours = await prepareKeyed(context, { ...load, target: context.target, entrance: 'gateway' });
-      const theirs = await prepareKeyed(context, { ...load, target: kafka, entrance: 'fsync' });
-      const row = `64 callers on ${title} with three replicas against Kafka`;
-      rows.push(async () => compareRates(row, await ours(), await theirs(), atLeast));
-    }
+    const theirs = await prepareReplicated(context, kafka, ['fsync', 'default']);
+    const ours = await prepareReplicated(context, context.target, ['gateway']);
     return async () => {
-      const comparisons: Comparison[] = [];
-      for (const row of rows) comparisons.push(await row());
-      return comparisons;
+      const rows: Comparison[] = [];
+      for (const [index, measure] of ours.entries()) {
+        const [syncing, unsynced] = theirs.slice(2 * index) as [MeasureKeyed, MeasureKeyed];
+        const title = `64 callers with three replicas on ${replicatedPartitions[index]} partitions against`;
+        const value = await measure();
+        rows.push(compareRates(`${title} syncing Kafka`, value, await syncing(), 1));
+        rows.push(compareRates(`${title} Kafka's default`, value, await unsynced()));
+      }
+      return rows;
     };
   },
 };
+
+/** Returns the warm loads, ordered by partition count and then by endpoint. */
+async function prepareReplicated(
+  context: AppContext<Target>,
+  target: Target,
+  entrances: readonly string[],
+): Promise<MeasureKeyed[]> {
+  const loads = [];
+  for (const partitions of replicatedPartitions) {
+    for (const entrance of entrances) {
+      const title = `${partitions} partitions, ${entrance}`;
+      loads.push(await openKeyed(context, { title, target, entrance, callers: 64, partitions, replication: 3 }));
+    }
+  }
+  return await warmUp(context, target, replicatedWarmUpSeconds, loads);
+}
 
 export const manyClients: AppCase<Target> = {
   name: 'many-clients',

@@ -7,11 +7,12 @@ import { fleetOf } from '../targets/fleet.ts';
 import { startSingleNode } from '../targets/single-node.ts';
 import type { Target } from '../targets/target.ts';
 import { commitEach } from './commit-each.ts';
-import { keyed, keyedReplicated, manyClients, oneCaller } from './keyed.ts';
+import { keyed, keyedKafka, keyedReplicated, manyClients, oneCaller } from './keyed.ts';
+import { liveConsumer } from './live-consumer.ts';
 
 export const requestsSuite: AppSuite<Target> = {
   name: 'requests',
   title: 'Awaited requests',
   clusterOf: (brokers) => (brokers === 1 ? startSingleNode : fleetOf(brokers)),
-  cases: [keyed, keyedReplicated, manyClients, oneCaller, commitEach],
+  cases: [keyed, keyedReplicated, keyedKafka, manyClients, oneCaller, liveConsumer, commitEach],
 };
