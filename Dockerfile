@@ -13,6 +13,7 @@ COPY packages/metadata/package.json packages/metadata/
 COPY packages/query/package.json packages/query/
 COPY packages/raft/package.json packages/raft/
 COPY packages/record/package.json packages/record/
+COPY packages/rpc/package.json packages/rpc/
 COPY packages/schema/package.json packages/schema/
 COPY packages/security/package.json packages/security/
 COPY packages/shared/package.json packages/shared/

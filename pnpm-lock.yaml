@@ -189,6 +189,9 @@ importers:
       '@fleetmq/metadata':
         specifier: workspace:*
         version: link:../packages/metadata
+      '@fleetmq/rpc':
+        specifier: workspace:*
+        version: link:../packages/rpc
       '@fleetmq/schema':
         specifier: workspace:*
         version: link:../packages/schema
@@ -276,6 +279,9 @@ importers:
       '@fleetmq/record':
         specifier: workspace:*
         version: link:../record
+      '@fleetmq/rpc':
+        specifier: workspace:*
+        version: link:../rpc
       '@fleetmq/schema':
         specifier: workspace:*
         version: link:../schema
@@ -460,6 +466,37 @@ importers:
         specifier: 0.0.13
         version: 0.0.13
 
+  packages/rpc:
+    dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@connectrpc/connect':
+        specifier: 'catalog:'
+        version: 2.2.0(@bufbuild/protobuf@2.17.0)
+      '@connectrpc/connect-node':
+        specifier: 'catalog:'
+        version: 2.2.0(@bufbuild/protobuf@2.17.0)(@connectrpc/connect@2.2.0(@bufbuild/protobuf@2.17.0))
+      '@fleetmq/gen':
+        specifier: workspace:*
+        version: link:../../gen
+      '@fleetmq/shared':
+        specifier: workspace:*
+        version: link:../shared
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+    devDependencies:
+      '@grpc/grpc-js':
+        specifier: 1.14.7
+        version: 1.14.7
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+
   packages/schema:
     dependencies:
       '@bufbuild/cel':
@@ -514,6 +551,9 @@ importers:
       '@fleetmq/metadata':
         specifier: workspace:*
         version: link:../metadata
+      '@fleetmq/rpc':
+        specifier: workspace:*
+        version: link:../rpc
       '@fleetmq/shared':
         specifier: workspace:*
         version: link:../shared
@@ -533,15 +573,9 @@ importers:
 
   packages/shared:
     dependencies:
-      '@bufbuild/protobuf':
-        specifier: 'catalog:'
-        version: 2.17.0
       '@connectrpc/connect':
         specifier: 'catalog:'
         version: 2.2.0(@bufbuild/protobuf@2.17.0)
-      '@connectrpc/connect-node':
-        specifier: 'catalog:'
-        version: 2.2.0(@bufbuild/protobuf@2.17.0)(@connectrpc/connect@2.2.0(@bufbuild/protobuf@2.17.0))
       '@fleetmq/gen':
         specifier: workspace:*
         version: link:../../gen
@@ -558,9 +592,9 @@ importers:
         specifier: 'catalog:'
         version: 4.6.7
     devDependencies:
-      '@grpc/grpc-js':
-        specifier: 1.14.7
-        version: 1.14.7
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
@@ -609,6 +643,9 @@ importers:
       '@fleetmq/record':
         specifier: workspace:*
         version: link:../record
+      '@fleetmq/rpc':
+        specifier: workspace:*
+        version: link:../rpc
       '@fleetmq/security':
         specifier: workspace:*
         version: link:../security
@@ -634,6 +671,9 @@ importers:
       '@fleetmq/gen':
         specifier: workspace:*
         version: link:../../gen
+      '@fleetmq/rpc':
+        specifier: workspace:*
+        version: link:../rpc
       '@fleetmq/security':
         specifier: workspace:*
         version: link:../security
@@ -701,6 +741,9 @@ importers:
       '@fleetmq/record':
         specifier: workspace:*
         version: link:../record
+      '@fleetmq/rpc':
+        specifier: workspace:*
+        version: link:../rpc
       '@fleetmq/shared':
         specifier: workspace:*
         version: link:../shared
@@ -769,6 +812,9 @@ importers:
       '@fleetmq/record':
         specifier: workspace:*
         version: link:../../packages/record
+      '@fleetmq/rpc':
+        specifier: workspace:*
+        version: link:../../packages/rpc
       '@fleetmq/schema':
         specifier: workspace:*
         version: link:../../packages/schema
@@ -812,6 +858,9 @@ importers:
       '@fleetmq/raft':
         specifier: workspace:*
         version: link:../../packages/raft
+      '@fleetmq/rpc':
+        specifier: workspace:*
+        version: link:../../packages/rpc
       '@fleetmq/schema':
         specifier: workspace:*
         version: link:../../packages/schema
@@ -864,6 +913,9 @@ importers:
       '@fleetmq/record':
         specifier: workspace:*
         version: link:../../packages/record
+      '@fleetmq/rpc':
+        specifier: workspace:*
+        version: link:../../packages/rpc
       '@fleetmq/schema':
         specifier: workspace:*
         version: link:../../packages/schema
@@ -935,6 +987,9 @@ importers:
       '@arethetypeswrong/cli':
         specifier: 0.18.5
         version: 0.18.5
+      '@fleetmq/rpc':
+        specifier: workspace:*
+        version: link:../packages/rpc
       '@grpc/grpc-js':
         specifier: 1.14.7
         version: 1.14.7

@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import { connect } from '@fleetmq/client/node';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
-import { createRpcPool } from '@fleetmq/shared/runtime';
+import { createRpcPool } from '@fleetmq/rpc';
 import {
   credentials,
   type Client as GrpcClient,

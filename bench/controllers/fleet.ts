@@ -4,7 +4,8 @@
  */
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
 import { ControllerCalls, parseAddress } from '@fleetmq/metadata/link';
-import { createRpcPool, nodeClock, nodeRandom, nodeTimers, type RpcPool } from '@fleetmq/shared/runtime';
+import { createRpcPool, type RpcPool } from '@fleetmq/rpc';
+import { nodeClock, nodeRandom, nodeTimers } from '@fleetmq/shared/runtime';
 import type { ServiceProcess } from '@fleetmq/shared/runtime/fleet';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';

@@ -7,7 +7,7 @@ import { AdminService } from '@fleetmq/gen/controller/admin';
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
 import { ControllerRaftService } from '@fleetmq/gen/controller/raft';
 import type { ControllerCalls } from '@fleetmq/metadata/link';
-import { createRpcPool } from '@fleetmq/shared/runtime';
+import { createRpcPool } from '@fleetmq/rpc';
 import { type ClosedLoopResult, closedLoop } from '../closed-loop.ts';
 import { machineTime } from '../machine.ts';
 import { formatCount, formatNumber, formatSpread, type Table } from '../page.ts';

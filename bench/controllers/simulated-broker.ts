@@ -5,8 +5,8 @@
 import { create, toBinary } from '@bufbuild/protobuf';
 import { ControllerBrokerService, WatchMetadataRequestSchema } from '@fleetmq/gen/controller/cluster';
 import { supportedFeatures } from '@fleetmq/metadata';
+import type { LaneTransport } from '@fleetmq/rpc';
 import { isDomainError, visitFields, WireReader } from '@fleetmq/shared';
-import type { LaneTransport } from '@fleetmq/shared/runtime';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { benchWait } from '../waiting.ts';
 import type { ControllerFleet } from './fleet.ts';

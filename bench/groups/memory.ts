@@ -8,7 +8,7 @@ import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
-import { createLaneTransport } from '@fleetmq/shared/runtime';
+import { createLaneTransport } from '@fleetmq/rpc';
 import { startFleet } from '@fleetmq/testkit';
 
 /** Bytes of heap. */

@@ -6,8 +6,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { connect } from '@fleetmq/client/node';
+import { createLaneTransport } from '@fleetmq/rpc';
 import { isDomainError } from '@fleetmq/shared';
-import { createLaneTransport } from '@fleetmq/shared/runtime';
 import { startTestFleet } from '@fleetmq/testkit';
 import { listenersOf, methods } from './testing/contract.ts';
 

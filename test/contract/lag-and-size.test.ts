@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test';
 import { type Client, createClient } from '@connectrpc/connect';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { MonitoringService } from '@fleetmq/gen/client/monitoring';
-import { createLaneTransport, type LaneTransport } from '@fleetmq/shared/runtime';
+import { createLaneTransport, type LaneTransport } from '@fleetmq/rpc';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { create, type DescMethod, toBinary } from '@bufbuild/protobuf';
+import { createLaneTransport, type LaneTransport } from '@fleetmq/rpc';
 import { isDomainError } from '@fleetmq/shared';
-import { createLaneTransport, type LaneTransport } from '@fleetmq/shared/runtime';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 import { namesIn, readPage, tableRows } from '../docs/testing/markdown.ts';
 import { listenersOf, methods } from './testing/contract.ts';

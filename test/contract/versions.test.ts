@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { create, toBinary } from '@bufbuild/protobuf';
 import { CallService } from '@fleetmq/gen/client/calls';
-import { createLaneTransport } from '@fleetmq/shared/runtime';
+import { createLaneTransport } from '@fleetmq/rpc';
 import { startTestFleet } from '@fleetmq/testkit';
 import { listenersOf, methods } from './testing/contract.ts';
 

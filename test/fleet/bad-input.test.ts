@@ -13,8 +13,8 @@ import { type ProducePartitionResponse, ProducerService } from '@fleetmq/gen/cli
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel, CompressionType, type RecordBatchSchema } from '@fleetmq/gen/common/types';
 import { AdminService } from '@fleetmq/gen/controller/admin';
+import { createLaneTransport, type LaneTransport } from '@fleetmq/rpc';
 import { isDomainError } from '@fleetmq/shared';
-import { createLaneTransport, type LaneTransport } from '@fleetmq/shared/runtime';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 
 type BatchInit = MessageInitShape<typeof RecordBatchSchema>;

@@ -13,8 +13,8 @@ import { ConsumerService, FetchPartitionResponseSchema } from '@fleetmq/gen/clie
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel, type CompressionType, RecordBatchSchema } from '@fleetmq/gen/common/types';
+import { createLaneTransport, type LaneTransport } from '@fleetmq/rpc';
 import { seededRandom } from '@fleetmq/shared';
-import { createLaneTransport, type LaneTransport } from '@fleetmq/shared/runtime';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 
 const codecs = { lz4: 1, zstd: 2, snappy: 3 } as const;

@@ -6,7 +6,7 @@ import { codec } from '@fleetmq/client';
 import { connect } from '@fleetmq/client/node';
 import { connect as connectFromPage } from '@fleetmq/client/web';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
-import { createLaneTransport } from '@fleetmq/shared/runtime';
+import { createLaneTransport } from '@fleetmq/rpc';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { partitions, startGroupFleet } from './group-fleet.ts';
 

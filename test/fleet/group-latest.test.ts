@@ -4,14 +4,8 @@ import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Client, codec } from '@fleetmq/client';
 import { createSimClient } from '@fleetmq/client/sim';
-import {
-  createLaneTransport,
-  type LaneTransport,
-  nodeChecksum,
-  nodeClock,
-  nodeRandom,
-  nodeTimers,
-} from '@fleetmq/shared/runtime';
+import { createLaneTransport, type LaneTransport } from '@fleetmq/rpc';
+import { nodeChecksum, nodeClock, nodeRandom, nodeTimers } from '@fleetmq/shared/runtime';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 

@@ -7,8 +7,8 @@ import { ConsumerService, OffsetBoundary } from '@fleetmq/gen/client/consumer';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
+import { createLaneTransport, type LaneTransport } from '@fleetmq/rpc';
 import { isDomainError } from '@fleetmq/shared';
-import { createLaneTransport, type LaneTransport } from '@fleetmq/shared/runtime';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 

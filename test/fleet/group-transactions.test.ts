@@ -10,7 +10,7 @@ import { createClient } from '@connectrpc/connect';
 import { codec } from '@fleetmq/client';
 import { connect } from '@fleetmq/client/node';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
-import { createLaneTransport } from '@fleetmq/shared/runtime';
+import { createLaneTransport } from '@fleetmq/rpc';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import { Transformer } from './transformer.ts';

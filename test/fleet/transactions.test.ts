@@ -7,7 +7,7 @@ import { ConsumerService, IsolationLevel, OffsetBoundary } from '@fleetmq/gen/cl
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel, type RecordBatch } from '@fleetmq/gen/common/types';
-import { createLaneTransport, type LaneTransport } from '@fleetmq/shared/runtime';
+import { createLaneTransport, type LaneTransport } from '@fleetmq/rpc';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import { TransactionalProducer } from './transactional-producer.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { codec } from '@fleetmq/client/node';
-import { createLaneTransport } from '@fleetmq/shared/runtime';
+import { createLaneTransport } from '@fleetmq/rpc';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import { TransactionalProducer } from './transactional-producer.ts';

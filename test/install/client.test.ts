@@ -154,9 +154,11 @@ test('the Node client does not load the server runtime', async () => {
      await import('@fleetmq/client/node');`,
   );
   const loaded = (await project.run('"$NODE24" probe.mjs')).split('\n');
-  assert.ok(loaded.some((url) => url.endsWith('/runtime/lane/client.js')));
+  assert.ok(loaded.some((url) => url.endsWith('/rpc/src/lane/client.js')));
   assert.deepEqual(
-    loaded.filter((url) => /\/(pino|zod|yaml|fastify)\/|node:sqlite|runtime\/(server|config|disk|ops)\//.test(url)),
+    loaded.filter((url) =>
+      /\/(pino|zod|yaml|fastify)\/|node:sqlite|runtime\/(config|disk|ops)\/|rpc\/src\/server\/rpc-/.test(url),
+    ),
     [],
   );
 });

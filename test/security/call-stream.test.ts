@@ -5,9 +5,9 @@ import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { CallService, StreamCallsRequestSchema, StreamCallsResponseSchema } from '@fleetmq/gen/client/calls';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { ProducerService } from '@fleetmq/gen/client/producer';
+import { methodPath } from '@fleetmq/rpc';
 import { encodeSubject } from '@fleetmq/security';
 import { errorName } from '@fleetmq/shared';
-import { methodPath } from '@fleetmq/shared/runtime';
 import { clientListeners, partitionOf, startAccessCluster } from './testing/access-cluster.ts';
 
 const cluster = await startAccessCluster();

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from '@fleetmq/client/node';
-import { createLaneTransport } from '@fleetmq/shared/runtime';
+import { createLaneTransport } from '@fleetmq/rpc';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 import { clientListeners, clientsOf, recordFor, startAccessCluster } from './testing/access-cluster.ts';

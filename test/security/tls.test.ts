@@ -9,15 +9,9 @@ import * as tls from 'node:tls';
 import { createClient } from '@connectrpc/connect';
 import { createAuthority, issueCertificate } from '@fleetmq/certificates';
 import { Health } from '@fleetmq/gen/grpc/health/v1/health';
+import { createHealthState, createLaneTransport, openTransportSecurity, startRpcServer } from '@fleetmq/rpc';
 import { silentLogger } from '@fleetmq/shared';
-import {
-  checkOidcSettings,
-  createHealthState,
-  createLaneTransport,
-  openTransportSecurity,
-  securitySettings,
-  startRpcServer,
-} from '@fleetmq/shared/runtime';
+import { checkOidcSettings, securitySettings } from '@fleetmq/shared/runtime';
 import { nodeIdentityOf } from '@fleetmq/shared/runtime/identity';
 import { makeTestCertificate } from '@fleetmq/shared/runtime/testing';
 import { waitFor } from '@fleetmq/shared/testing/wait';

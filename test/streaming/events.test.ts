@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { createClient } from '@connectrpc/connect';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
-import { createLaneTransport } from '@fleetmq/shared/runtime';
+import { createLaneTransport } from '@fleetmq/rpc';
 import { startFleet } from '@fleetmq/testkit';
 import { dial, range, startSecondGateway } from './testing/query-calls.ts';
 

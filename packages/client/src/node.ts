@@ -5,8 +5,9 @@
 import { setImmediate } from 'node:timers';
 import zlib from 'node:zlib';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
+import { createRpcPool } from '@fleetmq/rpc/client';
 import { DomainError } from '@fleetmq/shared';
-import { createRpcPool, nodeChecksum } from '@fleetmq/shared/runtime/client';
+import { nodeChecksum } from '@fleetmq/shared/runtime/client';
 import { type Addresses, parseAddresses } from './addresses.ts';
 import { is } from './check-options.ts';
 import { Client, type ClientOptions, checkConnectOptions, whenReached } from './client.ts';

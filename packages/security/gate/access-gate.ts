@@ -5,6 +5,8 @@
  *
  * Client listeners never read the forwarding headers, and internal listeners never accept a token.
  */
+
+import type { GateCall, PeerConnection } from '@fleetmq/rpc';
 import {
   type Access,
   AuditLog,
@@ -20,7 +22,7 @@ import {
   unknownGroups,
 } from '@fleetmq/security';
 import { type Clock, DomainError, isDomainError, type Logger, type Timers, withoutStack } from '@fleetmq/shared';
-import type { GateCall, MetricsRegistry, PeerConnection } from '@fleetmq/shared/runtime';
+import type { MetricsRegistry } from '@fleetmq/shared/runtime';
 import { LRUCache } from 'lru-cache';
 import { type Admission, aclVersionHeader, admissionKey, callerHeader, userOf } from './admission.ts';
 import type { Rule } from './rule.ts';

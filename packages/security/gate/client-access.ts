@@ -1,7 +1,7 @@
 /** Joins the gate and the logins of a gateway or broker, which need each other. */
 import type { MetadataWatch } from '@fleetmq/metadata/link';
+import { connectionKey } from '@fleetmq/rpc';
 import { createLogins, type LoginDeps, type Logins } from '@fleetmq/security/login';
-import { connectionKey } from '@fleetmq/shared/runtime';
 import { AccessGate } from './access-gate.ts';
 import { callerOf } from './admission.ts';
 

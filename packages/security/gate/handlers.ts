@@ -8,7 +8,7 @@ import {
   type RawContext,
   type RawRoute,
   type ServiceRoutes,
-} from '@fleetmq/shared/runtime';
+} from '@fleetmq/rpc';
 
 export type Context = RawContext | HandlerContext;
 

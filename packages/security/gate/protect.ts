@@ -4,9 +4,9 @@
  * In open mode, every call is admitted and only quotas apply.
  */
 import { type DescMethod, type JsonObject, type Message, ScalarType, toJson } from '@bufbuild/protobuf';
+import type { Gate, GateCall, ServiceRoutes } from '@fleetmq/rpc';
 import type { Caller } from '@fleetmq/security';
 import { DomainError, isDomainError } from '@fleetmq/shared';
-import type { Gate, GateCall, ServiceRoutes } from '@fleetmq/shared/runtime';
 import type { AccessGate, Credentials } from './access-gate.ts';
 import { type Admission, admissionKey, unrestrictedAdmission } from './admission.ts';
 import {

@@ -10,9 +10,9 @@ import { create, type DescMethod, fromBinary, type Message, toBinary } from '@bu
 import { type Duration, DurationSchema, durationMs } from '@bufbuild/protobuf/wkt';
 import { createContextKey } from '@connectrpc/connect';
 import { QueueService } from '@fleetmq/gen/client/queue';
+import { messageLength, type RawMessage } from '@fleetmq/rpc';
 import type { QuotaClient, QuotaLimit } from '@fleetmq/security';
 import { concatBytes, DomainError, pause, readBytes, visitFields, WireReader, whenAborted } from '@fleetmq/shared';
-import { messageLength, type RawMessage } from '@fleetmq/shared/runtime';
 import type { AccessGate } from './access-gate.ts';
 import { type CallValues, callerOf, userOf } from './admission.ts';
 import { type Context, type Handler, isRaw, streamsRequests, streamsResponses } from './handlers.ts';

@@ -1,10 +1,11 @@
 /** What authentication needs from the gateway or broker that it runs in. */
 import type { HandlerContext } from '@connectrpc/connect';
 import type { ControllerCalls, LatestMetadata, MetadataWatch } from '@fleetmq/metadata/link';
+import type { PeerConnection } from '@fleetmq/rpc';
 import type { Authorizer, Caller } from '@fleetmq/security';
 import type { deriveCredential } from '@fleetmq/security/scram';
 import type { Clock, Logger, Random, Timers } from '@fleetmq/shared';
-import type { PeerConnection, SecuritySettings } from '@fleetmq/shared/runtime';
+import type { SecuritySettings } from '@fleetmq/shared/runtime';
 
 /** `token` is a token that this cluster issued, or any credential that cannot be recognized. */
 export type LoginMethod = 'SCRAM-SHA-256' | 'PLAIN' | 'certificate' | 'oidc' | 'token';

@@ -1,7 +1,7 @@
 /** Assembles the parts of authentication. It starts no timers and opens no connections, so there is nothing to close. */
 
+import type { ServiceRoutes } from '@fleetmq/rpc';
 import type { Caller } from '@fleetmq/security';
-import type { ServiceRoutes } from '@fleetmq/shared/runtime';
 import { Authenticator, type Credentials } from './authenticator.ts';
 import type { Connection, LoginDeps } from './deps.ts';
 import { PasswordLogins, type SaslMessage } from './password-logins.ts';

@@ -1,6 +1,8 @@
 /** What a service's composition root gives its telemetry, and what it gets back. */
+
+import type { ServiceRoutes } from '@fleetmq/rpc';
 import type { Logger } from '@fleetmq/shared';
-import { type MetricsRegistry, type ServiceRoutes, setting } from '@fleetmq/shared/runtime';
+import { type MetricsRegistry, setting } from '@fleetmq/shared/runtime';
 import { z } from 'zod';
 
 /** The `tracing` section of every service's settings. */

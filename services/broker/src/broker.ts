@@ -10,6 +10,16 @@
 
 import { type EndpointImage, urlOfEndpoint } from '@fleetmq/metadata';
 import { defaultInflationLimits } from '@fleetmq/record';
+import {
+  createHealthState,
+  type HealthState,
+  internalLimits,
+  listenerLimitsOf,
+  observeCalls,
+  openTransportSecurity,
+  type RpcServer,
+  type TransportSecurity,
+} from '@fleetmq/rpc';
 import { processChecker } from '@fleetmq/schema/process';
 import {
   type BrokerId,
@@ -26,24 +36,16 @@ import {
   addDiskMetrics,
   addProcessMetrics,
   checkOidcSettings,
-  createHealthState,
   type DataFolder,
-  type HealthState,
-  internalLimits,
-  listenerLimitsOf,
   MetricsRegistry,
   nodeChecksum,
   nodeClock,
   nodeRandom,
   nodeTimers,
-  observeCalls,
   openDataFolder,
-  openTransportSecurity,
   Readiness,
-  type RpcServer,
   type ServiceContext,
   startOps,
-  type TransportSecurity,
 } from '@fleetmq/shared/runtime';
 import { openTelemetry } from '@fleetmq/telemetry';
 import { type BrokerConfig, brokerSchema } from './config.ts';

@@ -5,7 +5,8 @@
  * (`answer-bytes`), up to 33 responses that are being read or decompressed, one link window of replicated data per
  * leader, and the HTTP/2 buffers of each connection. docs/operating/deployment.md gives the totals.
  */
-import { listenAddress, listenerSettings, logLevels, securitySettings, setting } from '@fleetmq/shared/runtime';
+import { listenerSettings } from '@fleetmq/rpc';
+import { listenAddress, logLevels, securitySettings, setting } from '@fleetmq/shared/runtime';
 import { tracingSettings } from '@fleetmq/telemetry';
 import { z } from 'zod';
 

@@ -4,6 +4,13 @@
  * Apart from the OTEL_* variables of its telemetry, it reads no environment variables and keeps no global state.
  */
 
+import {
+  createHealthState,
+  internalLimits,
+  observeCalls,
+  openTransportSecurity,
+  type TransportSecurity,
+} from '@fleetmq/rpc';
 import { processChecker } from '@fleetmq/schema/process';
 import {
   type Clock,
@@ -18,20 +25,15 @@ import {
 import {
   addDiskMetrics,
   addProcessMetrics,
-  createHealthState,
   type DataFolder,
-  internalLimits,
   MetricsRegistry,
   nodeChecksum,
   nodeClock,
   nodeRandom,
   nodeTimers,
-  observeCalls,
   openDataFolder,
-  openTransportSecurity,
   Readiness,
   startOps,
-  type TransportSecurity,
 } from '@fleetmq/shared/runtime';
 import { openTelemetry } from '@fleetmq/telemetry';
 import type { ControllerConfig } from './config.ts';

@@ -6,6 +6,15 @@
  */
 import { addMetadataMetrics } from '@fleetmq/metadata/link';
 import { ProcessEvaluator } from '@fleetmq/query/process';
+import {
+  createHealthState,
+  createLocalTransport,
+  type LaneTransport,
+  observeAnswers,
+  openTransportSecurity,
+  type RpcPool,
+  type TransportSecurity,
+} from '@fleetmq/rpc';
 import { processChecker } from '@fleetmq/schema/process';
 import {
   BufferPool,
@@ -21,21 +30,14 @@ import {
   addProcessMetrics,
   checkOidcSettings,
   countWrites,
-  createHealthState,
-  createLocalTransport,
-  type LaneTransport,
   MetricsRegistry,
   nodeChecksum,
   nodeClock,
   nodeRandom,
   nodeTimers,
-  observeAnswers,
-  openTransportSecurity,
   Readiness,
-  type RpcPool,
   type ServiceContext,
   startOps,
-  type TransportSecurity,
 } from '@fleetmq/shared/runtime';
 import { openTelemetry } from '@fleetmq/telemetry';
 import type { GatewayConfig } from './config.ts';

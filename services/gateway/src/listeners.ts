@@ -1,19 +1,17 @@
 /** Opens a gateway's client listener, which serves every protocol, and the optional one for Kafka clients. */
 import { nodeTranscoding } from '@fleetmq/kafka/node';
-import { type BufferPool, DomainError, type Logger } from '@fleetmq/shared';
 import {
   type HealthState,
-  latencyBounds,
   listenerLimitsOf,
-  type MetricsRegistry,
   observeCalls,
-  type Readiness,
   type RpcServer,
   type RpcServerLimits,
   type ServiceRoutes,
   type TlsFiles,
   type TransportSecurity,
-} from '@fleetmq/shared/runtime';
+} from '@fleetmq/rpc';
+import { type BufferPool, DomainError, type Logger } from '@fleetmq/shared';
+import { latencyBounds, type MetricsRegistry, type Readiness } from '@fleetmq/shared/runtime';
 import type { GatewayConfig } from './config.ts';
 import { loopbackOrigins, originMatcher } from './domain/origins.ts';
 import { consoleOptionsOf } from './shell/http/console.ts';

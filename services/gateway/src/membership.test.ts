@@ -15,8 +15,8 @@ import {
 } from '@fleetmq/gen/client/consumer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { groupsTopic } from '@fleetmq/metadata';
+import { createLaneTransport } from '@fleetmq/rpc';
 import { DomainError } from '@fleetmq/shared';
-import { createLaneTransport } from '@fleetmq/shared/runtime';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Bench, record, startBench } from './testing/gateway-bench.ts';
 

@@ -8,7 +8,7 @@ import {
   SubscribeRequestSchema,
 } from '@fleetmq/gen/client/consumer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
-import { createLaneTransport } from '@fleetmq/shared/runtime';
+import { createLaneTransport } from '@fleetmq/rpc';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { record, startBench, texts } from './testing/gateway-bench.ts';
 

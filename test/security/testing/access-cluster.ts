@@ -7,8 +7,9 @@ import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { AdminService } from '@fleetmq/gen/controller/admin';
+import { createLaneTransport, fromConnectError } from '@fleetmq/rpc';
 import { deriveCredential } from '@fleetmq/security/scram';
-import { createLaneTransport, createLogger, fromConnectError } from '@fleetmq/shared/runtime';
+import { createLogger } from '@fleetmq/shared/runtime';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 

@@ -2,8 +2,8 @@
 import { createClient } from '@connectrpc/connect';
 import { AuthService } from '@fleetmq/gen/client/auth';
 import { AdminService } from '@fleetmq/gen/controller/admin';
+import { createLaneTransport, fromConnectError } from '@fleetmq/rpc';
 import { ScramClient } from '@fleetmq/security/scram';
-import { createLaneTransport, fromConnectError } from '@fleetmq/shared/runtime';
 
 export const unauthenticated = { code: 'UNAUTHENTICATED', message: /the credentials are missing, invalid or expired/ };
 

@@ -4,8 +4,8 @@ import { createClient } from '@connectrpc/connect';
 import { createGateway, nodePorts } from '@fleetmq/gateway';
 import { gatewaySchema } from '@fleetmq/gateway/sim';
 import { StreamingService } from '@fleetmq/gen/streaming/stream';
+import { createLaneTransport } from '@fleetmq/rpc';
 import { errorName, silentLogger } from '@fleetmq/shared';
-import { createLaneTransport } from '@fleetmq/shared/runtime';
 
 export const range = (from: number, to: number) => Array.from({ length: to - from }, (_, index) => from + index);
 export const atOffset = (offset: number) => ({ position: { case: 'offset', value: BigInt(offset) } });

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { AdminService, type DeleteTopicRequest, type DescribeTopicRequest } from '@fleetmq/gen/controller/admin';
+import { startRpcServer } from '@fleetmq/rpc';
 import { DomainError } from '@fleetmq/shared';
-import { startRpcServer } from '@fleetmq/shared/runtime';
 import { connect } from '../node.ts';
 import { mount } from '../testing/fake-metadata.ts';
 

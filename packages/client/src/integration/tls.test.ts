@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { inspect } from 'node:util';
 import { MetadataService } from '@fleetmq/gen/client/metadata';
-import { startRpcServer } from '@fleetmq/shared/runtime';
+import { startRpcServer } from '@fleetmq/rpc';
 import { makeTestCertificate } from '@fleetmq/shared/runtime/testing';
 import { connect } from '../node.ts';
 import { mount } from '../testing/fake-metadata.ts';

@@ -1,5 +1,5 @@
 /** A Channel over the lane's transport: typed calls go through Connect, and hot ones as raw bytes. */
-import type { LaneTransport } from '@fleetmq/shared/runtime/client';
+import type { LaneTransport } from '@fleetmq/rpc/client';
 import { type CallCredentials, type Channel, headersOf } from '../rpc/channel.ts';
 import { createConnectChannel } from '../rpc/connect-channel.ts';
 import { toClientError } from '../rpc/errors.ts';

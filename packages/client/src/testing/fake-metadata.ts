@@ -2,8 +2,8 @@
 import type { DescService } from '@bufbuild/protobuf';
 import { type GetTopicMetadataRequest, MetadataService } from '@fleetmq/gen/client/metadata';
 import { AdminService } from '@fleetmq/gen/controller/admin';
+import type { ServiceRoutes } from '@fleetmq/rpc';
 import { DomainError, errorNumber } from '@fleetmq/shared';
-import type { ServiceRoutes } from '@fleetmq/shared/runtime';
 import type { FakePartition } from './fake-partition.ts';
 
 export interface FakeMetadata {

@@ -5,8 +5,8 @@
  */
 import type { Codecs } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
+import type { LaneTransport } from '@fleetmq/rpc/client';
 import type { Checksum } from '@fleetmq/shared';
-import type { LaneTransport } from '@fleetmq/shared/runtime/client';
 import { Client, type ClientOptions } from '../client.ts';
 import { type Entrance, Metadata } from '../metadata.ts';
 import { laneChannel } from '../node/lane-channel.ts';

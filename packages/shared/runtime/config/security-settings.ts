@@ -1,7 +1,6 @@
 /** The `security` section of each service. Its settings name files, so that no secret is ever part of the configuration. */
 import { DomainError } from '@fleetmq/shared';
 import { z } from 'zod';
-import type { TlsFiles } from '../server/tls.ts';
 import { setting } from './setting-types.ts';
 
 const text = z.string().min(1);
@@ -112,4 +111,10 @@ export function requireOpenMode({ mode }: Pick<SecuritySettings, 'mode'>): void 
   if (mode === 'open') return;
   const text = `security.mode = ${mode} is not implemented: set it to open and run on a private network`;
   throw new DomainError('UNIMPLEMENTED', text);
+}
+
+export interface TlsFiles {
+  readonly certFile: string;
+  readonly keyFile: string;
+  readonly caFile?: string | undefined;
 }

@@ -1,6 +1,6 @@
 /** The addresses and data directories of a local cluster, and the flags that configure each process with them. */
 import * as path from 'node:path';
-import type { NodeIdentity } from '../lane/node-identity.ts';
+import type { NodeIdentity } from '../node-identity.ts';
 import type { FleetPorts } from './fleet-ports.ts';
 import type { FleetRole } from './service-process.ts';
 

@@ -19,7 +19,6 @@ import type { ConfigSchema } from '../config/config-schema.ts';
 import { splitFlags } from '../config/config-sources.ts';
 import { errnoOf } from '../disk/disk-errors.ts';
 import { openFilesWatch } from '../disk/open-files.ts';
-import type { Lane } from '../lane/server.ts';
 import { memoryLimitBytes } from '../memory-limit.ts';
 import { createLogger, describeError, type LeveledLogger, type LogLevel } from './logger.ts';
 import { onStopSignals } from './stop-signals.ts';
@@ -30,8 +29,6 @@ export interface ServiceContext {
   readonly stopping: AbortSignal;
   /** Reports a fatal error, which shuts the service down with exit code 1. */
   readonly fail: (reason: string, error?: unknown) => void;
-  /** Shared by the services of one process: their internal listeners by URL, which they call without a socket. */
-  readonly localLanes?: Map<string, Lane> | undefined;
   /** Throws while a single-node server must accept no changes, because another one may have taken over. */
   readonly assertWritable?: (() => void) | undefined;
 }

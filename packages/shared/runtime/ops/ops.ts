@@ -5,7 +5,6 @@
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import type { HostGuard } from '../server/host-guard.ts';
 import type { MetricsRegistry } from './metrics.ts';
 import { prometheusText } from './prometheus-text.ts';
 import type { Readiness } from './readiness.ts';
@@ -16,7 +15,7 @@ export interface OpsOptions {
   readonly port: number;
   readonly readiness: Readiness;
   readonly metrics: MetricsRegistry;
-  readonly hostGuard?: HostGuard | undefined;
+  readonly hostGuard?: ((headers: IncomingMessage['headers']) => Error | undefined) | undefined;
   /** Default 64; more are closed at once. */
   readonly connectionsMax?: number;
 }

@@ -3,7 +3,7 @@
  * retries a request that it believes was lost. Only transaction, group and queue calls and appends are duplicated,
  * since all of them promise to be safe to retry.
  */
-import type { LaneTransport } from '@fleetmq/shared/runtime';
+import type { LaneTransport } from '@fleetmq/rpc';
 import type { SimProcess } from '../process.ts';
 import type { FleetWorld } from './world.ts';
 

@@ -1,5 +1,5 @@
 /** The transports that connect the processes of a fleet run. */
-import type { LaneTransport } from '@fleetmq/shared/runtime';
+import type { LaneTransport } from '@fleetmq/rpc';
 import type { SimProcess } from '../process.ts';
 import { withDoubles } from './doubles.ts';
 import type { FleetWorld } from './world.ts';

@@ -11,7 +11,6 @@ import {
   toBinary,
 } from '@bufbuild/protobuf';
 import { type ContextValues, createContextValues } from '@connectrpc/connect';
-import { concatBytes, DomainError, isDomainError } from '@fleetmq/shared';
 import {
   connectionKey,
   type PeerConnection,
@@ -19,7 +18,8 @@ import {
   type RawMessage,
   type RawRoute,
   type ServiceRoutes,
-} from '@fleetmq/shared/runtime';
+} from '@fleetmq/rpc';
+import { concatBytes, DomainError, isDomainError } from '@fleetmq/shared';
 import type { SimProcess } from '../process.ts';
 import { answersToFirst, mapped } from './queue.ts';
 

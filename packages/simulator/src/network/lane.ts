@@ -5,8 +5,8 @@
  */
 import type { DescMethod } from '@bufbuild/protobuf';
 import type { Transport } from '@connectrpc/connect';
+import type { LaneTransport, RawBidiCall, RawCallOptions, RawMessage } from '@fleetmq/rpc';
 import { DomainError } from '@fleetmq/shared';
-import type { LaneTransport, RawBidiCall, RawCallOptions, RawMessage } from '@fleetmq/shared/runtime';
 import type { SimProcess } from '../process.ts';
 import { bytesOf } from './endpoint.ts';
 import type { Wire, WireStream } from './wire.ts';

@@ -7,8 +7,8 @@ import {
   GetClusterConfigResponseSchema,
   WatchMetadataResponseSchema,
 } from '@fleetmq/gen/controller/cluster';
+import type { ServiceRoutes } from '@fleetmq/rpc';
 import { DomainError, seededRandom } from '@fleetmq/shared';
-import type { ServiceRoutes } from '@fleetmq/shared/runtime';
 import { SimProcess } from '../process.ts';
 import { Scheduler } from '../scheduler.ts';
 import { calmNetwork } from '../seed.ts';

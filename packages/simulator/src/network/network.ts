@@ -13,7 +13,7 @@ import {
   toBinary,
 } from '@bufbuild/protobuf';
 import type { Transport } from '@connectrpc/connect';
-import type { LaneTransport, PeerConnection, ServiceRoutes } from '@fleetmq/shared/runtime';
+import type { LaneTransport, PeerConnection, ServiceRoutes } from '@fleetmq/rpc';
 import type { SimProcess } from '../process.ts';
 import { Endpoint, plainConnection } from './endpoint.ts';
 import { type LaneWindows, SimLane } from './lane.ts';

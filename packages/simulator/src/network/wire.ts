@@ -7,8 +7,8 @@
  * TCP, and breaks when one of its packets meets a cut.
  */
 import type { DescMethod } from '@bufbuild/protobuf';
+import type { PeerConnection } from '@fleetmq/rpc';
 import { DomainError, isDomainError } from '@fleetmq/shared';
-import type { PeerConnection } from '@fleetmq/shared/runtime';
 import type { Scheduled, VirtualTime } from '../clock.ts';
 import type { SimProcess } from '../process.ts';
 import { type CallFacts, type Endpoint, overTheWire } from './endpoint.ts';

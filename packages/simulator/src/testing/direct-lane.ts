@@ -4,15 +4,8 @@
  */
 import { create, type DescMessage, type DescMethod, fromBinary, type MessageShape, toBinary } from '@bufbuild/protobuf';
 import { createContextValues } from '@connectrpc/connect';
+import type { LaneTransport, RawCallOptions, RawContext, RawMessage, RawRoute, ServiceRoutes } from '@fleetmq/rpc';
 import { concatBytes, DomainError, isDomainError } from '@fleetmq/shared';
-import type {
-  LaneTransport,
-  RawCallOptions,
-  RawContext,
-  RawMessage,
-  RawRoute,
-  ServiceRoutes,
-} from '@fleetmq/shared/runtime';
 import { overTheWire } from '../network/endpoint.ts';
 import { AsyncQueue } from '../network/queue.ts';
 import type { SimProcess } from '../process.ts';

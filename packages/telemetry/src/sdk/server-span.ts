@@ -2,8 +2,9 @@
  * The span of one request, with the attributes and status of the RPC semantic conventions
  * (https://opentelemetry.io/docs/specs/semconv/rpc/). It never contains a request's fields or records.
  */
+
+import type { GateCall } from '@fleetmq/rpc';
 import { type DomainError, errorCatalogue, type TraceHeaders, traceHeadersOf } from '@fleetmq/shared';
-import type { GateCall } from '@fleetmq/shared/runtime';
 import { type Span, SpanStatusCode } from '@opentelemetry/api';
 import type { RequestSpan } from '../call-trace.ts';
 import { spanNameOf } from './server-tracer.ts';

@@ -5,8 +5,9 @@
  */
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import { ControllerCalls } from '@fleetmq/metadata/link';
+import { createRpcPool, type RpcPool } from '@fleetmq/rpc';
 import type { Random } from '@fleetmq/shared';
-import { createRpcPool, nodeClock, nodeTimers, type RpcPool } from '@fleetmq/shared/runtime';
+import { nodeClock, nodeTimers } from '@fleetmq/shared/runtime';
 import type { Seat } from './cluster.ts';
 
 export interface CallOptions {

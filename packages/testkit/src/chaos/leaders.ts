@@ -4,7 +4,7 @@
  */
 import { ControllerRaftService } from '@fleetmq/gen/controller/raft';
 import { apiVersion } from '@fleetmq/metadata';
-import type { RpcPool } from '@fleetmq/shared/runtime';
+import type { RpcPool } from '@fleetmq/rpc';
 import { createClientPool, directCaller, urlOf } from './callers.ts';
 import type { Cluster, Seat } from './cluster.ts';
 

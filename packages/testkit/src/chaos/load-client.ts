@@ -2,8 +2,9 @@
  * One client of the workload. It makes one call at a time through the given caller, and records each call and response.
  * It has its own connections and values.
  */
+
+import type { RpcPool } from '@fleetmq/rpc';
 import { isDomainError } from '@fleetmq/shared';
-import type { RpcPool } from '@fleetmq/shared/runtime';
 import { type Caller, createClientPool } from './callers.ts';
 import { outcomeOf } from './certainty.ts';
 import { type InputOf, type Kind, type OutputOf, operationTypes } from './operations.ts';

@@ -6,8 +6,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { AdminService, type ControllerStatus } from '@fleetmq/gen/controller/admin';
 import { apiVersion } from '@fleetmq/metadata';
+import type { RpcPool } from '@fleetmq/rpc';
 import { DomainError, isDomainError, type Random } from '@fleetmq/shared';
-import type { RpcPool } from '@fleetmq/shared/runtime';
 import { type Caller, createClientPool, followingCaller } from './callers.ts';
 import type { Cluster, Seat } from './cluster.ts';
 import type { Findings } from './findings.ts';

@@ -5,8 +5,8 @@
  */
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import { apiVersion } from '@fleetmq/metadata';
+import type { RpcPool } from '@fleetmq/rpc';
 import { seededRandom } from '@fleetmq/shared';
-import type { RpcPool } from '@fleetmq/shared/runtime';
 import { createClientPool, directCaller, followingCaller, urlOf } from './callers.ts';
 import type { Cluster, Seat } from './cluster.ts';
 

@@ -4,8 +4,8 @@ import { type Client, createClient } from '@connectrpc/connect';
 import { ConsumerService, FetchRequestSchema, FetchResponseSchema } from '@fleetmq/gen/client/consumer';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
+import { createLaneTransport, type LaneTransport } from '@fleetmq/rpc';
 import { isDomainError } from '@fleetmq/shared';
-import { createLaneTransport, type LaneTransport } from '@fleetmq/shared/runtime';
 import type { HostileOrder } from './tally.ts';
 
 export interface Door {

@@ -7,7 +7,7 @@ import { type Client, createClient } from '@connectrpc/connect';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
-import { createLaneTransport, type LaneTransport } from '@fleetmq/shared/runtime';
+import { createLaneTransport, type LaneTransport } from '@fleetmq/rpc';
 
 /** The calls are split evenly between writes and reads on both endpoints. */
 const callsPerSecond = 200;

@@ -2,8 +2,8 @@
 import { create } from '@bufbuild/protobuf';
 import { GetHealthResponseSchema, HealthService, MetricsResponseSchema } from '@fleetmq/gen/broker/health';
 import { durationToProto } from '@fleetmq/metadata/wire';
+import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { type BrokerId, formatTopicPartition, type TopicId } from '@fleetmq/shared';
-import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import { countLeaders, underReplicated } from '../shell/metrics.ts';
 import type { RpcContext } from './context.ts';
 

@@ -7,9 +7,9 @@ import {
   MonitoringService,
 } from '@fleetmq/gen/client/monitoring';
 import { durationFromProto } from '@fleetmq/metadata/wire';
+import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { DomainError } from '@fleetmq/shared';
-import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import { intervalMs, type Traffic } from '../domain/traffic-history.ts';
 import { topicSizes } from '../shell/monitoring/topic-sizes.ts';
 import { historyMs } from '../shell/monitoring/traffic-meter.ts';

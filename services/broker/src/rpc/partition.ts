@@ -9,8 +9,8 @@ import {
   UpdatePartitionConfigResponseSchema,
 } from '@fleetmq/gen/broker/partition';
 import { durationToProto, partitionToProto } from '@fleetmq/metadata/wire';
+import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import type { BrokerId } from '@fleetmq/shared';
-import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import { locatePartition } from '../domain/topics.ts';
 import { Assignments } from '../shell/cluster/assignments.ts';
 import { targetOf } from '../wire/offsets.ts';

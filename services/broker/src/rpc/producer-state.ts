@@ -1,6 +1,6 @@
 /** ProducerStateService, on the internal listener only. */
 import { ProducerStateService } from '@fleetmq/gen/broker/producer_state';
-import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
+import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { producersOf } from '../shell/produce/producer-states.ts';
 import type { RpcContext } from './context.ts';
 

@@ -1,9 +1,9 @@
 /** Serves ProducerService. The produce calls and Append use raw bytes, and the others use generated types. */
 
 import { ProducerService } from '@fleetmq/gen/client/producer';
+import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { multiplexedHeader, transcodedHeader } from '@fleetmq/shared';
-import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
 import { spanOf, streamTraceOf } from '@fleetmq/telemetry';
 import { assertEntryCount } from '../domain/produce.ts';
 import { runProduceStream } from '../shell/produce/produce-stream.ts';

@@ -13,15 +13,9 @@ import {
 } from '@fleetmq/gen/client/queue';
 import { applicationsLevel, hasLevel, isQueue, requireLevel } from '@fleetmq/metadata';
 import { durationFromProto } from '@fleetmq/metadata/wire';
+import { holdUntilLeft, type RawContext, type ServiceRoutes, serviceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { assertMajor, DomainError, toOffset } from '@fleetmq/shared';
-import {
-  holdUntilLeft,
-  type RawContext,
-  type ServiceRoutes,
-  serviceRoutes,
-  typedRoutes,
-} from '@fleetmq/shared/runtime';
 import { gracePeriods, workerHeartbeatMs } from '../shell/configured-limits.ts';
 import { responseBufferFull } from '../shell/fetch/fetcher.ts';
 import { awaitJobs, getJob } from '../shell/queues/following.ts';

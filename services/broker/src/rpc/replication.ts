@@ -9,8 +9,8 @@ import {
   GetLeaderEpochResponseSchema,
   HeartbeatResponseSchema,
 } from '@fleetmq/gen/broker/replication';
+import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import { type BrokerId, DomainError, type LeaderEpoch } from '@fleetmq/shared';
-import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
 import { requireAddressee } from '../domain/addressee.ts';
 import { runReplicationStream } from '../shell/replication/replication-stream.ts';
 import { decodeReplicate, encodeReplicateAnswer } from '../wire/replicate.ts';

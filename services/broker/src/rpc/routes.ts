@@ -6,9 +6,9 @@
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { StreamingService } from '@fleetmq/gen/streaming/stream';
 import { metadataRoutes } from '@fleetmq/metadata/link';
+import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { protectClientRoutes, protectInternalRoutes, topicAccessOf } from '@fleetmq/security/gate';
 import { DomainError, releaseVersion } from '@fleetmq/shared';
-import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import { clientFetchBounds, internalFetchBounds } from '../domain/fetch.ts';
 import type { BrokerNode } from '../shell/node.ts';
 import { backupPeerRoutes, backupRoutes } from './backup.ts';

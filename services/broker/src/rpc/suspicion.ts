@@ -1,6 +1,6 @@
 /** Passes dropped connections to the coordinators, whether a gateway or this broker's client listener has seen them. */
 import { SuspicionService } from '@fleetmq/gen/broker/suspicion';
-import { DropWatch, type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
+import { DropWatch, type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { gracePeriods } from '../shell/configured-limits.ts';
 import type { RpcContext } from './context.ts';
 

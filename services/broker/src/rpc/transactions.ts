@@ -17,9 +17,9 @@ import {
   type ProducerService,
 } from '@fleetmq/gen/client/producer';
 import type { ErrorCode } from '@fleetmq/gen/common/errors';
+import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { DomainError, errorNumber, formatTopicPartition, type TopicId } from '@fleetmq/shared';
-import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import { pageOf } from '../domain/transaction-page.ts';
 import { endedFromProto, endFromProto, enlistFromProto, initFromProto, summaryToProto } from '../wire/transactions.ts';
 import type { RpcContext } from './context.ts';

@@ -1,6 +1,7 @@
 /** The broker's metrics. The hot path increments plain fields, and everything else is computed on demand. */
 
 import { addMetadataMetrics } from '@fleetmq/metadata/link';
+import { observeAnswers } from '@fleetmq/rpc';
 import type { AnswerMemory, Clock } from '@fleetmq/shared';
 import {
   type Counter,
@@ -9,7 +10,6 @@ import {
   latencyBounds,
   type MetricsRegistry,
   type OnWrite,
-  observeAnswers,
   type Reading,
 } from '@fleetmq/shared/runtime';
 import type { ByteBudget } from './byte-budget.ts';

@@ -17,6 +17,7 @@ import {
   MetadataWatch,
   parseControllers,
 } from '@fleetmq/metadata/link';
+import type { LaneTransport } from '@fleetmq/rpc';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import { type ClientAccess, type ClientAccessDeps, createClientAccess } from '@fleetmq/security/gate';
 import {
@@ -29,7 +30,7 @@ import {
   type Random,
   type Timers,
 } from '@fleetmq/shared';
-import type { DataFolder, LaneTransport, MetricsRegistry } from '@fleetmq/shared/runtime';
+import type { DataFolder, MetricsRegistry } from '@fleetmq/shared/runtime';
 import type { BrokerConfig } from '../config.ts';
 import { Alarm } from './alarm.ts';
 import type { BackupPorts } from './backup/backup.ts';

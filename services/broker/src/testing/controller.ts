@@ -31,6 +31,7 @@ import {
   type TopicImage,
 } from '@fleetmq/metadata';
 import { endpointFromProto, eventToProto, partitionToProto, snapshotToProto } from '@fleetmq/metadata/wire';
+import { type RpcServer, startRpcServer, typedRoutes } from '@fleetmq/rpc';
 import {
   type BrokerEpoch,
   type BrokerId,
@@ -42,7 +43,6 @@ import {
   type PartitionId,
   type TopicId,
 } from '@fleetmq/shared';
-import { type RpcServer, startRpcServer, typedRoutes } from '@fleetmq/shared/runtime';
 
 const clusterId = 'c'.repeat(32);
 

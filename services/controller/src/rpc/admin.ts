@@ -26,8 +26,8 @@ import {
   UpdateFeaturesResponseSchema,
 } from '@fleetmq/gen/controller/admin';
 import { brokerIdFromProto } from '@fleetmq/metadata/wire';
+import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { DomainError } from '@fleetmq/shared';
-import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import type { TopicAnswer } from '../domain/view.ts';
 import type { BrokerRemoval } from '../shell/metadata/broker-removal.ts';
 import type { BrokerSessions } from '../shell/metadata/broker-sessions.ts';

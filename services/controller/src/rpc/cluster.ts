@@ -20,9 +20,9 @@ import {
 } from '@fleetmq/gen/controller/cluster';
 import type { RevocationEntry } from '@fleetmq/metadata';
 import { brokerIdFromProto, durationToProto, partitionToProto, topicIdFromProto } from '@fleetmq/metadata/wire';
+import { rawServerStream, type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { checkPrincipal } from '@fleetmq/security';
 import { DomainError, type PartitionId, toSafeInteger } from '@fleetmq/shared';
-import { rawServerStream, type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import type { RemovedReplicas } from '../domain/removed-replicas.ts';
 import type { BrokerSessions } from '../shell/metadata/broker-sessions.ts';
 import type { LostMetadata } from '../shell/metadata/lost-metadata.ts';

@@ -20,8 +20,8 @@ import {
   VoteResponseSchema,
 } from '@fleetmq/gen/controller/raft';
 import { checkVersion } from '@fleetmq/metadata/wire';
+import { type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import { DomainError } from '@fleetmq/shared';
-import { type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
 import type { GatewayWatches } from '../shell/metadata/gateway-watches.ts';
 import type { ClusterName } from '../shell/quorum/cluster-name.ts';
 import type { MemberChanges } from '../shell/quorum/member-changes.ts';

@@ -12,8 +12,8 @@ import {
 } from '@fleetmq/gen/broker/replication';
 import type { MetadataImage } from '@fleetmq/metadata';
 import { inBand, partitionToProto } from '@fleetmq/metadata/wire';
+import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { type BrokerId, DomainError, type LeaderEpoch, type TopicId } from '@fleetmq/shared';
-import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import { requirePartition } from '../domain/apply/apply-partitions.ts';
 import { type FailedLogs, requireElectable } from '../domain/planning/balance.ts';
 import { requireTopicByName } from '../domain/planning/plan.ts';

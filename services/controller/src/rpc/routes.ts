@@ -1,6 +1,7 @@
 /** The routes on a controller's internal listener. */
+
+import type { ServiceRoutes } from '@fleetmq/rpc';
 import { protectInternalRoutes } from '@fleetmq/security/gate';
-import type { ServiceRoutes } from '@fleetmq/shared/runtime';
 import type { ControllerConfig } from '../config.ts';
 import type { ControllerNode } from '../shell/node.ts';
 import { adminRoutes } from './admin.ts';

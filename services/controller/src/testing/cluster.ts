@@ -11,8 +11,8 @@ import {
   ControllerBrokerService,
 } from '@fleetmq/gen/controller/cluster';
 import { supportedFeatures } from '@fleetmq/metadata';
+import { createRpcPool, type RpcPool } from '@fleetmq/rpc';
 import { DomainError, type ErrorName } from '@fleetmq/shared';
-import { createRpcPool, type RpcPool } from '@fleetmq/shared/runtime';
 import { freePorts } from '@fleetmq/shared/runtime/fleet';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type ControllerConfig, controllerSchema } from '../config.ts';

@@ -2,8 +2,8 @@
 import type { DescMethodUnary, Message } from '@bufbuild/protobuf';
 import type { HandlerContext, ServiceImpl } from '@connectrpc/connect';
 import { AdminService } from '@fleetmq/gen/controller/admin';
+import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { assert } from '@fleetmq/shared';
-import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import { type AdminDeps, callAdmin } from '../shell/routing/admin-calls.ts';
 
 export function adminRoutes(deps: AdminDeps): ServiceRoutes {

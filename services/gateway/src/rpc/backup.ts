@@ -3,9 +3,9 @@ import { type DescMessage, type DescMethodUnary, fromBinary, type MessageShape, 
 import type { HandlerContext } from '@connectrpc/connect';
 import { BackupService } from '@fleetmq/gen/client/backup';
 import { backupCoordinatorOf, backupLevel, hasLevel } from '@fleetmq/metadata';
+import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { callerHeaders, rightsOf } from '@fleetmq/security/gate';
 import { DomainError } from '@fleetmq/shared';
-import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import { type Leader, leaderOf, requireKnownLevel } from '../domain/locate.ts';
 import { askBrokers, callBroker } from '../shell/routing/broker-calls.ts';
 import type { Upstreams } from '../shell/routing/upstreams.ts';

@@ -1,8 +1,8 @@
 /** ConsumerService: routes reads to the partitions' leaders, and group calls to the group's coordinator. */
 import type { DescMethod } from '@bufbuild/protobuf';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
+import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import type { AnswerMemory, Checksum, Random } from '@fleetmq/shared';
-import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
 import { heldAnswer, heldAnswers } from '../shell/answers.ts';
 import { fetchBatch } from '../shell/fetch/fetch-batch.ts';
 import { fetchRaw } from '../shell/fetch/fetch-calls.ts';

@@ -11,7 +11,7 @@ import {
   type Rates,
   type TopicUsage,
 } from '@fleetmq/gen/client/monitoring';
-import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
+import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { askBrokers } from '../shell/routing/broker-calls.ts';
 import type { Upstreams } from '../shell/routing/upstreams.ts';
 

@@ -4,8 +4,8 @@
  */
 import type { DescMethod } from '@bufbuild/protobuf';
 import { ProducerService } from '@fleetmq/gen/client/producer';
+import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import type { Random } from '@fleetmq/shared';
-import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
 import { append, produceBatch, produceOne } from '../shell/produce/produce-calls.ts';
 import type { ProduceMultiplexer } from '../shell/produce/produce-multiplexer.ts';
 import { produceStream, type StreamWindow } from '../shell/produce/produce-stream.ts';

@@ -2,8 +2,8 @@
 import type { DescMethod } from '@bufbuild/protobuf';
 import { QueueService } from '@fleetmq/gen/client/queue';
 import { applicationsLevel, queuesLevel } from '@fleetmq/metadata';
+import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import { readBool, visitFields, WireReader } from '@fleetmq/shared';
-import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
 import { requireKnownLevel } from '../domain/locate.ts';
 import { heldAnswer } from '../shell/answers.ts';
 import { callAnyBroker } from '../shell/routing/broker-calls.ts';

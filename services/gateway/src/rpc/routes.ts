@@ -2,9 +2,9 @@
 
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { metadataRoutes } from '@fleetmq/metadata/link';
+import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { protectClientRoutes, topicAccessOf } from '@fleetmq/security/gate';
 import { releaseVersion } from '@fleetmq/shared';
-import { type ServiceRoutes, typedRoutes } from '@fleetmq/shared/runtime';
 import type { GatewayNode } from '../shell/node.ts';
 import { fetchBounds } from '../wire/fetch.ts';
 import { adminRoutes } from './admin.ts';

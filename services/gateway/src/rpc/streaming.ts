@@ -5,7 +5,7 @@ import {
   StreamingService,
   SubscriptionRequestSchema,
 } from '@fleetmq/gen/streaming/stream';
-import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/shared/runtime';
+import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import { bulkLoad, loadChunk } from '../shell/load/calls.ts';
 import type { GatewayNode } from '../shell/node.ts';
 import { subscribeToEvents } from '../shell/query/events.ts';

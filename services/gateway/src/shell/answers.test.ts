@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { PeerConnection } from '@fleetmq/rpc';
 import { AnswerMemory, DomainError } from '@fleetmq/shared';
-import type { PeerConnection } from '@fleetmq/shared/runtime';
 import { heldAnswer, heldAnswers } from './answers.ts';
 
 const mebibyte = 1024 * 1024;

@@ -2,8 +2,9 @@
  * Limits the total memory of responses that clients have not read yet. A response's size is unknown until the broker
  * returns it, so capacity is checked twice: before the fetch, to avoid wasted work, and again with the response.
  */
+
+import { holdUntilLeft, messageLength, notTaken, type RawContext, type RawMessage } from '@fleetmq/rpc';
 import { type AnswerMemory, DomainError, type HeldAnswer } from '@fleetmq/shared';
-import { holdUntilLeft, messageLength, notTaken, type RawContext, type RawMessage } from '@fleetmq/shared/runtime';
 import type { FetchBounds } from '../wire/fetch.ts';
 
 export type AnswerCall = Pick<RawContext, 'connection' | 'giveUp' | 'onClose'>;

@@ -14,6 +14,7 @@ import {
   parseControllers,
 } from '@fleetmq/metadata/link';
 import type { Evaluator } from '@fleetmq/query';
+import type { LaneTransport } from '@fleetmq/rpc';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import { type ClientAccess, type ClientAccessDeps, createClientAccess } from '@fleetmq/security/gate';
 import {
@@ -25,7 +26,7 @@ import {
   type Random,
   type Timers,
 } from '@fleetmq/shared';
-import type { LaneTransport, OnWrite } from '@fleetmq/shared/runtime';
+import type { OnWrite } from '@fleetmq/shared/runtime';
 import type { GatewayConfig } from '../config.ts';
 import { Loads } from './load/loads.ts';
 import { ProduceMultiplexer } from './produce/produce-multiplexer.ts';

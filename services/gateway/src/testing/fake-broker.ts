@@ -25,15 +25,9 @@ import {
 } from '@fleetmq/gen/client/producer';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { encodeCursor } from '@fleetmq/metadata';
+import { type RawContext, type RpcServer, type ServiceRoutes, serviceRoutes, startRpcServer } from '@fleetmq/rpc';
 import { DomainError, type TopicId } from '@fleetmq/shared';
-import {
-  nodeChecksum,
-  type RawContext,
-  type RpcServer,
-  type ServiceRoutes,
-  serviceRoutes,
-  startRpcServer,
-} from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/runtime';
 import { Cable } from './cable.ts';
 import type { FakeLogs, PartitionId } from './fake-logs.ts';
 

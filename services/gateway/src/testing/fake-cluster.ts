@@ -6,8 +6,8 @@ import { AdminService } from '@fleetmq/gen/controller/admin';
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
 import { type BrokerState, emptyCluster, type MetadataEvent, MetadataImage } from '@fleetmq/metadata';
 import { snapshotToProto } from '@fleetmq/metadata/wire';
+import { type RpcServer, type ServiceRoutes, serviceRoutes, startRpcServer } from '@fleetmq/rpc';
 import type { BrokerId, MetadataVersion, TopicId } from '@fleetmq/shared';
-import { type RpcServer, type ServiceRoutes, serviceRoutes, startRpcServer } from '@fleetmq/shared/runtime';
 import { FakeBroker, notThere } from './fake-broker.ts';
 import { FakeLogs, type PartitionId } from './fake-logs.ts';
 

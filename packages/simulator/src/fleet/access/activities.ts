@@ -9,9 +9,9 @@ import { ConsumerService, type FetchPartitionResponse, OffsetBoundary } from '@f
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { apiVersion as version } from '@fleetmq/metadata';
+import type { LaneTransport } from '@fleetmq/rpc';
 import { encodeSubject } from '@fleetmq/security';
 import { DomainError, errorName, isDomainError } from '@fleetmq/shared';
-import type { LaneTransport } from '@fleetmq/shared/runtime';
 import { workloadPrincipal } from './identities.ts';
 import type { AccessLedger, Actor, Write } from './ledger.ts';
 

@@ -3,7 +3,8 @@
  * sees. All clients of the ordinary workload share one principal. Guests have their own, and their own resources.
  */
 import type { Grant } from '@fleetmq/metadata';
-import type { NodeIdentity, PeerConnection } from '@fleetmq/shared/runtime';
+import type { PeerConnection } from '@fleetmq/rpc';
+import type { NodeIdentity } from '@fleetmq/shared/runtime';
 import { plainConnection } from '../../network/endpoint.ts';
 import { wallStartMs } from '../../process.ts';
 import { clientAddress, clientListener, clientNumberOf, gatewayAddress, internalListener } from '../world.ts';

@@ -6,8 +6,8 @@
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { apiVersion } from '@fleetmq/metadata';
+import type { LaneTransport } from '@fleetmq/rpc';
 import { DomainError, errorName, isDomainError, type Random } from '@fleetmq/shared';
-import type { LaneTransport } from '@fleetmq/shared/runtime';
 import { exponential } from '@fleetmq/testkit/harness';
 import { SimProcess } from '../../process.ts';
 import type { FleetHistory } from '../checks/history.ts';

@@ -1,7 +1,8 @@
 /** Opens production clients, each at its own address. */
 import type { Client } from '@fleetmq/client';
 import { type CoordinatorCalls, createSimClient, createSimCoordinatorCalls } from '@fleetmq/client/sim';
-import { type LaneTransport, nodeChecksum } from '@fleetmq/shared/runtime';
+import type { LaneTransport } from '@fleetmq/rpc';
+import { nodeChecksum } from '@fleetmq/shared/runtime';
 import { SimProcess } from '../../process.ts';
 import { transportsOf } from '../transports.ts';
 import { clientAddress, clientListener, type FleetWorld, gatewayUrl, urlOf } from '../world.ts';

@@ -16,7 +16,7 @@ import {
 } from '@fleetmq/gen/client/queue';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { durationFromProto } from '@fleetmq/metadata/wire';
-import type { LaneTransport } from '@fleetmq/shared/runtime';
+import type { LaneTransport } from '@fleetmq/rpc';
 import { graceMs } from '../clients/suspicions.ts';
 import type { FleetWorld } from '../world.ts';
 import type { QueueContext } from './context.ts';

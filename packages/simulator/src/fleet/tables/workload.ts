@@ -5,8 +5,8 @@
 import { isMessage } from '@bufbuild/protobuf';
 import { type Client, codec, isDomainError, type Table } from '@fleetmq/client';
 import { type AppendRequest, AppendResponseSchema } from '@fleetmq/gen/client/producer';
+import type { LaneTransport } from '@fleetmq/rpc';
 import { errorNumber, type Random } from '@fleetmq/shared';
-import type { LaneTransport } from '@fleetmq/shared/runtime';
 import { FaultTimes } from '../../fault-times.ts';
 import { SimProcess } from '../../process.ts';
 import type { Phase } from '../checks/convergence.ts';

@@ -2,8 +2,8 @@
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import { endpointOf, type MetadataImage } from '@fleetmq/metadata';
 import { authorityOf } from '@fleetmq/metadata/link';
+import type { LaneTransport } from '@fleetmq/rpc';
 import { type BrokerId, DomainError, type TopicId } from '@fleetmq/shared';
-import type { LaneTransport } from '@fleetmq/shared/runtime';
 
 export class BrokerCalls {
   readonly image: MetadataImage;

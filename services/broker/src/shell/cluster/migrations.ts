@@ -8,8 +8,8 @@ import { PartitionManagementService } from '@fleetmq/gen/broker/partition';
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import { apiVersion, endpointOf, type PartitionImage } from '@fleetmq/metadata';
 import { authorityOf, type ControllerCalls, type MetadataWatch } from '@fleetmq/metadata/link';
+import type { LaneTransport } from '@fleetmq/rpc';
 import { type Clock, DomainError, isDomainError, pause, type Timers } from '@fleetmq/shared';
-import type { LaneTransport } from '@fleetmq/shared/runtime';
 import {
   assertRegistered,
   type Copied,

@@ -2,8 +2,9 @@
  * Derives the broker's readiness and grpc.health.v1 status from the state that the controllers have recorded for it.
  */
 import type { MetadataWatch } from '@fleetmq/metadata/link';
+import type { HealthState } from '@fleetmq/rpc';
 import type { BrokerId } from '@fleetmq/shared';
-import type { HealthState, Readiness } from '@fleetmq/shared/runtime';
+import type { Readiness } from '@fleetmq/shared/runtime';
 import { isCatchingUp } from '../../domain/rejoin.ts';
 import type { NodeListener } from '../node.ts';
 import type { LinkState } from './controller-link.ts';

@@ -16,10 +16,10 @@ import {
 import { apiVersion, endpointOf, groupsTopic, type PartitionImage } from '@fleetmq/metadata';
 import { authorityOf, type MetadataWatch } from '@fleetmq/metadata/link';
 import { durationFromProto } from '@fleetmq/metadata/wire';
+import type { LaneTransport } from '@fleetmq/rpc';
 import type { Rights } from '@fleetmq/security';
 import { callerHeaders } from '@fleetmq/security/gate';
 import { chunksOf, DomainError, errorName, isDomainError, type TopicPartitionName, toOffset } from '@fleetmq/shared';
-import type { LaneTransport } from '@fleetmq/shared/runtime';
 import { locatePartition } from '../../domain/topics.ts';
 import { assertOk } from '../assert-ok.ts';
 import type { RecordAges } from '../fetch/record-ages.ts';

@@ -4,6 +4,7 @@
  */
 
 import { type CursorEntry, decodeCursor, encodeCursor, type ListenerName, type MetadataImage } from '@fleetmq/metadata';
+import { notTaken, type RawContext, type RawMessage } from '@fleetmq/rpc';
 import type { Rights } from '@fleetmq/security';
 import { isThrottled, rightsOf } from '@fleetmq/security/gate';
 import {
@@ -17,7 +18,6 @@ import {
   type TopicId,
   type TopicPartitionName,
 } from '@fleetmq/shared';
-import { notTaken, type RawContext, type RawMessage } from '@fleetmq/shared/runtime';
 import { readsCommitted } from '../../domain/committed.ts';
 import { assertPartitionCount, boundFetch, type FetchBounds } from '../../domain/fetch.ts';
 import { locateTopic } from '../../domain/topics.ts';

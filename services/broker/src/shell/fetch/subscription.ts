@@ -14,6 +14,7 @@
  * range.
  */
 import { CursorEncoder, type CursorEntry } from '@fleetmq/metadata';
+import type { RawMessage } from '@fleetmq/rpc';
 import {
   type Checksum,
   type Clock,
@@ -23,7 +24,6 @@ import {
   type TopicPartitionName,
   whenAborted,
 } from '@fleetmq/shared';
-import type { RawMessage } from '@fleetmq/shared/runtime';
 import { encodeFetchAnswer, type FetchPartitionParams, fetchMessage, type PartitionAnswer } from '../../wire/fetch.ts';
 import { Alarm } from '../alarm.ts';
 import type { Wakeup } from '../wakeup.ts';

@@ -6,8 +6,8 @@
  * pauses the feed and is left to the replica to handle.
  */
 import type { ReadAnswer } from '@fleetmq/log';
+import type { RawMessage } from '@fleetmq/rpc';
 import { isDomainError } from '@fleetmq/shared';
-import type { RawMessage } from '@fleetmq/shared/runtime';
 import { encodeReplicate } from '../../wire/replicate.ts';
 import type { Alarm } from '../alarm.ts';
 import type { Feed, FeedPart } from './feed.ts';

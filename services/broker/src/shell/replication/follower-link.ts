@@ -10,8 +10,8 @@
  * response (peer-heartbeat.ts).
  */
 import { BrokerReplicationService } from '@fleetmq/gen/broker/replication';
+import type { RawBidiCall } from '@fleetmq/rpc';
 import { backoffMs, DomainError, isDomainError } from '@fleetmq/shared';
-import type { RawBidiCall } from '@fleetmq/shared/runtime';
 import { decodeReplicateAnswer, type ReplicateAnswer } from '../../wire/replicate.ts';
 import type { Alarm } from '../alarm.ts';
 import type { Replica } from '../partitions/replica.ts';

@@ -1,6 +1,7 @@
 /** The options of the leader's side of replication: its limits and its connections to followers. */
+
+import type { LaneTransport } from '@fleetmq/rpc';
 import type { Logger, Random, Timers } from '@fleetmq/shared';
-import type { LaneTransport } from '@fleetmq/shared/runtime';
 import type { ProgressLimits } from '../../domain/progress.ts';
 import type { Replica } from '../partitions/replica.ts';
 import type { CatchUpThrottlesOptions } from './catch-up-throttles.ts';

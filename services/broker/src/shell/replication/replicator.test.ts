@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { RawMessage } from '@fleetmq/rpc';
 import { silentLogger } from '@fleetmq/shared';
-import type { RawMessage } from '@fleetmq/shared/runtime';
 import { decodeReplicate, encodeReplicateAnswer, type ReplicateMessage } from '../../wire/replicate.ts';
 import type { Replica } from '../partitions/replica.ts';
 import { defaultLinkLimits } from './link-options.ts';

@@ -9,9 +9,9 @@
  */
 
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
+import type { RawContext, RawMessage } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { chunksOf, DomainError, isDomainError, type Lease, whenAborted } from '@fleetmq/shared';
-import type { RawContext, RawMessage } from '@fleetmq/shared/runtime';
 import type { Leader } from '../../domain/locate.ts';
 import {
   type Failure,

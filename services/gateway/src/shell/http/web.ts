@@ -8,8 +8,8 @@
 import { createServer } from 'node:http';
 import { cors } from '@connectrpc/connect';
 import fastifyCors from '@fastify/cors';
+import { type ConnectParts, connectHandler, type NodeHandler } from '@fleetmq/rpc';
 import { assert, type Logger } from '@fleetmq/shared';
-import { type ConnectParts, connectHandler, type NodeHandler } from '@fleetmq/shared/runtime';
 import { type FastifyInstance, fastify } from 'fastify';
 import { addConsole, type ConsoleOptions } from './console.ts';
 

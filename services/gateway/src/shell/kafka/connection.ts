@@ -23,8 +23,8 @@ import {
   SaslAuthenticate,
   SaslHandshake,
 } from '@fleetmq/kafka/messages';
+import { type KafkaSocket, messageLength, notTaken } from '@fleetmq/rpc';
 import { DomainError } from '@fleetmq/shared';
-import { type KafkaSocket, messageLength, notTaken } from '@fleetmq/shared/runtime';
 import type { GatewayNode } from '../node.ts';
 import { withoutRecords } from './fetch.ts';
 import { handle } from './handlers.ts';

@@ -4,9 +4,9 @@
  */
 import { errorCodes, type Init, success } from '@fleetmq/kafka';
 import type { SaslAuthenticateResponse, SaslHandshakeResponse } from '@fleetmq/kafka/messages';
+import type { KafkaSocket } from '@fleetmq/rpc';
 import type { Caller } from '@fleetmq/security';
 import { DomainError, isDomainError } from '@fleetmq/shared';
-import type { KafkaSocket } from '@fleetmq/shared/runtime';
 import type { GatewayNode } from '../node.ts';
 
 const mechanisms = ['SCRAM-SHA-256', 'PLAIN', 'OAUTHBEARER'];

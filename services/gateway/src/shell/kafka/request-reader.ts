@@ -3,8 +3,8 @@
  * that announces a large request and stalls costs nothing.
  */
 import { sizeBytes } from '@fleetmq/kafka';
+import type { KafkaSocket } from '@fleetmq/rpc';
 import { concatBytes, viewOf } from '@fleetmq/shared';
-import type { KafkaSocket } from '@fleetmq/shared/runtime';
 import { freeBytes, MemoryAccount, type RequestMemory } from './request-memory.ts';
 
 /** Its methods return undefined if the connection ends first. */

@@ -6,8 +6,8 @@
  */
 import { BudgetExceeded, type TranscodingPorts } from '@fleetmq/kafka';
 import { kafkaLevel, requireLevel } from '@fleetmq/metadata';
+import type { KafkaSocket } from '@fleetmq/rpc';
 import { isDomainError, type Logger, type Timer } from '@fleetmq/shared';
-import type { KafkaSocket } from '@fleetmq/shared/runtime';
 import type { GatewayNode } from '../node.ts';
 import { KafkaConnection } from './connection.ts';
 import { FetchQueue } from './fetch-queue.ts';

@@ -22,10 +22,10 @@ import {
   type TranscodingPorts,
 } from '@fleetmq/kafka';
 import type { MetadataImage } from '@fleetmq/metadata';
+import type { KafkaSocket, RawContext } from '@fleetmq/rpc';
 import type { Rights } from '@fleetmq/security';
 import { admitCall, rightsOf } from '@fleetmq/security/gate';
 import { concatBytes, DomainError, errorName, type Lease, type Logger, type TopicPartitionName } from '@fleetmq/shared';
-import type { KafkaSocket, RawContext } from '@fleetmq/shared/runtime';
 import { isKnown } from '../../domain/locate.ts';
 import type { Result } from '../../wire/entries.ts';
 import { LateReads } from '../fetch/late-reads.ts';

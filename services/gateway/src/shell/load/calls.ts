@@ -1,9 +1,9 @@
 /** Runs LoadChunk and BulkLoad. A fault in the input goes into the response, together with the load's progress. */
 
 import { type BulkLoadRequest, BulkLoadRequestSchema, type LoadChunkRequest } from '@fleetmq/gen/streaming/stream';
+import type { RawContext } from '@fleetmq/rpc';
 import { isThrottled } from '@fleetmq/security/gate';
 import { type Checksum, concatBytes, DomainError, gather, pause, type Timer, type Timers } from '@fleetmq/shared';
-import type { RawContext } from '@fleetmq/shared/runtime';
 import type { Chunk } from '../../domain/load/input.ts';
 import { InputFault, invalid } from '../../domain/load/rows.ts';
 import { decodeRequest } from '../../wire/decode-request.ts';

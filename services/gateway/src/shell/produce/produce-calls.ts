@@ -1,9 +1,9 @@
 /** Forwards Produce, ProduceBatch and Append to the leaders. Record bytes pass through unchanged. */
 
 import { ProducerService } from '@fleetmq/gen/client/producer';
+import type { RawContext } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { DomainError } from '@fleetmq/shared';
-import type { RawContext } from '@fleetmq/shared/runtime';
 import type { Leader } from '../../domain/locate.ts';
 import type { ProduceHead } from '../../domain/produce-pipeline.ts';
 import {

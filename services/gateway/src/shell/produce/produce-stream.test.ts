@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { getEventListeners } from 'node:events';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import type { RawContext } from '@fleetmq/rpc';
 import { ownCallValues } from '@fleetmq/security/gate';
 import { DomainError, seededRandom } from '@fleetmq/shared';
-import type { RawContext } from '@fleetmq/shared/runtime';
 import type { Upstreams } from '../routing/upstreams.ts';
 import { produceStream } from './produce-stream.ts';
 

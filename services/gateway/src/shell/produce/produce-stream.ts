@@ -7,6 +7,8 @@
  * request's error, and a gateway shutdown ends it with SHUTTING_DOWN. In both cases, the responses to all accepted
  * requests are sent first.
  */
+
+import type { RawContext } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import {
   type BackoffOptions,
@@ -18,7 +20,6 @@ import {
   type TopicPartitionName,
   whenAborted,
 } from '@fleetmq/shared';
-import type { RawContext } from '@fleetmq/shared/runtime';
 import { type StreamTrace, streamTraceOf } from '@fleetmq/telemetry';
 import { deniedLocation, isKnown, type Leader } from '../../domain/locate.ts';
 import type { ProduceHead } from '../../domain/produce-pipeline.ts';

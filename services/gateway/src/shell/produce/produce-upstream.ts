@@ -4,8 +4,8 @@
  * passes through as bytes. The ID is simply appended, because protobuf uses the last value of a field.
  */
 import { ProducerService } from '@fleetmq/gen/client/producer';
+import type { LaneTransport, RawBidiCall } from '@fleetmq/rpc';
 import { DomainError, fieldTag, isDomainError, transientBytes, WireWriter, wireVarint } from '@fleetmq/shared';
-import type { LaneTransport, RawBidiCall } from '@fleetmq/shared/runtime';
 import type { Leader } from '../../domain/locate.ts';
 import type { ProduceHead } from '../../domain/produce-pipeline.ts';
 import { readProduceNumber } from '../../wire/produce.ts';

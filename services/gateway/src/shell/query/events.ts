@@ -4,9 +4,9 @@
  */
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import type { SubscriptionRequest } from '@fleetmq/gen/streaming/stream';
+import type { RawContext } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { type Clock, concatBytes, DomainError, TokenBucket } from '@fleetmq/shared';
-import type { RawContext } from '@fleetmq/shared/runtime';
 import { type ClusterChange, eventCategories } from '../../domain/query/cluster-changes.ts';
 import { encodeEvent, encodeRecordEvent } from '../../wire/query.ts';
 import { subscribeToGroups } from './group-changes.ts';

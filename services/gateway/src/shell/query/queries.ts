@@ -3,9 +3,9 @@
  * read, and finds a query for UpdateQuery and CloseQuery.
  */
 import type { MetadataWatch } from '@fleetmq/metadata/link';
+import type { RawContext } from '@fleetmq/rpc';
 import { type AccessGate, callerOf } from '@fleetmq/security/gate';
 import { DomainError, type Random } from '@fleetmq/shared';
-import type { RawContext } from '@fleetmq/shared/runtime';
 import type { GatewayConfig } from '../../config.ts';
 import { MetadataChanges } from './metadata-changes.ts';
 import type { QueryControl } from './query-control.ts';

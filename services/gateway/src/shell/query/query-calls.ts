@@ -10,8 +10,8 @@ import {
   QuerySpecSchema,
 } from '@fleetmq/gen/streaming/stream';
 import { ExpressionError } from '@fleetmq/query';
+import { type RawContext, type RawMessage, toErrorResponse } from '@fleetmq/rpc';
 import { DomainError, type ErrorName, isDomainError, randomId } from '@fleetmq/shared';
-import { type RawContext, type RawMessage, toErrorResponse } from '@fleetmq/shared/runtime';
 import { decodeRequest } from '../../wire/decode-request.ts';
 import { encodeQueryResponse, openQueryResponse } from '../../wire/query.ts';
 import { drained, type Queries } from './queries.ts';

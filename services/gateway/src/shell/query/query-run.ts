@@ -1,7 +1,7 @@
 /** Sends the results and progress of a valid query, until it ends, is closed or reaches one of its budgets. */
 import { type AggregateRow, GroupTable, type QueryPlan } from '@fleetmq/query';
+import type { RawContext } from '@fleetmq/rpc';
 import { DomainError } from '@fleetmq/shared';
-import type { RawContext } from '@fleetmq/shared/runtime';
 import { encodeQueryResponse, encodeResult, type QueryResponseInit } from '../../wire/query.ts';
 import { drained, type OpenCall, type Queries } from './queries.ts';
 import type { QueryControl } from './query-control.ts';

@@ -5,9 +5,9 @@
 
 import type { DescMessage, DescMethod, DescMethodUnary, MessageShape } from '@bufbuild/protobuf';
 import type { HandlerContext } from '@connectrpc/connect';
+import type { RawContext } from '@fleetmq/rpc';
 import { callerHeaders, rightsOf } from '@fleetmq/security/gate';
 import { DomainError, type ErrorName, isDomainError, type TopicPartitionName } from '@fleetmq/shared';
-import type { RawContext } from '@fleetmq/shared/runtime';
 import { brokersInService, type Leader, leaderOf } from '../../domain/locate.ts';
 import { isOpen, stepAfter, unansweredError } from '../../domain/retry.ts';
 import { budgetMs, isLedBy, untilLeft } from './leader-calls.ts';

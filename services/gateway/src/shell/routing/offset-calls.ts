@@ -8,9 +8,9 @@ import {
   ListOffsetsRequestSchema,
   type StartPosition,
 } from '@fleetmq/gen/client/consumer';
+import type { RawContext } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { chunksOf, DomainError, errorName, type TopicPartitionName, toOffset } from '@fleetmq/shared';
-import type { RawContext } from '@fleetmq/shared/runtime';
 import {
   errorResult,
   joinAnswer,

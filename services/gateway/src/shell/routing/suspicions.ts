@@ -1,9 +1,9 @@
 /** Watches the connections of group members and queue workers, and reports dropped ones to their coordinators. */
 import { create, type DescMethod, toBinary } from '@bufbuild/protobuf';
 import { SuspicionService } from '@fleetmq/gen/broker/suspicion';
+import { DropWatch } from '@fleetmq/rpc';
 import { ownCallValues } from '@fleetmq/security/gate';
 import type { Random } from '@fleetmq/shared';
-import { DropWatch } from '@fleetmq/shared/runtime';
 import { callCoordinator } from './coordinator-calls.ts';
 import type { Upstreams } from './upstreams.ts';
 

@@ -9,8 +9,8 @@ import {
   ProducerService,
 } from '@fleetmq/gen/client/producer';
 import { transactionsTopic } from '@fleetmq/metadata';
+import type { RawContext } from '@fleetmq/rpc';
 import { DomainError } from '@fleetmq/shared';
-import type { RawContext } from '@fleetmq/shared/runtime';
 import type { Leader } from '../../domain/locate.ts';
 import { budgetMs } from './leader-calls.ts';
 import { forwardedHeaders, type Upstreams } from './upstreams.ts';

@@ -6,6 +6,7 @@
 
 import type { MetadataImage } from '@fleetmq/metadata';
 import type { LatestMetadata, MetadataWatch } from '@fleetmq/metadata/link';
+import type { LaneTransport, RawContext } from '@fleetmq/rpc';
 import { callerHeaders, rightsOf } from '@fleetmq/security/gate';
 import {
   type BackoffOptions,
@@ -21,7 +22,7 @@ import {
   type Timers,
   type TopicPartitionName,
 } from '@fleetmq/shared';
-import type { LaneTransport, OnWrite, RawContext } from '@fleetmq/shared/runtime';
+import type { OnWrite } from '@fleetmq/shared/runtime';
 import { spanOf } from '@fleetmq/telemetry';
 import { brokersInService, isKnown, type Leader, type Location, locate } from '../../domain/locate.ts';
 

@@ -21,6 +21,7 @@ import {
   type SubscribeRequest,
 } from '@fleetmq/gen/client/consumer';
 import { durationFromProto } from '@fleetmq/metadata/wire';
+import type { RawContext } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import {
   chunksOf,
@@ -30,7 +31,6 @@ import {
   type Random,
   type TopicPartitionName,
 } from '@fleetmq/shared';
-import type { RawContext } from '@fleetmq/shared/runtime';
 import { MemberPartitions } from '../../domain/member-partitions.ts';
 import { stepAfter } from '../../domain/retry.ts';
 import { type Reader, readerAt } from '../../domain/subscription.ts';

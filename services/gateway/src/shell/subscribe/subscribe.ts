@@ -6,9 +6,9 @@
 
 import { type StartPosition, type SubscribeRequest, SubscribeRequestSchema } from '@fleetmq/gen/client/consumer';
 import type { TopicImage } from '@fleetmq/metadata';
+import type { RawContext, RawMessage } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { type Checksum, DomainError, toSafeInteger } from '@fleetmq/shared';
-import type { RawContext, RawMessage } from '@fleetmq/shared/runtime';
 import { deniedLocation } from '../../domain/locate.ts';
 import { isPassing, readerAt } from '../../domain/subscription.ts';
 import { decodeRequest } from '../../wire/decode-request.ts';

@@ -15,6 +15,7 @@ import {
   SubscribeRequestSchema,
 } from '@fleetmq/gen/client/consumer';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
+import type { RawContext, RawMessage } from '@fleetmq/rpc';
 import { isThrottled } from '@fleetmq/security/gate';
 import {
   backoffMs,
@@ -28,7 +29,6 @@ import {
   type TopicPartitionName,
   whenAborted,
 } from '@fleetmq/shared';
-import type { RawContext, RawMessage } from '@fleetmq/shared/runtime';
 import type { Leader } from '../../domain/locate.ts';
 import { isPassing, type Reader, SubscriptionState } from '../../domain/subscription.ts';
 import { errorResult, fetchLayout, fieldHeader } from '../../wire/entries.ts';

@@ -1,0 +1,3 @@
+/** What the Node client needs. It must not load the server. */
+export type { LaneTransport } from './lane/client.ts';
+export { createRpcPool } from './lane/pool.ts';

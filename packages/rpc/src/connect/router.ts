@@ -1,0 +1,182 @@
+/**
+ * Routes Node requests to Connect's handlers, with our limits, interceptors and error messages. Unlike `connectNodeAdapter`, it
+ * uses our logger, exposes the client's connection, and survives a request whose authority is not a valid URL. A gRPC client
+ * that calls an unmounted method gets UNIMPLEMENTED as a gRPC status.
+ */
+import type { DescMethod } from '@bufbuild/protobuf';
+import {
+  Code,
+  ConnectError,
+  type ConnectRouter,
+  type ConnectRouterOptions,
+  type ContextValues,
+  createConnectRouter,
+  createContextValues,
+  type HandlerContext,
+  type Interceptor,
+  type MethodImpl,
+} from '@connectrpc/connect';
+import type { UniversalHandler } from '@connectrpc/connect/protocol';
+import {
+  compressionGzip,
+  universalRequestFromNodeRequest,
+  universalResponseToNodeResponse,
+} from '@connectrpc/connect-node';
+import { assert, DomainError, type Logger } from '@fleetmq/shared';
+import { toConnectError, toDomainError } from '../call/errors.ts';
+import type { Gate } from '../call/limits.ts';
+import { methodPath, type ServiceRoutes } from '../call/routes.ts';
+import { inflateMessage } from '../lane/gzip.ts';
+import { errorTrailers } from '../lane/status.ts';
+import { connectionKey, connectionOf } from '../server/connection.ts';
+import { refusalOf, refuse } from '../server/refusals.ts';
+import type { NodeHandler } from '../server/rpc-server-limits.ts';
+import { requestBody } from '../server/unread-body.ts';
+import { bridgeRoute } from './bridge.ts';
+import { deadlineInterceptor } from './deadline-interceptor.ts';
+import { withEarlyHeaders } from './early-headers.ts';
+import { errorInterceptor } from './error-interceptor.ts';
+import { withGrpcWebText } from './grpc-web-text.ts';
+import { longestTimeoutMs, withTimeoutBound } from './timeout-bound.ts';
+import { type UnaryHandler, type UnaryOptions, unaryHandler } from './unary.ts';
+
+export interface ConnectPartsOptions extends UnaryOptions {
+  readonly interceptors: readonly Interceptor[];
+}
+
+/** What a server framework needs to mount the services: for `fastifyConnectPlugin` or `connectNodeAdapter`. */
+export interface ConnectParts {
+  readonly routerOptions: ConnectRouterOptions;
+  readonly routes: (router: ConnectRouter) => void;
+  /** Creates a request's context values, including its connection. A framework must pass the raw Node request. */
+  readonly contextValues: (request: Parameters<NodeHandler>[0]) => ContextValues;
+  /** The fast path for small unary calls. It cannot run interceptors, so a server that has any lacks it. */
+  readonly serveUnary?: UnaryHandler | undefined;
+}
+
+/** People write JSON by hand, and a misspelled "acks" must not silently mean ACK_NONE. */
+const jsonOptions = { ignoreUnknownFields: false };
+
+/** Requests may be compressed, as on the lane. */
+const gzip: typeof compressionGzip = {
+  ...compressionGzip,
+  decompress: (bytes, messageBytesMax) =>
+    inflateMessage(bytes, messageBytesMax).catch((error: DomainError) => {
+      throw toConnectError(error);
+    }),
+};
+
+/** Fails an assertion when a method of a service has neither a typed nor a raw handler. */
+export function connectParts(options: ConnectPartsOptions): ConnectParts {
+  const { limits, logger, gate } = options;
+  const routerOptions: ConnectRouterOptions = {
+    readMaxBytes: limits.readMaxBytes,
+    writeMaxBytes: limits.writeMaxBytes,
+    requireConnectProtocolHeader: true,
+    jsonOptions,
+    acceptCompression: [gzip],
+    // Never compress responses. The large ones hold record batches, which are already compressed.
+    compressMinBytes: Number.POSITIVE_INFINITY,
+    shutdownSignal: options.shutdown,
+    interceptors: [
+      errorInterceptor({ logger, onCall: options.onCall }),
+      deadlineInterceptor({ defaultTimeoutMs: limits.defaultTimeoutMs }),
+      ...options.interceptors,
+    ],
+    ...(gate === undefined ? {} : { requestGate: (context: HandlerContext) => runGate(gate, context, options) }),
+  };
+  return {
+    routerOptions,
+    serveUnary: options.interceptors.length === 0 ? unaryHandler(options, jsonOptions) : undefined,
+    contextValues: (request) => createContextValues().set(connectionKey, connectionOf(request)),
+    routes(router) {
+      for (const service of options.services) mountService(router, service, options);
+    },
+  };
+}
+
+function mountService(router: ConnectRouter, mounted: ServiceRoutes, options: ConnectPartsOptions): void {
+  for (const method of mounted.service.methods) {
+    const route = mounted.raw.find((candidate) => candidate.method === method);
+    const implementation =
+      route === undefined ? typedMethod(mounted, method.localName) : bridgeRoute(route, options.draining);
+    assert(implementation !== undefined, `${methodPath(method)} is mounted without a handler`);
+    const timeoutMaxMs = method.methodKind === 'unary' ? options.limits.maxTimeoutMs : longestTimeoutMs;
+    router.rpc(method, implementation);
+    const handler = withEarlyHeaders(router.handlers.pop() as UniversalHandler);
+    router.handlers.push(withTimeoutBound(withGrpcWebText(handler), timeoutMaxMs));
+  }
+}
+
+function typedMethod({ typed }: ServiceRoutes, name: string): MethodImpl<DescMethod> | undefined {
+  const implementation: unknown = typed[name];
+  return typeof implementation === 'function' ? (implementation.bind(typed) as MethodImpl<DescMethod>) : undefined;
+}
+
+/** A refused call never reaches the interceptors, so it is counted here. */
+async function runGate(gate: Gate, context: HandlerContext, { logger, onCall }: ConnectPartsOptions): Promise<void> {
+  const startedAt = performance.now();
+  try {
+    await gate({
+      method: context.method,
+      header: (name) => context.requestHeader.get(name) ?? undefined,
+      connection: context.values.get(connectionKey),
+      values: context.values,
+    });
+  } catch (thrown) {
+    const error = toDomainError(thrown, logger);
+    onCall?.({ method: context.method, code: error.code, durationMs: performance.now() - startedAt });
+    throw thrown instanceof ConnectError ? thrown : toConnectError(error);
+  }
+}
+
+/** The handler for servers that have no framework of their own. */
+export function connectHandler(parts: ConnectParts, logger: Logger): NodeHandler {
+  const router = createConnectRouter(parts.routerOptions);
+  parts.routes(router);
+  const handlers = new Map(router.handlers.map((handler) => [handler.requestPath, handler]));
+  return (request, response) => {
+    if (parts.serveUnary?.(request, response) === true) return;
+    const path = (request.url ?? '').split('?', 1)[0] ?? '';
+    const handler = handlers.get(path);
+    setProtocolHeaders(handler?.method, request, response);
+    if (handler === undefined) {
+      answerUnknown(path, request, response);
+      return;
+    }
+    // This throws if the authority is not valid in a URL. The listener then returns 400.
+    const universal = universalRequestFromNodeRequest(request, response, undefined, parts.contextValues(request));
+    handler({ ...universal, body: requestBody(request, response) })
+      .then((answer) => {
+        const refusal = answer.body === undefined ? refusalOf(answer.status, handler.method, request) : undefined;
+        if (refusal === undefined) return universalResponseToNodeResponse(answer, response);
+        answer.header?.forEach((value, name) => void response.setHeader(name, value));
+        return refuse(answer.status, refusal, request, response);
+      })
+      .catch((error: unknown) => {
+        if (ConnectError.from(error).code !== Code.Aborted)
+          logger.debug({ err: error, path }, 'a response was not delivered');
+      });
+  };
+}
+
+function setProtocolHeaders(method: DescMethod | undefined, ...[request, response]: Parameters<NodeHandler>): void {
+  const contentType = request.headers['content-type'] ?? '';
+  if (/^application\/grpc/i.test(contentType)) response.setHeader('grpc-accept-encoding', gzip.name);
+  else if (/^application\/connect\+/i.test(contentType)) response.setHeader('connect-accept-encoding', gzip.name);
+  // By default, nginx holds a response back until it fills a buffer.
+  if (method !== undefined && method.methodKind !== 'unary') response.setHeader('x-accel-buffering', 'no');
+}
+
+function answerUnknown(path: string, ...[request, response]: Parameters<NodeHandler>): void {
+  const error = new DomainError('UNIMPLEMENTED', `${path} is not served here`);
+  const contentType = request.headers['content-type'] ?? '';
+  if (!/^application\/grpc/i.test(contentType)) {
+    refuse(404, error, request, response);
+    return;
+  }
+  request.resume();
+  response.setHeader('content-type', contentType);
+  for (const [name, value] of Object.entries(errorTrailers(error))) response.setHeader(name, value);
+  response.end();
+}

@@ -1,0 +1,45 @@
+export {
+  fromConnectError,
+  toConnectError,
+  toDomainError,
+  toErrorResponse,
+} from './call/errors.ts';
+export type { CallObservation, LaneLimits } from './call/limits.ts';
+export { observeCalls } from './call/metrics.ts';
+export * from './call/routes.ts';
+export { decodeRequest } from './call/typed-routes.ts';
+export { bridgeRaw, bridgeRoute } from './connect/bridge.ts';
+export { deadlineInterceptor } from './connect/deadline-interceptor.ts';
+export { errorInterceptor } from './connect/error-interceptor.ts';
+export { type ConnectParts, connectHandler } from './connect/router.ts';
+export {
+  createLaneTransport,
+  type LaneClientLimits,
+  type LaneTransport,
+  type LaneTransportOptions,
+  type RawBidiCall,
+  type RawCallOptions,
+} from './lane/client.ts';
+export { messageLength, type OwnedMessage, type RawMessage } from './lane/frames.ts';
+export { createRpcPool, type RpcPool, type RpcPoolOptions } from './lane/pool.ts';
+export { createLane, defaultLaneLimits, type Lane, type LaneOptions } from './lane/server.ts';
+export type { ClientTls } from './lane/session.ts';
+export { createLocalTransport } from './local/transport.ts';
+export { connectionKey, type PeerConnection } from './server/connection.ts';
+export { DropWatch } from './server/drop-watch.ts';
+export {
+  createHealthState,
+  type HealthOptions,
+  type HealthState,
+  healthRoutes,
+  type ServingStatus,
+} from './server/health-service.ts';
+export { holdUntilLeft, notTaken, observeAnswers } from './server/held-answers.ts';
+export type { KafkaSocket } from './server/kafka-socket.ts';
+export { listenerLimitsOf, listenerSettings } from './server/listener-settings.ts';
+export { reflectionRoutes } from './server/reflection.ts';
+export * from './server/rpc-server.ts';
+export { defaultListenerLimits, type ListenerLimits, type NodeHandler } from './server/rpc-server-limits.ts';
+export { createSniffingServer, type SniffingServer, type SniffingServerOptions } from './server/rpc-server-listener.ts';
+export * from './server/tls.ts';
+export { openTransportSecurity, type TransportSecurity } from './server/transport-security.ts';

@@ -1,0 +1,300 @@
+/**
+ * Reads and writes gRPC frames: a flag byte, a four-byte length, then the message. A message within one chunk is returned as
+ * a view of that chunk; any other is copied once.
+ *
+ * It never allocates on the strength of a length prefix: a prefix over the limit is rejected first, and memory is used only for
+ * bytes that have arrived. Tiny chunks are coalesced, so that a slow sender does not cost an object per byte.
+ * Invariants: 0 <= header bytes < 5 between chunks; held bytes < length of the message being read.
+ * Source: https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md ("Length-Prefixed-Message").
+ */
+import type { Writable } from 'node:stream';
+import { type BufferPool, DomainError } from '@fleetmq/shared';
+import { hasSentAll, type PeerConnection } from '../server/connection.ts';
+
+/** One outgoing message, whole or as pieces that follow each other. The bytes must not change before the call has ended. */
+export type RawMessage = Uint8Array | readonly Uint8Array[] | OwnedMessage;
+
+/** A message whose memory the sender wants back. */
+export interface OwnedMessage {
+  readonly pieces: readonly Uint8Array[];
+  /**
+   * Runs once, when the bytes have left, or were dropped with an answer that its caller did not take. Never for bytes that may still be
+   * on their way, nor for a request that failed: its caller may want to repeat it.
+   */
+  readonly release: () => void;
+}
+
+const headerLength = 5;
+/** Chunks below this size are gathered in a block instead of being held one by one. */
+const smallChunk = 1_024;
+const blockLength = 8_192;
+/** A message up to this size is copied behind its header: one write is cheaper than two. */
+export const joinedMax = 8_192;
+
+const awaitingHeader = -1;
+
+export interface FrameReaderOptions {
+  /** Where messages that are put together from several chunks lie, where it has memory for their length. */
+  readonly buffers?: BufferPool | undefined;
+  /** Told of each chunk that the reader has done with: all of it was copied. The others are in the hands of who got the messages. */
+  readonly letGo?: ((chunk: Uint8Array) => void) | undefined;
+  /** Takes note of messages that are marked as compressed. Without it there is no encoding, and they are refused. */
+  readonly compressed?: WeakSet<Uint8Array> | undefined;
+}
+
+/** Cuts chunks into messages. Throws DomainErrors; after a throw it must not be used again. */
+export class FrameReader {
+  readonly #messageBytesMax: number;
+  readonly #buffers: BufferPool | undefined;
+  readonly #letGo: ((chunk: Uint8Array) => void) | undefined;
+  readonly #compressed: WeakSet<Uint8Array> | undefined;
+  #isCompressed = false;
+  #length = awaitingHeader;
+  #headerBytes = 0;
+  /** Only for a header that comes in pieces. */
+  #header: Uint8Array | undefined;
+  #held: Uint8Array[] = [];
+  /** Chunks of which nothing is needed once the held pieces are copied. */
+  #heldChunks: Uint8Array[] = [];
+  #heldBytes = 0;
+  #block: Uint8Array | undefined;
+  #blockStart = 0;
+  #blockEnd = 0;
+
+  constructor(messageBytesMax: number, { buffers, letGo, compressed }: FrameReaderOptions = {}) {
+    this.#messageBytesMax = messageBytesMax;
+    this.#buffers = buffers;
+    this.#letGo = letGo;
+    this.#compressed = compressed;
+  }
+
+  /** Takes the next chunk and hands each message that it completes to `deliver`, in order. Keeps views of `chunk`. */
+  push(chunk: Uint8Array, deliver: (message: Uint8Array) => void): void {
+    let at = 0;
+    let isDelivered = false;
+    let isHeld = false;
+    while (at < chunk.length) {
+      if (this.#length === awaitingHeader) {
+        at = this.#readHeader(chunk, at);
+        if (this.#length === awaitingHeader) break;
+      }
+      const missing = this.#length - this.#heldBytes;
+      if (chunk.length - at < missing) {
+        if (at < chunk.length) isHeld = this.#hold(chunk.subarray(at));
+        break;
+      }
+      const piece = chunk.subarray(at, at + missing);
+      at += missing;
+      if (this.#heldBytes === 0) isDelivered = true;
+      const message = this.#heldBytes === 0 ? piece : this.#join(piece);
+      this.#length = awaitingHeader;
+      this.#headerBytes = 0;
+      if (this.#isCompressed) this.#mark(message);
+      deliver(message);
+    }
+    if (isDelivered) return;
+    if (isHeld) this.#heldChunks.push(chunk);
+    else this.#letGo?.(chunk);
+  }
+
+  /** To be called at the end of the stream: a frame that is cut short is refused with INVALID_REQUEST. */
+  finish(): void {
+    if (this.#length === awaitingHeader && this.#headerBytes === 0) return;
+    const got = this.#length === awaitingHeader ? this.#headerBytes : headerLength + this.#heldBytes;
+    throw new DomainError('INVALID_REQUEST', `the stream ends ${got} bytes into a gRPC frame`);
+  }
+
+  #readHeader(chunk: Uint8Array, start: number): number {
+    if (this.#headerBytes === 0 && chunk.length - start >= headerLength) {
+      this.#length = this.#lengthOf(chunk, start);
+      return start + headerLength;
+    }
+    let at = start;
+    this.#header ??= new Uint8Array(headerLength);
+    while (this.#headerBytes < headerLength && at < chunk.length) {
+      this.#header[this.#headerBytes++] = chunk[at++] as number;
+    }
+    if (this.#headerBytes === headerLength) this.#length = this.#lengthOf(this.#header, 0);
+    return at;
+  }
+
+  /** What a whole header at `at` says; refuses it unless it is one of a message that may come. */
+  #lengthOf(bytes: Uint8Array, at: number): number {
+    const flag = bytes[at];
+    const length =
+      (bytes[at + 1] as number) * 0x1_00_00_00 +
+      ((bytes[at + 2] as number) << 16) +
+      ((bytes[at + 3] as number) << 8) +
+      (bytes[at + 4] as number);
+    if (flag !== 0) this.#takeFlag(flag);
+    if (length > this.#messageBytesMax) {
+      throw new DomainError(
+        'REQUEST_TOO_LARGE',
+        `a message of ${length} bytes is over the limit of ${this.#messageBytesMax} bytes`,
+      );
+    }
+    return length;
+  }
+
+  #takeFlag(flag: number | undefined): void {
+    if (flag !== 1) {
+      throw new DomainError('INVALID_REQUEST', `a gRPC frame starts with flag ${flag}, not with 0 or 1`);
+    }
+    // No encoding was agreed on, by either side: gRPC wants INTERNAL for it (compression.md, "ill-constructed message").
+    if (this.#compressed === undefined) {
+      throw new DomainError('UNKNOWN_ERROR', 'a message is marked as compressed, without an encoding');
+    }
+    this.#isCompressed = true;
+  }
+
+  #mark(message: Uint8Array): void {
+    this.#compressed?.add(message);
+    this.#isCompressed = false;
+  }
+
+  /** False when the piece was copied. */
+  #hold(piece: Uint8Array): boolean {
+    this.#heldBytes += piece.length;
+    if (piece.length >= smallChunk) {
+      this.#closeBlock();
+      this.#held.push(piece);
+      return true;
+    }
+    if (this.#block === undefined || this.#blockEnd + piece.length > this.#block.length) {
+      this.#closeBlock();
+      this.#block = new Uint8Array(blockLength);
+      this.#blockStart = 0;
+      this.#blockEnd = 0;
+    }
+    this.#block.set(piece, this.#blockEnd);
+    this.#blockEnd += piece.length;
+    return false;
+  }
+
+  #closeBlock(): void {
+    if (this.#block === undefined || this.#blockEnd === this.#blockStart) return;
+    this.#held.push(this.#block.subarray(this.#blockStart, this.#blockEnd));
+    this.#blockStart = this.#blockEnd;
+  }
+
+  #join(last: Uint8Array): Uint8Array {
+    this.#closeBlock();
+    // Not from Node's pool: the message may live long, and its slice must not be shared with anyone.
+    const message = this.#buffers?.take(this.#length)?.bytes ?? Buffer.allocUnsafeSlow(this.#length);
+    let at = 0;
+    for (const piece of this.#held) {
+      message.set(piece, at);
+      at += piece.length;
+    }
+    message.set(last, at);
+    if (this.#letGo !== undefined) for (const chunk of this.#heldChunks) this.#letGo(chunk);
+    this.#held = [];
+    this.#heldChunks = [];
+    this.#heldBytes = 0;
+    this.#block = undefined;
+    return message;
+  }
+}
+
+/** A message as its pieces. */
+export function piecesOf(message: RawMessage): readonly Uint8Array[] {
+  if (message instanceof Uint8Array) return [message];
+  return 'pieces' in message ? message.pieces : message;
+}
+
+/** Bytes of a message. */
+export function messageLength(message: RawMessage): number {
+  if (message instanceof Uint8Array) return message.length;
+  let length = 0;
+  for (const piece of piecesOf(message)) length += piece.length;
+  return length;
+}
+
+/** A message as one stretch of memory, the sender's where that is possible; one that is owned is copied and let go. */
+export function joinPieces(message: RawMessage): Uint8Array {
+  if (message instanceof Uint8Array) return message;
+  const joined = Buffer.concat(piecesOf(message));
+  if ('release' in message) message.release();
+  return joined;
+}
+
+function writeHeader(target: Uint8Array, length: number): void {
+  target[0] = 0;
+  target[1] = length >>> 24;
+  target[2] = (length >>> 16) & 0xff;
+  target[3] = (length >>> 8) & 0xff;
+  target[4] = length & 0xff;
+}
+
+function joinedFrame(message: RawMessage, length: number): Buffer {
+  const frame = Buffer.allocUnsafe(headerLength + length);
+  writeHeader(frame, length);
+  if (message instanceof Uint8Array) {
+    frame.set(message, headerLength);
+    return frame;
+  }
+  let at = headerLength;
+  for (const piece of piecesOf(message)) {
+    frame.set(piece, at);
+    at += piece.length;
+  }
+  if ('release' in message) message.release();
+  return frame;
+}
+
+/**
+ * Writes one message as a frame; large ones without copying them. False when the stream asks to wait for `drain`. With the
+ * connection of its caller the message is an answer, whose memory comes back also when the caller does not take it.
+ */
+export function writeFrame(
+  stream: Writable,
+  message: RawMessage,
+  length: number = messageLength(message),
+  caller?: PeerConnection,
+): boolean {
+  if (length <= joinedMax) return stream.write(joinedFrame(message, length));
+  const header = Buffer.allocUnsafe(headerLength);
+  writeHeader(header, length);
+  stream.cork();
+  stream.write(header);
+  const pieces = piecesOf(message);
+  for (let i = 0; i < pieces.length - 1; i++) stream.write(pieces[i]);
+  const free = stream.write(pieces.at(-1), onLeft(stream, message, caller));
+  stream.uncork();
+  return free;
+}
+
+/**
+ * Returns the write callback for a message's last piece, which releases its memory once the kernel has it. If the stream closes
+ * first, the socket may still read that memory, so it is released only if the socket has nothing left to write, and is otherwise
+ * left to the garbage collector. Node 24.21 reports such a close with an error. Node 24.23 may report none, and calls back
+ * before HTTP/2 has dropped its queue.
+ * Source: Http2Stream::Destroy, Http2Session::OnSendData and SendPendingData in Node's src/node_http2.cc, and
+ * Http2Stream._destroy in lib/internal/http2/core.js.
+ */
+function onLeft(
+  stream: Writable,
+  message: RawMessage,
+  caller: PeerConnection | undefined,
+): ((error?: Error | null) => void) | undefined {
+  if (message instanceof Uint8Array || !('release' in message)) return undefined;
+  return (error) => {
+    if (!error && !stream.destroyed) message.release();
+    else if (caller !== undefined) setImmediate(() => hasSentAll(caller) && message.release());
+  };
+}
+
+/** Writes the only or last message and ends the stream. */
+export function endWithFrame(
+  stream: Writable,
+  message: RawMessage,
+  length: number = messageLength(message),
+  caller?: PeerConnection,
+): void {
+  if (length <= joinedMax) {
+    stream.end(joinedFrame(message, length));
+    return;
+  }
+  writeFrame(stream, message, length, caller);
+  stream.end();
+}

@@ -1,0 +1,111 @@
+/** The rules and messages of CallService.StreamCalls (client/calls.proto), which its client and its server share. */
+import { fromBinary, toBinary } from '@bufbuild/protobuf';
+import { type ErrorResponse, ErrorResponseSchema } from '@fleetmq/gen/common/errors';
+import {
+  DomainError,
+  fromErrorResponse,
+  readBytes,
+  readMessage,
+  readText,
+  readUint32,
+  readUint53,
+  visitFields,
+  WireReader,
+  WireWriter,
+} from '@fleetmq/shared';
+import { joinedMax, messageLength, piecesOf, type RawMessage } from '../lane/frames.ts';
+
+export const streamedCallsMax = 64;
+export const streamedCallBytesMax = 64 * 1024;
+
+/** Their responses are small, and they need no cancellation. */
+const streamedPaths: ReadonlySet<string> = new Set([
+  '/rustmq.client.ProducerService/ProduceBatch',
+  '/rustmq.client.ProducerService/Append',
+  '/rustmq.client.ConsumerService/CommitOffsets',
+]);
+
+const pollJobsPath = '/rustmq.client.QueueService/PollJobs';
+const maxWaitField = 8;
+
+export interface StreamedCall<Message> {
+  readonly id: number;
+  readonly path: string;
+  readonly timeoutMs: number;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly message: Message;
+}
+
+/** A poll for jobs needs cancellation only if it waits. Its response can be large, so its handler accounts for it. */
+export function mayBeStreamed(path: string, message: RawMessage): boolean {
+  if (path !== pollJobsPath) return streamedPaths.has(path);
+  if (!(message instanceof Uint8Array)) return false;
+  let waits = false;
+  visitFields(new WireReader(message), (field) => {
+    waits ||= field === maxWaitField;
+  });
+  return !waits;
+}
+
+export function encodeCall({ id, path, timeoutMs, headers, message }: StreamedCall<RawMessage>): Uint8Array[] {
+  const writer = WireWriter.transient(128).varintField(1, id).textField(2, path);
+  writer.varintField(3, Math.min(Math.max(1, Math.ceil(timeoutMs)), 2 ** 31 - 1));
+  for (const [name, value] of Object.entries(headers)) {
+    const entry = WireWriter.transient(name.length + value.length + 32).textField(1, name.toLowerCase());
+    writer.bytesField(4, entry.textField(2, value).finish());
+  }
+  const pieces = [writer.bytesHeader(5, messageLength(message)).finish(), ...piecesOf(message)];
+  // A stream does not copy a larger message, and may still be sending it when a caller that gave up reuses its memory.
+  return messageLength(pieces) > joinedMax ? [Buffer.concat(pieces)] : pieces;
+}
+
+/** Throws INVALID_REQUEST or REQUEST_TOO_LARGE. */
+export function decodeCall(bytes: Uint8Array): StreamedCall<Uint8Array> {
+  if (bytes.length > streamedCallBytesMax) {
+    const text = `a streamed call of ${bytes.length} bytes is over the limit of ${streamedCallBytesMax} bytes`;
+    throw new DomainError('REQUEST_TOO_LARGE', text);
+  }
+  const headers: Record<string, string> = Object.create(null);
+  const call = { id: 0, path: '', timeoutMs: 0, headers, message: bytes.subarray(0, 0) };
+  visitFields(new WireReader(bytes), (field, reader) => {
+    if (field === 1) call.id = readUint53(reader, 'id');
+    else if (field === 2) call.path = readText(reader, 'method', 256);
+    else if (field === 3) call.timeoutMs = readUint32(reader, 'timeout_ms');
+    else if (field === 4) readHeader(readMessage(reader, 'headers'), headers);
+    else if (field === 5) call.message = readBytes(reader, 'message');
+  });
+  if (call.id === 0) throw new DomainError('INVALID_REQUEST', 'the id of a streamed call must not be 0');
+  return call;
+}
+
+function readHeader(entry: WireReader, headers: Record<string, string>): void {
+  let [name, value] = ['', ''];
+  visitFields(entry, (field, reader) => {
+    if (field === 1) name = readText(reader, 'a header name', 256);
+    else if (field === 2) value = readText(reader, 'a header value', streamedCallBytesMax);
+  });
+  headers[name] = value;
+}
+
+export function encodeResult(id: number, result: Uint8Array | ErrorResponse): Uint8Array[] {
+  const isMessage = result instanceof Uint8Array;
+  const bytes = isMessage ? result : toBinary(ErrorResponseSchema, result);
+  return [
+    WireWriter.transient(32)
+      .varintField(1, id)
+      .bytesHeader(isMessage ? 2 : 3, bytes.length)
+      .finish(),
+    bytes,
+  ];
+}
+
+export function decodeResult(bytes: Uint8Array): { id: number; result: Uint8Array | DomainError } {
+  let id = 0;
+  let result: Uint8Array | DomainError = bytes.subarray(0, 0);
+  visitFields(new WireReader(bytes), (field, reader) => {
+    if (field === 1) id = readUint53(reader, 'id');
+    else if (field === 2) result = readBytes(reader, 'message');
+    else if (field === 3) result = fromErrorResponse(fromBinary(ErrorResponseSchema, readBytes(reader, 'error')));
+  });
+  return { id, result };
+}

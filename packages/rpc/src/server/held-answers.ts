@@ -1,0 +1,34 @@
+/** Ties a response's share of `AnswerMemory` to its call: it is held until the bytes are sent or the call is abandoned. */
+import { type AnswerMemory, DomainError, type HeldAnswer } from '@fleetmq/shared';
+import type { MetricsRegistry } from '@fleetmq/shared/runtime';
+import type { RawContext } from '../call/routes.ts';
+
+/** Creates the error for a call whose unread response was evicted. */
+export function notTaken(): DomainError {
+  return new DomainError(
+    'LIMIT_EXCEEDED',
+    'the client is not reading its response, and other calls need the memory (see limits.answer-bytes)',
+  );
+}
+
+/** Holds a unary response's memory until its stream closes. A bridged call has already copied the bytes. */
+export function holdUntilLeft(held: HeldAnswer, call: Pick<RawContext, 'giveUp' | 'onClose'>): void {
+  if (call.onClose === undefined) {
+    held.release();
+    return;
+  }
+  held.watch(() => call.giveUp?.(notTaken()));
+  call.onClose((wasReset) => (wasReset ? held.drop() : held.release()));
+}
+
+/** Registers the metrics of unread responses. `prefix` is the process's metric prefix, such as `fleetmq_broker`. */
+export function observeAnswers(metrics: MetricsRegistry, prefix: string, answers: AnswerMemory): void {
+  metrics.observed(
+    { name: `${prefix}_answer_bytes`, help: 'Bytes of responses that clients have not read yet.' },
+    () => answers.bytes,
+  );
+  metrics.observedCounter(
+    { name: `${prefix}_answers_given_up`, help: 'Calls that were reset because the client did not read the response.' },
+    () => answers.givenUp,
+  );
+}

@@ -1,0 +1,108 @@
+/** Tests frames that are cheap to send. The server responds to normal use, and closes the connection on a flood. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import * as http2 from 'node:http2';
+import type { AddressInfo } from 'node:net';
+import * as net from 'node:net';
+import { describe, test } from 'node:test';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import type { ListenerLimits, NodeHandler } from './rpc-server-limits.ts';
+import { createSniffingServer } from './rpc-server-listener.ts';
+
+async function connect(
+  limits: Partial<ListenerLimits>,
+  handler: NodeHandler = (_request, response) => response.end(),
+): Promise<AsyncDisposable & { session: http2.ClientHttp2Session }> {
+  const server = createSniffingServer(handler, { limits });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const session = http2.connect(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  session.on('error', () => undefined);
+  await new Promise((resolve) => session.once('remoteSettings', resolve));
+  return {
+    session,
+    async [Symbol.asyncDispose]() {
+      session.destroy();
+      await server.drain(0);
+    },
+  };
+}
+
+describe('frame floods', () => {
+  for (const what of ['PING', 'SETTINGS'] as const) {
+    test(`${what} frames are acknowledged up to the limit, and more close the connection`, async () => {
+      await using peer = await connect({ pingsBurst: 100, pingsPerSecond: 1 });
+      const { session } = peer;
+      const codes: number[] = [];
+      session.on('goaway', (code) => codes.push(code));
+      let answers = 0;
+      const send = (): void => {
+        if (what === 'PING') session.ping(() => answers++);
+        else session.settings({ enablePush: false }, () => answers++);
+      };
+      // The initial SETTINGS frame has already cost 20 tokens.
+      const few = what === 'PING' ? 50 : 2;
+      for (let i = 0; i < few; i++) {
+        send();
+        await waitFor('it is answered', () => answers === i + 1);
+      }
+      assert.deepEqual(codes, []);
+      await waitFor('the connection is closed', () => {
+        if (!session.destroyed && !session.closed) send();
+        return session.destroyed;
+      });
+      assert.equal(codes[0] ?? http2.constants.NGHTTP2_ENHANCE_YOUR_CALM, http2.constants.NGHTTP2_ENHANCE_YOUR_CALM);
+      assert.ok(answers < 100, `${answers} were answered`);
+    });
+  }
+});
+
+/** Encodes GET / followed by RST_STREAM, or GET /index.html alone. Raw frames let the server read them all at once. */
+function streamFrames(id: number, isReset: boolean): Buffer {
+  const headers = [0x82, 0x86, isReset ? 0x84 : 0x85, 0x41, 1, 0x78];
+  const opened = [0, 0, headers.length, 1, 5, 0, 0, id >> 8, id & 0xff, ...headers];
+  return Buffer.from(isReset ? [...opened, 0, 0, 4, 3, 0, 0, 0, id >> 8, id & 0xff, 0, 0, 0, 8] : opened);
+}
+
+test('during rapid resets, only the first few streams and one that stays open are served', async () => {
+  let served = 0;
+  let hasAnswered = false;
+  const server = createSniffingServer((request, response) => {
+    if (request.url === '/') served++;
+    else
+      response.end(() => {
+        hasAnswered = true;
+      });
+  });
+  await using stack = new AsyncDisposableStack();
+  stack.defer(() => server.drain(0));
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const socket = net.connect((server.address() as AddressInfo).port, '127.0.0.1');
+  stack.defer(() => void socket.destroy());
+  socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
+  socket.write(Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]));
+  await once(socket, 'data');
+  const flood = Array.from({ length: 50 }, (_, index) => streamFrames(1 + 2 * index, true));
+  socket.write(Buffer.concat([...flood, streamFrames(101, false)]));
+  await waitFor('the stream that stays is answered', () => hasAnswered && server.activeCalls === 0);
+  assert.equal(served, 10);
+});
+
+test('cancellations count toward the reset limit only if the response has not started', async () => {
+  await using peer = await connect({ resetsBurst: 20, resetsPerSecond: 1 }, (request, response) => {
+    if (request.url === '/answered') (response as http2.Http2ServerResponse).write('the first of many');
+  });
+  const { session } = peer;
+  const cancelOne = async (path: string): Promise<void> => {
+    const stream = session.request({ ':path': path });
+    stream.on('error', () => undefined);
+    if (path === '/answered') await once(stream, 'data');
+    stream.close(http2.constants.NGHTTP2_CANCEL);
+    await new Promise((resolve) => stream.once('close', resolve));
+  };
+  for (let i = 0; i < 200; i++) await cancelOne('/answered');
+  await new Promise((resolve) => session.ping(resolve));
+  assert.equal(session.closed, false);
+  let cancelled = 0;
+  for (; !session.closed && !session.destroyed && cancelled < 200; cancelled++) await cancelOne('/silent');
+  assert.ok(cancelled >= 20 && cancelled < 200, `${cancelled} were cancelled`);
+});
