@@ -49,6 +49,7 @@ export class DurabilityWaiters {
 
   /** Resolves the waiters for offsets up to `end`. */
   release(end: number): void {
+    if (this.#waiters.length === 0) return;
     while (this.#head < this.#waiters.length && (this.#waiters[this.#head] as Waiter).end <= end) {
       (this.#waiters[this.#head++] as Waiter).resolve();
     }

@@ -4,6 +4,9 @@
  * synchronous, the write is also the sync, which saves one trip through a busy event loop. It never has two writes in
  * flight, and never writes after an unsynced write.
  *
+ * Keyed records on many partitions make one small group each. The journal therefore collects and completes such groups
+ * through callbacks, without a promise for each. Every other group, and any that the journal declines, goes to the file.
+ *
  * States: idle -> running -> idle, and dead, which is permanent. A failed sync, or any failure other than a full disk
  * or too many open files, kills the writer (P21). After a failed fdatasync, the kernel may mark pages as clean that
  * never reached the disk, so no later sync of that file proves anything.
@@ -14,12 +17,15 @@
 import { assert, DomainError, isDomainError, type Offset } from '@fleetmq/shared';
 import type { LogConfig } from './config.ts';
 import { isOutOfRoom } from './files.ts';
+import type { Entry } from './journal/format.ts';
+import type { JournalWriter } from './journal/journal.ts';
+import { JournaledFile } from './journal/journaled-disk.ts';
 import type { PendingFrame, PendingFrames } from './pending.ts';
 import type { Segment } from './segment.ts';
 import type { Segments } from './segments.ts';
 
 export interface WriterEvents {
-  /** Called before each group is written. The first call records that the log is no longer clean. */
+  /** Called before the first write, to record that the log is no longer clean. It may be called again. */
   beforeWrite(): Promise<void> | undefined;
   /** Reports that everything below `end` is durable, including `bytes` new bytes since the last call. */
   durable(end: Offset, bytes: number): void;
@@ -34,13 +40,20 @@ interface RollRequest {
   readonly reject: (error: unknown) => void;
 }
 
-export class Writer {
+const noFrames: readonly PendingFrame[] = [];
+
+export class Writer implements JournalWriter {
   readonly #segments: Segments;
   readonly #pending: PendingFrames;
   readonly #events: WriterEvents;
   #config: LogConfig;
   #running = false;
   #dead = false;
+  /** The segment of the latest write, and its file if that can use the journal. */
+  #segment: Segment | undefined;
+  #journaledFile: JournaledFile | undefined;
+  /** The frames that the journal is writing. */
+  #journalGroup = noFrames;
   #rolls: RollRequest[] = [];
   #idle: (() => void)[] = [];
 
@@ -55,12 +68,11 @@ export class Writer {
     this.#config = config;
   }
 
-  /** Starts the write loop unless it is already running. Call this after queueing a frame. */
+  /** Starts writing unless the writer is already running. Call this after queueing a frame. */
   kick(): void {
     if (this.#running || this.#dead) return;
     this.#running = true;
-    // Disk failures are handled inside the loop, so a rejection means a broken invariant and ends the process.
-    void this.#run();
+    this.#continue();
   }
 
   /** Seals the active segment and starts a new one, unless it is empty. */
@@ -84,19 +96,61 @@ export class Writer {
     this.#dead = true;
   }
 
-  async #run(): Promise<void> {
+  takeEntry(): Entry | undefined {
+    if (this.#dead || !this.#fitsJournal()) return undefined;
+    const segment = this.#segment as Segment;
+    const group = this.#groupFor(segment);
+    this.#journalGroup = group;
+    let length = 0;
+    for (const { byteLength } of group) length += byteLength;
+    const buffers = group.length === 1 ? (group[0] as PendingFrame).pieces : buffersOf(group);
+    return { path: segment.path, position: segment.size, buffers, length };
+  }
+
+  onJournaled(outcome: boolean | DomainError): void {
+    const group = this.#journalGroup;
+    this.#journalGroup = noFrames;
+    if (this.#dead) this.#continue();
+    else if (outcome === false) void this.#writeToFile();
+    else {
+      if (outcome === true) this.#account(this.#segment as Segment, group);
+      else this.#fail(outcome);
+      this.#continue();
+    }
+  }
+
+  /** Starts the next write, or becomes idle. */
+  #continue(): void {
+    if (this.#dead || (this.#pending.count === 0 && this.#rolls.length === 0)) this.#becomeIdle();
+    else if (this.#fitsJournal()) this.#journaledFile?.enqueue(this);
+    else void this.#writeToFile();
+  }
+
+  #becomeIdle(): void {
+    this.#running = false;
+    while (this.#rolls.length > 0) this.#rolls.shift()?.reject(deadLog());
+    while (this.#idle.length > 0) this.#idle.shift()?.();
+  }
+
+  /** Whether the queued frames continue the segment of the latest write, and the journal would take them. */
+  #fitsJournal(): boolean {
+    const segment = this.#segment;
+    if (segment === undefined || segment !== this.#segments.active || this.#config.flushPolicy !== 'fsync')
+      return false;
+    const isJournaled = this.#journaledFile?.isJournaled(segment.size, this.#pending.bytes) === true;
+    return isJournaled && !this.#wantsRoll(segment, this.#pending.first());
+  }
+
+  /** Disk failures are handled here, so a rejection means a broken invariant and ends the process. */
+  async #writeToFile(): Promise<void> {
     // Yield once, so that appends made in the same turn of the event loop form one group.
     await Promise.resolve();
-    while (!this.#dead && (this.#pending.count > 0 || this.#rolls.length > 0)) {
-      try {
-        await this.#step();
-      } catch (error) {
-        await this.#handle(error);
-      }
+    try {
+      if (!this.#dead) await this.#step();
+    } catch (error) {
+      await this.#handle(error);
     }
-    this.#running = false;
-    for (const { reject } of this.#rolls.splice(0)) reject(deadLog());
-    for (const resolve of this.#idle.splice(0)) resolve();
+    this.#continue();
   }
 
   async #step(): Promise<void> {
@@ -111,6 +165,8 @@ export class Writer {
     if (first === undefined || this.#dead) return;
     const group = this.#groupFor(segment);
     const file = await segment.file();
+    this.#segment = segment;
+    this.#journaledFile = file instanceof JournaledFile ? file : undefined;
     await file.write(buffersOf(group), segment.size);
     if (this.#config.flushPolicy !== 'fsync') segment.noteUnsynced();
     else if (file.writesAreDurable !== true) await segment.sync();
@@ -180,6 +236,10 @@ export class Writer {
         cause = second;
       }
     }
+    this.#fail(cause);
+  }
+
+  #fail(cause: DomainError): void {
     this.#dead = true;
     this.#events.failed(deadLog(cause));
   }

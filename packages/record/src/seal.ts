@@ -80,7 +80,7 @@ export function frameEnds(batch: MeasuredBatch, fields: LeaderFields, checksum: 
   const lastOffsetDelta = batch.lastOffsetDelta ?? recordCount - 1;
   assert(
     recordCount >= 0 && lastOffsetDelta >= Math.max(0, recordCount - 1),
-    `no extent: ${recordCount} records, ${lastOffsetDelta}`,
+    () => `no extent: ${recordCount} records, ${lastOffsetDelta}`,
   );
   assert(fields.leaderEpoch >= 0 && fields.leaderEpoch <= 0xffff_ffff, () => `leader epoch ${fields.leaderEpoch}`);
   assert(

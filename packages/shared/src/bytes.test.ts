@@ -253,3 +253,14 @@ test('textField writes UTF-8 wherever the first non-ASCII character is', () => {
     }),
   );
 });
+
+test('a message that is written in place equals one that is copied', () => {
+  for (const length of [0, 1, 124, 125, 126, 127, 128, 16_383, 16_384]) {
+    const content = Uint8Array.from({ length }, (_, index) => index);
+    const writer = new WireWriter(0);
+    const [outer, inner] = [writer.beginMessage(20), writer.beginMessage(1)];
+    writer.raw(content).endMessage(inner).endMessage(outer);
+    const copied = new WireWriter().bytesField(20, new WireWriter().bytesField(1, content).finish());
+    assert.deepEqual(writer.finish(), copied.finish());
+  }
+});

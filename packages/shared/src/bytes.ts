@@ -323,6 +323,23 @@ export class WireWriter {
     return this.varint(fieldTag(number, wireBytes)).varint(length);
   }
 
+  /** Starts a message field whose content is written in place. Pass the result to `endMessage` afterwards. */
+  beginMessage(number: number): number {
+    return this.bytesHeader(number, 0).#length;
+  }
+
+  endMessage(start: number): this {
+    const length = this.#length - start;
+    const extra = varintSize(length) - 1;
+    if (extra > 0) {
+      this.#reserve(extra);
+      this.#bytes.copyWithin(start + extra, start, this.#length);
+      this.#length += extra;
+    }
+    writeVarint(this.#bytes, start - 1, length);
+    return this;
+  }
+
   /** A view of what was written; valid until the next write. */
   finish(): Uint8Array {
     return this.#bytes.subarray(0, this.#length);

@@ -1,6 +1,7 @@
 /** Runs real logs over a journal on the in-memory disk, and checks their disk operations and what survives each fault. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { promiseHooks } from 'node:v8';
 import { DomainError, seededRandom, silentLogger, tableChecksum, toOffset } from '@fleetmq/shared';
 import { at, batch, contentOf, openTestLog } from '../testing/batches.ts';
 import { failNext } from '../testing/fail-next.ts';
@@ -69,6 +70,30 @@ test('appends to 100 logs in one turn cost one synced write', async () => {
   for (const [index, log] of next.logs.entries()) {
     assert.deepEqual(await contentOf(log), ['0:first', `1:${folders[index]}`]);
   }
+});
+
+test('a block creates no promise for each of its appends', async () => {
+  const folders = Array.from({ length: 100 }, (_, index) => `log-${index}`);
+  const { logs } = await start(new MemoryDisk(), folders);
+  await Promise.all(logs.map((log) => write(log, 'first')));
+  let promises = 0;
+  const stop = promiseHooks.onInit(() => promises++);
+  for (const log of logs) log.appendAsLeader(batch(['second']), at(1_000));
+  await logs.at(-1).flush().finally(stop);
+  assert.ok(logs.every((log) => log.durableEndOffset === 2));
+  assert.ok(promises < 50, `${promises} promises`);
+});
+
+test('appends that outgrow the journal while they wait for a block go to their segment together', async () => {
+  const disk = new MemoryDisk();
+  const { log } = await start(disk);
+  await write(log, 'a');
+  const seen = watchWrites(disk);
+  log.appendAsLeader(batch(['b']), at(1_000));
+  await write(log, large);
+  const segment = disk.paths().find((path) => path.endsWith('.log'));
+  assert.deepEqual(seen, [`write ${segment}`, `sync ${segment}`]);
+  assert.deepEqual(await recovered(disk.afterPowerLoss(loseAll)), ['0:a', '1:b', `2:${large}`]);
 });
 
 test('a large append is written once, and flushes the backlog with it', async () => {

@@ -53,9 +53,20 @@ export interface JournalOptions {
   readonly admit?: ((bytes: number) => Promise<void>) | undefined;
 }
 
-interface QueuedEntry extends Entry {
-  readonly resolve: (isDurable: boolean) => void;
-  readonly reject: (error: unknown) => void;
+/** A writer that waits for the next block. Its methods must not throw. */
+export interface JournalWriter {
+  /** Called when the block is assembled. Returns undefined to withdraw. */
+  takeEntry(): Entry | undefined;
+  /**
+   * Called once for each `enqueue`: with true when the entry is durable, with false if it is certainly not in the journal,
+   * and with STORAGE_FAILED if neither could be achieved.
+   */
+  onJournaled(outcome: boolean | DomainError): void;
+}
+
+interface BlockEntry extends Entry {
+  readonly writer: JournalWriter;
+  readonly backlog: Backlog;
 }
 
 interface Generation {
@@ -129,8 +140,8 @@ export class Journal {
   readonly #options: JournalOptions;
   readonly #blocks = new Serial();
   readonly #saves = new Serial();
-  /** Each log has at most one entry here. */
-  readonly #queue: QueuedEntry[] = [];
+  /** Each log is here at most once. */
+  readonly #queue: JournalWriter[] = [];
   #memory: Uint8Array | undefined;
   #drawnSalt: Uint8Array | undefined;
   #current: Generation;
@@ -164,16 +175,15 @@ export class Journal {
     return this.backlogs.all().reduce((sum, { length }) => sum + length, 0);
   }
 
-  /**
-   * Resolves with true once the entry is durable, or with false if it is certainly not in the journal and the caller must
-   * write the file itself. Rejects with STORAGE_FAILED if neither could be achieved.
-   */
-  append({ path, position, buffers, length }: Entry): Promise<boolean> {
-    if (!this.#hasRoom() || this.backlogs.get(path)?.accepts(position) === false) return Promise.resolve(false);
-    return new Promise((resolve, reject) => {
-      this.#queue.push({ path, position, buffers, length, resolve, reject });
-      if (!this.#isWriting) this.#writeLater();
-    });
+  /** Whether the journal would take this write now. */
+  accepts(path: string, position: number): boolean {
+    return this.#hasRoom() && this.backlogs.get(path)?.accepts(position) !== false;
+  }
+
+  /** A block collects the entries of its writers in one pass, and completes them in another. */
+  enqueue(writer: JournalWriter): void {
+    this.#queue.push(writer);
+    if (!this.#isWriting) this.#writeLater();
   }
 
   /**
@@ -240,17 +250,38 @@ export class Journal {
 
   /** Rejects only if there is a bug. */
   async #writeBlock(): Promise<void> {
-    if (!this.#hasRoom()) {
-      for (const { resolve } of this.#queue.splice(0)) resolve(false);
-      return;
-    }
     const generation = this.#current;
-    let count = 0;
-    for (let bytes = 0; bytes < blockBytes && count < this.#queue.length; count++) {
-      bytes += (this.#queue[count] as Entry).length;
+    const entries = this.#takeEntries();
+    if (entries.length === 0) return;
+    const error = await this.#store(generation, entries);
+    if (error === undefined) for (const { writer } of entries) writer.onJournaled(true);
+    else await this.#recover(generation, entries, error);
+    this.#checkpointWhenDue();
+  }
+
+  #takeEntries(): BlockEntry[] {
+    const entries: BlockEntry[] = [];
+    const declined: JournalWriter[] = [];
+    let bytes = 0;
+    for (const writer of this.#queue) {
+      const entry = writer.takeEntry();
+      if (entry === undefined || !this.accepts(entry.path, entry.position)) {
+        declined.push(writer);
+        continue;
+      }
+      const { path, position, buffers, length } = entry;
+      const backlog = this.backlogs.note(path, this.#current.number);
+      entries.push({ path, position, buffers, length, writer, backlog });
+      bytes += length;
+      if (bytes >= blockBytes) break;
     }
-    const entries = this.#queue.splice(0, count);
-    const backlogs = entries.map(({ path }) => this.backlogs.note(path, generation.number));
+    this.#queue.splice(0, entries.length + declined.length);
+    for (const writer of declined) writer.onJournaled(false);
+    return entries;
+  }
+
+  /** Makes the entries durable as one block, or returns the disk's error. */
+  async #store(generation: Generation, entries: readonly BlockEntry[]): Promise<DomainError | undefined> {
     try {
       generation.file ??= await this.#openFile(generation.number);
       this.#memory ??= new Uint8Array(2 * blockBytes);
@@ -258,38 +289,34 @@ export class Journal {
       const block = encodeBlock(entries, context, this.#memory);
       await writeDurably(generation.file, [block], generation.size);
       generation.size += block.length;
-      for (const [index, { buffers, position, resolve }] of entries.entries()) {
-        (backlogs[index] as Backlog).append(buffers, position);
-        resolve(true);
-      }
+      for (const { backlog, buffers, position } of entries) backlog.append(buffers, position);
+      return undefined;
     } catch (error) {
       if (!isDomainError(error)) throw error;
       this.#options.logger.warn({ reason: error.message }, 'a journal write failed; writing to the segments directly');
       generation.hasFailed = true;
-      await this.#recover(generation, entries, error);
+      return error;
     }
-    this.#checkpointWhenDue();
   }
 
   /** Settles the entries of a block whose write has failed. */
-  async #recover({ file, size, number }: Generation, entries: QueuedEntry[], error: DomainError): Promise<void> {
+  async #recover({ file, size }: Generation, entries: BlockEntry[], error: DomainError): Promise<void> {
     const erase = async (): Promise<void> => {
       await file?.truncate(size);
       await file?.sync();
     };
     const mayErase = file === undefined || isOutOfRoom(error);
     if (mayErase && (await this.#attempt('a failed journal write could not be erased', erase))) {
-      for (const { resolve } of entries) resolve(false);
+      for (const { writer } of entries) writer.onJournaled(false);
       return;
     }
     // Recovery may find the block, so its entries must not be rolled back. They count once their files have them.
-    for (const { path, buffers, position, resolve, reject } of entries) {
-      const backlog = this.backlogs.note(path, number);
+    for (const { backlog, buffers, position, writer } of entries) {
       backlog.isDoubtful = true;
       backlog.append(buffers, position);
       backlog.writeBack(this.#options.disk).then(
-        () => resolve(true),
-        (cause: Error) => reject(new DomainError('STORAGE_FAILED', cause.message, { cause })),
+        () => writer.onJournaled(true),
+        (cause: Error) => writer.onJournaled(new DomainError('STORAGE_FAILED', cause.message, { cause })),
       );
     }
   }

@@ -7,7 +7,8 @@
 import { concatBytes, type Disk, type DiskFile, forwardingTo, isDomainError } from '@fleetmq/shared';
 import { isOutOfRoom } from '../files.ts';
 import { type Backlog, type Extent, folderOf, writeDurably } from './backlog.ts';
-import type { Journal } from './journal.ts';
+import type { Entry } from './format.ts';
+import type { Journal, JournalWriter } from './journal.ts';
 
 /** `writeBytesMax` returns the size of the largest write that the journal takes now. Larger ones are not written twice. */
 export function journaledDisk(disk: Disk, journal: Journal, writeBytesMax: () => number): Disk {
@@ -46,7 +47,7 @@ export function journaledDisk(disk: Disk, journal: Journal, writeBytesMax: () =>
   };
 }
 
-class JournaledFile implements DiskFile {
+export class JournaledFile implements DiskFile {
   readonly path: string;
   readonly writesAreDurable: boolean;
   readonly #file: DiskFile;
@@ -62,12 +63,21 @@ class JournaledFile implements DiskFile {
     this.#writeBytesMax = writeBytesMax;
   }
 
+  /** Whether this write would go through the journal now. */
+  isJournaled(position: number, length: number): boolean {
+    return length > 0 && length <= (this.#writeBytesMax?.() ?? 0) && this.#journal.accepts(this.path, position);
+  }
+
+  /** An alternative to `write` that creates no promise. The writer's entry must satisfy `isJournaled`. */
+  enqueue(writer: JournalWriter): void {
+    this.#journal.enqueue(writer);
+  }
+
   async write(buffers: readonly Uint8Array[], position: number): Promise<void> {
     const { path } = this;
     let length = 0;
     for (const buffer of buffers) length += buffer.length;
-    const isSmall = length > 0 && length <= (this.#writeBytesMax?.() ?? 0);
-    if (isSmall && (await this.#journal.append({ path, position, buffers, length }))) return;
+    if (this.isJournaled(position, length) && (await this.#append({ path, position, buffers, length }))) return;
     const backlog = this.#journal.backlogs.get(path);
     if (backlog?.end === position && backlog.length > 0) await backlog.writeThrough(this.#file, buffers);
     else if (backlog !== undefined && position < backlog.end) await this.#rewrite(backlog, buffers, position);
@@ -107,6 +117,16 @@ class JournaledFile implements DiskFile {
 
   close(): Promise<void> {
     return this.#file.close();
+  }
+
+  /** Resolves with whether the entry is in the journal. */
+  #append(entry: Entry): Promise<boolean> {
+    return new Promise((resolve, reject) => {
+      this.enqueue({
+        takeEntry: () => entry,
+        onJournaled: (outcome) => (typeof outcome === 'boolean' ? resolve(outcome) : reject(outcome)),
+      });
+    });
   }
 
   /**

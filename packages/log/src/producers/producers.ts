@@ -152,7 +152,8 @@ export class ProducerTable {
     const batches = this.#batchesBefore(batch, appendTimeMs);
     const { baseSequence, recordCount } = batch;
     const stored: StoredBatch = { baseSequence, recordCount, baseOffset, appendTimeMs };
-    this.#states.delete(batch.producerId);
+    // This moves the producer to the end. Deleting a map's only entry would make V8 reallocate its table.
+    if (this.size > 1) this.#states.delete(batch.producerId);
     this.#states.set(batch.producerId, {
       producerEpoch: batch.producerEpoch,
       batches: isControl ? batches : [...batches.slice(1 - batchesKept), stored],

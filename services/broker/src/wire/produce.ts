@@ -7,7 +7,6 @@ import {
   assertWireType,
   DomainError,
   encodeMs,
-  encodeTopicPartition,
   type FieldTable,
   InvalidRecords,
   noTopicPartition,
@@ -234,14 +233,16 @@ export function encodeProduceBatchAnswer(
 ): Uint8Array {
   const writer = WireWriter.transient(64 + 96 * entries.length);
   entries.forEach((entry, index) => {
-    writer.bytesField(3, encodePartitionOutcome(entry.target, outcomes[index] as ProduceOutcome));
+    const start = writer.beginMessage(3);
+    writePartitionOutcome(writer, entry.target, outcomes[index] as ProduceOutcome);
+    writer.endMessage(start);
   });
   return writer.finish();
 }
 
-function encodePartitionOutcome(target: TopicPartitionName, outcome: ProduceOutcome): Uint8Array {
-  const writer = WireWriter.transient(128);
-  writer.bytesField(1, encodeTopicPartition(target));
+function writePartitionOutcome(writer: WireWriter, target: TopicPartitionName, outcome: ProduceOutcome): void {
+  const start = writer.beginMessage(1);
+  writeText(writer, 1, target.topic).varintField(2, target.partition).endMessage(start);
   if (isError(outcome)) {
     writeError(writer, outcome, { code: 2, message: 3, hint: 8, retriable: 9, retryAfter: 10 });
     writeRecordErrors(writer, outcome);
@@ -251,5 +252,4 @@ function encodePartitionOutcome(target: TopicPartitionName, outcome: ProduceOutc
     writer.varintField(6, outcome.logStartOffset);
     writeText(writer, 7, String(outcome.leaderId));
   }
-  return writer.finish();
 }

@@ -65,7 +65,7 @@ export class VerificationQueue {
     const { compressed, bytes } = batch;
     const unverified = compressed === undefined || this.#verifyInline(compressed) ? undefined : compressed;
     const isVerified = unverified === undefined && checkRecords === undefined;
-    if (isVerified && !this.#lanes.has(partition)) return true;
+    if (isVerified && (this.#lanes.size === 0 || !this.#lanes.has(partition))) return true;
 
     const lane = this.#lanes.get(partition) ?? { size: 0, last: Promise.resolve() };
     if (lane.size >= waitingPerPartitionMax || !this.#waiting.fits(bytes.length)) {
