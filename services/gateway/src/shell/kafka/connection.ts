@@ -27,13 +27,16 @@ import { type KafkaSocket, messageLength, notTaken } from '@fleetmq/rpc';
 import { DomainError } from '@fleetmq/shared';
 import type { GatewayNode } from '../node.ts';
 import { withoutRecords } from './fetch.ts';
+import type { FilledSlots } from './fetch-read.ts';
 import { handle } from './handlers.ts';
 import { KafkaLogin } from './login.ts';
+import { NextFetch } from './next-fetch.ts';
 import { KafkaProducer } from './produce.ts';
 import { QuotaMeter } from './quotas.ts';
+import type { ReadAheads } from './read-aheads.ts';
 import { freeBytes, type RequestMemory } from './request-memory.ts';
 import { RequestReader } from './request-reader.ts';
-import { type BrokerAddress, type KafkaCall, KafkaSession } from './session.ts';
+import { type BrokerAddress, KafkaSession } from './session.ts';
 
 export interface KafkaConnectionOptions {
   readonly node: GatewayNode;
@@ -42,6 +45,7 @@ export interface KafkaConnectionOptions {
   readonly address: BrokerAddress;
   readonly memory: RequestMemory;
   readonly fetchQueue: KafkaSession['fetchQueue'];
+  readonly readAheads: ReadAheads<FilledSlots>;
   readonly onRequest?: (api: string, durationMs: number) => void;
   readonly warn: KafkaSession['warn'];
   /** Receives the reason for closing the connection. */
@@ -64,6 +68,7 @@ export class KafkaConnection {
   readonly #login: KafkaLogin;
   readonly #session: KafkaSession;
   readonly #producer: KafkaProducer;
+  readonly #nextFetch: NextFetch;
   /** Resolves when all responses so far have been sent. */
   #responses: Promise<void> = Promise.resolve();
   /** For each Produce request in flight, oldest first, a promise of its end. */
@@ -81,6 +86,7 @@ export class KafkaConnection {
     this.#login = new KafkaLogin(node, socket);
     this.#session = new KafkaSession({ ...options, login: this.#login });
     this.#producer = new KafkaProducer(this.#session);
+    this.#nextFetch = new NextFetch(this.#session, options.readAheads);
     this.#openedAtMs = this.#nowMs();
   }
 
@@ -90,6 +96,7 @@ export class KafkaConnection {
     } finally {
       await this.#responses;
       this.#producer.close();
+      this.#nextFetch.forget();
       this.#reader.close();
     }
   }
@@ -170,7 +177,13 @@ export class KafkaConnection {
     const { api, version, clientId } = request;
     const heldBytes = bytes.length + Math.max(0, budget.spentBytes - freeDecodedBytes);
     this.#reader.hold(heldBytes - bytes.length);
-    const call: KafkaCall = { session: this.#session, version, clientId: clientId ?? '', budget };
+    const call = {
+      session: this.#session,
+      nextFetch: this.#nextFetch,
+      version,
+      clientId: clientId ?? '',
+      budget,
+    };
     const meter = this.#meterOf(request);
     if (api !== Produce) await this.#responses;
     if (bytes.length <= freeBytes && meter.isOver) await meter.waitUntilWithin();
@@ -182,9 +195,11 @@ export class KafkaConnection {
       if (response !== undefined) await this.#respond(request, { ...response, throttleTimeMs }, budget);
     };
     if (api !== Produce) {
+      this.#options.readAheads.dropAllIfMemoryIsLow();
       await finish(await handle(request, call), 0);
       if (!this.#options.socket.closed.aborted) this.#session.releaseResponse();
       this.#reader.release(heldBytes);
+      if (api === Fetch && !meter.isOver) this.#nextFetch.readAhead();
       return;
     }
 

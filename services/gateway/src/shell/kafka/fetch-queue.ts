@@ -3,7 +3,7 @@
  * the broker and the gateway would fill up, and most records would be read and transcoded only to be dropped.
  *
  * A queued fetch does not long-poll, so consumers that have caught up hold no permits. Each connection has at most one
- * fetch in the queue.
+ * request in the queue.
  */
 import { Semaphore, type Timers } from '@fleetmq/shared';
 
@@ -16,24 +16,31 @@ export class FetchQueue {
   readonly compressions: Semaphore = new Semaphore(2);
   readonly #semaphore = new Semaphore(permits);
   readonly #timers: Timers;
+  /** The fetches that hold a permit. */
+  #running = 0;
 
   constructor(timers: Timers) {
     this.#timers = timers;
   }
 
+  /** Whether so many fetches are running that reading ahead would only delay them. */
+  get isBusy(): boolean {
+    return this.#running >= permits / 2;
+  }
+
   run<Result>(fetch: () => Promise<Result>): Promise<Result> {
     return new Promise((resolve, reject) => {
-      void this.#semaphore.run(
-        () =>
-          new Promise<void>((release) => {
-            const timer = this.#timers.after(holdMaxMs, release);
-            void fetch()
-              .then(resolve, reject)
-              .finally(() => {
-                timer.cancel();
-                release();
-              });
-          }),
+      void this.#semaphore.run(() =>
+        new Promise<void>((release) => {
+          this.#running++;
+          const timer = this.#timers.after(holdMaxMs, release);
+          void fetch()
+            .then(resolve, reject)
+            .finally(() => {
+              timer.cancel();
+              release();
+            });
+        }).then(() => this.#running--),
       );
     });
   }

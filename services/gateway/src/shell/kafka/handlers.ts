@@ -4,21 +4,21 @@ import type { apis } from '@fleetmq/kafka/messages';
 import { createAcls, deleteAcls, describeAcls } from './acls.ts';
 import { alterConfigs, describeConfigs, incrementalAlterConfigs } from './configs.ts';
 import { consumerGroupDescribe, consumerGroupHeartbeat } from './consumer-groups.ts';
-import { fetchRecords } from './fetch.ts';
+import { type FetchCall, fetchRecords } from './fetch.ts';
 import { deleteGroups, describeGroups, listGroups } from './group-admin.ts';
 import { offsetFetch } from './group-offset-fetch.ts';
 import { offsetCommit, offsetDelete, txnOffsetCommit } from './group-offsets.ts';
 import { heartbeat, joinGroup, leaveGroup, syncGroup } from './groups.ts';
 import { deleteRecords, describeLogDirs, listOffsets } from './log-offsets.ts';
 import { apiVersions, describeCluster, findCoordinator, metadata } from './metadata.ts';
-import type { Handler, KafkaCall } from './session.ts';
+import type { Handler } from './session.ts';
 import { createPartitions, createTopics, deleteTopics } from './topics.ts';
 import { describeProducers, describeTransactions, listTransactions } from './transaction-admin.ts';
 import { addOffsetsToTxn, addPartitionsToTxn, endTxn, initProducerId } from './transactions.ts';
 
 type Handlers = {
   readonly [Name in Exclude<keyof typeof apis, 'Produce'>]: (typeof apis)[Name] extends Api<infer Input, infer Output>
-    ? Handler<Input, Output>
+    ? Handler<Input, Output, FetchCall>
     : never;
 };
 
@@ -64,6 +64,6 @@ const handlers: Handlers = {
   DeleteAcls: deleteAcls,
 };
 
-export async function handle({ api, body }: Request, call: KafkaCall): Promise<object> {
+export async function handle({ api, body }: Request, call: FetchCall): Promise<object> {
   return await handlers[api.name as keyof Handlers](body as never, call);
 }

@@ -11,6 +11,8 @@ import { isDomainError, type Logger, type Timer } from '@fleetmq/shared';
 import type { GatewayNode } from '../node.ts';
 import { KafkaConnection } from './connection.ts';
 import { FetchQueue } from './fetch-queue.ts';
+import type { FilledSlots } from './fetch-read.ts';
+import { ReadAheads } from './read-aheads.ts';
 import { RequestMemory } from './request-memory.ts';
 import type { BrokerAddress } from './session.ts';
 
@@ -29,6 +31,7 @@ export class KafkaServer {
   readonly #options: KafkaServerOptions;
   readonly #memory: RequestMemory;
   readonly #fetchQueue: FetchQueue;
+  readonly #readAheads: ReadAheads<FilledSlots>;
   readonly #connections = new Set<KafkaConnection>();
   #sweep: Timer | undefined;
   /** By message. */
@@ -38,6 +41,7 @@ export class KafkaServer {
     this.#options = options;
     this.#memory = new RequestMemory(options.node.config.kafka['buffer-bytes']);
     this.#fetchQueue = new FetchQueue(options.node.ports.timers);
+    this.#readAheads = new ReadAheads(options.node.answers, options.node.ports.timers);
   }
 
   get connectionCount(): number {
@@ -63,6 +67,7 @@ export class KafkaServer {
       address,
       memory: this.#memory,
       fetchQueue: this.#fetchQueue,
+      readAheads: this.#readAheads,
       onFailure,
       warn,
     });

@@ -57,9 +57,9 @@ export interface KafkaCall {
 }
 
 /** A handler reports failures in its response. If it throws, the connection is closed. */
-export type Handler<Request, Response> = (
+export type Handler<Request, Response, Call = KafkaCall> = (
   request: Request,
-  call: KafkaCall,
+  call: Call,
 ) => Init<Response> | Promise<Init<Response>>;
 
 type SessionOptions = Pick<
@@ -86,7 +86,7 @@ export class KafkaSession {
   readonly lateReads: readonly [LateReads<Result>, LateReads<Result>];
   #pacedEntries = 0;
   /** The pooled memory of the response in progress. */
-  readonly #leases: Lease[] = [];
+  readonly responseLeases: Lease[] = [];
   /** Logs what Kafka's protocol cannot tell the client. */
   readonly warn: Logger['warn'];
 
@@ -101,17 +101,9 @@ export class KafkaSession {
     this.lateReads = [new LateReads(node.ports.timers), new LateReads(node.ports.timers)];
   }
 
-  /** Returns memory that is reused after `releaseResponse`. Fresh memory would cause a full GC every few responses. */
-  allocateForResponse(length: number): Uint8Array {
-    const lease = this.node.ports.buffers?.take(length);
-    if (lease === undefined) return this.transcoding.allocate(length);
-    this.#leases.push(lease);
-    return lease.bytes;
-  }
-
   /** Call it once the socket no longer reads the response's memory. */
   releaseResponse(): void {
-    for (const lease of this.#leases.splice(0)) lease.release();
+    for (const lease of this.responseLeases.splice(0)) lease.release();
   }
 
   /** Await this after each entry of a request that can have very many, so that other connections get their turn. */

@@ -1,0 +1,82 @@
+/**
+ * Holds what the gateway has read ahead, at most one response per connection. It counts against `limits.answer-bytes`, of
+ * which it can take only the first quarter, and is dropped when it is old or real responses need the memory.
+ *
+ * Invariant: the buffers of a read are released only after it has ended, and never after a fetch has taken them.
+ */
+import type { AnswerMemory, HeldAnswer, Lease, Timer, Timers } from '@fleetmq/shared';
+
+const keptMs = 1_000;
+
+interface ReadAhead<Result> {
+  /** Resolves with undefined if the read has failed. */
+  readonly result: Promise<Result | undefined>;
+  readonly leases: readonly Lease[];
+  readonly held: HeldAnswer;
+  readonly expiry: Timer;
+}
+
+export class ReadAheads<Result extends { readonly bytes: number }> {
+  readonly #memory: AnswerMemory;
+  readonly #timers: Timers;
+  readonly #reads = new Map<object, ReadAhead<Result>>();
+
+  constructor(memory: AnswerMemory, timers: Timers) {
+    this.#memory = memory;
+    this.#timers = timers;
+  }
+
+  /** Does nothing if memory is short. `read` adds the buffers of its result to `leases`. */
+  start(owner: object, bytesMax: number, read: (leases: Lease[]) => Promise<Result>): void {
+    this.drop(owner);
+    // The connection is not the holder, because this memory must neither throttle it nor raise its allowance.
+    const held = this.#fits(bytesMax) ? this.#memory.hold(bytesMax, this) : undefined;
+    if (held === undefined) return;
+    const leases: Lease[] = [];
+    const result = read(leases)
+      .then((own) =>
+        (own.bytes <= bytesMax || this.#fits(own.bytes - bytesMax)) && held.resize(own.bytes) ? own : undefined,
+      )
+      // The real fetch repeats the read, and reports its error.
+      .catch(() => undefined);
+    this.#reads.set(owner, { result, leases, held, expiry: this.#timers.after(keptMs, () => this.drop(owner)) });
+    void result.then((own) => {
+      if (own === undefined && this.#reads.get(owner)?.result === result) this.drop(owner);
+    });
+  }
+
+  /** Returns the pending result, which is valid only if `take` then succeeds. */
+  peek(owner: object): Promise<Result | undefined> | undefined {
+    return this.#reads.get(owner)?.result;
+  }
+
+  /** Transfers the buffers of a finished read to the caller. Returns undefined if the read has been dropped. */
+  take(owner: object): readonly Lease[] | undefined {
+    const read = this.#remove(owner);
+    read?.held.release();
+    return read?.leases;
+  }
+
+  drop(owner: object): void {
+    const read = this.#remove(owner);
+    void read?.result.then(() => {
+      read.held.release();
+      for (const lease of read.leases) lease.release();
+    });
+  }
+
+  dropAllIfMemoryIsLow(): void {
+    if (this.#memory.bytes > this.#memory.bytesMax / 2) for (const owner of this.#reads.keys()) this.drop(owner);
+  }
+
+  #fits(bytes: number): boolean {
+    return this.#memory.bytes + bytes <= this.#memory.bytesMax / 4;
+  }
+
+  #remove(owner: object): ReadAhead<Result> | undefined {
+    const read = this.#reads.get(owner);
+    this.#reads.delete(owner);
+    read?.expiry.cancel();
+    return read;
+  }
+}
