@@ -44,6 +44,8 @@ export interface BatchBuilderOptions {
 
 const noHeaders: readonly RecordHeader[] = [];
 const encoder = new TextEncoder();
+/** Consecutive records usually have the same timestamp, even if they go to the builders of different partitions. */
+const lastTime = { ms: 0, length: 0, bytes: new Uint8Array(timestampBytesMax) };
 
 export class BatchBuilder {
   readonly recordBytesMax: number;
@@ -57,10 +59,6 @@ export class BatchBuilder {
   /** The byte length of the records, which start after `headerRoom`. */
   #length = 0;
   #count = 0;
-  /** Caches the last encoded timestamp, because consecutive records usually have the same one. */
-  readonly #time: Uint8Array = new Uint8Array(timestampBytesMax);
-  #timeMs: number | undefined;
-  #timeBytes = 0;
   #firstTimestampMs = 0;
   #maxTimestampMs = 0;
 
@@ -104,7 +102,7 @@ export class BatchBuilder {
     headers: readonly RecordHeader[] = noHeaders,
     timestampMs?: number,
   ): number {
-    const timeBytes = timestampMs === undefined ? 0 : this.#encodeTime(timestampMs);
+    const timeBytes = timestampMs === undefined ? 0 : encodeTime(timestampMs);
     let bodyBytes = fieldSize(key) + fieldSize(value) + (timestampMs === undefined ? 0 : 2 + timeBytes);
     for (const header of headers) bodyBytes += nestedSize(headerSize(header));
     const target = this.#reserve(nestedSize(bodyBytes));
@@ -115,7 +113,7 @@ export class BatchBuilder {
     if (key !== undefined) at = writeBytesField(target, at, 0x0a, key);
     if (value !== undefined) at = writeBytesField(target, at, 0x12, value);
     for (const header of headers) at = writeHeader(target, at, header);
-    if (timestampMs !== undefined) at = this.#writeTime(target, at, timeBytes);
+    if (timestampMs !== undefined) at = writeTime(target, at, timestampMs);
     this.#length = at - headerRoom;
     this.#note(timestampMs);
     return this.#length;
@@ -166,23 +164,6 @@ export class BatchBuilder {
     this.#maxTimestampMs = 0;
   }
 
-  #encodeTime(timestampMs: number): number {
-    if (timestampMs === this.#timeMs) return this.#timeBytes;
-    this.#timeMs = undefined;
-    this.#timeBytes = writeTimestamp(this.#time, 0, timestampMs);
-    this.#timeMs = timestampMs;
-    return this.#timeBytes;
-  }
-
-  /** A timestamp is so short that copying it in a loop is faster than `set`. */
-  #writeTime(target: Uint8Array, position: number, length: number): number {
-    let at = position;
-    target[at++] = 0x22;
-    target[at++] = length;
-    for (let i = 0; i < length; i++) target[at++] = this.#time[i] as number;
-    return at;
-  }
-
   #note(timestampMs: number | undefined): void {
     if (timestampMs !== undefined) {
       if (this.#firstTimestampMs === 0) this.#firstTimestampMs = timestampMs;
@@ -216,6 +197,26 @@ export class BatchBuilder {
     this.#bytes = grown;
     return grown;
   }
+}
+
+/** Encodes the timestamp into `lastTime`, and returns its length. */
+function encodeTime(timestampMs: number): number {
+  if (timestampMs === lastTime.ms) return lastTime.length;
+  // An invalid timestamp may throw after it has overwritten some bytes.
+  lastTime.ms = Number.NaN;
+  lastTime.length = writeTimestamp(lastTime.bytes, 0, timestampMs);
+  lastTime.ms = timestampMs;
+  return lastTime.length;
+}
+
+/** A timestamp is so short that copying it in a loop is faster than `set`. */
+function writeTime(target: Uint8Array, position: number, timestampMs: number): number {
+  const length = encodeTime(timestampMs);
+  let at = position;
+  target[at++] = 0x22;
+  target[at++] = length;
+  for (let i = 0; i < length; i++) target[at++] = lastTime.bytes[i] as number;
+  return at;
 }
 
 /** Returns the encoded size of a length-delimited field with a one-byte tag. */

@@ -88,11 +88,6 @@ export class PartitionQueue {
     );
   }
 
-  /** Closed batches that were never sent, packed or not. */
-  get closedCount(): number {
-    return this.#closed.size;
-  }
-
   /**
    * Appends a record to the open batch or a new one, and returns that batch. `isAwaited` means that the caller holds a
    * promise for it. Throws RECORD_TOO_LARGE above `recordBytesMax`.

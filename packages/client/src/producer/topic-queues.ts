@@ -307,15 +307,12 @@ export class TopicQueues {
       const queue = state.queues[number];
       state.lastQueue = queue;
       if (record.key === undefined) warnOfKeylessRecord(metadata, state.view);
-      const isFirst = queue.isBetweenBatches;
-      const { closedCount } = queue;
-      if (isFirst) metadata.refreshIfOlder(record.topic, refreshAgeMs);
+      if (queue.isBetweenBatches) metadata.refreshIfOlder(record.topic, refreshAgeMs);
       const batch = queue.append(record, onPlaced !== undefined);
       record.trace?.placed({ batch, index: batch.recordCount - 1 });
       onPlaced?.({ batch, index: batch.recordCount - 1 });
-      const isDue =
-        budget.hasWaiters || batch.byteLength >= this.#options.batchBytes || queue.closedCount > closedCount;
-      if (isFirst || isDue) sender.notify(queue);
+      const isDue = budget.hasWaiters || batch.byteLength >= this.#options.batchBytes;
+      if (batch.recordCount === 1 || isDue) sender.notify(queue);
       return batch;
     } catch (thrown) {
       // This includes an error from the caller's partitioner, which must fail only its own record.

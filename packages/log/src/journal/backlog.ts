@@ -109,6 +109,10 @@ export class Backlogs {
   /** No set is empty. */
   readonly #byFolder = new Map<string, Set<Backlog>>();
 
+  get size(): number {
+    return this.#byPath.size;
+  }
+
   all(): Backlog[] {
     return [...this.#byPath.values()];
   }

@@ -15,11 +15,15 @@ const large = '.'.repeat(writeBytesMax);
 const loseAll = () => false;
 
 /** Opens the journal and these logs. Timers never fire, so a checkpoint starts only by size or on request. */
-async function start(disk, folders = ['a'], { checkpointBytes = 1 << 20, seed = 1, admit, ...config } = {}) {
+async function start(
+  disk,
+  folders = ['a'],
+  { checkpointBytes = 1 << 20, seed = 1, admit, writeBytes = writeBytesMax, ...config } = {},
+) {
   const timers = { after: () => ({ cancel: () => undefined }) };
   const ports = { disk, timers, checksum: tableChecksum, random: seededRandom(seed), logger: silentLogger };
   const journal = await openJournal({ ...ports, later: setImmediate, checkpointBytes, checkpointMs: 1, admit });
-  const logDisk = journaledDisk(disk, journal, () => writeBytesMax);
+  const logDisk = journaledDisk(disk, journal, () => writeBytes);
   const open = (folder) => openTestLog(logDisk, config, { folder });
   const logs = [];
   for (const folder of folders) logs.push(await open(folder));
@@ -107,6 +111,22 @@ test('a large append is written once, and flushes the backlog with it', async ()
   assert.equal(journal.backlogBytes, 0);
   assert.equal(disk.peekDurable(segment).length, log.sizeBytes);
 });
+
+for (const { count, bytes, journaled } of [
+  { count: 4, bytes: 32_768, journaled: 4 },
+  { count: 100, bytes: 32_768, journaled: 8 },
+  { count: 100, bytes: 4_096, journaled: 100 },
+]) {
+  test(`of appends of ${bytes} bytes to ${count} logs, ${journaled} are written twice`, async () => {
+    const disk = new MemoryDisk();
+    const folders = Array.from({ length: count }, (_, index) => `log-${index}`);
+    const { journal, logs } = await start(disk, folders, { writeBytes: 65_536 });
+    await Promise.all(logs.map((log) => write(log, '.'.repeat(bytes))));
+    assert.equal(journal.backlogBytes, journaled * logs[0].sizeBytes);
+    const next = await start(disk.afterPowerLoss(loseAll), folders);
+    assert.ok(next.logs.every((log) => log.endOffset === 1));
+  });
+}
 
 const small = { checkpointBytes: 900, segmentBytes: 800, retentionMs: -1 };
 

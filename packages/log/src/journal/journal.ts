@@ -80,6 +80,10 @@ interface Generation {
 const blockBytes = 256 * 1024;
 /** More concurrent write-backs would keep the journal's own writes waiting for a thread. */
 const writeBacksMax = 3;
+/** The journal pays for writing bytes twice if one write-back replaces about this many syncs. */
+const entriesPerWriteBack = 4;
+/** Writes up to this size are journaled however many files have entries, because their callers tend to await them. */
+const smallWriteBytes = 8 * 1024;
 
 /**
  * Loads what a crash has left in the journal and tries to write it back. On a full disk, the journal opens anyway and
@@ -175,8 +179,13 @@ export class Journal {
     return this.backlogs.all().reduce((sum, { length }) => sum + length, 0);
   }
 
-  /** Whether the journal would take this write now. */
-  accepts(path: string, position: number): boolean {
+  /**
+   * Whether the journal would take this write now. A checkpoint syncs every file that has entries, so the more files share
+   * a generation, the smaller a write must be for the journal to save any syncs.
+   */
+  accepts(path: string, position: number, length: number): boolean {
+    const savesSyncs = length * entriesPerWriteBack * this.backlogs.size <= this.#options.checkpointBytes;
+    if (length > smallWriteBytes && !savesSyncs) return false;
     return this.#hasRoom() && this.backlogs.get(path)?.accepts(position) !== false;
   }
 
@@ -265,7 +274,7 @@ export class Journal {
     let bytes = 0;
     for (const writer of this.#queue) {
       const entry = writer.takeEntry();
-      if (entry === undefined || !this.accepts(entry.path, entry.position)) {
+      if (entry === undefined || !this.accepts(entry.path, entry.position, entry.length)) {
         declined.push(writer);
         continue;
       }

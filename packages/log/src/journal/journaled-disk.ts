@@ -65,7 +65,7 @@ export class JournaledFile implements DiskFile {
 
   /** Whether this write would go through the journal now. */
   isJournaled(position: number, length: number): boolean {
-    return length > 0 && length <= (this.#writeBytesMax?.() ?? 0) && this.#journal.accepts(this.path, position);
+    return length > 0 && length <= (this.#writeBytesMax?.() ?? 0) && this.#journal.accepts(this.path, position, length);
   }
 
   /** An alternative to `write` that creates no promise. The writer's entry must satisfy `isJournaled`. */
