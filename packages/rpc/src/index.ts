@@ -1,17 +1,23 @@
+export { Call, type CallSource } from './call/call.ts';
+export {
+  type CallEnvironment,
+  type CallObservation,
+  createCallEnvironment,
+  defaultLaneLimits,
+  type LaneLimits,
+} from './call/environment.ts';
 export {
   fromConnectError,
   toConnectError,
   toDomainError,
   toErrorResponse,
 } from './call/errors.ts';
-export type { CallObservation, LaneLimits } from './call/limits.ts';
+export { readRequestField, traitsOf } from './call/method-table.ts';
 export { observeCalls } from './call/metrics.ts';
 export * from './call/routes.ts';
-export { decodeRequest } from './call/typed-routes.ts';
-export { bridgeRaw, bridgeRoute } from './connect/bridge.ts';
-export { deadlineInterceptor } from './connect/deadline-interceptor.ts';
-export { errorInterceptor } from './connect/error-interceptor.ts';
+export { decodeRequest, typedAsRaw } from './call/typed-routes.ts';
 export { type ConnectParts, connectHandler } from './connect/router.ts';
+export { bridgeRaw, bridgeRoute, deadlineInterceptor, errorInterceptor } from './connect/standalone.ts';
 export {
   createLaneTransport,
   type LaneClientLimits,
@@ -22,7 +28,7 @@ export {
 } from './lane/client.ts';
 export { messageLength, type OwnedMessage, type RawMessage } from './lane/frames.ts';
 export { createRpcPool, type RpcPool, type RpcPoolOptions } from './lane/pool.ts';
-export { createLane, defaultLaneLimits, type Lane, type LaneOptions } from './lane/server.ts';
+export { createLane, type Lane, type LaneOptions } from './lane/server.ts';
 export type { ClientTls } from './lane/session.ts';
 export { createLocalTransport } from './local/transport.ts';
 export { connectionKey, type PeerConnection } from './server/connection.ts';

@@ -114,14 +114,15 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
   const { 'evaluation-ms': deadlineMs, 'heap-bytes': heapBytes } = config.query;
   // A real process runs on real time, even if a test advances the gateway's clock.
   const evaluator = stack.use(new ProcessEvaluator({ timers: nodeTimers, logger, deadlineMs, heapBytes }));
+  const local = { buffers, callsMax: config.limits['calls-per-broker'] };
   const node = stack.use(
     createGatewayNode(config, {
       ...ports,
       evaluator,
       schemaChecker: stack.use(processChecker({ owner: 'gateway', timers: nodeTimers, logger })),
       onWrite: countWrites(metrics, 'fleetmq_gateway'),
-      transportAt: preferLocal(pool, ports.localLanes, { buffers, callsMax: config.limits['calls-per-broker'] }),
-      subscriptionTransportAt: (url) => subscriptionPool.get(url),
+      transportAt: preferLocal(pool, ports.localLanes, local),
+      subscriptionTransportAt: preferLocal(subscriptionPool, ports.localLanes, local),
       later: setImmediate,
       buffers,
     }),

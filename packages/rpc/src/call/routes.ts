@@ -31,15 +31,21 @@ export interface RawContext {
   /** What the gate and others have learnt about this call, such as its principal. */
   readonly values: ContextValues;
   /**
-   * Calls back once, when the call's stream is closed: its last bytes have left, or are dropped because it was reset. For those
-   * who bound the memory of answers. Absent for bridged calls, whose bytes Connect has copied by the time the handler returns.
+   * Calls back once, when the last bytes of the response have been sent, or dropped by a reset. It is absent if the
+   * transport copies a response as soon as the handler returns it.
    */
-  readonly onClose?: (callback: (wasReset: boolean) => void) => void;
-  /**
-   * Gives the caller up: its stream is reset with ENHANCE_YOUR_CALM, even when its status is decided and only bytes are left
-   * that it does not take. Absent where `onClose` is.
-   */
-  readonly giveUp?: (reason: DomainError) => void;
+  readonly onClose?: ((callback: (wasReset: boolean) => void) => void) | undefined;
+  /** Abandons a client that does not read, even if the outcome is decided. The lane resets the stream with ENHANCE_YOUR_CALM. */
+  readonly giveUp?: ((reason: DomainError) => void) | undefined;
+}
+
+export function headerReader(
+  headers: Readonly<Record<string, string | string[] | undefined>> = {},
+): RawContext['header'] {
+  return (name) => {
+    const value = headers[name];
+    return Array.isArray(value) ? value.join(', ') : value;
+  };
 }
 
 export type RawUnaryHandler = (request: Uint8Array, context: RawContext) => Promise<RawMessage>;

@@ -1,5 +1,5 @@
 /**
- * Serves typed unary methods on the lane. For a small call such as CommitOffsets, the Connect library's `Headers`, signals
+ * Serves typed handlers as raw routes. For a small call such as CommitOffsets, the Connect library's `Headers`, signals
  * and iterators cost more CPU time than the handler does.
  *
  * Such a handler gets only a part of Connect's context: `method`, `signal`, `values`, `timeoutMs` and `requestHeader.get`.
@@ -10,16 +10,34 @@ import { connectionKey } from '../server/connection.ts';
 import type { RawContext, RawRoute, ServiceRoutes } from './routes.ts';
 import type { TypedHandler } from './version-check.ts';
 
-export function typedUnaryRoutes({ service, typed }: ServiceRoutes): RawRoute[] {
+export function typedAsRaw({ service, typed }: ServiceRoutes): RawRoute[] {
   return service.methods.flatMap((method): RawRoute[] => {
     const handle = typed[method.localName] as TypedHandler | undefined;
-    if (handle === undefined || method.methodKind !== 'unary') return [];
-    const handler = async (request: Uint8Array, call: RawContext): Promise<Uint8Array> => {
-      const response = await handle(decodeRequest(method, request), new TypedContext(call));
-      return toBinary(method.output, create(method.output, response as Message));
-    };
-    return [{ kind: 'unary', method, handler }];
+    if (handle === undefined) return [];
+    const handler = convertMessages(method, (input, call: RawContext) => handle(input, new TypedContext(call)), {
+      request: (bytes: Uint8Array) => decodeRequest(method, bytes),
+      response: (message: Message) => toBinary(method.output, create(method.output, message)),
+    });
+    return [{ kind: method.methodKind, method, handler } as RawRoute];
   });
+}
+
+/** Wraps a handler of any kind of method, so that each of its requests and responses is converted. */
+export function convertMessages<Context, Request, Response>(
+  { methodKind }: DescMethod,
+  handle: (input: never, context: Context) => unknown,
+  convert: { request(request: Request): unknown; response(response: Response, context: Context): unknown },
+): (input: unknown, context: Context) => unknown {
+  const hasOneRequest = methodKind === 'unary' || methodKind === 'server_streaming';
+  const start = (input: unknown, context: Context): unknown =>
+    handle((hasOneRequest ? convert.request(input as Request) : mapEach(input, convert.request)) as never, context);
+  if (methodKind === 'unary' || methodKind === 'client_streaming')
+    return async (input, context) => convert.response((await start(input, context)) as Response, context);
+  return (input, context) => mapEach(start(input, context), (each: Response) => convert.response(each, context));
+}
+
+async function* mapEach<Value>(values: unknown, map: (value: Value) => unknown): AsyncIterable<unknown> {
+  for await (const value of values as AsyncIterable<Value>) yield map(value);
 }
 
 /** Throws INVALID_REQUEST for bytes that are not a request of this method. */

@@ -3,6 +3,7 @@
  * uses our logger, exposes the client's connection, and survives a request whose authority is not a valid URL. A gRPC client
  * that calls an unmounted method gets UNIMPLEMENTED as a gRPC status.
  */
+
 import type { DescMethod } from '@bufbuild/protobuf';
 import {
   Code,
@@ -23,24 +24,26 @@ import {
   universalResponseToNodeResponse,
 } from '@connectrpc/connect-node';
 import { assert, DomainError, type Logger } from '@fleetmq/shared';
-import { toConnectError, toDomainError } from '../call/errors.ts';
-import type { Gate } from '../call/limits.ts';
+import type { Call } from '../call/call.ts';
+import type { CallEnvironment } from '../call/environment.ts';
+import { toConnectError } from '../call/errors.ts';
 import { methodPath, type ServiceRoutes } from '../call/routes.ts';
+import type { TypedHandler } from '../call/version-check.ts';
 import { inflateMessage } from '../lane/gzip.ts';
 import { errorTrailers } from '../lane/status.ts';
 import { connectionKey, connectionOf } from '../server/connection.ts';
 import { refusalOf, refuse } from '../server/refusals.ts';
 import type { NodeHandler } from '../server/rpc-server-limits.ts';
 import { requestBody } from '../server/unread-body.ts';
-import { bridgeRoute } from './bridge.ts';
-import { deadlineInterceptor } from './deadline-interceptor.ts';
+import { bridged } from './bridge.ts';
+import { admitRequest, callKey, runInCall, withCallDeadline } from './connect-call.ts';
 import { withEarlyHeaders } from './early-headers.ts';
-import { errorInterceptor } from './error-interceptor.ts';
 import { withGrpcWebText } from './grpc-web-text.ts';
-import { longestTimeoutMs, withTimeoutBound } from './timeout-bound.ts';
-import { type UnaryHandler, type UnaryOptions, unaryHandler } from './unary.ts';
+import { type UnaryHandler, unaryHandler } from './unary.ts';
 
-export interface ConnectPartsOptions extends UnaryOptions {
+export interface ConnectPartsOptions {
+  readonly services: readonly ServiceRoutes[];
+  readonly environment: CallEnvironment;
   readonly interceptors: readonly Interceptor[];
 }
 
@@ -67,8 +70,8 @@ const gzip: typeof compressionGzip = {
 };
 
 /** Fails an assertion when a method of a service has neither a typed nor a raw handler. */
-export function connectParts(options: ConnectPartsOptions): ConnectParts {
-  const { limits, logger, gate } = options;
+export function connectParts({ services, environment, interceptors }: ConnectPartsOptions): ConnectParts {
+  const { limits } = environment;
   const routerOptions: ConnectRouterOptions = {
     readMaxBytes: limits.readMaxBytes,
     writeMaxBytes: limits.writeMaxBytes,
@@ -77,57 +80,43 @@ export function connectParts(options: ConnectPartsOptions): ConnectParts {
     acceptCompression: [gzip],
     // Never compress responses. The large ones hold record batches, which are already compressed.
     compressMinBytes: Number.POSITIVE_INFINITY,
-    shutdownSignal: options.shutdown,
-    interceptors: [
-      errorInterceptor({ logger, onCall: options.onCall }),
-      deadlineInterceptor({ defaultTimeoutMs: limits.defaultTimeoutMs }),
-      ...options.interceptors,
-    ],
-    ...(gate === undefined ? {} : { requestGate: (context: HandlerContext) => runGate(gate, context, options) }),
+    requestGate: (context) => admitRequest(context, environment),
+    interceptors: [(next) => (request) => runInCall(callOf(request.contextValues), request, next), ...interceptors],
   };
   return {
     routerOptions,
-    serveUnary: options.interceptors.length === 0 ? unaryHandler(options, jsonOptions) : undefined,
+    serveUnary: interceptors.length === 0 ? unaryHandler(services, environment, jsonOptions) : undefined,
     contextValues: (request) => createContextValues().set(connectionKey, connectionOf(request)),
     routes(router) {
-      for (const service of options.services) mountService(router, service, options);
+      for (const service of services) mountService(router, service);
     },
   };
 }
 
-function mountService(router: ConnectRouter, mounted: ServiceRoutes, options: ConnectPartsOptions): void {
+function mountService(router: ConnectRouter, mounted: ServiceRoutes): void {
   for (const method of mounted.service.methods) {
     const route = mounted.raw.find((candidate) => candidate.method === method);
-    const implementation =
-      route === undefined ? typedMethod(mounted, method.localName) : bridgeRoute(route, options.draining);
-    assert(implementation !== undefined, `${methodPath(method)} is mounted without a handler`);
-    const timeoutMaxMs = method.methodKind === 'unary' ? options.limits.maxTimeoutMs : longestTimeoutMs;
-    router.rpc(method, implementation);
+    router.rpc(
+      method,
+      route === undefined ? typedMethod(mounted, method) : bridged(route, ({ values }) => callOf(values)),
+    );
     const handler = withEarlyHeaders(router.handlers.pop() as UniversalHandler);
-    router.handlers.push(withTimeoutBound(withGrpcWebText(handler), timeoutMaxMs));
+    router.handlers.push(withCallDeadline(withGrpcWebText(handler)));
   }
 }
 
-function typedMethod({ typed }: ServiceRoutes, name: string): MethodImpl<DescMethod> | undefined {
-  const implementation: unknown = typed[name];
-  return typeof implementation === 'function' ? (implementation.bind(typed) as MethodImpl<DescMethod>) : undefined;
+function typedMethod({ typed }: ServiceRoutes, method: DescMethod): MethodImpl<DescMethod> {
+  const handler = typed[method.localName] as TypedHandler | undefined;
+  assert(typeof handler === 'function', `${methodPath(method)} is mounted without a handler`);
+  const withDeadline = (input: unknown, context: HandlerContext): unknown =>
+    handler.call(typed, input, { ...context, timeoutMs: () => callOf(context.values).deadlineMs });
+  return withDeadline as MethodImpl<DescMethod>;
 }
 
-/** A refused call never reaches the interceptors, so it is counted here. */
-async function runGate(gate: Gate, context: HandlerContext, { logger, onCall }: ConnectPartsOptions): Promise<void> {
-  const startedAt = performance.now();
-  try {
-    await gate({
-      method: context.method,
-      header: (name) => context.requestHeader.get(name) ?? undefined,
-      connection: context.values.get(connectionKey),
-      values: context.values,
-    });
-  } catch (thrown) {
-    const error = toDomainError(thrown, logger);
-    onCall?.({ method: context.method, code: error.code, durationMs: performance.now() - startedAt });
-    throw thrown instanceof ConnectError ? thrown : toConnectError(error);
-  }
+function callOf(values: ContextValues): Call {
+  const call = values.get(callKey);
+  assert(call !== undefined, 'the router was created without routerOptions');
+  return call;
 }
 
 /** The handler for servers that have no framework of their own. */

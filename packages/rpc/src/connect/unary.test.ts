@@ -8,6 +8,7 @@ import { DomainError } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startRpcServer } from '../server/rpc-server.ts';
 import { streamingRoutes } from '../testing/rpc-server.ts';
+import { callKey } from './connect-call.ts';
 
 /** A server with an interceptor has no fast path. */
 async function start(interceptors) {
@@ -96,7 +97,7 @@ for (const version of ['HTTP/1.1', 'HTTP/2']) {
     const request = open(fast, version, body, { ...patient, 'x-name': 'value' }).end(body);
     await waitFor('the handler runs', () => fast.contexts.length === 1);
     const [context] = fast.contexts;
-    assert.equal(context.constructor.name, 'UnaryCall');
+    assert.equal(context.values.get(callKey), undefined, 'the library did not serve it');
     assert.ok(context.deadlineMs > 30_000 && context.deadlineMs <= 60_000);
     assert.equal(context.header('x-name'), 'value');
     request.destroy();

@@ -140,7 +140,7 @@ export class ClientCall {
     this.#assertSendable();
     const length = this.#checkedLength(message);
     const waiting = this.#waitingBytes();
-    if (waiting + length > 2 * this.#options.sendBufferBytes && waiting > 0) {
+    if (waiting + length > 2 * this.#options.sendBufferBytes && waiting >= this.#options.sendBufferBytes) {
       throw new DomainError('LIMIT_EXCEEDED', `the send buffer is full (${waiting} bytes): wait for drained()`);
     }
     if (this.#stream === undefined) {

@@ -43,7 +43,7 @@ export interface LaneClientLimits {
   readonly writeMaxBytes: number;
   /** Answer bytes of a stream that may wait for the consumer before the peer is stopped. Default 8 MiB. */
   readonly receiveBufferBytes: number;
-  /** Request bytes of a stream above which `send` says false; at twice as many it refuses. Default 1 MiB. */
+  /** Above this many unsent bytes, `send` returns false, and refuses a message that would exceed twice as many. Default 1 MiB. */
   readonly sendBufferBytes: number;
   /** Open calls of the transport. Default 4,096. */
   readonly callsMax: number;
@@ -271,7 +271,7 @@ class LaneClient implements LaneTransport {
     const timeoutMs = options.timeoutMs ?? this.#limits.defaultTimeoutMs;
     const startedAt = performance.now();
     const path = methodPath(method);
-    if (messageLength(message) < streamedCallBytesMax && mayBeStreamed(path, message)) {
+    if (messageLength(message) < streamedCallBytesMax && mayBeStreamed(method, message)) {
       const headers = { ...this.#callHeaders?.(method), ...options.headers };
       const response = await this.#callStream.send({ path, timeoutMs, headers, message }, options.signal);
       if (response !== undefined) return { message: response };

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import fc from 'fast-check';
-import type { CallObservation } from '../call/limits.ts';
+import type { CallObservation } from '../call/environment.ts';
 import type { RawContext } from '../call/routes.ts';
 import {
   bytesOf,

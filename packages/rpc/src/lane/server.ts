@@ -2,45 +2,20 @@
  * The lane server: it picks plain gRPC calls to raw routes out of an HTTP/2 server's streams and serves them without decoding
  * their messages. Everything else (other content types, other paths, a missing `te: trailers`) is left to Connect, which
  * serves the same contract.
- *
- * It tracks its listener's open calls, so that a shutdown can wait for them and end the rest with a status.
  */
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
-import { assert, type BufferPool, type DomainError, type Logger, silentLogger } from '@fleetmq/shared';
-import type { CallObservation, Gate, LaneLimits } from '../call/limits.ts';
+import { assert, type DomainError } from '@fleetmq/shared';
+import { nodeClock, nodeTimers } from '@fleetmq/shared/runtime';
+import { type CallEnvironment, type CallOptions, createCallEnvironment } from '../call/environment.ts';
 import { methodPath, type RawRoute } from '../call/routes.ts';
-import { type CallEnvironment, ServerCall } from './server-call.ts';
+import { ServerCall } from './server-call.ts';
 
-export const defaultLaneLimits: LaneLimits = {
-  readMaxBytes: 4 * 1024 * 1024,
-  writeMaxBytes: 4 * 1024 * 1024,
-  receiveBufferBytes: 8 * 1024 * 1024,
-  defaultTimeoutMs: 30_000,
-  maxTimeoutMs: 600_000,
-  requestTimeoutMs: 30_000,
-  stallMs: 300_000,
-  flushMs: 30_000,
-};
-
-export interface LaneOptions {
+export interface LaneOptions extends CallOptions {
   readonly routes: readonly RawRoute[];
-  readonly limits?: Partial<LaneLimits>;
-  readonly logger?: Logger;
-  /** Aborted when the server begins to close; handed to every handler. Default: never. */
-  readonly draining?: AbortSignal;
-  /** Runs before each call. */
-  readonly gate?: Gate | undefined;
-  /**
-   * Where long request messages are put together. A handler that is through with one releases the lease of its bytes
-   * (`buffers.leaseOf(request)`); none has to. Default: memory of their own.
-   */
-  readonly buffers?: BufferPool | undefined;
-  /** Told once per call how it ended, for metrics. Must not throw. */
-  readonly onCall?: ((observation: CallObservation) => void) | undefined;
 }
 
 export interface Lane {
-  /** What its calls share, including those of local-call.ts. */
+  /** The listener's other transports use it too. */
   readonly environment: CallEnvironment;
   routeAt(path: string): RawRoute | undefined;
   /** The route that serves this request on the lane, if there is one. */
@@ -49,7 +24,7 @@ export interface Lane {
   serve(route: RawRoute, stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void;
   /** Calls whose stream is still open. */
   readonly openCalls: number;
-  /** Ends every open call with this error. */
+  /** Fails every call in the environment. */
   cancelAll(error: DomainError): void;
 }
 
@@ -63,16 +38,9 @@ export function createLane(options: LaneOptions): Lane {
     assert(route.kind === route.method.methodKind, `${path} is ${route.method.methodKind}, its route is ${route.kind}`);
     routes.set(path, route);
   }
-  const calls = new Set<ServerCall>();
-  const environment: CallEnvironment = {
-    limits: { ...defaultLaneLimits, ...options.limits },
-    logger: options.logger ?? silentLogger,
-    draining: options.draining ?? new AbortController().signal,
-    gate: options.gate,
-    buffers: options.buffers,
-    onCall: options.onCall,
-    calls,
-  };
+  const environment = createCallEnvironment(options, { clock: nodeClock, timers: nodeTimers });
+  let openCalls = 0;
+  const onClose = (): void => void openCalls--;
   return {
     environment,
     routeAt: (path) => routes.get(path),
@@ -81,12 +49,17 @@ export function createLane(options: LaneOptions): Lane {
       if (route === undefined || headers[':method'] !== 'POST' || headers['te'] !== 'trailers') return undefined;
       return grpcContentType.test(headers['content-type'] ?? '') ? route : undefined;
     },
-    serve: (route, stream, headers) => new ServerCall(route, stream, headers, environment).serve(),
+    serve(route, stream, headers) {
+      const call = new ServerCall(route, stream, headers, environment);
+      openCalls++;
+      call.onClose(onClose);
+      call.serve();
+    },
     get openCalls() {
-      return calls.size;
+      return openCalls;
     },
     cancelAll(error) {
-      for (const call of calls) call.fail(error);
+      for (const call of environment.calls) call.fail(error);
     },
   };
 }

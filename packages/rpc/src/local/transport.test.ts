@@ -3,7 +3,16 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { DomainError } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import { bidiMethod, bytesOf, connect, failsWith, startLane, textOf, unaryMethod } from '../lane/testing/lane.ts';
+import {
+  bidiMethod,
+  bytesOf,
+  connect,
+  failsWith,
+  serverStreamMethod,
+  startLane,
+  textOf,
+  unaryMethod,
+} from '../lane/testing/lane.ts';
 import { createLocalTransport } from './transport.ts';
 
 const never = () => new Promise(() => undefined);
@@ -111,6 +120,27 @@ for (const way of ['socket', 'local']) {
       await waitFor('the cleanup', () => isCleanedUp);
     });
 
+    test('a handler can abandon a subscriber that does not read', async () => {
+      const contexts = [];
+      async function* serverStream(_, context) {
+        for (contexts.push(context); ; ) yield new Uint8Array(100_000);
+      }
+      await using rig = await start(way, { serverStream });
+      const responses = rig.client.rawServerStream(serverStreamMethod, bytesOf(''));
+      await responses.next();
+      contexts[0].giveUp(new DomainError('LIMIT_EXCEEDED', 'not read'));
+      await assert.rejects(Array.fromAsync(responses), failsWith('LIMIT_EXCEEDED'));
+    });
+
+    test('a sender that has capacity can send a message of any valid size', async () => {
+      await using rig = await start(way, { bidi: echo });
+      const stream = rig.client.rawBidi(bidiMethod);
+      assert.equal(stream.send(new Uint8Array(10)), true);
+      stream.send(new Uint8Array(3_000_000));
+      stream.end();
+      assert.deepEqual(await Array.fromAsync(stream.responses, ({ length }) => length), [10, 3_000_000]);
+    });
+
     test('a sender is stopped while the handler does not read, and loses nothing', async () => {
       const reading = Promise.withResolvers();
       async function* bidi(requests) {
@@ -143,7 +173,11 @@ test('local calls use no socket until the listener drains, and share no memory',
     nodes.push([textOf(request), connection.node?.role]);
     return { pieces: [response], release: () => response.fill(0) };
   };
-  await using rig = await start('local', { unary, bidi: echo }, { draining: draining.signal });
+  await using rig = await start(
+    'local',
+    { unary, bidi: echo, serverStream: (request) => echo([request]) },
+    { draining: draining.signal },
+  );
   const request = bytesOf('request');
   const pending = rig.client.rawUnary(unaryMethod, request);
   const stream = rig.client.rawBidi(bidiMethod);
@@ -152,6 +186,7 @@ test('local calls use no socket until the listener drains, and share no memory',
   request.fill(0);
   assert.deepEqual([textOf(await pending), response[0]], ['response', 0]);
   assert.deepEqual(await Array.fromAsync(stream.responses, textOf), ['request']);
+  assert.deepEqual(await Array.fromAsync(rig.client.rawServerStream(serverStreamMethod, bytesOf('s')), textOf), ['s']);
   assert.equal(rig.uses.socket, 0);
   draining.abort();
   await rig.call('late');

@@ -3,17 +3,21 @@
  * the same encoded messages, pass the same gate and end with the same errors as over HTTP/2. Messages are copied, because
  * each side reuses its memory.
  *
- * It serves raw unary and bidirectional calls. All others, and all calls once the listener is closing, use the socket.
+ * Typed calls, calls to routes that the lane lacks, and all calls once the listener is closing, use the socket.
  * The listener's drain does not wait for these calls, so the caller must stop first.
  */
 import type { DescMethod } from '@bufbuild/protobuf';
-import { type BufferPool, DomainError } from '@fleetmq/shared';
+import { type BufferPool, DomainError, fromErrorResponse, WireWriter, whenAborted } from '@fleetmq/shared';
 import type { NodeIdentity } from '@fleetmq/shared/runtime/identity';
-import { methodPath } from '../call/routes.ts';
-import type { LaneTransport, RawCallOptions } from '../lane/client.ts';
+import { Call } from '../call/call.ts';
+import { toErrorResponse } from '../call/errors.ts';
+import { headerReader, methodPath, type RawRoute } from '../call/routes.ts';
+import type { LaneTransport, RawBidiCall, RawCallOptions } from '../lane/client.ts';
+import { cancellation } from '../lane/client-errors.ts';
+import { messageLength, piecesOf, type RawMessage } from '../lane/frames.ts';
 import type { Lane } from '../lane/server.ts';
-import type { PeerConnection } from '../server/connection.ts';
-import { LocalCall } from './local-call.ts';
+import { type PeerConnection, unknownConnection } from '../server/connection.ts';
+import { RequestQueue } from './request-queue.ts';
 
 declare module '@fleetmq/shared/runtime' {
   interface ServiceContext {
@@ -34,52 +38,143 @@ export interface LocalCaller {
 }
 
 export function createLocalTransport(lane: Lane, caller: LocalCaller): LaneTransport {
-  const { node, buffers, socket, callsMax = 4_096 } = caller;
-  const { environment } = lane;
-  const connection: PeerConnection = {
-    address: '127.0.0.1:0',
-    encrypted: false,
-    protocol: 'http2',
-    certificate: undefined,
-    node,
-    commonName: undefined,
-    certificateExpiresAtMs: undefined,
-  };
-  const calls = new Set<LocalCall>();
-  const onOver = (call: LocalCall): void => void calls.delete(call);
-  const routeOf = (method: DescMethod) => (environment.draining.aborted ? undefined : lane.routeAt(methodPath(method)));
-  const callOf = (method: DescMethod, { signal, timeoutMs, headers }: RawCallOptions): LocalCall => {
-    if (calls.size >= callsMax) throw new DomainError('LIMIT_EXCEEDED', `${calls.size} local calls are open`);
-    const header = (name: string): string | undefined => headers?.[name];
-    const call = new LocalCall(method, { connection, signal, timeoutMs, header, buffers, onOver }, environment);
-    if (!call.isOver) calls.add(call);
-    return call;
-  };
-  const close = (): Promise<void> => {
-    for (const call of calls) call.cancel('the transport was closed');
-    return socket().close();
-  };
-  return {
-    get baseUrl() {
-      return socket().baseUrl;
-    },
-    get openCalls() {
-      return calls.size + socket().openCalls;
-    },
-    unary: (...args) => socket().unary(...args),
-    stream: (...args) => socket().stream(...args),
-    rawServerStream: (...args) => socket().rawServerStream(...args),
-    async rawUnary(method, message, options = {}) {
-      const route = routeOf(method);
-      if (route?.kind !== 'unary') return await socket().rawUnary(method, message, options);
-      return await callOf(method, options).unary(route.handler, message);
-    },
-    rawBidi(method, options = {}) {
-      const route = routeOf(method);
-      if (route?.kind !== 'bidi_streaming') return socket().rawBidi(method, options);
-      return callOf(method, options).bidi(route.handler);
-    },
-    close,
-    [Symbol.asyncDispose]: close,
-  };
+  return new LocalTransport(lane, caller);
+}
+
+class LocalTransport implements LaneTransport {
+  readonly unary: LaneTransport['unary'] = (...args) => this.#caller.socket().unary(...args);
+  readonly stream: LaneTransport['stream'] = (...args) => this.#caller.socket().stream(...args);
+  readonly #lane: Lane;
+  readonly #caller: LocalCaller;
+  readonly #connection: PeerConnection;
+  readonly #calls = new Set<Call>();
+
+  constructor(lane: Lane, caller: LocalCaller) {
+    this.#lane = lane;
+    this.#caller = caller;
+    this.#connection = { ...unknownConnection, address: '127.0.0.1:0', protocol: 'http2', node: caller.node };
+  }
+
+  get baseUrl(): string {
+    return this.#caller.socket().baseUrl;
+  }
+
+  get openCalls(): number {
+    return this.#calls.size + this.#caller.socket().openCalls;
+  }
+
+  async rawUnary(method: DescMethod, message: RawMessage, options: RawCallOptions = {}): Promise<Uint8Array> {
+    const route = this.#routeOf(method);
+    if (route?.kind !== 'unary') return await this.#caller.socket().rawUnary(method, message, options);
+    const call = this.#open(method, options);
+    const request = this.#copyRequest(call, message);
+    try {
+      return await call.respond(() => route.handler(request, call), this.#receiver(call, options));
+    } catch (error) {
+      throw asReceived(error, options);
+    }
+  }
+
+  rawServerStream(
+    method: DescMethod,
+    message: RawMessage,
+    options: RawCallOptions = {},
+  ): AsyncIterableIterator<Uint8Array> {
+    const route = this.#routeOf(method);
+    if (route?.kind !== 'server_streaming') return this.#caller.socket().rawServerStream(method, message, options);
+    const call = this.#open(method, options);
+    const request = this.#copyRequest(call, message);
+    return this.#responses(call, options, () => route.handler(request, call));
+  }
+
+  rawBidi(method: DescMethod, options: RawCallOptions = {}): RawBidiCall {
+    const route = this.#routeOf(method);
+    if (route?.kind !== 'bidi_streaming') return this.#caller.socket().rawBidi(method, options);
+    const requests = new RequestQueue(this.#lane.environment.limits.receiveBufferBytes);
+    const call = this.#open(method, options, requests);
+    return {
+      send: (message) => requests.push(this.#copyRequest(call, message)),
+      drained: () => requests.drained(),
+      end: () => requests.end(),
+      responses: this.#responses(call, options, () => route.handler(requests, call)),
+      close: () => call.fail(new DomainError('CANCELLED', 'the call was closed')),
+    };
+  }
+
+  close(): Promise<void> {
+    for (const call of this.#calls) call.fail(new DomainError('CANCELLED', 'the transport was closed'));
+    return this.#caller.socket().close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  #routeOf(method: DescMethod): RawRoute | undefined {
+    return this.#lane.environment.draining.aborted ? undefined : this.#lane.routeAt(methodPath(method));
+  }
+
+  #open(method: DescMethod, { signal, timeoutMs, headers }: RawCallOptions, requests?: RequestQueue): Call {
+    const { size } = this.#calls;
+    if (size >= (this.#caller.callsMax ?? 4_096))
+      throw new DomainError('LIMIT_EXCEEDED', `${size} local calls are open`);
+    const cancel = (): void => call.fail(cancellation(signal?.reason));
+    const stopListening = signal && whenAborted(signal, cancel);
+    const giveUp = (reason: DomainError): void => call.fail(reason);
+    const onEnd = (error: DomainError | undefined): void => {
+      this.#calls.delete(call);
+      stopListening?.();
+      requests?.fail(error ?? new DomainError('CANCELLED', 'the call has ended'));
+    };
+    const source = { connection: this.#connection, header: headerReader(headers), giveUp, onEnd };
+    const call = new Call(method, source, this.#lane.environment);
+    this.#calls.add(call);
+    if (signal?.aborted === true) cancel();
+    return call.admit(timeoutMs);
+  }
+
+  /** The handler starts when the first response is requested. */
+  #responses(
+    call: Call,
+    options: RawCallOptions,
+    handle: () => AsyncIterable<RawMessage>,
+  ): AsyncIterableIterator<Uint8Array> {
+    const responses = call.stream(handle, this.#receiver(call, options));
+    const { next } = responses;
+    responses.next = () => next().catch((error: unknown) => Promise.reject(asReceived(error, options)));
+    return responses;
+  }
+
+  #receiver(call: Call, { onData }: RawCallOptions): (response: RawMessage) => Uint8Array {
+    return (response) => {
+      const bytes = copy(call.checkSize(response), this.#caller.buffers);
+      if ('release' in response) response.release();
+      onData?.();
+      return bytes;
+    };
+  }
+
+  /** A request that is too large fails the call. */
+  #copyRequest(call: Call, message: RawMessage): Uint8Array {
+    const { limits, buffers } = this.#lane.environment;
+    const length = messageLength(message);
+    if (length <= limits.readMaxBytes) return copy(message, buffers);
+    const text = `a message of ${length} bytes is over the limit of ${limits.readMaxBytes} bytes`;
+    call.fail(new DomainError('REQUEST_TOO_LARGE', text));
+    return new Uint8Array(0);
+  }
+}
+
+/** An error of the server keeps only what a status carries. The caller's own reason stays as it is. */
+function asReceived(error: unknown, { signal }: RawCallOptions): unknown {
+  return error === signal?.reason ? error : fromErrorResponse(toErrorResponse(error as DomainError));
+}
+
+function copy(message: RawMessage, buffers: BufferPool | undefined): Uint8Array {
+  const length = messageLength(message);
+  const leased = buffers?.take(length)?.bytes;
+  const writer = leased === undefined ? WireWriter.transient(length) : new WireWriter(leased);
+  for (const piece of piecesOf(message)) writer.raw(piece);
+  // A pool finds a lease by the identity of its view.
+  return leased ?? writer.finish();
 }

@@ -1,5 +1,6 @@
 /** The rules and messages of CallService.StreamCalls (client/calls.proto), which its client and its server share. */
-import { fromBinary, toBinary } from '@bufbuild/protobuf';
+
+import { type DescMethod, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { type ErrorResponse, ErrorResponseSchema } from '@fleetmq/gen/common/errors';
 import {
   DomainError,
@@ -13,20 +14,12 @@ import {
   WireReader,
   WireWriter,
 } from '@fleetmq/shared';
+import { readRequestField, traitsOf } from '../call/method-table.ts';
 import { joinedMax, messageLength, piecesOf, type RawMessage } from '../lane/frames.ts';
 
+/** The limit of a server that does not state one. */
 export const streamedCallsMax = 64;
 export const streamedCallBytesMax = 64 * 1024;
-
-/** Their responses are small, and they need no cancellation. */
-const streamedPaths: ReadonlySet<string> = new Set([
-  '/rustmq.client.ProducerService/ProduceBatch',
-  '/rustmq.client.ProducerService/Append',
-  '/rustmq.client.ConsumerService/CommitOffsets',
-]);
-
-const pollJobsPath = '/rustmq.client.QueueService/PollJobs';
-const maxWaitField = 8;
 
 export interface StreamedCall<Message> {
   readonly id: number;
@@ -36,15 +29,10 @@ export interface StreamedCall<Message> {
   readonly message: Message;
 }
 
-/** A poll for jobs needs cancellation only if it waits. Its response can be large, so its handler accounts for it. */
-export function mayBeStreamed(path: string, message: RawMessage): boolean {
-  if (path !== pollJobsPath) return streamedPaths.has(path);
-  if (!(message instanceof Uint8Array)) return false;
-  let waits = false;
-  visitFields(new WireReader(message), (field) => {
-    waits ||= field === maxWaitField;
-  });
-  return !waits;
+export function mayBeStreamed(method: DescMethod, message: RawMessage): boolean {
+  const { sharesStream = false } = traitsOf(method);
+  if (typeof sharesStream === 'boolean') return sharesStream;
+  return message instanceof Uint8Array && !readRequestField(method, message, sharesStream.unlessSet, () => true);
 }
 
 export function encodeCall({ id, path, timeoutMs, headers, message }: StreamedCall<RawMessage>): Uint8Array[] {
@@ -87,6 +75,10 @@ function readHeader(entry: WireReader, headers: Record<string, string>): void {
   headers[name] = value;
 }
 
+export function encodeReady(callsMax: number): Uint8Array {
+  return WireWriter.transient(16).varintField(4, callsMax).finish();
+}
+
 export function encodeResult(id: number, result: Uint8Array | ErrorResponse): Uint8Array[] {
   const isMessage = result instanceof Uint8Array;
   const bytes = isMessage ? result : toBinary(ErrorResponseSchema, result);
@@ -99,13 +91,14 @@ export function encodeResult(id: number, result: Uint8Array | ErrorResponse): Ui
   ];
 }
 
-export function decodeResult(bytes: Uint8Array): { id: number; result: Uint8Array | DomainError } {
-  let id = 0;
+export function decodeResult(bytes: Uint8Array): { id: number; result: Uint8Array | DomainError; callsMax: number } {
+  let [id, callsMax] = [0, streamedCallsMax];
   let result: Uint8Array | DomainError = bytes.subarray(0, 0);
   visitFields(new WireReader(bytes), (field, reader) => {
     if (field === 1) id = readUint53(reader, 'id');
     else if (field === 2) result = readBytes(reader, 'message');
     else if (field === 3) result = fromErrorResponse(fromBinary(ErrorResponseSchema, readBytes(reader, 'error')));
+    else if (field === 4) callsMax = readUint32(reader, 'max_calls');
   });
-  return { id, result };
+  return { id, result, callsMax };
 }

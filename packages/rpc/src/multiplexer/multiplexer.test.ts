@@ -11,11 +11,10 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { toErrorResponse } from '../call/errors.ts';
 import { methodPath, rawUnary } from '../call/routes.ts';
 import { bytesOf, connect, failsWith, textOf } from '../lane/testing/lane.ts';
-import { LocalCall } from '../local/local-call.ts';
 import { startRpcServer } from '../server/rpc-server.ts';
 import { decodeCall, decodeResult, encodeCall, encodeResult, mayBeStreamed, streamedCallsMax } from './messages.ts';
 
-const { produce, produceBatch } = ProducerService.method;
+const { initTransaction, produceBatch } = ProducerService.method;
 const { streamCalls } = CallService.method;
 const path = methodPath(produceBatch);
 
@@ -25,12 +24,12 @@ async function start(serverOptions = {}, clientOptions = {}) {
   const seen = [];
   const handler = async (request, context) => {
     const text = textOf(request);
-    seen.push({ text, isStreamed: context instanceof LocalCall, context });
+    seen.push({ text, isStreamed: context.header(':path') === methodPath(streamCalls), context });
     if (text.startsWith('hold')) await held.promise;
     if (text === 'fail') throw new DomainError('NOT_LEADER', 'ask another', { leaderHint: 'b:1', retryAfterMs: 5 });
     return request;
   };
-  const methods = [produce, produceBatch];
+  const methods = [initTransaction, produceBatch];
   const server = await startRpcServer({
     listen: { host: '127.0.0.1', port: 0 },
     services: [
@@ -75,7 +74,7 @@ async function exchange(client, requests) {
 test('a poll for jobs is streamed only if it does not wait', () => {
   const isStreamed = (request) =>
     mayBeStreamed(
-      methodPath(QueueService.method.pollJobs),
+      QueueService.method.pollJobs,
       toBinary(PollJobsRequestSchema, create(PollJobsRequestSchema, request)),
     );
   assert.deepEqual([isStreamed({ maxJobs: 1 }), isStreamed({ maxJobs: 1, maxWait: { seconds: 1n } })], [true, false]);
@@ -114,6 +113,26 @@ test('a server without the service is asked for it once, and serves every call',
   for (let i = 0; i < 40; i++) assert.equal(await rig.call(`call ${i}`), `call ${i}`);
   // The headers are requested twice for each stream.
   assert.deepEqual([opened, rig.seen.length], [2, 40]);
+});
+
+test('a method that an older server does not take on the stream is called on its own', async () => {
+  await using rig = await start();
+  await rig.warmUp();
+  let refusals = 0;
+  rig.server.lane.routeAt = () => void refusals++;
+  for (let i = 0; i < 40; i++) assert.equal(await rig.call(`call ${i}`), `call ${i}`);
+  assert.equal(rig.seen.length, 40);
+  assert.ok(refusals >= 1 && refusals < 10, `${refusals} refusals`);
+});
+
+test('a client fills a stream up to the limit that its server states', async () => {
+  await using rig = await start({ limits: { streamedCallsMax: 100 } });
+  await rig.warmUp();
+  const calls = Array.from({ length: 110 }, () => rig.call('hold'));
+  await waitFor('all calls', () => rig.seen.length === 110);
+  assert.equal(rig.seen.filter(({ isStreamed }) => isStreamed).length, 100);
+  rig.release();
+  await Promise.all(calls);
 });
 
 test('a streamed call has its own errors, deadline and cancellation, and a large one is unary', async () => {
@@ -204,7 +223,7 @@ test('the server runs a limited number of calls at a time, and the rest afterwar
   }));
   const exchanged = exchange(rig.client, requests);
   await waitFor('the first calls', () => rig.seen.length >= streamedCallsMax);
-  await rig.client.rawUnary(produce, bytesOf('a round trip'));
+  await rig.client.rawUnary(initTransaction, bytesOf('a round trip'));
   assert.equal(rig.seen.length, streamedCallsMax + 1);
   rig.release();
   assert.equal(new Set((await exchanged).responses.map(({ id }) => id)).size, 101);
@@ -212,7 +231,7 @@ test('the server runs a limited number of calls at a time, and the rest afterwar
 
 test('other methods are refused alone, and an invalid call ends the stream after the earlier responses', async () => {
   await using rig = await start();
-  const methods = [methodPath(produce), methodPath(streamCalls), '/no.Such/Method', path];
+  const methods = [methodPath(initTransaction), methodPath(streamCalls), '/no.Such/Method', path];
   const requests = methods.map((method, i) => ({ id: BigInt(i + 1), method }));
   for (const [invalid, code] of [
     [{ method: path }, 'INVALID_REQUEST'],

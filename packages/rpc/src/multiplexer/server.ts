@@ -5,12 +5,12 @@
  */
 import { CallService } from '@fleetmq/gen/client/calls';
 import { DomainError, Ring, whenAborted } from '@fleetmq/shared';
+import { Call } from '../call/call.ts';
 import { toDomainError, toErrorResponse } from '../call/errors.ts';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '../call/routes.ts';
-import type { RawMessage } from '../lane/frames.ts';
+import { joinPieces, type RawMessage } from '../lane/frames.ts';
 import type { Lane } from '../lane/server.ts';
-import { LocalCall } from '../local/local-call.ts';
-import { decodeCall, encodeResult, mayBeStreamed, type StreamedCall, streamedCallsMax } from './messages.ts';
+import { decodeCall, encodeReady, encodeResult, mayBeStreamed, type StreamedCall } from './messages.ts';
 
 /** `lane` returns the lane that these routes are mounted on. */
 export function callStreamRoutes(lane: () => Lane): ServiceRoutes {
@@ -32,7 +32,8 @@ interface Reply {
 class CallStream {
   readonly #lane: Lane;
   readonly #context: RawContext;
-  readonly #replies = new Ring<Reply>(streamedCallsMax);
+  readonly #callsMax: number;
+  readonly #replies: Ring<Reply>;
   /** The calls whose responses have not been sent. */
   #open = 0;
   #isEnding = false;
@@ -44,18 +45,21 @@ class CallStream {
   constructor(lane: Lane, context: RawContext) {
     this.#lane = lane;
     this.#context = context;
+    this.#callsMax = lane.environment.limits.streamedCallsMax;
+    this.#replies = new Ring(this.#callsMax);
   }
 
   /** Every call that was started gets its response before the stream ends, even if it ends with an error. */
   async *serve(requests: AsyncIterable<Uint8Array>): AsyncGenerator<RawMessage> {
     const { draining } = this.#context;
     const stopListening = whenAborted(draining, () => this.#end());
-    const lifetime = setTimeout(() => this.#end(), this.#lane.environment.limits.requestTimeoutMs);
+    const { timers, limits } = this.#lane.environment;
+    const lifetime = timers.after(limits.requestTimeoutMs, () => this.#end());
     let reply: Reply | undefined;
     try {
       if (draining.aborted) return;
       void this.#read(requests);
-      yield new Uint8Array(0);
+      yield encodeReady(this.#callsMax);
       while (!this.#isEnding || this.#open > 0) {
         reply = this.#replies.shift();
         if (reply === undefined) {
@@ -74,7 +78,7 @@ class CallStream {
     } finally {
       this.#isClosed = true;
       for (reply ??= this.#replies.shift(); reply !== undefined; reply = this.#replies.shift()) close(reply, true);
-      clearTimeout(lifetime);
+      lifetime.cancel();
       stopListening();
       this.#end();
     }
@@ -83,7 +87,7 @@ class CallStream {
   async #read(requests: AsyncIterable<Uint8Array>): Promise<void> {
     try {
       for await (const request of requests) {
-        while (this.#open === streamedCallsMax && !this.#isEnding) {
+        while (this.#open === this.#callsMax && !this.#isEnding) {
           await new Promise<void>((resolve) => {
             this.#wakeReader = resolve;
           });
@@ -99,26 +103,28 @@ class CallStream {
 
   async #run({ id, path, timeoutMs, headers, message }: StreamedCall<Uint8Array>): Promise<void> {
     const { environment } = this.#lane;
-    const { connection, signal, header } = this.#context;
+    const { connection, signal, header, giveUp } = this.#context;
     const reply: Reply = { result: [], onClose: [] };
     this.#open++;
     try {
-      const route = mayBeStreamed(path, message) ? this.#lane.routeAt(path) : undefined;
-      if (route?.kind !== 'unary') throw new DomainError('UNIMPLEMENTED', `${path} cannot be called on this stream`);
-      const caller = {
+      const route = this.#lane.routeAt(path);
+      if (route?.kind !== 'unary' || !mayBeStreamed(route.method, message))
+        throw new DomainError('UNIMPLEMENTED', `${path} cannot be called on this stream`);
+      signal.throwIfAborted();
+      const source = {
         connection,
-        signal,
-        timeoutMs: timeoutMs || undefined,
+        giveUp,
+        onEnd: whenAborted(signal, () => call.fail(signal.reason)),
         header: (name: string) => header(name) ?? headers[name],
-        giveUp: (reason: DomainError) => this.#context.giveUp?.(reason),
         onClose: (callback: CloseCallback) => {
           if (reply.wasReset === undefined) reply.onClose.push(callback);
           else callback(reply.wasReset);
         },
       };
-      reply.result = encodeResult(
-        id,
-        await new LocalCall(route.method, caller, environment).unary(route.handler, message),
+      const call: Call = new Call(route.method, source, environment).admit(timeoutMs || undefined);
+      reply.result = await call.respond(
+        () => route.handler(message, call),
+        (response) => encodeResult(id, joinPieces(call.checkSize(response))),
       );
     } catch (error) {
       reply.result = encodeResult(id, toErrorResponse(toDomainError(error, environment.logger)));

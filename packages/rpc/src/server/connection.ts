@@ -34,7 +34,7 @@ export interface PeerConnection {
   readonly onDropped?: ((listener: () => void) => () => void) | undefined;
 }
 
-const unknownConnection: PeerConnection = {
+export const unknownConnection: PeerConnection = {
   address: 'unknown',
   encrypted: false,
   protocol: 'http1',

@@ -4,7 +4,7 @@
  */
 
 import { setting } from '@fleetmq/shared/runtime';
-import type { LaneLimits } from '../call/limits.ts';
+import type { LaneLimits } from '../call/environment.ts';
 import type { ListenerLimits } from './rpc-server-limits.ts';
 
 /** Spread these into a schema's `limits` section. */

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { StreamingService } from '@fleetmq/gen/streaming/stream';
 import { DomainError, isDomainError, type Logger, silentLogger } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import type { CallObservation } from '../call/limits.ts';
+import type { CallObservation } from '../call/environment.ts';
 import { methodPath, type RawContext, rawUnary, serviceRoutes } from '../call/routes.ts';
 import {
   type Caller,

@@ -9,11 +9,11 @@
 import type { AddressInfo } from 'node:net';
 import type { Interceptor } from '@connectrpc/connect';
 import { type BufferPool, DomainError, type Logger, silentLogger } from '@fleetmq/shared';
-import type { CallObservation, Gate, LaneLimits } from '../call/limits.ts';
-import { methodPath, type ServiceRoutes } from '../call/routes.ts';
-import { typedUnaryRoutes } from '../call/typed-routes.ts';
+import type { CallObservation, LaneLimits } from '../call/environment.ts';
+import { type Gate, methodPath, type ServiceRoutes } from '../call/routes.ts';
+import { typedAsRaw } from '../call/typed-routes.ts';
 import { type ConnectParts, connectHandler, connectParts } from '../connect/router.ts';
-import { createLane, defaultLaneLimits, type Lane } from '../lane/server.ts';
+import { createLane, type Lane } from '../lane/server.ts';
 import { callStreamRoutes } from '../multiplexer/server.ts';
 import { type HealthState, healthRoutes } from './health-service.ts';
 import type { HostGuard } from './host-guard.ts';
@@ -33,6 +33,7 @@ export const internalLimits: Partial<RpcServerLimits> = {
   writeMaxBytes: 16 * 1024 * 1024,
   receiveBufferBytes: 32 * 1024 * 1024,
   streamsPerConnectionMax: 4_096,
+  streamedCallsMax: 512,
   sessionMemoryMiB: 128,
   // A forwarded caller has the groups of its token, in a longer encoding.
   headerBytesMax: 60 * 1024,
@@ -53,11 +54,9 @@ export interface RpcServerOptions {
   /** Serves the connections that speak Kafka's protocol. Without it, they are closed. */
   readonly kafka?: KafkaHandler | undefined;
   readonly limits?: Partial<RpcServerLimits>;
-  /**
-   * These run inside the error and deadline interceptors, for typed and bridged raw methods. The lane has only `gate`.
-   */
+  /** These run inside the `Call` of a request that the Connect library serves. The lane has only `gate`. */
   readonly interceptors?: readonly Interceptor[];
-  /** Whether the lane also serves the typed unary methods of `services`; see typed-unary.ts. Default false. */
+  /** Whether the lane also serves the typed unary methods of `services`; see typed-routes.ts. Default false. */
   readonly typedOnLane?: boolean;
   /** Mounts CallService, which carries small calls on a shared stream. Default false. */
   readonly streamsCalls?: boolean;
@@ -105,10 +104,7 @@ export type RpcPartsOptions = Omit<RpcServerOptions, 'listen' | 'tls' | 'createH
 
 /** Builds the lane and the Connect routes of a listener without opening one. */
 export function createRpcParts(options: RpcPartsOptions): RpcParts {
-  const logger = options.logger ?? silentLogger;
-  const limits: LaneLimits = { ...defaultLaneLimits, ...options.limits };
   const draining = new AbortController();
-  const shutdown = new AbortController();
   const services = mountedServices(options, draining.signal, () => lane);
   const methods = services.flatMap(({ service }) => service.methods);
   const streamPaths = new Set(
@@ -117,26 +113,16 @@ export function createRpcParts(options: RpcPartsOptions): RpcParts {
       .map(methodPath),
   );
   const gate = options.gate ?? services.find((routes) => routes.gate !== undefined)?.gate;
-  const shared = { limits, logger, draining: draining.signal, gate, onCall: options.onCall };
-  const typed = options.typedOnLane === true ? options.services.flatMap(typedUnaryRoutes) : [];
-  const routes = [...services.flatMap(({ raw }) => raw), ...typed];
-  const lane: Lane = createLane({ ...shared, buffers: options.buffers, routes });
-  const parts = connectParts({
-    ...shared,
-    services,
-    interceptors: options.interceptors ?? [],
-    shutdown: shutdown.signal,
-  });
+  const typed = options.typedOnLane === true ? options.services.flatMap(typedAsRaw) : [];
+  const routes = [...services.flatMap(({ raw }) => raw), ...typed.filter(({ kind }) => kind === 'unary')];
+  const lane: Lane = createLane({ ...options, draining: draining.signal, gate, routes });
+  const parts = connectParts({ services, environment: lane.environment, interceptors: options.interceptors ?? [] });
   return {
     ...parts,
     lane,
     isRequestStream: (path) => streamPaths.has(path),
     beginDrain: () => draining.abort(new DomainError('SHUTTING_DOWN', 'the server is closing')),
-    endCalls: () => {
-      const error = new DomainError('SHUTTING_DOWN', 'the server has closed');
-      lane.cancelAll(error);
-      shutdown.abort(error);
-    },
+    endCalls: () => lane.cancelAll(new DomainError('SHUTTING_DOWN', 'the server has closed')),
   };
 }
 

@@ -84,7 +84,7 @@ export class SimLane implements LaneTransport {
         if (stream.over !== undefined) throw overError(stream.over);
         const bytes = bytesOf(message);
         const { waitingBytes } = requests;
-        if (waitingBytes > 0 && waitingBytes + bytes.length > 2 * sendBufferBytes) {
+        if (waitingBytes >= sendBufferBytes && waitingBytes + bytes.length > 2 * sendBufferBytes) {
           throw new DomainError(
             'LIMIT_EXCEEDED',
             `the send buffer is full (${waitingBytes} bytes pending): wait for drained()`,

@@ -57,13 +57,12 @@ export class SimNetwork {
   readonly #wire: Wire;
 
   constructor(options: NetworkOptions) {
-    const { time, onPacket, onBug, breakMs = 2_000, keepaliveMs, connectionOf = plainConnection } = options;
+    const { time, onPacket, breakMs = 2_000, keepaliveMs, connectionOf = plainConnection } = options;
     this.#options = options;
     this.#links = new Links(options);
     this.#wire = new Wire({
       time,
       onPacket,
-      onBug,
       breakMs,
       keepaliveMs,
       breaksOnLoss: options.breaksOnLoss ?? false,
@@ -84,7 +83,7 @@ export class SimNetwork {
     routes: readonly ServiceRoutes[],
     draining: AbortSignal = new AbortController().signal,
   ): void {
-    this.#endpoints.set(id, new Endpoint(process, routes, draining));
+    this.#endpoints.set(id, new Endpoint(process, routes, { draining, onBug: this.#options.onBug }));
   }
 
   cut(from: number, to: number): void {

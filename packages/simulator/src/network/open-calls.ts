@@ -3,6 +3,7 @@
  * timeout or a cancellation, and the server learns of that if the notification gets through. A killed process resets
  * its connections. One that loses power sends nothing, and its half-open connections end after a delay.
  */
+import type { Call } from '@fleetmq/rpc';
 import { DomainError, type Timer } from '@fleetmq/shared';
 import type { VirtualTime } from '../clock.ts';
 import type { SimProcess } from '../process.ts';
@@ -28,8 +29,7 @@ export class OpenCall {
   readonly #onFailure: (error: unknown) => void;
   readonly #onAbort = (): void => this.giveUp(this.#wanted?.reason);
   readonly #timer: Timer | undefined;
-  /** Created on first use. */
-  #atServer: AbortController | undefined;
+  #atServer: Call | undefined;
   #gone: DomainError | undefined;
 
   constructor(
@@ -51,20 +51,23 @@ export class OpenCall {
     );
   }
 
-  /** Aborts when the caller is gone. */
-  get signal(): AbortSignal {
-    if (this.#atServer === undefined) {
-      this.#atServer = new AbortController();
-      if (this.#gone !== undefined) this.#atServer.abort(this.#gone);
-    }
-    return this.#atServer.signal;
+  /** Whether the server has learned that the caller is gone. */
+  get isGone(): boolean {
+    return this.#gone !== undefined;
+  }
+
+  /** Registers the server's side of the call, which fails when the caller is gone. */
+  servedBy(call: Call): Call {
+    this.#atServer = call;
+    if (this.#gone !== undefined) call.fail(this.#gone);
+    return call;
   }
 
   /** Notifies the server that the caller is gone, if the call has reached it. */
   abort(reason: DomainError): void {
     this.server?.run(() => {
       this.#gone ??= reason;
-      this.#atServer?.abort(this.#gone);
+      this.#atServer?.fail(this.#gone);
     });
   }
 

@@ -7,11 +7,11 @@
  * TCP, and breaks when one of its packets meets a cut.
  */
 import type { DescMethod } from '@bufbuild/protobuf';
-import type { PeerConnection } from '@fleetmq/rpc';
+import { type Call, headerReader, type PeerConnection } from '@fleetmq/rpc';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import type { Scheduled, VirtualTime } from '../clock.ts';
 import type { SimProcess } from '../process.ts';
-import { type CallFacts, type Endpoint, overTheWire } from './endpoint.ts';
+import { type Endpoint, overTheWire } from './endpoint.ts';
 import { Flow } from './flow.ts';
 import type { Links } from './links.ts';
 import { type CallEnds, connectionLost, type OpenCall, OpenCalls } from './open-calls.ts';
@@ -24,8 +24,6 @@ export interface WireOptions {
   readonly connectionOf: (from: number, to: number) => PeerConnection;
   /** Observes arriving packets for the trace. */
   readonly onPacket: ((from: number, to: number, method: DescMethod, bytes: Uint8Array) => void) | undefined;
-  /** Called when a handler throws anything but a DomainError, which is a bug. */
-  readonly onBug: (error: unknown) => void;
   /** How long a stream over a cut link takes to fail. */
   readonly breakMs: number;
   /** How long PINGs take to detect a silent peer, or undefined if no PINGs are sent. */
@@ -120,21 +118,24 @@ export class Wire {
         open.server = endpoint.process;
         onPacket?.(from, to, method, bytes);
         call.onArrival?.();
-        void this.#serve(endpoint, open, call).then((outcome) => {
-          if (!endpoint.process.isAlive) return;
-          if (isDomainError(outcome)) {
-            send(to, from, () => process.run(() => open.fail(overTheWire(outcome))));
-            return;
-          }
-          const answer = call.decode(outcome);
-          send(to, from, () =>
-            process.run(() => {
-              onPacket?.(to, from, method, outcome);
-              call.onAnswer?.(answer);
-              if (open.settle()) resolve(answer);
-            }),
-          );
-        });
+        const responded = endpoint.respond(this.#accept(endpoint, open, call), bytes);
+        void responded
+          .catch((error: DomainError) => error)
+          .then((outcome) => {
+            if (!endpoint.process.isAlive || open.isGone) return;
+            if (isDomainError(outcome)) {
+              send(to, from, () => process.run(() => open.fail(overTheWire(outcome))));
+              return;
+            }
+            const answer = call.decode(outcome);
+            send(to, from, () =>
+              process.run(() => {
+                onPacket?.(to, from, method, outcome);
+                call.onAnswer?.(answer);
+                if (open.settle()) resolve(answer);
+              }),
+            );
+          });
       };
       if (signal?.aborted) return;
       send(from, to, () => this.#arrive(open, deliver));
@@ -199,20 +200,6 @@ export class Wire {
     };
   }
 
-  async #serve<Answer>(
-    endpoint: Endpoint,
-    open: OpenCall,
-    call: UnaryWireCall<Answer>,
-  ): Promise<Uint8Array | DomainError> {
-    try {
-      return await endpoint.unary(call.method)(call.bytes, this.#facts(open, call));
-    } catch (error) {
-      if (isDomainError(error)) return error;
-      if (endpoint.process.isAlive) this.#options.onBug(error);
-      return new DomainError('UNKNOWN_ERROR', String(error));
-    }
-  }
-
   async #serveStream(
     endpoint: Endpoint,
     open: OpenCall,
@@ -225,30 +212,36 @@ export class Wire {
   ): Promise<void> {
     const { call, requests, answerFlow } = stream;
     open.server = endpoint.process;
-    const { signal } = open;
-    const onAbort = (): void => {
-      requests.end(signal.reason);
-      answerFlow.drop();
-    };
-    signal.addEventListener('abort', onAbort, { once: true });
+    const served = this.#accept(endpoint, open, call, (error) => {
+      requests.end(error);
+      if (open.isGone) answerFlow.drop();
+    });
     let end: DomainError | undefined;
     try {
-      for await (const bytes of endpoint.stream(call.method)(requests, this.#facts(open, call))) {
+      for await (const bytes of endpoint.stream(served, requests)) {
         // A handler that outlives its process must not send anything.
         if (!endpoint.process.isAlive) return;
         answerFlow.send(bytes);
         if (answerFlow.waitingBytes > 0) await answerFlow.drained(0);
-        if (call.windowBytes !== Number.POSITIVE_INFINITY && signal.aborted) return;
       }
     } catch (error) {
-      if (!isDomainError(error) && endpoint.process.isAlive) this.#options.onBug(error);
       end = overTheWire(error);
     }
-    if (endpoint.process.isAlive) stream.end(end);
+    if (endpoint.process.isAlive && !open.isGone) stream.end(end);
   }
 
-  #facts(open: OpenCall, call: WireCall): CallFacts {
-    return new Facts(open, call, this.#options);
+  #accept(
+    endpoint: Endpoint,
+    open: OpenCall,
+    call: WireCall,
+    onEnd: (error: DomainError | undefined) => void = () => undefined,
+  ): Call {
+    const source = {
+      connection: this.#options.connectionOf(call.from, call.to),
+      header: headerReader(call.headers),
+      onEnd,
+    };
+    return open.servedBy(endpoint.open(call.method, source, call.timeoutMs));
   }
 
   #break(open: OpenCall | undefined): void {
@@ -277,36 +270,6 @@ export class Wire {
 
   #later(work: () => void): Scheduled {
     return this.#options.time.after(this.#options.keepaliveMs as number, work);
-  }
-}
-
-const noHeaders: Readonly<Record<string, string>> = {};
-
-class Facts implements CallFacts {
-  readonly connection: PeerConnection;
-  readonly headers: Readonly<Record<string, string>>;
-  readonly #open: OpenCall;
-  readonly #time: VirtualTime;
-  readonly #untilMs: number | undefined;
-
-  constructor(
-    open: OpenCall,
-    { from, to, timeoutMs, headers = noHeaders }: WireCall,
-    { time, connectionOf }: WireOptions,
-  ) {
-    this.connection = connectionOf(from, to);
-    this.headers = headers;
-    this.#open = open;
-    this.#time = time;
-    this.#untilMs = timeoutMs === undefined ? undefined : time.nowMs + timeoutMs;
-  }
-
-  get signal(): AbortSignal {
-    return this.#open.signal;
-  }
-
-  get deadlineMs(): number | undefined {
-    return this.#untilMs === undefined ? undefined : Math.max(0, this.#untilMs - this.#time.nowMs);
   }
 }
 

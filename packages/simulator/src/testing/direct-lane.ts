@@ -2,22 +2,24 @@
  * A direct network for tests of individual nodes, which calls the listener immediately in the caller's turn. Messages
  * travel as bytes, and deadlines use the caller's timers. It has no loss, delay or backpressure.
  */
-import { create, type DescMessage, type DescMethod, fromBinary, type MessageShape, toBinary } from '@bufbuild/protobuf';
-import { createContextValues } from '@connectrpc/connect';
-import type { LaneTransport, RawCallOptions, RawContext, RawMessage, RawRoute, ServiceRoutes } from '@fleetmq/rpc';
-import { concatBytes, DomainError, isDomainError } from '@fleetmq/shared';
-import { overTheWire } from '../network/endpoint.ts';
-import { AsyncQueue } from '../network/queue.ts';
+import { create, type DescMethod, fromBinary, toBinary } from '@bufbuild/protobuf';
+import {
+  headerReader,
+  type LaneTransport,
+  type RawCallOptions,
+  type RawMessage,
+  type ServiceRoutes,
+} from '@fleetmq/rpc';
+import { DomainError, isDomainError } from '@fleetmq/shared';
+import { bytesOf, Endpoint, once, overTheWire, plainConnection } from '../network/endpoint.ts';
+import { AsyncQueue, mapped } from '../network/queue.ts';
 import type { SimProcess } from '../process.ts';
 
-type Served = AsyncIterable<RawMessage>;
-type Handler = (requests: AsyncIterable<Uint8Array>, context: RawContext) => Served;
-
 export class DirectNetwork {
-  readonly #listeners = new Map<string, { readonly process: SimProcess; readonly routes: readonly ServiceRoutes[] }>();
+  readonly #listeners = new Map<string, Endpoint>();
 
   listen(url: string, process: SimProcess, routes: readonly ServiceRoutes[]): void {
-    this.#listeners.set(url, { process, routes });
+    this.#listeners.set(url, new Endpoint(process, routes, { onBug: (error) => void Promise.reject(error) }));
   }
 
   /** Creates this process's transports, one per address, like a connection pool. */
@@ -97,10 +99,11 @@ export class DirectNetwork {
     const serve = async (): Promise<void> => {
       const listener = this.#listeners.get(url);
       if (listener?.process.isAlive !== true) throw new DomainError('NOT_AVAILABLE', `nobody listens at ${url}`);
-      const handler = handlerOf(listener.routes, method);
-      for await (const message of handler(requests, contextOf(method, signal, timeoutMs))) {
+      const served = listener.open(method, { connection: plainConnection(1), header: headerReader() }, timeoutMs);
+      signal.addEventListener('abort', () => served.fail(reasonOf(signal)), { once: true });
+      for await (const message of listener.stream(served, requests)) {
         if (!listener.process.isAlive) return await new Promise(() => undefined);
-        queue.push(bytesOf(message));
+        queue.push(message);
       }
     };
     signal.addEventListener('abort', () => end(reasonOf(signal)), { once: true });
@@ -120,65 +123,6 @@ export class DirectNetwork {
   }
 }
 
-function handlerOf(routes: readonly ServiceRoutes[], method: DescMethod): Handler {
-  const { raw, typed } = routes.find(({ service }) => service.typeName === method.parent.typeName) ?? {};
-  const route = raw?.find((each) => each.method === method);
-  if (route !== undefined) return rawHandler(route);
-  const handler = (typed as Partial<Record<string, (...args: unknown[]) => unknown>> | undefined)?.[method.localName];
-  if (handler === undefined) throw new DomainError('UNIMPLEMENTED', `${method.name} is not served here`);
-  return async function* (requests, context) {
-    const input = mapped(requests, (bytes) => fromBinary(method.input, bytes));
-    const isStream = method.methodKind === 'client_streaming' || method.methodKind === 'bidi_streaming';
-    const rest = { ...context, requestHeader: new Headers(), timeoutMs: () => context.deadlineMs };
-    const answer = handler(isStream ? input : (await input.next()).value, rest);
-    if (method.methodKind === 'unary' || method.methodKind === 'client_streaming') {
-      yield toBinary(method.output, (await answer) as MessageShape<DescMessage>);
-      return;
-    }
-    yield* mapped(answer as AsyncIterable<MessageShape<DescMessage>>, (each) => toBinary(method.output, each));
-  };
-}
-
-function rawHandler(route: RawRoute): Handler {
-  return async function* (requests, context) {
-    switch (route.kind) {
-      case 'unary':
-        for await (const request of requests) return yield await route.handler(request, context);
-        return;
-      case 'server_streaming':
-        for await (const request of requests) return yield* route.handler(request, context);
-        return;
-      case 'client_streaming':
-        yield await route.handler(requests, context);
-        return;
-      case 'bidi_streaming':
-        yield* route.handler(requests, context);
-    }
-  };
-}
-
-function contextOf(method: DescMethod, signal: AbortSignal, deadlineMs: number | undefined): RawContext {
-  return {
-    method,
-    signal,
-    deadlineMs,
-    draining: new AbortController().signal,
-    header: () => undefined,
-    peer: 'test:1',
-    connection: { address: 'test:1', encrypted: false, protocol: 'http2', certificate: undefined },
-    values: createContextValues(),
-  };
-}
-
-/** Copies the bytes as a socket would, because senders reuse their buffers. */
-function bytesOf(message: RawMessage): Uint8Array {
-  if (message instanceof Uint8Array) return new Uint8Array(message);
-  if (!('pieces' in message)) return concatBytes(message);
-  const bytes = concatBytes(message.pieces);
-  message.release();
-  return bytes;
-}
-
 /** Yields the items until the signal aborts, which immediately rejects a pending read. */
 function until<Item>(items: AsyncIterable<Item>, signal: AbortSignal): AsyncIterable<Item> {
   const queue = new AsyncQueue<Item>();
@@ -196,15 +140,4 @@ function until<Item>(items: AsyncIterable<Item>, signal: AbortSignal): AsyncIter
 function reasonOf(signal: AbortSignal): DomainError {
   const { reason } = signal;
   return isDomainError(reason) ? reason : new DomainError('CANCELLED', 'the caller gave up', { cause: reason });
-}
-
-async function* once<Item>(item: Item): AsyncGenerator<Item> {
-  yield item;
-}
-
-async function* mapped<Source, Target>(
-  source: AsyncIterable<Source>,
-  map: (value: Source) => Target,
-): AsyncGenerator<Target> {
-  for await (const value of source) yield map(value);
 }

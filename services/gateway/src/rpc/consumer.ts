@@ -6,8 +6,7 @@ import type { AnswerMemory, Checksum, Random } from '@fleetmq/shared';
 import { heldAnswer, heldAnswers } from '../shell/answers.ts';
 import { fetchBatch } from '../shell/fetch/fetch-batch.ts';
 import { fetchRaw } from '../shell/fetch/fetch-calls.ts';
-import { callAnyBroker } from '../shell/routing/broker-calls.ts';
-import { callCoordinator, callerIdOf, idOf } from '../shell/routing/coordinator-calls.ts';
+import { callCoordinator, callerOf } from '../shell/routing/coordinator-calls.ts';
 import { callOffsets } from '../shell/routing/offset-calls.ts';
 import { watchMembers } from '../shell/routing/suspicions.ts';
 import type { Upstreams } from '../shell/routing/upstreams.ts';
@@ -34,7 +33,7 @@ export function consumerRoutes(deps: ConsumerDeps): ServiceRoutes {
     callCoordinator(upstreams, call, request, context, random);
   const drops = watchMembers(deps);
   const fromMember = (call: DescMethod) => (request: Uint8Array, context: RawContext) => {
-    drops.note(context, idOf(request), callerIdOf(request));
+    drops.note(context, ...callerOf(call, request));
     return callCoordinator(upstreams, call, request, context, random);
   };
   return serviceRoutes(
@@ -64,8 +63,7 @@ export function consumerRoutes(deps: ConsumerDeps): ServiceRoutes {
       deleteOffsets: toCoordinator(method.deleteOffsets),
       describeGroup: toCoordinator(method.describeGroup),
       resetOffsets: toCoordinator(method.resetOffsets),
-      listGroups: (request: Uint8Array, context: RawContext) =>
-        callAnyBroker(upstreams, method.listGroups, request, context),
+      listGroups: toCoordinator(method.listGroups),
     },
     {},
   );

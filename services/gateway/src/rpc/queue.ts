@@ -2,12 +2,11 @@
 import type { DescMethod } from '@bufbuild/protobuf';
 import { QueueService } from '@fleetmq/gen/client/queue';
 import { applicationsLevel, queuesLevel } from '@fleetmq/metadata';
-import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
-import { readBool, visitFields, WireReader } from '@fleetmq/shared';
+import { type RawContext, readRequestField, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
+import { readBool, type WireReader } from '@fleetmq/shared';
 import { requireKnownLevel } from '../domain/locate.ts';
 import { heldAnswer } from '../shell/answers.ts';
-import { callAnyBroker } from '../shell/routing/broker-calls.ts';
-import { callCoordinator, callerIdOf, idOf } from '../shell/routing/coordinator-calls.ts';
+import { callCoordinator, callerOf } from '../shell/routing/coordinator-calls.ts';
 import { watchWorkers } from '../shell/routing/suspicions.ts';
 import type { ConsumerDeps } from './consumer.ts';
 
@@ -27,12 +26,8 @@ export function queueRoutes({
     (request: Uint8Array, context: RawContext) => {
       // Brokers of an earlier release do not have this service.
       requireKnownLevel(upstreams.image, level);
-      if (call === method.pollJobs) drops.note(context, idOf(request), callerIdOf(request), sendsHeartbeats(request));
-      return heldAnswer(answers, context, bounds, () =>
-        call === method.listQueues
-          ? callAnyBroker(upstreams, call, request, context)
-          : callCoordinator(upstreams, call, request, context, random),
-      );
+      if (call === method.pollJobs) drops.note(context, ...callerOf(call, request), sendsHeartbeats(request));
+      return heldAnswer(answers, context, bounds, () => callCoordinator(upstreams, call, request, context, random));
     };
   return serviceRoutes(
     QueueService,
@@ -54,10 +49,6 @@ export function queueRoutes({
 }
 
 function sendsHeartbeats(poll: Uint8Array): boolean {
-  const { number } = QueueService.method.pollJobs.input.field.sendsHeartbeats;
-  let isSet = false;
-  visitFields(new WireReader(poll), (field, reader) => {
-    if (field === number) isSet = readBool(reader, 'sends_heartbeats');
-  });
-  return isSet;
+  const read = (reader: WireReader): boolean => readBool(reader, 'sends_heartbeats');
+  return readRequestField(QueueService.method.pollJobs, poll, 'sendsHeartbeats', read) ?? false;
 }

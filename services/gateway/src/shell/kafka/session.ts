@@ -31,8 +31,8 @@ import type { Result } from '../../wire/entries.ts';
 import { LateReads } from '../fetch/late-reads.ts';
 import type { GatewayNode } from '../node.ts';
 import { callAdmin } from '../routing/admin-calls.ts';
-import { callAnyBroker, callPartitionLeader } from '../routing/broker-calls.ts';
-import { callCoordinator, idOf } from '../routing/coordinator-calls.ts';
+import { callPartitionLeader } from '../routing/broker-calls.ts';
+import { callCoordinator } from '../routing/coordinator-calls.ts';
 import { callOffsets } from '../routing/offset-calls.ts';
 import { listTransactions } from '../routing/transaction-list.ts';
 import type { RoutingPolicy } from '../routing/upstreams.ts';
@@ -178,7 +178,7 @@ export class KafkaSession {
 
   async #callBroker(method: DescMethod, request: Uint8Array, context: RawContext): Promise<Uint8Array> {
     const { upstreams, ports } = this.node;
-    const { listOffsets, deleteRecords, listGroups } = ConsumerService.method;
+    const { listOffsets, deleteRecords } = ConsumerService.method;
     if (method === listOffsets || method === deleteRecords) {
       const name = method === listOffsets ? 'listOffsets' : 'deleteRecords';
       return concatBytes(await callOffsets(upstreams, name, request, context, Number.POSITIVE_INFINITY));
@@ -188,9 +188,6 @@ export class KafkaSession {
       const target = fromBinary(DescribeProducersRequestSchema, request);
       return callPartitionLeader(upstreams, { method, request, target }, context);
     }
-    const needsNoCoordinator =
-      method === listGroups || (method === ProducerService.method.initTransaction && idOf(request) === '');
-    if (needsNoCoordinator) return callAnyBroker(upstreams, method, request, context);
     return callCoordinator(upstreams, method, request, context, ports.random);
   }
 }

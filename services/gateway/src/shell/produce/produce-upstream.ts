@@ -1,5 +1,5 @@
 /**
- * A ProduceStream from the gateway to one leader, for a client's stream or for unary calls. Requests are sent with the
+ * A ProduceStream from the gateway to one leader, for a client's stream. Requests are sent with the
  * gateway's own correlation IDs and responses are matched by them, so the caller can use any IDs. Everything else
  * passes through as bytes. The ID is simply appended, because protobuf uses the last value of a field.
  */
@@ -44,17 +44,12 @@ export class ProduceUpstream<Ticket> {
     return !this.#isFull && !this.#isOver;
   }
 
-  /** The number of requests without a response. */
-  get inFlight(): number {
-    return this.#underWay.size;
-  }
-
-  /** `overrides` are fields to append to the request. If the stream has ended, `onEnd` has been or will be called. */
-  send({ request, correlationId }: ProduceHead, ticket: Ticket, ...overrides: Uint8Array[]): void {
+  /** If the stream has ended, `onEnd` has been or will be called. */
+  send({ request, correlationId }: ProduceHead, ticket: Ticket): void {
     const number = this.#next++;
     this.#underWay.set(number, { correlationId, ticket });
     try {
-      const hasRoom = this.#call.send([request, ...overrides, numberField(requestNumberField, BigInt(number))]);
+      const hasRoom = this.#call.send([request, numberField(requestNumberField, BigInt(number))]);
       if (!hasRoom) void this.#awaitRoom();
     } catch (error) {
       // The call has ended, and `#readAnswers` reports the reason.

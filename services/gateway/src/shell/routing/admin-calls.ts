@@ -3,8 +3,8 @@
  * includes it, so that a client can write to a topic immediately after creating it.
  */
 import type { DescMessage, DescMethodUnary, MessageShape } from '@bufbuild/protobuf';
-import type { AdminService } from '@fleetmq/gen/controller/admin';
 import type { ControllerCalls } from '@fleetmq/metadata/link';
+import { traitsOf } from '@fleetmq/rpc';
 import { DomainError } from '@fleetmq/shared';
 import type { ServiceContext } from '@fleetmq/shared/runtime';
 import type { CallContext } from './broker-calls.ts';
@@ -21,48 +21,7 @@ const timeoutDefaultMs = 30_000;
 /** The longest wait for a change to appear in the metadata. It takes milliseconds unless the watch is broken. */
 const catchUpMs = 2_000;
 
-type AdminMethod = keyof typeof AdminService.method;
-
-/**
- * A read is always safe to retry. A write is retried only when the previous attempt certainly did nothing; otherwise
- * the caller gets TIMEOUT. A new method of AdminService does not compile until it is listed here.
- */
-const methodKinds: Readonly<Record<AdminMethod, 'read' | 'write'>> = {
-  describeTopic: 'read',
-  describeClusterConfig: 'read',
-  describeCluster: 'read',
-  listReassignments: 'read',
-  listScramUsers: 'read',
-  listAcls: 'read',
-  evaluateAcl: 'read',
-  listQuotas: 'read',
-  listControllers: 'read',
-  listFeatures: 'read',
-  checkSchema: 'read',
-  createTopic: 'write',
-  deleteTopic: 'write',
-  alterTopicConfig: 'write',
-  alterClusterConfig: 'write',
-  addPartitions: 'write',
-  setSchema: 'write',
-  deleteSchema: 'write',
-  drainBroker: 'write',
-  upsertScramUser: 'write',
-  deleteScramUser: 'write',
-  createAcls: 'write',
-  deleteAcls: 'write',
-  setQuotas: 'write',
-  addController: 'write',
-  removeController: 'write',
-  transferController: 'write',
-  replaceController: 'write',
-  startReassignment: 'write',
-  cancelReassignment: 'write',
-  updateFeatures: 'write',
-  electLeaders: 'write',
-  unregisterBroker: 'write',
-};
-
+/** A change is retried only when the previous attempt certainly did nothing. Otherwise, the caller gets TIMEOUT. */
 export async function callAdmin<Input extends DescMessage, Output extends DescMessage>(
   { calls, upstreams, ports }: AdminDeps,
   method: DescMethodUnary<Input, Output>,
@@ -70,7 +29,7 @@ export async function callAdmin<Input extends DescMessage, Output extends DescMe
   context: CallContext,
 ): Promise<MessageShape<Output>> {
   const { signal } = context;
-  const idempotent = methodKinds[method.localName as AdminMethod] === 'read';
+  const idempotent = traitsOf(method).retry === 'safe';
   if (!idempotent) ports?.assertWritable?.();
   const options = {
     signal,

@@ -1,13 +1,13 @@
 /**
- * Forwards a unary call to one broker as bytes, and retries it until the caller's deadline. It retries even after an
- * attempt with an unknown outcome, so the call must be idempotent.
+ * Forwards a unary call to one broker as bytes, and retries it until the caller's deadline. The method table says
+ * whether it may retry after an attempt with an unknown outcome.
  */
 
 import type { DescMessage, DescMethod, DescMethodUnary, MessageShape } from '@bufbuild/protobuf';
 import type { HandlerContext } from '@connectrpc/connect';
-import type { RawContext } from '@fleetmq/rpc';
+import { type RawContext, traitsOf } from '@fleetmq/rpc';
 import { callerHeaders, rightsOf } from '@fleetmq/security/gate';
-import { DomainError, type ErrorName, isDomainError, type TopicPartitionName } from '@fleetmq/shared';
+import { DomainError, isDomainError, type TopicPartitionName } from '@fleetmq/shared';
 import { brokersInService, type Leader, leaderOf } from '../../domain/locate.ts';
 import { isOpen, stepAfter, unansweredError } from '../../domain/retry.ts';
 import { budgetMs, isLedBy, untilLeft } from './leader-calls.ts';
@@ -29,13 +29,12 @@ export interface BrokerCall {
   readonly isCurrent: (broker: Leader) => boolean;
   /** The reason to report if `choose` never returns a broker. */
   readonly noBrokerText: string;
-  /** After an attempt with an unknown outcome, this error means that the attempt succeeded. */
-  readonly doneCode?: ErrorName | undefined;
 }
 
 /** Returns the broker's encoded response. */
 export async function callBroker(upstreams: Upstreams, call: BrokerCall, context: CallContext): Promise<Uint8Array> {
   const { method, request, choose, isCurrent } = call;
+  const { retry, doneCode } = traitsOf(method);
   const { signal, failsFast } = context;
   const headers = forwardedHeaders(context);
   const startedAtMs = upstreams.clock.monotonicMs();
@@ -56,8 +55,8 @@ export async function callBroker(upstreams: Upstreams, call: BrokerCall, context
       }
     } catch (error) {
       if (!isDomainError(error) || signal.aborted) throw error;
-      if (mayBeDone && error.code === call.doneCode) return emptyResponse;
-      if (stepAfter(error, true) !== 'retry') throw error;
+      if (mayBeDone && error.code === doneCode) return emptyResponse;
+      if (stepAfter(error, retry === 'safe') !== 'retry') throw error;
       mayBeDone ||= isOpen(error);
       lastFailure = error.message;
     }

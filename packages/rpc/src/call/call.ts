@@ -1,0 +1,218 @@
+/**
+ * The lifecycle of a call at a server: the access check, the deadline, cancellation, error mapping and metrics. Every
+ * transport drives a `Call`, and so does the simulator. It is also the context that a raw handler receives.
+ *
+ * A call ends exactly once, by whichever comes first: its handler, its deadline, its transport or a shutdown. A handler
+ * never starts before the gate has admitted the call, or after the call has ended. When a call fails, nothing waits for
+ * its handler any longer: the signal aborts, and a response stream gets `return()`.
+ */
+import type { DescMethod } from '@bufbuild/protobuf';
+import { type ContextValues, createContextValues } from '@connectrpc/connect';
+import { DomainError, type Timer } from '@fleetmq/shared';
+import { messageLength, type RawMessage } from '../lane/frames.ts';
+import type { PeerConnection } from '../server/connection.ts';
+import type { CallEnvironment } from './environment.ts';
+import { toDomainError } from './errors.ts';
+import { methodPath, type RawContext } from './routes.ts';
+
+/** What a transport provides for one call. */
+export interface CallSource extends Pick<RawContext, 'connection' | 'header' | 'onClose' | 'giveUp'> {
+  readonly values?: ContextValues;
+  /** Called once, when the outcome is decided. */
+  onEnd?(error: DomainError | undefined): void;
+}
+
+/** All such calls share one error, because creating one costs more than the rest of a call that is reset at once. */
+export const cancelledByClient = new DomainError('CANCELLED', 'the client cancelled the call or lost its connection');
+
+const done: IteratorResult<never> = { done: true, value: undefined };
+const unchanged = (value: unknown): never => value as never;
+
+export class Call implements RawContext {
+  readonly method: DescMethod;
+  readonly connection: PeerConnection;
+  readonly draining: AbortSignal;
+  readonly values: ContextValues;
+  readonly header: RawContext['header'];
+  readonly onClose: RawContext['onClose'];
+  readonly giveUp: RawContext['giveUp'];
+  readonly #source: CallSource;
+  readonly #environment: CallEnvironment;
+  readonly #startedAtMs: number;
+  #deadlineAtMs: number | undefined;
+  #timer: Timer | undefined;
+  #admission: Promise<void> | undefined;
+  #controller: AbortController | undefined;
+  #responses: AsyncIterator<unknown> | undefined;
+  #rejectStep: ((error: DomainError) => void) | undefined;
+  #isOver = false;
+  #error: DomainError | undefined;
+  #thrown: unknown;
+
+  constructor(method: DescMethod, source: CallSource, environment: CallEnvironment) {
+    this.method = method;
+    this.connection = source.connection;
+    this.draining = environment.draining;
+    this.values = source.values ?? createContextValues();
+    this.header = source.header;
+    this.onClose = source.onClose;
+    this.giveUp = source.giveUp;
+    this.#source = source;
+    this.#environment = environment;
+    this.#startedAtMs = environment.clock.monotonicMs();
+    environment.calls.add(this);
+  }
+
+  /** Creating a signal is slow, and most handlers need none. */
+  get signal(): AbortSignal {
+    this.#controller ??= new AbortController();
+    if (this.#error !== undefined) this.#controller.abort(this.#error);
+    return this.#controller.signal;
+  }
+
+  get deadlineMs(): number | undefined {
+    const atMs = this.#deadlineAtMs;
+    return atMs === undefined ? undefined : Math.max(0, atMs - this.#environment.clock.monotonicMs());
+  }
+
+  get peer(): string {
+    return this.connection.address;
+  }
+
+  get isOver(): boolean {
+    return this.#isOver;
+  }
+
+  /** The value that failed the call, before it was mapped to a DomainError. */
+  get thrown(): unknown {
+    return this.#thrown;
+  }
+
+  /** Starts the caller's deadline and runs the gate. A transport calls this before it reads the request. It never throws. */
+  admit(timeoutMs: number | undefined): this {
+    if (this.#isOver) return this;
+    try {
+      if (timeoutMs !== undefined && timeoutMs <= 0)
+        throw new DomainError('TIMEOUT', 'the deadline passed before the call started');
+      if (timeoutMs !== undefined) this.#startDeadline(timeoutMs, 'deadline');
+      const admission = this.#environment.gate?.(this);
+      if (admission !== undefined) this.#admission = admission.catch((error: unknown) => this.fail(error));
+    } catch (error) {
+      this.fail(error);
+    }
+    return this;
+  }
+
+  /**
+   * Runs `work` once the call is admitted, and then `finish` unless the call has ended. An error of either fails the call.
+   * The promise rejects with a DomainError as soon as the call fails. Steps must not overlap.
+   */
+  step<Value, Result = Value>(
+    work: () => Value | Promise<Value>,
+    finish: (value: Value) => Result = unchanged,
+  ): Promise<Result> {
+    return new Promise((resolve, reject) => {
+      if (this.#error !== undefined) return reject(this.#error);
+      this.#rejectStep = reject;
+      void this.#run(work, finish, resolve);
+    });
+  }
+
+  /** Runs a handler that has one response, and ends the call. */
+  respond<Value, Result = Value>(
+    handle: () => Value | Promise<Value>,
+    encode: (response: Value) => Result = unchanged,
+  ): Promise<Result> {
+    if (this.#deadlineAtMs === undefined && this.method.methodKind === 'unary' && !this.#isOver)
+      this.#startDeadline(this.#environment.limits.defaultTimeoutMs, 'default deadline');
+    return this.step(handle, (response) => this.#succeed(encode(response)));
+  }
+
+  /** Runs a handler that has a stream of responses, only as fast as they are read. Leaving the loop cancels the call. */
+  stream<Value, Result = Value>(
+    handle: () => AsyncIterable<Value>,
+    encode: (response: Value) => Result = unchanged,
+  ): AsyncIterableIterator<Result> {
+    const pull = (): Promise<IteratorResult<Value>> => {
+      this.#responses ??= handle()[Symbol.asyncIterator]();
+      return this.#responses.next() as Promise<IteratorResult<Value>>;
+    };
+    const finish = (next: IteratorResult<Value>): IteratorResult<Result> =>
+      next.done === true ? this.#succeed(done) : { done: false, value: encode(next.value) };
+    const responses: AsyncIterableIterator<Result> = {
+      next: () => this.step(pull, finish),
+      return: async () => {
+        this.fail(cancelledByClient);
+        return done;
+      },
+      [Symbol.asyncIterator]: () => responses,
+    };
+    return responses;
+  }
+
+  /** Returns the response, or throws REQUEST_TOO_LARGE. */
+  checkSize(response: RawMessage): RawMessage {
+    const length = messageLength(response);
+    const { writeMaxBytes } = this.#environment.limits;
+    if (length <= writeMaxBytes) return response;
+    const text = `the response of ${length} bytes is over the limit of ${writeMaxBytes} bytes`;
+    throw new DomainError('REQUEST_TOO_LARGE', text);
+  }
+
+  /** Ends the call, unless it has ended already. An unexpected error is logged in either case. */
+  fail(thrown: unknown): void {
+    const { logger } = this.#environment;
+    const error = toDomainError(thrown, logger);
+    if (this.#isOver) return;
+    this.#thrown = thrown;
+    this.#end(error);
+    this.#rejectStep?.(error);
+    this.#controller?.abort(error);
+    this.#responses?.return?.().catch((err: unknown) => {
+      logger.warn({ err, method: methodPath(this.method) }, 'a handler failed during cancellation');
+    });
+  }
+
+  async #run<Value, Result>(
+    work: () => Value | Promise<Value>,
+    finish: (value: Value) => Result,
+    resolve: (result: Result) => void,
+  ): Promise<void> {
+    try {
+      if (this.#admission !== undefined) await this.#admission;
+      this.#admission = undefined;
+      if (this.#error !== undefined) return;
+      const value = await work();
+      if (this.#error !== undefined) return;
+      resolve(finish(value));
+      // The promise holds the result, which may be a large message.
+      this.#rejectStep = undefined;
+    } catch (error) {
+      this.fail(error);
+    }
+  }
+
+  #startDeadline(requestedMs: number, name: string): void {
+    const { clock, timers, limits } = this.#environment;
+    const timeoutMs = this.method.methodKind === 'unary' ? Math.min(requestedMs, limits.maxTimeoutMs) : requestedMs;
+    this.#deadlineAtMs = clock.monotonicMs() + timeoutMs;
+    this.#timer = timers.after(timeoutMs, () => {
+      this.fail(new DomainError('TIMEOUT', `the ${name} of ${Math.round(timeoutMs)} ms has passed`));
+    });
+  }
+
+  #succeed<Result>(result: Result): Result {
+    if (!this.#isOver) this.#end(undefined);
+    return result;
+  }
+
+  #end(error: DomainError | undefined): void {
+    const { calls, clock, onCall } = this.#environment;
+    this.#isOver = true;
+    this.#error = error;
+    this.#timer?.cancel();
+    calls.delete(this);
+    onCall?.({ method: this.method, code: error?.code ?? 'OK', durationMs: clock.monotonicMs() - this.#startedAtMs });
+    this.#source.onEnd?.(error);
+  }
+}

@@ -1,0 +1,71 @@
+/** What all calls of one listener share, whichever transport carries them: limits, hooks and ports. */
+import type { DescMethod } from '@bufbuild/protobuf';
+import { type BufferPool, type Clock, type ErrorName, type Logger, silentLogger, type Timers } from '@fleetmq/shared';
+import type { Gate } from './routes.ts';
+
+export interface LaneLimits {
+  /** Largest request message, in bytes. Default 4 MiB. */
+  readonly readMaxBytes: number;
+  /** Largest response message, in bytes. Default 4 MiB. */
+  readonly writeMaxBytes: number;
+  /** Bytes of request messages that may wait for a handler before its stream is paused. Default 8 MiB. */
+  readonly receiveBufferBytes: number;
+  /** Deadline of a unary call that names none. Default 30 s. */
+  readonly defaultTimeoutMs: number;
+  /** A unary call that asks for more gets this. Default 10 min. Streams have the deadline they name, or none. */
+  readonly maxTimeoutMs: number;
+  /** A call with one request message must have sent it by then. Default 30 s. */
+  readonly requestTimeoutMs: number;
+  /** A caller that takes nothing for so long loses its stream. Default 5 min. */
+  readonly stallMs: number;
+  /** After the status is decided, the last bytes must leave by then. Default 30 s. */
+  readonly flushMs: number;
+  /** The calls that may be open on one CallService.StreamCalls stream. Default 64, which clients may assume. */
+  readonly streamedCallsMax?: number;
+}
+
+export const defaultLaneLimits: Required<LaneLimits> = {
+  readMaxBytes: 4 * 1024 * 1024,
+  writeMaxBytes: 4 * 1024 * 1024,
+  receiveBufferBytes: 8 * 1024 * 1024,
+  defaultTimeoutMs: 30_000,
+  maxTimeoutMs: 600_000,
+  requestTimeoutMs: 30_000,
+  stallMs: 300_000,
+  flushMs: 30_000,
+  streamedCallsMax: 64,
+};
+
+export interface CallObservation {
+  readonly method: DescMethod;
+  readonly code: ErrorName | 'OK';
+  readonly durationMs: number;
+}
+
+export interface CallOptions {
+  readonly limits?: Partial<LaneLimits>;
+  readonly logger?: Logger;
+  /** Aborts when the server begins to close. Default: never. */
+  readonly draining?: AbortSignal;
+  readonly gate?: Gate | undefined;
+  /** The pool in which large requests are assembled. A handler may release `buffers.leaseOf(request)` when it is done. */
+  readonly buffers?: BufferPool | undefined;
+  /** Called once per call with its outcome, for metrics. It must not throw. */
+  readonly onCall?: ((observation: CallObservation) => void) | undefined;
+}
+
+export interface CallEnvironment extends Required<CallOptions> {
+  readonly limits: Required<LaneLimits>;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  /** The calls that have not ended, so that a shutdown can fail them. */
+  readonly calls: Set<{ fail(error: unknown): void }>;
+}
+
+export function createCallEnvironment(
+  { limits, logger = silentLogger, draining = new AbortController().signal, gate, buffers, onCall }: CallOptions,
+  { clock, timers }: Pick<CallEnvironment, 'clock' | 'timers'>,
+): CallEnvironment {
+  const allLimits = { ...defaultLaneLimits, ...limits };
+  return { limits: allLimits, logger, draining, gate, buffers, onCall, clock, timers, calls: new Set() };
+}

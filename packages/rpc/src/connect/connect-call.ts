@@ -1,0 +1,97 @@
+/**
+ * Drives a `Call` from the Connect library's hooks. The request gate opens it before the body is read, and the outermost
+ * interceptor runs the handler in it. The library only parses and serializes.
+ */
+import {
+  Code,
+  ConnectError,
+  createContextKey,
+  createContextValues,
+  type HandlerContext,
+  type Interceptor,
+} from '@connectrpc/connect';
+import type { UniversalHandler, UniversalHandlerFn } from '@connectrpc/connect/protocol';
+import { DomainError, isDomainError } from '@fleetmq/shared';
+import { Call, cancelledByClient } from '../call/call.ts';
+import type { CallEnvironment } from '../call/environment.ts';
+import { toConnectError } from '../call/errors.ts';
+import { parseTimeout, timeoutPattern } from '../lane/timeout.ts';
+import { connectionKey } from '../server/connection.ts';
+
+type Next = Parameters<Interceptor>[0];
+type Request = Parameters<Next>[0];
+
+export const callKey = createContextKey<Call | undefined>(undefined);
+const timeoutKey = createContextKey<number | undefined>(undefined);
+
+/**
+ * Hides a valid deadline from the library, which would enforce it a second time, and would end a call at once if the
+ * deadline overflows a timer. The library still rejects a malformed one.
+ */
+export function withCallDeadline(handler: UniversalHandler): UniversalHandler {
+  const serve: UniversalHandlerFn = (request) => {
+    const { header, contextValues = createContextValues() } = request;
+    const timeoutMs = timeoutOf(header);
+    if (timeoutMs !== undefined) for (const name of ['grpc-timeout', 'connect-timeout-ms']) header.delete(name);
+    return handler({ ...request, contextValues: contextValues.set(timeoutKey, timeoutMs) });
+  };
+  return Object.assign(serve, handler);
+}
+
+export function timeoutOf(header: Headers): number | undefined {
+  const isGrpc = /^application\/grpc/i.test(header.get('content-type') ?? '');
+  const text = header.get(isGrpc ? 'grpc-timeout' : 'connect-timeout-ms') ?? '';
+  if (isGrpc) return timeoutPattern.test(text) ? parseTimeout(text) : undefined;
+  return /^\d{1,10}$/.test(text) ? Number(text) : undefined;
+}
+
+export async function admitRequest(context: HandlerContext, environment: CallEnvironment): Promise<void> {
+  const call = openCall(context, environment).admit(context.values.get(timeoutKey));
+  context.values.set(callKey, call);
+  await call.step(() => undefined).catch((error: DomainError) => Promise.reject(connectErrorOf(call, error)));
+}
+
+export function openCall(
+  { method, requestHeader, values, signal }: Pick<HandlerContext, 'method' | 'requestHeader' | 'values' | 'signal'>,
+  environment: CallEnvironment,
+): Call {
+  const header = (name: string): string | undefined => requestHeader.get(name) ?? undefined;
+  const call = new Call(method, { connection: values.get(connectionKey), header, values }, environment);
+  // The library aborts this signal at the end of every request, including one that it cannot parse.
+  const onAbort = (): void => call.fail(failureOf(signal.reason));
+  if (signal.aborted) onAbort();
+  else signal.addEventListener('abort', onAbort, { once: true });
+  return call;
+}
+
+/** The library reports a message that it cannot decode as an internal error, which would count against the server. */
+export function failureOf(reason: unknown): unknown {
+  if (!(reason instanceof ConnectError)) return isDomainError(reason) ? reason : cancelledByClient;
+  return reason.code === Code.Internal ? new DomainError('INVALID_REQUEST', reason.rawMessage) : reason;
+}
+
+/** Runs the rest of an interceptor chain as the call's handler. */
+export async function runInCall(call: Call, request: Request, next: Next): ReturnType<Next> {
+  const rethrow = (error: DomainError): never => {
+    throw connectErrorOf(call, error);
+  };
+  if (!request.stream) return await call.respond(() => next({ ...request, signal: call.signal })).catch(rethrow);
+  // Connect promises a stream's handler that its signal also aborts after a success.
+  const signal = AbortSignal.any([call.signal, request.signal]);
+  const response = await call.step(() => next({ ...request, signal })).catch(rethrow);
+  return response.stream ? { ...response, message: streamInCall(call, response.message) } : response;
+}
+
+async function* streamInCall<Message>(call: Call, messages: AsyncIterable<Message>): AsyncIterable<Message> {
+  try {
+    for await (const message of call.stream(() => messages)) yield message;
+  } catch (error) {
+    // The library throws its own errors into the stream, such as that for a response which is too large.
+    throw isDomainError(error) ? connectErrorOf(call, error) : error;
+  }
+}
+
+/** A ConnectError passes through unchanged, because it comes from the library or a standard service with its own statuses. */
+export function connectErrorOf({ thrown }: Call, error: DomainError): ConnectError {
+  return thrown instanceof ConnectError ? thrown : toConnectError(error);
+}
