@@ -9,6 +9,11 @@ export class Gate {
   #change: Promise<void> | undefined;
   #drained: (() => void) | undefined;
 
+  /** Whether a read would start at once. */
+  get isOpen(): boolean {
+    return this.#change === undefined;
+  }
+
   async read<Result>(run: () => Promise<Result>): Promise<Result> {
     while (this.#change !== undefined) await this.#change;
     this.#readers++;

@@ -14,7 +14,15 @@ import {
   sealFrame,
   type ValidatedBatch,
 } from '@fleetmq/record';
-import { type BufferPool, DomainError, type LeaderEpoch, type Lease, type Offset, toOffset } from '@fleetmq/shared';
+import {
+  type BufferPool,
+  DomainError,
+  type LeaderEpoch,
+  type Lease,
+  type Offset,
+  toOffset,
+  transientBytes,
+} from '@fleetmq/shared';
 import { type LogConfig, logConfig } from './config.ts';
 import type { EpochEnd, EpochEntry } from './epochs.ts';
 import { takeFrames } from './follower.ts';
@@ -215,6 +223,14 @@ export class Log implements PartitionLog {
       const { indexIntervalBytes: intervalBytes } = config;
       return readSegment(segments, segment, bounded, { intervalBytes, buffers: this.#buffers });
     });
+  }
+
+  readRecent(request: ReadRequest): ReadAnswer | undefined {
+    const state = this.#state;
+    if (!state.parts.gate.isOpen || state.isClosed || request.from < state.start) return undefined;
+    const recent = state.pending.read(request, this.#buffers, transientBytes);
+    if (recent !== undefined) state.servedEnd = Math.max(state.servedEnd, recent.nextOffset);
+    return recent;
   }
 
   endOffsetForEpoch(epoch: LeaderEpoch): EpochEnd {

@@ -165,6 +165,11 @@ export interface PartitionLog {
    */
   read(request: ReadRequest): Promise<ReadAnswer>;
   /**
+   * A synchronous `read` for bytes that are copied soon. Returns undefined unless the frames are in memory, and whenever
+   * `read` would wait or fail.
+   */
+  readRecent(request: Omit<ReadRequest, 'fromDisk'>): ReadAnswer | undefined;
+  /**
    * Returns the largest leader epoch that is not above `epoch`, and its end offset (KIP-101). If there is none, it
    * returns epoch 0 and the log start.
    */

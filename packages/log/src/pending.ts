@@ -114,7 +114,7 @@ export class PendingFrames implements TailKeeper {
   }
 
   /** Returns the same result as a read from disk would, or undefined if `from` is not in memory. */
-  read(request: ReadRequest, buffers?: BufferPool): ReadAnswer | undefined {
+  read(request: ReadRequest, buffers?: BufferPool, allocate?: (length: number) => Uint8Array): ReadAnswer | undefined {
     const start = this.#find(request.from);
     const first = this.#frames[start];
     if (first === undefined || first.endOffset > request.upTo) return undefined;
@@ -135,7 +135,7 @@ export class PendingFrames implements TailKeeper {
     }
     const pooled = buffers?.take(total);
     const lease = pooled && this.#share(first, last, pooled);
-    const bytes = lease?.bytes ?? new Uint8Array(total);
+    const bytes = lease?.bytes ?? allocate?.(total) ?? new Uint8Array(total);
     this.#copy(start, end, bytes);
     return { bytes, ...range, lease };
   }

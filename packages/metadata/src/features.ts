@@ -18,7 +18,7 @@ interface Feature {
 
 export const features = {
   'metadata.version': {
-    level: 17,
+    level: 18,
     brings: [
       'replicas move to other brokers, settings of the cluster change by compare-and-set, controllers are replaced in one step',
       'replicas that left the ISR with all committed records may lead (KIP-966), brokers stay drained, moves are throttled',
@@ -36,6 +36,7 @@ export const features = {
       'a broker that is much slower than the others is demoted',
       'ACLs and token scopes can name partitions',
       'queues have rate limits, schedules and results, and schemas can use draft-04',
+      'brokers replicate many partitions in one message',
     ],
   },
 } as const satisfies Record<string, Feature>;
@@ -74,6 +75,9 @@ export const partitionAclsLevel = { name: 'metadata.version', level: 16, what: '
 
 /** The level of the later features of queues and schemas. Add `what` to pass it to `requireLevel`. */
 export const applicationsLevel = { name: 'metadata.version', level: 17 } as const;
+
+/** The level at which a replication message can carry several partitions. An older broker would read only the first. */
+export const groupedReplicationLevel = { name: 'metadata.version', level: 18 } as const;
 
 /** The highest supported level of each feature, sorted by name. A node advertises these to the controllers. */
 export const supportedFeatures: FeatureLevels = new Map(

@@ -11,6 +11,7 @@ export {
   type FeatureLevels,
   type FeatureName,
   features,
+  groupedReplicationLevel,
   hasLevel,
   kafkaLevel,
   kafkaParityLevel,

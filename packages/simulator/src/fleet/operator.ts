@@ -65,6 +65,14 @@ export class FleetOperator {
     }
   }
 
+  scheduleUpgrade(): void {
+    const { seed, scheduler } = this.#world;
+    if (seed.upgrade === undefined) return;
+    scheduler.time.after(seed.upgrade.afterMs, () => {
+      void this.#try('upgrade', () => this.#client.admin.features.update({ timeoutMs: 15_000 }));
+    });
+  }
+
   /** Tries to transfer a partition's leadership to a random broker or to its preferred leader. */
   transfer(topicPartition: PartitionId = this.#anyPlace()): void {
     const targetId = Math.floor(this.#random.next() * (this.#world.seed.brokers + 1));

@@ -47,6 +47,7 @@ import { limitLookAhead, type QueuesSeedPart } from './queues/seed.ts';
 import { QueueWorkload } from './queues/workload.ts';
 import { fleetSeed } from './seed.ts';
 import { type FleetScript, Stage } from './stage.ts';
+import { startAtLevel } from './start-level.ts';
 import type { TablesSeedPart } from './tables/seed.ts';
 import { TableWorkload } from './tables/workload.ts';
 import { ThrottledMoves } from './throttled-moves.ts';
@@ -73,6 +74,7 @@ const scriptMaxMs = 3_600_000;
 export async function runFleet(options: FleetRunOptions): Promise<RunResult> {
   using _lookAhead = limitLookAhead(options.fixed?.queue);
   const run = new FleetRun(options);
+  using _level = startAtLevel(run.world.seed.upgrade);
   return await watchingRejections(run.world, async () => {
     try {
       return await run.run(options);
@@ -287,6 +289,7 @@ class FleetRun {
     await this.#table?.prepare();
     if (this.#hasGroup) await this.#operator.createGroup();
     for (const each of this.#load) each.start();
+    this.#operator.scheduleUpgrade();
   }
 
   /** Continues the run. Returns whether `isDone` became true before `untilMs` and before any failure. */

@@ -131,6 +131,8 @@ export interface FleetSeed extends ControllersSeed {
   readonly subscribesByPattern: boolean;
   /** An operator resets the group's offsets while it is empty, unless its members transform records. */
   readonly resetsOffsets: boolean;
+  /** The cluster starts at this `metadata.version`, and an operator tries to upgrade it this long into the load. */
+  readonly upgrade: { readonly fromLevel: number; readonly afterMs: number } | undefined;
   /** Set only in the "kafka" scenario. */
   readonly kafkaClients?: KafkaClientSeed;
   /** The `group.protocol` of the Kafka clients. By default, odd seeds have `classic` and even ones `consumer`. */
@@ -244,7 +246,14 @@ export function fleetSeed(seed: number): FleetSeed {
     ...throttledMoves(seed),
     ...groupHabits(seed),
     journal: journalSettings(seed),
+    upgrade: upgradeOf(seed),
   };
+}
+
+/** A quarter of the seeds start without grouped replication. The rest of a seed does not depend on this. */
+function upgradeOf(seed: number): FleetSeed['upgrade'] {
+  const random = seededRandom(seed ^ 0x1e7e1);
+  return random.next() < 0.25 ? { fromLevel: 17, afterMs: random.next() * 60_000 } : undefined;
 }
 
 /** Every append goes straight to its segment. */
@@ -364,6 +373,8 @@ export function backup(seed: number): FleetSeedPart & { readonly backup: BackupS
       restoreFrom: restoreSources[seed % restoreSources.length] as RestoreSource,
       trial: historyTrials[seed % historyTrials.length],
     },
+    // The clusters that restore the backup would otherwise start at the lower level too.
+    upgrade: undefined,
     faultsMs: 40_000,
     sendEveryMs: pick(400, 1_000),
     logSegmentBytes: 4_096,

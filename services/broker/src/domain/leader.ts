@@ -45,6 +45,7 @@ export class LeaderState {
   readonly isr: IsrState;
   #replicas: readonly number[];
   #followers = new Map<number, FollowerAccount>();
+  #followerIds: readonly number[] = [];
   #durableEndOffset: number;
   #highWatermark: number;
   #minInsyncReplicas: number;
@@ -76,7 +77,7 @@ export class LeaderState {
   }
 
   get followerIds(): readonly number[] {
-    return [...this.#followers.keys()];
+    return this.#followerIds;
   }
 
   get durableEndOffset(): number {
@@ -304,6 +305,7 @@ export class LeaderState {
       return new FollowerAccount(this.#durableEndOffset, nowMs, isInSync ? 0 : this.isr.partitionEpoch);
     };
     this.#followers = new Map(others.map((id) => [id, accountOf(id)]));
+    this.#followerIds = others;
   }
 
   #advance(): boolean {

@@ -13,7 +13,7 @@ import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc
 import { type BrokerId, DomainError, type LeaderEpoch } from '@fleetmq/shared';
 import { requireAddressee } from '../domain/addressee.ts';
 import { runReplicationStream } from '../shell/replication/replication-stream.ts';
-import { decodeReplicate, encodeReplicateAnswer } from '../wire/replicate.ts';
+import { decodeReplicate, encodeReplicateAnswers } from '../wire/replicate.ts';
 import type { RpcContext } from './context.ts';
 import { replicaProgress } from './replica-progress.ts';
 
@@ -29,7 +29,7 @@ export function replicationRoutes(context: RpcContext): ServiceRoutes {
         const message = decodeReplicate(request);
         return new Promise<Uint8Array>((resolve) => {
           const lease = buffers.leaseOf(request);
-          receiver.handle(message, (answer) => resolve(encodeReplicateAnswer(answer)), lease);
+          receiver.handle(message, (answer) => resolve(encodeReplicateAnswers([answer])), lease);
         });
       },
       replicateStream(requests: AsyncIterable<Uint8Array>, call: RawContext) {

@@ -5,7 +5,14 @@
  */
 
 import { BrokerReplicationService } from '@fleetmq/gen/broker/replication';
-import { endpointOf, type MetadataEvent, type MetadataImage, transactionsTopic } from '@fleetmq/metadata';
+import {
+  endpointOf,
+  groupedReplicationLevel,
+  hasLevel,
+  type MetadataEvent,
+  type MetadataImage,
+  transactionsTopic,
+} from '@fleetmq/metadata';
 import { authorityOf } from '@fleetmq/metadata/link';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import type { TopicId } from '@fleetmq/shared';
@@ -172,6 +179,7 @@ function createReplicator(
     localId: config.node.id,
     limits: linkLimits(config),
     metadataVersion: () => watch.version,
+    mayGroup: () => hasLevel(watch.image.cluster.features, groupedReplicationLevel),
     catchUpBytesPerSecond: config.replica['catch-up-bytes-per-second'],
     moveLimitOf: (replica, followerId) => moveLimit(watch.image, replica, followerId as BrokerId),
     addressOf: (brokerId) => followerAddress(watch.image, brokerId),

@@ -52,6 +52,7 @@ export { Feed } from '../shell/replication/feed.ts';
 export { ReplicationReceiver } from '../shell/replication/follower.ts';
 export { FollowerLink } from '../shell/replication/follower-link.ts';
 export { IsrProposer } from '../shell/replication/isr-proposer.ts';
+export { MessageGroup } from '../shell/replication/message-group.ts';
 export { openEnvelope } from '../wire/backup/envelope.ts';
 export { toPlain } from '../wire/backup/numbers.ts';
 export { createInlineInflater } from './inline-inflater.ts';

@@ -21,6 +21,7 @@ import {
   writeBool,
   writeText,
 } from '@fleetmq/shared';
+import { decodeGroup, encodeGroup, type GroupLayout } from './replicate-group.ts';
 
 export interface ReplicateMessage {
   readonly clusterId: string;
@@ -53,11 +54,30 @@ const nothing: Uint8Array = new Uint8Array(0);
 /** Encodes the message in pieces: the small fields, then the batches as they were read, then the producer state. */
 export function encodeReplicate(message: ReplicateMessage): Uint8Array[] {
   const writer = WireWriter.transient(160);
+  writeSender(writer, message);
+  writeText(writer, 6, message.topicId);
+  writePosition(writer, message);
+  const { batches, producerState } = message;
+  const pieces = batches.length === 0 ? [writer.finish()] : [writer.bytesHeader(11, batches.length).finish(), batches];
+  if (producerState.length === 0) return pieces;
+  return [...pieces, WireWriter.transient(8).bytesHeader(18, producerState.length).finish(), producerState];
+}
+
+/** Copies messages that have the same sender and target into one request. */
+export function encodeReplicateGroup(messages: readonly ReplicateMessage[]): Uint8Array {
+  const writer = WireWriter.transient(messages.reduce((sum, { batches }) => sum + batches.length + 80, 80));
+  if (messages[0] !== undefined) writeSender(writer, messages[0]);
+  return encodeGroup(writer, messages, requestLayout);
+}
+
+function writeSender(writer: WireWriter, message: ReplicateMessage): void {
   writeText(writer, 2, message.clusterId);
   writer.varintField(3, message.leaderId);
   writer.varintField(4, message.leaderBrokerEpoch);
   writer.varintField(5, message.targetId);
-  writeText(writer, 6, message.topicId);
+}
+
+function writePosition(writer: WireWriter, message: ReplicateMessage): void {
   writer.varintField(7, message.partition);
   writer.varintField(8, message.leaderEpoch);
   writer.varintField(9, message.baseOffset);
@@ -69,21 +89,21 @@ export function encodeReplicate(message: ReplicateMessage): Uint8Array[] {
   writer.varintField(16, message.leaderEndOffset);
   writeBool(writer, 17, message.mayRebuild);
   writer.varintField(19, message.sincePartitionEpoch);
-  const { batches, producerState } = message;
-  const pieces = batches.length === 0 ? [writer.finish()] : [writer.bytesHeader(11, batches.length).finish(), batches];
-  if (producerState.length === 0) return pieces;
-  return [...pieces, WireWriter.transient(8).bytesHeader(18, producerState.length).finish(), producerState];
 }
 
 /** The maximum size of a cluster ID or topic ID. */
 const idBytesMax = 128;
 
-const replicateFields: FieldTable<ReplicateMessage> = {
+/** Only the first request of a group has these, because the access check reads the sender there. */
+const senderFields: FieldTable<ReplicateMessage> = {
   1: readVersion,
   2: property('clusterId', 'cluster_id', text(idBytesMax)),
   3: property('leaderId', 'leader_id', readUint32),
   4: property('leaderBrokerEpoch', 'leader_broker_epoch', readUint53),
   5: property('targetId', 'target_id', readUint32),
+};
+
+const partitionFields: FieldTable<ReplicateMessage> = {
   6: property('topicId', 'topic_id', text(idBytesMax)),
   7: property('partition', 'partition', readUint32),
   8: property('leaderEpoch', 'leader_epoch', readUint32),
@@ -100,13 +120,22 @@ const replicateFields: FieldTable<ReplicateMessage> = {
   19: property('sincePartitionEpoch', 'since_partition_epoch', readUint32),
 };
 
-export function decodeReplicate(bytes: Uint8Array): ReplicateMessage {
-  return readFields(new WireReader(bytes), replicateFields, {
-    clusterId: '',
-    leaderId: 0,
-    leaderBrokerEpoch: 0,
-    targetId: 0,
-    topicId: '',
+const requestLayout: GroupLayout<ReplicateMessage> = {
+  topicIdField: 6,
+  moreField: 20,
+  firstFields: { ...senderFields, ...partitionFields },
+  laterFields: partitionFields,
+  write(writer, message) {
+    writePosition(writer, message);
+    if (message.batches.length > 0) writer.bytesField(11, message.batches);
+    if (message.producerState.length > 0) writer.bytesField(18, message.producerState);
+  },
+  defaults: (previous) => ({
+    clusterId: previous?.clusterId ?? '',
+    leaderId: previous?.leaderId ?? 0,
+    leaderBrokerEpoch: previous?.leaderBrokerEpoch ?? 0,
+    targetId: previous?.targetId ?? 0,
+    topicId: previous?.topicId ?? '',
     partition: 0,
     leaderEpoch: 0,
     baseOffset: 0,
@@ -120,7 +149,16 @@ export function decodeReplicate(bytes: Uint8Array): ReplicateMessage {
     mayRebuild: false,
     producerState: nothing,
     sincePartitionEpoch: 0,
-  });
+  }),
+};
+
+/** Decodes a request without its `more` field. */
+export function decodeReplicate(bytes: Uint8Array): ReplicateMessage {
+  return readFields(new WireReader(bytes), requestLayout.firstFields, requestLayout.defaults(undefined));
+}
+
+export function decodeReplicateGroup(bytes: Uint8Array): ReplicateMessage[] {
+  return decodeGroup(bytes, requestLayout);
 }
 
 export interface ReplicateAnswer {
@@ -139,15 +177,17 @@ export interface ReplicateAnswer {
   readonly endOffset: number;
 }
 
-export function encodeReplicateAnswer(answer: ReplicateAnswer): Uint8Array {
-  const writer = WireWriter.transient(96);
+export function encodeReplicateAnswers(answers: readonly ReplicateAnswer[]): Uint8Array {
+  return encodeGroup(WireWriter.transient(64 + 32 * answers.length), answers, answerLayout);
+}
+
+function writeAnswer(writer: WireWriter, answer: ReplicateAnswer): void {
   if (answer.errorCode !== undefined) {
     const { errorCode, errorMessage } = toResultError({ code: answer.errorCode, message: answer.errorMessage });
     writer.varintField(1, errorCode);
     writeText(writer, 2, errorMessage);
   }
   writer.varintField(3, answer.correlationId);
-  writeText(writer, 4, answer.topicId);
   writer.varintField(5, answer.partition);
   writer.varintField(6, answer.leaderEpoch);
   writer.varintField(7, answer.durableEndOffset);
@@ -155,7 +195,7 @@ export function encodeReplicateAnswer(answer: ReplicateAnswer): Uint8Array {
   writer.varintField(9, answer.divergingEpoch);
   writer.varintField(10, answer.divergingEndOffset);
   writer.varintField(11, answer.brokerEpoch);
-  return writer.varintField(12, answer.endOffset).finish();
+  writer.varintField(12, answer.endOffset);
 }
 
 const answerFields: FieldTable<ReplicateAnswer> = {
@@ -173,12 +213,17 @@ const answerFields: FieldTable<ReplicateAnswer> = {
   12: property('endOffset', 'end_offset', readUint53),
 };
 
-export function decodeReplicateAnswer(bytes: Uint8Array): ReplicateAnswer {
-  return readFields(new WireReader(bytes), answerFields, {
+const answerLayout: GroupLayout<ReplicateAnswer> = {
+  topicIdField: 4,
+  moreField: 13,
+  firstFields: answerFields,
+  laterFields: answerFields,
+  write: writeAnswer,
+  defaults: (previous) => ({
     errorCode: undefined,
     errorMessage: '',
     correlationId: 0,
-    topicId: '',
+    topicId: previous?.topicId ?? '',
     partition: 0,
     leaderEpoch: 0,
     durableEndOffset: 0,
@@ -187,5 +232,9 @@ export function decodeReplicateAnswer(bytes: Uint8Array): ReplicateAnswer {
     divergingEndOffset: 0,
     brokerEpoch: 0,
     endOffset: 0,
-  });
+  }),
+};
+
+export function decodeReplicateAnswers(bytes: Uint8Array): ReplicateAnswer[] {
+  return decodeGroup(bytes, answerLayout);
 }

@@ -21,7 +21,14 @@ import fc from 'fast-check';
 import { buildLooseBatch } from '../domain/produce.ts';
 import { decodeFetch, decodeFetchBatch, decodeSubscribe, encodeFetchAnswer } from './fetch.ts';
 import { decodeProduce, decodeProduceBatch, encodeProduceAnswer, encodeProduceBatchAnswer } from './produce.ts';
-import { decodeReplicate, decodeReplicateAnswer, encodeReplicate, encodeReplicateAnswer } from './replicate.ts';
+import {
+  decodeReplicate,
+  decodeReplicateAnswers,
+  decodeReplicateGroup,
+  encodeReplicate,
+  encodeReplicateAnswers,
+  encodeReplicateGroup,
+} from './replicate.ts';
 
 const anyCount = (): void => undefined;
 const topic = fc.stringMatching(/^[a-zA-Z0-9._-]{1,20}$/);
@@ -267,9 +274,28 @@ test('replication messages match the contract in both directions', () => {
     brokerEpoch: 11,
     endOffset: 12,
   };
-  assert.deepEqual(decodeReplicateAnswer(encodeReplicateAnswer(answer)), answer);
-  const read = fromBinary(ReplicateDataResponseSchema, encodeReplicateAnswer(answer));
+  assert.deepEqual(decodeReplicateAnswers(encodeReplicateAnswers([answer])), [answer]);
+  const read = fromBinary(ReplicateDataResponseSchema, encodeReplicateAnswers([answer]));
   assert.deepEqual([read.errorCode, read.durableEndOffset, read.diverged], [errorNumber('STALE_EPOCH'), 10n, true]);
+
+  const places = ['a', 'a', 'b', 'b', 'a'].map((topicId, partition) => ({ topicId, partition }));
+  const answers = places.map((place) => ({ ...answer, ...place }));
+  const response = fromBinary(ReplicateDataResponseSchema, encodeReplicateAnswers(answers));
+  assert.deepEqual(decodeReplicateAnswers(toBinary(ReplicateDataResponseSchema, response)), answers);
+  const messages = places.map((place) => ({ ...message, ...place }));
+  const request = fromBinary(ReplicateDataRequestSchema, encodeReplicateGroup(messages));
+  const entries = request.more.map((bytes) => fromBinary(ReplicateDataRequestSchema, bytes));
+  assert.deepEqual(
+    entries.map(({ topicId }) => topicId),
+    ['', 'b', '', 'a'],
+  );
+  assert.equal(response.more.length, 4);
+  // An entry cannot name another sender than the one that the access check saw.
+  request.more = entries.map((entry) => toBinary(ReplicateDataRequestSchema, { ...entry, leaderId: 9 }));
+  assert.deepEqual(decodeReplicateGroup(toBinary(ReplicateDataRequestSchema, request)), messages);
+  const decodeMany = (count: number) => decodeReplicateGroup(encodeReplicateGroup(Array(count).fill(message)));
+  assert.equal(decodeMany(256).length, 256);
+  assert.throws(() => decodeMany(257), { code: 'INVALID_REQUEST' });
 });
 
 test('arbitrary bytes either decode as a request or fail with a DomainError', () => {
@@ -280,7 +306,8 @@ test('arbitrary bytes either decode as a request or fail with a DomainError', ()
     (input: Uint8Array) => decodeFetchBatch(input, anyCount),
     (input: Uint8Array) => decodeSubscribe(input, anyCount),
     (input: Uint8Array) => decodeReplicate(input),
-    (input: Uint8Array) => decodeReplicateAnswer(input),
+    (input: Uint8Array) => decodeReplicateGroup(input),
+    (input: Uint8Array) => decodeReplicateAnswers(input),
   ];
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), fc.constantFrom(...decoders), (input, decode) => {

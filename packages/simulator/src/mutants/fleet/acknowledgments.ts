@@ -1,5 +1,5 @@
 /** Mutants of what counts as durable and committed, and of what is acknowledged to clients. */
-import { Fetcher, IsrState, LeaderState, PartitionState, Replica } from '@fleetmq/broker/sim';
+import { Fetcher, IsrState, LeaderState, MessageGroup, PartitionState, Replica } from '@fleetmq/broker/sim';
 import { DomainError } from '@fleetmq/shared';
 import type { FleetMutant } from '../fleet-mutant.ts';
 import { liar, method, patch, patchGetter, together } from '../mutant.ts';
@@ -26,6 +26,21 @@ export const acknowledgmentMutants: readonly FleetMutant[] = [
     caughtBy: 'a watermark is inside of its log',
     seed: 2,
     apply: () => patch(Replica.prototype, 'whenDurable', () => (_, done) => done(undefined)),
+  },
+  {
+    name: 'group-of-the-first',
+    about: 'only the first partition of a replication message arrives, as at a broker below level 18',
+    caughtBy: 'all replicas are in sync and equal within a bounded time',
+    fixed: { upgrade: undefined, partitions: 6, faultsMs: 5_000 },
+    apply: () =>
+      patch(
+        MessageGroup.prototype,
+        'add',
+        (real) =>
+          function add(this: MessageGroup, message) {
+            if (this.isEmpty) Reflect.apply(real, this, [message]);
+          },
+      ),
   },
   {
     name: 'watermark-of-the-fastest',

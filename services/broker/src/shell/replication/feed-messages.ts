@@ -8,10 +8,11 @@
 import type { ReadAnswer } from '@fleetmq/log';
 import type { RawMessage } from '@fleetmq/rpc';
 import { isDomainError } from '@fleetmq/shared';
-import { encodeReplicate } from '../../wire/replicate.ts';
+import { encodeReplicate, type ReplicateMessage } from '../../wire/replicate.ts';
 import type { Alarm } from '../alarm.ts';
 import type { Feed, FeedPart } from './feed.ts';
 import type { ReplicatorOptions } from './link-options.ts';
+import { groupedBytesMax } from './message-group.ts';
 import type { SendTurns } from './send-turns.ts';
 
 /** The batch bytes and messages sent. */
@@ -47,6 +48,27 @@ export class FeedMessages {
     return this.#nextCorrelationId;
   }
 
+  /**
+   * Returns the next message of a feed that has work, if all that it has to send is small and in memory. Otherwise it
+   * changes nothing, and the caller must use `next`.
+   */
+  nextSmall(feed: Feed, nowMs: number): ReplicateMessage | undefined {
+    const { replica, progress } = feed;
+    const { log } = replica;
+    if (log === undefined || progress.needsReset || progress.nextOffset < log.startOffset) return undefined;
+    const { from, request } = feed.next(log, this.#parts.turns.messageBytes(feed, groupedBytesMax));
+    let bytes = nothing;
+    if (request !== undefined) {
+      const { upTo, maxBytes } = request;
+      const read = log.readRecent({ from, upTo, maxBytes, mustFit: true });
+      if (read?.baseOffset !== from || read.nextOffset !== upTo) return undefined;
+      replica.onExposed(upTo);
+      bytes = read.bytes;
+    }
+    const part = { bytes, baseOffset: from, nextOffset: request?.upTo ?? from, reset: false, producerState: nothing };
+    return this.#build(feed, part, nowMs);
+  }
+
   /** Reads and encodes the feed's next message. Returns undefined if there is nothing to send after all. */
   async next(feed: Feed): Promise<RawMessage | undefined> {
     const { replica, progress } = feed;
@@ -76,18 +98,20 @@ export class FeedMessages {
     const { bytes, baseOffset, nextOffset, lease } = read;
     const { reset } = next;
     const producerState = reset ? log.exportProducers().bytes : nothing;
-    const pieces = this.#encode(feed, { bytes, baseOffset, nextOffset, reset, producerState });
-    return pieces && { pieces, release: () => lease?.release() };
+    const part = { bytes, baseOffset, nextOffset, reset, producerState };
+    const message = this.#build(feed, part, this.#options.clock.monotonicMs());
+    return message && { pieces: encodeReplicate(message), release: () => lease?.release() };
   }
 
-  #encode(feed: Feed, part: FeedPart): Uint8Array[] | undefined {
+  /** Builds a message and counts it as sent. */
+  #build(feed: Feed, part: FeedPart, nowMs: number): ReplicateMessage | undefined {
     const { replica, leaderEpoch } = feed;
     const log = replica.log;
     if (log === undefined) return undefined;
     const correlationId = this.#nextCorrelationId++;
     const { leader } = replica.state;
     const mayRebuild = leader?.mayRebuild(this.#followerId) === true;
-    const message = encodeReplicate({
+    const message: ReplicateMessage = {
       clusterId: this.#options.clusterId(),
       leaderId: this.#options.localId,
       leaderBrokerEpoch: this.#options.brokerEpoch(),
@@ -106,7 +130,8 @@ export class FeedMessages {
       mayRebuild,
       producerState: part.producerState,
       sincePartitionEpoch: mayRebuild ? leader.isr.partitionEpoch : feed.sinceEpoch,
-    });
+    };
+    feed.watermarkDueAtMs = nowMs + this.#options.limits.tickMs;
     feed.sent(log, part, correlationId);
     const bytes = part.bytes.length + part.producerState.length;
     this.#parts.turns.sent(feed, bytes);

@@ -50,6 +50,8 @@ export class Feed {
   /** The feed's bytes that its lane counts as in flight. */
   laneBytes = 0;
   isRemoved = false;
+  /** Until this time, a newer high watermark waits for batches to accompany it. */
+  watermarkDueAtMs = 0;
 
   constructor(
     replica: Replica,
@@ -104,7 +106,7 @@ export class Feed {
     const { progress, replica } = this;
     if (!progress.maySend(nowMs)) return false;
     const startOffset = replica.log?.startOffset ?? 0;
-    const { highWatermark } = replica.state;
+    const highWatermark = nowMs < this.watermarkDueAtMs ? unconfirmed : replica.state.highWatermark;
     return progress.wantsToSend({ sendableEnd: replica.sendableEnd, highWatermark, startOffset });
   }
 

@@ -3,7 +3,8 @@
  * loop reads the logs and sends, and another receives the responses.
  *
  * Feeds with data to send take turns (send-turns.ts). Pending bytes are bounded by the feeds' windows, the link's
- * windows and the transport's send buffer.
+ * windows and the transport's send buffer. The small messages of all ready feeds share a request (message-group.ts),
+ * which never waits for a timer or a disk read.
  *
  * Losing the stream costs only time: it is reopened with a backoff, and the feeds probe again. Until its next response,
  * the follower does not count as caught up. A stream is considered lost when nothing arrives, not even a heartbeat
@@ -12,7 +13,7 @@
 import { BrokerReplicationService } from '@fleetmq/gen/broker/replication';
 import type { RawBidiCall } from '@fleetmq/rpc';
 import { backoffMs, DomainError, isDomainError } from '@fleetmq/shared';
-import { decodeReplicateAnswer, type ReplicateAnswer } from '../../wire/replicate.ts';
+import { decodeReplicateAnswers, type ReplicateAnswer } from '../../wire/replicate.ts';
 import type { Alarm } from '../alarm.ts';
 import type { Replica } from '../partitions/replica.ts';
 import { Wakeup } from '../wakeup.ts';
@@ -22,6 +23,7 @@ import { Feed } from './feed.ts';
 import { FeedAnswers } from './feed-answers.ts';
 import { FeedMessages, type SentTotals } from './feed-messages.ts';
 import type { FollowerAddress, ReplicatorOptions } from './link-options.ts';
+import { MessageGroup } from './message-group.ts';
 import { PeerHeartbeat } from './peer-heartbeat.ts';
 import { SendTurns } from './send-turns.ts';
 
@@ -38,7 +40,7 @@ export class FollowerLink {
   readonly #options: ReplicatorOptions;
   readonly #ticker: Pick<Alarm, 'at' | 'within'>;
   readonly #feeds = new Map<Replica, Feed>();
-  readonly #byPlace = new Map<string, Feed>();
+  readonly #byTopic = new Map<string, Map<number, Feed>>();
   readonly #turns: SendTurns;
   readonly #wakeup = new Wakeup();
   readonly #stopping = new AbortController();
@@ -50,6 +52,7 @@ export class FollowerLink {
   #endPause: (() => void) | undefined;
   #brokerEpoch = 0;
   #isSilent = false;
+  #awaitsTick = false;
 
   constructor(brokerId: number, options: ReplicatorOptions, { ticker, throttles, sent }: LinkParts) {
     this.#brokerId = brokerId;
@@ -103,7 +106,8 @@ export class FollowerLink {
     const feed = new Feed(replica, place, this.#options.limits);
     if (this.#isSilent) replica.onFollowerSilent(this.#brokerId, this.#heartbeat.heardAtMs);
     this.#feeds.set(replica, feed);
-    this.#byPlace.set(placeOf(replica), feed);
+    const byPartition = this.#byTopic.get(replica.topicId) ?? new Map<number, Feed>();
+    this.#byTopic.set(replica.topicId, byPartition.set(replica.partition, feed));
     this.#markReady(feed);
     this.#running ??= this.#run();
   }
@@ -114,7 +118,9 @@ export class FollowerLink {
     feed.isRemoved = true;
     this.#turns.count(feed);
     this.#feeds.delete(replica);
-    if (this.#byPlace.get(placeOf(replica)) === feed) this.#byPlace.delete(placeOf(replica));
+    const byPartition = this.#byTopic.get(replica.topicId);
+    if (byPartition?.get(replica.partition) === feed) byPartition.delete(replica.partition);
+    if (byPartition?.size === 0) this.#byTopic.delete(replica.topicId);
   }
 
   /** Signals that the partition may have something to send. A watermark update without data waits for the tick. */
@@ -123,7 +129,7 @@ export class FollowerLink {
     if (feed === undefined || (feed.isReady && !feed.isCatchUp)) return;
     const { progress } = feed;
     if (progress.state === 'probe' || progress.nextOffset < replica.sendableEnd) this.#markReady(feed);
-    else this.#ticker.within(this.#options.limits.tickMs);
+    else this.#tickSoon();
   }
 
   /** Returns how many bytes of the partition's log the follower has. */
@@ -133,11 +139,13 @@ export class FollowerLink {
 
   /** Checks everything that waits for time to pass. Returns when to check next, or infinity if nothing is waiting. */
   tick(nowMs: number): number {
+    this.#awaitsTick = false;
     let nextMs = Number.POSITIVE_INFINITY;
     for (const feed of this.#feeds.values()) {
       const { pausedUntilMs } = feed.progress;
       if (pausedUntilMs > nowMs) nextMs = Math.min(nextMs, pausedUntilMs);
       else if (!feed.isReady && feed.hasWork(nowMs)) this.#markReady(feed);
+      else if (feed.watermarkDueAtMs > nowMs) nextMs = Math.min(nextMs, feed.watermarkDueAtMs);
     }
     if (this.#call === undefined || !this.#turns.isThrottled) return nextMs;
     this.#turns.settle();
@@ -157,6 +165,12 @@ export class FollowerLink {
     this.#call?.close();
     this.#endPause?.();
     await this.#running;
+  }
+
+  /** Runs several times per batch, so it avoids reading the clock. */
+  #tickSoon(): void {
+    if (!this.#awaitsTick) this.#ticker.within(this.#options.limits.tickMs);
+    this.#awaitsTick = true;
   }
 
   #markReady(feed: Feed): void {
@@ -192,7 +206,8 @@ export class FollowerLink {
       for await (const bytes of call.responses) {
         answers++;
         this.#onHeard();
-        this.#onAnswer(decodeReplicateAnswer(bytes));
+        const nowMs = this.#options.clock.monotonicMs();
+        for (const answer of decodeReplicateAnswers(bytes)) this.#onAnswer(answer, nowMs);
       }
     } catch (error) {
       if (!isDomainError(error)) throw error;
@@ -213,36 +228,57 @@ export class FollowerLink {
   }
 
   async #sendAll(call: RawBidiCall): Promise<void> {
+    const group = new MessageGroup();
     try {
       while (this.#call === call) {
-        const feed = this.#turns.next(this.#options.clock.monotonicMs());
-        if (feed === undefined) {
-          if (this.#turns.isThrottled) this.#ticker.within(this.#options.limits.tickMs);
+        const feed = this.#fill(group);
+        const { isEmpty, isFull } = group;
+        if (!isEmpty && !call.send(group.take())) await call.drained();
+        if (feed !== undefined) await this.#sendAlone(call, feed);
+        else if (!isFull) {
+          if (this.#turns.isThrottled) this.#tickSoon();
           await this.#wakeup.wait();
-          continue;
         }
-        if (feed.isRemoved) continue;
-        const message = await this.#messages.next(feed);
-        if (message === undefined || this.#call !== call) continue;
-        if (!call.send(message)) await call.drained();
-        if (feed.hasWork(this.#options.clock.monotonicMs())) this.#markReady(feed);
       }
     } catch (error) {
-      // The receive loop sees the call's error too, and ends the stream.
       if (!isDomainError(error)) throw error;
+      // A full send buffer rejects a message without ending the call. The receive loop sees any other error too.
+      if (error.code === 'LIMIT_EXCEEDED') call.close();
     }
   }
 
-  #onAnswer(answer: ReplicateAnswer): void {
-    const feed = this.#byPlace.get(`${answer.topicId}:${answer.partition}`);
+  /** Adds the messages of ready feeds to the group. Stops at a feed that needs its own request, and returns it. */
+  #fill(group: MessageGroup): Feed | undefined {
+    const nowMs = this.#options.clock.monotonicMs();
+    const mayGroup = this.#options.mayGroup();
+    while (!group.isFull) {
+      const feed = this.#turns.next(nowMs);
+      if (feed === undefined) break;
+      if (!feed.isCurrent || !feed.hasWork(nowMs)) continue;
+      const message = mayGroup ? this.#messages.nextSmall(feed, nowMs) : undefined;
+      if (message === undefined) return feed;
+      group.add(message);
+    }
+    return undefined;
+  }
+
+  async #sendAlone(call: RawBidiCall, feed: Feed): Promise<void> {
+    const message = await this.#messages.next(feed);
+    if (message === undefined || this.#call !== call) return;
+    if (!call.send(message)) await call.drained();
+    if (feed.hasWork(this.#options.clock.monotonicMs())) this.#markReady(feed);
+  }
+
+  #onAnswer(answer: ReplicateAnswer, nowMs: number): void {
+    const feed = this.#byTopic.get(answer.topicId)?.get(answer.partition);
     if (feed === undefined || !feed.isCurrent) return;
     const { progress } = feed;
-    const nowMs = this.#options.clock.monotonicMs();
     const context = { followerId: this.#brokerId, nowMs, nextCorrelationId: this.#messages.nextCorrelationId };
     this.#answers.take(feed, answer, context);
     this.#turns.count(feed);
     if (progress.pausedUntilMs > nowMs) this.#ticker.at(progress.pausedUntilMs);
     if (feed.isCurrent && feed.hasWork(nowMs)) this.#turns.add(feed);
+    else if (feed.watermarkDueAtMs > nowMs) this.#tickSoon();
     // The response freed capacity in the link's window, so wake the feeds that were waiting for it, including this one.
     if (this.#turns.isWaiting) this.#wakeup.set();
   }
@@ -282,8 +318,4 @@ export class FollowerLink {
       };
     });
   }
-}
-
-function placeOf(replica: Replica): string {
-  return `${replica.topicId}:${replica.partition}`;
 }

@@ -229,9 +229,7 @@ export class ReplicationReceiver {
       replica.state.onMatch(matchedEnd, message.highWatermark);
       const done = (): void => {
         const { failure } = replica;
-        answer(
-          failure ? this.#refusal(message, failure) : { ...this.#ok(replica, message), durableEndOffset: matchedEnd },
-        );
+        answer(failure ? this.#refusal(message, failure) : this.#ok(replica, message, matchedEnd));
       };
       const start = Math.min(message.logStartOffset, replica.state.highWatermark);
       if (start <= log.startOffset) done();
@@ -268,7 +266,7 @@ export class ReplicationReceiver {
     );
   }
 
-  #ok(replica: Replica, message: ReplicateMessage): ReplicateAnswer {
+  #ok(replica: Replica, message: ReplicateMessage, durableEndOffset = 0): ReplicateAnswer {
     return {
       errorCode: undefined,
       errorMessage: '',
@@ -276,7 +274,7 @@ export class ReplicationReceiver {
       topicId: message.topicId,
       partition: message.partition,
       leaderEpoch: replica.state.leaderEpoch,
-      durableEndOffset: 0,
+      durableEndOffset,
       diverged: false,
       divergingEpoch: 0,
       divergingEndOffset: 0,

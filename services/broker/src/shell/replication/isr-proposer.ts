@@ -56,6 +56,8 @@ export class IsrProposer {
   /** A partition pauses briefly after a rejection, because the metadata that explains it has yet to arrive. */
   readonly #pausedUntilMs = new WeakMap<Replica, number>();
   readonly #stopping = new AbortController();
+  /** Saves reading the clock in `wake`, which runs several times per batch. */
+  #isAwake = false;
 
   constructor(options: IsrProposerOptions) {
     this.#options = options;
@@ -65,7 +67,8 @@ export class IsrProposer {
 
   /** Call this when a partition that this broker leads has changed, or a broker has joined or left. */
   wake(): void {
-    this.#alarm.within(this.#options.periodMs);
+    if (!this.#isAwake) this.#alarm.within(this.#options.periodMs);
+    this.#isAwake = true;
   }
 
   stop(): void {
@@ -87,6 +90,7 @@ export class IsrProposer {
   /** Sends the proposals that are due, and returns when to check again. */
   #look(nowMs: number): number {
     const { partitions, lagMaxMs, periodMs } = this.#options;
+    this.#isAwake = false;
     let isSettled = true;
     for (const replica of partitions.all()) {
       const { leader } = replica.state;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RawMessage } from '@fleetmq/rpc';
 import { silentLogger } from '@fleetmq/shared';
-import { decodeReplicate, encodeReplicateAnswer, type ReplicateMessage } from '../../wire/replicate.ts';
+import { decodeReplicate, encodeReplicateAnswers, type ReplicateMessage } from '../../wire/replicate.ts';
 import type { Replica } from '../partitions/replica.ts';
 import { defaultLinkLimits } from './link-options.ts';
 import { Replicator } from './replicator.ts';
@@ -66,7 +66,7 @@ function refusingCall() {
           divergingEndOffset: 0,
           endOffset: 0,
         };
-        yield encodeReplicateAnswer({ errorCode: 'NOT_AVAILABLE', errorMessage: '', ...place, ...nothing });
+        yield encodeReplicateAnswers([{ errorCode: 'NOT_AVAILABLE', errorMessage: '', ...place, ...nothing }]);
       }
       await new Promise<void>((resolve) => {
         wake = resolve;
@@ -100,6 +100,7 @@ function replicatorOf(time: Time, follower = { brokerEpoch: 1 }): Replicator {
     moveLimitOf: () => undefined,
     clusterId: () => 'c',
     brokerEpoch: () => 1,
+    mayGroup: () => false,
     metadataVersion: () => 1,
     addressOf: () => ({ url: 'http://follower', ...follower }),
     transportOf: () => ({ rawBidi: refusingCall, unary }),
