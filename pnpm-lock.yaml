@@ -270,9 +270,6 @@ importers:
       '@connectrpc/connect':
         specifier: 'catalog:'
         version: 2.2.0(@bufbuild/protobuf@2.17.0)
-      '@connectrpc/connect-web':
-        specifier: 'catalog:'
-        version: 2.2.0(@bufbuild/protobuf@2.17.0)(@connectrpc/connect@2.2.0(@bufbuild/protobuf@2.17.0))
       '@fleetmq/gen':
         specifier: workspace:*
         version: link:../../gen
@@ -292,6 +289,9 @@ importers:
         specifier: workspace:*
         version: link:../shared
     devDependencies:
+      '@connectrpc/connect-web':
+        specifier: 'catalog:'
+        version: 2.2.0(@bufbuild/protobuf@2.17.0)(@connectrpc/connect@2.2.0(@bufbuild/protobuf@2.17.0))
       '@opentelemetry/api':
         specifier: 'catalog:'
         version: 1.9.0

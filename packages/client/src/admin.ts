@@ -1,35 +1,26 @@
 /**
- * Administration of topics, offsets, brokers and controllers. Most calls go to a gateway, which forwards them to the
- * controller leader; a client connected only to brokers gets UNIMPLEMENTED for those. `admin/calls.ts` describes
- * retries.
+ * The public face of administration, which the files in `admin/` implement. Most calls go to a gateway, which forwards
+ * them to the controller leader; a client connected only to brokers gets UNIMPLEMENTED for those.
  */
-
 import { MetadataService, type TopicSummary } from '@fleetmq/gen/client/metadata';
 import type { BrokerMetadata, ConfigEntry, TopicMetadata } from '@fleetmq/gen/common/metadata';
-import { AdminService, type ControllerStatus, type DescribeTopicResponse } from '@fleetmq/gen/controller/admin';
-import { isDomainError, type Offset, randomId } from '@fleetmq/shared';
-import { Acls } from './admin/acls.ts';
-import {
-  checkChanges,
-  checkPartitions,
-  createTopicRules,
-  idRule,
-  offsetRule,
-  throttleRule,
-  toSettings,
-} from './admin/arguments.ts';
-import { Backup } from './admin/backup.ts';
-import { AdminCalls, type AdminDeps, allPages, type Run } from './admin/calls.ts';
-import { ClusterConfig } from './admin/cluster-config.ts';
-import { Features } from './admin/features.ts';
-import { Groups } from './admin/groups.ts';
-import { Leaders } from './admin/leaders.ts';
-import { Metrics } from './admin/metrics.ts';
-import { Queues } from './admin/queues.ts';
-import { Quotas } from './admin/quotas.ts';
-import { Reassignments } from './admin/reassignments.ts';
-import { Schemas } from './admin/schemas.ts';
-import { Transactions } from './admin/transactions.ts';
+import type { ControllerStatus } from '@fleetmq/gen/controller/admin';
+import type { Acls } from './admin/acls.ts';
+import type { Backup } from './admin/backup.ts';
+import type { AdminDeps } from './admin/calls.ts';
+import type { ClusterConfig } from './admin/cluster-config.ts';
+import { deferredSections } from './admin/deferred-sections.ts';
+import type { Features } from './admin/features.ts';
+import type { Groups } from './admin/groups.ts';
+import type { Leaders } from './admin/leaders.ts';
+import type { Metrics } from './admin/metrics.ts';
+import type { Nodes } from './admin/nodes.ts';
+import type { Queues } from './admin/queues.ts';
+import type { Quotas } from './admin/quotas.ts';
+import type { Reassignments } from './admin/reassignments.ts';
+import type { Schemas } from './admin/schemas.ts';
+import type { Topics } from './admin/topics.ts';
+import type { Transactions } from './admin/transactions.ts';
 import type {
   AddControllerOptions,
   ClusterDescription,
@@ -44,20 +35,12 @@ import type {
   OffsetListing,
   TopicDescription,
 } from './admin/types.ts';
-import { Users } from './admin/users.ts';
-import { checkArgument, checkBounds, checkCall, checkReadBounds, readSettings } from './call-bounds.ts';
-import { is } from './check-options.ts';
-import type { CallBounds, Metadata } from './metadata.ts';
-import {
-  deleteRecordsBefore,
-  listOffsets,
-  type PartitionListing,
-  type PartitionRef,
-  type Position,
-} from './offsets.ts';
+import type { Users } from './admin/users.ts';
+import { checkReadBounds } from './call-bounds.ts';
+import type { CallBounds } from './metadata.ts';
+import type { PartitionListing, PartitionRef, Position } from './offsets.ts';
+import { adminPart } from './parts/admin.ts';
 import { checkBody } from './rpc/errors.ts';
-
-const pageSize = 1000;
 
 /**
  * Manages a cluster; use it as `client.admin`. Every call throws INVALID_REQUEST for an invalid or unknown argument,
@@ -65,9 +48,9 @@ const pageSize = 1000;
  * `AdminClient`.
  */
 export class Admin {
-  readonly #metadata: Metadata;
-  readonly #clientId: string;
-  readonly #calls: AdminCalls;
+  readonly #deps: AdminDeps;
+  readonly #topics: Topics;
+  readonly #nodes: Nodes;
   /** Moves replicas between brokers. */
   readonly reassignments: Reassignments;
   /** Elects partition leaders. */
@@ -96,22 +79,23 @@ export class Admin {
   readonly backup: Backup;
 
   constructor(deps: AdminDeps) {
-    this.#metadata = deps.metadata;
-    this.#clientId = deps.clientId;
-    this.#calls = new AdminCalls(deps);
-    this.reassignments = new Reassignments(this.#calls);
-    this.leaders = new Leaders(this.#calls);
-    this.clusterConfig = new ClusterConfig(this.#calls);
-    this.features = new Features(this.#calls);
-    this.transactions = new Transactions(this.#calls, deps.metadata);
-    this.groups = new Groups(this.#calls, deps.metadata);
-    this.queues = new Queues(this.#calls, deps.metadata, this);
-    this.schemas = new Schemas(this.#calls, deps.metadata, this);
-    this.users = new Users(this.#calls);
-    this.acls = new Acls(this.#calls);
-    this.quotas = new Quotas(this.#calls);
-    this.metrics = new Metrics(this.#calls);
-    this.backup = new Backup(this.#calls);
+    const sections = (deps.parts.loaded(adminPart)?.createSections ?? deferredSections)(deps, this);
+    this.#deps = deps;
+    this.#topics = sections.topics;
+    this.#nodes = sections.nodes;
+    this.reassignments = sections.reassignments;
+    this.leaders = sections.leaders;
+    this.clusterConfig = sections.clusterConfig;
+    this.features = sections.features;
+    this.transactions = sections.transactions;
+    this.groups = sections.groups;
+    this.queues = sections.queues;
+    this.schemas = sections.schemas;
+    this.users = sections.users;
+    this.acls = sections.acls;
+    this.quotas = sections.quotas;
+    this.metrics = sections.metrics;
+    this.backup = sections.backup;
   }
 
   /**
@@ -121,35 +105,8 @@ export class Admin {
    * @example
    * await client.admin.createTopic('orders', { partitions: 6, config: { 'retention.ms': '86400000' } });
    */
-  async createTopic(name: string, given: CreateTopicOptions = {}): Promise<TopicMetadata> {
-    checkArgument('name', name, is.string);
-    const options = checkCall('createTopic()', given, createTopicRules);
-    try {
-      return await this.#createTopic(name, options);
-    } catch (error) {
-      const isThere = isDomainError(error) && error.code === 'TOPIC_ALREADY_EXISTS';
-      if (!isThere || options.ifNotExists !== true) throw error;
-      return (await this.describeTopic(name, options)).topic;
-    }
-  }
-
-  async #createTopic(name: string, options: CreateTopicOptions): Promise<TopicMetadata> {
-    const request = {
-      clientId: this.#clientId,
-      // Lets the controller recognize a retry.
-      requestId: randomId(this.#metadata.ports.random, 8),
-      name,
-      partitionCount: options.partitions ?? 0,
-      replicationFactor: options.replicationFactor ?? 0,
-      config: toSettings(options.config),
-      validateOnly: options.validateOnly ?? false,
-      assignments: (options.assignments ?? []).map((replicas) => ({ replicas: [...replicas] })),
-    };
-    const done = await this.#calls.idempotent(options, async (channel, call) =>
-      checkBody(await channel.unary(AdminService.method.createTopic, request, call), `create topic ${name}`),
-    );
-    if (request.validateOnly !== true) await this.#settleTopic(name, done.metadataVersion, options);
-    return done.topic as TopicMetadata;
+  createTopic(name: string, options: CreateTopicOptions = {}): Promise<TopicMetadata> {
+    return this.#topics.createTopic(name, options);
   }
 
   /**
@@ -157,16 +114,8 @@ export class Admin {
    *
    * @throws TOPIC_NOT_FOUND.
    */
-  async deleteTopic(name: string, given: CallBounds = {}): Promise<void> {
-    const options = checkBounds('deleteTopic()', given);
-    const { topicId } = (await this.describeTopic(name, options)).topic;
-    const done = await this.#calls.change('TOPIC_NOT_FOUND', options, async (channel, call) =>
-      checkBody(
-        await channel.unary(AdminService.method.deleteTopic, { clientId: this.#clientId, name, topicId }, call),
-        `delete topic ${name}`,
-      ),
-    );
-    if (done !== undefined) this.#metadata.noteVersion(done.metadataVersion);
+  deleteTopic(name: string, options: CallBounds = {}): Promise<void> {
+    return this.#topics.deleteTopic(name, options);
   }
 
   /**
@@ -174,13 +123,8 @@ export class Admin {
    *
    * @throws TOPIC_NOT_FOUND.
    */
-  async describeTopic(name: string, given: CallBounds = {}): Promise<TopicDescription> {
-    checkArgument('name', name, is.string);
-    const options = checkReadBounds('describeTopic()', given);
-    const response = await this.#calls.idempotent(options, this.#describeTopic(name));
-    this.#metadata.noteVersion(response.metadataVersion);
-    const { topic, config, failedReplicas } = response;
-    return { topic: topic as TopicMetadata, config, failedReplicas };
+  describeTopic(name: string, options: CallBounds = {}): Promise<TopicDescription> {
+    return this.#topics.describeTopic(name, options);
   }
 
   /**
@@ -189,24 +133,12 @@ export class Admin {
    *
    * @throws INVALID_CONFIG or TOPIC_NOT_FOUND.
    */
-  async alterTopicConfig(
+  alterTopicConfig(
     name: string,
     changes: ConfigChanges,
-    given: CallBounds & { readonly validateOnly?: boolean } = {},
+    options: CallBounds & { readonly validateOnly?: boolean } = {},
   ): Promise<readonly ConfigEntry[]> {
-    checkArgument('name', name, is.string);
-    const options = checkCall('alterTopicConfig()', given, { validateOnly: is.boolean });
-    const request = {
-      clientId: this.#clientId,
-      name,
-      ...checkChanges('alterTopicConfig()', changes),
-      validateOnly: options.validateOnly ?? false,
-    };
-    const response = await this.#calls.idempotent(options, async (channel, call) =>
-      checkBody(await channel.unary(AdminService.method.alterTopicConfig, request, call), `settings of topic ${name}`),
-    );
-    this.#metadata.noteVersion(response.metadataVersion);
-    return response.config;
+    return this.#topics.alterTopicConfig(name, changes, options);
   }
 
   /**
@@ -215,84 +147,42 @@ export class Admin {
    *
    * @throws INVALID_REQUEST unless `total` exceeds the current count; TOPIC_NOT_FOUND.
    */
-  async addPartitions(
+  addPartitions(
     name: string,
     total: number,
-    given: CallBounds & { readonly validateOnly?: boolean } = {},
+    options: CallBounds & { readonly validateOnly?: boolean } = {},
   ): Promise<TopicMetadata> {
-    checkArgument('name', name, is.string);
-    checkArgument('total', total, idRule);
-    const options = checkCall('addPartitions()', given, { validateOnly: is.boolean });
-    const request = { clientId: this.#clientId, name, totalCount: total, validateOnly: options.validateOnly ?? false };
-    const describe = this.#describeTopic(name);
-    const added = await this.#calls.change(
-      'INVALID_REQUEST',
-      options,
-      async (channel, call) =>
-        checkBody(await channel.unary(AdminService.method.addPartitions, request, call), `add partitions to ${name}`),
-      async (channel, call) =>
-        !request.validateOnly && (await describe(channel, call)).topic?.partitions.length === total,
-    );
-    const done = added ?? (await this.#calls.idempotent(options, describe));
-    if (!request.validateOnly) await this.#settleTopic(name, done.metadataVersion, options);
-    return done.topic as TopicMetadata;
+    return this.#topics.addPartitions(name, total, options);
   }
 
   /** Returns the controllers, the brokers and the cluster's health. The read is linearizable. */
-  async describeCluster(given: CallBounds = {}): Promise<ClusterDescription> {
-    const options = checkReadBounds('describeCluster()', given);
-    return this.#calls.idempotent(options, async (channel, call) =>
-      checkBody(
-        await channel.unary(AdminService.method.describeCluster, { clientId: this.#clientId }, call),
-        'describe cluster',
-      ),
-    );
+  describeCluster(options: CallBounds = {}): Promise<ClusterDescription> {
+    return this.#nodes.describeCluster(options);
   }
 
   /** Returns the controllers and their replication progress, ordered by ID. The read is linearizable. */
-  async listControllers(options: CallBounds = {}): Promise<readonly ControllerStatus[]> {
-    return this.#calls.idempotent(checkReadBounds('listControllers()', options), this.#listControllers);
+  listControllers(options: CallBounds = {}): Promise<readonly ControllerStatus[]> {
+    return this.#nodes.listControllers(options);
   }
 
   /**
    * Adds the controller that runs at an address, and returns its ID. It joins as a learner and is promoted to voter
    * once it has caught up, unless `learnerOnly` is set. The call is idempotent.
    */
-  async addController(address: ControllerAddress, given: AddControllerOptions = {}): Promise<number> {
-    const options = checkCall('addController()', given, { id: idRule, diskId: is.string, learnerOnly: is.boolean });
-    const { id = 0, diskId = '', learnerOnly = false } = options;
-    const request = { clientId: this.#clientId, controllerId: id, ...checkAddress(address), diskId, learnerOnly };
-    const place = `${address.host}:${address.port}`;
-    const response = await this.#calls.idempotent(options, async (channel, call) =>
-      checkBody(await channel.unary(AdminService.method.addController, request, call), `add controller ${place}`),
-    );
-    return response.controllerId;
+  addController(address: ControllerAddress, options: AddControllerOptions = {}): Promise<number> {
+    return this.#nodes.addController(address, options);
   }
 
   /**
    * Replaces a voter with the controller that runs at an address, in one step once that has caught up, and returns the
    * new controller's ID. The call is idempotent.
    */
-  async replaceController(
+  replaceController(
     replacedId: number,
     address: ControllerAddress,
-    given: Omit<AddControllerOptions, 'learnerOnly'> = {},
+    options: Omit<AddControllerOptions, 'learnerOnly'> = {},
   ): Promise<number> {
-    checkArgument('replacedId', replacedId, idRule);
-    const options = checkCall<AddControllerOptions>('replaceController()', given, {
-      id: idRule,
-      diskId: is.string,
-      learnerOnly: is.rule('false, because it replaces a voter', (value) => value === false),
-    });
-    const { id = 0, diskId = '' } = options;
-    const request = { clientId: this.#clientId, replacedId, controllerId: id, ...checkAddress(address), diskId };
-    const response = await this.#calls.idempotent(options, async (channel, call) =>
-      checkBody(
-        await channel.unary(AdminService.method.replaceController, request, call),
-        `replace controller ${replacedId}`,
-      ),
-    );
-    return response.controllerId;
+    return this.#nodes.replaceController(replacedId, address, options);
   }
 
   /**
@@ -301,30 +191,15 @@ export class Admin {
    * @throws INVALID_REQUEST if it is not a member, or is the only voter.
    * @throws NOT_ENOUGH_REPLICAS if the others would have no active majority, unless `force` is set.
    */
-  async removeController(id: number, given: CallBounds & { readonly force?: boolean } = {}): Promise<void> {
-    checkArgument('id', id, idRule);
-    const options = checkCall('removeController()', given, { force: is.boolean });
-    const request = { clientId: this.#clientId, controllerId: id, force: options.force ?? false };
-    await this.#calls.change(
-      'INVALID_REQUEST',
-      options,
-      async (channel, call) =>
-        checkBody(await channel.unary(AdminService.method.removeController, request, call), `remove controller ${id}`),
-      async (channel, call) => (await this.#listControllers(channel, call)).every((each) => each.controllerId !== id),
-    );
+  removeController(id: number, options: CallBounds & { readonly force?: boolean } = {}): Promise<void> {
+    return this.#nodes.removeController(id, options);
   }
 
   /**
    * Transfers controller leadership to `target`, by default the most up-to-date voter, and returns the new leader's ID.
    */
-  async transferController(target = 0, given: CallBounds = {}): Promise<number> {
-    checkArgument('target', target, idRule);
-    const options = checkBounds('transferController()', given);
-    const request = { clientId: this.#clientId, targetId: target };
-    const response = await this.#calls.idempotent(options, async (channel, call) =>
-      checkBody(await channel.unary(AdminService.method.transferController, request, call), 'transfer controllers'),
-    );
-    return response.leaderId;
+  transferController(target = 0, options: CallBounds = {}): Promise<number> {
+    return this.#nodes.transferController(target, options);
   }
 
   /**
@@ -333,20 +208,8 @@ export class Admin {
    *
    * @throws INVALID_REPLICATION_FACTOR if `moveReplicas` is set and the other brokers cannot take the replicas.
    */
-  async drainBroker(id: number, given: DrainOptions = {}): Promise<DrainedBroker> {
-    checkArgument('id', id, idRule);
-    const options = checkCall('drainBroker()', given, {
-      moveReplicas: is.boolean,
-      cancel: is.boolean,
-      bytesPerSecondMax: throttleRule,
-    });
-    const { moveReplicas = false, cancel = false } = options;
-    const bytesPerSecondMax = BigInt(moveReplicas ? (options.bytesPerSecondMax ?? 0) : 0);
-    const request = { clientId: this.#clientId, brokerId: id, moveReplicas, cancel, bytesPerSecondMax };
-    const response = await this.#calls.idempotent(options, async (channel, call) =>
-      checkBody(await channel.unary(AdminService.method.drainBroker, request, call), `drain broker ${id}`),
-    );
-    return { remainingLeaders: response.remainingLeaders, reassignmentId: response.reassignmentId };
+  drainBroker(id: number, options: DrainOptions = {}): Promise<DrainedBroker> {
+    return this.#nodes.drainBroker(id, options);
   }
 
   /**
@@ -356,46 +219,30 @@ export class Admin {
    * replicas.
    * @throws BROKER_NOT_FOUND.
    */
-  async unregisterBroker(id: number, given: CallBounds & { readonly force?: boolean } = {}): Promise<void> {
-    checkArgument('id', id, idRule);
-    const options = checkCall('unregisterBroker()', given, { force: is.boolean });
-    const request = { clientId: this.#clientId, brokerId: id, force: options.force ?? false };
-    const done = await this.#calls.change('BROKER_NOT_FOUND', options, async (channel, call) =>
-      checkBody(await channel.unary(AdminService.method.unregisterBroker, request, call), `unregister broker ${id}`),
-    );
-    if (done !== undefined) this.#metadata.noteVersion(done.metadataVersion);
+  unregisterBroker(id: number, options: CallBounds & { readonly force?: boolean } = {}): Promise<void> {
+    return this.#nodes.unregisterBroker(id, options);
   }
 
   /** Returns the cluster's ID, nodes, security mode and versions, as the responding server knows them. */
   async clusterMetadata(given: CallBounds = {}): Promise<ClusterMetadata> {
     const options = checkReadBounds('clusterMetadata()', given);
-    const response = await this.#metadata.call(this.#calls.bounds(options), async (channel, call) =>
-      checkBody(
-        await channel.unary(MetadataService.method.getClusterMetadata, { clientId: this.#clientId }, call),
-        'cluster metadata',
-      ),
+    // `connect` makes this call, so it must not need the admin part.
+    const { metadata, clientId, timeoutMs } = this.#deps;
+    const response = await metadata.call({ timeoutMs, ...options }, async (channel, call) =>
+      checkBody(await channel.unary(MetadataService.method.getClusterMetadata, { clientId }, call), 'cluster metadata'),
     );
-    this.#metadata.noteCluster(response.clusterId);
+    metadata.noteCluster(response.clusterId);
     return response;
   }
 
   /** Returns all topics, ordered by name. */
-  async listTopics(given: ListTopicsOptions = {}): Promise<readonly TopicSummary[]> {
-    const options = checkCall('listTopics()', given, { prefix: is.string, includeInternal: is.boolean }, readSettings);
-    const { prefix = '', includeInternal = false } = options;
-    const pages = await allPages((pageToken) => {
-      const request = { clientId: this.#clientId, prefix, includeInternal, pageSize, pageToken };
-      return this.#metadata.call(this.#calls.bounds(options), async (channel, call) =>
-        checkBody(await channel.unary(MetadataService.method.listTopics, request, call), 'list topics'),
-      );
-    });
-    return pages.flatMap(({ topics }) => topics);
+  listTopics(options: ListTopicsOptions = {}): Promise<readonly TopicSummary[]> {
+    return this.#topics.listTopics(options);
   }
 
   /** Returns every registered broker, including fenced ones. */
-  async brokers(given: CallBounds = {}): Promise<readonly BrokerMetadata[]> {
-    const options = checkReadBounds('brokers()', given);
-    return this.#metadata.brokers(this.#calls.bounds(options));
+  brokers(options: CallBounds = {}): Promise<readonly BrokerMetadata[]> {
+    return this.#nodes.brokers(options);
   }
 
   /**
@@ -405,27 +252,12 @@ export class Admin {
    * @example
    * const ends = await client.admin.listOffsets('orders', 'latest');
    */
-  async listOffsets(
+  listOffsets(
     target: string | readonly PartitionRef[],
     position: Position,
-    given: ListOffsetsOptions = {},
+    options: ListOffsetsOptions = {},
   ): Promise<readonly PartitionListing[]> {
-    const rules = { sizes: is.boolean, isolation: is.oneOf('committed', 'uncommitted') };
-    const {
-      sizes = false,
-      isolation = 'uncommitted',
-      ...options
-    } = checkCall('listOffsets()', given, rules, readSettings);
-    const bounds = this.#calls.bounds(options);
-    const partitions: readonly PartitionRef[] =
-      typeof target === 'string'
-        ? (await this.#metadata.refresh(target, bounds)).partitions.map(({ partition }) => ({
-            topic: target,
-            partition,
-          }))
-        : checkPartitions('listOffsets()', target, {});
-    const questions = partitions.map((ref) => ({ ...ref, position }));
-    return await listOffsets(this.#metadata, this.#clientId, questions, { ...bounds, sizes, isolation });
+    return this.#topics.listOffsets(target, position, options);
   }
 
   /**
@@ -433,42 +265,10 @@ export class Admin {
    *
    * @throws OFFSET_OUT_OF_RANGE for an offset past the end of its partition.
    */
-  async deleteRecords(
+  deleteRecords(
     requests: readonly (PartitionRef & { readonly beforeOffset: number })[],
-    given: CallBounds = {},
+    options: CallBounds = {},
   ): Promise<readonly OffsetListing[]> {
-    const options = checkBounds('deleteRecords()', given);
-    const checked = checkPartitions('deleteRecords()', requests, { beforeOffset: is.anything });
-    for (const { beforeOffset } of checked) checkArgument('beforeOffset', beforeOffset, offsetRule);
-    const offsets = await deleteRecordsBefore(this.#metadata, this.#clientId, checked, this.#calls.bounds(options));
-    return requests.map(({ topic, partition }, index) => ({ topic, partition, offset: offsets[index] as Offset }));
+    return this.#topics.deleteRecords(requests, options);
   }
-
-  #describeTopic(name: string): Run<DescribeTopicResponse> {
-    const request = { clientId: this.#clientId, name };
-    return async (channel, call) =>
-      checkBody(await channel.unary(AdminService.method.describeTopic, request, call), `describe topic ${name}`);
-  }
-
-  readonly #listControllers: Run<readonly ControllerStatus[]> = async (channel, call) => {
-    const response = await channel.unary(AdminService.method.listControllers, { clientId: this.#clientId }, call);
-    return checkBody(response, 'list controllers').controllers;
-  };
-
-  /** Waits until the servers that this client uses have seen the change. */
-  async #settleTopic(name: string, version: bigint, options: CallBounds): Promise<void> {
-    this.#metadata.noteVersion(version);
-    try {
-      await this.#metadata.refresh(name, this.#calls.bounds(options));
-    } catch (error) {
-      // CREATE does not imply DESCRIBE, and the change has succeeded.
-      if (!isDomainError(error) || error.code !== 'UNAUTHORIZED') throw error;
-    }
-  }
-}
-
-function checkAddress(address: ControllerAddress): ControllerAddress {
-  checkArgument('host', address?.host, is.string);
-  checkArgument('port', address.port, idRule);
-  return { host: address.host, port: address.port };
 }

@@ -14,71 +14,43 @@ import {
   type LoginMethods,
   type PermissionCheck,
 } from './auth/calls.ts';
-import { type Auth, assertEncrypted, authRule, checkAuth, type PasswordAuth } from './auth/options.ts';
+import { assertEncrypted, checkAuth, type PasswordAuth } from './auth/options.ts';
 import { Session } from './auth/session.ts';
 import { checkCloseBounds, checkReadBounds } from './call-bounds.ts';
-import { checkOptions, is, type Rules, show } from './check-options.ts';
+import { checkOptions, is, show } from './check-options.ts';
+import { type Child, type ChildKind, Children } from './children.ts';
+import { type ClientOptions, clientRules } from './client-options.ts';
 import { type Consumer, createConsumer } from './consumer/consumer.ts';
 import { GroupConsumer } from './consumer/group/group-consumer.ts';
 import type { GroupConsumerOptions } from './consumer/group/options.ts';
 import type { ConsumerOptions } from './consumer/options.ts';
+import type { LoadOptions, LoadProgress } from './load/options.ts';
+import type { LoadSource } from './load/source.ts';
 import { type CallBounds, type Entrance, Metadata } from './metadata.ts';
+import { loadPart } from './parts/load.ts';
+import { type LoadedParts, Parts } from './parts/loader.ts';
+import { queryPart } from './parts/query.ts';
+import { tablePart } from './parts/table.ts';
 import { ambientPorts, type ClientPorts } from './ports.ts';
 import { type AppendOptions, type AppendRecord, checkAppend } from './producer/append.ts';
 import { Appender, type AppendReceipt } from './producer/appender.ts';
 import type { Later } from './producer/budget.ts';
+import type { ProducerDeps } from './producer/deps.ts';
 import type { ProducerOptions } from './producer/options.ts';
-import { Producer, type ProducerDeps } from './producer/producer.ts';
+import { Producer } from './producer/producer.ts';
 import type { TransactionalOptions } from './producer/transaction-options.ts';
 import { TransactionalProducer } from './producer/transactional.ts';
+import { EventFeed } from './query/events.ts';
+import type { EventsOptions, NoRowOptions, QueryOptions, RowOptions } from './query/options.ts';
+import { Query } from './query/query.ts';
+import type { QueryRecord } from './query/record.ts';
+import type { QueryRow } from './query/row.ts';
+import type { QueryValidation } from './query/validate.ts';
 import { Queue, type QueueOptions } from './queue/queue.ts';
 import { type ChannelPool, createChannelPool } from './rpc/channel.ts';
-import { cancelled } from './rpc/errors.ts';
 import type { Plain, Serde } from './serde.ts';
-import { EventFeed } from './streaming/events.ts';
-import { Load } from './streaming/load.ts';
-import type { LoadOptions, LoadProgress } from './streaming/load-options.ts';
-import type { LoadSource } from './streaming/load-source.ts';
-import type { EventsOptions, NoRowOptions, QueryOptions, RowOptions } from './streaming/options.ts';
-import { Query } from './streaming/query.ts';
-import type { QueryRecord } from './streaming/record.ts';
-import type { QueryRow } from './streaming/row.ts';
-import { type QueryValidation, validateQuery } from './streaming/validate.ts';
-import { checkTableOptions, type TableOptions } from './table/options.ts';
-import { Table } from './table/table.ts';
-import type { TracingHooks } from './tracing/hooks.ts';
-
-/** The options that every `connect` accepts. */
-export interface ClientOptions {
-  /**
-   * Identifies the application in logs, metrics and quotas. Default `fleetmq`, at most 249 bytes. Kafka: `client.id`.
-   */
-  readonly clientId?: string | undefined;
-  /** The default timeout of a call, including its retries. Default 30,000 ms. Kafka: `default.api.timeout.ms`. */
-  readonly timeoutMs?: number | undefined;
-  /**
-   * The credentials for a secured cluster: `{ username, password }`, or `{ token }` with a string or a function. With a
-   * password or a function, the client renews its token before it expires, unnoticed by producers and consumers. Kafka:
-   * `sasl.jaas.config`.
-   */
-  readonly auth?: Auth | undefined;
-  /**
-   * Allows credentials to be sent over `http://` to other machines, where anyone on the network path can take the
-   * token. It is meant for a service mesh that encrypts the traffic itself. Default false.
-   */
-  readonly allowPlaintextAuth?: boolean | undefined;
-  /**
-   * Traces sends, handlers and admin calls: the result of `openTelemetry()` from `@fleetmq/client/tracing`. Default:
-   * none.
-   */
-  readonly tracing?: { readonly hooks: TracingHooks } | undefined;
-  /** Cancels `connect` itself. It has no effect on the client afterwards. */
-  readonly signal?: AbortSignal | undefined;
-  /**
-   * A test's clock, for record timestamps and deadlines. If it has timers, they are used too. Default: the platform's.
-   */
-  readonly clock?: Clock | (Clock & Timers) | undefined;
-}
+import type { TableOptions } from './table/options.ts';
+import type { Table } from './table/table.ts';
 
 /** The platform's parts of a client, which `connect` supplies. */
 export interface ClientDeps {
@@ -88,49 +60,26 @@ export interface ClientDeps {
   readonly checksum: Checksum;
   /** Runs a function after pending I/O has been started. */
   readonly later: Later;
+  /** The code that the client would otherwise load on demand. */
+  readonly parts?: LoadedParts | undefined;
   /** Each port defaults to the platform's. */
   readonly ports?: Partial<ClientPorts> | undefined;
 }
-
-const clientRules: Rules<ClientOptions> = {
-  clientId: is.rule(
-    'a string of at most 249 bytes',
-    (value) => is.string.accepts(value) && new TextEncoder().encode(value as string).length <= 249,
-  ),
-  timeoutMs: is.number(1),
-  auth: authRule,
-  allowPlaintextAuth: is.boolean,
-  tracing: is.rule("the result of openTelemetry() from '@fleetmq/client/tracing'", (value) => 'hooks' in Object(value)),
-  signal: is.signal,
-  clock: is.objectWith('a clock with wallMs() and monotonicMs()', 'wallMs', 'monotonicMs'),
-};
-
-interface Child {
-  close(bounds?: CallBounds): Promise<void>;
-}
-
-/** Each kind may still need the later ones: a handler runs transactions, and both send records. */
-const closingOrder = ['consumer', 'transactional', 'producer'] as const;
-type ChildKind = (typeof closingOrder)[number];
-
-/** The share of a `close` timeout that is reserved for flushing the producers. */
-const flushShare = 0.2;
 
 /** A connection to a cluster. Create one with `connect`, share it within the process, and close it before exiting. */
 export class Client implements AsyncDisposable {
   /** Manages topics, groups, users, ACLs, brokers and controllers. */
   readonly admin: Admin;
-  readonly #clientId: string;
   readonly #deps: ClientDeps;
   readonly #metadata: Metadata;
   readonly #session: Session;
   readonly #auth: AuthCalls;
   readonly #ports: ClientPorts;
+  readonly #parts: Parts;
+  readonly #childDeps: ProducerDeps;
   readonly #timeoutMs: number;
-  readonly #children = new Map<Child, ChildKind>();
+  readonly #children = new Children();
   readonly #disconnecting = new AbortController();
-  /** The kinds that `close` has reached, of which no more may be created. */
-  readonly #closedKinds = new Set<ChildKind>();
   /** Shared by all queues, and created for the first job. */
   #jobProducer: Producer | undefined;
   #appender: Appender | undefined;
@@ -139,7 +88,6 @@ export class Client implements AsyncDisposable {
   constructor(options: ClientOptions, deps: ClientDeps) {
     const checked = checkOptions('Client', options, clientRules);
     const { clientId = 'fleetmq', timeoutMs = 30_000, clock = ambientPorts.clock } = checked;
-    this.#clientId = clientId;
     this.#timeoutMs = timeoutMs;
     this.#deps = deps;
     const timers = hasTimers(clock) ? clock : ambientPorts.timers;
@@ -163,7 +111,18 @@ export class Client implements AsyncDisposable {
       timeoutMs,
     });
     this.#auth = new AuthCalls(this.#metadata, this.#session, clientId);
-    this.admin = new Admin({ metadata: this.#metadata, clientId, timeoutMs });
+    this.#parts = new Parts(this.#ports.timers, timeoutMs, deps.parts);
+    this.#childDeps = {
+      metadata: this.#metadata,
+      clientId,
+      codecs: deps.codecs,
+      checksum: deps.checksum,
+      later: deps.later,
+      ports: this.#ports,
+      parts: this.#parts,
+      disconnecting: this.#disconnecting.signal,
+    };
+    this.admin = new Admin({ ...this.#childDeps, timeoutMs });
   }
 
   /**
@@ -284,7 +243,7 @@ export class Client implements AsyncDisposable {
   ): Promise<AppendReceipt> {
     const defaults = { timeoutMs: this.#timeoutMs, nowMs: this.#ports.clock.wallMs() };
     const append = checkAppend({ topic, partition, records }, options, defaults);
-    if (this.#closedKinds.has('producer')) throw new DomainError('CANCELLED', 'the client is closed');
+    this.#children.assertOpen('producer');
     this.#appender ??= this.#own('producer', (deps) => new Appender(deps));
     return await this.#appender.append(append);
   }
@@ -349,10 +308,7 @@ export class Client implements AsyncDisposable {
   ): Queue<Key, Uint8Array, Plain, Result>;
   queue(name: string, options: QueueOptions<unknown, unknown> = {}): Queue<unknown, unknown> {
     return new Queue(name, options, {
-      metadata: this.#metadata,
-      clientId: this.#clientId,
-      later: this.#deps.later,
-      ports: this.#ports,
+      ...this.#childDeps,
       producer: () => (this.#jobProducer ??= this.producer()),
       own: (create) => this.#own('consumer', create),
     });
@@ -371,9 +327,11 @@ export class Client implements AsyncDisposable {
     topic: string,
     options: TableOptions<Key, Value> = {},
   ): Promise<Table<Key, Value>> {
-    const settings = checkTableOptions(topic, options, this.#timeoutMs);
-    // It closes with the producers, so that a consumer's last handlers can still use it.
-    return await Table.open(this.#own('producer', (deps) => new Table(settings, deps)));
+    return await this.#parts.call(tablePart, [options], ({ checkTableOptions, Table }, [given]) => {
+      const settings = checkTableOptions(topic, given, this.#timeoutMs);
+      // It closes with the producers, so that a consumer's last handlers can still use it.
+      return Table.open(this.#own('producer', (deps) => new Table(settings, deps)));
+    });
   }
 
   /**
@@ -417,12 +375,8 @@ export class Client implements AsyncDisposable {
    * if (!result.isValid && result.error instanceof InvalidExpressionError) underline(result.error.start, result.error.end);
    */
   validateQuery(options: QueryOptions<unknown, unknown>): Promise<QueryValidation> {
-    return validateQuery(options, {
-      metadata: this.#metadata,
-      clientId: this.#clientId,
-      ports: this.#ports,
-      timeoutMs: this.#timeoutMs,
-    });
+    const deps = { ...this.#childDeps, timeoutMs: this.#timeoutMs };
+    return this.#parts.call(queryPart, [options], ({ validateQuery }, [given]) => validateQuery(given, deps));
   }
 
   /**
@@ -450,7 +404,10 @@ export class Client implements AsyncDisposable {
    * const { records } = await client.load('orders', file, { format: 'csv', loadId: file.name });
    */
   async load(topic: string, source: LoadSource, options: LoadOptions): Promise<LoadProgress> {
-    return await this.#own('consumer', (deps) => new Load(topic, source, options, deps)).run();
+    // The signal is left to the load, which reports it as a LoadError.
+    return await this.#parts.call(loadPart, [options, { timeoutMs: options?.timeoutMs }], ({ Load }, [given]) =>
+      this.#own('consumer', (deps) => new Load(topic, source, given, deps)).run(),
+    );
   }
 
   /**
@@ -480,63 +437,17 @@ export class Client implements AsyncDisposable {
 
   /** Creates something that is closed with the client, unless it is closed earlier. */
   #own<Made extends Child>(kind: ChildKind, make: (deps: ProducerDeps) => Made): Made {
-    if (this.#closedKinds.has(kind)) throw new DomainError('CANCELLED', 'the client is closed');
-    const { codecs, checksum, later } = this.#deps;
-    const child = make({
-      metadata: this.#metadata,
-      clientId: this.#clientId,
-      codecs,
-      checksum,
-      later,
-      ports: this.#ports,
-      disconnecting: this.#disconnecting.signal,
-      onClosed: () => this.#children.delete(child),
-    });
-    this.#children.set(child, kind);
-    return child;
+    return this.#children.add(kind, (onClosed) => make({ ...this.#childDeps, onClosed }));
   }
 
-  async #close({ timeoutMs, signal }: CallBounds): Promise<void> {
-    const { clock } = this.#ports;
-    const startedAtMs = clock.monotonicMs();
-    const results: PromiseSettledResult<void>[] = [];
-    for (const kind of closingOrder) {
-      this.#closedKinds.add(kind);
-      const children = [...this.#children.keys()].filter((child) => this.#children.get(child) === kind);
-      if (children.length === 0) continue;
-      const share = kind === 'producer' ? 1 : 1 - flushShare;
-      const leftMs = timeoutMs && Math.max(1, startedAtMs + timeoutMs * share - clock.monotonicMs());
-      results.push(...(await Promise.allSettled(children.map((child) => child.close({ timeoutMs: leftMs, signal })))));
-    }
+  async #close(bounds: CallBounds): Promise<void> {
+    const results = await this.#children.close(bounds, this.#ports.clock);
     this.#disconnecting.abort();
-    this.#children.clear();
     this.#session.close();
     await this.#deps.pool.close();
     const failed = results.find((result) => result.status === 'rejected');
     if (failed !== undefined) throw failed.reason;
   }
-}
-
-/** Checks the options of a `connect`; `rules` are for those that its platform adds. */
-export function checkConnectOptions<Options extends ClientOptions>(
-  options: Options,
-  rules: NoInfer<Rules<Omit<Options, keyof ClientOptions>>>,
-): Options {
-  const given = Object(options) as Record<string, unknown>;
-  const { url, brokers, tls } = given;
-  // These options are newer than 0.1.0, when `tls: false` could only be the application's own key.
-  const isOff = (name: string): boolean => ['auth', 'tls', 'tracing'].includes(name) && given[name] === false;
-  const entries = Object.entries({ ...rules, ...clientRules }).filter(([name]) => !isOff(name));
-  const allRules = Object.fromEntries(entries) as Rules<Options>;
-  // A request for TLS must not be ignored, unless the connection has TLS anyway.
-  const hasTls = ('tls' in rules && Boolean(tls)) || String(url ?? brokers).startsWith('https:');
-  const advice = 'use an https:// address for TLS';
-  const checked = checkOptions('connect()', options, allRules, {
-    hints: hasTls ? {} : { ssl: advice, tls: advice },
-    shared: url === undefined ? [] : ['broker'],
-  });
-  if (checked.signal?.aborted === true) throw cancelled(checked.signal.reason);
-  return checked;
 }
 
 /** Returns the client once the cluster has responded. If it does not, closes the client and throws. */

@@ -104,27 +104,39 @@ export type {
 } from './auth/calls.ts';
 export type { Grant, Operation, ResourceType } from './auth/grants.ts';
 export type { Auth, PasswordAuth, PasswordProvider, TokenAuth, TokenProvider } from './auth/options.ts';
-export { Client, type ClientDeps, type ClientOptions } from './client.ts';
+export { Client, type ClientDeps } from './client.ts';
+export type { ClientOptions } from './client-options.ts';
 export { Consumer } from './consumer/consumer.ts';
 export type { CommitResult, GroupMemberRef, PartitionOffset } from './consumer/group/calls.ts';
 export type { GroupEvents, GroupListener, PartitionLag } from './consumer/group/events.ts';
 export { GroupConsumer } from './consumer/group/group-consumer.ts';
 export type { GroupConsumerOptions } from './consumer/group/options.ts';
-export {
-  NonRetriableError,
-  type RecordContext,
-  type RecordFailure,
-  type RetryPolicy,
-  type RunOptions,
-} from './consumer/group/run.ts';
+export type { RecordContext, RecordFailure, RetryPolicy, RunOptions } from './consumer/group/run.ts';
 export type { TransactedPosition } from './consumer/group/transacted.ts';
 export type { ConsumerOptions } from './consumer/options.ts';
 export type { Until } from './consumer/progress.ts';
 export { type ConsumedBatch, ConsumedRecord } from './consumer/record.ts';
 export { type OnUnreadable, UnreadableBatchError } from './consumer/unreadable.ts';
 export { headerBytes, headerText } from './headers.ts';
+export type { LoadRemedy } from './load/fault.ts';
+export { LoadError } from './load/load-error.ts';
+export type {
+  CsvCell,
+  CsvCells,
+  CsvColumn,
+  CsvLayout,
+  CsvOptions,
+  LoadOptions,
+  LoadPreview,
+  LoadProgress,
+  PreviewOptions,
+} from './load/options.ts';
+export { previewLoad } from './load/preview.ts';
+export type { LoadSource } from './load/source.ts';
 export type { CallBounds, Entrance } from './metadata.ts';
+export { NonRetriableError } from './non-retriable-error.ts';
 export type { Isolation, PartitionListing, PartitionRef, Position } from './offsets.ts';
+export type { Acks } from './producer/acks.ts';
 export type { AppendOptions, AppendRecord } from './producer/append.ts';
 export type { AppendReceipt } from './producer/appender.ts';
 export type { CompressionName, DeliveryReport, ProducerOptions, RetryReport } from './producer/options.ts';
@@ -134,7 +146,15 @@ export type { Receipt } from './producer/receipts.ts';
 export type { ForwardedRecord, HeaderInput, ProducerRecord, SendOptions } from './producer/record.ts';
 export type { TransactionalOptions, TransactionOptions } from './producer/transaction-options.ts';
 export { type Transaction, TransactionalProducer } from './producer/transactional.ts';
-export type { Acks } from './producer/wire.ts';
+export { EventFeed, type FeedEvent } from './query/events.ts';
+export type { ClusterEventCategory, EventsOptions, QueryOptions } from './query/options.ts';
+export type { QueryProgress } from './query/progress.ts';
+export { Query } from './query/query.ts';
+export type { StopReason } from './query/query-run.ts';
+export { QueryRecord } from './query/record.ts';
+export { compareValues, type QueryColumn, type QueryRow } from './query/row.ts';
+export { InvalidExpressionError, type QueryShape } from './query/shape.ts';
+export type { QueryValidation } from './query/validate.ts';
 export { type Job, type JobDelay, JobError, LeaseLostError, PostponeError, RetryLaterError } from './queue/job.ts';
 export type { AddOptions, JobOptions, NewJob } from './queue/job-options.ts';
 export type { JobStatus } from './queue/job-status.ts';
@@ -145,31 +165,8 @@ export type { Worker, WorkOptions } from './queue/worker.ts';
 export { type Channel, type ChannelPool, createChannelPool, type RawMessage, type UnaryCall } from './rpc/channel.ts';
 export { createConnectChannel } from './rpc/connect-channel.ts';
 export { codec, type Plain, type Serde } from './serde.ts';
-export { EventFeed, type FeedEvent } from './streaming/events.ts';
-export type { LoadRemedy } from './streaming/load-fault.ts';
-export {
-  type CsvCell,
-  type CsvCells,
-  type CsvColumn,
-  type CsvLayout,
-  type CsvOptions,
-  LoadError,
-  type LoadOptions,
-  type LoadPreview,
-  type LoadProgress,
-  type PreviewOptions,
-} from './streaming/load-options.ts';
-export { previewLoad } from './streaming/load-preview.ts';
-export type { LoadSource } from './streaming/load-source.ts';
-export type { ClusterEventCategory, EventsOptions, QueryOptions } from './streaming/options.ts';
-export type { QueryProgress } from './streaming/progress.ts';
-export { Query } from './streaming/query.ts';
-export type { StopReason } from './streaming/query-run.ts';
-export { QueryRecord } from './streaming/record.ts';
-export { compareValues, type QueryColumn, type QueryRow } from './streaming/row.ts';
-export type { QueryValidation } from './streaming/validate.ts';
-export { InvalidExpressionError, type QueryShape } from './streaming/wire.ts';
 export type { TableChange } from './table/entries.ts';
-export { InvalidRecordError, type TableOptions } from './table/options.ts';
+export { InvalidRecordError } from './table/invalid-record.ts';
+export type { TableOptions } from './table/options.ts';
 export type { Table, TableEvents } from './table/table.ts';
 export type { Updater } from './table/write-plan.ts';

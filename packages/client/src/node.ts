@@ -10,10 +10,12 @@ import { DomainError } from '@fleetmq/shared';
 import { nodeChecksum } from '@fleetmq/shared/runtime/client';
 import { type Addresses, parseAddresses } from './addresses.ts';
 import { is } from './check-options.ts';
-import { Client, type ClientOptions, checkConnectOptions, whenReached } from './client.ts';
+import { Client, whenReached } from './client.ts';
+import { type ClientOptions, checkConnectOptions } from './client-options.ts';
 import { laneChannel } from './node/lane-channel.ts';
 import { TlsFailures } from './node/tls-failures.ts';
 import { checkTls, type TlsOptions, tlsRule } from './node/tls-options.ts';
+import { allParts } from './parts/all.ts';
 import { createChannelPool } from './rpc/channel.ts';
 
 /** Give exactly one of `url` and `brokers`. */
@@ -103,6 +105,7 @@ export async function connect(options: NodeConnectOptions): Promise<Client> {
     codecs: nodeCodecs,
     checksum: nodeChecksum,
     later: setImmediate,
+    parts: allParts,
   });
   return ping ? await whenReached(client, { timeoutMs, signal }) : client;
 }

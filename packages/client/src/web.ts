@@ -1,18 +1,15 @@
-/**
- * The client for browsers, and for any other platform with `fetch`. It reaches a gateway through binary Connect or
- * gRPC-Web, using only unary calls and server streams. Its codecs and checksum are pure JavaScript.
- */
-import { createConnectTransport, createGrpcWebTransport } from '@connectrpc/connect-web';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { webCodecs } from '@fleetmq/record/codecs/web';
 import { tableChecksum } from '@fleetmq/shared';
 import { type Addresses, parseAddresses } from './addresses.ts';
 import { is } from './check-options.ts';
-import { Client, type ClientOptions, checkConnectOptions, whenReached } from './client.ts';
+import { Client, whenReached } from './client.ts';
+import { type ClientOptions, checkConnectOptions } from './client-options.ts';
 import { ambientPorts } from './ports.ts';
-import { type Channel, createChannelPool } from './rpc/channel.ts';
-import { createConnectChannel } from './rpc/connect-channel.ts';
+import { createChannelPool } from './rpc/channel.ts';
+import { createFetchChannel } from './rpc/fetch-channel.ts';
 import { StreamSlots } from './rpc/stream-slots.ts';
+import { webProtocols } from './rpc/web-protocols.ts';
 
 export interface WebConnectOptions extends ClientOptions {
   /**
@@ -56,16 +53,12 @@ export async function connect(options: WebConnectOptions): Promise<Client> {
     return (checked.fetch ?? globalThis.fetch)(input, isLeaveGroup ? { ...init, keepalive: true } : init);
   };
   const pool = createChannelPool((baseUrl) => {
-    const open = protocol === 'connect' ? createConnectTransport : createGrpcWebTransport;
-    const channelBy = (by: typeof fetch): Channel =>
-      createConnectChannel(baseUrl, open({ baseUrl, useBinaryFormat: true, fetch: by }));
+    const channel = createFetchChannel(baseUrl, webProtocols[protocol], fetch);
     const slots = slotsOf(baseUrl);
     return {
-      ...channelBy(fetch),
+      ...channel,
       rawServerStream(method, request, call) {
-        const channel = channelBy(async (input, init) => watched(await fetch(input, init), call.onData));
-        const subscribe = (signal: AbortSignal) =>
-          channel.rawServerStream(method, request, { signal, token: call.token });
+        const subscribe = (signal: AbortSignal) => channel.rawServerStream(method, request, { ...call, signal });
         return slots?.run(call, subscribe) ?? subscribe(call.signal);
       },
     };
@@ -80,17 +73,6 @@ export async function connect(options: WebConnectOptions): Promise<Client> {
     ports: { onExit: onPageHide },
   });
   return ping ? await whenReached(client, { timeoutMs, signal }) : client;
-}
-
-/** Returns the response, and calls `onData` for each chunk of its body. */
-function watched(response: Response, onData: () => void = () => undefined): Response {
-  const pieces = new TransformStream<Uint8Array, Uint8Array>({
-    transform(piece, to) {
-      onData();
-      to.enqueue(piece);
-    },
-  });
-  return response.body === null ? response : new Response(response.body.pipeThrough(pieces), response);
 }
 
 /**

@@ -6,12 +6,14 @@
  */
 import { DomainError, type ErrorName } from '@fleetmq/shared';
 import type { CallBounds, Metadata } from '../metadata.ts';
+import type { Parts } from '../parts/loader.ts';
 import type { ClientPorts } from '../ports.ts';
 import type { Channel, UnaryCall } from '../rpc/channel.ts';
 import { toClientError } from '../rpc/errors.ts';
 
 export interface AdminDeps {
   readonly metadata: Metadata;
+  readonly parts: Parts;
   readonly clientId: string;
   readonly timeoutMs: number;
 }

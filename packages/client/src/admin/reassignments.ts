@@ -1,5 +1,5 @@
 /** Starts, lists, watches and cancels reassignments, which move replicas between brokers. */
-import { equals, type MessageShape } from '@bufbuild/protobuf';
+import { type MessageShape, toBinary } from '@bufbuild/protobuf';
 import {
   AdminService,
   type CancelReassignmentResponseSchema,
@@ -107,15 +107,16 @@ export class Reassignments {
     checkArgument('id', id, is.string);
     const bounds = checkReadBounds('reassignments.watch()', options);
     const { clock, timers } = this.#calls.ports;
-    let told: ReassignmentProgress | undefined;
+    let reported: string | undefined;
     for (;;) {
       const startedAtMs = clock.monotonicMs();
       const { progress } = await this.list(bounds);
       const now = progress.find(({ reassignmentId }) => reassignmentId === id);
       if (now === undefined) throw new DomainError('REASSIGNMENT_NOT_FOUND', `there is no reassignment "${id}"`);
-      if (told === undefined || !equals(ReassignmentProgressSchema, now, told)) yield now;
+      const encoded = toBinary(ReassignmentProgressSchema, now).join();
+      if (encoded !== reported) yield now;
       if (now.endTime !== undefined) return;
-      told = now;
+      reported = encoded;
       await sleep(Math.max(lookEveryMs, clock.monotonicMs() - startedAtMs), timers, bounds.signal);
     }
   }

@@ -1,6 +1,7 @@
 /** The users who log in with a password. The client derives each credential, so the cluster never sees a password. */
 import { AuthService } from '@fleetmq/gen/client/auth';
 import { AdminService } from '@fleetmq/gen/controller/admin';
+import { deriveCredential, fetchSalt, scramMechanism } from '@fleetmq/security/scram';
 import { checkArgument, checkBounds, checkCall, checkReadBounds, upsertSettings } from '../call-bounds.ts';
 import { is } from '../check-options.ts';
 import type { CallBounds } from '../metadata.ts';
@@ -45,9 +46,8 @@ export class Users {
     checkArgument('name', name, is.string);
     checkArgument('password', password, is.secret(is.string));
     const { iterations, ...bounds } = checkCall('users.set()', options, { iterations: countRule }, upsertSettings);
-    const { deriveCredential, scramMechanism: mechanism } = await import('@fleetmq/security/scram');
     const credential = await deriveCredential(password, { iterations, salt: await this.#saltOf(name, bounds) });
-    const request = { clientId: this.#calls.clientId, name, mechanism, ...credential };
+    const request = { clientId: this.#calls.clientId, name, mechanism: scramMechanism, ...credential };
     const { metadataVersion } = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.upsertScramUser, request, call), `set user ${name}`),
     );
@@ -84,7 +84,6 @@ export class Users {
    * undefined if the cluster refuses the login, as in open mode, where there are no sessions to keep.
    */
   async #saltOf(name: string, bounds: CallBounds): Promise<Uint8Array | undefined> {
-    const { fetchSalt } = await import('@fleetmq/security/scram');
     return await this.#calls.idempotent(bounds, (channel, call) =>
       fetchSalt(name, (request) => channel.unary(AuthService.method.authenticate, request, call)).catch((thrown) => {
         const error = toClientError(thrown);

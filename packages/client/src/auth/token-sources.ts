@@ -2,7 +2,7 @@
  * Obtains bearer tokens, by logging in with a password or by asking the application, and finds out when they expire.
  */
 import { AuthService } from '@fleetmq/gen/client/auth';
-import type { ScramClient } from '@fleetmq/security/scram';
+import { ScramClient } from '@fleetmq/security/scram';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import type { Channel, UnaryCall } from '../rpc/channel.ts';
 import { checkBody, durationMs, toClientError } from '../rpc/errors.ts';
@@ -47,7 +47,7 @@ export class PasswordSource implements TokenSource {
   async #logIn(password: string, { ports, call: callAny }: SourceContext): Promise<IssuedToken> {
     const username = this.#username;
     if (this.#scram?.password !== password) {
-      this.#scram = { password, client: new (await import('@fleetmq/security/scram')).ScramClient(username, password) };
+      this.#scram = { password, client: new ScramClient(username, password) };
     }
     const scram = this.#scram.client;
     let sentAtMs = 0;

@@ -3,7 +3,7 @@ import { create } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { RecordEventSchema } from '@fleetmq/gen/streaming/stream';
 import type { Client } from '../client.ts';
-import { QueryRecord } from '../streaming/record.ts';
+import { QueryRecord } from '../query/record.ts';
 import { countOf } from './quantities.ts';
 import { type PageOptions, type RawRecord, ValuesPage } from './values-page.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testSeed } from '@fleetmq/shared/testing/seed';
 import fc from 'fast-check';
-import { previewLoad } from '../streaming/load-preview.ts';
+import { previewLoad } from '../load/preview.ts';
 import { csvField, isExport, readExportedRecord, recordToJson } from './index.ts';
 
 const bytes = (text) => new TextEncoder().encode(text);

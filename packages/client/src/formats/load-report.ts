@@ -1,6 +1,6 @@
 /** Describes how a CSV file was read, and the cells that did not fit their column. */
-import type { LoadRemedy } from '../streaming/load-fault.ts';
-import type { CsvCells, CsvColumn, LoadProgress } from '../streaming/load-options.ts';
+import type { LoadRemedy } from '../load/fault.ts';
+import type { CsvCells, CsvColumn, LoadProgress } from '../load/options.ts';
 import { countOf } from './quantities.ts';
 
 const columnsShown = 100;

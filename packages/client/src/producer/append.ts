@@ -4,12 +4,28 @@ import { checkArgument, checkCall } from '../call-bounds.ts';
 import { is, type Rule } from '../check-options.ts';
 import { wholeNumber } from '../consumer/arguments.ts';
 import type { CallBounds } from '../metadata.ts';
+import type { PartitionRef } from '../offsets.ts';
 import { type Plain, plainSerde, type Serde } from '../serde.ts';
-import type { Append } from './appender.ts';
+import type { OutgoingRecord } from './batch.ts';
 import { completeSpread } from './forwarding.ts';
 import { producerRules } from './options.ts';
 import { acceptRecord, keepRecord, type ProducerRecord, withContext } from './record.ts';
 import { plainChecks } from './send-checks.ts';
+
+export interface Append extends PartitionRef {
+  /** Nothing may change them until the append has settled. */
+  readonly records: readonly OutgoingRecord[];
+  /** Undefined means any offset. */
+  readonly expectedOffset: number | undefined;
+  /** An offset that must not be before the start of the log. */
+  readonly retainedOffset?: number | undefined;
+  /** Undefined means the topic that has this name now. */
+  readonly topicId: string | undefined;
+  /** The number of partitions that `partition` was chosen from. Undefined means any. */
+  readonly partitionCount?: number | undefined;
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal | undefined;
+}
 
 /** One record of an append. A `null` value is a tombstone. */
 export type AppendRecord<Key = Plain, Value = Plain> = Pick<

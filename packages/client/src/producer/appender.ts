@@ -8,7 +8,7 @@
  */
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
-import { type AppendRequestSchema, ProducerService } from '@fleetmq/gen/client/producer';
+import type { AppendRequestSchema } from '@fleetmq/gen/client/producer';
 import {
   DomainError,
   formatTopicPartition,
@@ -20,14 +20,15 @@ import {
 } from '@fleetmq/shared';
 import { sharedAbortController } from '../consumer/signals.ts';
 import type { CallBounds } from '../metadata.ts';
-import { type PartitionRef, unroutable } from '../offsets.ts';
+import { unroutable } from '../offsets.ts';
+import { type ProducerCode, producerPart } from '../parts/producer.ts';
 import type { UnaryCall } from '../rpc/channel.ts';
 import { asRetriable, errorOfResult, isOutcomeUnknown, toClientError, toDuration, withOutcome } from '../rpc/errors.ts';
 import { withDeadline, withRetries } from '../rpc/retry.ts';
 import { withSignal } from '../rpc/with-signal.ts';
-import type { OutgoingRecord } from './batch.ts';
-import { IdentitySource } from './identity.ts';
-import type { ProducerDeps } from './producer.ts';
+import type { Append } from './append.ts';
+import type { ProducerDeps } from './deps.ts';
+import type { IdentitySource } from './identity.ts';
 import type { Receipt } from './receipts.ts';
 
 /** Where an append was written. `offset` is that of its first record. */
@@ -36,21 +37,6 @@ export interface AppendReceipt extends Receipt {
   readonly nextOffset: Offset;
   /** Distinguishes the topic from a later one with the same name. */
   readonly topicId: string;
-}
-
-export interface Append extends PartitionRef {
-  /** Nothing may change them until the append has settled. */
-  readonly records: readonly OutgoingRecord[];
-  /** Undefined means any offset. */
-  readonly expectedOffset: number | undefined;
-  /** An offset that must not be before the start of the log. */
-  readonly retainedOffset?: number | undefined;
-  /** Undefined means the topic that has this name now. */
-  readonly topicId: string | undefined;
-  /** The number of partitions that `partition` was chosen from. Undefined means any. */
-  readonly partitionCount?: number | undefined;
-  readonly timeoutMs: number;
-  readonly signal?: AbortSignal | undefined;
 }
 
 type Request = Omit<MessageInitShape<typeof AppendRequestSchema>, '$typeName' | '$unknown'>;
@@ -113,27 +99,28 @@ export class Appender {
   }
 
   async #run(append: Append, before: Promise<unknown> | undefined, signal: AbortSignal): Promise<AppendReceipt> {
-    const { ports } = this.#deps;
+    const { ports, parts } = this.#deps;
     const timeoutMs = Math.min(append.timeoutMs, timeoutMsMax);
     const deadlineMs = ports.clock.monotonicMs() + timeoutMs;
     const attempts: Attempts = { append, deadlineMs, topicId: append.topicId, mayBeWritten: false };
     try {
       if (before !== undefined) await withDeadline(before, 'an earlier append', ports.timers, { timeoutMs, signal });
+      const part = parts.loaded(producerPart) ?? (await parts.load(producerPart, { timeoutMs, signal }));
       const retries = { timeoutMs: deadlineMs - ports.clock.monotonicMs(), attemptTimeoutMs, signal };
-      return await withRetries((call) => this.#attempt(attempts, call), retries, ports);
+      return await withRetries((call) => this.#attempt(part, attempts, call), retries, ports);
     } catch (thrown) {
       throw thrown instanceof OffsetConflictError ? thrown : withOutcome(toClientError(thrown), attempts.mayBeWritten);
     }
   }
 
-  async #attempt(attempts: Attempts, call: UnaryCall): Promise<AppendReceipt> {
+  async #attempt(part: ProducerCode, attempts: Attempts, call: UnaryCall): Promise<AppendReceipt> {
     const { metadata } = this.#deps;
     const { topic, partition } = attempts.append;
     const view = await metadata.topic(topic, call, partition);
     attempts.topicId ??= view.topicId;
-    attempts.request ??= await this.#requestOf(attempts.append, call);
+    attempts.request ??= await this.#requestOf(part, attempts.append, call);
     try {
-      return await this.#send(attempts, attempts.topicId, call);
+      return await this.#send(part, attempts, attempts.topicId, call);
     } catch (thrown) {
       const error = toClientError(thrown);
       if (isGone(error)) throw await this.#explainGone(attempts, error, call);
@@ -143,11 +130,11 @@ export class Appender {
     }
   }
 
-  async #requestOf(append: Append, call: UnaryCall): Promise<Request> {
+  async #requestOf(part: ProducerCode, append: Append, call: UnaryCall): Promise<Request> {
     const { topic, partition, records, expectedOffset, retainedOffset, partitionCount = 0 } = append;
     const { metadata, clientId, ports } = this.#deps;
     if (this.#identities === undefined || this.#epoch === epochMax) {
-      this.#identities = new IdentitySource(metadata, clientId, attemptTimeoutMs);
+      this.#identities = new part.IdentitySource(metadata, clientId, attemptTimeoutMs);
       this.#epoch = 0;
     }
     const producerEpoch = this.#epoch++;
@@ -171,7 +158,7 @@ export class Appender {
     };
   }
 
-  async #send(attempts: Attempts, topicId: string, call: UnaryCall): Promise<AppendReceipt> {
+  async #send(part: ProducerCode, attempts: Attempts, topicId: string, call: UnaryCall): Promise<AppendReceipt> {
     const { metadata, ports } = this.#deps;
     const { topic, partition } = attempts.append;
     const channel = metadata.route(topic, partition);
@@ -179,7 +166,7 @@ export class Appender {
     const timeoutMs = Math.max(1, Math.min(call.timeoutMs, attempts.deadlineMs - ports.clock.monotonicMs()));
     const request = { ...attempts.request, topicId, timeout: toDuration(timeoutMs) };
     try {
-      const response = await channel.unary(ProducerService.method.append, request, { ...call, timeoutMs });
+      const response = await channel.unary(part.ProducerService.method.append, request, { ...call, timeoutMs });
       const error = errorOfResult(response, formatTopicPartition(topic, partition));
       const [offset, nextOffset] = [toOffset(response.offset), toOffset(response.nextOffset)];
       if (error === undefined) {

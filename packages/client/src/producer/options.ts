@@ -3,8 +3,8 @@ import { type BuildOptions, type Codecs, codecId, requireCodec } from '@fleetmq/
 import { DomainError, type Random } from '@fleetmq/shared';
 import { type CheckSettings, checkOptions, is, type Rules, show } from '../check-options.ts';
 import type { Serde } from '../serde.ts';
+import { type Acks, checkAcks } from './acks.ts';
 import type { Partitioner } from './partitioner.ts';
-import { type Acks, checkAcks } from './wire.ts';
 
 export type CompressionName = keyof typeof codecId;
 

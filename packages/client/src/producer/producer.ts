@@ -1,28 +1,19 @@
-/**
- * The producer's public API. It accepts records, reserves buffer space for each and passes them to their topic's
- * queues. The records of a partition are sent in the order they were accepted, even while metadata is pending or
- * callers wait for space.
- *
- * `send` returns a receipt for each record. `trySend` and `sendBatch` create no promise per record: their failures go
- * to `onDelivery`, or else are thrown by the next `flush` or `close`, so none goes unnoticed. The budget limits
- * everything that is accepted but not settled.
- */
-import type { Codecs } from '@fleetmq/record';
-import { type Checksum, DomainError, isTopicName, whenAborted } from '@fleetmq/shared';
+import { DomainError, isTopicName, whenAborted } from '@fleetmq/shared';
 import { checkArgument, checkCall, checkCloseBounds, checkReadBounds } from '../call-bounds.ts';
 import { is, show } from '../check-options.ts';
-import type { CallBounds, Metadata } from '../metadata.ts';
-import type { ClientPorts } from '../ports.ts';
+import type { CallBounds } from '../metadata.ts';
+import { producerPart } from '../parts/producer.ts';
 import { cancelled, toClientError, withOutcome } from '../rpc/errors.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import { type Plain, plainSerde, type Serde } from '../serde.ts';
 import type { SendTrace } from '../tracing/hooks.ts';
-import { Budget, type Later, type Share } from './budget.ts';
+import { Budget, type Share } from './budget.ts';
 import { DeliveryReports } from './delivery-reports.ts';
+import type { ProducerDeps } from './deps.ts';
 import { completeSpread } from './forwarding.ts';
-import { type Identities, IdentitySource } from './identity.ts';
 import { type CheckedOptions, checkProducerOptions, type ProducerOptions, withDefaults } from './options.ts';
-import { Packer } from './packer.ts';
+import { PendingPipeline } from './pending-pipeline.ts';
+import type { Pipeline } from './pipeline.ts';
 import { allReceipts, awaitPlace, type Receipt } from './receipts.ts';
 import {
   type Accepted,
@@ -34,25 +25,6 @@ import {
   withContext,
 } from './record.ts';
 import { boundsOf, checkListOptions, plainChecks, type SendChecks, transactionChecks } from './send-checks.ts';
-import { Sender } from './sender.ts';
-import { TopicQueues } from './topic-queues.ts';
-
-export interface ProducerDeps {
-  readonly metadata: Metadata;
-  readonly clientId: string;
-  readonly codecs: Codecs;
-  readonly checksum: Checksum;
-  readonly later: Later;
-  readonly ports: ClientPorts;
-  /** Present if the producer belongs to a single transaction. */
-  readonly transaction?: (Identities & { readonly transactionalId: string }) | undefined;
-  /**
-   * Aborts before the client closes its connections. It ends the producers that transactions and consumers still use.
-   */
-  readonly disconnecting?: AbortSignal;
-  /** Runs when the producer has been closed. */
-  readonly onClosed?: () => void;
-}
 
 /** This many more records reuse one clock reading, which would otherwise be a tenth of a small record's cost. */
 const recordsPerTime = 63;
@@ -76,9 +48,8 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
   readonly #wallMs: () => number;
   readonly #checks: SendChecks;
   readonly #budget: Budget;
-  readonly #sender: Sender;
   readonly #reports: DeliveryReports;
-  readonly #queues: TopicQueues;
+  #pipeline: Pipeline;
   /** The calls that are waiting for buffer space. Later calls queue after them. */
   readonly #entering = new Set<Promise<void>>();
   /** The final flush, which all `close` calls share. No records are accepted once it starts. */
@@ -93,9 +64,8 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
       key: options.key ?? (plainSerde as unknown as Serde<Key>),
       value: options.value ?? (plainSerde as unknown as Serde<Value>),
     };
-    const { acks, requestTimeoutMs, requestBytes, requestsMax, sendsWhenIdle, bufferBytes, bufferRecords } =
-      this.#options;
-    const { transaction, metadata, ports } = deps;
+    const { bufferBytes, bufferRecords } = this.#options;
+    const { transaction, ports } = deps;
     const { clock, timers } = ports;
     this.#checks = transaction === undefined ? plainChecks : transactionChecks;
     this.#wallMs = () => Math.floor(clock.wallMs());
@@ -104,41 +74,15 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
       recordsMax: bufferRecords,
       timers,
       later: deps.later,
-      hasStall: () => this.#queues.hasStall(),
+      hasStall: () => this.#pipeline.hasStall(),
     });
     this.#reports = new DeliveryReports(this.#budget, options.onDelivery);
-    this.#sender = new Sender(
-      {
-        clientId: deps.clientId,
-        transactionalId: transaction?.transactionalId,
-        acks,
-        idempotent: this.#options.idempotent,
-        requestTimeoutMs,
-        requestBytes,
-        requestsMax,
-        sendsWhenIdle,
-      },
-      {
-        ports,
-        metadata,
-        identities: transaction ?? new IdentitySource(metadata, deps.clientId, requestTimeoutMs),
-        isPressed: () => this.#budget.hasWaiters,
-        onSettled: this.#reports.settle,
-        onRetry: options.onRetry,
-        relocate: (queue) => this.#queues.relocate(queue),
-      },
-    );
-    const build = { ...this.#options.build, transactional: transaction !== undefined };
-    this.#queues = new TopicQueues(this.#options, {
-      metadata,
-      ports,
-      budget: this.#budget,
-      sender: this.#sender,
-      reports: this.#reports,
-      packer: new Packer({ build, checksum: deps.checksum }),
-      random: options.random ?? ports.random,
-      partitioner: options.partitioner,
-    });
+    const setup = { options: this.#options, hooks: options, deps, budget: this.#budget, reports: this.#reports };
+    this.#pipeline =
+      deps.parts.loaded(producerPart)?.createPipeline(setup) ??
+      new PendingPipeline(setup, (pipeline) => {
+        this.#pipeline = pipeline;
+      });
     if (deps.disconnecting?.aborted === true) this.#end();
     else this.#stopListening = deps.disconnecting && whenAborted(deps.disconnecting, () => this.#end());
   }
@@ -207,10 +151,10 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
     const trace = this.#deps.ports.tracing?.startSend(topic);
     const record = this.#acceptValue(topic, value, options, trace);
     if (!this.#budget.tryTake(record.cost) && !this.#tryTakeReserve(record)) {
-      this.#sender.wake();
+      this.#pipeline.wake();
       return false;
     }
-    this.#queues.enter(record, undefined);
+    this.#pipeline.enter(record, undefined);
     trace?.close();
     return true;
   }
@@ -251,9 +195,9 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
       }
       const record = this.#acceptAt(index++, input, trace, nowMs);
       if (this.#budget.tryTake(record.cost)) {
-        this.#queues.enter(record, undefined);
+        this.#pipeline.enter(record, undefined);
       } else {
-        await this.#enterInTurn([record], (kept) => this.#queues.enter(kept, undefined), bounds);
+        await this.#enterInTurn([record], (kept) => this.#pipeline.enter(kept, undefined), bounds);
         timedRecords = 0;
       }
     }
@@ -280,7 +224,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
    */
   async close(options: CallBounds = {}): Promise<void> {
     const bounds = checkCloseBounds(options);
-    if (this.#queues.isEnded) return;
+    if (this.#pipeline.isEnded) return;
     if (this.#closing === undefined) {
       this.#closing = this.flush();
       this.#closing.catch(() => undefined); // Callers get the error, but they may all have stopped waiting.
@@ -297,10 +241,10 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
   }
 
   #end(): void {
-    if (this.#queues.isEnded) return;
+    if (this.#pipeline.isEnded) return;
     this.#closing ??= Promise.resolve();
     this.#stopListening?.();
-    this.#queues.end(new DomainError('CANCELLED', 'the producer was closed before the record was sent'));
+    this.#pipeline.end(new DomainError('CANCELLED', 'the producer was closed before the record was sent'));
     this.#deps.onClosed?.();
   }
 
@@ -312,7 +256,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
     nowMs: number = this.#wallMs(),
   ): Accepted {
     if (this.#closing !== undefined) throw new DomainError('CANCELLED', 'the producer is closed');
-    if (!this.#queues.known.has(topic) && !(typeof topic === 'string' && isTopicName(topic))) {
+    if (!this.#pipeline.known.has(topic) && !(typeof topic === 'string' && isTopicName(topic))) {
       throw new DomainError('INVALID_REQUEST', `topic is ${show(topic)}, which is not a valid topic name`);
     }
     const record = acceptRecord(topic, value, options, this.#serdes, nowMs);
@@ -361,7 +305,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
   }
 
   #tryTakeReserve(record: Accepted): boolean {
-    return this.#budget.tryTakeReserve(record.cost, () => this.#queues.shareOf(record));
+    return this.#budget.tryTakeReserve(record.cost, () => this.#pipeline.shareOf(record));
   }
 
   #sendOne(record: Accepted): Promise<Receipt> {
@@ -383,7 +327,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
   #sendNow(record: Accepted): Promise<Receipt> | undefined {
     if (!this.#budget.tryTake(record.cost)) return undefined;
     const { tell, receipt } = awaitPlace();
-    this.#queues.enter(record, tell);
+    this.#pipeline.enter(record, tell);
     return receipt();
   }
 
@@ -392,7 +336,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
     const waiting = new Map(places.entries());
     const enter = (record: Accepted, index: number): void => {
       waiting.delete(index);
-      this.#queues.enter(record, places[index]?.tell);
+      this.#pipeline.enter(record, places[index]?.tell);
     };
     this.#enterInTurn(records, enter, {}).catch((error) => {
       for (const { tell } of waiting.values()) tell(toClientError(error));
@@ -406,11 +350,11 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
     enter: (record: Accepted, index: number) => void,
     bounds: CallBounds,
   ): Promise<void> {
-    this.#sender.wake();
+    this.#pipeline.wake();
     const { timeoutMs = this.#options.deliveryTimeoutMs, signal } = bounds;
     const kept = records.map(keepRecord);
     const sizes = records.map(({ cost }) => cost);
-    const shareOf = (index: number): Share | undefined => this.#queues.shareOf(kept[index] as Accepted);
+    const shareOf = (index: number): Share | undefined => this.#pipeline.shareOf(kept[index] as Accepted);
     const turn = this.#budget.take({ sizes, shareOf, timeoutMs, signal }, (index) =>
       enter(kept[index] as Accepted, index),
     );
@@ -424,6 +368,6 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
 
   async #settleAll(): Promise<void> {
     await Promise.allSettled(this.#entering);
-    await this.#queues.flush();
+    await this.#pipeline.flush();
   }
 }

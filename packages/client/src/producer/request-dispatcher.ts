@@ -9,12 +9,12 @@ import type { ClientPorts } from '../ports.ts';
 import type { Channel, RawMessage, StreamingChannel } from '../rpc/channel.ts';
 import { checkBody, errorOfResult, toClientError } from '../rpc/errors.ts';
 import type { CallTrace } from '../tracing/hooks.ts';
+import type { Acks } from './acks.ts';
 import type { BatchPosition, ProducerBatch } from './batch.ts';
 import type { PartitionQueue } from './partition-queue.ts';
 import { ProduceStream } from './stream.ts';
 import type { WindowEntry } from './window.ts';
 import {
-  type Acks,
   type BatchResult,
   decodeProduceBatchResponse,
   encodeProduce,

@@ -15,6 +15,7 @@ import { unroutable } from '../offsets.ts';
 import type { ClientPorts } from '../ports.ts';
 import { isOutcomeUnknown } from '../rpc/errors.ts';
 import { retryDelayMs } from '../rpc/retry.ts';
+import type { Acks } from './acks.ts';
 import type { BatchPosition, ProducerBatch } from './batch.ts';
 import { type Destination, Destinations } from './destinations.ts';
 import type { Identities } from './identity.ts';
@@ -23,7 +24,6 @@ import type { PartitionQueue } from './partition-queue.ts';
 import { type CarriedRequest, type Part, RequestDispatcher } from './request-dispatcher.ts';
 import { SendSchedule } from './schedule.ts';
 import { finalError } from './window.ts';
-import type { Acks } from './wire.ts';
 
 export interface SenderOptions {
   readonly clientId: string;

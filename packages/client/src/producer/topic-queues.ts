@@ -109,6 +109,11 @@ export class TopicQueues {
     }
   }
 
+  /** Tells the sender that a caller is short of buffer space. */
+  wake(): void {
+    this.#deps.sender.wake();
+  }
+
   /** Every waiting call checks this, so the result is kept for a moment. */
   hasStall(): boolean {
     const nowMs = this.#deps.ports.clock.monotonicMs();

@@ -5,7 +5,7 @@
  * Each transaction uses its own `Producer`, under the identity that the coordinator issued for it, so nothing left over
  * from an earlier transaction can get into it. One transaction runs at a time, and a fenced producer stays fenced.
  */
-import { ProducerService } from '@fleetmq/gen/client/producer';
+import type { ProducerService } from '@fleetmq/gen/client/producer';
 import { DomainError, isDomainError, randomId } from '@fleetmq/shared';
 import { checkArgument, checkCloseBounds } from '../call-bounds.ts';
 import { is } from '../check-options.ts';
@@ -13,14 +13,16 @@ import { checkNextOffsets, GroupCalls, type GroupMemberRef, type PartitionOffset
 import { historyOfMember } from '../consumer/group/topic-history.ts';
 import type { TransactedPosition, TransactionOutcome } from '../consumer/group/transacted.ts';
 import type { CallBounds } from '../metadata.ts';
+import { producerPart } from '../parts/producer.ts';
 import type { Channel, UnaryCall } from '../rpc/channel.ts';
 import { CoordinatorCalls } from '../rpc/coordinator.ts';
 import { checkBody, toClientError, toDuration } from '../rpc/errors.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import type { Plain } from '../serde.ts';
+import type { ProducerDeps } from './deps.ts';
 import type { Identities } from './identity.ts';
 import { type ProducerOptions, withDefaults } from './options.ts';
-import { Producer, type ProducerDeps } from './producer.ts';
+import { Producer } from './producer.ts';
 import { boundsOf } from './send-checks.ts';
 import {
   checkTransactionalOptions,
@@ -274,15 +276,21 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
     this.#incarnationId ??= randomId(this.#deps.ports.random);
     const who = known ?? { incarnationId: this.#incarnationId };
     const request = { clientId: this.#deps.clientId, transactionalId, timeout, ...who };
-    return await this.#identify(async (channel, call) =>
-      checkBody(await channel.unary(ProducerService.method.initTransaction, request, call), 'producer id'),
+    return await this.#identify(async (methods, channel, call) =>
+      checkBody(await channel.unary(methods.initTransaction, request, call), 'producer id'),
     );
   }
 
   /** Makes a coordinator call that returns an identity. PRODUCER_FENCED from it fences this producer permanently. */
-  async #identify(run: (channel: Channel, call: UnaryCall) => Promise<ProducerIdentity>): Promise<ProducerIdentity> {
+  async #identify(
+    run: (methods: typeof ProducerService.method, channel: Channel, call: UnaryCall) => Promise<ProducerIdentity>,
+  ): Promise<ProducerIdentity> {
+    const { parts } = this.#deps;
+    const { method } = (parts.loaded(producerPart) ?? (await parts.load(producerPart, this.#bounds))).ProducerService;
     try {
-      const { producerId, producerEpoch } = await this.#coordinator.call(this.#bounds, run);
+      const { producerId, producerEpoch } = await this.#coordinator.call(this.#bounds, (channel, call) =>
+        run(method, channel, call),
+      );
       this.#identifiedAtMs = this.#deps.ports.clock.monotonicMs();
       this.#identity = { producerId, producerEpoch };
       this.#incarnationId = undefined;
@@ -296,11 +304,11 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
   async #end(method: 'commitTransaction' | 'abortTransaction'): Promise<void> {
     const transactionalId = this.#transactionalId;
     const request = { clientId: this.#deps.clientId, transactionalId, ...this.#identity };
-    await this.#identify(async (channel, call) =>
+    await this.#identify(async (methods, channel, call) =>
       checkBody(
         method === 'commitTransaction'
-          ? await channel.unary(ProducerService.method.commitTransaction, request, call)
-          : await channel.unary(ProducerService.method.abortTransaction, request, call),
+          ? await channel.unary(methods.commitTransaction, request, call)
+          : await channel.unary(methods.abortTransaction, request, call),
         'end of the transaction',
       ),
     );

@@ -5,7 +5,7 @@ import type { JobDescription, JobPosition, JobState } from '../admin/queue-types
 import { jobOf } from '../admin/queue-wire.ts';
 import type { Serdes } from '../consumer/record.ts';
 import { headerText } from '../headers.ts';
-import { codec, type Serde } from '../serde.ts';
+import type { Serde } from '../serde.ts';
 import { JobError } from './job.ts';
 
 /** A completed or cancelled job has no key, value, headers or ID, and `dueAtMs` is when it ended. */
@@ -23,14 +23,6 @@ export interface JobStatus<Key = string, Value = Uint8Array, Result = unknown>
 export interface QueueSerdes<Key, Value, Result> extends Serdes<Key, Value> {
   readonly result: Serde<Result>;
 }
-
-const json = codec.json<unknown>();
-
-/** JSON, and no bytes for a handler that returns nothing. */
-export const defaultResultSerde: Serde<unknown> = {
-  encode: (value) => (value === undefined ? new Uint8Array(0) : json.encode(value)),
-  decode: (bytes) => (bytes.length === 0 ? undefined : json.decode(bytes)),
-};
 
 export const finishedStates: Readonly<Partial<Record<WireState, 'completed' | 'cancelled'>>> = {
   [WireState.COMPLETED]: 'completed',

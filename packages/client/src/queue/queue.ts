@@ -2,14 +2,15 @@
  * A queue's public API. Jobs are records with two optional headers. They go through a producer before `add` returns, so
  * they keep their order, and a flush or a transaction's commit covers them.
  */
-import { type Job as JobMessage, type JobSchedule, JobState } from '@fleetmq/gen/client/queue';
+import type { JobSchedule } from '@fleetmq/gen/client/queue';
 import type { RecordHeader } from '@fleetmq/record';
 import { DomainError, isTopicName, jobDelayHeader, jobIdHeader } from '@fleetmq/shared';
 import type { JobPosition } from '../admin/queue-types.ts';
-import { positionOf, positionRule, toWirePosition } from '../admin/queue-wire.ts';
 import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../call-bounds.ts';
-import { type CheckSettings, checkOptions, is, show } from '../check-options.ts';
+import { type CheckSettings, checkOptions, is } from '../check-options.ts';
 import type { CallBounds } from '../metadata.ts';
+import type { Parts } from '../parts/loader.ts';
+import { type QueueCode, queuePart } from '../parts/queue.ts';
 import type { ClientPorts } from '../ports.ts';
 import { producerRules } from '../producer/options.ts';
 import type { Producer } from '../producer/producer.ts';
@@ -19,7 +20,8 @@ import { toHeaders } from '../producer/record-fields.ts';
 import { cancelled } from '../rpc/errors.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import { codec, encodeText, plainSerde, type Serde } from '../serde.ts';
-import { delayOf, type Job, JobError } from './job.ts';
+import { delayOf, type Job } from './job.ts';
+import type { JobCalls } from './job-calls.ts';
 import {
   type AddOptions,
   advice,
@@ -29,21 +31,12 @@ import {
   checkOneJob,
   hints,
   type JobOptions,
-  jobRules,
   type NewJob,
   queueSetting,
 } from './job-options.ts';
-import {
-  defaultResultSerde,
-  errorOf,
-  finishedStates,
-  hasReplaced,
-  type JobStatus,
-  type QueueSerdes,
-  statusOf,
-} from './job-status.ts';
-import { type QueueCall, queueCalls } from './queue-calls.ts';
-import { awaitJob, type ResultDeps } from './result-waiter.ts';
+import type { JobStatus, QueueSerdes } from './job-status.ts';
+import type { QueueCall } from './queue-calls.ts';
+import type { ResultDeps } from './result-waiter.ts';
 import {
   type ScheduleDescription,
   type ScheduleOptions,
@@ -65,6 +58,7 @@ export interface QueueOptions<Key, Value, Result = unknown> {
 
 export interface QueueDeps extends ResultDeps {
   readonly ports: ClientPorts;
+  readonly parts: Parts;
   /** The producer that all queues of the client share. */
   producer(): Producer;
   /** Creates a worker that is closed with the client. */
@@ -79,7 +73,13 @@ const queueSettings: CheckSettings = {
   shared: ['signal'],
   demands: { role: 'settings', advice },
 };
-const resultTimeoutMs = 300_000;
+const json = codec.json<unknown>();
+
+/** JSON, and no bytes for a handler that returns nothing. */
+const defaultResultSerde: Serde<unknown> = {
+  encode: (value) => (value === undefined ? new Uint8Array(0) : json.encode(value)),
+  decode: (bytes) => (bytes.length === 0 ? undefined : json.decode(bytes)),
+};
 
 /**
  * Adds jobs to a queue and runs workers for it. Create one with `client.queue()`. It holds no resources. `Input` is
@@ -88,8 +88,8 @@ const resultTimeoutMs = 300_000;
 export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unknown> {
   readonly name: string;
   readonly #serdes: QueueSerdes<Key, Value, Result>;
-  readonly #call: QueueCall;
   readonly #deps: QueueDeps;
+  #calls: JobCalls<Key, Value, Result> | undefined;
 
   constructor(name: string, options: QueueOptions<Key, Value, Result>, deps: QueueDeps) {
     checkArgument('the name', name, nameRule);
@@ -101,7 +101,6 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
     } = checkOptions('queue()', options, rules, queueSettings);
     this.name = name;
     this.#serdes = { key, value, result } as QueueSerdes<Key, Value, Result>;
-    this.#call = queueCalls(deps.metadata, deps.clientId, name);
     this.#deps = deps;
   }
 
@@ -178,23 +177,16 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
    * Looks up a job by its receipt or its `jobId`. Returns undefined if it is unknown, which a finished job is unless the
    * queue keeps its result or remembers its ID.
    */
-  async job(job: JobPosition | string, options: CallBounds = {}): Promise<JobStatus<Key, Value, Result> | undefined> {
-    const found = await this.#find(job, checkReadBounds('job()', options));
-    return found && statusOf(found, this.#serdes);
+  job(job: JobPosition | string, options: CallBounds = {}): Promise<JobStatus<Key, Value, Result> | undefined> {
+    return this.#deps.parts.call(queuePart, [job, options], (part, args) => this.#callsOf(part).job(...args));
   }
 
   /**
    * Removes a job by its receipt or its `jobId`, and aborts its signal if it is running. It is never leased again. Returns
    * false if it had already finished, or is unknown.
    */
-  async cancel(job: JobPosition | string, options: CallBounds = {}): Promise<boolean> {
-    const bounds = checkBounds('cancel()', options);
-    const found = await this.#find(job, bounds);
-    if (found === undefined || found.state in finishedStates) return false;
-    const position = positionOf(found);
-    const { count } = await this.#call('discardJobs', { jobs: [toWirePosition(position)] }, bounds);
-    // An attempt whose response was lost may have cancelled it.
-    return count > 0 || (await this.#find(position, bounds))?.state === JobState.CANCELLED;
+  cancel(job: JobPosition | string, options: CallBounds = {}): Promise<boolean> {
+    return this.#deps.parts.call(queuePart, [job, options], (part, args) => this.#callsOf(part).cancel(...args));
   }
 
   /**
@@ -205,21 +197,8 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
    * @example
    * const url = await thumbnails.result(await thumbnails.add({ image }));
    */
-  async result(job: JobPosition | string, options: CallBounds = {}): Promise<Result> {
-    const bounds = { timeoutMs: resultTimeoutMs, ...checkReadBounds('result()', options) };
-    let position = job;
-    if (typeof position === 'string') {
-      const found = await this.#find(position, bounds);
-      if (found === undefined)
-        throw new JobError('unknown', `queue ${this.name} knows no job with the ID ${show(job)}`);
-      position = positionOf(found);
-    }
-    checkArgument('job', position, positionRule);
-    const ended = await awaitJob(this.#deps, this.name, position, bounds);
-    if (hasReplaced(ended, position))
-      throw new JobError('unknown', `queue ${this.name} was recreated or restored without this job`);
-    if (ended.result === undefined) throw errorOf(this.name, ended);
-    return this.#serdes.result.decode(ended.result);
+  result(job: JobPosition | string, options: CallBounds = {}): Promise<Result> {
+    return this.#deps.parts.call(queuePart, [job, options], (part, args) => this.#callsOf(part).result(...args));
   }
 
   /**
@@ -263,11 +242,12 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
     return (await this.#call('deleteSchedule', { id }, checkBounds('unschedule()', options))).deleted;
   }
 
-  async #find(job: JobPosition | string, bounds: CallBounds): Promise<JobMessage | undefined> {
-    checkArgument('job', job, typeof job === 'string' ? jobRules.jobId : positionRule);
-    if (typeof job === 'string') return (await this.#call('getJob', { jobId: job }, bounds)).job;
-    const { job: found } = await this.#call('getJob', { job: toWirePosition(job) }, bounds);
-    return found && hasReplaced(found, job) ? undefined : found;
+  readonly #call: QueueCall = (name, request, bounds) =>
+    this.#deps.parts.call(queuePart, [bounds], (part) => this.#callsOf(part).call(name, request, bounds));
+
+  #callsOf(part: QueueCode): JobCalls<Key, Value, Result> {
+    this.#calls ??= new part.JobCalls(this.name, this.#serdes, this.#deps);
+    return this.#calls;
   }
 
   #recordOf(value: Input, options: JobOptions<Key>): ProducerRecord<never, never> {

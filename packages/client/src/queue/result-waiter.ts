@@ -7,7 +7,7 @@ import { DomainError, jobsPerCallMax, pause, randomId } from '@fleetmq/shared';
 import type { JobPosition } from '../admin/queue-types.ts';
 import { toWirePosition } from '../admin/queue-wire.ts';
 import type { CallBounds } from '../metadata.ts';
-import type { ProducerDeps } from '../producer/producer.ts';
+import type { ProducerDeps } from '../producer/deps.ts';
 import { toClientError, toDuration } from '../rpc/errors.ts';
 import { sleep, withDeadline } from '../rpc/retry.ts';
 import { longPoll, type QueueCall, queueCalls } from './queue-calls.ts';

@@ -9,11 +9,11 @@ import {
   occurrenceOf,
   type Timers,
 } from '@fleetmq/shared';
-import { NonRetriableError } from '../consumer/group/run.ts';
 import type { Serdes } from '../consumer/record.ts';
 import type { LazyAbortController } from '../consumer/signals.ts';
 import type { Emitter } from '../emitter.ts';
 import { headerText } from '../headers.ts';
+import { NonRetriableError } from '../non-retriable-error.ts';
 import type { ClientPorts } from '../ports.ts';
 import { isBytes, type Serde } from '../serde.ts';
 import { describeThrown, propertyOf } from '../thrown.ts';

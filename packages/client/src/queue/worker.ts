@@ -1,5 +1,5 @@
 /**
- * A worker's public API. It connects `WorkerLoop` to the cluster and the handler, and limits how long closing takes.
+ * A worker's public API. It starts a `WorkerLoop`, and limits how long closing takes.
  */
 import { DomainError, whenAborted } from '@fleetmq/shared';
 import { checkCloseBounds } from '../call-bounds.ts';
@@ -7,14 +7,14 @@ import { checkOptions, is, type Rules, timerMsMax } from '../check-options.ts';
 import { sharedAbortController } from '../consumer/signals.ts';
 import { Emitter } from '../emitter.ts';
 import type { CallBounds } from '../metadata.ts';
-import type { ProducerDeps } from '../producer/producer.ts';
+import { type QueueCode, queuePart } from '../parts/queue.ts';
+import type { ProducerDeps } from '../producer/deps.ts';
 import { cancelled } from '../rpc/errors.ts';
 import { withDeadline } from '../rpc/retry.ts';
-import { LeaseLostError } from './job.ts';
 import { queueSetting } from './job-options.ts';
-import { type LeasedJob, PollCalls } from './poll-calls.ts';
-import { jobRunner, type Task, type WorkerEvents } from './run-job.ts';
-import { WorkerLoop } from './worker-loop.ts';
+import type { LeasedJob } from './poll-calls.ts';
+import type { Task, WorkerEvents } from './run-job.ts';
+import type { WorkerLoop } from './worker-loop.ts';
 
 export interface WorkOptions {
   /** How many jobs run at once. The worker never leases more than that. Default 1, at most 10,000. */
@@ -38,7 +38,7 @@ export interface WorkOptions {
   readonly closeTimeoutMs?: number | undefined;
 }
 
-export type WorkerDeps = Pick<ProducerDeps, 'metadata' | 'clientId' | 'ports' | 'later' | 'onClosed'>;
+export type WorkerDeps = Pick<ProducerDeps, 'metadata' | 'clientId' | 'ports' | 'parts' | 'later' | 'onClosed'>;
 
 const workRules: Rules<WorkOptions> = {
   concurrency: is.integer(1, 10_000),
@@ -58,11 +58,6 @@ const hints = {
   limiter: 'pass rateLimit to admin.queues.create() or configure()',
 };
 
-const lossTexts = {
-  refused: 'is no longer held by this worker',
-  expired: 'ran out because the cluster was unreachable or the event loop was blocked',
-};
-
 /**
  * How long aborted handlers have to stop, so that their jobs are released and need not wait for their leases to expire.
  */
@@ -80,7 +75,7 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
   readonly #name: string;
   readonly #deps: WorkerDeps;
   readonly #closeTimeoutMs: number;
-  readonly #loop: WorkerLoop<LeasedJob>;
+  #loop: Pick<WorkerLoop<LeasedJob>, 'isSettled' | 'stop' | 'abort' | 'end'>;
   /** Unlike `done`, this never rejects, so waiting for it does not hide a failure. */
   readonly #ended: Promise<void>;
   /** Set once the worker has been cut short, which is not a failure of the worker. */
@@ -91,37 +86,33 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
     const { concurrency = 1, closeTimeoutMs = 30_000, jitter = 0, signal, onError = warn } = checked;
     const timeoutMs = checked.timeoutMs ? Math.min(checked.timeoutMs, timerMsMax) : undefined;
     const { queue } = task;
-    const { ports, later } = deps;
     const report = (error: DomainError): void => queueMicrotask(() => onError(error));
     const ending = sharedAbortController();
-    const calls = new PollCalls({ ...deps, queue, signal: ending.signal, onOutage: report });
     const done = Promise.withResolvers<void>();
     this.done = done.promise;
     this.#name = `the worker of queue ${queue}`;
     this.#deps = deps;
     this.#closeTimeoutMs = closeTimeoutMs;
     this.#ended = new Promise((resolve) => whenAborted(ending.signal, resolve));
-    this.#loop = new WorkerLoop(concurrency, {
-      clock: ports.clock,
-      timers: ports.timers,
-      later,
-      poll: (request) => calls.poll(request),
-      run: jobRunner(task, ports, { timeoutMs, jitter, events: this.#events, onError: report }),
-      onLost(job, why) {
-        if (why === 'cancelled') return new DomainError('CANCELLED', 'the job was cancelled');
-        const error = new LeaseLostError(queue, job, lossTexts[why]);
-        report(error);
-        return error;
-      },
-      onEnd: (cause) => {
-        ending.abort();
-        deps.onClosed?.();
-        if (cause === undefined || cause === this.#interruption) return done.resolve();
-        const error = new DomainError(cause.code, `${this.#name} has stopped: ${cause.message}`, { cause });
-        report(error);
-        done.reject(error);
-      },
-    });
+    const onEnd: (cause?: DomainError) => void = (cause) => {
+      if (ending.signal.aborted) return;
+      ending.abort();
+      deps.onClosed?.();
+      if (cause === undefined || cause === this.#interruption) return done.resolve();
+      const error = new DomainError(cause.code, `${this.#name} has stopped: ${cause.message}`, { cause });
+      report(error);
+      done.reject(error);
+    };
+    const start = ({ startWorker }: QueueCode): void => {
+      if (ending.signal.aborted) return;
+      const settings = { concurrency, timeoutMs, jitter, events: this.#events, signal: ending.signal };
+      this.#loop = startWorker(task, { ...settings, onError: report, onEnd }, deps);
+    };
+    // Until its code has loaded, the worker holds no jobs and can end at once.
+    this.#loop = { isSettled: true, stop: () => onEnd(), abort: () => undefined, end: onEnd };
+    const code = deps.parts.loaded(queuePart);
+    if (code === undefined) deps.parts.load(queuePart, { signal: ending.signal }).then(start, onEnd);
+    else start(code);
     if (signal !== undefined) this.#follow(signal);
   }
 

@@ -1,6 +1,6 @@
 /**
  * The client's transport port: one `Channel` per server. The portable core knows nothing about HTTP. `node.ts`
- * implements the port over the HTTP/2 lane, and `web.ts` over a Connect transport.
+ * implements the port over the HTTP/2 lane, and `web.ts` over `fetch`.
  *
  * The hot calls travel as bytes, so that the core encodes them itself and decodes no record unnecessarily. A channel
  * throws only DomainErrors. Every unary call has a deadline; a stream has only its signal.
@@ -13,7 +13,8 @@ import type {
   MessageInitShape,
   MessageShape,
 } from '@bufbuild/protobuf';
-import type { TraceHeaders } from '@fleetmq/shared';
+import { create, toBinary } from '@bufbuild/protobuf';
+import { DomainError, type TraceHeaders } from '@fleetmq/shared';
 
 /** One encoded protobuf message, whole or in consecutive pieces. It must not be changed until the call has ended. */
 export type RawMessage = Uint8Array | readonly Uint8Array[];
@@ -102,4 +103,19 @@ export function createChannelPool(
       await closeAll();
     },
   };
+}
+
+/**
+ * Throws INVALID_REQUEST with the field's name if the request cannot be encoded, as with a fractional count. Each
+ * transport would otherwise report that with its own error.
+ */
+export function encodeRequest<Schema extends DescMessage>(
+  schema: Schema,
+  request: MessageInitShape<Schema>,
+): Uint8Array {
+  try {
+    return toBinary(schema, create(schema, request));
+  } catch (cause) {
+    throw new DomainError('INVALID_REQUEST', (cause as Error).message, { cause });
+  }
 }

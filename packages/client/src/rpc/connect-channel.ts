@@ -1,5 +1,5 @@
 /**
- * A Channel over any Connect transport (connect-web in browsers, the router transport in tests), in binary format.
+ * A Channel over any Connect transport, in binary format.
  *
  * Raw calls are not decoded. They use a message type without fields, so protobuf keeps everything as unknown fields, in
  * order, and writes it back unchanged (https://protobuf.dev/programming-guides/proto3/#unknowns). Only the outermost
@@ -7,18 +7,16 @@
  */
 import {
   create,
-  type DescMessage,
   type DescMethodServerStreaming,
   type DescMethodUnary,
   fromBinary,
   type Message,
-  type MessageInitShape,
   toBinary,
 } from '@bufbuild/protobuf';
 import { type Empty, EmptySchema } from '@bufbuild/protobuf/wkt';
 import type { Transport } from '@connectrpc/connect';
-import { concatBytes, DomainError } from '@fleetmq/shared';
-import { type Channel, headersOf, type RawMessage } from './channel.ts';
+import { concatBytes } from '@fleetmq/shared';
+import { type Channel, encodeRequest, headersOf, type RawMessage } from './channel.ts';
 import { toClientError } from './errors.ts';
 
 export function createConnectChannel(address: string, transport: Transport): Channel {
@@ -35,7 +33,7 @@ export function createConnectChannel(address: string, transport: Transport): Cha
         );
         return response.message;
       } catch (thrown) {
-        assertEncodes(method.input, request);
+        encodeRequest(method.input, request);
         throw toClientError(thrown);
       }
     },
@@ -64,18 +62,6 @@ export function createConnectChannel(address: string, transport: Transport): Cha
       }
     },
   };
-}
-
-/**
- * Throws INVALID_REQUEST with the field's name if the request cannot be encoded, as with a fractional count. Each
- * transport would otherwise report that with its own error.
- */
-function assertEncodes<Schema extends DescMessage>(schema: Schema, request: MessageInitShape<Schema>): void {
-  try {
-    toBinary(schema, create(schema, request));
-  } catch (cause) {
-    throw new DomainError('INVALID_REQUEST', (cause as Error).message, { cause });
-  }
 }
 
 function wrap(request: RawMessage): Empty {

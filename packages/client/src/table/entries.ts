@@ -11,7 +11,8 @@ import type { ConsumedRecord } from '../consumer/record.ts';
 import { escapeText, toLatin1 } from '../formats/escape.ts';
 import { codec, type Serde } from '../serde.ts';
 import { describeThrown } from '../thrown.ts';
-import { InvalidRecordError, type TableSettings } from './options.ts';
+import { InvalidRecordError } from './invalid-record.ts';
+import type { TableSettings } from './options.ts';
 
 /** A change of one key. */
 export interface TableChange<Key, Value> {

@@ -1,13 +1,10 @@
-/** A table's options, with their defaults and limits. They are validated once, when the table is opened. */
-import { excerpt } from '@fleetmq/record/rows';
-import { DomainError, formatTopicPartition } from '@fleetmq/shared';
 import { checkArgument, checkCall } from '../call-bounds.ts';
 import { checkOptions, is, type Rules } from '../check-options.ts';
-import { escapeBytes } from '../formats/escape.ts';
 import type { CallBounds } from '../metadata.ts';
 import { topicName } from '../producer/append.ts';
 import type { Partitioner } from '../producer/partitioner.ts';
 import { codec, plainSerde, type Serde } from '../serde.ts';
+import type { InvalidRecordError } from './invalid-record.ts';
 
 /** The options of `client.table`. */
 export interface TableOptions<Key, Value> {
@@ -36,31 +33,6 @@ export interface TableOptions<Key, Value> {
   readonly timeoutMs?: number | undefined;
   /** Cancels the first load. It has no effect on the table afterwards. */
   readonly signal?: AbortSignal | undefined;
-}
-
-/**
- * A record has no key, cannot be decoded, or has a key that is also in another partition. `code` is `INVALID_REQUEST`.
- */
-export class InvalidRecordError extends DomainError {
-  readonly topic: string;
-  readonly partition: number;
-  readonly offset: number;
-  /** The record's encoded key, if it has one. */
-  readonly keyBytes: Uint8Array | undefined;
-
-  constructor(
-    { topic, partition, offset, keyBytes }: Pick<InvalidRecordError, 'topic' | 'partition' | 'offset' | 'keyBytes'>,
-    reason: string,
-    cause?: unknown,
-  ) {
-    const key = keyBytes === undefined ? '' : `, with the key "${excerpt(escapeBytes(keyBytes.subarray(0, 256)))}",`;
-    const text = `the record at offset ${offset} of ${formatTopicPartition(topic, partition)}${key} ${reason}`;
-    super('INVALID_REQUEST', text, { cause });
-    this.topic = topic;
-    this.partition = partition;
-    this.offset = offset;
-    this.keyBytes = keyBytes && new Uint8Array(keyBytes);
-  }
 }
 
 export interface TableSettings<Key, Value> extends TableOptions<Key, Value> {

@@ -4,7 +4,7 @@ import { checkArgument, checkCloseBounds, checkReadBounds } from '../call-bounds
 import { is } from '../check-options.ts';
 import { toLatin1 } from '../formats/escape.ts';
 import type { CallBounds } from '../metadata.ts';
-import type { ProducerDeps } from '../producer/producer.ts';
+import type { ProducerDeps } from '../producer/deps.ts';
 import { cancelled } from '../rpc/errors.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import { withSignal } from '../rpc/with-signal.ts';

@@ -8,8 +8,8 @@
 import { backoffMs, DomainError, isDomainError, isGone, OffsetConflictError } from '@fleetmq/shared';
 import type { CallBounds, TopicView } from '../metadata.ts';
 import { Appender } from '../producer/appender.ts';
+import type { ProducerDeps } from '../producer/deps.ts';
 import { fixedPartition } from '../producer/partitioner.ts';
-import type { ProducerDeps } from '../producer/producer.ts';
 import { toClientError, withOutcome } from '../rpc/errors.ts';
 import { sleep, withDeadline } from '../rpc/retry.ts';
 import type { Follower } from './follower.ts';

@@ -8,6 +8,7 @@ import { lz4 } from '@fleetmq/record/codecs/node';
 import { nodeChecksum } from '@fleetmq/shared/runtime';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { Client } from '../client.ts';
+import { allParts } from '../parts/all.ts';
 import { ambientPorts, type ClientPorts } from '../ports.ts';
 import { createChannelPool } from '../rpc/channel.ts';
 import { createConnectChannel } from '../rpc/connect-channel.ts';
@@ -63,6 +64,6 @@ export function clientWith(codec: Codec, url: string, ports: ClientPorts = ambie
   const entrance = { kind: 'gateway', urls: [url] } as const;
   return new Client(
     {},
-    { entrance, pool, codecs: codecsOf(codec), checksum: nodeChecksum, later: setImmediate, ports },
+    { entrance, pool, codecs: codecsOf(codec), checksum: nodeChecksum, later: setImmediate, ports, parts: allParts },
   );
 }

@@ -7,9 +7,11 @@ import type { Codecs } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import type { LaneTransport } from '@fleetmq/rpc/client';
 import type { Checksum } from '@fleetmq/shared';
-import { Client, type ClientOptions } from '../client.ts';
+import { Client } from '../client.ts';
+import type { ClientOptions } from '../client-options.ts';
 import { type Entrance, Metadata } from '../metadata.ts';
 import { laneChannel } from '../node/lane-channel.ts';
+import { allParts } from '../parts/all.ts';
 import type { ClientPorts } from '../ports.ts';
 import { type ChannelPool, createChannelPool } from '../rpc/channel.ts';
 import { CoordinatorCalls } from '../rpc/coordinator.ts';
@@ -29,7 +31,7 @@ export function createSimClient(options: ClientOptions, parts: SimClientParts): 
   const { entrance, checksum, ports } = parts;
   const pool = poolOf(parts);
   const later = (run: () => void): void => void ports.timers.after(0, run);
-  return new Client(options, { entrance, pool, codecs, checksum, later, ports });
+  return new Client(options, { entrance, pool, codecs, checksum, later, ports, parts: allParts });
 }
 
 /** Creates the client's coordinator calls for one group, for members that the simulator drives directly. */

@@ -4,6 +4,7 @@
  */
 import { DomainError, murmur2 } from '@fleetmq/shared';
 import { checkOptions, checkValue, is, type Rules } from '../../check-options.ts';
+import { NonRetriableError } from '../../non-retriable-error.ts';
 import type { ClientPorts } from '../../ports.ts';
 import { toClientError } from '../../rpc/errors.ts';
 import { retryDelayMs, sleep } from '../../rpc/retry.ts';
@@ -32,17 +33,6 @@ export interface RetryPolicy {
   readonly baseMs?: number;
   /** The longest delay between attempts. Default 10,000 ms. */
   readonly maxMs?: number;
-}
-
-/**
- * Throw it from `eachRecord` if another attempt cannot succeed. The record then goes straight to the dead-letter topic,
- * or fails `run` if there is none. KafkaJS: `KafkaJSNonRetriableError`.
- *
- * @example
- * if (order.amount < 0) throw new NonRetriableError(`invalid amount ${order.amount}`);
- */
-export class NonRetriableError extends Error {
-  override name = 'NonRetriableError';
 }
 
 /** A failed attempt of `eachRecord`. `JSON.stringify` accepts it, whatever the record and the error are. */

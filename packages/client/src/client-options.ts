@@ -1,0 +1,72 @@
+import type { Clock, Timers } from '@fleetmq/shared';
+import { type Auth, authRule } from './auth/options.ts';
+import { checkOptions, is, type Rules } from './check-options.ts';
+import { cancelled } from './rpc/errors.ts';
+import type { TracingHooks } from './tracing/hooks.ts';
+
+/** The options that every `connect` accepts. */
+export interface ClientOptions {
+  /**
+   * Identifies the application in logs, metrics and quotas. Default `fleetmq`, at most 249 bytes. Kafka: `client.id`.
+   */
+  readonly clientId?: string | undefined;
+  /** The default timeout of a call, including its retries. Default 30,000 ms. Kafka: `default.api.timeout.ms`. */
+  readonly timeoutMs?: number | undefined;
+  /**
+   * The credentials for a secured cluster: `{ username, password }`, or `{ token }` with a string or a function. With a
+   * password or a function, the client renews its token before it expires, unnoticed by producers and consumers. Kafka:
+   * `sasl.jaas.config`.
+   */
+  readonly auth?: Auth | undefined;
+  /**
+   * Allows credentials to be sent over `http://` to other machines, where anyone on the network path can take the
+   * token. It is meant for a service mesh that encrypts the traffic itself. Default false.
+   */
+  readonly allowPlaintextAuth?: boolean | undefined;
+  /**
+   * Traces sends, handlers and admin calls: the result of `openTelemetry()` from `@fleetmq/client/tracing`. Default:
+   * none.
+   */
+  readonly tracing?: { readonly hooks: TracingHooks } | undefined;
+  /** Cancels `connect` itself. It has no effect on the client afterwards. */
+  readonly signal?: AbortSignal | undefined;
+  /**
+   * A test's clock, for record timestamps and deadlines. If it has timers, they are used too. Default: the platform's.
+   */
+  readonly clock?: Clock | (Clock & Timers) | undefined;
+}
+
+export const clientRules: Rules<ClientOptions> = {
+  clientId: is.rule(
+    'a string of at most 249 bytes',
+    (value) => is.string.accepts(value) && new TextEncoder().encode(value as string).length <= 249,
+  ),
+  timeoutMs: is.number(1),
+  auth: authRule,
+  allowPlaintextAuth: is.boolean,
+  tracing: is.rule("the result of openTelemetry() from '@fleetmq/client/tracing'", (value) => 'hooks' in Object(value)),
+  signal: is.signal,
+  clock: is.objectWith('a clock with wallMs() and monotonicMs()', 'wallMs', 'monotonicMs'),
+};
+
+/** Checks the options of a `connect`; `rules` are for those that its platform adds. */
+export function checkConnectOptions<Options extends ClientOptions>(
+  options: Options,
+  rules: NoInfer<Rules<Omit<Options, keyof ClientOptions>>>,
+): Options {
+  const given = Object(options) as Record<string, unknown>;
+  const { url, brokers, tls } = given;
+  // These options are newer than 0.1.0, when `tls: false` could only be the application's own key.
+  const isOff = (name: string): boolean => ['auth', 'tls', 'tracing'].includes(name) && given[name] === false;
+  const entries = Object.entries({ ...rules, ...clientRules }).filter(([name]) => !isOff(name));
+  const allRules = Object.fromEntries(entries) as Rules<Options>;
+  // A request for TLS must not be ignored, unless the connection has TLS anyway.
+  const hasTls = ('tls' in rules && Boolean(tls)) || String(url ?? brokers).startsWith('https:');
+  const advice = 'use an https:// address for TLS';
+  const checked = checkOptions('connect()', options, allRules, {
+    hints: hasTls ? {} : { ssl: advice, tls: advice },
+    shared: url === undefined ? [] : ['broker'],
+  });
+  if (checked.signal?.aborted === true) throw cancelled(checked.signal.reason);
+  return checked;
+}

@@ -1,0 +1,4 @@
+/** The load code that is loaded on demand: see `parts/loader.ts`. */
+
+export { common } from '../parts/common.ts';
+export { Load } from './load.ts';

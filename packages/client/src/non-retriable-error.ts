@@ -1,0 +1,10 @@
+/**
+ * Throw it from `eachRecord` if another attempt cannot succeed. The record then goes straight to the dead-letter topic,
+ * or fails `run` if there is none. KafkaJS: `KafkaJSNonRetriableError`.
+ *
+ * @example
+ * if (order.amount < 0) throw new NonRetriableError(`invalid amount ${order.amount}`);
+ */
+export class NonRetriableError extends Error {
+  override name = 'NonRetriableError';
+}

@@ -1,0 +1,115 @@
+/**
+ * Loads the parts of the client that a consumer does not need, each when it is first used, so that a bundler can put
+ * them in separate files. Node supplies them all at once (`all.ts`), and never waits for one.
+ *
+ * Public classes and the checks that throw synchronously stay outside the parts. Code outside may import only types
+ * from a part, because bundlers split by file: even an enum would bring all the descriptors of its `.proto` file.
+ */
+import { DomainError, type Timers } from '@fleetmq/shared';
+import { is, isPlainObject, timerMsMax } from '../check-options.ts';
+import type { CallBounds } from '../metadata.ts';
+import { toClientError, withOutcome } from '../rpc/errors.ts';
+import { withDeadline } from '../rpc/retry.ts';
+import { describeThrown } from '../thrown.ts';
+
+type PartName = 'admin' | 'load' | 'producer' | 'query' | 'queue' | 'table';
+export type LoadedParts = Record<PartName, object>;
+
+export interface Part<Code extends object> {
+  readonly name: PartName;
+  import(): Promise<Code>;
+}
+
+export class Parts {
+  readonly #loaded: Partial<LoadedParts>;
+  readonly #timers: Timers;
+  readonly #timeoutMs: number;
+  /** Callers share an import, so that they continue in the order of their calls. */
+  readonly #importing = new Map<PartName, Promise<void>>();
+
+  constructor(timers: Timers, timeoutMs: number, loaded?: LoadedParts) {
+    this.#timers = timers;
+    this.#timeoutMs = timeoutMs;
+    this.#loaded = { ...loaded };
+  }
+
+  loaded<Code extends object>(part: Part<Code>): Code | undefined {
+    return this.#loaded[part.name] as Code | undefined;
+  }
+
+  /** Throws NOT_AVAILABLE, TIMEOUT or CANCELLED. A failure is not remembered, so the next call tries again. */
+  async load<Code extends object>(part: Part<Code>, bounds: CallBounds): Promise<Code> {
+    if (this.loaded(part) === undefined) {
+      const { timeoutMs = this.#timeoutMs, signal } = bounds;
+      try {
+        await withDeadline(this.#import(part), `loading the client's ${part.name} code`, this.#timers, {
+          timeoutMs,
+          signal,
+        });
+      } catch (error) {
+        throw withOutcome(toClientError(error), false);
+      }
+    }
+    return this.loaded(part) as Code;
+  }
+
+  /**
+   * Runs a public call that a part implements, synchronously if the part is loaded. Otherwise the last argument's
+   * `timeoutMs` and `signal` limit the wait, and the arguments are copied, because the caller may reuse them meanwhile.
+   */
+  call<Code extends object, const Args extends readonly unknown[], Result>(
+    part: Part<Code>,
+    args: Args,
+    run: (code: Code, args: Args) => Promise<Result>,
+  ): Promise<Result> {
+    const code = this.loaded(part);
+    if (code !== undefined) return run(code, args);
+    const copies = copyOf(args, copiedDepth) as Args;
+    return this.load(part, boundsIn(args.at(-1))).then((loaded) => run(loaded, copies));
+  }
+
+  #import<Code extends object>(part: Part<Code>): Promise<void> {
+    const { name } = part;
+    let importing = this.#importing.get(name);
+    if (importing === undefined) {
+      importing = part.import().then(
+        (code) => {
+          this.#loaded[name] = code;
+        },
+        (cause: unknown) => {
+          this.#importing.delete(name);
+          const advice = "check that the application's files can be downloaded, then try again or reload the page";
+          const text = `cannot load the client's ${name} code (${describeThrown(cause)}): ${advice}`;
+          throw new DomainError('NOT_AVAILABLE', text, { cause });
+        },
+      );
+      importing.catch(() => undefined); // A call that is already cancelled does not wait for it.
+      this.#importing.set(name, importing);
+    }
+    return importing;
+  }
+}
+
+/** Invalid values are left for the part to refuse. */
+function boundsIn(options: unknown): CallBounds {
+  const { timeoutMs, signal }: CallBounds = Object(options);
+  return {
+    timeoutMs: is.number(0, Infinity).accepts(timeoutMs) ? Math.min(Number(timeoutMs), timerMsMax) : undefined,
+    signal: is.signal.accepts(signal) ? signal : undefined,
+  };
+}
+
+/** Reaches the deepest data that a call reads, as in `[[{ replicas: [1] }]]`, and ends a cycle. */
+const copiedDepth = 4;
+
+/** Copies lists and plain data without running getters. A codec may have state, so it keeps its identity. */
+function copyOf(value: unknown, depth: number): unknown {
+  if (depth === 0 || typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map((item) => copyOf(item, depth - 1));
+  if (!isPlainObject(value) || 'encode' in value || 'decode' in value) return value;
+  const properties = Object.getOwnPropertyDescriptors(value);
+  for (const property of Object.values(properties)) {
+    if ('value' in property) property.value = copyOf(property.value, depth - 1);
+  }
+  return Object.create(Object.getPrototypeOf(value), properties);
+}

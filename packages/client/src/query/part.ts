@@ -1,0 +1,6 @@
+/** The query code that is loaded on demand: see `parts/loader.ts`. */
+export { StreamingService } from '@fleetmq/gen/streaming/stream';
+export { common } from '../parts/common.ts';
+export { QueryRun } from './query-run.ts';
+export { validateQuery } from './validate.ts';
+export { decodeEvent, decodeQueryPart, encodeOpenQuery, encodeSubscription } from './wire.ts';

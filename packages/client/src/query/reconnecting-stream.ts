@@ -1,0 +1,165 @@
+/**
+ * The connection of one query or event feed. It reopens its server stream, at the next gateway if there are several,
+ * whenever the stream is cut, goes silent or outlives its token. Its owner builds each request, and so decides where to
+ * resume. It reads only when its owner asks for a message, so a slow loop slows the gateway down through flow control.
+ */
+import type { DescMethodServerStreaming } from '@bufbuild/protobuf';
+import { DomainError } from '@fleetmq/shared';
+import { allowManyListeners } from '../consumer/signals.ts';
+import type { Metadata } from '../metadata.ts';
+import type { Part, Parts } from '../parts/loader.ts';
+import type { ClientPorts } from '../ports.ts';
+import { cancelled, toClientError } from '../rpc/errors.ts';
+import { retryDelayMs, sleep } from '../rpc/retry.ts';
+import type { StreamOptions } from './options.ts';
+
+export interface StreamDeps {
+  readonly metadata: Pick<Metadata, 'anyChannel'>;
+  readonly clientId: string;
+  readonly ports: ClientPorts;
+  readonly parts: Parts;
+  /** How long the first connection may take. */
+  readonly timeoutMs: number;
+  /** Runs when the stream has been closed. */
+  readonly onClosed?: () => void;
+}
+
+export interface StreamCall<Message> {
+  readonly method: DescMethodServerStreaming;
+  /** Runs before each attempt. If it throws, the stream fails. */
+  nextRequest(): Uint8Array;
+  /** What it throws counts as a failure of the attempt, and is retried if it is retriable. */
+  decode(bytes: Uint8Array): Message;
+  /** True if the first message is all that is needed, so that a browser need not reserve a connection for it. */
+  readonly isShort?: boolean;
+}
+
+/** A gateway sends something at least every 5 s. */
+const silence = { checkMs: 4000, checksMax: 4 };
+const backoff = { baseMs: 20, maxMs: 1000 };
+
+export class ReconnectingStream {
+  readonly #options: StreamOptions;
+  readonly #deps: StreamDeps;
+  readonly #closing = new AbortController();
+  #hasConnected = false;
+  #isTaken = false;
+
+  constructor(options: StreamOptions, deps: StreamDeps) {
+    this.#options = options;
+    this.#deps = deps;
+  }
+
+  get isClosed(): boolean {
+    return this.#closing.signal.aborted;
+  }
+
+  /**
+   * Passes on the owner's results, and closes the stream when they end. It can be called only once. If `mustFinish`,
+   * the results are incomplete when the stream is closed first, so that is an error.
+   */
+  async *run<Result>(results: AsyncIterable<Result>, mustFinish: boolean): AsyncGenerator<Result, void> {
+    if (this.#isTaken) throw new DomainError('INVALID_REQUEST', 'a query or event feed can be read only once');
+    this.#isTaken = true;
+    const { signal } = this.#options;
+    const close = (): void => this.close();
+    if (signal !== undefined) allowManyListeners(signal);
+    signal?.addEventListener('abort', close);
+    try {
+      if (signal?.aborted) close();
+      for await (const result of results) {
+        yield result;
+        if (this.isClosed) break;
+      }
+      if (signal?.aborted) throw cancelled(signal.reason);
+      if (this.isClosed && mustFinish) throw new DomainError('CANCELLED', 'the query was closed before it finished');
+    } finally {
+      signal?.removeEventListener('abort', close);
+      close();
+    }
+  }
+
+  /** Loads code that the owner needs. Returns undefined if the stream is closed first. */
+  async load<Code extends object>(part: Part<Code>): Promise<Code | undefined> {
+    try {
+      return await this.#deps.parts.load(part, { signal: this.#closing.signal });
+    } catch (error) {
+      if (this.isClosed) return undefined;
+      throw error;
+    }
+  }
+
+  /** Yields the messages of one attempt after another. It ends only when the stream is closed. */
+  async *messages<Message>(call: StreamCall<Message>): AsyncGenerator<Message, void> {
+    const { clock, timers, random } = this.#deps.ports;
+    const { signal } = this.#closing;
+    let failingSinceMs = clock.monotonicMs();
+    for (let failures = 1; !signal.aborted; failures++) {
+      const { error, hasResponded } = yield* this.#attempt(call);
+      if (signal.aborted) return;
+      if (hasResponded) [failures, failingSinceMs] = [1, clock.monotonicMs()];
+      const delayMs = retryDelayMs(failures, error, random, backoff);
+      if (!this.#shouldRetry(error, clock.monotonicMs() + delayMs - failingSinceMs)) throw error;
+      this.#options.onRetry?.(error);
+      await sleep(delayMs, timers, signal).catch(() => undefined);
+    }
+  }
+
+  close(): void {
+    if (this.isClosed) return;
+    this.#closing.abort();
+    this.#deps.onClosed?.();
+  }
+
+  async *#attempt<Message>(
+    call: StreamCall<Message>,
+  ): AsyncGenerator<Message, { error: DomainError; hasResponded: boolean }> {
+    const request = call.nextRequest();
+    const channel = this.#deps.metadata.anyChannel();
+    const { address } = channel;
+    const attempt = new AbortController();
+    // A consumer's watchdog would set a timer for each message, and here every result is a message.
+    let silentChecks = 0;
+    const watchdog = this.#deps.ports.timers.every(silence.checkMs, () => {
+      if (++silentChecks < silence.checksMax) return;
+      attempt.abort(new DomainError('NOT_AVAILABLE', `the stream from ${address} has gone silent`));
+    });
+    const onData = (): void => {
+      silentChecks = Math.min(0, silentChecks);
+    };
+    const end = (): void => {
+      watchdog.cancel();
+      attempt.abort();
+    };
+    this.#closing.signal.addEventListener('abort', end);
+    let hasResponded = false;
+    try {
+      const options = { signal: attempt.signal, onData, keepsSlot: call.isShort !== true };
+      for await (const bytes of channel.rawServerStream(call.method, request, options)) {
+        if (attempt.signal.aborted) break;
+        const message = call.decode(bytes);
+        hasResponded = this.#hasConnected = true;
+        // Nothing is read while the owner is busy, so that time does not count as silence.
+        silentChecks = Number.NEGATIVE_INFINITY;
+        yield message;
+        silentChecks = 0;
+      }
+      return { error: new DomainError('NOT_AVAILABLE', `${address} ended the stream early`), hasResponded };
+    } catch (thrown) {
+      return { error: toClientError(attempt.signal.aborted ? attempt.signal.reason : thrown), hasResponded };
+    } finally {
+      this.#closing.signal.removeEventListener('abort', end);
+      end();
+    }
+  }
+
+  /** Reads are safe to retry, so a connection that broke without a status from the gateway is retried too. */
+  #shouldRetry(error: DomainError, failingMs: number): boolean {
+    if (this.#hasConnected) {
+      return (error.retriable || error.outcomeUnknown) && failingMs < (this.#options.unavailableTimeoutMs ?? 120_000);
+    }
+    // A busy gateway says when to try again. Any other limit would refuse a new query again.
+    const isRefused = error.code === 'LIMIT_EXCEEDED' && error.retryAfterMs === undefined;
+    return error.retriable && !isRefused && failingMs < this.#deps.timeoutMs;
+  }
+}

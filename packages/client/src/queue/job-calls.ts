@@ -1,0 +1,67 @@
+/** Looks up, cancels and awaits the jobs of one queue. `Queue` documents these calls. */
+import { type Job as JobMessage, JobState } from '@fleetmq/gen/client/queue';
+import type { JobPosition } from '../admin/queue-types.ts';
+import { positionOf, positionRule, toWirePosition } from '../admin/queue-wire.ts';
+import { checkArgument, checkBounds, checkReadBounds } from '../call-bounds.ts';
+import { show } from '../check-options.ts';
+import type { CallBounds } from '../metadata.ts';
+import { JobError } from './job.ts';
+import { jobRules } from './job-options.ts';
+import { errorOf, finishedStates, hasReplaced, type JobStatus, type QueueSerdes, statusOf } from './job-status.ts';
+import { type QueueCall, queueCalls } from './queue-calls.ts';
+import { awaitJob, type ResultDeps } from './result-waiter.ts';
+
+const resultTimeoutMs = 300_000;
+
+export class JobCalls<Key, Value, Result> {
+  readonly call: QueueCall;
+  readonly #name: string;
+  readonly #serdes: QueueSerdes<Key, Value, Result>;
+  readonly #deps: ResultDeps;
+
+  constructor(name: string, serdes: QueueSerdes<Key, Value, Result>, deps: ResultDeps) {
+    this.call = queueCalls(deps.metadata, deps.clientId, name);
+    this.#name = name;
+    this.#serdes = serdes;
+    this.#deps = deps;
+  }
+
+  async job(job: JobPosition | string, options: CallBounds): Promise<JobStatus<Key, Value, Result> | undefined> {
+    const found = await this.#find(job, checkReadBounds('job()', options));
+    return found && statusOf(found, this.#serdes);
+  }
+
+  async cancel(job: JobPosition | string, options: CallBounds): Promise<boolean> {
+    const bounds = checkBounds('cancel()', options);
+    const found = await this.#find(job, bounds);
+    if (found === undefined || found.state in finishedStates) return false;
+    const position = positionOf(found);
+    const { count } = await this.call('discardJobs', { jobs: [toWirePosition(position)] }, bounds);
+    // An attempt whose response was lost may have cancelled it.
+    return count > 0 || (await this.#find(position, bounds))?.state === JobState.CANCELLED;
+  }
+
+  async result(job: JobPosition | string, options: CallBounds): Promise<Result> {
+    const bounds = { timeoutMs: resultTimeoutMs, ...checkReadBounds('result()', options) };
+    let position = job;
+    if (typeof position === 'string') {
+      const found = await this.#find(position, bounds);
+      if (found === undefined)
+        throw new JobError('unknown', `queue ${this.#name} knows no job with the ID ${show(job)}`);
+      position = positionOf(found);
+    }
+    checkArgument('job', position, positionRule);
+    const ended = await awaitJob(this.#deps, this.#name, position, bounds);
+    if (hasReplaced(ended, position))
+      throw new JobError('unknown', `queue ${this.#name} was recreated or restored without this job`);
+    if (ended.result === undefined) throw errorOf(this.#name, ended);
+    return this.#serdes.result.decode(ended.result);
+  }
+
+  async #find(job: JobPosition | string, bounds: CallBounds): Promise<JobMessage | undefined> {
+    checkArgument('job', job, typeof job === 'string' ? jobRules.jobId : positionRule);
+    if (typeof job === 'string') return (await this.call('getJob', { jobId: job }, bounds)).job;
+    const { job: found } = await this.call('getJob', { job: toWirePosition(job) }, bounds);
+    return found && hasReplaced(found, job) ? undefined : found;
+  }
+}

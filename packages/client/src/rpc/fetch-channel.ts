@@ -1,0 +1,89 @@
+/**
+ * A Channel over `fetch`. It replaces the transports of connect-web, which cannot pass bytes through and would add
+ * protobuf's JSON format to every page.
+ */
+import { type DescMethodServerStreaming, type DescMethodUnary, fromBinary } from '@bufbuild/protobuf';
+import { Code, ConnectError } from '@connectrpc/connect';
+import { createDeadlineSignal, createLinkedAbortController, createMethodUrl } from '@connectrpc/connect/protocol';
+import { concatBytes, type DomainError } from '@fleetmq/shared';
+import {
+  type Channel,
+  encodeRequest,
+  headersOf,
+  type RawMessage,
+  type ServerStreamCall,
+  type UnaryCall,
+} from './channel.ts';
+import { toClientError } from './errors.ts';
+import type { WebProtocol } from './web-protocols.ts';
+
+export function createFetchChannel(address: string, protocol: WebProtocol, fetch: typeof globalThis.fetch): Channel {
+  async function* exchange(
+    method: DescMethodUnary | DescMethodServerStreaming,
+    request: RawMessage,
+    call: Partial<UnaryCall> & Pick<ServerStreamCall, 'onData'>,
+  ): AsyncGenerator<Uint8Array, void> {
+    const kind = method.methodKind;
+    const timeoutMs = call.timeoutMs && Math.ceil(call.timeoutMs);
+    const deadline = createDeadlineSignal(timeoutMs);
+    const ending = createLinkedAbortController(call.signal, deadline.signal);
+    const { signal } = ending;
+    try {
+      const response = await fetch(createMethodUrl(address, method), {
+        method: 'POST',
+        redirect: 'error',
+        headers: protocol.headers(kind, timeoutMs, headersOf(call)),
+        body: protocol.body(kind, ArrayBuffer.isView(request) ? request : concatBytes(request)) as BodyInit,
+        signal,
+      });
+      for await (const message of protocol.read(kind, call.onData ? watched(response, call.onData) : response)) {
+        yield message;
+        if (signal.aborted) throw signal.reason;
+      }
+    } catch (thrown) {
+      throw toClientError(signal.aborted ? ConnectError.from(signal.reason, Code.Canceled) : ConnectError.from(thrown));
+    } finally {
+      deadline.cleanup();
+      ending.abort();
+    }
+  }
+
+  async function rawUnary(method: DescMethodUnary, request: RawMessage, call: UnaryCall): Promise<Uint8Array> {
+    let response: Uint8Array | undefined;
+    for await (const message of exchange(method, request, call)) {
+      if (response !== undefined) throw malformed('the response has more than one message');
+      response = message;
+    }
+    if (response === undefined) throw malformed('the response has no message');
+    return response;
+  }
+
+  return {
+    address,
+    rawUnary,
+    rawServerStream: exchange,
+    async unary(method, request, call) {
+      const response = await rawUnary(method, encodeRequest(method.input, request), call);
+      try {
+        return fromBinary(method.output, response);
+      } catch (thrown) {
+        throw malformed(thrown);
+      }
+    },
+  };
+}
+
+function malformed(reason: unknown): DomainError {
+  return toClientError(ConnectError.from(reason, Code.Internal));
+}
+
+/** Returns the response, and calls `onData` for each chunk of its body. */
+function watched(response: Response, onData: () => void): Response {
+  const pieces = new TransformStream<Uint8Array, Uint8Array>({
+    transform(piece, to) {
+      onData();
+      to.enqueue(piece);
+    },
+  });
+  return response.body === null ? response : new Response(response.body.pipeThrough(pieces), response);
+}
