@@ -1,6 +1,7 @@
 /**
  * The `ci` suite detects regressions in the data path. It writes and reads records of 1 KiB and 100 B, divides the
- * rates by the baseline's from the same round, and checks them against committed ratios (ratio-check.ts).
+ * rates by the baseline's from the same round, and checks them against committed ratios (ratio-check.ts). It also
+ * checks a bulk load on 1,000 partitions, whose baseline is the same load on one partition.
  *
  * Rounds continue until all figures pass, five rounds are done or time runs out, so a busy machine makes the check
  * slower but rarely wrong. If a figure fails, the suite runs again with new processes, because one cause, such as other
@@ -12,6 +13,9 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { bulkPartitions } from './apps/bulk-partitions.ts';
+import { measureCase } from './apps/run-cases.ts';
+import { appsSuite } from './apps/suite.ts';
 import { dataSuite } from './data-path.ts';
 import { describeMachine } from './machine.ts';
 import { type CaseResult, runStage } from './matrix.ts';
@@ -19,24 +23,25 @@ import { formatTable } from './page.ts';
 import { type Baseline, betterOf, fallMax, judge, type Ratios, type Verdict } from './ratio-check.ts';
 import { say } from './say.ts';
 import type { SuiteOptions } from './suite.ts';
-import { summarise } from './summary.ts';
+import { ratioOf, summarise } from './summary.ts';
 
 /** The order within a round, in which each case directly follows its baseline. */
 const caseNames: readonly string[] = ['bare-1k-r1', '1k', 'bare-100b-r1', '100b'];
 const roundsMax = 5;
 const roundsMin = 2;
+const bulkRounds = 3;
 const scale = 0.5;
-/** No further round starts after this time, which keeps an attempt under two minutes. */
+/** No further round starts after this time. */
 const enoughMs = 75_000;
 const file = fileURLToPath(new URL('./results/ci-baseline.json', import.meta.url));
 
-export async function checkRatios({ folder, update }: SuiteOptions): Promise<void> {
-  if (update) return await save(await measure(join(folder, 'ci'), undefined));
+export async function checkRatios(options: SuiteOptions): Promise<void> {
+  if (options.update) return await save(await measure(options, 'ci', undefined));
   const baseline = JSON.parse(await readFile(file, 'utf8')) as Baseline;
-  let verdicts = judge(baseline, await measure(join(folder, 'ci'), baseline));
+  let verdicts = judge(baseline, await measure(options, 'ci', baseline));
   if (verdicts.some(({ isGood }) => !isGood)) {
     say('something has fallen: once more, with new processes');
-    verdicts = betterOf(verdicts, judge(baseline, await measure(join(folder, 'ci-again'), baseline)));
+    verdicts = betterOf(verdicts, judge(baseline, await measure(options, 'ci-again', baseline)));
   }
   const failed = verdicts.filter(({ isGood }) => !isGood).length;
   process.stdout.write(`${formatVerdicts(baseline, verdicts)}\n\n`);
@@ -44,14 +49,32 @@ export async function checkRatios({ folder, update }: SuiteOptions): Promise<voi
   if (failed > 0) process.exitCode = 1;
 }
 
-/** Given committed ratios, stops as soon as all figures pass. */
-async function measure(folder: string, baseline: Baseline | undefined): Promise<Ratios> {
+async function measure(options: SuiteOptions, attempt: string, baseline: Baseline | undefined): Promise<Ratios> {
+  const folder = join(options.folder, attempt);
+  return { ...(await measureThroughput(folder, baseline)), ...(await measureBulk({ ...options, folder })) };
+}
+
+/** This runs at full size, because the size of each partition's batch decides how the broker writes it. */
+async function measureBulk(options: SuiteOptions): Promise<Ratios> {
+  const { rounds } = await measureCase(appsSuite, bulkPartitions, { ...options, runs: bulkRounds, scale: 1 });
+  const entries = [...Map.groupBy(rounds.flat(), ({ title }) => title)].flatMap(([title, all]) => {
+    const ratio = ratioOf(
+      all.map(({ value }) => value),
+      all.map(({ baseline }) => baseline),
+    );
+    return ratio === undefined ? [] : [[title, ratio] as const];
+  });
+  return Object.fromEntries(entries);
+}
+
+/** Given committed ratios, stops as soon as all of its figures pass. */
+async function measureThroughput(folder: string, baseline: Baseline | undefined): Promise<Ratios> {
   const startMs = performance.now();
   const isEnough = (results: readonly CaseResult[]): boolean => {
     if (baseline === undefined) return false;
     if (performance.now() - startMs > enoughMs) return true;
     const isEarly = results.every(({ runs }) => runs.length < roundsMin);
-    return !isEarly && judge(baseline, ratiosOf(results)).every(({ isGood }) => isGood);
+    return !isEarly && judge(baseline, ratiosOf(results)).every(({ isGood, found }) => isGood || found === undefined);
   };
   const [stage] = dataSuite.stages;
   if (stage === undefined) throw new Error('the suite data has no stage');
@@ -91,7 +114,7 @@ function formatVerdicts({ at, machine, node }: Baseline, verdicts: readonly Verd
     return [name, usual.toFixed(2), ...figures, change, isGood ? 'good' : 'FALLEN'];
   });
   return formatTable({
-    title: 'Ratios to the bare loop',
+    title: 'Ratios to the baseline',
     columns: ['work', 'committed', 'best round', 'median', 'best to committed', 'verdict'],
     rows,
     note: `Committed ratios are of ${at}, ${machine}, Node ${node}. A best round of less than ${100 * (1 - fallMax)} % of the committed ratio is a fall. After a change that is meant: \`npm run bench -- --suite ci --update\`.`,

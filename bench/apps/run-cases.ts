@@ -52,7 +52,7 @@ function reportProblem(name: string, error: unknown): void {
   process.exitCode = 1;
 }
 
-async function measureCase<Cluster extends Target>(
+export async function measureCase<Cluster extends Target>(
   { clusterOf }: AppSuite<Cluster>,
   each: AppCase<Cluster>,
   { folder, runs, scale, serverNodeOptions }: SuiteOptions,

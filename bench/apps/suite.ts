@@ -2,6 +2,7 @@
 import { type FleetTarget, fleetOf } from '../targets/fleet.ts';
 import { liveLatency, replicatedWrites } from './against-baseline.ts';
 import { awaitedSend } from './awaited-send.ts';
+import { bulkPartitions } from './bulk-partitions.ts';
 import { jsonProduce } from './json-produce.ts';
 import { livePartitions, liveSubscribers } from './live-readers.ts';
 import { readPartitions } from './read-partitions.ts';
@@ -15,6 +16,7 @@ export const appsSuite: AppSuite<FleetTarget> = {
   clusterOf: fleetOf,
   cases: [
     awaitedSend,
+    bulkPartitions,
     readPartitions,
     livePartitions,
     liveSubscribers,

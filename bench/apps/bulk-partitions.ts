@@ -1,0 +1,42 @@
+import type { AppCase } from './app-case.ts';
+import { rateOf, readBatches, writeKeyed } from './keyed-records.ts';
+
+export const bulkPartitions: AppCase = {
+  name: 'bulk-partitions',
+  method:
+    'A new producer writes 300,000 keyed records with `sendBatch`. A new consumer reads them immediately afterwards, ' +
+    'so it also pays for any work that the broker has deferred.',
+  async prepare({ target, scale }) {
+    const { client } = target.fleet;
+    const count = Math.ceil(300_000 * scale);
+    for (const partitions of [1, 1000]) await client.admin.createTopic(`bulk-${partitions}`, { partitions });
+    const writeAndRead = async (topic: string): Promise<{ write: number; read: number }> => {
+      const ends = await client.admin.listOffsets(topic, 'latest');
+      const assignment = ends.map(({ partition, offset }) => ({ topic, partition, from: offset }));
+      return {
+        write: await rateOf(count, () => writeKeyed(client, topic, count)),
+        read: await rateOf(count, () => readBatches(client.consumer({ assignment, until: 'end' }))),
+      };
+    };
+    return async () => {
+      const [one, many] = [await writeAndRead('bulk-1'), await writeAndRead('bulk-1000')];
+      const unit = 'records/s';
+      return [
+        {
+          title: 'Writing to 1,000 partitions against 1',
+          unit,
+          value: many.write,
+          baseline: one.write,
+          target: { atLeast: 0.6 },
+        },
+        {
+          title: 'Reading back 1,000 partitions against 1',
+          unit,
+          value: many.read,
+          baseline: one.read,
+          target: { atLeast: 0.45 },
+        },
+      ];
+    };
+  },
+};
