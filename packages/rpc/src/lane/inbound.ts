@@ -23,6 +23,11 @@ export interface InboundOptions {
   readonly buffers?: BufferPool | undefined;
   /** See `FrameReaderOptions`. */
   readonly compressed?: WeakSet<Uint8Array> | undefined;
+  /**
+   * Wakes a waiting consumer only once the event loop has read all its sockets. The messages of many connections then pass
+   * through each layer together, which takes less CPU time than handling each between two system calls.
+   */
+  readonly wakesAfterPoll?: boolean;
 }
 
 const messageOverhead = 64;
@@ -32,7 +37,7 @@ const framesPerChunkMax = 16_384;
 const done: IteratorResult<Uint8Array> = { done: true, value: undefined };
 
 interface Waiter {
-  resolve(result: IteratorResult<Uint8Array>): void;
+  resolve(result: IteratorResult<Uint8Array> | Promise<IteratorResult<Uint8Array>>): void;
   reject(error: unknown): void;
 }
 
@@ -40,11 +45,13 @@ export class Inbound implements AsyncIterableIterator<Uint8Array> {
   #stream: Http2Stream | undefined;
   readonly #reader: FrameReader;
   readonly #bufferBytesMax: number;
+  readonly #wakesAfterPoll: boolean;
   readonly #queue: Ring<Uint8Array>;
   readonly #deliver = (message: Uint8Array): void => this.#accept(message);
   #bytes = 0;
   #paused = false;
   #over = false;
+  #isDropped = false;
   #error: DomainError | undefined;
   #waiter: Waiter | undefined;
   #onReturn: (() => void) | undefined;
@@ -53,6 +60,7 @@ export class Inbound implements AsyncIterableIterator<Uint8Array> {
     const { messageBytesMax, buffers, compressed } = options;
     this.#reader = new FrameReader(messageBytesMax, { buffers, letGo: letGoOfChunk, compressed });
     this.#bufferBytesMax = options.bufferBytesMax;
+    this.#wakesAfterPoll = options.wakesAfterPoll ?? false;
     this.#queue = new Ring(Math.ceil(options.bufferBytesMax / messageOverhead) + framesPerChunkMax);
   }
 
@@ -97,6 +105,7 @@ export class Inbound implements AsyncIterableIterator<Uint8Array> {
   drop(error?: DomainError): void {
     while (this.#queue.shift() !== undefined);
     this.#bytes = 0;
+    this.#isDropped = true;
     this.#over = true;
     this.#error ??= error;
     this.#settle();
@@ -140,7 +149,9 @@ export class Inbound implements AsyncIterableIterator<Uint8Array> {
     const waiter = this.#waiter;
     if (waiter !== undefined) {
       this.#waiter = undefined;
-      waiter.resolve({ done: false, value: message });
+      const wake = (): void => waiter.resolve(this.#isDropped ? this.#ending() : { done: false, value: message });
+      if (this.#wakesAfterPoll) afterPoll(wake);
+      else wake();
       return;
     }
     if (!this.#queue.push(message)) throw new DomainError('LIMIT_EXCEEDED', 'too many unread messages');
@@ -167,4 +178,14 @@ export class Inbound implements AsyncIterableIterator<Uint8Array> {
     if (error === undefined) waiter.resolve(done);
     else waiter.reject(error);
   }
+}
+
+const wakeups: (() => void)[] = [];
+
+/** The callbacks share one immediate, because Node runs all microtasks after each. */
+function afterPoll(wake: () => void): void {
+  if (wakeups.push(wake) > 1) return;
+  setImmediate(() => {
+    for (const each of wakeups.splice(0)) each();
+  });
 }

@@ -119,7 +119,7 @@ export class ServerCall implements CallSource {
   #readAll(): AsyncIterable<Uint8Array> {
     const { limits, buffers } = this.#environment;
     const { readMaxBytes: messageBytesMax, receiveBufferBytes: bufferBytesMax } = limits;
-    const inbound = new Inbound({ messageBytesMax, bufferBytesMax, buffers, compressed: this.#gzip?.marked });
+    const inbound = new Inbound({ messageBytesMax, bufferBytesMax, buffers, compressed: this.#gzip?.marked, wakesAfterPoll: true });
     inbound.attach(this.#stream);
     this.#inbound = inbound;
     this.#read(

@@ -55,7 +55,7 @@ export interface ServiceDefinition<Schema extends ConfigSchema, Service extends 
 
 /**
  * By default, V8 lets its heap grow to four times the live size before a full collection, and a busy process never returns
- * that memory. Closed HTTP/2 streams live until then (`lane/closed-stream.ts`), so unary calls fill all of it.
+ * that memory. Closed HTTP/2 streams live until then (`closed-stream.ts` in `@fleetmq/rpc`), so unary calls fill all of it.
  */
 const heapGrowth = '--heap-growing-percent=50';
 const stopWithStdin = '--stop-with-stdin';
