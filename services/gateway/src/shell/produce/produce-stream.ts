@@ -110,10 +110,14 @@ class ProduceStream {
   async readAll(requests: AsyncIterable<Uint8Array>): Promise<void> {
     const iterator = requests[Symbol.asyncIterator]();
     const { draining } = this.#context;
+    const drain = (): void =>
+      this.#endRequests(new DomainError('SHUTTING_DOWN', 'the gateway is shutting down: reconnect to another one'));
+    const stopListening = whenAborted(draining, drain);
+    if (draining.aborted) drain();
     try {
       while (!this.#isEnding()) {
-        const next = await unlessAborted(iterator.next(), draining);
-        if (next === undefined || next.done === true) break;
+        const next = await iterator.next();
+        if (next.done === true || this.#isEnding()) break;
         while (this.#isFull(next.value.length) && !this.#isStopped) await this.#untilRead();
         const head = readProduce(this.#trace?.forward(next.value) ?? next.value);
         const mayBeNew = !isKnown(this.#upstreams.image, head);
@@ -121,11 +125,15 @@ class ProduceStream {
           await this.#upstreams.lookFor([head]);
         if (!this.#isEnding()) this.#take(head);
       }
-      if (draining.aborted)
-        throw new DomainError('SHUTTING_DOWN', 'the gateway is shutting down: reconnect to another one');
+      this.#endRequests();
     } catch (error) {
-      this.#failure ??= error;
+      this.#endRequests(error);
     }
+    stopListening();
+  }
+
+  #endRequests(failure?: unknown): void {
+    this.#failure ??= failure;
     this.#hasEnded = true;
     this.#wakeWriter?.();
   }
@@ -244,10 +252,7 @@ class ProduceStream {
     this.#leaders.delete(upstream.leader.url);
     const { code, message } = error;
     const isRefusal = stepAfter(error, true) === 'answer';
-    if (isRefusal) {
-      this.#failure ??= error;
-      this.#hasEnded = true;
-    }
+    if (isRefusal) this.#endRequests(error);
     const failure: Failure = isRefusal
       ? { code: 'CANCELLED', message, outcomeUnknown: true }
       : { code, message, outcomeUnknown: error.outcomeUnknown };
@@ -325,13 +330,4 @@ class ProduceStream {
 
 function keyOf({ topic, partition }: TopicPartitionName): string {
   return `${topic}:${partition}`;
-}
-
-/** Resolves with undefined if the signal aborts before `value` settles. */
-function unlessAborted<Value>(value: Promise<Value>, signal: AbortSignal): Promise<Value | undefined> {
-  return new Promise((resolve, reject) => {
-    if (signal.aborted) resolve(undefined);
-    const stopListening = whenAborted(signal, () => resolve(undefined));
-    value.then(resolve, reject).finally(stopListening);
-  });
 }

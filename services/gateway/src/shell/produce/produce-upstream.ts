@@ -1,11 +1,11 @@
 /**
- * A ProduceStream from the gateway to one leader, for a client's stream. Requests are sent with the
- * gateway's own correlation IDs and responses are matched by them, so the caller can use any IDs. Everything else
- * passes through as bytes. The ID is simply appended, because protobuf uses the last value of a field.
+ * A ProduceStream from the gateway to one leader. Requests and responses pass through as bytes, and are matched by their
+ * correlation IDs. A caller can use any IDs, so one that is already in flight is replaced. The replacement is simply
+ * appended, because protobuf uses the last value of a field.
  */
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import type { LaneTransport, RawBidiCall } from '@fleetmq/rpc';
-import { DomainError, fieldTag, isDomainError, transientBytes, WireWriter, wireVarint } from '@fleetmq/shared';
+import { concatBytes, DomainError, fieldTag, isDomainError, WireWriter, wireVarint } from '@fleetmq/shared';
 import type { Leader } from '../../domain/locate.ts';
 import type { ProduceHead } from '../../domain/produce-pipeline.ts';
 import { readProduceNumber } from '../../wire/produce.ts';
@@ -27,8 +27,8 @@ export class ProduceUpstream<Ticket> {
   readonly leader: Leader;
   readonly #call: RawBidiCall;
   readonly #options: ProduceUpstreamOptions<Ticket>;
-  readonly #underWay = new Map<number, { readonly correlationId: bigint; readonly ticket: Ticket }>();
-  #next = 1;
+  readonly #underWay = new Map<bigint, { readonly correlationId: bigint; readonly ticket: Ticket }>();
+  #next = 1n;
   #isFull = false;
   #isOver = false;
 
@@ -46,10 +46,13 @@ export class ProduceUpstream<Ticket> {
 
   /** If the stream has ended, `onEnd` has been or will be called. */
   send({ request, correlationId }: ProduceHead, ticket: Ticket): void {
-    const number = this.#next++;
+    let number = correlationId;
+    while (this.#underWay.has(number)) number = this.#next++;
     this.#underWay.set(number, { correlationId, ticket });
     try {
-      const hasRoom = this.#call.send([request, numberField(requestNumberField, BigInt(number))]);
+      const hasRoom = this.#call.send(
+        number === correlationId ? request : [request, numberField(requestNumberField, number)],
+      );
       if (!hasRoom) void this.#awaitRoom();
     } catch (error) {
       // The call has ended, and `#readAnswers` reports the reason.
@@ -91,15 +94,15 @@ export class ProduceUpstream<Ticket> {
   }
 
   #take(answer: Uint8Array): void {
-    const number = Number(readProduceNumber(answer));
+    const number = readProduceNumber(answer);
     const underWay = this.#underWay.get(number);
     if (underWay === undefined) return;
     this.#underWay.delete(number);
-    const original = numberField(answerNumberField, underWay.correlationId);
-    const whole = transientBytes(answer.length + original.length);
-    whole.set(answer);
-    whole.set(original, answer.length);
-    this.#options.onAnswer(underWay.ticket, whole);
+    const { ticket, correlationId } = underWay;
+    this.#options.onAnswer(
+      ticket,
+      number === correlationId ? answer : concatBytes([answer, numberField(answerNumberField, correlationId)]),
+    );
   }
 }
 
