@@ -15,7 +15,7 @@ const boundsRules: Rules<CallBounds> = {
   signal: is.signal,
 };
 
-const dryRunNames = ['validateOnly', 'dryRun'];
+export const dryRunNames: readonly string[] = ['validateOnly', 'dryRun'];
 
 /** A call that only reads can ignore a request for a dry run. */
 export const readSettings: CheckSettings = { shared: dryRunNames, demands: { role: 'read' } };
@@ -46,7 +46,13 @@ export function checkCall<Options extends CallBounds>(
   const hints = { dryRun: advice, validateOnly: advice, ...settings.hints };
   const { demands = { role: 'settings' } } = settings;
   const { shared = demands.role === 'settings' ? existenceNames : [] } = settings;
-  const checked = checkOptions(call, options, allRules, { shared, demands, hints, code: 'INVALID_REQUEST' });
+  const checked = checkOptions(call, options, allRules, {
+    ...settings,
+    shared,
+    demands,
+    hints,
+    code: 'INVALID_REQUEST',
+  });
   return (checked.timeoutMs ?? 0) > timerMsMax ? { ...checked, timeoutMs: timerMsMax } : checked;
 }
 

@@ -3,11 +3,12 @@
  * name, and one that is `undefined` or `null` counts as absent.
  *
  * An object may also hold the application's own keys, or options for another call. Those are ignored, unless a key is
- * evidently a mistake for an option that is absent (`mistaken-keys.ts`), or asks for something that the call cannot do
- * (`demands.ts`).
+ * evidently a mistake for an option that is absent (`mistaken-keys.ts`). Input that a release accepted must stay
+ * accepted unless its result was certainly wrong, so later checks only warn: `added`, `warnings` and `demands`.
  */
 import { DomainError, type ErrorName } from '@fleetmq/shared';
-import { type DemandSettings, findDemand } from './demands.ts';
+import { type DemandSettings, findDemands } from './demands.ts';
+import { warnOfIgnored } from './ignored-keys.ts';
 import { resemblanceOf } from './mistaken-keys.ts';
 
 export interface Rule {
@@ -30,7 +31,14 @@ export interface CheckSettings {
    * Keys that are refused unless they are false, because ignoring them gives a wrong result, with what to do instead.
    */
   readonly hints?: Readonly<Record<string, string>>;
-  /** Refuses the keys that ask for a condition, a transaction, a later start or a time limit. */
+  /** Like `hints`, for keys that a release has accepted. They are ignored with a warning. */
+  readonly warnings?: Readonly<Record<string, string>>;
+  /**
+   * Options whose names were free for the application's own keys in a release. A value that breaks the rule, or a key
+   * that resembles the name, is ignored with a warning.
+   */
+  readonly added?: readonly string[];
+  /** Reports the keys that ask for a condition, a transaction, a later start or a time limit. */
   readonly demands?: DemandSettings;
 }
 
@@ -92,6 +100,10 @@ export function checkOptions<Options extends object>(
   for (const [name, rule] of Object.entries<Rule>(rules)) {
     const value = (options as Record<string, unknown>)[name];
     if (value === undefined || value === null) continue;
+    if (settings.added?.includes(name) && !rule.accepts(value)) {
+      warnOfIgnored(call, name, `expected ${rule.expected}`);
+      continue;
+    }
     checkValue(name, value, rule, settings.code);
     checked[name] = value;
   }
@@ -104,7 +116,7 @@ function checkKeys(
   rules: Readonly<Record<string, Rule>>,
   settings: CheckSettings,
 ): void {
-  const { code = 'INVALID_CONFIG', shared = [], hints = {}, demands } = settings;
+  const { code = 'INVALID_CONFIG', shared = [], hints = {}, warnings = {}, added = [], demands } = settings;
   if (typeof options !== 'object' || options === null || Symbol.iterator in options || 'then' in options) {
     throw new DomainError(code, `${call} was given ${show(options)}, expected an object`);
   }
@@ -114,6 +126,9 @@ function checkKeys(
   const unknown = Object.keys(options).filter((key) => !Object.hasOwn(rules, key) && !shared.includes(key));
   if (unknown.length === 0) return;
   for (const key of unknown) {
+    if (Object.hasOwn(warnings, key) && Object.getOwnPropertyDescriptor(options, key)?.value !== undefined) {
+      warnOfIgnored(call, key, warnings[key] as string);
+    }
     const similar = resemblanceOf(key, Object.keys(rules));
     const isHinted = Object.hasOwn(hints, key);
     // The application's own properties are not even read, because they may be getters.
@@ -121,11 +136,16 @@ function checkKeys(
     const value = (options as Record<string, unknown>)[key];
     if (isHinted && value !== false) throw refusal(key, hints[key]);
     if (similar === undefined || !isAbsent(similar.option)) continue;
-    if (similar.isCertain || rules[similar.option]?.accepts(value))
-      throw refusal(key, `did you mean ${similar.option}?`);
+    if (!similar.isCertain && !rules[similar.option]?.accepts(value)) continue;
+    const advice = `did you mean ${similar.option}?`;
+    if (!added.includes(similar.option)) throw refusal(key, advice);
+    warnOfIgnored(call, key, advice);
   }
-  const demand = demands && findDemand(options as Record<string, unknown>, unknown, Object.keys(rules), demands);
-  if (demand !== undefined) throw refusal(demand.key, demand.advice);
+  if (demands === undefined) return;
+  for (const demand of findDemands(options as Record<string, unknown>, unknown, Object.keys(rules), demands)) {
+    if (demand.isRefused) throw refusal(demand.key, demand.advice);
+    warnOfIgnored(call, demand.key, demand.advice);
+  }
 }
 
 /** Whether it was written as a literal, in any realm, or has no prototype. */

@@ -1,7 +1,8 @@
 /**
  * Recognizes a demand: a key that asks a call for a condition, a transaction, a later start or a time limit, under our
- * name or that of NATS, Redis, BullMQ, pg-boss, SQS, RabbitMQ or a database driver. Ignoring one silently gives a wrong
- * result, so a call that cannot meet it must refuse it.
+ * name or that of NATS, Redis, BullMQ, pg-boss, SQS, RabbitMQ or a database driver. The key may also be the application's
+ * own, which releases have accepted, so a call that cannot meet it only warns. One of our own transactions is refused,
+ * because a write outside it would survive its abort.
  *
  * Many of these names are also ordinary words. They count for less in an object that has other keys of the
  * application's, because that is probably a row or a configuration that was spread into it.
@@ -15,6 +16,8 @@ export interface DemandSettings {
    * between calls, or such settings for a `read`, which can ignore everything but a time limit.
    */
   readonly role: 'write' | 'record' | 'settings' | 'read';
+  /** Refuses every demand. Only a call that no release has had without this may set it. */
+  readonly isStrict?: boolean;
   /** What to do instead, if the default advice does not fit the call. */
   readonly advice?: Readonly<Partial<Record<DemandKind, string>>>;
 }
@@ -120,7 +123,7 @@ const kinds: Readonly<Record<DemandKind, readonly [options: readonly string[], a
   delay: [['delayMs'], "it cannot start later, as a queue's add() does with delayMs"],
   schedule: [['cron'], "it cannot repeat, as a queue's schedule() does"],
   expiry: [['lifetimeMs'], "only the topic's setting retention.ms makes records expire"],
-  timeout: [['timeoutMs', 'timeMaxMs', 'deliveryTimeoutMs', 'signal'], 'it has no time limit'],
+  timeout: [['timeoutMs', 'jobTimeoutMs', 'timeMaxMs', 'deliveryTimeoutMs', 'signal'], 'it has no time limit'],
 };
 
 /** BullMQ and pg-boss nest the options of a listed job. */
@@ -145,28 +148,42 @@ function rowsOf(key: string, role: DemandSettings['role'], hasOwnKeys: boolean):
   );
 }
 
-/** Returns the first demand among the `unknown` keys of `given`. `offered` has the names of the call's options. */
-export function findDemand(
+/** Yields the demands among the `unknown` keys of `given`. `offered` has the names of the call's options. */
+export function* findDemands(
   given: Readonly<Record<string, unknown>>,
   unknown: readonly string[],
   offered: readonly string[],
-  { role, advice }: DemandSettings,
-): { readonly key: string; readonly advice: string } | undefined {
+  { role, advice, isStrict = false }: DemandSettings,
+): Generator<{ readonly key: string; readonly advice: string; readonly isRefused: boolean }> {
   const hasOwnKeys = unknown.some((key) => !mayDemand(key, role, false));
   const keys = unknown.flatMap((key) => {
     if (!nestingNames.includes(key) || (hasOwnKeys && role !== 'write')) return { key, name: key, owner: given };
-    const owner: typeof given = Object(given[key]);
+    const owner: typeof given = Object(dataOf(given, key));
     return Object.keys(owner).map((name) => ({ key: `${key}.${name}`, name, owner }));
   });
   for (const { key, name, owner } of keys) {
-    const [kind] = rowsOf(name, role, hasOwnKeys).find(([, , asks]) => asks(owner[name])) ?? [];
+    const [kind] = rowsOf(name, role, hasOwnKeys).find(([, , asks]) => asks(dataOf(owner, name))) ?? [];
     if (kind === undefined) continue;
     const [options, otherwise] = kinds[kind];
     const candidates = /signal$/i.test(name) ? ['signal', ...options] : options;
     const option = candidates.find((each) => offered.includes(each));
     // The caller has translated the key itself. One condition does not stand for another, though.
     if (option !== undefined && kind !== 'condition' && isGiven(given[option])) continue;
-    return { key, advice: advice?.[kind] ?? (option === undefined ? otherwise : `use ${option}`) };
+    const isRefused = isStrict || (kind === 'transaction' && isTransaction(owner[name], ['commitOffsets']));
+    yield { key, isRefused, advice: advice?.[kind] ?? (option === undefined ? otherwise : `use ${option}`) };
   }
-  return undefined;
+}
+
+/** The application's getter may throw, which must not fail a call that ignores the key. */
+function dataOf(owner: Readonly<Record<string, unknown>>, key: string): unknown {
+  try {
+    return owner[key];
+  } catch {
+    return undefined;
+  }
+}
+
+/** Whether some value of this key could be refused, and not only warned of. */
+export function mayHoldTransaction(key: string): boolean {
+  return rowsOf(key, 'write', false).some(([kind]) => kind === 'transaction');
 }

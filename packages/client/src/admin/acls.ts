@@ -5,15 +5,15 @@ import { AdminService, type Acl as WireAcl } from '@fleetmq/gen/controller/admin
 import {
   type Complete,
   checkEach,
+  checkGrant,
   completeGrant,
   type Grant,
-  grantHints,
   grantRules,
   grantToProto,
   type ResourceType,
 } from '../auth/grants.ts';
 import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../call-bounds.ts';
-import { checkOptions, is, type Rules } from '../check-options.ts';
+import { is, type Rules } from '../check-options.ts';
 import type { CallBounds } from '../metadata.ts';
 import { checkBody } from '../rpc/errors.ts';
 import type { AdminCalls } from './calls.ts';
@@ -137,7 +137,7 @@ export class Acls {
    * });
    */
   async check(access: Access, options: CallBounds = {}): Promise<AclDecision> {
-    const checked = checkOptions('acls.check()', access, accessRules, { code: 'INVALID_REQUEST' });
+    const checked = checkGrant('acls.check()', access, accessRules);
     const { principal, host, operation, resourceType, resourceName } = completeAcl(checked);
     const groups = [...(checked.groups ?? [])];
     const request = {
@@ -159,7 +159,7 @@ export class Acls {
 }
 
 function aclsToProto(acls: Acl | readonly Acl[]): Omit<WireAcl, '$typeName'>[] {
-  return checkEach<Acl>('an ACL', acls, aclRules, grantHints).map(completeAcl).map(grantToProto);
+  return checkEach<Acl>('an ACL', acls, aclRules).map(completeAcl).map(grantToProto);
 }
 
 function completeAcl(acl: Acl | WireAcl): AclListing {

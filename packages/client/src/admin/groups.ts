@@ -1,6 +1,6 @@
 /** Consumer group administration, which works through a gateway or directly with brokers. */
 import { ConsumerService, type GroupLag, type GroupMember, type GroupSummary } from '@fleetmq/gen/client/consumer';
-import { checkArgument, checkBounds, checkCall } from '../call-bounds.ts';
+import { checkArgument, checkCall } from '../call-bounds.ts';
 import { is } from '../check-options.ts';
 import { type CommitResult, resultOf } from '../consumer/group/calls.ts';
 import type { CallBounds, Metadata } from '../metadata.ts';
@@ -94,7 +94,7 @@ export class Groups {
   async delete(groupId: string, options: CallBounds = {}): Promise<void> {
     const request = { clientId: this.#calls.clientId, groupId };
     await this.#coordinator.call(
-      this.#calls.bounds(checkBounds('groups.delete()', options)),
+      this.#calls.bounds(checkChange('groups.delete()', options, {})),
       orDone('GROUP_NOT_FOUND', async (channel, call) =>
         checkBody(await channel.unary(ConsumerService.method.deleteGroup, request, call), `group ${groupId}`),
       ),
@@ -112,7 +112,7 @@ export class Groups {
     checkArgument('topic', topic, is.string);
     const request = { clientId: this.#calls.clientId, groupId, topic };
     const answer = await this.#coordinator.call(
-      this.#calls.bounds(checkBounds('groups.deleteOffsets()', options)),
+      this.#calls.bounds(checkChange('groups.deleteOffsets()', options, {})),
       orDone('GROUP_NOT_FOUND', async (channel, call) =>
         checkBody(await channel.unary(ConsumerService.method.deleteOffsets, request, call), `group ${groupId}`),
       ),
@@ -128,7 +128,7 @@ export class Groups {
    * given.
    */
   async reset(groupId: string, position: Position, given: ResetOptions = {}): Promise<readonly CommitResult[]> {
-    const options = checkCall('groups.reset()', given, { partitions: is.anything, dryRun: is.anything });
+    const options = checkChange('groups.reset()', given, { partitions: is.anything, dryRun: is.anything });
     const request = {
       clientId: this.#calls.clientId,
       groupId,
@@ -163,3 +163,9 @@ function withLag(description: GroupDescription): GroupDescription {
   const lag = lags.reduce((sum, each) => sum + (each.lag ?? 0n), 0n);
   return { ...description, group: { ...description.group, lag }, lags };
 }
+
+/** Release 0.3.0 did not check these calls' options, which may even be the index that `map` passes. */
+const checkChange: typeof checkCall = (call, options, rules) =>
+  checkCall(call, typeof options === 'object' ? options : ({} as never), rules, {
+    added: ['timeoutMs', 'signal', 'partitions'],
+  });

@@ -67,7 +67,8 @@ const settingRules = {
   }),
   config: objectRule,
 };
-const hints = {
+const added = ['rateLimit', 'keepResultsMs'];
+const warnings = {
   limiter: 'use rateLimit',
   defaultJobOptions: 'use attempts, backoffMs and keepResultsMs',
   jitter: 'it is an option of queue.work()',
@@ -103,8 +104,10 @@ export class Queues {
    * await client.admin.queues.create('emails', { attempts: 5, ifNotExists: true });
    */
   async create(name: string, given: CreateQueueOptions = {}): Promise<TopicMetadata> {
-    const options = checkCall('queues.create()', given, { ...createTopicRules, ...settingRules }, { hints });
-    const config = { 'cleanup.policy': 'queue', 'segment.bytes': String(segmentBytes), ...configOf(options) };
+    const options = checkCall('queues.create()', given, { ...createTopicRules, ...settingRules }, { added, warnings });
+    // A new queue has no limit to remove, and a cluster without rate limits would refuse the setting.
+    const settings = configOf({ ...options, rateLimit: options.rateLimit || undefined });
+    const config = { 'cleanup.policy': 'queue', 'segment.bytes': String(segmentBytes), ...settings };
     checkArgument('cleanup.policy', config['cleanup.policy'], is.oneOf('queue'));
     const { attempts, backoffMs, maxBackoffMs, leaseMs, deduplicationMs, rateLimit, keepResultsMs, ...topicOptions } =
       options;
@@ -126,7 +129,7 @@ export class Queues {
    * @throws INVALID_CONFIG for an invalid value or a topic that is not a queue; TOPIC_NOT_FOUND.
    */
   async configure(name: string, settings: ConfigureQueueOptions): Promise<void> {
-    const options = checkCall('queues.configure()', settings, settingRules, { hints });
+    const options = checkCall('queues.configure()', settings, settingRules, { added, warnings });
     const set = configOf(options);
     if (Object.keys(set).length === 0) {
       const expected = Object.keys(settingRules).join(', ');

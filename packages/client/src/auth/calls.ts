@@ -6,7 +6,7 @@ import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../call-
 import { is } from '../check-options.ts';
 import type { CallBounds, Metadata } from '../metadata.ts';
 import { checkBody, durationMs, toDuration } from '../rpc/errors.ts';
-import { type Complete, checkEach, completeGrant, type Grant, grantHints, grantRules, grantToProto } from './grants.ts';
+import { type Complete, checkEach, completeGrant, type Grant, grantRules, grantToProto } from './grants.ts';
 import { checkPasswordAuth, type PasswordAuth } from './options.ts';
 import type { Session } from './session.ts';
 
@@ -135,7 +135,7 @@ export class AuthCalls {
     checkArgument('scope', scope, scopeRule);
     const request = {
       clientId: this.#clientId,
-      scope: checkEach<Grant>('a grant in scope', scope, grantRules, grantHints).map(completeGrant).map(grantToProto),
+      scope: checkEach<Grant>('a grant in scope', scope, grantRules).map(completeGrant).map(grantToProto),
       ...(lifetimeMs !== undefined && { lifetime: toDuration(lifetimeMs) }),
     };
     return await this.#metadata.call(bounds, async (channel, call) => {

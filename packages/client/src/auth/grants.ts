@@ -1,6 +1,7 @@
 /** The vocabulary that ACLs and the scopes of tokens share. */
 import { checkArgument } from '../call-bounds.ts';
-import { checkOptions, is, type Rules } from '../check-options.ts';
+import { type CheckSettings, checkOptions, is, type Rules } from '../check-options.ts';
+import { warnOfIgnored } from '../ignored-keys.ts';
 
 /** Allowing READ, WRITE, ALTER or DELETE also allows DESCRIBE. */
 export type Operation = 'READ' | 'WRITE' | 'CREATE' | 'DELETE' | 'ALTER' | 'DESCRIBE' | 'ALL';
@@ -33,10 +34,13 @@ type WireGrant<Fields> = Omit<Fields, 'resourceType' | 'partitions'> & { resourc
 const partitionType = 'partition';
 const partitionList = is.listOf(is.integer(0, 2 ** 31 - 1));
 
-/** Ignoring one of these keys would make a rule apply to the whole topic. */
-export const grantHints: Readonly<Record<string, string>> = Object.fromEntries(
-  ['partition', 'partitionId', 'partitionIds'].map((key) => [key, 'use partitions, with a list such as [0]']),
-);
+const wholeTopic = 'the whole topic is meant unless partitions is a list such as [0]';
+
+const grantSettings: CheckSettings = {
+  code: 'INVALID_REQUEST',
+  added: ['partitions', 'anyPartition'],
+  warnings: { partition: wholeTopic, partitionId: wholeTopic, partitionIds: wholeTopic },
+};
 
 /** The cluster checks the values, and names the valid ones in its error. */
 export const grantRules: Rules<Grant> = {
@@ -55,14 +59,26 @@ export function checkEach<Item extends object>(
   call: string,
   items: Item | readonly Item[],
   rules: NoInfer<Rules<Item>>,
-  hints: Readonly<Record<string, string>> = {},
 ): Item[] {
   const list = (Array.isArray(items) ? items : [items]) as readonly Item[];
-  return Array.from(list, (item) => {
-    // Null usually counts as absent, but here a failed lookup would then grant the whole topic.
-    if (Object(item).partitions === null) checkArgument('partitions', null, grantRules.partitions);
-    return checkOptions(call, item, rules, { code: 'INVALID_REQUEST', hints });
-  });
+  const isGrant = 'partitions' in rules;
+  return Array.from(list, (item) =>
+    isGrant ? checkGrant(call, item, rules) : checkOptions(call, item, rules, { code: 'INVALID_REQUEST' }),
+  );
+}
+
+/**
+ * `partitions` may be the application's own key, such as a count or an empty column. A list for a topic is a request to
+ * limit the grant, though, so an invalid one is refused: the whole topic would certainly be too much.
+ */
+export function checkGrant<Item extends object>(call: string, item: Item, rules: NoInfer<Rules<Item>>): Item {
+  const { partitions, resourceType }: Record<string, unknown> = Object(item);
+  const isTopic = ['topic', partitionType].includes(String(resourceType).toLowerCase());
+  const isList = typeof partitions === 'object' && Symbol.iterator in Object(partitions);
+  if (isTopic && isList) checkArgument('partitions', partitions, grantRules.partitions);
+  else if (partitions !== undefined) warnOfIgnored(call, 'partitions', isTopic ? wholeTopic : 'only topics have them');
+  const checked = checkOptions(call, item, rules, grantSettings);
+  return isTopic ? checked : { ...checked, partitions: undefined };
 }
 
 /** Also converts a grant from the wire, whose words the cluster has validated. */
@@ -79,12 +95,6 @@ export function completeGrant(
     prefixed,
   };
   if (partitions.length === 0) return whole;
-  const isTopic = ['topic', partitionType].includes(resourceType.toLowerCase());
-  checkArgument(
-    'resourceType',
-    resourceType,
-    is.rule('topic, because partitions is set', () => isTopic),
-  );
   return { ...whole, resourceType: 'topic', partitions };
 }
 

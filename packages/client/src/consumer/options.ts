@@ -129,7 +129,7 @@ export const readingRules: Rules<Omit<ConsumerOptions<never, never>, 'assignment
 /** A list of `partitions` selects some, as in a query, whereas a number may be meant for `createTopic`. */
 function selectionSettings(given: object): CheckSettings {
   const selects = Array.isArray(Object(given).partitions) && Object(given).assignment === undefined;
-  return selects ? { hints: { partitions: 'use assignment: [{ topic, partition }] instead of topic' } } : {};
+  return selects ? { warnings: { partitions: 'use assignment: [{ topic, partition }] instead of topic' } } : {};
 }
 
 /** Validates the options of a consumer without a group, and returns those that are present. */

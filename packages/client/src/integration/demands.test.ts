@@ -1,6 +1,6 @@
-/** An option that asks for a condition, a transaction, a later start or a time limit works or is refused. */
+/** A key that a release has ignored is still ignored, with one warning, unless the result is certainly wrong. */
 import assert from 'node:assert/strict';
-import { after, test } from 'node:test';
+import { after, mock, test } from 'node:test';
 import { connect } from '../node.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
 
@@ -8,6 +8,9 @@ const cluster = await FakeCluster.start({ topics: { t: 1 } });
 const client = await connect({ url: cluster.url });
 const producer = client.producer({ lingerMs: 0 });
 after(() => client.close().then(() => cluster[Symbol.asyncDispose]()));
+
+const warnings: string[] = [];
+mock.method(console, 'warn', (text) => warnings.push(text));
 
 const record = { topic: 't', value: 'v' };
 const transaction = { send() {}, commitOffsets() {} };
@@ -36,10 +39,43 @@ const changes = [
 const assertRefused = (call, options) =>
   assert.rejects(async () => call(options), new RegExp(`does not accept "${Object.keys(options)[0]}`), String(call));
 
-test('every call that changes something refuses what it cannot do, and sends nothing', async () => {
-  const demands = Object.entries({
-    transaction,
-    tx: transaction,
+test('a transaction that a call would ignore is refused, also after a key that only gets a warning', async () => {
+  for (const call of changes)
+    for (const key of ['transaction', 'tx']) await assertRefused(call, { [key]: transaction });
+  assert.deepEqual([producer.buffered.records, cluster.seen.length], [0, 0]);
+  for (const call of sends) {
+    await call({ txn: true });
+    await assert.rejects(async () => call({ pxat: 5, own: 1, txn: transaction }), /does not accept "txn"/);
+  }
+  await assertRefused((options) => client.queue('q').schedule('s', { everyMs: 100 }, 'v', options), { ttl: 5 });
+});
+
+test("values that ask for nothing, and an application's own data, get no warning", async () => {
+  warnings.length = 0;
+  const harmless = [
+    { delay: 0, ttl: -1, nx: false, transaction: undefined, previousSeq: null, startAfter: '', expect: {} },
+    { transaction: { id: 7 }, tx: '0xab', condition: 'used', db: { query() {} }, expires: 'never', overwrite: true },
+    { requestId: 'r', revision: 3, deadline: new Date(), _ttl: 5, dryRun: true },
+  ];
+  for (const call of sends) for (const options of harmless) await call(options);
+  await client.admin.describeTopic('t', { transaction, ttl: 5 });
+  const flight = { delay: 12, expiresAt: new Date(), origin: 'OSL' };
+  await client.producer(flight).send({ ...flight, ...record });
+  await producer.send('t', 'v', Object.defineProperty({}, 'ttl', { enumerable: true, get: assert.fail }));
+  assert.deepEqual(warnings, []);
+});
+
+async function assertWarnsOnce(call, keys) {
+  for (const [key, value] of Object.entries(keys)) {
+    warnings.length = 0;
+    await call({ [key]: value });
+    await call({ [key]: value });
+    assert.equal(warnings.filter((text) => text.includes(`ignores "${key}`)).length, 1, `${key} in ${call}`);
+  }
+}
+
+test('any other demand is ignored with one warning', async () => {
+  const demands = {
     db: { executeSql() {} },
     previousSeq: 0,
     NX: true,
@@ -56,38 +92,48 @@ test('every call that changes something refuses what it cannot do, and sends not
     ttl: '10s',
     expiration: { type: 'EX', value: 5 },
     deadline: 5,
-  });
-  for (const call of changes) for (const [key, value] of demands) await assertRefused(call, { [key]: value });
-  await assertRefused((options) => transactional.transaction(assert.fail, options), { timeoutMs: 5 });
-  await assertRefused((options) => client.query({ topic: 't', ...options }), { timeoutMs: 5 });
-  await assertRefused((options) => client.consumer({ topic: 't', ...options }), { partitions: [1] });
-  assert.deepEqual([producer.buffered.records, cluster.seen.length], [0, 0]);
-});
-
-test("values that ask for nothing, and an application's own data, are accepted", async () => {
-  const harmless = [
-    { delay: 0, ttl: -1, nx: false, transaction: undefined, previousSeq: null, startAfter: '', expect: {} },
-    { transaction: { id: 7 }, tx: '0xab', condition: 'used', db: { query() {} }, expires: 'never', overwrite: true },
-    { requestId: 'r', revision: 3, deadline: new Date(), _ttl: 5 },
-  ];
-  for (const call of sends) for (const options of harmless) await call(options);
-  await client.admin.describeTopic('t', { transaction, ttl: 5 });
-});
-
-test('an ordinary word is data in a spread row or configuration, but not in the options of a write', async () => {
-  const flight = { delay: 12, expiresAt: new Date(), origin: 'OSL' };
-  await client.producer(flight).send({ ...flight, ...record });
-  await assertRefused(sends[0], flight);
-  for (const call of sends) await assertRefused(call, { transaction, ...flight });
-});
-
-test('send honors timeoutMs and signal', async () => {
-  const slow = client.producer({ lingerMs: 60_000 });
-  const signal = AbortSignal.abort();
-  await assert.rejects(slow.send('t', 'v', { signal }), { code: 'CANCELLED', outcomeUnknown: false });
-  assert.equal(slow.buffered.records, 0);
-  for (const given of [['t', 'v'], [record], [[record]]]) {
-    await assert.rejects(slow.send(...given, { timeoutMs: 1 }), { code: 'TIMEOUT', outcomeUnknown: true });
+  };
+  for (const call of [sends[0], sends[2], sends[4], (options) => client.producer(options)]) {
+    await assertWarnsOnce(call, demands);
   }
-  await assert.rejects(producer.send('absent', 'v', { timeoutMs: Infinity }), { outcomeUnknown: false });
+  for (const call of sends) await call(demands);
+  await assertWarnsOnce(sends[0], { timeoutMs: 0.001, signal: AbortSignal.abort() });
+  await assertWarnsOnce((options) => client.query({ topic: 't', ...options }), { timeoutMs: 5 });
+  await assertWarnsOnce((options) => client.consumer({ topic: 't', ...options }), { partitions: [0] });
+});
+
+test("an application's own key may have the name of a newer option, or resemble it", async () => {
+  const work = (options) => client.queue('q').work(assert.fail, { ...options, signal: AbortSignal.abort() }).done;
+  await assertWarnsOnce(work, { timeoutMs: 5, timeout: 5, jitter: 'full', Jitter: 1, rateLimit: 10 });
+  await assertWarnsOnce((options) => client.queue('q', options), { result: 'ok', Result: 1, rateLimit: 10 });
+  await assertWarnsOnce((options) => client.events({ topic: 't', ...options }), { partitions: 6 });
+  // The fake cluster lacks these methods, so its refusal shows that the request was sent.
+  const sent = (call) => (options) => assert.rejects(call(options), { code: 'UNIMPLEMENTED' });
+  const acl = { principal: 'User:a', operation: 'READ', resourceType: 'topic', resourceName: 't' };
+  const { acls, groups, queues } = client.admin;
+  await assertWarnsOnce(
+    sent((options) => acls.create({ ...acl, ...options })),
+    { partitions: null, partition: 0 },
+  );
+  await assertWarnsOnce(
+    sent((options) => acls.check({ ...acl, ...options })),
+    { partitions: 6 },
+  );
+  await assertWarnsOnce(
+    sent((options) => groups.delete('g', options)),
+    { timeout: 5000, timeoutMs: '5000' },
+  );
+  await assertWarnsOnce(
+    sent((options) => client.load('t', ['1'], { format: 'ndjson', ...options })),
+    { partition: 'eu' },
+  );
+  let count = 0;
+  await assertWarnsOnce(
+    sent((options) => queues.create(`q${count++}`, options)),
+    {
+      rateLimit: 10,
+      jitter: true,
+      limiter: {},
+    },
+  );
 });

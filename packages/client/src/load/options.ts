@@ -175,7 +175,9 @@ export function checkLoadOptions(options: LoadOptions): LoadOptions {
     allowDuplicates: is.boolean,
     onProgress: is.function,
   };
-  const checked = checkReading(checkCall('load()', options, rules, { demands: { role: 'write' } }));
+  const checked = checkReading(
+    checkCall('load()', options, rules, { added: ['partition'], demands: { role: 'write' } }),
+  );
   if (checked.format === 'records' && checked.key) {
     throw new DomainError(
       'INVALID_REQUEST',

@@ -76,7 +76,11 @@ export function checkAppend<Key, Value>(
   const rules = { expectedOffset: wholeNumber, retainedOffset: wholeNumber, topicId: is.string, key, value };
   // An append is atomic, and its offset keeps a repeated call from writing twice.
   const shared = ['atomic', 'idempotencyKey'];
-  const checked = checkCall('append()', options, rules, { shared, demands: { role: 'write' } });
+  const checked = checkCall('append()', options, rules, {
+    shared,
+    added: ['retainedOffset'],
+    demands: { role: 'write' },
+  });
   const { expectedOffset, retainedOffset, topicId, timeoutMs = defaults.timeoutMs, signal } = checked;
   checkArgument('expectedOffset', expectedOffset, wholeNumber);
   const serdes = {

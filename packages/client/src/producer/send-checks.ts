@@ -3,9 +3,10 @@
  * and an application's own key one lookup. Mistakes are INVALID_REQUEST.
  */
 import { DomainError } from '@fleetmq/shared';
-import { type CheckSettings, checkOptions, is, timerMsMax } from '../check-options.ts';
-import { type DemandSettings, mayDemand } from '../demands.ts';
-import type { CallBounds } from '../metadata.ts';
+import { dryRunNames } from '../call-bounds.ts';
+import { type CheckSettings, checkOptions, is } from '../check-options.ts';
+import { type DemandSettings, mayDemand, mayHoldTransaction } from '../demands.ts';
+import { hasWarnedOf } from '../ignored-keys.ts';
 import { resemblanceOf } from '../mistaken-keys.ts';
 
 /** `topic` and `value` are known, so that a whole record can serve as options. */
@@ -16,25 +17,33 @@ const namesMax = 1000;
 const advice = {
   condition: "use client.append() with the option expectedOffset, or a table's update()",
   transaction: 'call send() on the transaction that a transactional producer passes to its work',
-  timeout: "pass timeoutMs or signal in the call's last argument",
+  timeout: 'pass deliveryTimeoutMs to client.producer()',
 };
 
 /** A `word` is harmless beside an `own` key, and a `suspect` always needs the full check. */
 type NameKind = 'shared' | 'own' | 'word' | 'suspect';
 
 export class KeyCheck {
-  readonly settings: Required<Omit<CheckSettings, 'hints'>>;
+  readonly settings: Required<Pick<CheckSettings, 'code' | 'shared' | 'demands'>>;
   readonly #kinds = new Map<string, NameKind>();
 
   constructor(role: DemandSettings['role'], shared: readonly string[]) {
     this.settings = { code: 'INVALID_REQUEST', shared, demands: { role, advice } };
   }
 
-  /** Throws for a key that is evidently a mistake for a field, or asks for something that a producer cannot do. */
+  /** Throws for a key that is evidently a mistake for a field, and reports what a producer cannot do. */
   check(fields: object): void {
     if (typeof fields === 'object' && fields !== null && this.#isHarmless(fields)) return;
     const shared = this.settings.shared.concat('offset' in Object(fields) ? ['timestampMs'] : []);
     checkOptions('the producer', fields as Record<string, unknown>, fieldRules, { ...this.settings, shared });
+    for (const name in fields) {
+      // After its warning, a key must not slow down every record.
+      if (hasWarnedOf('the producer', name) && this.#isOnlyWarnedOf(name)) this.#kinds.set(name, 'shared');
+    }
+  }
+
+  #isOnlyWarnedOf(name: string): boolean {
+    return this.#kinds.has(name) && !mayHoldTransaction(name) && resemblanceOf(name, fieldNames) === undefined;
   }
 
   #isHarmless(fields: object): boolean {
@@ -68,10 +77,22 @@ export class KeyCheck {
   }
 }
 
-export type SendChecks = Readonly<Record<'record' | 'options', KeyCheck>>;
+export interface SendChecks {
+  readonly record: KeyCheck;
+  readonly options: KeyCheck;
+  /** For the options of `sendBatch`. */
+  readonly batch: CheckSettings;
+}
 
 function checksFor(shared: readonly string[]): SendChecks {
-  return { record: new KeyCheck('record', shared), options: new KeyCheck('write', [...shared, 'timeoutMs', 'signal']) };
+  return {
+    record: new KeyCheck('record', shared),
+    options: new KeyCheck('write', shared),
+    batch: {
+      shared: [...shared, ...dryRunNames],
+      demands: { role: 'write', advice: { ...advice, timeout: 'use timeoutMs or signal' } },
+    },
+  };
 }
 
 export const plainChecks: SendChecks = checksFor([]);
@@ -99,15 +120,4 @@ export function checkListOptions(options: unknown, checks: SendChecks): void {
     );
   }
   checkOptions('send()', given, {}, checks.options.settings);
-}
-
-/** Returns the limits on the wait of a `send`, if it has any. Any other value of these keys is the application's own. */
-export function boundsOf(options: unknown): CallBounds | undefined {
-  if (options === undefined || options === null) return undefined;
-  const { timeoutMs, signal } = options as CallBounds;
-  if (timeoutMs === undefined && signal === undefined) return undefined;
-  return {
-    timeoutMs: Number(timeoutMs) > 0 ? Math.min(Number(timeoutMs), timerMsMax) : undefined,
-    signal: is.signal.accepts(signal) ? signal : undefined,
-  };
 }

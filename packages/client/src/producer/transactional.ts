@@ -23,7 +23,6 @@ import type { ProducerDeps } from './deps.ts';
 import type { Identities } from './identity.ts';
 import { type ProducerOptions, withDefaults } from './options.ts';
 import { Producer } from './producer.ts';
-import { boundsOf } from './send-checks.ts';
 import {
   checkTransactionalOptions,
   checkTransactionOptions,
@@ -203,9 +202,9 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
     const send = (...record: Parameters<typeof producer.send>): ReturnType<typeof producer.send> => {
       const receipt = producer.send(...record);
       // Some records fail without a delivery report. Closing the producer waits for the others, but the promise for a
-      // list, or with a time limit, rejects slightly later.
+      // list rejects slightly later.
       const noted = calls.note(receipt);
-      if (Array.isArray(record[0]) || boundsOf(record.at(-1)) !== undefined) lists.push(noted);
+      if (Array.isArray(record[0])) lists.push(noted);
       return receipt;
     };
     try {

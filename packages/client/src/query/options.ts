@@ -178,6 +178,7 @@ export function checkQueryOptions<Key, Value>(call: string, given: QueryOptions<
 /** Returns the options that are present. */
 export function checkEventsOptions<Key, Value>(given: EventsOptions<Key, Value>): EventsOptions<Key, Value> {
   const options = checkOptions('events()', given, eventsRules, {
+    added: ['partitions'],
     code: 'INVALID_REQUEST',
     hints,
     demands: { role: 'read' },

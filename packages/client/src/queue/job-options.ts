@@ -1,6 +1,7 @@
 /** The options of new jobs, and their validation. */
 import { DomainError, jobIdBytesMax } from '@fleetmq/shared';
 import { type CheckSettings, checkOptions, is, type Rules, show } from '../check-options.ts';
+import { warnOfIgnored } from '../ignored-keys.ts';
 import type { HeaderInput } from '../producer/record.ts';
 import type { Transaction } from '../producer/transactional.ts';
 import { encodeText } from '../serde.ts';
@@ -59,7 +60,7 @@ export const hints = {
 export const advice = {
   condition: 'use jobId, which drops a duplicate',
   expiry: 'jobs do not expire, so check job.addedAtMs in the handler',
-  timeout: "pass timeoutMs to queue.work() to limit a job's attempts, or a signal to limit this call",
+  timeout: "pass jobTimeoutMs to queue.work() to limit a job's attempts, or a signal to limit this call",
 };
 const demands = { role: 'write', advice } as const;
 const oneJobSettings: CheckSettings = { code: 'INVALID_REQUEST', demands, hints };
@@ -86,20 +87,15 @@ export function checkList(options: AddOptions): AddOptions {
   return checkOptions('addMany()', options, addRules, listSettings);
 }
 
-let hasWarned = false;
-
 /**
- * Catches BullMQ's `add(name, data, options)`, which would store only the name. A text job whose options include the
- * application's own keys looks the same and must stay accepted, so a call that may be one gets a warning, once.
+ * Catches BullMQ's `add(name, data, options)`, which would store only the name. Without the third argument, it looks
+ * like a text job whose options include the application's own keys, so it only gets a warning.
  */
-export function checkNameFirst(name: string, options: object, third: unknown, takesText: boolean): void {
-  const keys = Object.keys(options);
-  const ignored = keys.filter((key) => !Object.hasOwn(oneJobRules, key));
-  if (ignored.length === 0 && third === undefined) return;
-  const text = `add() takes the job's value and then its options, but no name, so it would store only ${show(name)}: use add({ name, ...data }, options)`;
-  if (third !== undefined || (!takesText && ignored.length === keys.length))
-    throw new DomainError('INVALID_REQUEST', text);
-  if (!hasWarned)
-    console.warn(`fleetmq: add() stores its first argument as the job, and ignores ${show(ignored)} in its second`);
-  hasWarned = true;
+export function checkNameFirst(name: string, options: object, third: unknown): void {
+  const ignored = Object.keys(options).find((key) => !Object.hasOwn(oneJobRules, key));
+  const advice = "it takes the job's value and then its options, but no name, so use add({ name, ...data }, options)";
+  if (typeof third === 'object' && third !== null && (ignored !== undefined || Object.keys(third).length > 0)) {
+    throw new DomainError('INVALID_REQUEST', `add() would store only ${show(name)}: ${advice}`);
+  }
+  if (ignored !== undefined) warnOfIgnored('add()', ignored, advice);
 }

@@ -68,7 +68,9 @@ export interface QueueDeps extends ResultDeps {
 const nameRule = is.rule('a valid queue name', (value) => typeof value === 'string' && isTopicName(value));
 const valueRule = is.rule("a value for the queue's codec", (value) => value !== undefined && value !== null);
 const queueSettings: CheckSettings = {
-  hints: { ...hints, rateLimit: queueSetting, keepResultsMs: queueSetting },
+  hints,
+  added: ['result'],
+  warnings: { rateLimit: queueSetting, keepResultsMs: queueSetting },
   // It may be meant for work().
   shared: ['signal'],
   demands: { role: 'settings', advice },
@@ -117,9 +119,7 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
   add(value: Input, options: JobOptions<Key> & AddOptions = {}, none?: undefined): Promise<Receipt> {
     try {
       const checked = checkOneJob(options);
-      const serde: unknown = this.#serdes.value;
-      if (typeof value === 'string')
-        checkNameFirst(value, options, none, serde === plainSerde || serde === codec.string);
+      if (typeof value === 'string') checkNameFirst(value, options, none);
       const record = this.#recordOf(value, checked);
       return this.#send(checked, (producer) => producer.send(record));
     } catch (error) {

@@ -3,7 +3,7 @@
  */
 import { DomainError, whenAborted } from '@fleetmq/shared';
 import { checkCloseBounds } from '../call-bounds.ts';
-import { checkOptions, is, type Rules, timerMsMax } from '../check-options.ts';
+import { type CheckSettings, checkOptions, is, type Rules, timerMsMax } from '../check-options.ts';
 import { sharedAbortController } from '../consumer/signals.ts';
 import { Emitter } from '../emitter.ts';
 import type { CallBounds } from '../metadata.ts';
@@ -23,7 +23,7 @@ export interface WorkOptions {
    * An attempt that takes longer fails, and its `job.signal` aborts. The worker does not wait for a handler that ignores
    * the signal. Default: no limit.
    */
-  readonly timeoutMs?: number | undefined;
+  readonly jobTimeoutMs?: number | undefined;
   /** Shortens each backoff by a random fraction of up to this, from 0 to 1, so that retries spread out. Default 0. */
   readonly jitter?: number | undefined;
   /**
@@ -42,7 +42,7 @@ export type WorkerDeps = Pick<ProducerDeps, 'metadata' | 'clientId' | 'ports' | 
 
 const workRules: Rules<WorkOptions> = {
   concurrency: is.integer(1, 10_000),
-  timeoutMs: is.number(0, Number.POSITIVE_INFINITY),
+  jobTimeoutMs: is.number(0, Number.POSITIVE_INFINITY),
   jitter: is.number(0, 1),
   onError: is.function,
   signal: is.signal,
@@ -53,9 +53,17 @@ const hints = {
   lockDuration: leaseAdvice,
   leaseMs: leaseAdvice,
   attempts: queueSetting,
-  rateLimit: queueSetting,
-  keepResultsMs: queueSetting,
   limiter: 'pass rateLimit to admin.queues.create() or configure()',
+};
+const workSettings: CheckSettings = {
+  hints,
+  added: ['jobTimeoutMs', 'jitter'],
+  warnings: {
+    timeoutMs: 'use jobTimeoutMs to limit each attempt',
+    rateLimit: queueSetting,
+    keepResultsMs: queueSetting,
+  },
+  demands: { role: 'settings' },
 };
 
 /**
@@ -82,9 +90,9 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
   #interruption: DomainError | undefined;
 
   constructor(task: Task, options: WorkOptions, deps: WorkerDeps) {
-    const checked = checkOptions('work()', options, workRules, { hints, demands: { role: 'settings' } });
+    const checked = checkOptions('work()', options, workRules, workSettings);
     const { concurrency = 1, closeTimeoutMs = 30_000, jitter = 0, signal, onError = warn } = checked;
-    const timeoutMs = checked.timeoutMs ? Math.min(checked.timeoutMs, timerMsMax) : undefined;
+    const timeoutMs = checked.jobTimeoutMs ? Math.min(checked.jobTimeoutMs, timerMsMax) : undefined;
     const { queue } = task;
     const report = (error: DomainError): void => queueMicrotask(() => onError(error));
     const ending = sharedAbortController();
