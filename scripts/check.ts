@@ -7,6 +7,7 @@ import { existsSync, globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errorsPage, errorsPagePath } from './errors-page.ts';
+import { updatedBiomeConfig } from './import-rules.ts';
 import { formatSeconds, root, runTool, type ToolResult } from './tools.ts';
 import { versionedFiles } from './version.ts';
 
@@ -27,6 +28,7 @@ const checks: readonly Check[] = [
   { name: 'contract: baseline', run: requireBaseline },
   { name: 'generated code', run: compareGenerated },
   { name: 'page of errors', run: compareErrorsPage },
+  { name: 'import rules', run: compareImportRules },
   { name: 'version', run: compareVersion },
   { name: 'unused code', run: () => runTool('knip', ['--treat-config-hints-as-errors']) },
 ];
@@ -61,6 +63,11 @@ async function compareErrorsPage(): Promise<ToolResult> {
     output: equal ? '' : 'run `npm run generate` and commit docs/reference/errors.md',
     tookMs: 0,
   };
+}
+
+async function compareImportRules(): Promise<ToolResult> {
+  const output = 'edit the rules in scripts/import-rules.ts, run `npm run generate` and commit biome.json';
+  return { code: updatedBiomeConfig() === undefined ? 0 : 1, output, tookMs: 0 };
 }
 
 async function compareVersion(): Promise<ToolResult> {

@@ -1,0 +1,126 @@
+/**
+ * Which code may import what. `npm run generate` turns this table into the `noRestrictedImports` overrides of biome.json,
+ * and leaves the rest of that file as it is. Biome does not merge the rows that match a file, so they must not overlap.
+ */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { root } from './tools.ts';
+
+interface Ban {
+  readonly group: readonly string[];
+  readonly message: string;
+}
+
+const ban = (patterns: string, message: string): Ban => ({ group: patterns.split(' '), message });
+
+/** Bans all of our packages but these. */
+function only(names: string): Ban {
+  const allowed = names.split(' ').map((name) => `@fleetmq/${name}`);
+  return {
+    group: ['@fleetmq/**', ...allowed.map((name) => `!${name}`)],
+    message: `Of our packages, this code may import only ${allowed.join(', ')}. See scripts/import-rules.ts.`,
+  };
+}
+
+const services = '@fleetmq/broker @fleetmq/controller @fleetmq/gateway';
+const noProtobuf = ban(
+  '@bufbuild/** @connectrpc/**',
+  'Pure code has its own types: convert messages in wire/ or rpc/.',
+);
+const server = 'shared shared/runtime rpc gen/**';
+const metadata = 'metadata metadata/wire metadata/link';
+
+/** The keys are globs of files. Tests and their helpers are exempt. */
+const productRules: Readonly<Record<string, readonly Ban[]>> = {
+  'packages/shared/src/**': [ban('@fleetmq/** **/runtime/**', 'Everything else depends on this code.'), noProtobuf],
+  'packages/shared/runtime/**': [only('shared gen/**')],
+  'packages/rpc/src/**': [only('shared shared/connect-errors shared/runtime shared/runtime/identity gen/**')],
+  'packages/record/src/** !packages/record/src/codecs/**': [
+    only('shared'),
+    noProtobuf,
+    ban('lz4-napi lz4js snappy snappyjs fzstd zstd-napi **/codecs/**', 'Use codecs through the compression port.'),
+  ],
+  'packages/record/src/codecs/**': [only('shared')],
+  'packages/log/src/**': [only('shared record'), noProtobuf],
+  'packages/{raft,coordinator}/src/**': [only('shared shared/transcript'), noProtobuf],
+  'packages/metadata/src/**': [only('shared'), noProtobuf, ban('**/wire/** **/link/**', 'The model is pure.')],
+  'packages/metadata/wire/**': [
+    only('shared gen/** metadata'),
+    ban('@connectrpc/** **/link/**', 'wire/ only converts values.'),
+  ],
+  'packages/metadata/link/**': [only(`${server} shared/connect-errors metadata metadata/wire`)],
+  'packages/security/src/**': [only('shared metadata')],
+  'packages/security/scram/**': [only('shared')],
+  'packages/security/login/**': [only(`${server} shared/runtime/identity ${metadata} security security/scram`)],
+  'packages/security/gate/**': [only(`${server} ${metadata} security security/login`)],
+  'packages/kafka/src/**': [only('shared record record/codecs/node')],
+  'packages/{query,schema}/src/**': [
+    only('shared shared/runtime/job-process shared/runtime/memory-limit record record/codecs/node schema schema/cache'),
+  ],
+  'packages/telemetry/src/**': [only(`${server} security/gate`)],
+  'packages/certificates/src/**': [only('shared shared/runtime/fleet shared/runtime/identity shared/runtime/rename')],
+  'packages/client/src/** !packages/client/src/node.ts !packages/client/src/node/**': [
+    only('shared shared/connect-errors gen/** record record/rows record/codecs/web schema security/scram'),
+  ],
+  'packages/client/src/node.ts packages/client/src/node/**': [
+    only('shared shared/runtime/client rpc/client gen/** record record/codecs/node'),
+  ],
+  'services/*/src/domain/**': [
+    only('shared query schema/jobs record record/rows log raft metadata security'),
+    noProtobuf,
+    ban('**/rpc/** **/wire/** **/shell/**', 'domain/ imports no other layer.'),
+  ],
+  'services/*/src/wire/**': [
+    only('shared gen/** record record/rows log raft coordinator metadata metadata/wire security'),
+    ban('@connectrpc/** **/rpc/** **/shell/**', 'wire/ only converts values.'),
+  ],
+  'services/*/src/rpc/**': [
+    only(`${server} ${metadata} security security/** telemetry`),
+    ban('@connectrpc/connect-node @connectrpc/connect-web fastify', 'Transports belong in the shell.'),
+  ],
+  'services/*/src/shell/**': [
+    ban(`${services} @fleetmq/testkit @fleetmq/cli`, 'A service never imports a service, the test kit or the CLI.'),
+    ban('**/rpc/**', 'rpc/ calls the shell, and never the reverse.'),
+    ban('**/stores/** @aws-sdk/**', 'The shell reaches a backup store only through the ObjectStore port.'),
+  ],
+  'services/*/src/*.ts services/broker/src/stores/** apps/**': [
+    ban('@fleetmq/testkit', 'Product code never imports the test kit.'),
+    ban(services, 'Services never import services, and apps start them as processes or through /service.'),
+  ],
+};
+
+/** These also apply to tests. */
+const testRules: typeof productRules = {
+  'packages/{testkit,simulator}/src/** !packages/testkit/src/fleet/**': [
+    ban(
+      `${services} !@fleetmq/broker/sim !@fleetmq/controller/sim !@fleetmq/gateway/sim`,
+      "Import a service's /sim. Whole services run as processes, or in fleet/.",
+    ),
+  ],
+};
+
+interface Override {
+  readonly includes: readonly string[];
+  readonly linter?: { readonly rules?: { readonly style?: { readonly noRestrictedImports?: object } } };
+}
+
+function overridesOf(rules: typeof productRules, ...exemptions: string[]): Override[] {
+  return Object.entries(rules).map(([files, patterns]) => ({
+    includes: [...files.split(' '), ...exemptions],
+    linter: { rules: { style: { noRestrictedImports: { level: 'error', options: { patterns } } } } },
+  }));
+}
+
+export const biomePath: string = join(root, 'biome.json');
+
+/** Returns what biome.json should contain, or undefined if it is up to date. */
+export function updatedBiomeConfig(): string | undefined {
+  const config: { overrides: Override[] } = JSON.parse(readFileSync(biomePath, 'utf8'));
+  const overrides = [
+    ...config.overrides.filter(({ linter }) => linter?.rules?.style?.noRestrictedImports === undefined),
+    ...overridesOf(productRules, '!**/*.test.ts', '!**/testing/**'),
+    ...overridesOf(testRules),
+  ];
+  const isCurrent = JSON.stringify(overrides) === JSON.stringify(config.overrides);
+  return isCurrent ? undefined : JSON.stringify({ ...config, overrides }, null, 2);
+}
