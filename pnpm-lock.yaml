@@ -168,30 +168,12 @@ importers:
 
   bench:
     dependencies:
-      '@bufbuild/protobuf':
-        specifier: 'catalog:'
-        version: 2.17.0
-      '@connectrpc/connect':
-        specifier: 'catalog:'
-        version: 2.2.0(@bufbuild/protobuf@2.17.0)
-      '@fleetmq/certificates':
-        specifier: workspace:*
-        version: link:../packages/certificates
       '@fleetmq/client':
         specifier: workspace:*
         version: link:../packages/client
-      '@fleetmq/gen':
-        specifier: workspace:*
-        version: link:../gen
       '@fleetmq/kafka':
         specifier: workspace:*
         version: link:../packages/kafka
-      '@fleetmq/metadata':
-        specifier: workspace:*
-        version: link:../packages/metadata
-      '@fleetmq/rpc':
-        specifier: workspace:*
-        version: link:../packages/rpc
       '@fleetmq/schema':
         specifier: workspace:*
         version: link:../packages/schema
@@ -201,12 +183,6 @@ importers:
       '@fleetmq/testkit':
         specifier: workspace:*
         version: link:../packages/testkit
-      '@grpc/grpc-js':
-        specifier: 1.14.7
-        version: 1.14.7
-      '@grpc/proto-loader':
-        specifier: 0.8.0
-        version: 0.8.0
       '@opentelemetry/api':
         specifier: 'catalog:'
         version: 1.9.0

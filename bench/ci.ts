@@ -13,20 +13,19 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import type { Comparison } from './apps/app-case.ts';
 import { bulkPartitions } from './apps/bulk-partitions.ts';
-import { measureCase } from './apps/run-cases.ts';
-import { appsSuite } from './apps/suite.ts';
-import { dataSuite } from './data-path.ts';
+import { onCluster } from './apps/on-cluster.ts';
+import { dataPath } from './data-path.ts';
 import { describeMachine } from './machine.ts';
 import { type CaseResult, runStage } from './matrix.ts';
 import { formatTable } from './page.ts';
 import { type Baseline, betterOf, fallMax, judge, type Ratios, type Verdict } from './ratio-check.ts';
 import { say } from './say.ts';
 import type { SuiteOptions } from './suite.ts';
-import { ratioOf, summarise } from './summary.ts';
+import { ratioOf, ratiosOf } from './summary.ts';
+import { fleetOf } from './targets/fleet.ts';
 
-/** The order within a round, in which each case directly follows its baseline. */
-const caseNames: readonly string[] = ['bare-1k-r1', '1k', 'bare-100b-r1', '100b'];
 const roundsMax = 5;
 const roundsMin = 2;
 const bulkRounds = 3;
@@ -56,8 +55,8 @@ async function measure(options: SuiteOptions, attempt: string, baseline: Baselin
 
 /** This runs at full size, because the size of each partition's batch decides how the broker writes it. */
 async function measureBulk(options: SuiteOptions): Promise<Ratios> {
-  const { rounds } = await measureCase(appsSuite, bulkPartitions, { ...options, runs: bulkRounds, scale: 1 });
-  const entries = [...Map.groupBy(rounds.flat(), ({ title }) => title)].flatMap(([title, all]) => {
+  const { rounds } = await onCluster(fleetOf(1), bulkPartitions).measure({ ...options, runs: bulkRounds, scale: 1 });
+  const entries = [...Map.groupBy(rounds.flat() as Comparison[], ({ title }) => title)].flatMap(([title, all]) => {
     const ratio = ratioOf(
       all.map(({ value }) => value),
       all.map(({ baseline }) => baseline),
@@ -76,23 +75,7 @@ async function measureThroughput(folder: string, baseline: Baseline | undefined)
     const isEarly = results.every(({ runs }) => runs.length < roundsMin);
     return !isEarly && judge(baseline, ratiosOf(results)).every(({ isGood, found }) => isGood || found === undefined);
   };
-  const [stage] = dataSuite.stages;
-  if (stage === undefined) throw new Error('the suite data has no stage');
-  const cases = caseNames
-    .flatMap((wanted) => stage.cases.filter(({ name }) => name === wanted))
-    .map((bench) => ({ ...bench, measure: { kind: 'throughput', cold: false } as const }));
-  return ratiosOf(await runStage({ ...stage, cases }, { folder, runs: roundsMax, scale, calibrates: true, isEnough }));
-}
-
-function ratiosOf(results: readonly CaseResult[]): Ratios {
-  const entries = summarise(results).flatMap(({ name, target, phases }) =>
-    target === 'bare'
-      ? []
-      : Object.entries(phases).flatMap(([phase, { ratio }]) =>
-          ratio === undefined ? [] : [[`${phase} ${name}`, ratio] as const],
-        ),
-  );
-  return Object.fromEntries(entries);
+  return ratiosOf(await runStage(dataPath, { folder, runs: roundsMax, scale, isEnough }));
 }
 
 async function save(ratios: Ratios): Promise<void> {

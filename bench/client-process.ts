@@ -1,14 +1,12 @@
-/** Controls a client process. Each run gets its own, so that it inherits no heap, compiled code or connections. */
+/** Controls a client process. Each load has its own, so that it inherits no heap, compiled code or connections. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import type { DriverSpec } from './client/driver.ts';
 import type { Burst, KeyedJob } from './client/keyed.ts';
 import type { LatencyJob } from './client/latency.ts';
-import type { LoadFigures, LoadJob } from './client/load.ts';
-import type { CallsJob, ClientAnswer, ClientRequest, ClientResult } from './client/main.ts';
+import type { ClientAnswer, ClientRequest, ClientResult } from './client/main.ts';
 import type { ThroughputJob } from './client/throughput.ts';
-import type { ClosedLoopResult } from './closed-loop.ts';
 import type { Workload } from './workload.ts';
 
 const program = fileURLToPath(new URL('./client/main.ts', import.meta.url));
@@ -58,25 +56,12 @@ export class ClientProcess implements AsyncDisposable {
     return (await this.#ask({ step: 'latency', job })) as number[];
   }
 
-  async calls(job: CallsJob): Promise<ClosedLoopResult> {
-    return (await this.#ask({ step: 'calls', job })) as ClosedLoopResult;
-  }
-
   async openKeyed(job: KeyedJob): Promise<void> {
     await this.#ask({ step: 'open-keyed', job });
   }
 
   async keyed(burst: Burst): Promise<Burst> {
     return (await this.#ask({ step: 'keyed', burst })) as Burst;
-  }
-
-  /** Resolves after the warm-up. The load continues until `endLoad`. */
-  async beginLoad(job: LoadJob): Promise<void> {
-    await this.#ask({ step: 'begin-load', job });
-  }
-
-  async endLoad(): Promise<LoadFigures> {
-    return (await this.#ask({ step: 'end-load' })) as LoadFigures;
   }
 
   async close(): Promise<void> {

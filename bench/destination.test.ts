@@ -1,22 +1,28 @@
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { test } from 'node:test';
-import { publishedResults, resultsDirectory } from './destination.ts';
+import { obstaclesIn, publishedResults, resultsDirectory, scratchResults } from './destination.ts';
 
-const scratch = join(publishedResults, 'scratch');
-const directoryOf = (run) => resultsDirectory({ suite: 'peers', runs: 3, scale: 1, only: [], ...run });
+const directoryOf = (run) => resultsDirectory({ suite: 'all', runs: 5, scale: 1, isModified: false, ...run });
 
-test('only a complete run of at least three rounds is published', () => {
-  for (const suite of ['peers', 'moves', 'controllers']) {
-    assert.equal(directoryOf({ suite }), publishedResults);
-    assert.equal(directoryOf({ suite, runs: 2 }), scratch);
-  }
-  assert.equal(directoryOf({ scale: 0.5 }), scratch);
-  assert.equal(directoryOf({ only: ['kafka'] }), scratch);
-  assert.equal(directoryOf({ runs: 1, out: 'elsewhere' }), 'elsewhere');
+test('only a full-size run of all suites in five rounds is published', () => {
+  assert.equal(directoryOf({}), publishedResults);
+  for (const run of [{ runs: 4 }, { scale: 0.5 }, { suite: 'peers' }]) assert.equal(directoryOf(run), scratchResults);
+  assert.equal(directoryOf({ isModified: true, out: 'elsewhere' }), 'elsewhere');
 });
 
-test('a request to publish fewer rounds is refused', () => {
-  assert.throws(() => directoryOf({ runs: 2, out: './bench/results/' }), /pass --runs 3 or more/);
+test('a request to publish fewer rounds or uncommitted code is refused', () => {
+  assert.throws(() => directoryOf({ runs: 4, out: './bench/results/' }), /pass --runs 5 or more/);
+  assert.throws(() => directoryOf({ isModified: true }), /commit your changes/);
   assert.throws(() => directoryOf({ runs: Number('many') }), /positive integer/);
+});
+
+test('results cannot be published if they are incomplete, or mix commits or machines', () => {
+  const first = { commit: 'a', machine: 'small', node: 'v24', scale: 1, rounds: new Array(5) };
+  const obstaclesWith = (second) => obstaclesIn(new Map(Object.entries({ first, second }))).join();
+  assert.equal(obstaclesWith(first), '');
+  assert.match(obstaclesWith(undefined), /second has no results/);
+  assert.match(obstaclesWith({ ...first, commit: 'b' }), /commit: a and b/);
+  assert.match(obstaclesWith({ ...first, machine: 'large' }), /machine: small and large/);
+  assert.match(obstaclesWith({ ...first, rounds: new Array(4) }), /fewer than 5/);
+  assert.match(obstaclesWith({ ...first, isModified: true }), /uncommitted/);
 });

@@ -32,7 +32,8 @@ export function formatNumber(value: number): string {
 /** Formats the median, and the range of the runs as a percentage of it. */
 export function formatSpread(values: readonly number[], format: (value: number) => string = formatNumber): string {
   const middle = median(values);
-  if (values.length < 2 || middle === 0) return format(middle);
+  if (values.length < 2) return format(middle);
+  if (middle === 0) return values.some((value) => value > 0) ? `0 (up to ${format(Math.max(...values))})` : '0';
   const spread = ((Math.max(...values) - Math.min(...values)) / middle) * 100;
-  return `${format(middle)} (${spread.toFixed(0)} %)`;
+  return `${format(middle)} (${spread.toFixed(0)}%)`;
 }

@@ -5,7 +5,7 @@ interface Process {
   readonly pid: number;
 }
 
-export const ticksPerSecond = 100;
+const ticksPerSecond = 100;
 
 /** User and system CPU seconds of all threads since the process started, including children that have exited. */
 export function cpuSeconds({ pid }: Process): number {

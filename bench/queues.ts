@@ -2,11 +2,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, codec, connect } from '@fleetmq/client/node';
 import type { AppCase, AppContext, Comparison } from './apps/app-case.ts';
-import type { AppSuite } from './apps/run-cases.ts';
+import { onCluster } from './apps/on-cluster.ts';
 import { loadForeign } from './client/foreign-module.ts';
 import { redisWith } from './peers/redis.ts';
 import { peakMb } from './processes.ts';
 import { quantile } from './statistics.ts';
+import type { Suite } from './suite.ts';
 import { startSingleNode } from './targets/single-node.ts';
 
 type Node = Awaited<ReturnType<typeof startSingleNode>>;
@@ -61,9 +62,9 @@ const bullmq: AppCase<Node> = {
       return { title, unit: 'ms', value: value.p50, baseline: baseline.p50, target: { atMost: 1 }, details };
     };
     return async () => [
-      await rates(64, 50_000, 2.5),
-      await rates(64, 50_000, 1.5, true),
-      await rates(1, 5_000, 0.5),
+      await rates(64, 25_000, 2.5),
+      await rates(64, 25_000, 1.5, true),
+      await rates(1, 2_000, 0.5),
       await latencies(),
     ];
   },
@@ -125,11 +126,10 @@ const parked: AppCase<Node> = {
   },
 };
 
-export const queuesSuite: AppSuite<Node> = {
+export const queuesSuite: Suite = {
   name: 'queues',
-  title: 'Queues',
-  clusterOf: () => startSingleNode,
-  cases: [bullmq, parked],
+  cases: [onCluster(startSingleNode, bullmq)],
+  extraCases: [onCluster(startSingleNode, parked)],
 };
 
 async function openFleetQueue(client: Client, name = 'jobs', keepResultsMs = 0): Promise<JobQueue> {
@@ -150,11 +150,13 @@ function fleetQueue(client: Client, name = 'jobs'): JobQueue {
 async function startBull({
   folder,
   stack,
+  onPeer,
 }: AppContext<Node>): Promise<(name: string, removeOnComplete: true | number) => JobQueue> {
   const redis = stack.use(await redisWith('always')(folder));
   const driver = redis.entrances['direct']?.drivers[0];
   const { modules, port } = driver as { readonly modules: string; readonly port: number };
   const { Queue, Worker } = loadForeign<BullMq>(modules, 'bullmq');
+  onPeer?.('BullMQ', loadForeign<{ version: string }>(modules, 'bullmq/package.json').version);
   const connection = { host: '127.0.0.1', port };
   return (name, removeOnComplete) => {
     const queue = new Queue(name, { connection, defaultJobOptions: { removeOnComplete } });
@@ -204,7 +206,7 @@ async function addToHandler(queue: JobQueue): Promise<{ readonly p50: number; re
   let started = Promise.withResolvers<number>();
   const worker = queue.work(() => started.resolve(performance.now()), 1);
   const times: number[] = [];
-  for (let sample = 0; sample < 500; sample++) {
+  for (let sample = 0; sample < 250; sample++) {
     await sleep(5);
     started = Promise.withResolvers<number>();
     const addedMs = performance.now();

@@ -1,22 +1,82 @@
-/** The options that every suite receives. */
+/** Runs the cases of a suite in order, and prints and saves the results of each as soon as it ends. */
+import { mkdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { inspect } from 'node:util';
+import { measureBareSync } from './bare-sync.ts';
+import { publishedResults, scratchResults } from './destination.ts';
+import { formatFigures } from './figures.ts';
+import { describeOrigin } from './machine.ts';
+import { formatCount } from './page.ts';
+import { settleDisk } from './page-cache.ts';
+import { type CaseReport, loadReport, type Rounds, saveReport } from './results.ts';
+import { say } from './say.ts';
+import { NotAvailable } from './targets/target.ts';
+
 export interface SuiteOptions {
-  /** The suite's own directory on a disk, which is deleted afterwards. */
+  /** An empty directory on a disk, which is deleted afterwards. */
   readonly folder: string;
   readonly runs: number;
   /** Multiplies the size of each workload. The full size is 1. */
   readonly scale: number;
-  /** Whether suites such as `data` and `peers` start with a calibration round. */
-  readonly calibrates: boolean;
   /** The directory for results. */
   readonly out: string;
-  /** The directory for charts. */
-  readonly plots: string;
-  /** The directory below which the `plots` suite writes README.md and docs/benchmarks.md. */
-  readonly pages: string;
-  /** The parts or cases to run. If empty, all of them run. */
+  /** The cases to run. If empty, the published ones run. */
   readonly only: readonly string[];
-  /** In the `apps` and `requests` suites, added to NODE_OPTIONS for FleetMQ's servers only. */
+  /** Added to NODE_OPTIONS for FleetMQ's servers only. */
   readonly serverNodeOptions: string;
   /** For the `ci` suite: saves this run's figures as the new committed ratios. */
   readonly update: boolean;
+}
+
+export interface Case {
+  readonly name: string;
+  /** A few sentences for the note under the table. */
+  readonly method: string;
+  measure(options: SuiteOptions): Promise<Rounds>;
+}
+
+export interface Suite {
+  /** Names the results file, and the suite on the command line. */
+  readonly name: string;
+  readonly cases: readonly Case[];
+  /** These run only if `--only` names them, and are never published. */
+  readonly extraCases?: readonly Case[];
+}
+
+/** Returns the names of the cases that failed or could not run. Other cases keep their earlier results. */
+export async function runSuite({ name, cases, extraCases = [] }: Suite, options: SuiteOptions): Promise<string[]> {
+  const { only } = options;
+  const all = [...cases, ...extraCases];
+  const failed: string[] = [];
+  for (const each of only.length === 0 ? cases : all.filter(({ name }) => only.includes(name))) {
+    try {
+      const report = await runCase(each, options);
+      process.stdout.write(`## ${each.name} (${formatCount(report.seconds)} s)\n\n${formatFigures([report])}\n\n`);
+      const out = options.out === publishedResults && !cases.includes(each) ? scratchResults : options.out;
+      const kept = Object.entries({ ...loadReport(out, name), [each.name]: report }).filter(([key]) =>
+        (out === publishedResults ? cases : all).some(({ name }) => name === key),
+      );
+      saveReport(out, name, Object.fromEntries(kept));
+    } catch (error) {
+      say(`${each.name} failed: ${error instanceof NotAvailable ? error.message : inspect(error)}`);
+      failed.push(each.name);
+    }
+  }
+  return failed;
+}
+
+async function runCase({ name, measure }: Case, options: SuiteOptions): Promise<CaseReport> {
+  say(`${name}: starting`);
+  const [origin, startMs] = [describeOrigin(), performance.now()];
+  const folder = join(options.folder, name);
+  await mkdir(folder);
+  await settleDisk(folder);
+  const syncMs = measureBareSync(options.folder, 0.5).p50;
+  try {
+    const rounds = await measure({ ...options, folder });
+    const seconds = (performance.now() - startMs) / 1000;
+    return { at: new Date().toISOString(), ...origin, scale: options.scale, seconds, syncMs, ...rounds };
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
 }

@@ -28,7 +28,8 @@ export interface WarmUpContext {
   readonly onJvmWarmUp?: (passes: readonly Pass[]) => void;
 }
 
-const jvmSeconds = { min: 60, max: 180 };
+/** Several JVMs need longer, because their compilers share the cores. */
+const jvmSeconds = (count: number): { min: number; max: number } => ({ min: 60, max: 120 + 60 * count });
 const gainMax = 0.05;
 const compilerShareMax = 0.05;
 
@@ -40,7 +41,7 @@ export async function warmUp<Figures extends { readonly perSecond: number }>(
   loads: readonly Load<Figures>[],
 ): Promise<(() => Promise<Figures>)[]> {
   const isJvm = compilerSeconds(processes) > 0;
-  const { min, max } = isJvm ? jvmSeconds : { min: seconds, max: seconds };
+  const { min, max } = isJvm ? jvmSeconds(processes.length) : { min: seconds, max: seconds };
   const rates = new Map(loads.flat().map((run) => [run, [] as number[]]));
   const passes: Pass[] = [];
   const startMs = performance.now();

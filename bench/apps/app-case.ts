@@ -1,28 +1,22 @@
-/**
- * What a case of the `apps` or `requests` suite receives and returns. To add a case, export it and list it in the
- * suite's `suite.ts`.
- */
+/** What a case with its own cluster receives and returns. To add one, list it in a suite with `onCluster`. */
 import type { FleetTarget } from '../targets/fleet.ts';
 import type { Target } from '../targets/target.ts';
 import type { WarmUpContext } from '../warm-up.ts';
 import { plainWorkload, type Workload } from '../workload.ts';
 
-export interface AppCase<Cluster extends Target = FleetTarget> {
+export interface AppCase<Cluster extends Target = FleetTarget, Row = Comparison> {
   /** `--only` selects a case by this name. */
   readonly name: string;
   /** One or two sentences for the note under the table. */
   readonly method: string;
-  /** The size of the case's cluster. Default 1. */
-  readonly brokers?: number;
-  /**
-   * Creates topics, records and other servers, and returns the function that measures one round. `NotAvailable` skips
-   * the case.
-   */
-  prepare(context: AppContext<Cluster>): Promise<Round>;
+  /** Whether `prepare` includes the warm-up. Otherwise an extra first round is not counted. */
+  readonly isWarm?: boolean;
+  /** Creates topics, records and other servers, and returns the function that measures one round. */
+  prepare(context: AppContext<Cluster>): Promise<Round<Row>>;
 }
 
-/** Returns the same comparisons, in the same order, on every call. The first call is a warm-up and is not counted. */
-export type Round = () => Promise<readonly Comparison[]>;
+/** Returns the same rows, in the same order, on every call. */
+export type Round<Row = Comparison> = () => Promise<readonly Row[]>;
 
 export interface AppContext<Cluster extends Target = FleetTarget> extends WarmUpContext {
   /** A FleetMQ cluster that only this case uses. */
@@ -31,6 +25,7 @@ export interface AppContext<Cluster extends Target = FleetTarget> extends WarmUp
   readonly folder: string;
   /** Disposed of after the last round, before the cluster stops. */
   readonly stack: AsyncDisposableStack;
+  readonly onPeer?: (name: string, version: string) => void;
 }
 
 /** Two figures from the same round. The suite reports `value / baseline`. */

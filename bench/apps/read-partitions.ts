@@ -1,4 +1,4 @@
-import { readMetric } from '../controllers/process-figures.ts';
+import { readMetric } from '../metrics.ts';
 import type { AppCase } from './app-case.ts';
 import { rateOf, readBatches, writeKeyed } from './keyed-records.ts';
 

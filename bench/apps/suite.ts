@@ -1,29 +1,20 @@
-/** The `apps` suite measures the loads that applications typically have, such as awaited sends and many partitions. */
-import { type FleetTarget, fleetOf } from '../targets/fleet.ts';
-import { liveLatency, replicatedWrites } from './against-baseline.ts';
-import { awaitedSend } from './awaited-send.ts';
+/** The `apps` suite measures what an application pays for many partitions, and for the features that it can turn on. */
+import type { Suite } from '../suite.ts';
+import { fleetOf } from '../targets/fleet.ts';
+import { startSingleNode } from '../targets/single-node.ts';
+import { backupCost } from './backup.ts';
 import { bulkPartitions } from './bulk-partitions.ts';
-import { jsonProduce } from './json-produce.ts';
-import { livePartitions, liveSubscribers } from './live-readers.ts';
+import { onCluster } from './on-cluster.ts';
 import { readPartitions } from './read-partitions.ts';
-import type { AppSuite } from './run-cases.ts';
-import { runHandler } from './run-handler.ts';
+import { schemaCost } from './schemas.ts';
+import { securityCost } from './security.ts';
 import { tracingCost } from './tracing.ts';
 
-export const appsSuite: AppSuite<FleetTarget> = {
+export const appsSuite: Suite = {
   name: 'apps',
-  title: 'Application workloads',
-  clusterOf: fleetOf,
   cases: [
-    awaitedSend,
-    bulkPartitions,
-    readPartitions,
-    livePartitions,
-    liveSubscribers,
-    jsonProduce,
-    runHandler,
-    replicatedWrites,
-    liveLatency,
-    tracingCost,
+    ...[bulkPartitions, securityCost].map((each) => onCluster(fleetOf(1), each)),
+    ...[schemaCost, backupCost].map((each) => onCluster(startSingleNode, each)),
   ],
+  extraCases: [readPartitions, tracingCost].map((each) => onCluster(fleetOf(1), each)),
 };

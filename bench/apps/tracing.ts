@@ -28,7 +28,7 @@ type Load = (side: Side, topic: string, count: number) => Promise<number>;
 const value = valuesOf(appWorkload)[0] as Buffer;
 const recordsPerCall = 100;
 /** The sides take turns within a round, so that a disturbance affects both. */
-const turns = 8;
+const turns = 2;
 
 export const tracingCost: AppCase = {
   name: 'tracing',

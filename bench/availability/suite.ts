@@ -2,13 +2,9 @@
 import { rmSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { formatCount } from '../page.ts';
-import type { PartOptions } from '../parts/part.ts';
-import type { PartResult } from '../parts/report.ts';
-import type { PartSuite } from '../parts/suite.ts';
-import { say } from '../say.ts';
-import { median, quantile } from '../statistics.ts';
-import { NotAvailable } from '../targets/target.ts';
+import type { Measurement } from '../results.ts';
+import { quantile } from '../statistics.ts';
+import type { Case, Suite } from '../suite.ts';
 import { Application, type Sample } from './application.ts';
 import { type Cluster, type ClusterOptions, victim } from './cluster.ts';
 import { startFleetmq } from './fleetmq-cluster.ts';
@@ -28,8 +24,9 @@ interface Scene {
   readonly extra: Figures;
 }
 
-interface Case {
+interface Fault {
   readonly title: string;
+  readonly method: string;
   /** How long records are sent after the fault. Their delivery is awaited for longer. */
   readonly seconds: number;
   readonly isQueue?: boolean;
@@ -42,17 +39,20 @@ const delayedMs = 300;
 const faults = {
   'slow-disk': {
     title: "One broker's disk takes 400 ms per write",
-    seconds: 30,
+    method: 'A preloaded library delays each durable write.',
+    seconds: 20,
     strike: ({ io }) => io.slowDisk('broker', victim),
   },
   'slow-link': {
     title: "One broker's link takes 400 ms per round trip",
+    method: 'A relay delays all connections to and from the broker.',
     seconds: 30,
     isRelayed: true,
     strike: ({ io }) => io.slowLink(),
   },
   'slow-controller': {
     title: "The controller leader's disk takes 400 ms per write",
+    method: 'A preloaded library delays each durable write.',
     seconds: 15,
     strike: ({ io, leader }) => io.slowDisk('controller', leader),
   },
@@ -61,29 +61,41 @@ const faults = {
   shutdown: signalCase('A controlled shutdown', 'SIGTERM'),
   'machine-lost': {
     title: 'A machine with a broker and the controller leader is lost',
+    method: 'Both get SIGSTOP, because a lost machine closes no connections.',
     seconds: 12,
-    // A lost machine closes no connections.
     strike({ cluster, leader }) {
       cluster.signal('controller', leader, 'SIGSTOP');
       cluster.signal('broker', victim, 'SIGSTOP');
     },
   },
-  'member-killed': { title: 'A group member is killed', seconds: 12, strike: ({ app }) => app.killReader() },
+  'member-killed': {
+    title: 'A group member is killed',
+    method: 'One of the two readers gets SIGKILL.',
+    seconds: 12,
+    strike: ({ app }) => app.killReader(),
+  },
   'worker-killed': {
     title: 'A queue worker is killed',
+    method: 'One of two workers gets SIGKILL. The delay of a job includes the 100 ms that it runs.',
     seconds: 5,
     isQueue: true,
     strike: ({ app }) => app.killReader(),
   },
-} satisfies Record<string, Case>;
+} satisfies Record<string, Fault>;
 
-function signalCase(title: string, signal: NodeJS.Signals): Case {
-  return { title, seconds: 8, strike: ({ cluster }) => cluster.signal('broker', victim, signal) };
+function signalCase(title: string, signal: NodeJS.Signals): Fault {
+  return {
+    title,
+    method: `The broker gets ${signal}.`,
+    seconds: 8,
+    strike: ({ cluster }) => cluster.signal('broker', victim, signal),
+  };
 }
 
-function saturated(seconds: number): Case {
+function saturated(seconds: number): Fault {
   return {
     title: 'A healthy cluster under full load, with a busy loop for each core',
+    method: 'Another client writes and reads at full speed.',
     seconds,
     strike({ app, extra }) {
       let mebibytes = 0;
@@ -93,41 +105,33 @@ function saturated(seconds: number): Case {
   };
 }
 
-export const availabilitySuite: PartSuite = {
+const publishedFaults = ['slow-disk', 'broker-killed', 'machine-lost'];
+const ours = Object.entries(faults).map(([name, fault]) => caseOf(name, fault, startFleetmq));
+
+export const availabilitySuite: Suite = {
   name: 'availability',
-  parts: {
-    ...partsOf('', startFleetmq),
-    saturated: (options) => measure(saturated(600 * options.scale), startFleetmq, { ...options, runs: 1 }),
-    ...partsOf('kafka-', startKafkaCluster),
-    'kafka-syncing-slow-disk': (options) =>
-      measure(faults['slow-disk'], (each) => startKafkaCluster(each, true), options),
-  },
+  cases: ours.filter(({ name }) => publishedFaults.includes(name)),
+  extraCases: [
+    ...ours.filter(({ name }) => !publishedFaults.includes(name)),
+    caseOf('saturated', saturated(120), startFleetmq),
+    ...Object.entries(faults).map(([name, fault]) => caseOf(`kafka-${name}`, fault, startKafkaCluster)),
+    caseOf('kafka-syncing-slow-disk', faults['slow-disk'], (options) => startKafkaCluster(options, true)),
+  ],
 };
 
-function partsOf(prefix: string, start: Start): PartSuite['parts'] {
-  return Object.fromEntries(
-    Object.entries(faults).map(([name, fault]) => [prefix + name, (options) => measure(fault, start, options)]),
-  );
+function caseOf(name: string, fault: Fault, start: Start): Case {
+  return {
+    name,
+    method: `${fault.method} Records are sent for another ${fault.seconds} s.`,
+    async measure({ folder, runs }) {
+      const rounds: Measurement[][] = [];
+      while (rounds.length < runs) rounds.push([await runOnce(fault, start, folder)]);
+      return { rounds };
+    },
+  };
 }
 
-async function measure(fault: Case, start: Start, { folder, runs }: PartOptions): Promise<PartResult> {
-  const figures: Figures[] = [];
-  try {
-    for (let run = 0; run < runs; run++) figures.push(await runOnce(fault, start, folder));
-  } catch (error) {
-    if (!(error instanceof NotAvailable)) throw error;
-    say(`skipped: ${error.message}`);
-    return { figures, tables: [] };
-  }
-  const rows = Object.keys(figures[0] ?? {}).map((name) => {
-    const values = figures.map((each) => each[name] as number);
-    return [name, formatCount(median(values)), values.map(formatCount).join('; ')];
-  });
-  const note = `Records were sent for ${fault.seconds} s. All were acknowledged, and none is missing.`;
-  return { figures, tables: [{ title: fault.title, columns: ['Figure', 'Median', 'Runs'], rows, note }] };
-}
-
-async function runOnce(fault: Case, start: Start, folder: string): Promise<Figures> {
+async function runOnce(fault: Fault, start: Start, folder: string): Promise<Measurement> {
   const { seconds, isQueue = false, isRelayed = false } = fault;
   rmSync(folder, { recursive: true, force: true });
   const io = new SlowIo(folder);
@@ -148,12 +152,14 @@ async function runOnce(fault: Case, start: Start, folder: string): Promise<Figur
   const lastDelayedMs = samples.findLast(({ delayMs }) => delayMs > delayedMs)?.dueMs ?? faultMs;
   const last = samples.filter(({ dueMs }) => dueMs > faultMs + (seconds - 3) * 1000);
   return {
-    'Median delay before, ms': delayAt(usual, 0.5),
-    'Longest delay, ms': delayAt(samples, 1),
-    [`Last send with a delay over ${delayedMs} ms, ms after the fault`]: Math.max(0, lastDelayedMs - faultMs),
-    'p95 of the last 3 s, ms': delayAt(last, 0.95),
-    ...Object.fromEntries(reactions),
-    ...extra,
+    title: fault.title,
+    unit: 'ms',
+    values: {
+      'Median delay before': delayAt(usual, 0.5),
+      'Longest delay': delayAt(samples, 1),
+      [`Time until delays stay under ${delayedMs} ms`]: Math.max(0, lastDelayedMs - faultMs),
+    },
+    details: { 'p95 of the last 3 s, ms': delayAt(last, 0.95), ...Object.fromEntries(reactions), ...extra },
   };
 }
 

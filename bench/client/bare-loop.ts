@@ -41,9 +41,8 @@ export async function openBareLoop(spec: BareSpec): Promise<Driver> {
   };
 }
 
-async function openSession({ port, ca }: BareSpec): Promise<http2.ClientHttp2Session> {
-  const session = http2.connect(`${ca === undefined ? 'http' : 'https'}://127.0.0.1:${port}`, {
-    ca,
+async function openSession({ port }: BareSpec): Promise<http2.ClientHttp2Session> {
+  const session = http2.connect(`http://127.0.0.1:${port}`, {
     settings: { initialWindowSize: 16 << 20, maxFrameSize: 1 << 20 },
   });
   await once(session, 'connect');

@@ -3,7 +3,6 @@
  * system's Node client. It follows that client's documentation on batches, pipelines and windows, and chooses how much
  * to keep in flight. It must never count a record that was not acknowledged or delivered.
  */
-import type { ClosedLoopOptions, ClosedLoopResult } from '../closed-loop.ts';
 import type { Workload } from '../workload.ts';
 
 /** The options of `connect` for a cluster with TLS or logins. */
@@ -14,7 +13,7 @@ export interface Credentials {
 
 /** How a client finds its servers: plain JSON, since it crosses to another process. */
 export type DriverSpec =
-  | { readonly kind: 'bare-loop'; readonly port: number; readonly ca?: string | undefined }
+  | { readonly kind: 'bare-loop'; readonly port: number }
   | {
       readonly kind: 'fleetmq';
       readonly gateway: string;
@@ -23,7 +22,6 @@ export type DriverSpec =
       readonly topicConfig: Readonly<Record<string, string>>;
       readonly credentials?: Credentials;
     }
-  | { readonly kind: 'grpc-js' | 'grpc-go' | 'lane'; readonly gateway: string; readonly address: string }
   | PeerSpec;
 
 /** Describes a client that is not part of this workspace. */
@@ -78,8 +76,4 @@ export interface Driver extends AsyncDisposable {
   /** Reads new records until it is disposed of. Resolves once no later write can be missed. */
   subscribe(topic: string, workload: Workload, see: See): Promise<AsyncDisposable>;
   openSender(workload: Workload): Promise<Sender>;
-  /** Returns a function that sends one record per call and awaits the response. Only some drivers support it. */
-  call?(topic: string, workload: Workload): Promise<(value: Buffer) => Promise<void>>;
-  /** Runs such calls in the driver's own closed loop, for drivers that use an external program. */
-  callInLoop?(topic: string, workload: Workload, loop: ClosedLoopOptions): Promise<ClosedLoopResult>;
 }

@@ -31,16 +31,11 @@ export async function openFleetmq(spec: Extract<DriverSpec, { kind: 'fleetmq' }>
         [Symbol.asyncDispose]: () => client.close(),
       };
     },
-    async call(topic, workload) {
-      const producer = owned.use(promptProducer(mq, workload));
-      await untilKnown(async () => void (await producer.send(topic, valuesOf(workload)[0] as Buffer)));
-      return async (value) => void (await producer.send(topic, value));
-    },
     [Symbol.asyncDispose]: () => owned.disposeAsync(),
   };
 }
 
-export async function createTopic(
+async function createTopic(
   mq: Client,
   topic: string,
   { partitions, replication }: Workload,
@@ -50,7 +45,7 @@ export async function createTopic(
 }
 
 /** Waits for a new topic. Brokers learn of it shortly after its creation, so another client may not see it at first. */
-export async function untilKnown(touch: () => Promise<void>): Promise<void> {
+async function untilKnown(touch: () => Promise<void>): Promise<void> {
   await waitFor('the topic is known', () => touch().then(() => true), { intervalMs: 20, retryErrors: true });
 }
 

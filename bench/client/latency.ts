@@ -10,7 +10,8 @@ export interface LatencyJob {
   readonly seconds: number;
 }
 
-const warmUpSeconds = 3;
+/** The process is already warm, so this only has to cover new connections. */
+const warmUpSeconds = 1;
 /** A record that has not arrived this long after the last send is considered lost. */
 const patienceMs = 20_000;
 

@@ -4,39 +4,27 @@
  */
 
 import { unreachable } from '@fleetmq/shared';
-import { type ClosedLoopOptions, type ClosedLoopResult, closedLoop } from '../closed-loop.ts';
-import { valuesOf, type Workload } from '../workload.ts';
+import type { Workload } from '../workload.ts';
 import { openBareLoop } from './bare-loop.ts';
 import type { Driver, DriverSpec } from './driver.ts';
 import { type Burst, KeyedCallers, type KeyedJob } from './keyed.ts';
 import { type LatencyJob, measureLatency } from './latency.ts';
-import { Load, type LoadFigures, type LoadJob } from './load.ts';
 import { measureConsume, measureProduce, type ThroughputJob } from './throughput.ts';
 
-export interface CallsJob {
-  readonly topic: string;
-  readonly workload: Workload;
-  readonly callers: number;
-  readonly seconds: number;
-}
-
-/** A step returns nothing, seconds, latencies in microseconds, or the figures of a closed loop, burst or load. */
+/** A step returns nothing, seconds, latencies in microseconds, or the figures of a burst. */
 export type ClientRequest =
   | { readonly step: 'open'; readonly spec: DriverSpec }
   | { readonly step: 'create' | 'delete'; readonly topic: string; readonly workload: Workload }
   | { readonly step: 'produce' | 'consume'; readonly job: ThroughputJob }
   | { readonly step: 'latency'; readonly job: LatencyJob }
-  | { readonly step: 'calls'; readonly job: CallsJob }
   | { readonly step: 'open-keyed'; readonly job: KeyedJob }
   | { readonly step: 'keyed'; readonly burst: Burst }
-  | { readonly step: 'begin-load'; readonly job: LoadJob }
-  | { readonly step: 'end-load' | 'close' };
+  | { readonly step: 'close' };
 
-export type ClientResult = undefined | number | number[] | ClosedLoopResult | Burst | LoadFigures;
+export type ClientResult = undefined | number | number[] | Burst;
 export type ClientAnswer = { readonly result: ClientResult } | { readonly error: string };
 
 let driver: Driver | undefined;
-let load: Load | undefined;
 let keyed: KeyedCallers | undefined;
 
 async function perform(request: ClientRequest): Promise<ClientResult> {
@@ -56,18 +44,11 @@ async function perform(request: ClientRequest): Promise<ClientResult> {
       return await measureConsume(driver, request.job);
     case 'latency':
       return await measureLatency(driver, request.job);
-    case 'calls':
-      return await measureCalls(driver, request.job);
     case 'open-keyed':
       keyed = await KeyedCallers.open(driver, request.job);
       return undefined;
     case 'keyed':
       return await keyed?.run(request.burst);
-    case 'begin-load':
-      load = await Load.begin(driver, request.job);
-      return undefined;
-    case 'end-load':
-      return await load?.end();
     case 'close':
       await keyed?.[Symbol.asyncDispose]();
       return void (await driver[Symbol.asyncDispose]());
@@ -83,10 +64,6 @@ async function openDriver(spec: DriverSpec): Promise<Driver> {
       return await openBareLoop(spec);
     case 'fleetmq':
       return await (await import('./fleetmq.ts')).openFleetmq(spec);
-    case 'grpc-js':
-    case 'grpc-go':
-    case 'lane':
-      return await (await import('./unary.ts')).openUnary(spec);
     case 'redis':
     case 'ioredis':
       return await (await import('./redis.ts')).openRedis(spec);
@@ -100,25 +77,6 @@ async function openDriver(spec: DriverSpec): Promise<Driver> {
     default:
       return unreachable(spec);
   }
-}
-
-async function measureCalls(open: Driver, { topic, workload, callers, seconds }: CallsJob): Promise<ClosedLoopResult> {
-  const loop = { callers, seconds, warmUpSeconds: 4 };
-  const result = (await open.callInLoop?.(topic, workload, loop)) ?? (await callInLoop(open, topic, workload, loop));
-  if (result.errors > 0) throw new Error(`${result.errors} calls failed`);
-  return result;
-}
-
-async function callInLoop(
-  open: Driver,
-  topic: string,
-  workload: Workload,
-  loop: ClosedLoopOptions,
-): Promise<ClosedLoopResult> {
-  const call = await open.call?.(topic, workload);
-  if (call === undefined) throw new Error('this driver makes no single calls');
-  const values = valuesOf(workload);
-  return await closedLoop(loop, (caller) => call(values[caller & (values.length - 1)] as Buffer));
 }
 
 process.on('message', async (request: ClientRequest) => {

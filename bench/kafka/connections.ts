@@ -8,11 +8,10 @@ import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { decodeResponse, encodeRequest, errorCodes, sizeBytes } from '@fleetmq/kafka';
 import { Fetch } from '@fleetmq/kafka/messages';
-import { startTestFleet } from '@fleetmq/testkit';
-import { formatCount } from '../page.ts';
-import type { PartOptions } from '../parts/part.ts';
-import type { PartResult } from '../parts/report.ts';
+import type { AppCase } from '../apps/app-case.ts';
 import { forgetPeak, peakMb } from '../processes.ts';
+import type { Measurement } from '../results.ts';
+import type { FleetTarget } from '../targets/fleet.ts';
 
 const connectionCount = 1_000;
 const topic = 'backlog';
@@ -20,30 +19,37 @@ const backlogRecords = 2_000;
 const fetchVersion = 12;
 const retryBackoffMs = 100;
 
-export async function connections({ folder, scale }: PartOptions): Promise<PartResult> {
-  await using fleet = await startTestFleet({ controllers: 1, brokers: 1, dataFolder: folder });
-  await fleet.client.admin.createTopic(topic, { partitions: 1 });
-  const producer = fleet.client.producer();
-  await Promise.all(Array.from({ length: backlogRecords }, () => producer.send(topic, randomBytes(1024))));
-  const gateway = fleet.processes.member('gateway');
-  const durationMs = 20_000 * scale;
-  const figures = [];
-  for (const [name, offset] of Object.entries({ 'Waiting for records': backlogRecords, 'Fetching 1 MiB each': 0 })) {
-    forgetPeak(gateway);
-    const startMs = performance.now();
-    const fetchers = Array.from({ length: connectionCount }, () => fetchUntil(fleet.url, offset, startMs + durationMs));
-    const bytes = (await Promise.all(fetchers)).reduce((sum, each) => sum + each, 0);
-    assert.equal(bytes > 0, offset < backlogRecords);
-    figures.push({ name, peakMb: peakMb(gateway), mbPerSecond: bytes / 1_000 / (performance.now() - startMs) });
-  }
-  const table = {
-    title: `${formatCount(connectionCount)} connections`,
-    columns: ['', 'Gateway peak MB', 'MB/s'],
-    rows: figures.map((each) => [each.name, formatCount(each.peakMb), formatCount(each.mbPerSecond)]),
-    note: 'Every connection repeats its fetch as soon as it has the response.',
-  };
-  return { figures, tables: [table] };
-}
+export const connections: AppCase<FleetTarget, Measurement> = {
+  name: 'connections',
+  method: 'Each of 1,000 connections repeats its fetch as soon as it has the response.',
+  async prepare({ target: { fleet }, scale }) {
+    await fleet.client.admin.createTopic(topic, { partitions: 1 });
+    const producer = fleet.client.producer();
+    await Promise.all(Array.from({ length: backlogRecords }, () => producer.send(topic, randomBytes(1024))));
+    const gateway = fleet.processes.member('gateway');
+    const durationMs = 10_000 * scale;
+    return async () => {
+      const rows: Measurement[] = [];
+      for (const [name, offset] of Object.entries({
+        'Waiting for records': backlogRecords,
+        'Fetching 1 MiB each': 0,
+      })) {
+        forgetPeak(gateway);
+        const startMs = performance.now();
+        const fetchers = Array.from({ length: connectionCount }, () =>
+          fetchUntil(fleet.url, offset, startMs + durationMs),
+        );
+        const bytes = (await Promise.all(fetchers)).reduce((sum, each) => sum + each, 0);
+        assert.equal(bytes > 0, offset < backlogRecords);
+        rows.push(
+          { title: `${name}, peak memory`, unit: 'MB', values: { Gateway: peakMb(gateway) } },
+          { title: name, unit: 'MB/s', values: { Gateway: bytes / 1_000 / (performance.now() - startMs) } },
+        );
+      }
+      return rows;
+    };
+  },
+};
 
 /** Repeats one fetch, with the Java consumer's default limits, on a new connection. Returns the size of the records. */
 async function fetchUntil(url: string, offset: number, endMs: number): Promise<number> {

@@ -1,6 +1,13 @@
 /** The `kafka` suite: what Kafka clients get from a gateway. */
-import type { PartSuite } from '../parts/suite.ts';
+import { onCluster } from '../apps/on-cluster.ts';
+import type { Suite } from '../suite.ts';
+import { fleetOf } from '../targets/fleet.ts';
+import { startSingleNode } from '../targets/single-node.ts';
 import { connections } from './connections.ts';
 import { throughput } from './throughput.ts';
 
-export const kafkaSuite: PartSuite = { name: 'kafka', parts: { throughput, connections } };
+export const kafkaSuite: Suite = {
+  name: 'kafka',
+  cases: [onCluster(startSingleNode, throughput)],
+  extraCases: [onCluster(fleetOf(1), connections)],
+};

@@ -1,99 +1,97 @@
-/**
- * Runs Kafka's producer and consumer performance tools against FleetMQ and Kafka in turn, after a round that warms up.
- */
+/** Runs Kafka's producer and consumer performance tools against FleetMQ and Kafka in turn. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { formatCount, formatNumber, formatSpread } from '../page.ts';
-import type { PartOptions } from '../parts/part.ts';
-import type { PartResult } from '../parts/report.ts';
+import type { AppCase, AppContext, Comparison } from '../apps/app-case.ts';
+import { settleDisk } from '../page-cache.ts';
 import { startKafka } from '../peers/kafka.ts';
 import { kafkaJars, kafkaVersion } from '../peers/provision.ts';
-import { say } from '../say.ts';
-import { median } from '../statistics.ts';
-import { startSingleNode } from '../targets/single-node.ts';
+import type { Target } from '../targets/target.ts';
+import { warmUp } from '../warm-up.ts';
 
-interface System {
-  readonly address: string;
-  readonly topicFlags: readonly string[];
-}
+type Tool = (name: string, flags: string) => Promise<string>;
+type Run = () => Promise<{ readonly title: string; readonly perSecond: number; readonly atLeast?: number }>;
 
-type SystemName = 'fleetmq' | 'syncing' | 'unsynced';
-
-const partitions = 3;
-const sizes = [
+const backlogs = [
   { name: '100 B', bytes: 100, records: 3_000_000 },
   { name: '1 KiB', bytes: 1024, records: 500_000 },
 ];
-const producers = [
-  { name: 'default batches', settings: [] },
-  { name: '256 KiB batches', settings: ['batch.size=262144'] },
-];
+const producedRecords = 600_000;
 
-export async function throughput({ folder, runs, scale }: PartOptions): Promise<PartResult> {
-  mkdirSync(folder, { recursive: true });
-  mkdirSync(join(folder, 'fleetmq'));
-  await using fleet = await startSingleNode(join(folder, 'fleetmq'));
-  const { server, address } = await startKafka(join(folder, 'kafka'));
-  await using _kafka = server;
-  const systems = Object.entries({
-    fleetmq: { address: new URL(fleet.url).host, topicFlags: [] },
-    syncing: { address, topicFlags: ['--config', 'flush.messages=1'] },
-    unsynced: { address, topicFlags: [] },
-  }) as [SystemName, System][];
-
-  const figures: Record<string, Record<SystemName, number[]>> = {};
-  for (let round = 0; round <= runs; round++) {
-    for (const size of sizes) {
-      const records = Math.round(size.records * scale * (round === 0 ? 0.2 : 1));
-      for (const [name, system] of systems) {
-        say(`round ${round} of ${runs}: ${size.name}, ${name}`);
-        const rates = await measure(system, `${name}-${round}-${size.bytes}`, size.bytes, records);
-        for (const [work, rate] of round === 0 ? [] : rates) {
-          figures[`${size.name}, ${work}`] ??= { fleetmq: [], syncing: [], unsynced: [] };
-          figures[`${size.name}, ${work}`]?.[name].push(rate);
-        }
+export const throughput: AppCase<Target & { readonly url: string }> = {
+  name: 'throughput',
+  method:
+    'Topics have three partitions. The consumer reads 3 million records of 100 B or 500,000 of 1 KiB, half of which were ' +
+    'written in 256 KiB batches. The producer writes 600,000 with default batches and `acks=all`, which only FleetMQ syncs. ' +
+    'Each run of a tool starts a new JVM.',
+  isWarm: true,
+  async prepare(context) {
+    const { server, address } = await startKafka(context.folder);
+    const processes = [{ name: 'kafka', pid: context.stack.use(server).pid, isBroker: true }];
+    context.onPeer?.('Kafka', kafkaVersion());
+    const theirs = await prepareRuns(context, { processes }, address);
+    const ours = await prepareRuns(context, context.target, new URL(context.target.url).host);
+    return async () => {
+      const rows: Comparison[] = [];
+      for (const [index, run] of ours.entries()) {
+        const { title, perSecond: value, atLeast } = await run();
+        const { perSecond: baseline } = await (theirs[index] as Run)();
+        const target = atLeast !== undefined && { target: { atLeast } };
+        rows.push({ title: `${title} against Kafka's default`, unit: 'records/s', value, baseline, ...target });
       }
-    }
+      return rows;
+    };
+  },
+};
+
+async function prepareRuns(
+  context: AppContext<Target>,
+  target: Pick<Target, 'processes'>,
+  address: string,
+): Promise<Run[]> {
+  const runs: Run[] = [];
+  for (const { name, bytes, records } of backlogs) {
+    const tool = await createTopic(address, `backlog-${bytes}`);
+    const half = Math.ceil((records * context.scale) / 2);
+    for (const settings of ['acks=all', 'acks=all batch.size=262144']) await produce(tool, half, bytes, settings);
+    runs.push(async () => ({ title: `Consume ${name}`, perSecond: await consume(tool, 2 * half), atLeast: 0.75 }));
   }
-  const table = {
-    title: `Records/s with the performance tools of Kafka ${kafkaVersion()}`,
-    columns: ['', 'FleetMQ', 'Kafka, syncing', 'Ratio', 'Kafka, default'],
-    rows: Object.entries(figures).map(([name, { fleetmq, syncing, unsynced }]) => [
-      name,
-      formatSpread(fleetmq, formatCount),
-      formatSpread(syncing, formatCount),
-      formatNumber(median(fleetmq) / median(syncing)),
-      formatSpread(unsynced, formatCount),
-    ]),
-    note: `\`fleetmq server\` and one Kafka node, with ${partitions} partitions. "Syncing" is \`flush.messages=1\`.`,
-  };
-  return { figures, tables: [table] };
+  const tool = await createTopic(address, 'written');
+  const count = Math.ceil(producedRecords * context.scale);
+  runs.push(async () => ({ title: 'Produce 100 B', perSecond: await produce(tool, count, 100, 'acks=all') }));
+  await settleDisk(context.folder);
+  return await warmUp(
+    context,
+    target,
+    0,
+    runs.map((run) => [run]),
+  );
 }
 
-/** Fills a new topic with each of the producers, and consumes it. Returns records/s by the name of the work. */
-async function measure(system: System, topic: string, bytes: number, records: number): Promise<Map<string, number>> {
-  const tool = (name: string, flags: string, ...more: readonly string[]): Promise<string> =>
-    runTool(name, ['--bootstrap-server', system.address, '--topic', topic, ...flags.split(' '), ...more]);
-  const rates = new Map<string, number>();
-  await tool('TopicCommand', `--create --partitions ${partitions}`, ...system.topicFlags);
-  for (const { name, settings } of producers) {
-    const flags = `--num-records ${records} --record-size ${bytes} --throughput -1 --command-property acks=all`;
-    const output = await tool('ProducerPerformance', flags, ...settings);
-    const [, sent, rate] = /^(\d+) records sent, ([\d.]+) records\/sec.*99\.9th/m.exec(output) ?? [];
-    assert.equal(Number(sent), records, output);
-    rates.set(`produce in ${name}`, Number(rate));
-  }
-  const output = await tool('ConsumerPerformance', `--num-records ${producers.length * records}`);
+/** Returns a function that runs a tool on the new topic. */
+async function createTopic(address: string, topic: string): Promise<Tool> {
+  const tool: Tool = (name, flags) =>
+    runTool(name, ['--bootstrap-server', address, '--topic', topic, ...flags.split(' ')]);
+  await tool('TopicCommand', '--create --partitions 3');
+  return tool;
+}
+
+async function produce(tool: Tool, records: number, bytes: number, settings: string): Promise<number> {
+  const flags = `--num-records ${records} --record-size ${bytes} --throughput -1 --command-property ${settings}`;
+  const output = await tool('ProducerPerformance', flags);
+  const [, sent, rate] = /^(\d+) records sent, ([\d.]+) records\/sec.*99\.9th/m.exec(output) ?? [];
+  assert.equal(Number(sent), records, output);
+  return Number(rate);
+}
+
+/** The rate leaves out the time that joining the group took. */
+async function consume(tool: Tool, records: number): Promise<number> {
+  const output = await tool('ConsumerPerformance', `--num-records ${records}`);
   const [names = [], values = []] = output.split('\n').map((line) => line.split(', '));
   const column = (name: string): number => Number(values[names.indexOf(name)]);
-  assert.equal(column('data.consumed.in.nMsg'), producers.length * records, output);
-  // This rate leaves out the time that joining the group took.
-  rates.set('consume', column('fetch.nMsg.sec'));
-  await tool('TopicCommand', '--delete');
-  return rates;
+  assert.equal(column('data.consumed.in.nMsg'), records, output);
+  return column('fetch.nMsg.sec');
 }
 
 async function runTool(name: string, args: readonly string[]): Promise<string> {

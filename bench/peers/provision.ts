@@ -2,7 +2,7 @@
  * Installs the peers on first use: servers from Debian packages (needs apt-get and root), a newer nats-server from its
  * Go module (needs Go), Kafka's jars from Maven Central (needs a JDK), and clients from npm lock files. Everything but
  * the Debian packages goes to a cache directory outside the repository, and none of it is a dependency of the product
- * or this workspace. If an installation is not possible, NotAvailable gives the reason and the peer is skipped.
+ * or this workspace. If an installation is not possible, NotAvailable gives the reason.
  */
 import { copyFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { basename, delimiter, dirname, join } from 'node:path';

@@ -1,33 +1,100 @@
-/** The loads of the `peers` suite. */
-import type { Measure } from '../bench-case.ts';
+/** The loads that every system gets. Their client processes stay warm between rounds. */
+import { type AppContext, appWorkload } from '../apps/app-case.ts';
+import { ClientProcess } from '../client-process.ts';
+import { settleDisk } from '../page-cache.ts';
+import { openKeyed } from '../requests/keyed-load.ts';
+import { quantile } from '../statistics.ts';
+import type { Target } from '../targets/target.ts';
+import type { Load } from '../warm-up.ts';
 
-export interface Work {
-  readonly name: string;
-  readonly title: string;
-  readonly size: number;
-  readonly partitions: number;
-  readonly measure: Measure;
+export interface Endpoint {
+  readonly target: Target;
+  readonly entrance: string;
+  readonly replication: number;
 }
 
-const throughput: Measure = { kind: 'throughput', cold: false };
+export interface Outcome {
+  readonly client: string;
+  /** Chooses the client. For latency, it is the reciprocal of the median. */
+  readonly perSecond: number;
+  readonly unit: string;
+  /** By the title of their row. */
+  readonly figures: Readonly<Record<string, number>>;
+}
 
-export const keyedWorks: readonly Work[] = [1, 12, 100].map((partitions) => ({
-  name: `keyed-p${partitions}`,
-  title: partitions === 1 ? '1 partition' : `${partitions} partitions`,
-  size: 100,
-  partitions,
-  measure: { kind: 'keyed', callers: 64 },
-}));
+/** Returns loads that must run in order. */
+export type Work = (context: AppContext<Target>, endpoint: Endpoint) => Promise<Load<Outcome>[]>;
 
-export const works: readonly Work[] = [
-  { name: '1k', title: '1 KiB', size: 1024, partitions: 1, measure: throughput },
-  { name: '100b', title: '100 B', size: 100, partitions: 1, measure: throughput },
-  ...keyedWorks,
-  {
-    name: 'latency',
-    title: '100 B, 500/s',
-    size: 100,
-    partitions: 1,
-    measure: { kind: 'latency', perSecond: 500 },
-  },
-];
+const [bulkSeconds, latencySeconds] = [1.25, 2];
+const [firstCount, countMin] = [30_000, 2_000];
+
+let topics = 0;
+
+/** Writes to a new topic, and then reads it. Each write is sized by the client's previous rate. */
+export function bulk(title: string, size: number): Work {
+  return async (context, endpoint) => {
+    const clients = await openClients(context, endpoint);
+    const workload = { ...appWorkload, size, replication: endpoint.replication };
+    let job = { topic: '', workload, count: 0 };
+    const writes = clients.map(({ kind, client }) => {
+      let wanted = firstCount;
+      return async () => {
+        if (job.count > 0) await client.deleteTopic(job.topic, workload);
+        job = { topic: `bench-${++topics}`, workload, count: Math.ceil(Math.max(countMin, wanted * context.scale)) };
+        await client.createTopic(job.topic, workload);
+        await settleDisk(context.folder);
+        const perSecond = job.count / (await client.produce(job));
+        wanted = perSecond * bulkSeconds;
+        await settleDisk(context.folder);
+        return rate(`Produce ${title}`, kind, perSecond);
+      };
+    });
+    const reads = clients.map(
+      ({ kind, client }) =>
+        async () =>
+          rate(`Consume ${title}`, kind, job.count / (await client.consume(job))),
+    );
+    return [writes, reads];
+  };
+}
+
+export function keyedSends(partitions: number): Work {
+  const title = `Keyed sends to ${partitions} ${partitions === 1 ? 'partition' : 'partitions'}`;
+  return async (context, endpoint) => {
+    const load = await openKeyed(context, { ...endpoint, title, partitions, callers: 64 });
+    return [load.map((run) => () => run().then(({ client, perSecond }) => rate(title, client, perSecond)))];
+  };
+}
+
+export const latency: Work = async (context, endpoint) => {
+  const workload = { ...appWorkload, replication: endpoint.replication };
+  const load = (await openClients(context, endpoint)).map(({ kind, client }) => async (): Promise<Outcome> => {
+    const topic = `bench-${++topics}`;
+    await client.createTopic(topic, workload);
+    const latenciesUs = await client.latency({
+      topic,
+      workload,
+      perSecond: 500,
+      seconds: latencySeconds * context.scale,
+    });
+    await client.deleteTopic(topic, workload);
+    const [p50, p99] = [quantile(latenciesUs, 0.5) / 1000, quantile(latenciesUs, 0.99) / 1000];
+    const figures = { 'End-to-end latency, p50': p50, 'End-to-end latency, p99': p99 };
+    return { client: kind, perSecond: 1000 / p50, unit: 'ms', figures };
+  });
+  return [load];
+};
+
+function openClients(
+  { stack }: AppContext<Target>,
+  { target, entrance }: Endpoint,
+): Promise<{ kind: string; client: ClientProcess }[]> {
+  const drivers = target.entrances[entrance]?.drivers ?? [];
+  return Promise.all(
+    drivers.map(async (driver) => ({ kind: driver.kind, client: stack.use(await ClientProcess.open(driver)) })),
+  );
+}
+
+function rate(title: string, client: string, perSecond: number): Outcome {
+  return { client, perSecond, unit: 'records/s', figures: { [title]: perSecond } };
+}

@@ -21,8 +21,8 @@ export interface BarGroup {
 
 export interface BarRow {
   readonly label: string;
-  /** `ours` is highlighted, and `ceiling` is subdued. */
-  readonly tone: 'ours' | 'other' | 'ceiling';
+  /** `ours` is highlighted. */
+  readonly tone: 'ours' | 'other';
   /** One per column; undefined leaves it empty. */
   readonly bars: readonly (Bar | undefined)[];
 }
@@ -54,7 +54,6 @@ const style = `
   .line { stroke: #d0d7de; }
   .ours { fill: #0f6cbd; }
   .other { fill: #8c96a3; }
-  .ceiling { fill: #e0b354; }
   @media (prefers-color-scheme: dark) {
     .page { fill: #12171d; stroke: #3d444d; }
     text { fill: #e6edf3; }
@@ -62,7 +61,6 @@ const style = `
     .line { stroke: #3d444d; }
     .ours { fill: #4ba3f5; }
     .other { fill: #737e8a; }
-    .ceiling { fill: #b8893a; }
   }`;
 
 /** `footer` names the source of the figures. */

@@ -1,57 +1,36 @@
-/** The charts of the `peers` suite, in which systems are grouped by durability. */
-import { baseline, oneNode, type System, threeNodes } from '../peers/systems.ts';
-import { keyedWorks } from '../peers/works.ts';
-import type { CaseSummary } from '../summary.ts';
-import type { BarChart, BarGroup, BarRow } from './bar-chart.ts';
-import { callsBar, latencyColumns, rowOf, throughputColumns } from './bars.ts';
+/** The charts of the `peers` suite, which have a group of bars for each row of its tables. */
+import { formatSpread } from '../page.ts';
+import { type CaseReport, samplesOf, valuesIn } from '../results.ts';
+import { median } from '../statistics.ts';
+import { type BarRow, drawBarChart } from './bar-chart.ts';
 
-const clusters = [
-  { systems: oneNode, where: 'One node' },
-  { systems: threeNodes, where: 'Three nodes' },
-] as const;
+const charts = [
+  { file: 'bench-peers', title: 'Bulk writes and reads', rows: /^(Produce|Consume)/, hint: 'records/s' },
+  { file: 'bench-peers-keyed', title: 'Keyed sends by 64 callers', rows: /^Keyed/, hint: 'records/s' },
+  { file: 'bench-peers-latency', title: 'End-to-end latency', rows: /latency/, hint: 'ms' },
+];
 
-export function peerCharts(cases: readonly CaseSummary[]): Readonly<Record<string, BarChart>> {
-  const caseOf = (system: System, work: string): CaseSummary | undefined =>
-    cases.find(({ name }) => name === `${system.name}-${work}`);
-  const rowsFor = (work: string) => (system: System) => rowOf(system.title, toneOf(system), caseOf(system, work));
-  const keyedRows = (system: System): BarRow[] => {
-    const bars = keyedWorks.map(({ name }) => callsBar(caseOf(system, name)));
-    return bars.some((bar) => bar !== undefined) ? [{ label: system.title, tone: toneOf(system), bars }] : [];
-  };
+/** Returns the SVG of each chart by its path in the repository. */
+export function peerCharts(reports: readonly [CaseReport, ...CaseReport[]]): Record<string, string> {
+  const [{ commit, machine, rounds }] = reports;
+  const files = charts.map(({ file, title, rows, hint }) => {
+    const groups = reports.flatMap(samplesOf).flatMap((samples) => {
+      const [first] = samples;
+      if (!('values' in first) || !rows.test(first.title)) return [];
+      const bars = Object.keys(first.values).map((system) => rowOf(system, valuesIn(samples, system)));
+      return [{ title: first.title, rows: bars }];
+    });
+    const subtitle = 'Each system with its fastest Node client, on the same disk, in the same rounds';
+    const chart = { title, subtitle, columns: [{ title: 'Median (spread)', hint }], groups };
+    return [`docs/img/${file}.svg`, drawBarChart(chart, `Commit ${commit}, ${machine}, ${rounds.length} rounds`)];
+  });
+  return Object.fromEntries(files);
+}
+
+function rowOf(label: string, values: readonly number[]): BarRow {
   return {
-    'bench-peers': {
-      title: 'FleetMQ and its peers: one Node client, one partition',
-      subtitle: 'Each system with its fastest Node clients, on the same disk, in the same rounds',
-      columns: throughputColumns,
-      groups: [...groupsOf(', 1 KiB', rowsFor('1k')), ...groupsOf(', 100 B', rowsFor('100b'))],
-    },
-    'bench-peers-keyed': {
-      title: 'FleetMQ and its peers: keyed sends',
-      subtitle: '64 callers each await one keyed record of 100 B. Each column has its own scale',
-      columns: keyedWorks.map(({ title }) => ({ title, hint: 'records/s' })),
-      groups: groupsOf('', keyedRows),
-    },
-    'bench-peers-latency': {
-      title: 'FleetMQ and its peers: end-to-end latency',
-      subtitle: 'Records of 100 B, 500 per second, timed from when each was due',
-      columns: latencyColumns,
-      groups: groupsOf('', rowsFor('latency')),
-    },
+    label,
+    tone: label === 'FleetMQ' ? 'ours' : 'other',
+    bars: [{ value: median(values), text: formatSpread(values) }],
   };
-}
-
-function groupsOf(size: string, rowsOf: (system: System) => BarRow[]): BarGroup[] {
-  return clusters
-    .flatMap(({ systems, where }) =>
-      [true, false].map((syncs) => ({
-        title: `${where}${size}, ${syncs ? 'synced to disk before acknowledging' : 'acknowledged from the page cache'}`,
-        rows: systems.filter((system) => system.syncs === syncs).flatMap(rowsOf),
-      })),
-    )
-    .filter(({ rows }) => rows.length > 0);
-}
-
-function toneOf(system: System): BarRow['tone'] {
-  if (system === baseline) return 'ceiling';
-  return system.name.startsWith('fleetmq') ? 'ours' : 'other';
 }

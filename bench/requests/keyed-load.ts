@@ -82,13 +82,13 @@ async function measure(
   return { client: kind, perSecond, serverUs, clientUs };
 }
 
-export function compareRates(title: string, value: KeyedFigures, baseline: KeyedFigures, atLeast?: number): Comparison {
+export function compareRates(title: string, value: KeyedFigures, baseline: KeyedFigures, atLeast: number): Comparison {
   return {
     title,
     unit: 'records/s',
     value: value.perSecond,
     baseline: baseline.perSecond,
-    ...(atLeast !== undefined && { target: { atLeast } }),
+    target: { atLeast },
     details: { value, baseline },
   };
 }

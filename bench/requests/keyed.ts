@@ -1,7 +1,9 @@
 /** The cases in which callers await keyed records of 100 B. */
-import type { AppCase, AppContext, Comparison } from '../apps/app-case.ts';
-import { kafkaOf } from '../peers/kafka.ts';
+import type { AppCase, Comparison } from '../apps/app-case.ts';
 import { redisWith } from '../peers/redis.ts';
+import { kafkaPeer, sideBySide } from '../peers/side-by-side.ts';
+import { keyedSends } from '../peers/works.ts';
+import type { Measurement } from '../results.ts';
 import { startBareLoop } from '../targets/bare.ts';
 import type { Target } from '../targets/target.ts';
 import { warmUp } from '../warm-up.ts';
@@ -33,57 +35,30 @@ export const keyed: AppCase<Target> = {
   },
 };
 
-const replicatedPartitions = [3, 100];
 const replicatedWarmUpSeconds = 15;
 
 export const keyedReplicated: AppCase<Target> = {
   name: 'keyed-replicated',
-  brokers: 3,
+  isWarm: true,
   method: 'The same load goes through a gateway to three replicas, after 15 s of warm-up.',
   async prepare(context) {
-    const [few, many] = (await prepareReplicated(context, context.target, ['gateway'])) as [MeasureKeyed, MeasureKeyed];
+    const load = { target: context.target, entrance: 'gateway', callers: 64, replication: 3 };
+    const [few, many] = (await warmUp(context, context.target, replicatedWarmUpSeconds, [
+      await openKeyed(context, { ...load, title: '3 partitions', partitions: 3 }),
+      await openKeyed(context, { ...load, title: '100 partitions', partitions: 100 }),
+    ])) as [MeasureKeyed, MeasureKeyed];
     const title = '64 callers with three replicas on 100 partitions against 3';
     return async () => [compareRates(title, await many(), await few(), 0.6)];
   },
 };
 
-export const keyedKafka: AppCase<Target> = {
+/** The `peers` suite publishes these rows with its others, so that three JVMs have to warm up only once. */
+export const keyedKafka: AppCase<Target, Measurement> = {
   name: 'keyed-kafka',
-  brokers: 3,
+  isWarm: true,
   method: 'The replicated load also goes to three Kafka nodes, with `acks=all` and `min.insync.replicas=2`.',
-  async prepare(context) {
-    const kafka = context.stack.use(await kafkaOf(3)(context.folder));
-    const theirs = await prepareReplicated(context, kafka, ['fsync', 'default']);
-    const ours = await prepareReplicated(context, context.target, ['gateway']);
-    return async () => {
-      const rows: Comparison[] = [];
-      for (const [index, measure] of ours.entries()) {
-        const [syncing, unsynced] = theirs.slice(2 * index) as [MeasureKeyed, MeasureKeyed];
-        const title = `64 callers with three replicas on ${replicatedPartitions[index]} partitions against`;
-        const value = await measure();
-        rows.push(compareRates(`${title} syncing Kafka`, value, await syncing(), 1));
-        rows.push(compareRates(`${title} Kafka's default`, value, await unsynced()));
-      }
-      return rows;
-    };
-  },
+  prepare: (context) => sideBySide(context, { replication: 3, works: [3, 100].map(keyedSends), peers: [kafkaPeer(3)] }),
 };
-
-/** Returns the warm loads, ordered by partition count and then by endpoint. */
-async function prepareReplicated(
-  context: AppContext<Target>,
-  target: Target,
-  entrances: readonly string[],
-): Promise<MeasureKeyed[]> {
-  const loads = [];
-  for (const partitions of replicatedPartitions) {
-    for (const entrance of entrances) {
-      const title = `${partitions} partitions, ${entrance}`;
-      loads.push(await openKeyed(context, { title, target, entrance, callers: 64, partitions, replication: 3 }));
-    }
-  }
-  return await warmUp(context, target, replicatedWarmUpSeconds, loads);
-}
 
 export const manyClients: AppCase<Target> = {
   name: 'many-clients',

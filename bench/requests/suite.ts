@@ -2,17 +2,23 @@
  * The `requests` suite measures callers that await each record or commit. They connect by URL, to `fleetmq server` if
  * it is one node.
  */
-import type { AppSuite } from '../apps/run-cases.ts';
+import { onCluster } from '../apps/on-cluster.ts';
+import type { Suite } from '../suite.ts';
 import { fleetOf } from '../targets/fleet.ts';
 import { startSingleNode } from '../targets/single-node.ts';
-import type { Target } from '../targets/target.ts';
 import { commitEach } from './commit-each.ts';
 import { keyed, keyedKafka, keyedReplicated, manyClients, oneCaller } from './keyed.ts';
 import { liveConsumer } from './live-consumer.ts';
 
-export const requestsSuite: AppSuite<Target> = {
+export const requestsSuite: Suite = {
   name: 'requests',
-  title: 'Awaited requests',
-  clusterOf: (brokers) => (brokers === 1 ? startSingleNode : fleetOf(brokers)),
-  cases: [keyed, keyedReplicated, keyedKafka, manyClients, oneCaller, liveConsumer, commitEach],
+  cases: [
+    onCluster(startSingleNode, keyed),
+    onCluster(fleetOf(3), keyedReplicated),
+    ...[manyClients, liveConsumer].map((each) => onCluster(startSingleNode, each)),
+  ],
+  extraCases: [
+    onCluster(fleetOf(3), keyedKafka),
+    ...[oneCaller, commitEach].map((each) => onCluster(startSingleNode, each)),
+  ],
 };

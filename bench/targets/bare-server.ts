@@ -4,70 +4,20 @@
  * and tails receive each group once it is durable. The paths are /produce/TOPIC, /consume/TOPIC, /tail/TOPIC and
  * /delete/TOPIC.
  *
- * Like a broker, it runs in its own process: `bare-server.ts FOLDER [CERT KEY] [--follower=PORT]...`. It prints its
- * port. With followers, it forwards each group while writing it, and responds once they have responded too.
+ * Like a broker, it runs in its own process: `bare-server.ts FOLDER`. It prints its port.
  */
 import fs from 'node:fs';
 import http2 from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
 
 const chunkBytes = 1 << 20;
 const answer = Buffer.from([0, 0, 0, 0, 2, 8, 1]);
-const flags = parseArgs({ allowPositionals: true, options: { follower: { type: 'string', multiple: true } } });
-const [folder = '.', certFile, keyFile] = flags.positionals;
-const followers = (flags.values.follower ?? []).map((port) =>
-  http2.connect(`http://127.0.0.1:${port}`, { maxSessionMemory: 64 }),
-);
+const [folder = '.'] = process.argv.slice(2);
 
 interface Group {
   readonly pieces: readonly Buffer[];
   readonly stream: http2.ServerHttp2Stream;
-  /** The copies that are not durable yet. */
-  missing: number;
-}
-
-function onDurable(group: Group): void {
-  if (--group.missing === 0) group.stream.write(answer);
-}
-
-/** The stream of one topic to one follower, which responds in order. */
-class Replica {
-  readonly #stream: http2.ClientHttp2Stream;
-  readonly #waiting: Group[] = [];
-
-  constructor(session: http2.ClientHttp2Session, name: string) {
-    this.#stream = session.request({ ':method': 'POST', ':path': `/produce/${name}` });
-    let received = 0;
-    this.#stream.on('data', (chunk: Buffer) => {
-      for (received += chunk.length; received >= answer.length; received -= answer.length) {
-        onDurable(this.#waiting.shift() as Group);
-      }
-    });
-    this.#stream.on('close', () =>
-      session
-        .request({ ':method': 'POST', ':path': `/delete/${name}` })
-        .resume()
-        .end(),
-    );
-  }
-
-  send(group: Group): void {
-    const head = Buffer.alloc(5);
-    head.writeUInt32BE(
-      group.pieces.reduce((sum, { length }) => sum + length, 0),
-      1,
-    );
-    this.#waiting.push(group);
-    this.#stream.cork();
-    for (const piece of [head, ...group.pieces]) this.#stream.write(piece);
-    this.#stream.uncork();
-  }
-
-  delete(): void {
-    this.#stream.destroy();
-  }
 }
 
 /** One file, with its pending writes and tailing readers. */
@@ -75,7 +25,6 @@ class Topic {
   readonly #path: string;
   readonly #file: number;
   readonly tails = new Set<http2.ServerHttp2Stream>();
-  readonly #replicas: readonly Replica[];
   #position = 0;
   #queue: Group[] = [];
   #isWriting = false;
@@ -83,13 +32,11 @@ class Topic {
   constructor(name: string) {
     this.#path = join(folder, `${name}.log`);
     this.#file = fs.openSync(this.#path, 'w+');
-    this.#replicas = followers.map((session) => new Replica(session, name));
   }
 
   append(group: Group): void {
     this.#queue.push(group);
     this.#drain();
-    for (const replica of this.#replicas) replica.send(group);
   }
 
   /** Issues one vectored write and one fdatasync for all queued groups. */
@@ -105,7 +52,7 @@ class Topic {
       fs.fdatasync(this.#file, (failure) => {
         if (failure) throw failure;
         this.#isWriting = false;
-        for (const group of groups) onDurable(group);
+        for (const group of groups) group.stream.write(answer);
         for (const tail of this.tails) for (const piece of pieces) tail.write(piece);
         this.#drain();
       });
@@ -135,7 +82,6 @@ class Topic {
   delete(): void {
     fs.closeSync(this.#file);
     fs.rmSync(this.#path);
-    for (const replica of this.#replicas) replica.delete();
   }
 }
 
@@ -169,7 +115,7 @@ function receive(stream: http2.ServerHttp2Stream, topic: Topic): void {
       missing -= piece.length;
       rest = rest.subarray(piece.length);
       if (missing === 0) {
-        topic.append({ pieces, stream, missing: 1 + followers.length });
+        topic.append({ pieces, stream });
         missing = -1;
       }
     }
@@ -193,12 +139,7 @@ function serve(stream: http2.ServerHttp2Stream, path: string): void {
 }
 
 const settings = { initialWindowSize: 16 << 20, maxFrameSize: 1 << 20 };
-// The cipher suite is the one that FleetMQ's listeners prefer.
-const tls = certFile &&
-  keyFile && { cert: fs.readFileSync(certFile), key: fs.readFileSync(keyFile), ciphers: 'TLS_AES_128_GCM_SHA256' };
-const server: http2.Http2Server = tls
-  ? http2.createSecureServer({ settings, ...tls })
-  : http2.createServer({ settings });
+const server = http2.createServer({ settings });
 server.on('session', (session) => session.setLocalWindowSize(64 << 20));
 server.on('stream', (stream, headers) => {
   stream.on('error', () => stream.close());

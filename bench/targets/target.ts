@@ -26,5 +26,5 @@ export interface Target extends AsyncDisposable {
 /** Starts a target in an existing, empty directory. Throws NotAvailable if the machine lacks a prerequisite. */
 export type StartTarget = (folder: string) => Promise<Target>;
 
-/** Skips a target for the given reason. The other targets are still measured. */
+/** The machine lacks a prerequisite of a case. The other cases are still measured. */
 export class NotAvailable extends Error {}

@@ -1,7 +1,7 @@
 /** The disk baseline: a loop that only appends 1 KiB and waits for fdatasync. */
 import { closeSync, fdatasyncSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { quantile } from '../statistics.ts';
+import { quantile } from './statistics.ts';
 
 /** Latencies in milliseconds. */
 export interface BareSyncResult {

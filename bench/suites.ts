@@ -1,0 +1,17 @@
+/** The suites whose results are published, in the order in which `--suite all` runs them. */
+import { appsSuite } from './apps/suite.ts';
+import { availabilitySuite } from './availability/suite.ts';
+import { kafkaSuite } from './kafka/suite.ts';
+import { peersSuite } from './peers/suite.ts';
+import { queuesSuite } from './queues.ts';
+import { requestsSuite } from './requests/suite.ts';
+import type { Suite } from './suite.ts';
+
+export const suites: readonly Suite[] = [
+  requestsSuite,
+  peersSuite,
+  kafkaSuite,
+  queuesSuite,
+  appsSuite,
+  availabilitySuite,
+];
