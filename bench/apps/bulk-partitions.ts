@@ -1,3 +1,4 @@
+/** Measures a bulk load that gives each of many partitions one medium-sized batch. The `ci` suite runs it too. */
 import type { AppCase } from './app-case.ts';
 import { rateOf, readBatches, writeKeyed } from './keyed-records.ts';
 
