@@ -36,6 +36,20 @@ describe('a produce stream through the gateway', () => {
     }
   });
 
+  test('returns correlation IDs that repeat, or that equal their replacements', async () => {
+    await using bench = await benchWithTopic();
+    const call = bench.transport.rawBidi(ProducerService.method.produceStream);
+    const ids = [0n, 0n, 2n, 0n, 1n, 3n, 2n ** 64n - 1n, 2n ** 64n - 1n];
+    for (const correlationId of ids)
+      call.send(encode({ topicPartition: first, records: [record('x')], correlationId }));
+    call.end();
+    const responses = (await collect(call.responses)).map((bytes) => fromBinary(ProduceResponseSchema, bytes));
+    assert.deepEqual(
+      responses.map(({ correlationId, offset }) => [correlationId, Number(offset)]),
+      ids.map((id, offset) => [id, offset]),
+    );
+  });
+
   test('preserves order across a leader change', async () => {
     await using bench = await benchWithTopic();
     const call = bench.transport.rawBidi(ProducerService.method.produceStream);

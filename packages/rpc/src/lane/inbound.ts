@@ -7,6 +7,7 @@
  * It supports one consumer with one pending `next()`, and never rejects a promise that is not awaited.
  */
 import type { Http2Stream } from 'node:http2';
+import { setImmediate } from 'node:timers';
 import { assert, type BufferPool, DomainError, Ring } from '@fleetmq/shared';
 import { FrameReader } from './frames.ts';
 import { letGoOfChunk } from './received-memory.ts';
