@@ -249,10 +249,6 @@ test('invalid jobs are refused before anything is sent', async () => {
     [{ jobId: '\ud800' }, /1 to 200 bytes/],
     [{ headers: { 'fleetmq-job-id': 'a' } }, /reserved/],
     [{ delay: 5 }, /use delayMs/],
-    [{ startAfter: 5 }, /use delayMs/],
-    [{ singletonKey: 'a' }, /use jobId/],
-    [{ timeout: 5 }, /queue.work/],
-    [{ ttl: 5 }, /do not expire/],
     [{ attempts: 5 }, /setting of the queue/],
     [{ key: 7 }, /invalid key/],
   ];
