@@ -5,14 +5,11 @@
 import {
   DomainError,
   type FieldTable,
-  fieldTag,
   readField,
   readFields,
   readMessage,
   WireReader,
   type WireWriter,
-  wireBytes,
-  writePaddedVarint,
   writeText,
 } from '@fleetmq/shared';
 
@@ -30,27 +27,20 @@ export interface GroupLayout<Item> {
   readonly write: (writer: WireWriter, item: Item) => void;
 }
 
-/** An entry's length is filled in afterwards, so it has a fixed width. */
-const lengthBytes = 4;
-
 export function encodeGroup<Item extends { readonly topicId: string }>(
   writer: WireWriter,
   items: readonly Item[],
   layout: GroupLayout<Item>,
 ): Uint8Array {
-  const entries: { readonly start: number; readonly end: number }[] = [];
   let previous: Item | undefined;
   for (const item of items) {
-    if (previous !== undefined) writer.varint(fieldTag(layout.moreField, wireBytes)).fixed32(0);
-    const start = writer.length;
+    const start = previous && writer.beginMessage(layout.moreField);
     if (item.topicId !== previous?.topicId) writeText(writer, layout.topicIdField, item.topicId);
     layout.write(writer, item);
-    if (previous !== undefined) entries.push({ start, end: writer.length });
+    if (start !== undefined) writer.endMessage(start);
     previous = item;
   }
-  const bytes = writer.finish();
-  for (const { start, end } of entries) writePaddedVarint(bytes, start - lengthBytes, end - start, lengthBytes);
-  return bytes;
+  return writer.finish();
 }
 
 export function decodeGroup<Item>(bytes: Uint8Array, layout: GroupLayout<Item>): Item[] {

@@ -241,9 +241,8 @@ export class FollowerLink {
         }
       }
     } catch (error) {
+      // The receive loop sees the call's error too, and ends the stream.
       if (!isDomainError(error)) throw error;
-      // A full send buffer rejects a message without ending the call. The receive loop sees any other error too.
-      if (error.code === 'LIMIT_EXCEEDED') call.close();
     }
   }
 

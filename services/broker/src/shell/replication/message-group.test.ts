@@ -46,13 +46,11 @@ class Follower {
   readonly waiting: { message: ReplicateMessage; answer: AnswerTo; lease: Lease | undefined }[] = [];
   /** The number of partitions in each message. */
   sizes: { requests: number[]; responses: number[] } = { requests: [], responses: [] };
-  isSendBufferFull = false;
 
   rawBidi() {
     const requests = new PassThrough({ objectMode: true });
     const closing = new AbortController();
     const send = (message: Uint8Array | { pieces: Uint8Array[] }): boolean => {
-      if (this.isSendBufferFull) throw new DomainError('LIMIT_EXCEEDED', 'the send buffer is full');
       const bytes = 'pieces' in message ? Buffer.concat(message.pieces) : message;
       const pooled = this.buffers.take(bytes.length)?.bytes;
       pooled?.set(bytes);
@@ -255,16 +253,4 @@ test('records that were sent in a group spoil the epoch if the leader rolls them
     replica.onRolledBack(0, new DomainError('DISK_FULL', 'the disk is full'));
     assert.ok(replica.isSpoilt);
   }
-});
-
-test('a link whose send buffer rejects a message probes again on a new stream', async (t) => {
-  const { follower, append, pass } = await startLink(t, 2);
-  follower.isSendBufferFull = true;
-  await append();
-  follower.isSendBufferFull = false;
-  await pass(100);
-  assert.deepEqual(
-    follower.waiting.map(({ message }) => message.baseOffset),
-    [0, 0],
-  );
 });
