@@ -27,14 +27,14 @@ const noProtobuf = ban(
   '@bufbuild/** @connectrpc/**',
   'Pure code has its own types: convert messages in wire/ or rpc/.',
 );
-const server = 'shared shared/runtime rpc gen/**';
+const server = 'shared shared/node rpc gen/**';
 const metadata = 'metadata metadata/wire metadata/link';
 
 /** The keys are globs of files. Tests and their helpers are exempt. */
 const productRules: Readonly<Record<string, readonly Ban[]>> = {
   'packages/shared/src/**': [ban('@fleetmq/** **/runtime/**', 'Everything else depends on this code.'), noProtobuf],
   'packages/shared/runtime/**': [only('shared gen/**')],
-  'packages/rpc/src/**': [only('shared shared/connect-errors shared/runtime shared/runtime/identity gen/**')],
+  'packages/rpc/src/**': [only('shared shared/connect-errors shared/node shared/runtime/identity gen/**')],
   'packages/record/src/** !packages/record/src/codecs/**': [
     only('shared'),
     noProtobuf,
@@ -63,7 +63,7 @@ const productRules: Readonly<Record<string, readonly Ban[]>> = {
     only('shared shared/connect-errors gen/** record record/rows record/codecs/web schema security/scram'),
   ],
   'packages/client/src/node.ts packages/client/src/node/**': [
-    only('shared shared/runtime/client rpc/client gen/** record record/codecs/node'),
+    only('shared shared/runtime/checksum rpc/client gen/** record record/codecs/node'),
   ],
   'services/*/src/domain/**': [
     only('shared query schema/jobs record record/rows log raft metadata security'),

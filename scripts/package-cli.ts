@@ -10,7 +10,7 @@ import { refuse, root } from './tools.ts';
 
 const target = resolve(process.argv[2] ?? refuse('package-cli', 'usage: node scripts/package-cli.ts DIRECTORY'));
 rmSync(target, { recursive: true, force: true });
-tsc('-b', '--noCheck', 'apps/cli', 'packages/testkit');
+tsc('-b', '--noCheck', 'apps/cli', 'packages/testkit', 'packages/shared/released');
 const archives = await pack(withDependencies('@fleetmq/cli', '@fleetmq/testkit'), target);
 writeFileSync(join(target, 'package.json'), '{ "private": true, "type": "module" }\n');
 npm(target, 'install', '--no-save', '--ignore-scripts', '--no-audit', '--prefer-offline', ...archives);

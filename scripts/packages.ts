@@ -14,15 +14,6 @@ import { root } from './tools.ts';
 /** These also get a CommonJS build, for Jest and other loaders that cannot `require()` an ES module. */
 const clientPackages = withDependencies(clientName);
 
-/**
- * Releases up to 0.3.0 exported the RPC layer from these modules of `@fleetmq/shared`. Only its archive forwards to the new
- * package, so that the workspace has no dependency cycle.
- */
-const movedExports: Readonly<Record<string, string>> = {
-  [join(root, 'packages/shared/runtime/index.ts')]: "export * from '@fleetmq/rpc';\n",
-  [join(root, 'packages/shared/runtime/client.ts')]: "export * from '@fleetmq/rpc/client';\n",
-};
-
 /** Node 20 lacks `Promise.withResolvers`. This replaces each use, and leaves the application's `Promise` untouched. */
 const lowerWithResolvers = {
   define: { 'Promise.withResolvers': 'withResolvers' },
@@ -98,14 +89,12 @@ async function writePackage(entry: WorkspacePackage, target: string, client: Cli
     needs = new Map(declared.map((name) => [name, entry]));
     for (const file of reachableFiles(directory, manifest)) {
       const reexport = client.reexportOf({ owner: entry, file });
-      const moved = movedExports[join(directory, file)] ?? '';
-      if (moved !== '') needs.set('@fleetmq/rpc', entry);
       if (reexport !== undefined) {
         needs.set(clientName, entry);
-        await writeModule(file, reexport + moved, reexport + moved);
+        await writeModule(file, reexport, reexport);
       } else if (file.endsWith('.ts')) {
         const { source, declaration } = readModule(entry, file);
-        await writeModule(file, source + moved, declaration + moved);
+        await writeModule(file, source, declaration);
       } else write(file, withExtension(readFileSync(join(directory, file), 'utf8'), 'js'));
     }
   }

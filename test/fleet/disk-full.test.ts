@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { connect } from '@fleetmq/client/node';
 import { isDomainError } from '@fleetmq/shared';
-import { openDataFolder } from '@fleetmq/shared/runtime';
+import { openDataFolder } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
 import { fleetmq } from '../deploy/testing/command.ts';

@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { type Client, codec } from '@fleetmq/client';
 import { createSimClient } from '@fleetmq/client/sim';
 import { createLaneTransport, type LaneTransport } from '@fleetmq/rpc';
-import { nodeChecksum, nodeClock, nodeRandom, nodeTimers } from '@fleetmq/shared/runtime';
+import { nodeChecksum, nodeClock, nodeRandom, nodeTimers } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 

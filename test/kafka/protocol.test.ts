@@ -13,7 +13,7 @@ import {
   Produce,
 } from '@fleetmq/kafka/messages';
 import { kafkaBatch } from '@fleetmq/kafka/testing/batches';
-import { createLogger } from '@fleetmq/shared/runtime';
+import { createLogger } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 import { connectWire, errorOf } from './testing/wire-client.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { deriveCredential, ScramClient } from '@fleetmq/security/scram';
-import { createLogger } from '@fleetmq/shared/runtime';
+import { createLogger } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 import { openEndpoint, tokenOf, unauthenticated } from './testing/logins.ts';

@@ -11,7 +11,7 @@ import { createAuthority, issueCertificate } from '@fleetmq/certificates';
 import { Health } from '@fleetmq/gen/grpc/health/v1/health';
 import { createHealthState, createLaneTransport, openTransportSecurity, startRpcServer } from '@fleetmq/rpc';
 import { silentLogger } from '@fleetmq/shared';
-import { checkOidcSettings, securitySettings } from '@fleetmq/shared/runtime';
+import { checkOidcSettings, securitySettings } from '@fleetmq/shared/node';
 import { nodeIdentityOf } from '@fleetmq/shared/runtime/identity';
 import { makeTestCertificate } from '@fleetmq/shared/runtime/testing';
 import { waitFor } from '@fleetmq/shared/testing/wait';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { registerHooks } from 'node:module';
 import { test } from 'node:test';
 import { connect } from '@fleetmq/client/node';
-import { createLogger } from '@fleetmq/shared/runtime';
+import { createLogger } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startOtlpReceiver } from './testing/otlp-receiver.ts';
 

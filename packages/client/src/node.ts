@@ -7,7 +7,7 @@ import zlib from 'node:zlib';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { createRpcPool } from '@fleetmq/rpc/client';
 import { DomainError } from '@fleetmq/shared';
-import { nodeChecksum } from '@fleetmq/shared/runtime/client';
+import { nodeChecksum } from '@fleetmq/shared/runtime/checksum';
 import { type Addresses, parseAddresses } from './addresses.ts';
 import { is } from './check-options.ts';
 import { Client, whenReached } from './client.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { silentLogger } from '@fleetmq/shared';
-import { nodeTimers } from '@fleetmq/shared/runtime';
+import { nodeTimers } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { ExpressionError } from './expression-error.ts';
 import { ProcessEvaluator } from './process-evaluator.ts';

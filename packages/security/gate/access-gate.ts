@@ -22,7 +22,7 @@ import {
   unknownGroups,
 } from '@fleetmq/security';
 import { type Clock, DomainError, isDomainError, type Logger, type Timers, withoutStack } from '@fleetmq/shared';
-import type { MetricsRegistry } from '@fleetmq/shared/runtime';
+import type { MetricsRegistry } from '@fleetmq/shared/node';
 import { LRUCache } from 'lru-cache';
 import { type Admission, aclVersionHeader, admissionKey, callerHeader, userOf } from './admission.ts';
 import type { Rule } from './rule.ts';

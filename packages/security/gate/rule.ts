@@ -1,7 +1,7 @@
 /** The form of a rule, which says who may call one RPC and with which permissions. The rules are in rule-table.ts. */
 import type { DescMethod, DescService, MessageShape } from '@bufbuild/protobuf';
 import type { AclOperation, ResourceType } from '@fleetmq/metadata';
-import type { NodeIdentity } from '@fleetmq/shared/runtime';
+import type { NodeIdentity } from '@fleetmq/shared/node';
 
 export type Permission = readonly [AclOperation, ResourceType];
 

@@ -5,7 +5,7 @@ import type { PeerConnection } from '@fleetmq/rpc';
 import type { Authorizer, Caller } from '@fleetmq/security';
 import type { deriveCredential } from '@fleetmq/security/scram';
 import type { Clock, Logger, Random, Timers } from '@fleetmq/shared';
-import type { SecuritySettings } from '@fleetmq/shared/runtime';
+import type { SecuritySettings } from '@fleetmq/shared/node';
 
 /** `token` is a token that this cluster issued, or any credential that cannot be recognized. */
 export type LoginMethod = 'SCRAM-SHA-256' | 'PLAIN' | 'certificate' | 'oidc' | 'token';

@@ -1,5 +1,5 @@
 /**
- * The ports through which a pure core reaches the outside world. `@fleetmq/shared/runtime` implements them for
+ * The ports through which a pure core reaches the outside world. `@fleetmq/shared/node` implements them for
  * production, and `@fleetmq/simulator` for simulations. A core receives them as arguments and imports nothing that does
  * I/O.
  */

@@ -1,6 +1,6 @@
 /** A simulated node's data directory, which records its disk ID and cluster ID. */
 import { type Disk, DomainError, type Random, randomId } from '@fleetmq/shared';
-import type { DataFolder } from '@fleetmq/shared/runtime';
+import type { DataFolder } from '@fleetmq/shared/node';
 
 const path = 'meta.json';
 

@@ -3,7 +3,7 @@
  * first failure. Each run has its own, and nothing is global. This file also starts and summarizes a run.
  */
 import type { Random } from '@fleetmq/shared';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import { streamsOf } from '@fleetmq/testkit/harness';
 import { Counts } from './counts.ts';
 import { describeError, type Failure, type FailureKind } from './failure.ts';

@@ -2,7 +2,7 @@
 
 import type { ServiceRoutes } from '@fleetmq/rpc';
 import type { Logger } from '@fleetmq/shared';
-import { type MetricsRegistry, setting } from '@fleetmq/shared/runtime';
+import { type MetricsRegistry, setting } from '@fleetmq/shared/node';
 import { z } from 'zod';
 
 /** The `tracing` section of every service's settings. */

@@ -1,7 +1,7 @@
 /** The certificates and the administrator of a secured test cluster. */
 import { type Certificate, issueCertificate, type LocalSecurity, loopbackHosts } from '@fleetmq/certificates';
 import { type Client, connect, type NodeConnectOptions } from '@fleetmq/client/node';
-import type { NodeIdentity } from '@fleetmq/shared/runtime';
+import type { NodeIdentity } from '@fleetmq/shared/node';
 
 /** A certificate for a client, by common name, or for a node. A node's `hosts` default to the loopback names. */
 export type TestCertificateRequest = (

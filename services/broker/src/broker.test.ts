@@ -4,7 +4,7 @@ import { after, before, describe, test } from 'node:test';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { type BrokerId, type Disk, type Logger, silentLogger } from '@fleetmq/shared';
-import { nodeClock } from '@fleetmq/shared/runtime';
+import { nodeClock } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { FaultyDisk } from './testing/faulty-disk.ts';
 import { TestFleet } from './testing/fleet.ts';

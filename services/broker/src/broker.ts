@@ -46,7 +46,7 @@ import {
   Readiness,
   type ServiceContext,
   startOps,
-} from '@fleetmq/shared/runtime';
+} from '@fleetmq/shared/node';
 import { openTelemetry } from '@fleetmq/telemetry';
 import { type BrokerConfig, brokerSchema } from './config.ts';
 import { brokerRoutes } from './rpc/routes.ts';

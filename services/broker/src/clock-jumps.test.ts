@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
-import { nodeClock } from '@fleetmq/shared/runtime';
+import { nodeClock } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { TestFleet } from './testing/fleet.ts';
 import { record, topicOf } from './testing/one-broker.ts';

@@ -9,7 +9,7 @@ import { AcknowledgmentLevel, RecordBatchSchema } from '@fleetmq/gen/common/type
 import { defaultBatchLimits, validateProduced } from '@fleetmq/record';
 import { lz4, nodeCodecs, zstd } from '@fleetmq/record/codecs/node';
 import { errorName } from '@fleetmq/shared';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { TestFleet } from './testing/fleet.ts';
 import { builtBatch, endOf, record, textsOf, topicOf } from './testing/one-broker.ts';

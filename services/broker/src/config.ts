@@ -6,7 +6,7 @@
  * leader, and the HTTP/2 buffers of each connection. docs/operating/deployment.md gives the totals.
  */
 import { listenerSettings } from '@fleetmq/rpc';
-import { listenAddress, logLevels, securitySettings, setting } from '@fleetmq/shared/runtime';
+import { listenAddress, logLevels, securitySettings, setting } from '@fleetmq/shared/node';
 import { tracingSettings } from '@fleetmq/telemetry';
 import { z } from 'zod';
 

@@ -10,7 +10,7 @@ import { decodeCursor } from '@fleetmq/metadata';
 import { batchOfFrame, openBatch, viewRecords } from '@fleetmq/record';
 import { lz4 } from '@fleetmq/record/codecs/node';
 import { seededRandom } from '@fleetmq/shared';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import { beforeMaxWait, longestWait } from '@fleetmq/shared/testing/long-poll';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { Fetcher } from './shell/fetch/fetcher.ts';

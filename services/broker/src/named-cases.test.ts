@@ -6,7 +6,7 @@ import { type FetchResponse, OffsetBoundary } from '@fleetmq/gen/client/consumer
 import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import type { TopicId } from '@fleetmq/shared';
-import { nodeClock } from '@fleetmq/shared/runtime';
+import { nodeClock } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { FaultyDisk } from './testing/faulty-disk.ts';
 import { TestFleet } from './testing/fleet.ts';

@@ -1,6 +1,6 @@
 /** How a broker starts and stops, alone or in `fleetmq server`. It has started once it is registered and in service. */
 import { defaultListenerLimits } from '@fleetmq/rpc';
-import { checkOpenFiles, type ServiceDefinition } from '@fleetmq/shared/runtime';
+import { checkOpenFiles, type ServiceDefinition } from '@fleetmq/shared/node';
 import { type Broker, createBroker } from './broker.ts';
 import { brokerSchema } from './config.ts';
 

@@ -1,7 +1,7 @@
 /**
  * The controller's settings, with their types, ranges and defaults. `main.ts` loads them once; tests parse their own.
  */
-import { controllerSecuritySettings, listenAddress, logLevels, setting } from '@fleetmq/shared/runtime';
+import { controllerSecuritySettings, listenAddress, logLevels, setting } from '@fleetmq/shared/node';
 import { tracingSettings } from '@fleetmq/telemetry';
 import { z } from 'zod';
 

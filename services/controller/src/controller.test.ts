@@ -9,7 +9,7 @@ import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
 import { ControllerRaftService } from '@fleetmq/gen/controller/raft';
 import { MetadataWatch } from '@fleetmq/metadata/link';
 import { DomainError, seededRandom } from '@fleetmq/shared';
-import { nodeClock, nodeTimers } from '@fleetmq/shared/runtime';
+import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { registerBroker, rejectsWith, TestCluster } from './testing/cluster.ts';
 

@@ -34,7 +34,7 @@ import {
   openDataFolder,
   Readiness,
   startOps,
-} from '@fleetmq/shared/runtime';
+} from '@fleetmq/shared/node';
 import { openTelemetry } from '@fleetmq/telemetry';
 import type { ControllerConfig } from './config.ts';
 import { type PartitionHealth, partitionHealth } from './domain/partition-health.ts';

@@ -8,7 +8,7 @@ import { ControllerRaftService } from '@fleetmq/gen/controller/raft';
 import { MetadataWatch } from '@fleetmq/metadata/link';
 import { createMessage } from '@fleetmq/raft';
 import { type DomainError, seededRandom, type Term } from '@fleetmq/shared';
-import { nodeClock, nodeTimers } from '@fleetmq/shared/runtime';
+import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { registerBroker, rejectsWith, TestCluster } from './testing/cluster.ts';
 import { adminOf, callsTo, stateOf, TopicLoad, votersOf, votersToBe } from './testing/membership.ts';

@@ -10,7 +10,7 @@
  */
 import { emptyConfState } from '@fleetmq/raft';
 import { DomainError, type Logger, type LogIndex, type MetadataVersion, type Term } from '@fleetmq/shared';
-import { nodeChecksum, nodeRandom, openDataFolder } from '@fleetmq/shared/runtime';
+import { nodeChecksum, nodeRandom, openDataFolder } from '@fleetmq/shared/node';
 import type { ControllerConfig } from './config.ts';
 import { eventsAfterLoss, indexAfterLoss, membersAfterLoss } from './domain/after-loss.ts';
 import { isRetired, type Member } from './domain/membership.ts';

@@ -1,5 +1,5 @@
 /** How a controller starts and stops, alone or in `fleetmq server`. It has started once its listeners are open. */
-import type { ServiceDefinition } from '@fleetmq/shared/runtime';
+import type { ServiceDefinition } from '@fleetmq/shared/node';
 import { controllerSchema } from './config.ts';
 import { type Controller, createController } from './controller.ts';
 import { recoverQuorum } from './recover.ts';

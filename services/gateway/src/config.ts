@@ -1,6 +1,6 @@
 /** The gateway's settings, with their types, ranges and defaults. `main.ts` loads them once; tests parse their own. */
 import { listenerSettings } from '@fleetmq/rpc';
-import { listenAddress, logLevels, securitySettings, setting } from '@fleetmq/shared/runtime';
+import { listenAddress, logLevels, securitySettings, setting } from '@fleetmq/shared/node';
 import { tracingSettings } from '@fleetmq/telemetry';
 import { z } from 'zod';
 

@@ -38,7 +38,7 @@ import {
   Readiness,
   type ServiceContext,
   startOps,
-} from '@fleetmq/shared/runtime';
+} from '@fleetmq/shared/node';
 import { openTelemetry } from '@fleetmq/telemetry';
 import type { GatewayConfig } from './config.ts';
 import { clientListenerOf, openListeners } from './listeners.ts';

@@ -11,7 +11,7 @@ import {
   type TransportSecurity,
 } from '@fleetmq/rpc';
 import { type BufferPool, DomainError, type Logger } from '@fleetmq/shared';
-import { latencyBounds, type MetricsRegistry, type Readiness } from '@fleetmq/shared/runtime';
+import { latencyBounds, type MetricsRegistry, type Readiness } from '@fleetmq/shared/node';
 import type { GatewayConfig } from './config.ts';
 import { loopbackOrigins, originMatcher } from './domain/origins.ts';
 import { consoleOptionsOf } from './shell/http/console.ts';

@@ -1,5 +1,5 @@
 /** How a gateway starts and stops, alone or in `fleetmq server`. It has started once it has the cluster's metadata. */
-import { checkOpenFiles, type ServiceDefinition } from '@fleetmq/shared/runtime';
+import { checkOpenFiles, type ServiceDefinition } from '@fleetmq/shared/node';
 import { gatewaySchema } from './config.ts';
 import { createGateway, type Gateway, nodePorts } from './gateway.ts';
 

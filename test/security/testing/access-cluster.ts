@@ -9,7 +9,7 @@ import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import { createLaneTransport, fromConnectError } from '@fleetmq/rpc';
 import { deriveCredential } from '@fleetmq/security/scram';
-import { createLogger } from '@fleetmq/shared/runtime';
+import { createLogger } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formatConfig, loadConfig } from '@fleetmq/shared/runtime';
+import { formatConfig, loadConfig } from '@fleetmq/shared/node';
 import { serverSchema } from './config.ts';
 
 const mib = 2 ** 20;

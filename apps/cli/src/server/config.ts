@@ -5,7 +5,7 @@
 import { brokerService } from '@fleetmq/broker/service';
 import { controllerService } from '@fleetmq/controller/service';
 import { gatewayService } from '@fleetmq/gateway/service';
-import { type ConfigSchema, listSettings, loadConfig, setting, valueAt } from '@fleetmq/shared/runtime';
+import { type ConfigSchema, listSettings, loadConfig, setting, valueAt } from '@fleetmq/shared/node';
 import { z } from 'zod';
 
 const ownCertificates = z

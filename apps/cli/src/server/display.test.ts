@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DomainError } from '@fleetmq/shared';
-import { createLogger } from '@fleetmq/shared/runtime';
+import { createLogger } from '@fleetmq/shared/node';
 import { formatLogLine, formatSummary } from './display.ts';
 
 function shown(log, state = {}) {

@@ -10,7 +10,7 @@ import {
   prepareLocalPassword,
 } from '@fleetmq/certificates';
 import { DomainError, isDomainError, type Logger } from '@fleetmq/shared';
-import { valueAt } from '@fleetmq/shared/runtime';
+import { valueAt } from '@fleetmq/shared/node';
 import type { FleetSecurityFiles } from '@fleetmq/shared/runtime/fleet';
 import type { ServerConfig } from './config.ts';
 

@@ -13,7 +13,7 @@ import { type Broker, brokerService } from '@fleetmq/broker/service';
 import { type Controller, controllerService } from '@fleetmq/controller/service';
 import { gatewayService } from '@fleetmq/gateway/service';
 import { assert, DomainError } from '@fleetmq/shared';
-import { type ConfigSchema, type ServiceContext, type ServiceDefinition, valueAt } from '@fleetmq/shared/runtime';
+import { type ConfigSchema, type ServiceContext, type ServiceDefinition, valueAt } from '@fleetmq/shared/node';
 import {
   checkBrokerCount,
   checkDataFolder,

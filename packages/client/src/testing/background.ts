@@ -5,7 +5,7 @@
 import { createConnectTransport } from '@connectrpc/connect-web';
 import { type BackgroundCodec, type Codec, codecsOf } from '@fleetmq/record';
 import { lz4 } from '@fleetmq/record/codecs/node';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { Client } from '../client.ts';
 import { allParts } from '../parts/all.ts';

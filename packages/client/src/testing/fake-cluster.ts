@@ -26,7 +26,7 @@ import { type RecordBatch, RecordBatchSchema } from '@fleetmq/gen/common/types';
 import { defaultBatchLimits, UnreadableFrameError, validateProduced } from '@fleetmq/record';
 import { type RpcServer, rawBidi, rawServerStream, rawUnary, type ServiceRoutes, startRpcServer } from '@fleetmq/rpc';
 import { DomainError, type ErrorName, errorNumber, isDomainError } from '@fleetmq/shared';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import { FakeGroup } from './fake-group.ts';
 import { adminRoutes, type FakeMetadata, metadataRoutes, mount } from './fake-metadata.ts';
 import { appendTo, emptyPartition, type FakePartition, offsetOf, type PartitionId } from './fake-partition.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { type Disk, DomainError } from '@fleetmq/shared';
-import { openNodeDisk } from '@fleetmq/shared/runtime';
+import { openNodeDisk } from '@fleetmq/shared/node';
 import { MemoryDisk } from './memory-disk.ts';
 
 const bytes = (...values: number[]): Uint8Array => Uint8Array.from(values);

@@ -1,6 +1,6 @@
 /** RPC metrics, with the same name and labels in every service. */
 import type { DescMethod } from '@bufbuild/protobuf';
-import { type Histogram, latencyBounds, type MetricsRegistry } from '@fleetmq/shared/runtime';
+import { type Histogram, latencyBounds, type MetricsRegistry } from '@fleetmq/shared/node';
 import type { CallObservation } from './environment.ts';
 
 /** Adds the histogram of call durations to a registry. The result is a server's `onCall`. */

@@ -2,7 +2,7 @@
 import type { DescMethod, DescService } from '@bufbuild/protobuf';
 import type { Interceptor, MethodImpl, ServiceImpl } from '@connectrpc/connect';
 import { type Logger, silentLogger } from '@fleetmq/shared';
-import { nodeClock, nodeTimers } from '@fleetmq/shared/runtime';
+import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 import { type CallOptions, createCallEnvironment } from '../call/environment.ts';
 import type { RawRoute } from '../call/routes.ts';
 import { connectionKey } from '../server/connection.ts';

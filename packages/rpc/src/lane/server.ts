@@ -5,7 +5,7 @@
  */
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import { assert, type DomainError } from '@fleetmq/shared';
-import { nodeClock, nodeTimers } from '@fleetmq/shared/runtime';
+import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 import { type CallEnvironment, type CallOptions, createCallEnvironment } from '../call/environment.ts';
 import { methodPath, type RawRoute } from '../call/routes.ts';
 import { ServerCall } from './server-call.ts';

@@ -19,7 +19,7 @@ import type { Lane } from '../lane/server.ts';
 import { type PeerConnection, unknownConnection } from '../server/connection.ts';
 import { RequestQueue } from './request-queue.ts';
 
-declare module '@fleetmq/shared/runtime' {
+declare module '@fleetmq/shared/node' {
   interface ServiceContext {
     /** Shared by the services of one process: their internal listeners by URL, which they call without a socket. */
     readonly localLanes?: Map<string, Lane> | undefined;

@@ -1,6 +1,6 @@
 /** Ties a response's share of `AnswerMemory` to its call: it is held until the bytes are sent or the call is abandoned. */
 import { type AnswerMemory, DomainError, type HeldAnswer } from '@fleetmq/shared';
-import type { MetricsRegistry } from '@fleetmq/shared/runtime';
+import type { MetricsRegistry } from '@fleetmq/shared/node';
 import type { RawContext } from '../call/routes.ts';
 
 /** Creates the error for a call whose unread response was evicted. */

@@ -3,7 +3,7 @@ import { get } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { silentLogger } from '@fleetmq/shared';
-import { MetricsRegistry, Readiness, securitySettings, startOps } from '@fleetmq/shared/runtime';
+import { MetricsRegistry, Readiness, securitySettings, startOps } from '@fleetmq/shared/node';
 import { createHostGuard } from './host-guard.ts';
 import { openTransportSecurity } from './transport-security.ts';
 

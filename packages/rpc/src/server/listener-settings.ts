@@ -3,7 +3,7 @@
  * `ListenerLimits`, `LaneLimits` and `AnswerMemory` describe how they are enforced.
  */
 
-import { setting } from '@fleetmq/shared/runtime';
+import { setting } from '@fleetmq/shared/node';
 import type { LaneLimits } from '../call/environment.ts';
 import type { ListenerLimits } from './rpc-server-limits.ts';
 

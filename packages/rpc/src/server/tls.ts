@@ -8,7 +8,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { createSecureContext, type TlsOptions } from 'node:tls';
 import { DomainError, type Logger } from '@fleetmq/shared';
-import type { TlsFiles } from '@fleetmq/shared/runtime';
+import type { TlsFiles } from '@fleetmq/shared/node';
 import { asTrustAnchors, parseCertificates } from '@fleetmq/shared/runtime/identity';
 import { reasonOf } from '../lane/client-socket.ts';
 

@@ -8,8 +8,8 @@
 import { X509Certificate } from 'node:crypto';
 import type { PeerCertificate } from 'node:tls';
 import type { Logger } from '@fleetmq/shared';
-import type { MetricsRegistry } from '@fleetmq/shared/runtime';
-import { type CommonSecuritySettings, nodeTlsFiles } from '@fleetmq/shared/runtime';
+import type { MetricsRegistry } from '@fleetmq/shared/node';
+import { type CommonSecuritySettings, nodeTlsFiles } from '@fleetmq/shared/node';
 import { describeNode, type NodeIdentity, nodeIdentityOf, parseCertificates } from '@fleetmq/shared/runtime/identity';
 import { type ClientTls, checkHost } from '../lane/client-socket.ts';
 import { createRpcPool, type RpcPool, type RpcPoolOptions } from '../lane/pool.ts';

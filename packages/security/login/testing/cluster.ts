@@ -4,7 +4,7 @@ import { AuthService } from '@fleetmq/gen/client/auth';
 import { MetadataImage, securityKey } from '@fleetmq/metadata';
 import { deriveCredential, ScramClient } from '@fleetmq/security/scram';
 import { DomainError, seededRandom, silentLogger } from '@fleetmq/shared';
-import { securitySettings } from '@fleetmq/shared/runtime';
+import { securitySettings } from '@fleetmq/shared/node';
 import { HandClock } from '@fleetmq/shared/testing';
 import { createLogins } from '../index.ts';
 

@@ -13,7 +13,7 @@ import {
   type NodePorts,
 } from '@fleetmq/controller/sim';
 import { AssertionFailure, DomainError, isDomainError, type Logger, type Random } from '@fleetmq/shared';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import { type CrashKind, type DiskCounters, type DiskState, diskAfterCrash, emptyDisk, SimDisk } from '../disk.ts';
 import { describeError } from '../failure.ts';
 import { openSimFolder } from '../folder.ts';

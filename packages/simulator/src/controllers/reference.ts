@@ -16,7 +16,7 @@ import {
 import { type BrokerImage, MetadataImage, type PartitionImage } from '@fleetmq/metadata';
 import { decodeConfChange, type Entry, emptyConfState, leaveJointChange } from '@fleetmq/raft';
 import type { LogIndex, Term } from '@fleetmq/shared';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import { Configurations, type Membership } from './configurations.ts';
 import { Demotions } from './invariants/demotions.ts';
 import type { World } from './world.ts';

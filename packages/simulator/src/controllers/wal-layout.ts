@@ -6,7 +6,7 @@
  */
 import type { MemoryDisk } from '@fleetmq/log/testing';
 import { viewOf } from '@fleetmq/shared';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 
 export const walFolder = 'raft/wal';
 export const endPath = `${walFolder}/end`;

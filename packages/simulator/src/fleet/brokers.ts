@@ -13,7 +13,7 @@ import {
   createInlineInflater,
 } from '@fleetmq/broker/sim';
 import { AssertionFailure, DomainError, isDomainError, type Logger, type Random } from '@fleetmq/shared';
-import { MetricsRegistry, nodeChecksum } from '@fleetmq/shared/runtime';
+import { MetricsRegistry, nodeChecksum } from '@fleetmq/shared/node';
 import type { Reference } from '../controllers/reference.ts';
 import { type CrashKind, type DiskCounters, type DiskState, diskAfterCrash, emptyDisk, SimDisk } from '../disk.ts';
 import { describeError } from '../failure.ts';

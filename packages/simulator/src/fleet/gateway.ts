@@ -9,7 +9,7 @@ import {
 } from '@fleetmq/gateway/sim';
 import { nodeTranscoding } from '@fleetmq/kafka/node';
 import { silentLogger } from '@fleetmq/shared';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import type { Reference } from '../controllers/reference.ts';
 import { SimProcess } from '../process.ts';
 import { transportsOf } from './transports.ts';

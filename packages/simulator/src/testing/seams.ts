@@ -11,7 +11,7 @@ import { createSimClient } from '@fleetmq/client/sim';
 import { controllerRoutes, controllerSchema, createNode } from '@fleetmq/controller/sim';
 import { createGatewayNode, gatewayRoutes, gatewaySchema, inlineEvaluator } from '@fleetmq/gateway/sim';
 import { type Random, seededRandom, silentLogger, type Timers } from '@fleetmq/shared';
-import { MetricsRegistry, nodeChecksum } from '@fleetmq/shared/runtime';
+import { MetricsRegistry, nodeChecksum } from '@fleetmq/shared/node';
 import { diskAfterCrash, emptyDisk, healthyDisk, SimDisk } from '../disk.ts';
 import { openSimFolder } from '../folder.ts';
 import { SimProcess } from '../process.ts';

@@ -3,7 +3,7 @@
  * path keeps its plain counters. Values are cumulative, so a failed export loses nothing that the next one does not have.
  */
 import type { Logger } from '@fleetmq/shared';
-import type { CollectedFamily, MetricsRegistry } from '@fleetmq/shared/runtime';
+import type { CollectedFamily, MetricsRegistry } from '@fleetmq/shared/node';
 import { type HrTime, ValueType } from '@opentelemetry/api';
 import { type ExportResult, getNumberFromEnv, type InstrumentationScope, millisToHrTime } from '@opentelemetry/core';
 import { OTLPMetricExporter } from '@opentelemetry/exporter-metrics-otlp-proto';

@@ -5,7 +5,7 @@
  */
 import type { DescMethod } from '@bufbuild/protobuf';
 import { parseTraceparent, type TraceHeaders } from '@fleetmq/shared';
-import type { Counter, MetricsRegistry } from '@fleetmq/shared/runtime';
+import type { Counter, MetricsRegistry } from '@fleetmq/shared/node';
 import {
   type Context,
   createTraceState,

@@ -9,7 +9,7 @@ import { ProducerService } from '@fleetmq/gen/client/producer';
 import { type GateCall, type ServiceRoutes, toDomainError } from '@fleetmq/rpc';
 import { gateCallOf, type Handler, streamsResponses, wrapHandlers } from '@fleetmq/security/gate';
 import { DomainError, type Logger } from '@fleetmq/shared';
-import { logContext } from '@fleetmq/shared/runtime';
+import { logContext } from '@fleetmq/shared/node';
 import type { Context } from '@opentelemetry/api';
 import { spanKey, streamTraceKey } from '../call-trace.ts';
 import { ProduceTrace, parentInRequest } from './produce-trace.ts';

@@ -7,7 +7,7 @@ import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } fro
 import { ControllerCalls } from '@fleetmq/metadata/link';
 import { createRpcPool, type RpcPool } from '@fleetmq/rpc';
 import type { Random } from '@fleetmq/shared';
-import { nodeClock, nodeTimers } from '@fleetmq/shared/runtime';
+import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 import type { Seat } from './cluster.ts';
 
 export interface CallOptions {

@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { equalValues, type MetadataSnapshotImage } from '@fleetmq/metadata';
 import { MetadataWatch } from '@fleetmq/metadata/link';
 import { isDomainError } from '@fleetmq/shared';
-import { nodeClock, nodeRandom, nodeTimers } from '@fleetmq/shared/runtime';
+import { nodeClock, nodeRandom, nodeTimers } from '@fleetmq/shared/node';
 import { createClientPool } from './callers.ts';
 import type { Cluster, Seat } from './cluster.ts';
 import type { Leaders } from './leaders.ts';

@@ -4,7 +4,7 @@
  * result.
  */
 import { type Clock, DomainError, type Timer, type Timers } from '@fleetmq/shared';
-import { nodeClock, nodeTimers } from '@fleetmq/shared/runtime';
+import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 
 /**
  * The clock of a test cluster. It runs at normal speed and can be moved forward. Pass it to any other client, so that

@@ -6,7 +6,7 @@
  * writes nothing.
  */
 import { type Disk, type DiskFile, DomainError, type OpenMode } from '@fleetmq/shared';
-import { checkedFolder, checkedPath } from '@fleetmq/shared/runtime';
+import { checkedFolder, checkedPath } from '@fleetmq/shared/node';
 import { RamFile } from './ram-file.ts';
 
 export class RamSpace {

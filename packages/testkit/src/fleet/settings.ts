@@ -3,7 +3,7 @@ import { brokerSchema } from '@fleetmq/broker/sim';
 import { controllerSchema } from '@fleetmq/controller/sim';
 import { gatewaySchema } from '@fleetmq/gateway/sim';
 import { DomainError } from '@fleetmq/shared';
-import { type ConfigSchema, loadConfig } from '@fleetmq/shared/runtime';
+import { type ConfigSchema, loadConfig } from '@fleetmq/shared/node';
 import type { FleetRole } from '@fleetmq/shared/runtime/fleet';
 
 /** Settings by their names in docs/operating/configuration.md: `{ 'limits.partitions': 100, 'broker.drain-ms': '5s' }`. */

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after } from 'node:test';
-import { openNodeDisk } from '@fleetmq/shared/runtime';
+import { openNodeDisk } from '@fleetmq/shared/node';
 import { diskSuite } from './disk-suite.ts';
 
 const folders: string[] = [];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { loadConfig } from '@fleetmq/shared/runtime';
+import { loadConfig } from '@fleetmq/shared/node';
 import { brokerSchema } from '../config.ts';
 import { gracePeriods } from './configured-limits.ts';
 

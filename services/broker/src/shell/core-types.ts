@@ -5,7 +5,7 @@ import type { LaneTransport } from '@fleetmq/rpc';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import type { AccessGate } from '@fleetmq/security/gate';
 import type { AnswerMemory, BufferPool, Checksum, Clock, Disk, Logger, Random, Timers } from '@fleetmq/shared';
-import type { MetricsRegistry } from '@fleetmq/shared/runtime';
+import type { MetricsRegistry } from '@fleetmq/shared/node';
 import type { BrokerConfig } from '../config.ts';
 import type { Alarm } from './alarm.ts';
 import type { Backup, BackupPorts } from './backup/backup.ts';

@@ -4,7 +4,7 @@
  */
 import type { Clock, Timer, Timers } from '@fleetmq/shared';
 import { Ring } from '@fleetmq/shared';
-import { type MetricsRegistry, samplesOf } from '@fleetmq/shared/runtime';
+import { type MetricsRegistry, samplesOf } from '@fleetmq/shared/node';
 
 export interface Sample {
   readonly atMs: number;

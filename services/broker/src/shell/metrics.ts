@@ -11,7 +11,7 @@ import {
   type MetricsRegistry,
   type OnWrite,
   type Reading,
-} from '@fleetmq/shared/runtime';
+} from '@fleetmq/shared/node';
 import type { ByteBudget } from './byte-budget.ts';
 import type { ControllerLink } from './cluster/controller-link.ts';
 import type { DeletionGuard } from './cluster/deletion-guard.ts';

@@ -30,7 +30,7 @@ import {
   type Random,
   type Timers,
 } from '@fleetmq/shared';
-import type { DataFolder, MetricsRegistry } from '@fleetmq/shared/runtime';
+import type { DataFolder, MetricsRegistry } from '@fleetmq/shared/node';
 import type { BrokerConfig } from '../config.ts';
 import { Alarm } from './alarm.ts';
 import type { BackupPorts } from './backup/backup.ts';

@@ -1,7 +1,7 @@
 /** Starts brokers, with broker 1 on a disk that the test can fail, and creates the partition `faulty-0`. */
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { BatchBuilder, joinFrame, sealFrame } from '@fleetmq/record';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { FaultyDisk } from './faulty-disk.ts';
 import { TestFleet } from './fleet.ts';

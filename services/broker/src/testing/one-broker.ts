@@ -2,7 +2,7 @@
 import { fromBinary } from '@bufbuild/protobuf';
 import { type RecordBatch, RecordBatchSchema } from '@fleetmq/gen/common/types';
 import { BatchBuilder } from '@fleetmq/record';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import type { TestFleet } from './fleet.ts';
 

@@ -3,7 +3,7 @@ import type { Transport } from '@connectrpc/connect';
 import type { RaftOptions } from '@fleetmq/raft';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import type { Checksum, Clock, Logger, Random, Timers } from '@fleetmq/shared';
-import type { DataFolder } from '@fleetmq/shared/runtime';
+import type { DataFolder } from '@fleetmq/shared/node';
 import type { ControllerConfig } from '../config.ts';
 import type { PeerAddress } from '../domain/peers.ts';
 import type { Failpoints } from './raft/failpoint.ts';

@@ -7,7 +7,7 @@
 import { memberIds } from '@fleetmq/raft';
 import { AccessGate } from '@fleetmq/security/gate';
 import { DomainError } from '@fleetmq/shared';
-import type { DataFolder } from '@fleetmq/shared/runtime';
+import type { DataFolder } from '@fleetmq/shared/node';
 import type { ControllerConfig } from '../config.ts';
 import type { PeerAddress } from '../domain/peers.ts';
 import { StateMachine } from './metadata/state-machine.ts';

@@ -2,7 +2,7 @@ import { AdminService } from '@fleetmq/gen/controller/admin';
 import { ControllerRaftService } from '@fleetmq/gen/controller/raft';
 import { ControllerCalls } from '@fleetmq/metadata/link';
 import { DomainError, seededRandom } from '@fleetmq/shared';
-import { nodeClock, nodeTimers } from '@fleetmq/shared/runtime';
+import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import type { Controller } from '../controller.ts';
 import type { TestCluster } from './cluster.ts';

@@ -26,7 +26,7 @@ import {
   type Random,
   type Timers,
 } from '@fleetmq/shared';
-import type { OnWrite } from '@fleetmq/shared/runtime';
+import type { OnWrite } from '@fleetmq/shared/node';
 import type { GatewayConfig } from '../config.ts';
 import { Loads } from './load/loads.ts';
 import { Queries } from './query/queries.ts';

@@ -27,7 +27,7 @@ import { ErrorCode } from '@fleetmq/gen/common/errors';
 import { encodeCursor } from '@fleetmq/metadata';
 import { type RawContext, type RpcServer, type ServiceRoutes, serviceRoutes, startRpcServer } from '@fleetmq/rpc';
 import { DomainError, type TopicId } from '@fleetmq/shared';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import { Cable } from './cable.ts';
 import type { FakeLogs, PartitionId } from './fake-logs.ts';
 

@@ -4,7 +4,7 @@
  */
 import type { Grant } from '@fleetmq/metadata';
 import type { PeerConnection } from '@fleetmq/rpc';
-import type { NodeIdentity } from '@fleetmq/shared/runtime';
+import type { NodeIdentity } from '@fleetmq/shared/node';
 import { plainConnection } from '../../network/endpoint.ts';
 import { wallStartMs } from '../../process.ts';
 import { clientAddress, clientListener, clientNumberOf, gatewayAddress, internalListener } from '../world.ts';

@@ -17,7 +17,7 @@ import {
 } from '@fleetmq/broker/sim';
 import { MetadataImage } from '@fleetmq/metadata';
 import type { Random } from '@fleetmq/shared';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import { oneOf } from '../operations.ts';
 import { type FleetWorld, partitionName } from '../world.ts';
 import { type Frame, framesOf } from './ledger.ts';

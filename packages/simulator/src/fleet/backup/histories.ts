@@ -4,7 +4,7 @@
  */
 import { Archive, listBackups } from '@fleetmq/broker/sim';
 import { isDomainError, type Random } from '@fleetmq/shared';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import { describeError } from '../../failure.ts';
 import { newWorld } from '../../run-world.ts';
 import { oneOf } from '../operations.ts';

@@ -7,7 +7,7 @@ import type { Replica } from '@fleetmq/broker/sim';
 import { attribute, FrameCursor, openBatch, readBatchHeader, viewRecords } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import type { TopicId } from '@fleetmq/shared';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import type { Reference } from '../../controllers/reference.ts';
 import { wallStartMs } from '../../process.ts';
 import type { BrokerSeat } from '../broker-seat.ts';

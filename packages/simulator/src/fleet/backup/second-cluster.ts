@@ -6,7 +6,7 @@ import { openEnvelope } from '@fleetmq/broker/sim';
 import type { Client } from '@fleetmq/client';
 import { type RestorePlan, RestorePlanSchema } from '@fleetmq/gen/broker/archive';
 import { silentLogger } from '@fleetmq/shared';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import { SimCluster } from '../../controllers/cluster.ts';
 import { Invariants } from '../../controllers/invariants.ts';
 import { MemberHistory } from '../../controllers/member-history.ts';

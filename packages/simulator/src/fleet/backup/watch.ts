@@ -4,7 +4,7 @@
  */
 import { Archive, type BrokerNode, openEnvelope, type PointName, parsePoint, type Replica } from '@fleetmq/broker/sim';
 import { ArchivePointSchema, type ArchivePosition } from '@fleetmq/gen/broker/archive';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import type { Reference } from '../../controllers/reference.ts';
 import type { BrokerSeat } from '../broker-seat.ts';
 import type { Phase } from '../checks/convergence.ts';

@@ -7,7 +7,7 @@ import type { Replica } from '@fleetmq/broker/sim';
 import type { MemoryDisk } from '@fleetmq/log/testing';
 import { attribute, FrameCursor, openBatch, type RecordView, readBatchHeader, viewRecords } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import type { Counts } from '../../counts.ts';
 import { wallStartMs } from '../../process.ts';
 import { RememberedBatches } from './remembered.ts';

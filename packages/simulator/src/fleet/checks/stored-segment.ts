@@ -1,7 +1,7 @@
 /** Reads a segment from a broker's disk as recovery would find it: its file with the journal's entries applied. */
 import { dataPath, decodeState, readEntries, statePath } from '@fleetmq/log/sim';
 import type { MemoryDisk } from '@fleetmq/log/testing';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 
 type Entries = ReadonlyMap<string, readonly { readonly position: number; readonly bytes: Uint8Array }[]>;
 

@@ -2,7 +2,7 @@
 import type { Client } from '@fleetmq/client';
 import { type CoordinatorCalls, createSimClient, createSimCoordinatorCalls } from '@fleetmq/client/sim';
 import type { LaneTransport } from '@fleetmq/rpc';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import { SimProcess } from '../../process.ts';
 import { transportsOf } from '../transports.ts';
 import { clientAddress, clientListener, type FleetWorld, gatewayUrl, urlOf } from '../world.ts';

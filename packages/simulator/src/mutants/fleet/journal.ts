@@ -1,6 +1,6 @@
 /** Mutants of the brokers' journal: syncing, replay, checkpoints and revocation. */
 import { Backlog, decodeState, encodeState, journalFolder, statePath } from '@fleetmq/log/sim';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import { SimDisk } from '../../disk.ts';
 import type { FleetSeedPart } from '../../fleet/seed.ts';
 import type { FleetMutant } from '../fleet-mutant.ts';

@@ -14,7 +14,7 @@ import {
   type Random,
   type Timers,
 } from '@fleetmq/shared';
-import type { MetricsRegistry } from '@fleetmq/shared/runtime';
+import type { MetricsRegistry } from '@fleetmq/shared/node';
 import type { BrokerConfig } from '../../config.ts';
 import type { ClaimState } from '../../domain/backup/claims.ts';
 import type { PartitionRef } from '../../domain/backup/position.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ArchivePointSchema } from '@fleetmq/gen/broker/archive';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import { formatChunk, formatPoint, formatStamp, parsePoint } from '../../domain/backup/names.ts';
 import { Archive } from './archive.ts';
 import { deleteBackup, expire } from './expiry.ts';

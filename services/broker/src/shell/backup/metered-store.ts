@@ -1,6 +1,6 @@
 /** Counts the requests to the backup's store, and notices when it stops responding. */
 import type { Clock } from '@fleetmq/shared';
-import type { MetricsRegistry } from '@fleetmq/shared/runtime';
+import type { MetricsRegistry } from '@fleetmq/shared/node';
 import type { ObjectStore } from './object-store.ts';
 
 export interface MeteredStore extends ObjectStore {

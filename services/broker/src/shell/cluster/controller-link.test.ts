@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DomainError, silentLogger } from '@fleetmq/shared';
-import { nodeClock, nodeTimers } from '@fleetmq/shared/runtime';
+import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 import { TestFleet } from '../../testing/fleet.ts';
 import { ControllerLink, type ControllerLinkOptions } from './controller-link.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createHealthState } from '@fleetmq/rpc';
-import { Readiness } from '@fleetmq/shared/runtime';
+import { Readiness } from '@fleetmq/shared/node';
 import { condition, ServiceState } from './service-state.ts';
 
 test('a broker becomes ready once it has rejoined the ISRs, and stays ready if it lags later', () => {

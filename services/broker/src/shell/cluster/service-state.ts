@@ -4,7 +4,7 @@
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import type { HealthState } from '@fleetmq/rpc';
 import type { BrokerId } from '@fleetmq/shared';
-import type { Readiness } from '@fleetmq/shared/runtime';
+import type { Readiness } from '@fleetmq/shared/node';
 import { isCatchingUp } from '../../domain/rejoin.ts';
 import type { NodeListener } from '../node.ts';
 import type { LinkState } from './controller-link.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Decision } from '@fleetmq/coordinator';
 import { DomainError } from '@fleetmq/shared';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import { CoordinatorHost, type HostOptions } from './coordinator-host.ts';
 
 /** A state machine whose state is the list of its records. */

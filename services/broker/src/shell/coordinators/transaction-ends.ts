@@ -20,7 +20,7 @@ import {
   type Timers,
   type TopicId,
 } from '@fleetmq/shared';
-import type { Counter } from '@fleetmq/shared/runtime';
+import type { Counter } from '@fleetmq/shared/node';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
 import type { CoordinatorHost } from './coordinator-host.ts';
 import type { TransactionPeers } from './transaction-peers.ts';

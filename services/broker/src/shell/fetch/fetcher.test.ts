@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Rights } from '@fleetmq/security';
 import { AnswerMemory, type TopicId } from '@fleetmq/shared';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import { HandClock } from '@fleetmq/shared/testing';
 import { Fetcher, type FetcherOptions } from './fetcher.ts';
 

@@ -5,7 +5,7 @@ import { describe, test } from 'node:test';
 import { BatchBuilder, codecId, defaultInflationLimits, inflateFrames, joinFrame, sealFrame } from '@fleetmq/record';
 import { lz4, nodeCodecs } from '@fleetmq/record/codecs/node';
 import { concatBytes, isDomainError, silentLogger } from '@fleetmq/shared';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import { Inflater } from './inflater.ts';
 
 const noCodecs = new Set<number>();

@@ -5,7 +5,7 @@ import { FetchResponseSchema } from '@fleetmq/gen/client/consumer';
 import { decodeCursor } from '@fleetmq/metadata';
 import type { RawMessage } from '@fleetmq/rpc';
 import { concatBytes, DomainError, type ErrorName, type TopicId } from '@fleetmq/shared';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import { HandClock } from '@fleetmq/shared/testing';
 import type { FetchPartitionParams } from '../../wire/fetch.ts';
 import type { ReadPass } from './fetcher.ts';

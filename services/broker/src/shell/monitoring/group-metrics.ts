@@ -5,7 +5,7 @@
 import { groupsTopic } from '@fleetmq/metadata';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import { isDomainError } from '@fleetmq/shared';
-import type { MetricsRegistry, Reading } from '@fleetmq/shared/runtime';
+import type { MetricsRegistry, Reading } from '@fleetmq/shared/node';
 import { type Lag, measureLag } from '../coordinators/group-lag.ts';
 import type { GroupHost, Groups } from '../coordinators/groups.ts';
 import type { PeerQuestions } from '../coordinators/peer-questions.ts';

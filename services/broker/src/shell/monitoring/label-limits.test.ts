@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DomainError } from '@fleetmq/shared';
-import { MetricsRegistry } from '@fleetmq/shared/runtime';
+import { MetricsRegistry } from '@fleetmq/shared/node';
 import { observeGroups } from './group-metrics.ts';
 import { observeTopicSizes } from './topic-sizes.ts';
 import { TrafficMeter } from './traffic-meter.ts';

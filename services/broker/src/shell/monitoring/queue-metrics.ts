@@ -1,7 +1,7 @@
 /** Metrics of the queues that this broker coordinates. They are measured only when collected, and write nothing. */
 
 import { jobEvents } from '@fleetmq/coordinator';
-import type { MetricsRegistry, Reading } from '@fleetmq/shared/runtime';
+import type { MetricsRegistry, Reading } from '@fleetmq/shared/node';
 import type { QueueDescription } from '../../wire/queue.ts';
 import { measureQueue } from '../queues/management.ts';
 import type { QueueRunner } from '../queues/queue-runner.ts';

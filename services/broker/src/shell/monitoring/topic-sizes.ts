@@ -1,5 +1,5 @@
 /** The size of each topic's logs on this broker. */
-import type { MetricsRegistry } from '@fleetmq/shared/runtime';
+import type { MetricsRegistry } from '@fleetmq/shared/node';
 import type { Partitions } from '../partitions/partitions.ts';
 import { otherTopics } from './traffic-meter.ts';
 

@@ -5,7 +5,7 @@
 import { isInternalTopic } from '@fleetmq/metadata';
 import { FrameCursor } from '@fleetmq/record';
 import type { Clock } from '@fleetmq/shared';
-import type { MetricsRegistry, Reading } from '@fleetmq/shared/runtime';
+import type { MetricsRegistry, Reading } from '@fleetmq/shared/node';
 import { intervalMs, noTraffic, type Traffic, TrafficHistory } from '../../domain/traffic-history.ts';
 import type { PartitionAnswer } from '../../wire/fetch.ts';
 

@@ -1,6 +1,6 @@
 /** The unfinished transactions that this broker coordinates, each of which holds back READ_COMMITTED consumers. */
 import type { Clock } from '@fleetmq/shared';
-import type { MetricsRegistry } from '@fleetmq/shared/runtime';
+import type { MetricsRegistry } from '@fleetmq/shared/node';
 import type { Transactions } from '../coordinators/transactions.ts';
 
 export function observeTransactions(registry: MetricsRegistry, transactions: Transactions, clock: Clock): void {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BatchBuilder, defaultBatchLimits } from '@fleetmq/record';
 import { DomainError } from '@fleetmq/shared';
-import { nodeChecksum } from '@fleetmq/shared/runtime';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import { ackLevel } from '../../domain/custom-acks.ts';
 import { defaultProduceBounds } from '../../domain/produce.ts';
 import type { ProduceOutcome } from '../../wire/produce.ts';

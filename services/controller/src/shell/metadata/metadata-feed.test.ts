@@ -12,7 +12,7 @@ import {
 import { eventFromProto, SnapshotPages, snapshotFromProto } from '@fleetmq/metadata/wire';
 import type { MetadataVersion, Term } from '@fleetmq/shared';
 import { DomainError, silentLogger } from '@fleetmq/shared';
-import { nodeTimers } from '@fleetmq/shared/runtime';
+import { nodeTimers } from '@fleetmq/shared/node';
 import { encodeWatchMessage, type WatchMessage } from '../../wire/watch.ts';
 import { LeadershipState } from '../raft/leadership.ts';
 import { MetadataFeed, type MetadataFeedOptions } from './metadata-feed.ts';

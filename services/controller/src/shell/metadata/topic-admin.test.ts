@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { groupsTopic, supportedFeatures } from '@fleetmq/metadata';
 import { DomainError, type LogIndex, seededRandom, type Term } from '@fleetmq/shared';
-import { nodeClock, nodeTimers } from '@fleetmq/shared/runtime';
+import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 import type { CreateTopic } from '../../domain/commands.ts';
 import { defaultPlanLimits } from '../../domain/planning/plan.ts';
 import { Machine, topicId, topicOn } from '../../testing/machine.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DomainError, silentLogger } from '@fleetmq/shared';
-import { nodeTimers } from '@fleetmq/shared/runtime';
+import { nodeTimers } from '@fleetmq/shared/node';
 import { noMembership } from '../../domain/membership.ts';
 import { ConfProposals } from './conf-proposals.ts';
 import { LeadershipState } from './leadership.ts';

@@ -11,7 +11,7 @@ import {
   type Term,
   type TopicId,
 } from '@fleetmq/shared';
-import { nodeClock, nodeTimers } from '@fleetmq/shared/runtime';
+import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 import type { FenceBroker, MetadataCommand, SetClusterId } from '../../domain/commands.ts';
 import { LeadershipState } from './leadership.ts';
 import { Proposals, type ProposalsOptions } from './propose.ts';

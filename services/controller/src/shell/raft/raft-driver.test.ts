@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import { MetadataImage } from '@fleetmq/metadata';
 import { createMessage, emptyConfState, type Message, silentRaftLogger } from '@fleetmq/raft';
 import { type LogIndex, silentLogger, type Term, tableChecksum } from '@fleetmq/shared';
-import { nodeClock, nodeTimers } from '@fleetmq/shared/runtime';
+import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { noMembership } from '../../domain/membership.ts';
 import { durableFilesAfter, MemoryDisk } from '../../testing/memory-disk.ts';

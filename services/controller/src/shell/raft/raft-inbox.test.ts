@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { createMessage, type Message } from '@fleetmq/raft';
 import { DomainError, type LogIndex, type Term } from '@fleetmq/shared';
-import { nodeTimers } from '@fleetmq/shared/runtime';
+import { nodeTimers } from '@fleetmq/shared/node';
 import { RaftInbox } from './raft-inbox.ts';
 
 const term = 3 as Term;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { createMessage, type Entry, type Message } from '@fleetmq/raft';
 import type { LogIndex, Term } from '@fleetmq/shared';
-import { nodeTimers } from '@fleetmq/shared/runtime';
+import { nodeTimers } from '@fleetmq/shared/node';
 import fc from 'fast-check';
 import { joinMessages, RaftOutbox } from './raft-outbox.ts';
 

@@ -5,7 +5,7 @@ import { createRouterTransport } from '@connectrpc/connect';
 import { AppendEntriesRequestSchema, ControllerRaftService } from '@fleetmq/gen/controller/raft';
 import { createMessage } from '@fleetmq/raft';
 import { silentLogger, type Term } from '@fleetmq/shared';
-import { nodeChecksum, nodeTimers } from '@fleetmq/shared/runtime';
+import { nodeChecksum, nodeTimers } from '@fleetmq/shared/node';
 import { noMembership, withMember, withoutMember } from '../../domain/membership.ts';
 import { MemoryDisk } from '../../testing/memory-disk.ts';
 import { RaftIdentity } from './raft-identity.ts';

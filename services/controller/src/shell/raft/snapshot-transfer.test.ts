@@ -10,7 +10,7 @@ import {
 } from '@fleetmq/gen/controller/raft';
 import { createMessage, emptyConfState, type Message } from '@fleetmq/raft';
 import { DomainError, type LogIndex, silentLogger, type Term, type Timers } from '@fleetmq/shared';
-import { nodeChecksum, nodeTimers } from '@fleetmq/shared/runtime';
+import { nodeChecksum, nodeTimers } from '@fleetmq/shared/node';
 import { SnapshotReceiver } from './snapshot-receiver.ts';
 import { SnapshotSender } from './snapshot-sender.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { silentLogger } from '@fleetmq/shared';
-import { nodeTimers } from '@fleetmq/shared/runtime';
+import { nodeTimers } from '@fleetmq/shared/node';
 import { DiskReserve } from './disk-reserve.ts';
 
 test('below the disk reserve, commands are refused and leadership transfer is retried periodically until space is freed', async () => {

@@ -6,7 +6,7 @@ import type { DescMessage, DescMethodUnary, MessageShape } from '@bufbuild/proto
 import type { ControllerCalls } from '@fleetmq/metadata/link';
 import { traitsOf } from '@fleetmq/rpc';
 import { DomainError } from '@fleetmq/shared';
-import type { ServiceContext } from '@fleetmq/shared/runtime';
+import type { ServiceContext } from '@fleetmq/shared/node';
 import type { CallContext } from './broker-calls.ts';
 import { budgetMs } from './leader-calls.ts';
 import { forwardedHeaders, type Upstreams } from './upstreams.ts';

@@ -22,7 +22,7 @@ import {
   type Timers,
   type TopicPartitionName,
 } from '@fleetmq/shared';
-import type { OnWrite } from '@fleetmq/shared/runtime';
+import type { OnWrite } from '@fleetmq/shared/node';
 import { spanOf } from '@fleetmq/telemetry';
 import { brokersInService, isKnown, type Leader, type Location, locate } from '../../domain/locate.ts';
 
