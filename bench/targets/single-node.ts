@@ -11,6 +11,7 @@ const bin = fileURLToPath(new URL('../../apps/cli/bin/fleetmq.mjs', import.meta.
 export async function startSingleNode(
   folder: string,
   flags: readonly string[] = [],
+  attempts = 3,
 ): Promise<Target & { readonly url: string }> {
   const [port = 0] = await freePorts(1);
   const server = await Server.start({
@@ -21,9 +22,11 @@ export async function startSingleNode(
     port,
     readyText: 'the server is ready',
   }).catch((cause: unknown) => {
-    // Unlike a missing peer, this is a failure and not a reason to skip.
+    if (attempts > 1) return undefined;
     throw new Error('fleetmq server did not start', { cause });
   });
+  // The server's other listeners take the ports after this one, which an outgoing connection may be using.
+  if (server === undefined) return await startSingleNode(folder, flags, attempts - 1);
   const driver = { kind: 'fleetmq', gateway: `http://127.0.0.1:${port}`, brokers: [], topicConfig: {} } as const;
   return {
     url: driver.gateway,
