@@ -26,7 +26,7 @@ async function deliver(job: Job<string, Webhook>): Promise<string> {
 
 await using client = await connect({ url: process.env.FLEETMQ_URL ?? 'http://127.0.0.1:7600' });
 const webhooks = await openWebhooks(client);
-const worker = webhooks.work(deliver, { concurrency: 16, jobTimeoutMs: 5000, jitter: 0.5 });
+const worker = webhooks.work(deliver, { concurrency: 16, timeoutMs: 5000, jitter: 0.5 });
 worker.on('completed', ({ value }) => console.log(`delivered ${value.event} to ${value.url}`));
 worker.on('failed', ({ value }, error) => console.log(`could not deliver ${value.event} to ${value.url}: ${error}`));
 

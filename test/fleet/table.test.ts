@@ -196,7 +196,12 @@ test('refuses other topics and bad arguments', async () => {
   await assert.rejects(direct.table(topic, { signal: AbortSignal.abort() }), { code: 'CANCELLED' });
   await using table = await direct.table(topic, json);
   await assert.rejects(table.set('a', undefined), /use delete\(\)/);
-  for (const options of [{ transaction: { commitOffsets() {} } }, { tx: { commitOffsets() {} }, own: 1 }]) {
+  for (const options of [
+    { transaction: { send() {} } },
+    { tx: { commitOffsets() {} }, own: 1 },
+    { ttl: 1000 },
+    { previousSeq: 0 },
+  ]) {
     const writes = [table.set('a', 1, options), table.update('a', increment, options), table.delete('a', options)];
     await Promise.all(writes.map((write) => assert.rejects(write, /does not accept/)));
   }

@@ -249,6 +249,8 @@ test('invalid jobs are refused before anything is sent', async () => {
     [{ jobId: '\ud800' }, /1 to 200 bytes/],
     [{ headers: { 'fleetmq-job-id': 'a' } }, /reserved/],
     [{ delay: 5 }, /use delayMs/],
+    [{ startAfter: 5 }, /use delayMs/],
+    [{ singletonKey: 'a' }, /use jobId/],
     [{ attempts: 5 }, /setting of the queue/],
     [{ key: 7 }, /invalid key/],
   ];
@@ -256,6 +258,9 @@ test('invalid jobs are refused before anything is sent', async () => {
     await assert.rejects(queue.add('x', options), { code: 'INVALID_REQUEST', message });
     await assert.rejects(queue.addMany([{ value: 'fine' }, { value: 'x', ...options }]), { message });
   }
+  // In a listed job, these ordinary words only get a warning.
+  await assert.rejects(queue.add('x', { timeout: 5 }), /queue.work/);
+  await assert.rejects(queue.add('x', { ttl: 5 }), /do not expire/);
   await assert.rejects(queue.add(null), /value is null/);
   await assert.rejects(queue.addMany([{ to: 'a' }]), /jobs\[0\]: value is undefined/);
   await assert.rejects(queue.addMany([{ value: 1 }], { delayMs: 5 }), /put it in each job/);

@@ -38,7 +38,7 @@ test('postponing uses no attempt, a timeout does, and events report both ends', 
     if (delays.length > 0) throw new PostponeError('429', { delayMs: delays.pop() });
     return 'sent';
   };
-  const worker = queue.work(handler, { jobTimeoutMs: 20, jitter: 1, onError: ({ message }) => warnings.push(message) });
+  const worker = queue.work(handler, { timeoutMs: 20, jitter: 1, onError: ({ message }) => warnings.push(message) });
   for (const name of ['completed', 'failed', 'dead'])
     worker.on(name, ({ attempt, signal }, detail) =>
       events.push([name, attempt, signal.aborted, detail.code ?? detail]),

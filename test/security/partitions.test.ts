@@ -261,11 +261,15 @@ test("neither an older client nor Kafka's tools take a rule for partitions for a
   assert.equal(await admin.acls.delete(limited), 1);
 });
 
-test('a mistake in a list of partitions is refused, instead of granting the whole topic', async () => {
+test('a mistake in the partitions is refused, instead of granting the whole topic', async () => {
   const mistakes = [
     [{ partitions: [] }, /one or more/],
     [{ partitions: new Set([0]) }, /one or more/],
     [{ partitions: [-1] }, /one or more/],
+    [{ partitions: 0 }, /one or more/],
+    [{ partition: 0 }, /use partitions/],
+    [{ partitionId: 1 }, /use partitions/],
+    [{ partitionIds: [0] }, /use partitions/],
     [{ partitions: Array.from({ length: 257 }, (_, index) => index) }, /256 partitions/],
     [{ partitions: [0], operation: 'ALL' }, /READ or WRITE/],
   ];

@@ -3,8 +3,8 @@
  * name, and one that is `undefined` or `null` counts as absent.
  *
  * An object may also hold the application's own keys, or options for another call. Those are ignored, unless a key is
- * evidently a mistake for an option that is absent (`mistaken-keys.ts`). Input that a release accepted must stay
- * accepted unless its result was certainly wrong, so later checks only warn: `added`, `warnings` and `demands`.
+ * evidently a mistake for an option that is absent (`mistaken-keys.ts`), or evidently asks for something that the call
+ * cannot do (`demands.ts`). A key that may be either gets a warning.
  */
 import { DomainError, type ErrorName } from '@fleetmq/shared';
 import { type DemandSettings, findDemands } from './demands.ts';

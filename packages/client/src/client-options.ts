@@ -1,3 +1,4 @@
+/** The options of `connect` that all platforms share, and their validation. */
 import type { Clock, Timers } from '@fleetmq/shared';
 import { type Auth, authRule } from './auth/options.ts';
 import { checkOptions, is, type Rules } from './check-options.ts';

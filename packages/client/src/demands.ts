@@ -1,8 +1,8 @@
 /**
  * Recognizes a demand: a key that asks a call for a condition, a transaction, a later start or a time limit, under our
- * name or that of NATS, Redis, BullMQ, pg-boss, SQS, RabbitMQ or a database driver. The key may also be the application's
- * own, which releases have accepted, so a call that cannot meet it only warns. One of our own transactions is refused,
- * because a write outside it would survive its abort.
+ * name or that of NATS, Redis, BullMQ, pg-boss, SQS, RabbitMQ or a database driver. A call that cannot meet an evident
+ * demand refuses it, and only warns of a key that may be the application's own. One of our own transactions is also
+ * refused beside such keys, because a write outside it would survive its abort.
  *
  * Many of these names are also ordinary words. They count for less in an object that has other keys of the
  * application's, because that is probably a row or a configuration that was spread into it.
@@ -123,7 +123,7 @@ const kinds: Readonly<Record<DemandKind, readonly [options: readonly string[], a
   delay: [['delayMs'], "it cannot start later, as a queue's add() does with delayMs"],
   schedule: [['cron'], "it cannot repeat, as a queue's schedule() does"],
   expiry: [['lifetimeMs'], "only the topic's setting retention.ms makes records expire"],
-  timeout: [['timeoutMs', 'jobTimeoutMs', 'timeMaxMs', 'deliveryTimeoutMs', 'signal'], 'it has no time limit'],
+  timeout: [['timeoutMs', 'timeMaxMs', 'deliveryTimeoutMs', 'signal'], 'it has no time limit'],
 };
 
 /** BullMQ and pg-boss nest the options of a listed job. */
@@ -162,14 +162,16 @@ export function* findDemands(
     return Object.keys(owner).map((name) => ({ key: `${key}.${name}`, name, owner }));
   });
   for (const { key, name, owner } of keys) {
-    const [kind] = rowsOf(name, role, hasOwnKeys).find(([, , asks]) => asks(dataOf(owner, name))) ?? [];
-    if (kind === undefined) continue;
+    const row = rowsOf(name, role, hasOwnKeys).find(([, , asks]) => asks(dataOf(owner, name)));
+    if (row === undefined) continue;
+    const [kind] = row;
     const [options, otherwise] = kinds[kind];
     const candidates = /signal$/i.test(name) ? ['signal', ...options] : options;
     const option = candidates.find((each) => offered.includes(each));
     // The caller has translated the key itself. One condition does not stand for another, though.
     if (option !== undefined && kind !== 'condition' && isGiven(given[option])) continue;
-    const isRefused = isStrict || (kind === 'transaction' && isTransaction(owner[name], ['commitOffsets']));
+    const refusal = refusalOf(row, role, dataOf(owner, name));
+    const isRefused = isStrict || refusal === 'always' || (refusal === 'alone' && !hasOwnKeys);
     yield { key, isRefused, advice: advice?.[kind] ?? (option === undefined ? otherwise : `use ${option}`) };
   }
 }
@@ -183,7 +185,23 @@ function dataOf(owner: Readonly<Record<string, unknown>>, key: string): unknown 
   }
 }
 
-/** Whether some value of this key could be refused, and not only warned of. */
-export function mayHoldTransaction(key: string): boolean {
-  return rowsOf(key, 'write', false).some(([kind]) => kind === 'transaction');
+/** When a key is refused. `alone` means in an object without keys of the application's. */
+export type Refusal = 'always' | 'alone' | 'never';
+
+function refusalOf([kind, certainty]: Row, role: DemandSettings['role'], value: unknown): Refusal {
+  if (kind === 'transaction' && isTransaction(value, ['commitOffsets'])) return 'always';
+  return role === 'write' || amongOwnKeys[role].includes(certainty) ? 'alone' : 'never';
+}
+
+export type RefusalTest = (owner: object) => Refusal;
+
+/** Returns a test that looks only at this key's value, or undefined if the key itself cannot be a demand. */
+export function refusalTestOf(key: string, role: DemandSettings['role']): RefusalTest | undefined {
+  const candidates = rowsOf(key, role, false);
+  if (candidates.length === 0) return undefined;
+  return (owner) => {
+    const value = dataOf(owner as Record<string, unknown>, key);
+    const row = candidates.find(([, , asks]) => asks(value));
+    return row === undefined ? 'never' : refusalOf(row, role, value);
+  };
 }

@@ -1,3 +1,7 @@
+/**
+ * The client for browsers, and for any other platform with `fetch`. It reaches a gateway through binary Connect or
+ * gRPC-Web, using only unary calls and server streams. Its codecs and checksum are pure JavaScript.
+ */
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { webCodecs } from '@fleetmq/record/codecs/web';
 import { tableChecksum } from '@fleetmq/shared';

@@ -1,3 +1,4 @@
+/** Administration of the cluster's nodes. */
 import type { BrokerMetadata } from '@fleetmq/gen/common/metadata';
 import { AdminService, type ControllerStatus } from '@fleetmq/gen/controller/admin';
 import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../call-bounds.ts';

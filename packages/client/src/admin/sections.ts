@@ -1,3 +1,4 @@
+/** Builds the sections of the admin API. */
 import { Acls } from './acls.ts';
 import { Backup } from './backup.ts';
 import { AdminCalls, type AdminDeps } from './calls.ts';

@@ -1,4 +1,5 @@
 /** The vocabulary that ACLs and the scopes of tokens share. */
+import { DomainError } from '@fleetmq/shared';
 import { checkArgument } from '../call-bounds.ts';
 import { type CheckSettings, checkOptions, is, type Rules } from '../check-options.ts';
 import { warnOfIgnored } from '../ignored-keys.ts';
@@ -62,9 +63,28 @@ export function checkEach<Item extends object>(
 ): Item[] {
   const list = (Array.isArray(items) ? items : [items]) as readonly Item[];
   const isGrant = 'partitions' in rules;
-  return Array.from(list, (item) =>
-    isGrant ? checkGrant(call, item, rules) : checkOptions(call, item, rules, { code: 'INVALID_REQUEST' }),
-  );
+  return Array.from(list, (item) => {
+    if (!isGrant) return checkOptions(call, item, rules, { code: 'INVALID_REQUEST' });
+    checkSelection(call, Object(item));
+    return checkGrant(call, item, rules);
+  });
+}
+
+const isTopicType = (type: unknown): boolean => ['topic', partitionType].includes(String(type).toLowerCase());
+const isList = (value: unknown): boolean => typeof value === 'object' && Symbol.iterator in Object(value);
+
+/** Refuses an evident attempt to select partitions that would grant the whole topic. Zero cannot be a count. */
+function checkSelection(call: string, grant: Readonly<Record<string, unknown>>): void {
+  const { resourceType, partitions } = grant;
+  if (!isTopicType(resourceType)) return;
+  if (partitions === 0) checkArgument('partitions', partitions, grantRules.partitions);
+  for (const key of ['partition', 'partitionId', 'partitionIds']) {
+    if (!['number', 'bigint'].includes(typeof grant[key]) && !isList(grant[key])) continue;
+    throw new DomainError(
+      'INVALID_REQUEST',
+      `${call} does not accept "${key}": use partitions, with a list such as [0]`,
+    );
+  }
 }
 
 /**
@@ -73,9 +93,8 @@ export function checkEach<Item extends object>(
  */
 export function checkGrant<Item extends object>(call: string, item: Item, rules: NoInfer<Rules<Item>>): Item {
   const { partitions, resourceType }: Record<string, unknown> = Object(item);
-  const isTopic = ['topic', partitionType].includes(String(resourceType).toLowerCase());
-  const isList = typeof partitions === 'object' && Symbol.iterator in Object(partitions);
-  if (isTopic && isList) checkArgument('partitions', partitions, grantRules.partitions);
+  const isTopic = isTopicType(resourceType);
+  if (isTopic && isList(partitions)) checkArgument('partitions', partitions, grantRules.partitions);
   else if (partitions !== undefined) warnOfIgnored(call, 'partitions', isTopic ? wholeTopic : 'only topics have them');
   const checked = checkOptions(call, item, rules, grantSettings);
   return isTopic ? checked : { ...checked, partitions: undefined };

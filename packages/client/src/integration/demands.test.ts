@@ -1,7 +1,8 @@
-/** A key that a release has ignored is still ignored, with one warning, unless the result is certainly wrong. */
+/** An evident demand works or is refused. A key that may be the application's own is ignored with one warning. */
 import assert from 'node:assert/strict';
 import { after, mock, test } from 'node:test';
 import { connect } from '../node.ts';
+import { KeyCheck } from '../producer/send-checks.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
 
 const cluster = await FakeCluster.start({ topics: { t: 1 } });
@@ -44,7 +45,7 @@ test('a transaction that a call would ignore is refused, also after a key that o
     for (const key of ['transaction', 'tx']) await assertRefused(call, { [key]: transaction });
   assert.deepEqual([producer.buffered.records, cluster.seen.length], [0, 0]);
   for (const call of sends) {
-    await call({ txn: true });
+    await call({ txn: true, own: 1 });
     await assert.rejects(async () => call({ pxat: 5, own: 1, txn: transaction }), /does not accept "txn"/);
   }
   await assertRefused((options) => client.queue('q').schedule('s', { everyMs: 100 }, 'v', options), { ttl: 5 });
@@ -74,7 +75,7 @@ async function assertWarnsOnce(call, keys) {
   }
 }
 
-test('any other demand is ignored with one warning', async () => {
+test('a write refuses a demand in its options, and a configuration gets one warning', async () => {
   const demands = {
     db: { executeSql() {} },
     previousSeq: 0,
@@ -93,18 +94,23 @@ test('any other demand is ignored with one warning', async () => {
     expiration: { type: 'EX', value: 5 },
     deadline: 5,
   };
-  for (const call of [sends[0], sends[2], sends[4], (options) => client.producer(options)]) {
-    await assertWarnsOnce(call, demands);
-  }
-  for (const call of sends) await call(demands);
-  await assertWarnsOnce(sends[0], { timeoutMs: 0.001, signal: AbortSignal.abort() });
+  const writes = [
+    ...sends.slice(0, 5),
+    (options) => client.append('t', 0, [record], { expectedOffset: 0, ...options }),
+    (options) => client.load('t', '{}', { format: 'ndjson', ...options }),
+    (options) => client.consumer({ topic: 't', group: 'g' }).commit([], options),
+  ];
+  for (const call of writes)
+    for (const [key, value] of Object.entries(demands)) await assertRefused(call, { [key]: value });
+  await assertWarnsOnce((options) => transactional.transaction(() => {}, options), { timeoutMs: 5 });
+  await assertWarnsOnce((options) => client.producer(options), demands);
   await assertWarnsOnce((options) => client.query({ topic: 't', ...options }), { timeoutMs: 5 });
   await assertWarnsOnce((options) => client.consumer({ topic: 't', ...options }), { partitions: [0] });
 });
 
 test("an application's own key may have the name of a newer option, or resemble it", async () => {
   const work = (options) => client.queue('q').work(assert.fail, { ...options, signal: AbortSignal.abort() }).done;
-  await assertWarnsOnce(work, { timeoutMs: 5, timeout: 5, jitter: 'full', Jitter: 1, rateLimit: 10 });
+  await assertWarnsOnce(work, { timeoutMs: 'long', timeout: 5, jitter: 'full', Jitter: 1, rateLimit: 10 });
   await assertWarnsOnce((options) => client.queue('q', options), { result: 'ok', Result: 1, rateLimit: 10 });
   await assertWarnsOnce((options) => client.events({ topic: 't', ...options }), { partitions: 6 });
   // The fake cluster lacks these methods, so its refusal shows that the request was sent.
@@ -113,7 +119,7 @@ test("an application's own key may have the name of a newer option, or resemble 
   const { acls, groups, queues } = client.admin;
   await assertWarnsOnce(
     sent((options) => acls.create({ ...acl, ...options })),
-    { partitions: null, partition: 0 },
+    { partitions: null, partition: 'eu' },
   );
   await assertWarnsOnce(
     sent((options) => acls.check({ ...acl, ...options })),
@@ -136,4 +142,38 @@ test("an application's own key may have the name of a newer option, or resemble 
       limiter: {},
     },
   );
+});
+
+test('a warning does not hide a later refusal', async () => {
+  await assertWarnsOnce((options) => sends[0]({ ...options, own: 1 }), { ifMatch: 'a', delayMs: 5 });
+  await assertWarnsOnce(sends[5], { ttlMs: 5 });
+  for (const call of sends) {
+    await call({ ifMatch: 'a', delayMs: 5, ttlMs: 5, own: 1 });
+    await assertRefused(call, { ifMatch: 'a' });
+    await assertRefused(call, { ifMatch: 'a', ttlMs: 5 });
+  }
+  for (const key of ['delayMs', 'ttlMs']) await assertRefused(sends[0], { [key]: 5 });
+});
+
+test('a key with a warning needs the full check only once', () => {
+  for (const fields of [{ runAfter: 5 }, { trx: true }, { xx: true, own: 1 }]) {
+    const keys = new KeyCheck('record', []);
+    // Only the full check reads the fields.
+    const get = mock.fn();
+    keys.check(Object.defineProperty(fields, 'value', { get }));
+    keys.check(fields);
+    assert.equal(get.mock.callCount(), 1);
+  }
+});
+
+test('send honors timeoutMs and signal', async () => {
+  const slow = client.producer({ lingerMs: 60_000 });
+  const signal = AbortSignal.abort();
+  await assert.rejects(slow.send('t', 'v', { signal }), { code: 'CANCELLED', outcomeUnknown: false });
+  assert.equal(slow.buffered.records, 0);
+  for (const given of [['t', 'v'], [record], [[record]]]) {
+    await assert.rejects(slow.send(...given, { timeoutMs: 1 }), { code: 'TIMEOUT', outcomeUnknown: true });
+  }
+  await assert.rejects(producer.send('absent', 'v', { timeoutMs: Infinity }), { outcomeUnknown: false });
+  await assertWarnsOnce(sends[0], { timeoutMs: true, signal: 'SIGTERM' });
 });

@@ -1,3 +1,4 @@
+/** Imports the code for administration on demand. */
 import type * as code from '../admin/part.ts';
 import type { Part } from './loader.ts';
 

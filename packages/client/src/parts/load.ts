@@ -1,3 +1,4 @@
+/** Imports the code for bulk loads on demand. */
 import type * as code from '../load/part.ts';
 import type { Part } from './loader.ts';
 

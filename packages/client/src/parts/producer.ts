@@ -1,3 +1,4 @@
+/** Imports the code for producers on demand. */
 import type * as code from '../producer/part.ts';
 import type { Part } from './loader.ts';
 

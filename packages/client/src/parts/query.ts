@@ -1,3 +1,4 @@
+/** Imports the code for queries on demand. */
 import type * as code from '../query/part.ts';
 import type { Part } from './loader.ts';
 

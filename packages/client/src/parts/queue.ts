@@ -1,3 +1,4 @@
+/** Imports the code for queues on demand. */
 import type * as code from '../queue/part.ts';
 import type { Part } from './loader.ts';
 

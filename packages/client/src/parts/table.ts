@@ -1,3 +1,4 @@
+/** Imports the code for tables on demand. */
 import type * as code from '../table/part.ts';
 import type { Part } from './loader.ts';
 

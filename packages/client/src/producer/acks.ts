@@ -1,3 +1,4 @@
+/** The acknowledgment levels of a write, and their validation. */
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { DomainError } from '@fleetmq/shared';
 import { show } from '../check-options.ts';

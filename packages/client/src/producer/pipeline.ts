@@ -1,3 +1,4 @@
+/** Builds the queues and the sender that deliver a producer's accepted records. */
 import type { Budget } from './budget.ts';
 import type { DeliveryReports } from './delivery-reports.ts';
 import type { ProducerDeps } from './deps.ts';

@@ -1,9 +1,18 @@
+/**
+ * The producer's public API. It accepts records, reserves buffer space for each and passes them to their topic's
+ * queues. The records of a partition are sent in the order they were accepted, even while metadata is pending or
+ * callers wait for space.
+ *
+ * `send` returns a receipt for each record. `trySend` and `sendBatch` create no promise per record: their failures go
+ * to `onDelivery`, or else are thrown by the next `flush` or `close`, so none goes unnoticed. The budget limits
+ * everything that is accepted but not settled.
+ */
 import { DomainError, isTopicName, whenAborted } from '@fleetmq/shared';
 import { checkArgument, checkCall, checkCloseBounds, checkReadBounds } from '../call-bounds.ts';
 import { is, show } from '../check-options.ts';
 import type { CallBounds } from '../metadata.ts';
 import { producerPart } from '../parts/producer.ts';
-import { toClientError } from '../rpc/errors.ts';
+import { cancelled, toClientError, withOutcome } from '../rpc/errors.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import { type Plain, plainSerde, type Serde } from '../serde.ts';
 import type { SendTrace } from '../tracing/hooks.ts';
@@ -24,7 +33,7 @@ import {
   type SendOptions,
   withContext,
 } from './record.ts';
-import { checkListOptions, plainChecks, type SendChecks, transactionChecks } from './send-checks.ts';
+import { boundsOf, checkListOptions, plainChecks, type SendChecks, transactionChecks } from './send-checks.ts';
 
 /** This many more records reuse one clock reading, which would otherwise be a tenth of a small record's cost. */
 const recordsPerTime = 63;
@@ -94,7 +103,8 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
 
   /**
    * Sends a record, and resolves with its partition and offset once it is acknowledged. It waits while the buffer is
-   * full. A record that the broker refuses fails alone, without the rest of its batch.
+   * full. A record that the broker refuses fails alone, without the rest of its batch. `timeoutMs` and `signal` end the
+   * wait, but a record that was accepted is still sent.
    *
    * @throws INVALID_REQUEST, RECORD_TOO_LARGE, TOPIC_NOT_FOUND or PARTITION_NOT_FOUND if the record is refused.
    * @throws LIMIT_EXCEEDED if the buffer stays full for `deliveryTimeoutMs`.
@@ -102,14 +112,14 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
    * @example
    * const { partition, offset } = await producer.send('orders', 'one coffee', { key: 'alice' });
    */
-  send(topic: string, value: Value | null, options?: SendOptions<Key>): Promise<Receipt>;
+  send(topic: string, value: Value | null, options?: SendOptions<Key> & CallBounds): Promise<Receipt>;
   /**
    * Sends a record that is given as one object, such as a consumed record that is forwarded.
    *
    * @example
    * await producer.send({ ...record, topic: 'archive' });
    */
-  send(record: RecordInput<Key, Value>): Promise<Receipt>;
+  send(record: RecordInput<Key, Value>, bounds?: CallBounds): Promise<Receipt>;
   /**
    * Sends several records, and resolves with their receipts in the same order. If the client finds one invalid, none is
    * sent. The write is not atomic: if only some fail later, the error names their indexes and the rest are written.
@@ -117,19 +127,22 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
    * @example
    * await producer.send(orders.map((order) => ({ topic: 'orders', key: order.customer, value: order })));
    */
-  send(records: readonly RecordInput<Key, Value>[]): Promise<Receipt[]>;
+  send(records: readonly RecordInput<Key, Value>[], bounds?: CallBounds): Promise<Receipt[]>;
   send(
     target: string | RecordInput<Key, Value> | readonly RecordInput<Key, Value>[],
-    value?: Value | null,
+    value?: Value | null | CallBounds,
     options: SendOptions<Key> = noOptions,
   ): Promise<Receipt | Receipt[]> {
     const trace = this.#deps.ports.tracing?.startSend(target);
     let sent: Promise<Receipt | Receipt[]>;
     try {
+      const bounds = boundsOf(typeof target === 'string' ? options : value);
+      if (bounds?.signal?.aborted) throw cancelled(bounds.signal.reason);
       if (typeof target === 'string')
         sent = this.#sendOne(this.#acceptValue(target, value as Value | null, options, trace));
       else if (Array.isArray(target)) sent = this.#sendMany(this.#acceptList(target, value, trace));
       else sent = this.#sendOne(this.#acceptObject(target as RecordInput<Key, Value>, value, trace));
+      if (bounds !== undefined) sent = this.#within(bounds, sent);
     } catch (error) {
       sent = Promise.reject(error);
     }
@@ -288,6 +301,15 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
     } catch (error) {
       throw withContext(`records[${index}]`, error);
     }
+  }
+
+  async #within<Result>(bounds: CallBounds, sent: Promise<Result>): Promise<Result> {
+    try {
+      await withDeadline(Promise.allSettled([sent]), 'send', this.#deps.ports.timers, bounds);
+    } catch (error) {
+      throw withOutcome(toClientError(error), true);
+    }
+    return await sent;
   }
 
   #tryTakeReserve(record: Accepted): boolean {

@@ -4,9 +4,10 @@
  */
 import { DomainError } from '@fleetmq/shared';
 import { dryRunNames } from '../call-bounds.ts';
-import { type CheckSettings, checkOptions, is } from '../check-options.ts';
-import { type DemandSettings, mayDemand, mayHoldTransaction } from '../demands.ts';
-import { hasWarnedOf } from '../ignored-keys.ts';
+import { type CheckSettings, checkOptions, is, timerMsMax } from '../check-options.ts';
+import { type DemandSettings, mayDemand, type RefusalTest, refusalTestOf } from '../demands.ts';
+import { hasWarnedOf, warnOfIgnored } from '../ignored-keys.ts';
+import type { CallBounds } from '../metadata.ts';
 import { resemblanceOf } from '../mistaken-keys.ts';
 
 /** `topic` and `value` are known, so that a whole record can serve as options. */
@@ -17,7 +18,7 @@ const namesMax = 1000;
 const advice = {
   condition: "use client.append() with the option expectedOffset, or a table's update()",
   transaction: 'call send() on the transaction that a transactional producer passes to its work',
-  timeout: 'pass deliveryTimeoutMs to client.producer()',
+  timeout: "pass timeoutMs or signal in the call's last argument",
 };
 
 /** A `word` is harmless beside an `own` key, and a `suspect` always needs the full check. */
@@ -25,7 +26,7 @@ type NameKind = 'shared' | 'own' | 'word' | 'suspect';
 
 export class KeyCheck {
   readonly settings: Required<Pick<CheckSettings, 'code' | 'shared' | 'demands'>>;
-  readonly #kinds = new Map<string, NameKind>();
+  readonly #kinds = new Map<string, NameKind | RefusalTest>();
 
   constructor(role: DemandSettings['role'], shared: readonly string[]) {
     this.settings = { code: 'INVALID_REQUEST', shared, demands: { role, advice } };
@@ -37,13 +38,11 @@ export class KeyCheck {
     const shared = this.settings.shared.concat('offset' in Object(fields) ? ['timestampMs'] : []);
     checkOptions('the producer', fields as Record<string, unknown>, fieldRules, { ...this.settings, shared });
     for (const name in fields) {
-      // After its warning, a key must not slow down every record.
-      if (hasWarnedOf('the producer', name) && this.#isOnlyWarnedOf(name)) this.#kinds.set(name, 'shared');
+      if (!this.#kinds.has(name) || shared.includes(name) || !hasWarnedOf('the producer', name)) continue;
+      // After its warning, a key needs the full check only in an object that may be refused.
+      const test = refusalTestOf(name, this.settings.demands.role);
+      if (test !== undefined && resemblanceOf(name, fieldNames) === undefined) this.#kinds.set(name, test);
     }
-  }
-
-  #isOnlyWarnedOf(name: string): boolean {
-    return this.#kinds.has(name) && !mayHoldTransaction(name) && resemblanceOf(name, fieldNames) === undefined;
   }
 
   #isHarmless(fields: object): boolean {
@@ -54,10 +53,11 @@ export class KeyCheck {
       if (name === 'partition' || name === 'timestamp' || name === 'context') continue;
       // It belongs to a consumed record's `toJSON()` or to a receipt, and is not meant as `timestamp`.
       if (name === 'timestampMs' && 'offset' in fields) continue;
-      const kind = this.#kinds.get(name) ?? this.#learn(name);
-      if (kind === 'suspect') return false;
+      const known = this.#kinds.get(name) ?? this.#learn(name);
+      const kind = typeof known === 'function' ? known(fields) : known;
+      if (kind === 'suspect' || kind === 'always') return false;
       hasOwn ||= kind === 'own';
-      hasWord ||= kind === 'word';
+      hasWord ||= kind === 'word' || kind === 'alone';
     }
     return (hasOwn || !hasWord) && !(Symbol.iterator in fields);
   }
@@ -87,10 +87,10 @@ export interface SendChecks {
 function checksFor(shared: readonly string[]): SendChecks {
   return {
     record: new KeyCheck('record', shared),
-    options: new KeyCheck('write', shared),
+    options: new KeyCheck('write', [...shared, 'timeoutMs', 'signal']),
     batch: {
       shared: [...shared, ...dryRunNames],
-      demands: { role: 'write', advice: { ...advice, timeout: 'use timeoutMs or signal' } },
+      demands: { role: 'write', advice },
     },
   };
 }
@@ -120,4 +120,20 @@ export function checkListOptions(options: unknown, checks: SendChecks): void {
     );
   }
   checkOptions('send()', given, {}, checks.options.settings);
+}
+
+/** Returns the limits on the wait of a `send`, if it has any. An invalid value may be the application's own. */
+export function boundsOf(options: unknown): CallBounds | undefined {
+  if (options === undefined || options === null) return undefined;
+  const { timeoutMs, signal } = options as CallBounds;
+  if (timeoutMs === undefined && signal === undefined) return undefined;
+  const hasTimeout = typeof timeoutMs === 'number' && timeoutMs > 0;
+  const hasSignal = is.signal.accepts(signal);
+  if (!hasTimeout && (timeoutMs ?? 0) !== 0) warnOfIgnored('send()', 'timeoutMs', 'expected a positive number');
+  if (!hasSignal && (signal ?? null) !== null) warnOfIgnored('send()', 'signal', `expected ${is.signal.expected}`);
+  if (!hasTimeout && !hasSignal) return undefined;
+  return {
+    timeoutMs: hasTimeout ? Math.min(timeoutMs, timerMsMax) : undefined,
+    signal: hasSignal ? signal : undefined,
+  };
 }

@@ -23,6 +23,7 @@ import type { ProducerDeps } from './deps.ts';
 import type { Identities } from './identity.ts';
 import { type ProducerOptions, withDefaults } from './options.ts';
 import { Producer } from './producer.ts';
+import { boundsOf } from './send-checks.ts';
 import {
   checkTransactionalOptions,
   checkTransactionOptions,
@@ -202,9 +203,10 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
     const send = (...record: Parameters<typeof producer.send>): ReturnType<typeof producer.send> => {
       const receipt = producer.send(...record);
       // Some records fail without a delivery report. Closing the producer waits for the others, but the promise for a
-      // list rejects slightly later.
+      // list, or with a time limit, rejects slightly later.
       const noted = calls.note(receipt);
-      if (Array.isArray(record[0])) lists.push(noted);
+      const options = record.at(typeof record[0] === 'string' ? 2 : 1);
+      if (Array.isArray(record[0]) || boundsOf(options) !== undefined) lists.push(noted);
       return receipt;
     };
     try {

@@ -1,3 +1,4 @@
+/** A feed of matching records and cluster events, over `StreamingService.Subscribe`. */
 import type { Event } from '@fleetmq/gen/streaming/stream';
 import { queryPart } from '../parts/query.ts';
 import { durationMs } from '../rpc/errors.ts';

@@ -1,3 +1,4 @@
+/** A query as the application sees it. `query-run.ts` holds its rules, and `reconnecting-stream.ts` its connection. */
 import { DomainError } from '@fleetmq/shared';
 import { queryPart } from '../parts/query.ts';
 import { checkQueryOptions, type QueryOptions, topicsOf } from './options.ts';

@@ -1,3 +1,4 @@
+/** The results of validating a query: its shape, or the error for an invalid expression. */
 import type { ExpressionError, QueryStarted } from '@fleetmq/gen/streaming/stream';
 import { DomainError } from '@fleetmq/shared';
 import type { QueryColumn } from './row.ts';

@@ -60,7 +60,7 @@ export const hints = {
 export const advice = {
   condition: 'use jobId, which drops a duplicate',
   expiry: 'jobs do not expire, so check job.addedAtMs in the handler',
-  timeout: "pass jobTimeoutMs to queue.work() to limit a job's attempts, or a signal to limit this call",
+  timeout: "pass timeoutMs to queue.work() to limit a job's attempts, or a signal to limit this call",
 };
 const demands = { role: 'write', advice } as const;
 const oneJobSettings: CheckSettings = { code: 'INVALID_REQUEST', demands, hints };

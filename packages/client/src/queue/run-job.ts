@@ -92,7 +92,7 @@ function startTimeout(timeoutMs: number, timers: Timers, abort: LazyAbortControl
   const timer = timers.after(timeoutMs, () => {
     const error = new DomainError(
       'TIMEOUT',
-      `the handler did not finish within the worker's jobTimeoutMs of ${timeoutMs}`,
+      `the handler did not finish within the worker's timeoutMs of ${timeoutMs}`,
     );
     timeout.hasExpired = true;
     reject(error);

@@ -23,7 +23,7 @@ export interface WorkOptions {
    * An attempt that takes longer fails, and its `job.signal` aborts. The worker does not wait for a handler that ignores
    * the signal. Default: no limit.
    */
-  readonly jobTimeoutMs?: number | undefined;
+  readonly timeoutMs?: number | undefined;
   /** Shortens each backoff by a random fraction of up to this, from 0 to 1, so that retries spread out. Default 0. */
   readonly jitter?: number | undefined;
   /**
@@ -42,7 +42,7 @@ export type WorkerDeps = Pick<ProducerDeps, 'metadata' | 'clientId' | 'ports' | 
 
 const workRules: Rules<WorkOptions> = {
   concurrency: is.integer(1, 10_000),
-  jobTimeoutMs: is.number(0, Number.POSITIVE_INFINITY),
+  timeoutMs: is.number(0, Number.POSITIVE_INFINITY),
   jitter: is.number(0, 1),
   onError: is.function,
   signal: is.signal,
@@ -57,12 +57,8 @@ const hints = {
 };
 const workSettings: CheckSettings = {
   hints,
-  added: ['jobTimeoutMs', 'jitter'],
-  warnings: {
-    timeoutMs: 'use jobTimeoutMs to limit each attempt',
-    rateLimit: queueSetting,
-    keepResultsMs: queueSetting,
-  },
+  added: ['timeoutMs', 'jitter'],
+  warnings: { rateLimit: queueSetting, keepResultsMs: queueSetting },
   demands: { role: 'settings' },
 };
 
@@ -92,7 +88,7 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
   constructor(task: Task, options: WorkOptions, deps: WorkerDeps) {
     const checked = checkOptions('work()', options, workRules, workSettings);
     const { concurrency = 1, closeTimeoutMs = 30_000, jitter = 0, signal, onError = warn } = checked;
-    const timeoutMs = checked.jobTimeoutMs ? Math.min(checked.jobTimeoutMs, timerMsMax) : undefined;
+    const timeoutMs = checked.timeoutMs ? Math.min(checked.timeoutMs, timerMsMax) : undefined;
     const { queue } = task;
     const report = (error: DomainError): void => queueMicrotask(() => onError(error));
     const ending = sharedAbortController();

@@ -1,3 +1,4 @@
+/** The error for a record that a table cannot apply. */
 import { DomainError, formatTopicPartition } from '@fleetmq/shared';
 import { escapeBytes } from '../formats/escape.ts';
 

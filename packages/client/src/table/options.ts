@@ -1,3 +1,4 @@
+/** A table's options, with their defaults and limits. They are validated once, when the table is opened. */
 import { checkArgument, checkCall } from '../call-bounds.ts';
 import { checkOptions, is, type Rules } from '../check-options.ts';
 import type { CallBounds } from '../metadata.ts';
