@@ -7,8 +7,8 @@
  * It supports one consumer with one pending `next()`, and never rejects a promise that is not awaited.
  */
 import type { Http2Stream } from 'node:http2';
-import { setImmediate } from 'node:timers';
 import { assert, type BufferPool, DomainError, Ring } from '@fleetmq/shared';
+import { afterPoll } from './after-poll.ts';
 import { FrameReader } from './frames.ts';
 import { letGoOfChunk } from './received-memory.ts';
 
@@ -179,14 +179,4 @@ export class Inbound implements AsyncIterableIterator<Uint8Array> {
     if (error === undefined) waiter.resolve(done);
     else waiter.reject(error);
   }
-}
-
-const wakeups: (() => void)[] = [];
-
-/** The callbacks share one immediate, because Node runs all microtasks after each. */
-function afterPoll(wake: () => void): void {
-  if (wakeups.push(wake) > 1) return;
-  setImmediate(() => {
-    for (const each of wakeups.splice(0)) each();
-  });
 }

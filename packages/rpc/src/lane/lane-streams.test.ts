@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { DomainError } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { internalLimits } from '../server/rpc-server.ts';
+import { afterPoll } from './after-poll.ts';
 import {
   bidiMethod,
   bytesOf,
@@ -203,4 +204,22 @@ test('a node that gives up thousands of calls at once keeps its connection for t
   await waitFor('the server has heard of it', () => server.lane.openCalls <= 1);
   assert.equal(textOf(await client.rawUnary(unaryMethod, bytesOf('hello'))), 'hello');
   assert.equal(await Promise.race([other.then(String, String), 'it goes on']), 'it goes on');
+});
+
+test('a server stream pauses after its first response, and not again for those that are ready', async () => {
+  const wasPaused = [];
+  async function* serverStream() {
+    for (let sent = 0; sent < 4; sent++) {
+      let hasTurnEnded = false;
+      afterPoll(() => {
+        hasTurnEnded = true;
+      });
+      yield bytesOf('x');
+      wasPaused.push(hasTurnEnded);
+    }
+  }
+  await using server = await startLane({ serverStream });
+  await using client = connect(server.url);
+  await Array.fromAsync(client.rawServerStream(serverStreamMethod, bytesOf('')));
+  assert.deepEqual(wasPaused, [true, false, false, false]);
 });

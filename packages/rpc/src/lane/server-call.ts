@@ -11,6 +11,7 @@ import { Call, type CallSource, cancelledByClient } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
 import { headerReader, type RawRoute } from '../call/routes.ts';
 import { connectionOfSession, type PeerConnection } from '../server/connection.ts';
+import { afterPoll } from './after-poll.ts';
 import { endWithFrame, FrameReader, messageLength, type RawMessage, writeFrame } from './frames.ts';
 import { type GzipMessages, gzipMessagesOf } from './gzip.ts';
 import { Inbound } from './inbound.ts';
@@ -37,6 +38,7 @@ export class ServerCall implements CallSource {
   #wake: (() => void) | undefined;
   #trailers = okTrailers;
   #isAbandoned = false;
+  #hasJustPaused = false;
   /** Undefined once the stream has closed. */
   #closeListeners: ((wasReset: boolean) => void)[] | undefined = [];
 
@@ -119,7 +121,13 @@ export class ServerCall implements CallSource {
   #readAll(): AsyncIterable<Uint8Array> {
     const { limits, buffers } = this.#environment;
     const { readMaxBytes: messageBytesMax, receiveBufferBytes: bufferBytesMax } = limits;
-    const inbound = new Inbound({ messageBytesMax, bufferBytesMax, buffers, compressed: this.#gzip?.marked, wakesAfterPoll: true });
+    const inbound = new Inbound({
+      messageBytesMax,
+      bufferBytesMax,
+      buffers,
+      compressed: this.#gzip?.marked,
+      wakesAfterPoll: true,
+    });
     inbound.attach(this.#stream);
     this.#inbound = inbound;
     this.#read(
@@ -146,13 +154,15 @@ export class ServerCall implements CallSource {
 
   async #run(received: Uint8Array | AsyncIterable<Uint8Array>): Promise<void> {
     const [call, route, gzip] = [this.#call, this.#route, this.#gzip];
-    const check = (response: RawMessage): RawMessage => call.checkSize(response);
     try {
       // As a step, decompression waits for the gate.
       const isCompressed = gzip !== undefined && received instanceof Uint8Array;
       const input = (isCompressed ? await call.step(() => gzip.open(received)) : received) as never;
       if (route.kind === 'unary' || route.kind === 'client_streaming') {
-        const response = await call.respond(() => route.handler(input, call), check);
+        const response = await call.respond(
+          () => route.handler(input, call),
+          (each) => call.checkSize(each),
+        );
         if (this.#sendHeaders()) endWithFrame(this.#stream, response, messageLength(response), this.connection);
         return;
       }
@@ -162,15 +172,32 @@ export class ServerCall implements CallSource {
         if (route.kind === 'bidi_streaming') setImmediate(() => call.isOver || this.#sendHeaders());
         return route.handler(input, call);
       };
-      const write = (response: RawMessage): boolean =>
-        this.#sendHeaders() && writeFrame(this.#stream, response, messageLength(response), this.connection);
-      for await (const hasCapacity of call.stream(handle, (response) => write(check(response)))) {
-        if (!hasCapacity && !call.isOver) await this.#drained();
-      }
-      if (this.#sendHeaders()) this.#stream.end();
+      await this.#sendAll(handle);
     } catch (error) {
       call.fail(error);
     }
+  }
+
+  async #sendAll(handle: () => AsyncIterable<RawMessage>): Promise<void> {
+    const [call, stream] = [this.#call, this.#stream];
+    const write = (response: RawMessage): boolean => {
+      call.checkSize(response);
+      return this.#sendHeaders() && writeFrame(stream, response, messageLength(response), this.connection);
+    };
+    for await (const hasCapacity of call.stream(handle, write)) {
+      if (!hasCapacity && !call.isOver) await this.#drained();
+      else if (this.#route.kind === 'server_streaming' && !this.#hasJustPaused) await this.#pauseUntilSent();
+    }
+    if (this.#sendHeaders()) stream.end();
+  }
+
+  /** A live record leaves before its subscription prepares for the next. Responses that have piled up follow without a pause. */
+  async #pauseUntilSent(): Promise<void> {
+    await new Promise<void>(afterPoll);
+    this.#hasJustPaused = true;
+    afterPoll(() => {
+      this.#hasJustPaused = false;
+    });
   }
 
   /** Sends the response headers once. Returns false if the stream is gone. */
