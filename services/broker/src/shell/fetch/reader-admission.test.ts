@@ -7,7 +7,7 @@ const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve)
 
 test('a slot passes to the next reader when it is released or expires, and owners take turns', async () => {
   const time = new HandClock();
-  const readerAdmission = new ReaderAdmission({ timers: time.timers, placesMax: 2, placeMs: 100 });
+  const readerAdmission = new ReaderAdmission({ timers: time.timers, placesMax: 3, placeMs: 100 });
   const many = { name: 'many' };
   const entered: string[] = [];
   const leave = new Map<string, () => void>();
@@ -17,19 +17,40 @@ test('a slot passes to the next reader when it is released or expires, and owner
       leave.set(name, left);
     });
   };
-  for (const name of ['a', 'b', 'c', 'd']) enter(name, many);
+  for (const name of ['a', 'b', 'c', 'd', 'e', 'f']) {
+    enter(name, many);
+    await turn();
+  }
   enter('other', {});
+  enter('newest', many);
   await turn();
-  assert.deepEqual(entered, ['a', 'b']);
-  leave.get('a')?.();
-  leave.get('a')?.();
+  assert.deepEqual(entered.splice(0), ['a', 'b', 'c']);
+  leave.get('b')?.();
+  leave.get('b')?.();
   await turn();
-  assert.deepEqual(entered, ['a', 'b', 'c']);
+  assert.deepEqual(entered.splice(0), ['d']);
   time.moveTo(100);
   await turn();
-  assert.deepEqual(entered, ['a', 'b', 'c', 'other', 'd']);
-  leave.get('other')?.();
-  leave.get('d')?.();
+  assert.deepEqual(entered.sort(), ['e', 'newest', 'other']);
+  for (const name of entered) leave.get(name)?.();
+  await turn();
+  leave.get('f')?.();
   await turn();
   assert.equal(time.timerCount, 0);
+});
+
+test('a reader that arrives after hundreds of stalled ones waits for one slot only', async () => {
+  const time = new HandClock();
+  const readerAdmission = new ReaderAdmission({ timers: time.timers, placesMax: 4, placeMs: 100 });
+  const entered: number[] = [];
+  for (let reader = 0; reader <= 300; reader++) {
+    void readerAdmission.enter({}).then(() => entered.push(reader));
+    await turn();
+  }
+  time.moveTo(100);
+  await turn();
+  assert.deepEqual(
+    entered.sort((left, right) => left - right),
+    [0, 1, 2, 3, 4, 5, 6, 300],
+  );
 });

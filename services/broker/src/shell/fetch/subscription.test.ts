@@ -65,9 +65,9 @@ test('large batches are read for only a few stalled subscribers at a time', asyn
   await turn();
   assert.equal(reads.count, 8);
   // A reader that consumes its responses frees its slot immediately.
-  await first[7];
-  await readers[7]?.next();
-  await readers[7]?.next();
+  await first[5];
+  await readers[5]?.next();
+  await readers[5]?.next();
   await turn();
   assert.equal(reads.count, 8 + 2 + 1);
 });
