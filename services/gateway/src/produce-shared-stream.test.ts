@@ -27,6 +27,6 @@ test('a call that gets no response ends with an unknown outcome', async () => {
   broker.before = () => hung.promise;
   const { errorCode, errorMessage } = await produce('late', { timeout: { nanos: 1_000_000 } });
   assert.equal(errorCode, ErrorCode.TIMEOUT);
-  assert.match(errorMessage, /outcome is unknown/);
+  assert.equal(errorMessage.match(/outcome is unknown/g).length, 1);
   hung.resolve();
 });

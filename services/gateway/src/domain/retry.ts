@@ -95,5 +95,6 @@ export function unansweredError(what: string, waitedMs: number, last: string): D
 
 /** Returns the error for a write that may or may not be in the log. */
 export function unknownError(what: string, last: string): DomainError {
-  return new DomainError('TIMEOUT', `${what}: ${last}; the outcome is unknown, and the records may have been written`);
+  const cause = last.replace(/; (its|the) outcome( of the write)? is unknown$/, '');
+  return new DomainError('TIMEOUT', `${what}: ${cause}; the outcome is unknown, and the records may have been written`);
 }
