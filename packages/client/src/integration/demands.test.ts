@@ -102,7 +102,7 @@ test('a write refuses a demand in its options, and a configuration gets one warn
   ];
   for (const call of writes)
     for (const [key, value] of Object.entries(demands)) await assertRefused(call, { [key]: value });
-  await assertWarnsOnce((options) => transactional.transaction(() => {}, options), { timeoutMs: 5 });
+  await assertRefused((options) => transactional.transaction(() => {}, options), { timeoutMs: 5 });
   await assertWarnsOnce((options) => client.producer(options), demands);
   await assertWarnsOnce((options) => client.query({ topic: 't', ...options }), { timeoutMs: 5 });
   await assertWarnsOnce((options) => client.consumer({ topic: 't', ...options }), { partitions: [0] });

@@ -49,6 +49,6 @@ export function checkTransactionOptions(options: TransactionOptions): Transactio
   return checkOptions('transaction()', options, rules, {
     code: 'INVALID_REQUEST',
     shared,
-    demands: { role: 'settings', advice },
+    demands: { role: 'write', advice },
   });
 }
