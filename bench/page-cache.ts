@@ -1,3 +1,4 @@
+/** Keeps the page cache from carrying work over between measurements. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 

@@ -1,3 +1,4 @@
+/** The cost of secured mode. */
 import { bulk, type Outcome } from '../peers/works.ts';
 import { fleetOf } from '../targets/fleet.ts';
 import type { Target } from '../targets/target.ts';
