@@ -60,7 +60,10 @@ test('consumers need nothing more, and other calls fetch their code or say why n
     assert.equal(await run(`return (await Array.fromAsync(${consumer})).length`), 4);
   }
   assert.deepEqual(requested, firstFiles);
-  await assert.rejects(run('await client.admin.listTopics()'), /cannot load the client's admin code .*reload the page/);
+  await assert.rejects(
+    run('await client.admin.listTopics({ timeoutMs: 5000 })'),
+    /cannot load the client's admin code .*reload the page/,
+  );
 
   served = files;
   // Some browsers remember a failed import.
@@ -76,4 +79,15 @@ test('consumers need nothing more, and other calls fetch their code or say why n
     const records = await client.query({ topic: 't' }).toArray();
     return [await queue.result(await queue.add('job')), table.get('k'), records.length];`);
   assert.deepEqual(results, ['done', 7, 5]);
+
+  // A page's first send survives an outage, although its code has not been downloaded yet.
+  await tab.reload();
+  await run('window.client = client');
+  await tab.context().setOffline(true);
+  await tab.waitForFunction('!navigator.onLine');
+  const failed = tab.waitForEvent('requestfailed');
+  const sent = tab.evaluate("client.producer().send('t', 'v').then(({ offset }) => offset)");
+  await failed;
+  await tab.context().setOffline(false);
+  assert.equal(await sent, 5);
 });

@@ -111,7 +111,7 @@ export class Client implements AsyncDisposable {
       timeoutMs,
     });
     this.#auth = new AuthCalls(this.#metadata, this.#session, clientId);
-    this.#parts = new Parts(this.#ports.timers, timeoutMs, deps.parts);
+    this.#parts = new Parts(this.#ports, timeoutMs, deps.parts, (bounds) => this.admin.clusterMetadata(bounds));
     this.#childDeps = {
       metadata: this.#metadata,
       clientId,

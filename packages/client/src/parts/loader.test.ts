@@ -13,15 +13,16 @@ const cluster = await FakeCluster.start({ topics: { t: 1, ordered: 1 } });
 after(() => cluster[Symbol.asyncDispose]());
 const parts = [adminPart, loadPart, producerPart, queryPart, queuePart, tablePart];
 
-test('every call reports code that does not load, and a later call loads it', async (t) => {
+test('every call reports code that does not load within its timeout', async (t) => {
   for (const part of parts) t.mock.method(part, 'import', () => Promise.reject(new TypeError('offline')));
-  await using client = await connect({ url: cluster.url });
-  const producer = client.producer();
+  await using client = await connect({ url: cluster.url, ping: false, timeoutMs: 50 });
+  const brief = { deliveryTimeoutMs: 100, requestTimeoutMs: 50 };
+  const producer = client.producer(brief);
   const calls = [
     () => producer.send('t', 'v'),
     () => producer.trySend('t', 'v') && producer.flush(),
     () => client.append('t', 0, [{ value: 'v' }], { expectedOffset: 0 }),
-    () => client.transactionalProducer({ transactionalId: 'x' }).transaction(assert.fail),
+    () => client.transactionalProducer({ transactionalId: 'x', ...brief }).transaction(assert.fail),
     () => client.admin.listTopics(),
     () => client.admin.queues.jobs('q').next(),
     () => client.table('t'),
@@ -35,8 +36,12 @@ test('every call reports code that does not load, and a later call loads it', as
   const expected = { code: 'NOT_AVAILABLE', outcomeUnknown: false, message: /cannot load the client's .*offline/ };
   for (const call of calls) await assert.rejects(call, expected, String(call));
   assert.equal(producer.buffered.records, 0);
-  t.mock.restoreAll();
-  assert.equal((await producer.send('t', 'v')).offset, 0);
+});
+
+test('a failed download is retried', async (t) => {
+  for (const part of parts) t.mock.method(part, 'import', () => Promise.reject(new TypeError('offline')), { times: 2 });
+  await using client = await connect({ url: cluster.url });
+  assert.equal((await client.producer().send('t', 'v')).offset, 0);
   assert.equal((await client.admin.listTopics()).length, 2);
 });
 

@@ -5,11 +5,12 @@
  * Public classes and the checks that throw synchronously stay outside the parts. Code outside may import only types
  * from a part, because bundlers split by file: even an enum would bring all the descriptors of its `.proto` file.
  */
-import { DomainError, type Timers } from '@fleetmq/shared';
+import { DomainError } from '@fleetmq/shared';
 import { is, isPlainObject, timerMsMax } from '../check-options.ts';
 import type { CallBounds } from '../metadata.ts';
+import type { ClientPorts } from '../ports.ts';
 import { toClientError, withOutcome } from '../rpc/errors.ts';
-import { withDeadline } from '../rpc/retry.ts';
+import { withDeadline, withRetries } from '../rpc/retry.ts';
 import { describeThrown } from '../thrown.ts';
 
 type PartName = 'admin' | 'load' | 'producer' | 'query' | 'queue' | 'table';
@@ -20,15 +21,20 @@ export interface Part<Code extends object> {
   import(): Promise<Code>;
 }
 
+/** Resolves once the cluster has responded. */
+type Ping = (bounds: CallBounds) => Promise<unknown>;
+
 export class Parts {
   readonly #loaded: Partial<LoadedParts>;
-  readonly #timers: Timers;
+  readonly #ports: ClientPorts;
+  readonly #ping: Ping | undefined;
   readonly #timeoutMs: number;
   /** Callers share an import, so that they continue in the order of their calls. */
   readonly #importing = new Map<PartName, Promise<void>>();
 
-  constructor(timers: Timers, timeoutMs: number, loaded?: LoadedParts) {
-    this.#timers = timers;
+  constructor(ports: ClientPorts, timeoutMs: number, loaded?: LoadedParts, ping?: Ping) {
+    this.#ports = ports;
+    this.#ping = ping;
     this.#timeoutMs = timeoutMs;
     this.#loaded = { ...loaded };
   }
@@ -37,15 +43,17 @@ export class Parts {
     return this.#loaded[part.name] as Code | undefined;
   }
 
-  /** Throws NOT_AVAILABLE, TIMEOUT or CANCELLED. A failure is not remembered, so the next call tries again. */
+  /** Retries until the timeout. Throws NOT_AVAILABLE, TIMEOUT or CANCELLED. */
   async load<Code extends object>(part: Part<Code>, bounds: CallBounds): Promise<Code> {
     if (this.loaded(part) === undefined) {
       const { timeoutMs = this.#timeoutMs, signal } = bounds;
+      const attempt = async (left: CallBounds): Promise<void> => {
+        // Some browsers never repeat a failed import. An offline one may still reach a local server, so this asks.
+        if (globalThis.navigator?.onLine === false) await this.#ping?.(left);
+        await withDeadline(this.#import(part), `loading the client's ${part.name} code`, this.#ports.timers, left);
+      };
       try {
-        await withDeadline(this.#import(part), `loading the client's ${part.name} code`, this.#timers, {
-          timeoutMs,
-          signal,
-        });
+        await withRetries(attempt, { timeoutMs, signal }, this.#ports);
       } catch (error) {
         throw withOutcome(toClientError(error), false);
       }

@@ -30,7 +30,7 @@ export function scriptedGateway(script) {
     metadata,
     clientId: 'test',
     ports: time,
-    parts: new Parts(time.timers, 30_000, allParts),
+    parts: new Parts(time, 30_000, allParts),
     timeoutMs: 30_000,
     query,
   };
