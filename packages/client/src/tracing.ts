@@ -79,6 +79,7 @@ export function openTelemetry(options: TracingOptions = {}): Tracing {
       return runInSpan(span, ambient, handler);
     },
     hooks: {
+      bind: (work) => context.bind(context.active(), work),
       channel: (channel) => tracedChannel(channel, tracer),
       startSend(topic) {
         const ambient = context.active();

@@ -73,7 +73,8 @@ export class Parts {
     const code = this.loaded(part);
     if (code !== undefined) return run(code, args);
     const copies = copyOf(args, copiedDepth) as Args;
-    return this.load(part, boundsIn(args.at(-1))).then((loaded) => run(loaded, copies));
+    const inContext = this.#ports.tracing?.bind?.(run) ?? run;
+    return this.load(part, boundsIn(args.at(-1))).then((loaded) => inContext(loaded, copies));
   }
 
   #import<Code extends object>(part: Part<Code>): Promise<void> {

@@ -19,6 +19,8 @@ export interface TracedRecord {
 type Handler<Item, Context> = (record: Item, context: Context) => unknown;
 
 export interface TracingHooks {
+  /** Binds a function to the active context, which a browser loses at the next `await`. */
+  bind?<Work>(work: Work): Work;
   /** Returns the channel with spans for its typed calls. */
   channel(channel: Channel): Channel;
   /** Starts the span of one call that sends records. Returns undefined if there is nothing to record or propagate. */
