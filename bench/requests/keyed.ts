@@ -67,7 +67,7 @@ export const manyClients: AppCase<Target> = {
     'server with one connection and stream per client, which writes and syncs all waiting records together in one file.',
   async prepare(context) {
     const bare = context.stack.use(await startBareLoop(context.folder));
-    const load = { title: '100 clients', callers: 100, clients: 100, warmUpSeconds: 4 };
+    const load = { title: '100 clients', callers: 100, clients: 100, warmUpSeconds: 12 };
     const ours = await prepareKeyed(context, { ...load, target: context.target, entrance: 'gateway' });
     const theirs = await prepareKeyed(context, { ...load, target: bare, entrance: 'direct' });
     return async () => {
