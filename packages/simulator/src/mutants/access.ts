@@ -77,7 +77,7 @@ const mutants: readonly FleetMutant[] = [
   {
     name: 'node-role-not-checked',
     about: "an internal listener serves a client's certificate as if it were a node's",
-    seed: 5,
+    seed: 6,
     caughtBy: 'records come only from allowed principals',
     apply: () => method(AccessGate.prototype, 'mayCall').withAnswer(() => true),
   },

@@ -85,7 +85,7 @@ export const durabilityMutants: readonly Mutant[] = [
     name: 'checksum-ignored',
     about: 'torn log records are treated as intact',
     caughtBy: { crash: /log has a record of unknown kind \d+/ },
-    seed: 56,
+    seed: 57,
     fixed: {
       operationEveryMs: 100,
       faults: ['slow-disk', 'slow-disk', 'power-loss', 'power-loss-of-all'],
@@ -121,7 +121,7 @@ export const durabilityMutants: readonly Mutant[] = [
     name: 'answered-before-durable',
     about: 'a write is reported as durable while it is still in flight',
     caughtBy: 'the term never decreases',
-    seed: 197,
+    seed: 211,
     apply: () =>
       patch(
         HardStateFiles.prototype,

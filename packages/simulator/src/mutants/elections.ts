@@ -10,7 +10,7 @@ export const electionMutants: readonly Mutant[] = [
     name: 'two-votes',
     about: 'a second candidate in the same term also gets a vote',
     caughtBy: 'a vote is durable before it is sent',
-    seed: 8,
+    seed: 45,
     apply: () =>
       method(RaftInbox.prototype, 'ask').withAwaited((answer, [message]) => {
         const isRefusal = answer.type === 'MsgVoteResp' && answer.reject && answer.term === message.term;
@@ -66,7 +66,7 @@ export const electionMutants: readonly Mutant[] = [
     name: 'vote-for-shorter-log',
     about: "a voter does not check that the candidate's log is up to date",
     caughtBy: 'a leader has every committed entry',
-    seed: 23,
+    seed: 24,
     apply: () => patch(RaftLog.prototype, 'isUpToDate', () => () => true),
   },
   {
@@ -80,7 +80,7 @@ export const electionMutants: readonly Mutant[] = [
     name: 'no-lease',
     about: 'a node votes while it is in contact with a leader',
     caughtBy: 'no node votes while in contact with a leader',
-    seed: 26,
+    seed: 29,
     apply: () =>
       method(RaftInbox.prototype, 'ask').withArguments(([message, options]) => {
         const isVote = message.type === 'MsgVote' || message.type === 'MsgPreVote';
@@ -91,6 +91,7 @@ export const electionMutants: readonly Mutant[] = [
     name: 'handed-to-who-lags',
     about: 'leadership is transferred before the target has the whole log',
     caughtBy: 'leadership goes only to a node with the whole log',
+    seed: 2,
     fixed: { faults: ['transfer', 'slow-disk'] },
     apply: applyHastyTransfer,
   },

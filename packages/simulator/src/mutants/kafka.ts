@@ -80,7 +80,7 @@ const mutants: readonly FleetMutant[] = [
     name: 'kept-epoch-survives-timeout',
     about: 'a producer whose transaction has timed out opens another, and commits only the rest of its work',
     caughtBy: 'the history of records is in order',
-    seed: 19,
+    seed: 23,
     fixed: { transactionTimeoutMs: 2_000, kafkaClients: stalling },
     apply: () =>
       method(TransactionCoordinator.prototype, 'expire').withAnswer(function* (decisions) {
@@ -103,13 +103,14 @@ const mutants: readonly FleetMutant[] = [
     name: 'sequences-continued-into-next-producer',
     about: "a producer's first batches are compared with those of its predecessor",
     caughtBy: 'a Kafka client gets no fatal error',
+    seed: 2,
     apply: () => continueEpochs(({ producerEpoch }) => producerEpoch),
   },
   {
     name: 'deposed-leader-refuses-sequence',
     about: 'a gateway with outdated metadata reports the sequence gap that a deposed leader sees',
     caughtBy: 'a Kafka client gets no fatal error',
-    seed: 7,
+    seed: 8,
     fixed: { kafkaClients: { stallRate: 0, misroutedApis: ['Produce'] } },
     apply: () => patch(LatestMetadata.prototype, 'reach', () => async () => true),
   },
@@ -117,7 +118,7 @@ const mutants: readonly FleetMutant[] = [
     name: 'end-resolved-by-deposed-coordinator',
     about: 'a deposed coordinator takes EndTxn for a retry of an earlier one, and reports success',
     caughtBy: 'the history of records is in order',
-    seed: 15,
+    seed: 30,
     fixed: {
       transactionTimeoutMs: 10_000,
       sendEveryMs: 1_500,

@@ -117,6 +117,7 @@ export const memberMutants: readonly Mutant[] = [
     name: 'second-change-at-once',
     about: 'a membership change is proposed before the previous one is applied',
     caughtBy: 'one uncommitted configuration',
+    seed: 2,
     fixed: restless,
     apply: forgetOpenChange,
     twists: twist(() => ({ raftOptions: { disableConfChangeValidation: true } })),
@@ -125,7 +126,7 @@ export const memberMutants: readonly Mutant[] = [
     name: 'change-before-own-term',
     about: 'a leader changes the members before it has committed an entry of its own term',
     caughtBy: 'a leader commits in its own term before it changes the members',
-    seed: 32,
+    seed: 38,
     fixed: restless,
     apply: () =>
       together(
@@ -178,7 +179,7 @@ export const memberMutants: readonly Mutant[] = [
     name: 'learners-lost-in-snapshot',
     about: 'a snapshot is installed without the learners of its configuration',
     caughtBy: 'the cluster recovers within a bounded time',
-    seed: 6,
+    seed: 11,
     fixed: restless,
     apply: () =>
       method(SnapshotReceiver.prototype, 'receive').withAwaited((received) => {

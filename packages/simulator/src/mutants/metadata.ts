@@ -73,6 +73,7 @@ export const metadataMutants: readonly Mutant[] = [
     name: 'answered-too-early',
     about: 'a proposal is acknowledged when the preceding entry is applied',
     caughtBy: 'an acknowledged write is committed',
+    seed: 6,
     apply: () =>
       method(Proposals.prototype, 'settle').withArguments(([entry, outcome]) => [
         { ...entry, index: (entry.index + 1) as LogIndex },

@@ -65,7 +65,7 @@ export const queueMutants: readonly FleetMutant[] = [
   },
   {
     name: 'cursor-passes-unstored-jobs',
-    seed: 4,
+    seed: 5,
     about: 'the cursor is stored without the new jobs, so a failover loses them',
     caughtBy: 'no job is lost',
     fixed,
@@ -124,7 +124,7 @@ export const queueMutants: readonly FleetMutant[] = [
   },
   {
     name: 'backoff-frees-the-key',
-    seed: 11,
+    seed: 17,
     about: 'a job gives up its key during its backoff, so later jobs overtake it',
     caughtBy: 'the jobs of a key run in order',
     fixed,
@@ -180,6 +180,7 @@ export const queueMutants: readonly FleetMutant[] = [
     name: 'queue-reads-uncommitted',
     about: 'the coordinator reads jobs with READ_UNCOMMITTED',
     caughtBy: 'no aborted job runs',
+    seed: 2,
     fixed,
     apply: () =>
       method(Fetcher.prototype, 'read').withArguments(([ask, maxBytes, context, mustFit]) => {
@@ -191,6 +192,7 @@ export const queueMutants: readonly FleetMutant[] = [
     name: 'completed-ids-forgotten',
     about: "a job's ID is free as soon as the job has completed",
     caughtBy: 'no duplicate job runs',
+    seed: 2,
     fixed,
     apply: () =>
       method(Queue.prototype, 'advance').withArguments(([moment]) => {

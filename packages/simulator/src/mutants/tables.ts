@@ -19,6 +19,7 @@ export const tableMutants: readonly FleetMutant[] = [
     name: 'condition-before-deduplication',
     about: 'the offset is checked before deduplication, so a retry conflicts with its own first attempt',
     caughtBy: 'no update is applied twice',
+    seed: 2,
     fixed,
     apply: () =>
       method(AppendConditions.prototype, 'admit').withArguments(([append]) => [{ ...append, duplicate: undefined }]),
@@ -27,6 +28,7 @@ export const tableMutants: readonly FleetMutant[] = [
     name: 'conflict-before-commit',
     about: 'a conflict is reported at once, although the record at that offset can still be truncated',
     caughtBy: 'a conflict is with a committed record',
+    seed: 2,
     fixed,
     apply: () => method(AppendConditions.prototype, 'reportConflict').withArguments(([append]) => [append, 0]),
   },
@@ -41,6 +43,7 @@ export const tableMutants: readonly FleetMutant[] = [
     name: 'table-misses-tombstones',
     about: 'a table that has fallen behind delete.retention.ms continues instead of reloading',
     caughtBy: 'all tables agree',
+    seed: 2,
     fixed: { ...fixed, faultEveryMs: 60_000, faultsMs: 40_000, faultLastsMs: 20_000 },
     apply: () => method(Metadata.prototype, 'refresh').withAwaited((view) => ({ ...view, deleteRetentionMs: 2 ** 40 })),
   },

@@ -138,7 +138,7 @@ export const groupMutants: readonly FleetMutant[] = [
   {
     name: 'replaced-members-stay',
     about: 'a static member keeps working after another with its instance ID has replaced it',
-    seed: 8,
+    seed: 12,
     caughtBy: 'only the owner of a partition commits for it',
     fixed: { ...busy, hasStaticMembers: true },
     apply: () =>
@@ -184,7 +184,7 @@ export const groupMutants: readonly FleetMutant[] = [
   {
     name: 'answered-before-committed',
     about: 'a coordinator responds as soon as it has decided, before its records are committed (J16)',
-    seed: 8,
+    seed: 9,
     caughtBy: 'no committed offset is lost',
     fixed: busy,
     apply: () =>

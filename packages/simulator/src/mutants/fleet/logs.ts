@@ -77,7 +77,7 @@ export const logMutants: readonly FleetMutant[] = [
     name: 'checkpoint-ahead-of-disk',
     about: 'the recovery point covers data that is not yet durable',
     caughtBy: 'no log is corrupt on an intact disk',
-    seed: 71,
+    seed: 105,
     fixed: { ...powerLosses, logSegmentBytes: 4_096 },
     apply: () => {
       const states = new WeakMap<Bookkeeper, LogState>();

@@ -120,7 +120,7 @@ export const transactionMutants: readonly FleetMutant[] = [
   {
     name: 'zombies-write-on',
     about: 'producer epochs are not compared, so a replaced producer writes into the transaction of its successor',
-    seed: 4,
+    seed: 8,
     caughtBy: 'no producer is fenced without a successor',
     fixed: busy,
     apply: () =>
