@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file client/calls.proto.
  */
 export const file_client_calls: GenFile = /*@__PURE__*/
-  fileDesc("ChJjbGllbnQvY2FsbHMucHJvdG8SDXJ1c3RtcS5jbGllbnQixgEKElN0cmVhbUNhbGxzUmVxdWVzdBIKCgJpZBgBIAEoBBIOCgZtZXRob2QYAiABKAkSEgoKdGltZW91dF9tcxgDIAEoDRI/CgdoZWFkZXJzGAQgAygLMi4ucnVzdG1xLmNsaWVudC5TdHJlYW1DYWxsc1JlcXVlc3QuSGVhZGVyc0VudHJ5Eg8KB21lc3NhZ2UYBSABKAwaLgoMSGVhZGVyc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEicgoTU3RyZWFtQ2FsbHNSZXNwb25zZRIKCgJpZBgBIAEoBBIPCgdtZXNzYWdlGAIgASgMEisKBWVycm9yGAMgASgLMhwucnVzdG1xLmNvbW1vbi5FcnJvclJlc3BvbnNlEhEKCW1heF9jYWxscxgEIAEoDTJnCgtDYWxsU2VydmljZRJYCgtTdHJlYW1DYWxscxIhLnJ1c3RtcS5jbGllbnQuU3RyZWFtQ2FsbHNSZXF1ZXN0GiIucnVzdG1xLmNsaWVudC5TdHJlYW1DYWxsc1Jlc3BvbnNlKAEwAWIGcHJvdG8z", [file_common_errors]);
+  fileDesc("ChJjbGllbnQvY2FsbHMucHJvdG8SDXJ1c3RtcS5jbGllbnQixgEKElN0cmVhbUNhbGxzUmVxdWVzdBIKCgJpZBgBIAEoBBIOCgZtZXRob2QYAiABKAkSEgoKdGltZW91dF9tcxgDIAEoDRI/CgdoZWFkZXJzGAQgAygLMi4ucnVzdG1xLmNsaWVudC5TdHJlYW1DYWxsc1JlcXVlc3QuSGVhZGVyc0VudHJ5Eg8KB21lc3NhZ2UYBSABKAwaLgoMSGVhZGVyc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiXwoTU3RyZWFtQ2FsbHNSZXNwb25zZRIKCgJpZBgBIAEoBBIPCgdtZXNzYWdlGAIgASgMEisKBWVycm9yGAMgASgLMhwucnVzdG1xLmNvbW1vbi5FcnJvclJlc3BvbnNlMmcKC0NhbGxTZXJ2aWNlElgKC1N0cmVhbUNhbGxzEiEucnVzdG1xLmNsaWVudC5TdHJlYW1DYWxsc1JlcXVlc3QaIi5ydXN0bXEuY2xpZW50LlN0cmVhbUNhbGxzUmVzcG9uc2UoATABYgZwcm90bzM", [file_common_errors]);
 
 /**
  * One call.
@@ -91,13 +91,6 @@ export type StreamCallsResponse = Message<"rustmq.client.StreamCallsResponse"> &
    * @generated from field: rustmq.common.ErrorResponse error = 3;
    */
   error?: ErrorResponse | undefined;
-
-  /**
-   * In the first response, the number of calls that can run at a time. 0 means 64.
-   *
-   * @generated from field: uint32 max_calls = 4;
-   */
-  maxCalls: number;
 };
 
 /**
@@ -115,11 +108,11 @@ export const StreamCallsResponseSchema: GenMessage<StreamCallsResponse> = /*@__P
  */
 export const CallService: GenService<{
   /**
-   * Carries calls of ProducerService.Produce, ProduceBatch and Append, ConsumerService.CommitOffsets, and
-   * QueueService.PollJobs without max_wait. Each is authenticated, authorized and metered as if it had been made on its
-   * own, so the stream itself needs no credentials. Any other call fails with UNIMPLEMENTED, as Produce does before 0.4.0.
-   * The first response has ID 0 and says that the server is ready. The others come in any order.
-   * If the stream ends with OK, the calls that have no response were not started.
+   * Carries calls of ProducerService.ProduceBatch and Append, ConsumerService.CommitOffsets, and QueueService.PollJobs
+   * without max_wait. Each is authenticated, authorized and metered as if it had been made on its own, so the stream
+   * itself needs no credentials.
+   * The first response has ID 0 and says that the server is ready. The others come in any order. At most 64 calls run
+   * at a time. If the stream ends with OK, the calls that have no response were not started.
    * The server ends it that way when it shuts down, and after `limits.request-ms`.
    *
    * @generated from rpc rustmq.client.CallService.StreamCalls

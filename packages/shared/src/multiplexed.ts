@@ -1,6 +1,6 @@
 /**
- * The header with which a gateway before 0.4.0 marks a ProduceStream that carries the unary calls of many clients. Its
- * requests are independent, so the broker responds to each as soon as it can, and a malformed one does not end the stream.
+ * The header with which a gateway marks a ProduceStream that carries the unary calls of many clients. Its requests are
+ * independent, so the broker responds to each as soon as it can, and a malformed one does not end the stream.
  */
 export const multiplexedHeader = 'fleetmq-multiplexed';
 

@@ -20,11 +20,9 @@ export interface LaneLimits {
   readonly stallMs: number;
   /** After the status is decided, the last bytes must leave by then. Default 30 s. */
   readonly flushMs: number;
-  /** The calls that may be open on one CallService.StreamCalls stream. Default 64, which clients may assume. */
-  readonly streamedCallsMax?: number;
 }
 
-export const defaultLaneLimits: Required<LaneLimits> = {
+export const defaultLaneLimits: LaneLimits = {
   readMaxBytes: 4 * 1024 * 1024,
   writeMaxBytes: 4 * 1024 * 1024,
   receiveBufferBytes: 8 * 1024 * 1024,
@@ -33,7 +31,6 @@ export const defaultLaneLimits: Required<LaneLimits> = {
   requestTimeoutMs: 30_000,
   stallMs: 300_000,
   flushMs: 30_000,
-  streamedCallsMax: 64,
 };
 
 export interface CallObservation {
@@ -55,7 +52,7 @@ export interface CallOptions {
 }
 
 export interface CallEnvironment extends Required<CallOptions> {
-  readonly limits: Required<LaneLimits>;
+  readonly limits: LaneLimits;
   readonly clock: Clock;
   readonly timers: Timers;
   /** The calls that have not ended, so that a shutdown can fail them. */

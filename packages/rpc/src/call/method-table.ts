@@ -50,7 +50,7 @@ const queue = { ...safe, coordinator: { of: 'queue', key: 'queue' } } as const;
 
 export const methodTable: Readonly<Record<string, Readonly<Record<string, MethodTraits>>>> = {
   'rustmq.client.ProducerService': {
-    produce: write,
+    produce: { retry: 'per-request' },
     produceBatch: write,
     append: write,
     produceStream: { retry: 'per-request' },

@@ -10,7 +10,7 @@ import type { RawBidiCall } from '../lane/client-call.ts';
 import { cancellation, timeout } from '../lane/client-errors.ts';
 import { messageLength, type RawMessage } from '../lane/frames.ts';
 import { timerMsMax } from '../lane/timeout.ts';
-import { decodeResult, encodeCall, type StreamedCall, streamedCallBytesMax } from './messages.ts';
+import { decodeResult, encodeCall, type StreamedCall, streamedCallBytesMax, streamedCallsMax } from './messages.ts';
 
 /** Undefined means that the server has certainly not started the call. */
 type Result = Uint8Array | DomainError | undefined;
@@ -25,9 +25,6 @@ interface Stream extends OpenedStream {
   /** The calls without a response. One that its caller has abandoned still takes a slot at the server. */
   readonly waiters: Map<number, (result: Result) => void>;
   state: 'opening' | 'ready' | 'ending';
-  callsMax: number;
-  /** The methods that this server does not take on a stream, because it is older. */
-  readonly refusedPaths: Set<string>;
 }
 
 const lifetimeMs = 2_000;
@@ -55,7 +52,7 @@ export class CallStreamClient {
     signal: AbortSignal | undefined,
   ): Promise<Uint8Array | undefined> {
     const stream = this.#readyStream();
-    if (stream === undefined || signal?.aborted === true || stream.refusedPaths.has(call.path)) return undefined;
+    if (stream === undefined || signal?.aborted === true) return undefined;
     const { path, timeoutMs, headers, message } = call;
     for (const name in stream.headers) if (headers[name] !== stream.headers[name]) return undefined;
     const id = this.#nextId++;
@@ -68,22 +65,19 @@ export class CallStreamClient {
     const result = await promise;
     clearTimeout(timer);
     stopListening?.();
-    if (!isDomainError(result)) return result;
-    if (result.code !== 'UNIMPLEMENTED') throw result;
-    stream.refusedPaths.add(path);
-    return undefined;
+    if (isDomainError(result)) throw result;
+    return result;
   }
 
   #readyStream(): Stream | undefined {
     const stream = this.#stream;
     if (stream !== undefined) {
-      return stream.state === 'ready' && stream.waiters.size < stream.callsMax ? stream : undefined;
+      return stream.state === 'ready' && stream.waiters.size < streamedCallsMax ? stream : undefined;
     }
     const nowMs = performance.now();
     if (nowMs - this.#countedSinceMs > lifetimeMs) [this.#countedSinceMs, this.#recentCalls] = [nowMs, 0];
     const opened = ++this.#recentCalls >= callsToOpen && nowMs >= this.#refusedUntilMs ? this.#open() : undefined;
-    if (opened !== undefined)
-      void this.#run({ ...opened, waiters: new Map(), state: 'opening', callsMax: 0, refusedPaths: new Set() });
+    if (opened !== undefined) void this.#run({ ...opened, waiters: new Map(), state: 'opening' });
     return undefined;
   }
 
@@ -105,7 +99,7 @@ export class CallStreamClient {
     try {
       for await (const response of call.responses) {
         const decoded = decodeResult(response);
-        if (stream.state === 'opening') [stream.state, stream.callsMax] = ['ready', decoded.callsMax];
+        if (stream.state === 'opening') stream.state = 'ready';
         waiters.get(decoded.id)?.(decoded.result);
         waiters.delete(decoded.id);
       }

@@ -17,7 +17,6 @@ import {
 import { readRequestField, traitsOf } from '../call/method-table.ts';
 import { joinedMax, messageLength, piecesOf, type RawMessage } from '../lane/frames.ts';
 
-/** The limit of a server that does not state one. */
 export const streamedCallsMax = 64;
 export const streamedCallBytesMax = 64 * 1024;
 
@@ -75,10 +74,6 @@ function readHeader(entry: WireReader, headers: Record<string, string>): void {
   headers[name] = value;
 }
 
-export function encodeReady(callsMax: number): Uint8Array {
-  return WireWriter.transient(16).varintField(4, callsMax).finish();
-}
-
 export function encodeResult(id: number, result: Uint8Array | ErrorResponse): Uint8Array[] {
   const isMessage = result instanceof Uint8Array;
   const bytes = isMessage ? result : toBinary(ErrorResponseSchema, result);
@@ -91,14 +86,13 @@ export function encodeResult(id: number, result: Uint8Array | ErrorResponse): Ui
   ];
 }
 
-export function decodeResult(bytes: Uint8Array): { id: number; result: Uint8Array | DomainError; callsMax: number } {
-  let [id, callsMax] = [0, streamedCallsMax];
+export function decodeResult(bytes: Uint8Array): { id: number; result: Uint8Array | DomainError } {
+  let id = 0;
   let result: Uint8Array | DomainError = bytes.subarray(0, 0);
   visitFields(new WireReader(bytes), (field, reader) => {
     if (field === 1) id = readUint53(reader, 'id');
     else if (field === 2) result = readBytes(reader, 'message');
     else if (field === 3) result = fromErrorResponse(fromBinary(ErrorResponseSchema, readBytes(reader, 'error')));
-    else if (field === 4) callsMax = readUint32(reader, 'max_calls');
   });
-  return { id, result, callsMax };
+  return { id, result };
 }

@@ -115,26 +115,6 @@ test('a server without the service is asked for it once, and serves every call',
   assert.deepEqual([opened, rig.seen.length], [2, 40]);
 });
 
-test('a method that an older server does not take on the stream is called on its own', async () => {
-  await using rig = await start();
-  await rig.warmUp();
-  let refusals = 0;
-  rig.server.lane.routeAt = () => void refusals++;
-  for (let i = 0; i < 40; i++) assert.equal(await rig.call(`call ${i}`), `call ${i}`);
-  assert.equal(rig.seen.length, 40);
-  assert.ok(refusals >= 1 && refusals < 10, `${refusals} refusals`);
-});
-
-test('a client fills a stream up to the limit that its server states', async () => {
-  await using rig = await start({ limits: { streamedCallsMax: 100 } });
-  await rig.warmUp();
-  const calls = Array.from({ length: 110 }, () => rig.call('hold'));
-  await waitFor('all calls', () => rig.seen.length === 110);
-  assert.equal(rig.seen.filter(({ isStreamed }) => isStreamed).length, 100);
-  rig.release();
-  await Promise.all(calls);
-});
-
 test('a streamed call has its own errors, deadline and cancellation, and a large one is unary', async () => {
   await using rig = await start();
   await rig.warmUp();

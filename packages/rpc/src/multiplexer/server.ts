@@ -10,7 +10,7 @@ import { toDomainError, toErrorResponse } from '../call/errors.ts';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '../call/routes.ts';
 import { joinPieces, type RawMessage } from '../lane/frames.ts';
 import type { Lane } from '../lane/server.ts';
-import { decodeCall, encodeReady, encodeResult, mayBeStreamed, type StreamedCall } from './messages.ts';
+import { decodeCall, encodeResult, mayBeStreamed, type StreamedCall, streamedCallsMax } from './messages.ts';
 
 /** `lane` returns the lane that these routes are mounted on. */
 export function callStreamRoutes(lane: () => Lane): ServiceRoutes {
@@ -32,8 +32,7 @@ interface Reply {
 class CallStream {
   readonly #lane: Lane;
   readonly #context: RawContext;
-  readonly #callsMax: number;
-  readonly #replies: Ring<Reply>;
+  readonly #replies = new Ring<Reply>(streamedCallsMax);
   /** The calls whose responses have not been sent. */
   #open = 0;
   #isEnding = false;
@@ -45,8 +44,6 @@ class CallStream {
   constructor(lane: Lane, context: RawContext) {
     this.#lane = lane;
     this.#context = context;
-    this.#callsMax = lane.environment.limits.streamedCallsMax;
-    this.#replies = new Ring(this.#callsMax);
   }
 
   /** Every call that was started gets its response before the stream ends, even if it ends with an error. */
@@ -59,7 +56,7 @@ class CallStream {
     try {
       if (draining.aborted) return;
       void this.#read(requests);
-      yield encodeReady(this.#callsMax);
+      yield new Uint8Array(0);
       while (!this.#isEnding || this.#open > 0) {
         reply = this.#replies.shift();
         if (reply === undefined) {
@@ -87,7 +84,7 @@ class CallStream {
   async #read(requests: AsyncIterable<Uint8Array>): Promise<void> {
     try {
       for await (const request of requests) {
-        while (this.#open === this.#callsMax && !this.#isEnding) {
+        while (this.#open === streamedCallsMax && !this.#isEnding) {
           await new Promise<void>((resolve) => {
             this.#wakeReader = resolve;
           });

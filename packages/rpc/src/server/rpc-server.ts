@@ -33,7 +33,6 @@ export const internalLimits: Partial<RpcServerLimits> = {
   writeMaxBytes: 16 * 1024 * 1024,
   receiveBufferBytes: 32 * 1024 * 1024,
   streamsPerConnectionMax: 4_096,
-  streamedCallsMax: 512,
   sessionMemoryMiB: 128,
   // A forwarded caller has the groups of its token, in a longer encoding.
   headerBytesMax: 60 * 1024,

@@ -29,6 +29,7 @@ import {
 import type { OnWrite } from '@fleetmq/shared/node';
 import type { GatewayConfig } from '../config.ts';
 import { Loads } from './load/loads.ts';
+import { ProduceMultiplexer } from './produce/produce-multiplexer.ts';
 import { Queries } from './query/queries.ts';
 import { Upstreams } from './routing/upstreams.ts';
 import { SharedUpstreams } from './subscribe/shared-upstream.ts';
@@ -70,6 +71,7 @@ export interface GatewayNode extends ClientAccess, AsyncDisposable {
   readonly latest: LatestMetadata;
   readonly upstreams: Upstreams;
   readonly sharedUpstreams: SharedUpstreams;
+  readonly multiplexer: ProduceMultiplexer;
   readonly answers: AnswerMemory;
   readonly queries: Queries;
   readonly loads: Loads;
@@ -102,6 +104,7 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
   });
   const upstreams = new Upstreams({ ...ports, watch, latest });
   const loads = new Loads({ later: (run) => timers.after(0, run), ...ports, upstreams, settings: config.load });
+  const multiplexer = new ProduceMultiplexer(upstreams);
   const refusedTopics = new RefusedTopics();
   watch.onChange((events) => {
     for (const event of events) if (event.kind === 'topic-changed') refusedTopics.forget(event.topic.name);
@@ -117,6 +120,7 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     answers,
     upstreams,
     queries: new Queries({ ...ports, settings: config.query, upstreams, watch, gate }),
+    multiplexer,
     sharedUpstreams: new SharedUpstreams(upstreams, config.limits['subscription-buffer-bytes']),
     loads,
     refusedTopics,
@@ -124,6 +128,7 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     whenReady: (signal) => watch.waitForVersion(1, signal),
     [Symbol.asyncDispose]() {
       loads[Symbol.dispose]();
+      multiplexer[Symbol.dispose]();
       gate[Symbol.dispose]();
       return watch.stop();
     },

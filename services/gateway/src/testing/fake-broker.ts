@@ -70,7 +70,6 @@ export class FakeBroker {
     this.#server = await startRpcServer({
       listen: { host: '127.0.0.1', port: 0 },
       services: [this.#producer(), this.#consumer()],
-      streamsCalls: true,
       limits: { readMaxBytes: 16 * 1024 * 1024, writeMaxBytes: 16 * 1024 * 1024 },
     });
     this.#port = await this.cable.open(this.#server.address.port);

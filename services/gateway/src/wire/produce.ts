@@ -6,6 +6,7 @@ import { readVersion } from '@fleetmq/metadata';
 import {
   type DomainError,
   type ErrorName,
+  encodeMs,
   noTopicPartition,
   readBytes,
   readDurationMs,
@@ -110,6 +111,13 @@ function isSafeBatch(batch: WireReader): boolean {
 
 function boundTimeout(timeoutMs: number | undefined): number {
   return timeoutMs === undefined || timeoutMs === 0 ? timeoutDefaultMs : Math.min(timeoutMs, timeoutMaxMs);
+}
+
+/** Encodes a field that overrides the timeout of a ProduceRequest when it is appended to the request. */
+export function timeoutField(timeoutMs: number): Uint8Array {
+  return WireWriter.transient(32)
+    .bytesField(7, encodeMs(Math.max(1, Math.floor(timeoutMs))))
+    .finish();
 }
 
 /** Returns the error code and message of a ProduceResponse. */

@@ -1,6 +1,5 @@
 /** Forwards Produce, ProduceBatch and Append to the leaders. Record bytes pass through unchanged. */
 
-import type { DescMethod } from '@bufbuild/protobuf';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import type { RawContext } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
@@ -18,8 +17,15 @@ import {
   splitAnswer,
 } from '../../wire/entries.ts';
 import { type AppendHead, isSafeEntry, produceError, readProduceBatch, readProduceCode } from '../../wire/produce.ts';
-import { budgetMs, callLeaders, type LeaderCall, type PartOutcome } from '../routing/leader-calls.ts';
+import {
+  type AttemptOptions,
+  budgetMs,
+  callLeaders,
+  type LeaderCall,
+  type PartOutcome,
+} from '../routing/leader-calls.ts';
 import { forwardedHeaders, type Upstreams } from '../routing/upstreams.ts';
+import type { ProduceMultiplexer } from './produce-multiplexer.ts';
 
 /** Applies to a call without a deadline, such as one on a stream. */
 const deadlineDefaultMs = 60_000;
@@ -29,27 +35,37 @@ const graceMs = 1_000;
 type CallContext = Pick<RawContext, 'signal' | 'deadlineMs' | 'header' | 'values'>;
 
 /** Forwards one ProduceRequest. Failures are returned in the ProduceResponse. */
-export function produceOne(upstreams: Upstreams, head: ProduceHead, context: CallContext): Promise<Uint8Array> {
-  return writeOne(upstreams, ProducerService.method.produce, head, context);
+export function produceOne(
+  upstreams: Upstreams,
+  multiplexer: ProduceMultiplexer,
+  head: ProduceHead,
+  context: CallContext,
+): Promise<Uint8Array> {
+  const headers = forwardedHeaders(context);
+  return writeOne(upstreams, head, context, (leader, options) => multiplexer.send(leader, head, headers, options));
 }
 
 /** Forwards one AppendRequest. Failures are returned in the AppendResponse. */
 export function append(upstreams: Upstreams, head: AppendHead, context: CallContext): Promise<Uint8Array> {
+  const headers = forwardedHeaders(context);
+  const send: SendOne = (leader, options) =>
+    upstreams.transportTo(leader).rawUnary(ProducerService.method.append, head.request, { ...options, headers });
   // After an offset past the end, for example, a delayed attempt can still be written once the log has grown (P27).
   const isFinal = (code: string): boolean => code === 'OFFSET_CONFLICT';
-  return writeOne(upstreams, ProducerService.method.append, head, context, { topicId: head.topicId, isFinal });
+  return writeOne(upstreams, head, context, send, { topicId: head.topicId, isFinal });
 }
+
+type SendOne = (leader: Leader, options: AttemptOptions) => Promise<Uint8Array>;
 
 async function writeOne(
   upstreams: Upstreams,
-  method: DescMethod,
   head: ProduceHead,
   context: CallContext,
+  send: SendOne,
   rules?: Pick<LeaderCall<ProduceHead>, 'topicId' | 'isFinal'>,
 ): Promise<Uint8Array> {
   const { signal } = context;
   const deadlineMs = budgetMs(context.deadlineMs, deadlineDefaultMs);
-  const headers = forwardedHeaders(context);
   const [answer] = await callLeaders(upstreams, {
     parts: [head],
     topicId: rules?.topicId,
@@ -58,7 +74,7 @@ async function writeOne(
     isSafe: () => head.isSafe,
     isFinal: rules?.isFinal,
     async send(leader: Leader, _, options) {
-      const content = await upstreams.transportTo(leader).rawUnary(method, head.request, { ...options, headers });
+      const content = await send(leader, options);
       return [{ ...readProduceCode(content), content }];
     },
     refuse: produceError,

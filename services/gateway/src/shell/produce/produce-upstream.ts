@@ -44,15 +44,19 @@ export class ProduceUpstream<Ticket> {
     return !this.#isFull && !this.#isOver;
   }
 
-  /** If the stream has ended, `onEnd` has been or will be called. */
-  send({ request, correlationId }: ProduceHead, ticket: Ticket): void {
+  /** The number of requests without a response. */
+  get inFlight(): number {
+    return this.#underWay.size;
+  }
+
+  /** `overrides` are fields to append to the request. If the stream has ended, `onEnd` has been or will be called. */
+  send({ request, correlationId }: ProduceHead, ticket: Ticket, ...overrides: Uint8Array[]): void {
     let number = correlationId;
     while (this.#underWay.has(number)) number = this.#next++;
     this.#underWay.set(number, { correlationId, ticket });
+    if (number !== correlationId) overrides.push(numberField(requestNumberField, number));
     try {
-      const hasRoom = this.#call.send(
-        number === correlationId ? request : [request, numberField(requestNumberField, number)],
-      );
+      const hasRoom = this.#call.send(overrides.length === 0 ? request : [request, ...overrides]);
       if (!hasRoom) void this.#awaitRoom();
     } catch (error) {
       // The call has ended, and `#readAnswers` reports the reason.
