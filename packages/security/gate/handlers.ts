@@ -10,6 +10,8 @@ import {
   type ServiceRoutes,
 } from '@fleetmq/rpc';
 
+export { streamsRequests, streamsResponses } from '@fleetmq/rpc';
+
 export type Context = RawContext | HandlerContext;
 
 /** `input` is one request or an async iterable of them, as bytes for a raw handler and decoded for a typed one. */
@@ -31,14 +33,6 @@ export function wrapHandlers(
 
 export function isRaw(context: Context): context is RawContext {
   return 'draining' in context;
-}
-
-export function streamsRequests({ methodKind }: DescMethod): boolean {
-  return methodKind === 'client_streaming' || methodKind === 'bidi_streaming';
-}
-
-export function streamsResponses({ methodKind }: DescMethod): boolean {
-  return methodKind === 'server_streaming' || methodKind === 'bidi_streaming';
 }
 
 export function gateCallOf(method: DescMethod, context: Context): GateCall {

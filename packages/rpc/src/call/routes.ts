@@ -77,6 +77,14 @@ export function rawBidi(method: MethodOf<'bidi_streaming'>, handler: RawBidiHand
   return { kind: 'bidi_streaming', method, handler };
 }
 
+export function streamsRequests({ methodKind }: DescMethod): boolean {
+  return methodKind === 'client_streaming' || methodKind === 'bidi_streaming';
+}
+
+export function streamsResponses({ methodKind }: DescMethod): boolean {
+  return methodKind === 'server_streaming' || methodKind === 'bidi_streaming';
+}
+
 /** A new string for each call would be hashed again at each lookup. */
 const paths = new WeakMap<DescMethod, string>();
 

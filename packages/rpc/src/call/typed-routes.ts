@@ -7,7 +7,7 @@
 import { create, type DescMethod, fromBinary, type Message, toBinary } from '@bufbuild/protobuf';
 import { DomainError } from '@fleetmq/shared';
 import { connectionKey } from '../server/connection.ts';
-import type { RawContext, RawRoute, ServiceRoutes } from './routes.ts';
+import { type RawContext, type RawRoute, type ServiceRoutes, streamsRequests, streamsResponses } from './routes.ts';
 import type { TypedHandler } from './version-check.ts';
 
 export function typedAsRaw({ service, typed }: ServiceRoutes): RawRoute[] {
@@ -24,14 +24,14 @@ export function typedAsRaw({ service, typed }: ServiceRoutes): RawRoute[] {
 
 /** Wraps a handler of any kind of method, so that each of its requests and responses is converted. */
 export function convertMessages<Context, Request, Response>(
-  { methodKind }: DescMethod,
+  method: DescMethod,
   handle: (input: never, context: Context) => unknown,
   convert: { request(request: Request): unknown; response(response: Response, context: Context): unknown },
 ): (input: unknown, context: Context) => unknown {
-  const hasOneRequest = methodKind === 'unary' || methodKind === 'server_streaming';
+  const hasOneRequest = !streamsRequests(method);
   const start = (input: unknown, context: Context): unknown =>
     handle((hasOneRequest ? convert.request(input as Request) : mapEach(input, convert.request)) as never, context);
-  if (methodKind === 'unary' || methodKind === 'client_streaming')
+  if (!streamsResponses(method))
     return async (input, context) => convert.response((await start(input, context)) as Response, context);
   return (input, context) => mapEach(start(input, context), (each: Response) => convert.response(each, context));
 }

@@ -9,7 +9,7 @@ import { constants, type IncomingHttpHeaders, type ServerHttp2Stream } from 'nod
 import { DomainError, type Timer } from '@fleetmq/shared';
 import { Call, type CallSource, cancelledByClient } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
-import { headerReader, type RawRoute } from '../call/routes.ts';
+import { headerReader, type RawRoute, streamsRequests } from '../call/routes.ts';
 import { connectionOfSession, type PeerConnection } from '../server/connection.ts';
 import { afterPoll } from './after-poll.ts';
 import { endWithFrame, FrameReader, messageLength, type RawMessage, writeFrame } from './frames.ts';
@@ -71,9 +71,8 @@ export class ServerCall implements CallSource {
       this.#gzip = gzipMessagesOf(this.header('grpc-encoding'), this.#environment.limits.readMaxBytes);
       const timeout = this.header('grpc-timeout');
       if (this.#call.admit(timeout === undefined ? undefined : parseTimeout(timeout)).isOver) return;
-      const { kind } = this.#route;
-      if (kind === 'unary' || kind === 'server_streaming') this.#readOne();
-      else void this.#run(this.#readAll());
+      if (streamsRequests(this.#route.method)) void this.#run(this.#readAll());
+      else this.#readOne();
     });
   }
 

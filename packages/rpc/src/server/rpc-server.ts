@@ -10,7 +10,7 @@ import type { AddressInfo } from 'node:net';
 import type { Interceptor } from '@connectrpc/connect';
 import { type BufferPool, DomainError, type Logger, silentLogger } from '@fleetmq/shared';
 import type { CallObservation, LaneLimits } from '../call/environment.ts';
-import { type Gate, methodPath, type ServiceRoutes } from '../call/routes.ts';
+import { type Gate, methodPath, type ServiceRoutes, streamsRequests } from '../call/routes.ts';
 import { typedAsRaw } from '../call/typed-routes.ts';
 import { type ConnectParts, connectHandler, connectParts } from '../connect/router.ts';
 import { createLane, type Lane } from '../lane/server.ts';
@@ -106,11 +106,7 @@ export function createRpcParts(options: RpcPartsOptions): RpcParts {
   const draining = new AbortController();
   const services = mountedServices(options, draining.signal, () => lane);
   const methods = services.flatMap(({ service }) => service.methods);
-  const streamPaths = new Set(
-    methods
-      .filter(({ methodKind }) => methodKind === 'client_streaming' || methodKind === 'bidi_streaming')
-      .map(methodPath),
-  );
+  const streamPaths = new Set(methods.filter(streamsRequests).map(methodPath));
   const gate = options.gate ?? services.find((routes) => routes.gate !== undefined)?.gate;
   const typed = options.typedOnLane === true ? options.services.flatMap(typedAsRaw) : [];
   const routes = [...services.flatMap(({ raw }) => raw), ...typed.filter(({ kind }) => kind === 'unary')];

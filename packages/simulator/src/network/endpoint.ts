@@ -13,6 +13,8 @@ import {
   type RawMessage,
   type RawRoute,
   type ServiceRoutes,
+  streamsRequests,
+  streamsResponses,
   typedAsRaw,
 } from '@fleetmq/rpc';
 import { concatBytes, DomainError, isDomainError, type Logger, silentLogger } from '@fleetmq/shared';
@@ -56,13 +58,12 @@ export class Endpoint {
 
   /** Runs a method of any kind. */
   stream(call: Call, requests: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
-    const { methodKind } = call.method;
     const run = (input: Uint8Array | AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> => {
-      if (methodKind === 'unary' || methodKind === 'client_streaming') return once(this.respond(call, input));
+      if (!streamsResponses(call.method)) return once(this.respond(call, input));
       const handle = () => this.#handle(call, input) as AsyncIterable<RawMessage>;
       return call.stream(handle, (response) => bytesOf(call.checkSize(response)));
     };
-    return methodKind === 'unary' || methodKind === 'server_streaming' ? answersToFirst(requests, run) : run(requests);
+    return streamsRequests(call.method) ? run(requests) : answersToFirst(requests, run);
   }
 
   #handle(call: Call, input: unknown): unknown {

@@ -5,7 +5,7 @@
  */
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import type { LaneTransport, RawBidiCall } from '@fleetmq/rpc';
-import { concatBytes, DomainError, fieldTag, isDomainError, WireWriter, wireVarint } from '@fleetmq/shared';
+import { DomainError, fieldTag, isDomainError, WireWriter, wireVarint } from '@fleetmq/shared';
 import type { Leader } from '../../domain/locate.ts';
 import type { ProduceHead } from '../../domain/produce-pipeline.ts';
 import { readProduceNumber } from '../../wire/produce.ts';
@@ -103,11 +103,16 @@ export class ProduceUpstream<Ticket> {
     if (underWay === undefined) return;
     this.#underWay.delete(number);
     const { ticket, correlationId } = underWay;
-    this.#options.onAnswer(
-      ticket,
-      number === correlationId ? answer : concatBytes([answer, numberField(answerNumberField, correlationId)]),
-    );
+    this.#options.onAnswer(ticket, number === correlationId ? answer : withCorrelationId(answer, correlationId));
   }
+}
+
+function withCorrelationId(response: Uint8Array, id: bigint): Uint8Array {
+  const field = numberField(answerNumberField, id);
+  return WireWriter.transient(response.length + field.length)
+    .raw(response)
+    .raw(field)
+    .finish();
 }
 
 /** Encodes a varint field. It is written even when it is 0, because it must override an earlier occurrence. */
