@@ -44,6 +44,11 @@ for (const [name, method, requestedMs, endsAtMs] of [
   });
 }
 
+test('a gate may return any value', async () => {
+  const { call } = open(unaryMethod, { gate: () => true });
+  assert.equal(await call.admit(10).respond(() => 'a'), 'a');
+});
+
 test('the first outcome stands', async () => {
   const first = open(unaryMethod);
   assert.equal(await first.call.admit(10).respond(() => 'a'), 'a');

@@ -96,7 +96,8 @@ export class Call implements RawContext {
         throw new DomainError('TIMEOUT', 'the deadline passed before the call started');
       if (timeoutMs !== undefined) this.#startDeadline(timeoutMs, 'deadline');
       const admission = this.#environment.gate?.(this);
-      if (admission !== undefined) this.#admission = admission.catch((error: unknown) => this.fail(error));
+      if (admission !== undefined)
+        this.#admission = Promise.resolve(admission).catch((error: unknown) => this.fail(error));
     } catch (error) {
       this.fail(error);
     }

@@ -111,7 +111,6 @@ export class ServerCall implements CallSource {
       () => {
         reader.finish();
         if (request === undefined) throw new DomainError('UNIMPLEMENTED', 'no request message in this call');
-        this.#timer?.cancel();
         void this.#run(request);
       },
     );
@@ -154,9 +153,10 @@ export class ServerCall implements CallSource {
   async #run(received: Uint8Array | AsyncIterable<Uint8Array>): Promise<void> {
     const [call, route, gzip] = [this.#call, this.#route, this.#gzip];
     try {
-      // As a step, decompression waits for the gate.
+      // As a step, decompression waits for the gate. The request timeout limits that wait.
       const isCompressed = gzip !== undefined && received instanceof Uint8Array;
       const input = (isCompressed ? await call.step(() => gzip.open(received)) : received) as never;
+      if (!call.isOver) this.#timer?.cancel();
       if (route.kind === 'unary' || route.kind === 'client_streaming') {
         const response = await call.respond(
           () => route.handler(input, call),
