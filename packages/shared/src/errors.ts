@@ -338,6 +338,11 @@ export function boundText(text: string): string {
   return (text.length > errorTextMax ? `${text.slice(0, errorTextMax - 3)}...` : text).toWellFormed();
 }
 
+/** The start of a user's text, for a message. */
+export function excerpt(text: string): string {
+  return text.length > 60 ? `${text.slice(0, 60).toWellFormed()}...` : text;
+}
+
 /** Whether the error reports a missing topic or partition, which was deleted or is not yet known to the server. */
 export function isGone({ code }: Pick<DomainError, 'code'>): boolean {
   return code === 'TOPIC_NOT_FOUND' || code === 'PARTITION_NOT_FOUND';

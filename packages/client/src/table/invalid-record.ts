@@ -1,5 +1,5 @@
 /** The error for a record that a table cannot apply. */
-import { DomainError, formatTopicPartition } from '@fleetmq/shared';
+import { DomainError, excerpt, formatTopicPartition } from '@fleetmq/shared';
 import { escapeBytes } from '../formats/escape.ts';
 
 /**
@@ -17,8 +17,7 @@ export class InvalidRecordError extends DomainError {
     reason: string,
     cause?: unknown,
   ) {
-    const escaped = escapeBytes(keyBytes?.subarray(0, 256) ?? new Uint8Array(0));
-    const shown = escaped.length > 60 ? `${escaped.slice(0, 60).toWellFormed()}...` : escaped;
+    const shown = excerpt(escapeBytes(keyBytes?.subarray(0, 256) ?? new Uint8Array(0)));
     const key = keyBytes === undefined ? '' : `, with the key "${shown}",`;
     const text = `the record at offset ${offset} of ${formatTopicPartition(topic, partition)}${key} ${reason}`;
     super('INVALID_REQUEST', text, { cause });

@@ -3,8 +3,9 @@
  * text, as in `5" disk`, but text after a closing quote is an error, because it usually means that a quote was left open.
  * General-purpose parsers accept both or neither, and do not report where an incomplete row starts.
  */
+import { excerpt } from '@fleetmq/shared';
 import { type RowExtent, RowSyntaxError } from './row.ts';
-import { afterByteOrderMark, afterLineEnd, decodeText, endsLine, excerpt, isLineEnd } from './text.ts';
+import { afterByteOrderMark, afterLineEnd, decodeText, endsLine, isLineEnd } from './text.ts';
 
 const [space, quote] = [32, 34];
 

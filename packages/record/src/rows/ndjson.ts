@@ -1,7 +1,8 @@
 /** Reads NDJSON. Each line is checked and becomes a record's value byte for byte, so numbers keep their digits. */
+import { excerpt } from '@fleetmq/shared';
 import { afterSpaces, afterValue, failed } from './json-scan.ts';
 import { type RowExtent, RowSyntaxError } from './row.ts';
-import { afterByteOrderMark, afterLineEnd, decodeText, excerpt, isLineEnd } from './text.ts';
+import { afterByteOrderMark, afterLineEnd, decodeText, isLineEnd } from './text.ts';
 
 interface NdjsonRow extends RowExtent {
   /** Empty for a blank line. */

@@ -68,8 +68,3 @@ export function readLine(
   const isUnterminated = next === end;
   return { next, lines: isUnterminated ? 0 : 1, isUnterminated, text: decodeText(bytes.subarray(start, end)) };
 }
-
-/** The start of a user's text, for a message. */
-export function excerpt(text: string): string {
-  return text.length > 60 ? `${text.slice(0, 60).toWellFormed()}...` : text;
-}

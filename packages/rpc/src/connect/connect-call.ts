@@ -21,8 +21,13 @@ import { connectionKey } from '../server/connection.ts';
 type Next = Parameters<Interceptor>[0];
 type Request = Parameters<Next>[0];
 
+const admittedKey = createContextKey<Call | undefined>(undefined);
+/** The listener's call, once the handler runs in it. */
 export const callKey = createContextKey<Call | undefined>(undefined);
-const timeoutKey = createContextKey<number | undefined>(undefined);
+/** The call by which a `deadlineInterceptor` enforces its deadline. */
+export const innerCallKey = createContextKey<Call | undefined>(undefined);
+/** The client's timeout, which `withCallDeadline` has removed from the headers. */
+export const timeoutKey = createContextKey<number | undefined>(undefined);
 
 /**
  * Hides a valid deadline from the library, which would enforce it a second time, and would end a call at once if the
@@ -47,8 +52,20 @@ export function timeoutOf(header: Headers): number | undefined {
 
 export async function admitRequest(context: HandlerContext, environment: CallEnvironment): Promise<void> {
   const call = openCall(context, environment).admit(context.values.get(timeoutKey));
-  context.values.set(callKey, call);
+  context.values.set(admittedKey, call);
   await call.step(() => undefined).catch((error: DomainError) => Promise.reject(connectErrorOf(call, error)));
+}
+
+/** Runs the handler in the admitted call. If the router has replaced our request gate, the call opens here. */
+export function callInterceptor(environment: CallEnvironment): Interceptor {
+  return (next) => (request) => {
+    const { header: requestHeader, contextValues: values } = request;
+    const call =
+      values.get(admittedKey) ??
+      openCall({ ...request, requestHeader, values }, environment).admit(values.get(timeoutKey));
+    values.set(callKey, call);
+    return runInCall(call, request, next);
+  };
 }
 
 export function openCall(

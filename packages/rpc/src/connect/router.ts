@@ -24,10 +24,9 @@ import {
   universalResponseToNodeResponse,
 } from '@connectrpc/connect-node';
 import { assert, DomainError, type Logger } from '@fleetmq/shared';
-import type { Call } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
 import { toConnectError } from '../call/errors.ts';
-import { methodPath, type ServiceRoutes } from '../call/routes.ts';
+import { methodPath, type RawContext, type ServiceRoutes } from '../call/routes.ts';
 import type { TypedHandler } from '../call/version-check.ts';
 import { inflateMessage } from '../lane/gzip.ts';
 import { errorTrailers } from '../lane/status.ts';
@@ -36,9 +35,10 @@ import { refusalOf, refuse } from '../server/refusals.ts';
 import type { NodeHandler } from '../server/rpc-server-limits.ts';
 import { requestBody } from '../server/unread-body.ts';
 import { bridged } from './bridge.ts';
-import { admitRequest, callKey, runInCall, withCallDeadline } from './connect-call.ts';
+import { admitRequest, callInterceptor, callKey, innerCallKey, withCallDeadline } from './connect-call.ts';
 import { withEarlyHeaders } from './early-headers.ts';
 import { withGrpcWebText } from './grpc-web-text.ts';
+import { rawContextOf, withDeadline } from './standalone.ts';
 import { type UnaryHandler, unaryHandler } from './unary.ts';
 
 export interface ConnectPartsOptions {
@@ -49,6 +49,7 @@ export interface ConnectPartsOptions {
 
 /** What a server framework needs to mount the services: for `fastifyConnectPlugin` or `connectNodeAdapter`. */
 export interface ConnectParts {
+  /** A router without these serves the routes too, but has no gate, size limits, error mapping or metrics. */
   readonly routerOptions: ConnectRouterOptions;
   readonly routes: (router: ConnectRouter) => void;
   /** Creates a request's context values, including its connection. A framework must pass the raw Node request. */
@@ -81,42 +82,41 @@ export function connectParts({ services, environment, interceptors }: ConnectPar
     // Never compress responses. The large ones hold record batches, which are already compressed.
     compressMinBytes: Number.POSITIVE_INFINITY,
     requestGate: (context) => admitRequest(context, environment),
-    interceptors: [(next) => (request) => runInCall(callOf(request.contextValues), request, next), ...interceptors],
+    interceptors: [callInterceptor(environment), ...interceptors],
   };
   return {
     routerOptions,
     serveUnary: interceptors.length === 0 ? unaryHandler(services, environment, jsonOptions) : undefined,
     contextValues: (request) => createContextValues().set(connectionKey, connectionOf(request)),
     routes(router) {
-      for (const service of services) mountService(router, service);
+      for (const service of services) mountService(router, service, environment);
     },
   };
 }
 
-function mountService(router: ConnectRouter, mounted: ServiceRoutes): void {
+function mountService(router: ConnectRouter, mounted: ServiceRoutes, { limits, draining }: CallEnvironment): void {
+  const typedContext = (context: HandlerContext): HandlerContext => withDeadline(context, limits.maxTimeoutMs);
+  const rawContext = (context: HandlerContext): RawContext => {
+    const call = context.values.get(innerCallKey) === undefined ? context.values.get(callKey) : undefined;
+    return call ?? rawContextOf(typedContext(context), draining);
+  };
   for (const method of mounted.service.methods) {
     const route = mounted.raw.find((candidate) => candidate.method === method);
-    router.rpc(
-      method,
-      route === undefined ? typedMethod(mounted, method) : bridged(route, ({ values }) => callOf(values)),
-    );
+    router.rpc(method, route === undefined ? typedMethod(mounted, method, typedContext) : bridged(route, rawContext));
     const handler = withEarlyHeaders(router.handlers.pop() as UniversalHandler);
     router.handlers.push(withCallDeadline(withGrpcWebText(handler)));
   }
 }
 
-function typedMethod({ typed }: ServiceRoutes, method: DescMethod): MethodImpl<DescMethod> {
+function typedMethod(
+  { typed }: ServiceRoutes,
+  method: DescMethod,
+  contextOf: (context: HandlerContext) => HandlerContext,
+): MethodImpl<DescMethod> {
   const handler = typed[method.localName] as TypedHandler | undefined;
   assert(typeof handler === 'function', `${methodPath(method)} is mounted without a handler`);
-  const withDeadline = (input: unknown, context: HandlerContext): unknown =>
-    handler.call(typed, input, { ...context, timeoutMs: () => callOf(context.values).deadlineMs });
-  return withDeadline as MethodImpl<DescMethod>;
-}
-
-function callOf(values: ContextValues): Call {
-  const call = values.get(callKey);
-  assert(call !== undefined, 'the router was created without routerOptions');
-  return call;
+  const serve = (input: unknown, context: HandlerContext): unknown => handler.call(typed, input, contextOf(context));
+  return serve as MethodImpl<DescMethod>;
 }
 
 /** The handler for servers that have no framework of their own. */

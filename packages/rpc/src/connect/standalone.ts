@@ -1,15 +1,22 @@
-/** Parts for a Connect router that is not one of our listeners. They are released exports, which no service uses. */
+/** Released parts for a Connect router that an application assembles itself, and the contexts of its handlers. */
 import type { DescMethod, DescService } from '@bufbuild/protobuf';
-import type { Interceptor, MethodImpl, ServiceImpl } from '@connectrpc/connect';
+import {
+  createHandlerContext,
+  type HandlerContext,
+  type Interceptor,
+  type MethodImpl,
+  type ServiceImpl,
+} from '@connectrpc/connect';
 import { type Logger, silentLogger } from '@fleetmq/shared';
 import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 import { type CallOptions, createCallEnvironment } from '../call/environment.ts';
-import type { RawRoute } from '../call/routes.ts';
+import type { RawContext, RawRoute } from '../call/routes.ts';
 import { connectionKey } from '../server/connection.ts';
 import { bridged } from './bridge.ts';
-import { callKey, openCall, runInCall, timeoutOf } from './connect-call.ts';
+import { callKey, innerCallKey, openCall, runInCall, timeoutKey, timeoutOf } from './connect-call.ts';
 
 const unlimited = Number.POSITIVE_INFINITY;
+const timerMaxMs = 2 ** 31 - 1;
 
 /** Converts whatever a handler throws to a ConnectError with an ErrorResponse, and reports each call's outcome. */
 export function errorInterceptor(options: { readonly logger: Logger } & Pick<CallOptions, 'onCall'>): Interceptor {
@@ -25,8 +32,9 @@ export function deadlineInterceptor({ defaultTimeoutMs }: { readonly defaultTime
   const environment = environmentOf({ logger: silentLogger }, defaultTimeoutMs);
   return (next) => (request) => {
     const { header: requestHeader, contextValues: values } = request;
-    const call = openCall({ ...request, requestHeader, values }, environment).admit(timeoutOf(requestHeader));
-    values.set(callKey, call);
+    const timeoutMs = values.get(timeoutKey) ?? timeoutOf(requestHeader);
+    const call = openCall({ ...request, requestHeader, values }, environment).admit(timeoutMs);
+    values.set(innerCallKey, call);
     const signal = request.stream ? request.signal : call.signal;
     return call.respond(() => next({ ...request, signal })).catch(() => Promise.reject(call.thrown));
   };
@@ -46,17 +54,47 @@ export function bridgeRaw(
 }
 
 export function bridgeRoute(route: RawRoute, draining: AbortSignal): MethodImpl<DescMethod> {
-  return bridged(route, ({ signal, values, requestHeader, timeoutMs }) => ({
-    method: route.method,
+  return bridged(route, (context) => rawContextOf(withDeadline(context), draining));
+}
+
+/** Gives a context the earliest deadline that applies. If no call enforces the client's hidden one, its signal does. */
+export function withDeadline(context: HandlerContext, unaryTimeoutMaxMs = unlimited): HandlerContext {
+  const { values, method } = context;
+  const hiddenMs = values.get(timeoutKey);
+  const isEnforced =
+    values.get(callKey) !== undefined || (method.methodKind === 'unary' && values.get(innerCallKey) !== undefined);
+  if (hiddenMs !== undefined && !isEnforced) {
+    const timeoutMs = Math.min(hiddenMs, timerMaxMs, method.methodKind === 'unary' ? unaryTimeoutMaxMs : unlimited);
+    const timed = createHandlerContext({ ...context, timeoutMs, requestSignal: context.signal });
+    // This clears the timer when the request ends.
+    context.signal.addEventListener('abort', () => timed.abort(context.signal.reason), { once: true });
+    return { ...context, signal: timed.signal, timeoutMs: timed.timeoutMs };
+  }
+  return {
+    ...context,
+    timeoutMs() {
+      const all = [context.timeoutMs(), values.get(callKey)?.deadlineMs, values.get(innerCallKey)?.deadlineMs];
+      const leftMs = Math.min(...all.map((ms) => ms ?? unlimited));
+      return leftMs === unlimited ? undefined : leftMs;
+    },
+  };
+}
+
+export function rawContextOf(
+  { method, signal, values, requestHeader, timeoutMs }: HandlerContext,
+  draining: AbortSignal,
+): RawContext {
+  return {
+    method,
     signal,
     draining,
     values,
     get deadlineMs(): number | undefined {
-      const leftMs = timeoutMs() ?? values.get(callKey)?.deadlineMs;
+      const leftMs = timeoutMs();
       return leftMs === undefined ? undefined : Math.max(0, leftMs);
     },
     header: (name) => requestHeader.get(name) ?? undefined,
     peer: values.get(connectionKey).address,
     connection: values.get(connectionKey),
-  }));
+  };
 }
