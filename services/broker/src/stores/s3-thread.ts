@@ -10,17 +10,10 @@ import {
   PutObjectCommand,
 } from '@aws-sdk/client-s3';
 import { type ByteRange, ObjectFailure } from '../shell/backup/object-store.ts';
+import { readBody } from './s3-body.ts';
 import { createClient } from './s3-client.ts';
 import { explainFailure, isTransient, type S3Failure, statusOf } from './s3-failures.ts';
-import {
-  joinPieces,
-  type PageRequest,
-  type S3Job,
-  type S3Options,
-  type S3Page,
-  type S3Request,
-  type S3Response,
-} from './s3-store.ts';
+import type { PageRequest, S3Job, S3Options, S3Page, S3Request, S3Response } from './s3-store.ts';
 import { isValidKey } from './store-calls.ts';
 
 // The SDK's warnings would break the broker's JSON log. This affects only this thread.
@@ -127,8 +120,7 @@ async function download(
     const response = await client.send(new GetObjectCommand({ Bucket: bucket, Key: root + key, Range }), {
       abortSignal,
     });
-    const pieces: Uint8Array[] = await (response.Body as IncomingMessage).toArray();
-    const bytes = joinPieces(pieces);
+    const bytes = await readBody(response.Body as IncomingMessage);
     if (range === undefined) return bytes;
     // A server may ignore the range and return the whole object.
     const start = response.ContentRange === undefined ? range.start : 0;
