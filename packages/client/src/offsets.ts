@@ -6,6 +6,7 @@ import type { MessageInitShape } from '@bufbuild/protobuf';
 import {
   ConsumerService,
   IsolationLevel,
+  type ListOffsetsPartitionResponse,
   OffsetBoundary,
   type StartPositionSchema,
 } from '@fleetmq/gen/client/consumer';
@@ -65,15 +66,19 @@ export function isolationLevelOf(isolation: Isolation): IsolationLevel {
 export interface PartitionListing extends PartitionRef {
   readonly offset: Offset;
   /**
-   * The size of the partition's whole log at its leader, after compression. Present only with the `sizes` option, and
-   * only if the leader runs a release after 0.1.0.
+   * The size of the partition's log on its leader's disk, after compression. Present only with the `sizes` option,
+   * and only if the leader runs a release after 0.1.0.
    */
   readonly sizeBytes?: number;
+  /** The size of the partition's records in tiered storage. Present only with `sizes`, and only for a tiered topic. */
+  readonly remoteBytes?: number;
+  /** Why a tiered partition's records stay local, or cannot be read from the store. Present only with `sizes`. */
+  readonly tieringProblem?: string;
 }
 
 /** Like `listOffsets`, but returns only the offsets. */
 export async function findOffsets(...args: Parameters<typeof listOffsets>): Promise<Offset[]> {
-  return (await listOffsets(...args)).map(({ offset }) => offset);
+  return (await listOffsets(...args)).map(({ offset }) => toOffset(offset));
 }
 
 /** Resolves each position, in order. `latest` is the end of what `isolation` (default `uncommitted`) can read. */
@@ -81,10 +86,10 @@ export async function listOffsets(
   metadata: Metadata,
   clientId: string,
   questions: readonly (PartitionRef & { readonly position: Position })[],
-  bounds: Bounds & { readonly isolation?: Isolation; readonly sizes?: boolean },
-): Promise<PartitionListing[]> {
+  bounds: Bounds & { readonly isolation?: Isolation },
+): Promise<ListOffsetsPartitionResponse[]> {
   const isolationLevel = isolationLevelOf(bounds.isolation ?? 'uncommitted');
-  const results = await askLeaders(
+  return await askLeaders(
     metadata,
     questions.map(({ topic, partition, position }) => ({ topic, partition, extra: toStartPosition(position) })),
     bounds,
@@ -98,11 +103,6 @@ export async function listOffsets(
       return checkBody(response, 'list offsets').partitions;
     },
   );
-  return results.map(({ offset, sizeBytes }, index) => {
-    const { topic, partition } = questions[index] as PartitionRef;
-    const size = bounds.sizes === true && sizeBytes !== undefined ? { sizeBytes: Number(sizeBytes) } : {};
-    return { topic, partition, offset: toOffset(offset), ...size };
-  });
 }
 
 /** Deletes records below the given offsets, and returns the new log start offsets in request order. */

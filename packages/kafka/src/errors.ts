@@ -138,6 +138,7 @@ export const partitionErrors: ErrorTable = {
   STORAGE_FAILED: 'KAFKA_STORAGE_ERROR',
   CORRUPT_LOG: 'KAFKA_STORAGE_ERROR',
   CORRUPT_BATCH: 'CORRUPT_MESSAGE',
+  BACKUP_CORRUPT: 'CORRUPT_MESSAGE',
 };
 
 /** For calls to a coordinator. Every client retries NOT_COORDINATOR, and none takes it as proof that nothing happened. */

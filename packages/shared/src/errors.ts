@@ -206,7 +206,7 @@ export const errorCatalogue = {
     53,
     'data_loss',
     false,
-    'restore an earlier time, or skip what is missing with a partial restore',
+    'put the object back, restore an earlier time, or skip what is missing with a partial restore or a seek',
   ),
   OFFSET_CONFLICT: entry(54, 'aborted', false, 'read the new records, then decide again; nothing was written'),
   SCHEMA_NOT_FOUND: entry(55, 'not_found', false, 'list the schemas to see which topics and versions have one'),

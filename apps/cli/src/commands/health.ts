@@ -1,5 +1,5 @@
-/** `fleetmq cluster health`: judges a cluster by what its controllers report, and by its backup. */
-import type { Admin, ClusterDescription } from '@fleetmq/client';
+/** `fleetmq cluster health`: judges a cluster by what its controllers report, and by its backup and tiered storage. */
+import type { Admin, ClusterDescription, TopicUsage } from '@fleetmq/client';
 import { backupHealthOf, formatDuration } from '@fleetmq/client/formats';
 import { BrokerState } from '@fleetmq/gen/common/metadata';
 import type { FailedReplica, FullDisk } from '@fleetmq/gen/controller/admin';
@@ -79,17 +79,18 @@ async function check(
   isWatching: boolean,
 ): Promise<HealthReport> {
   const signal = terminal.interrupted;
-  const [cluster, backup] = await Promise.all([
+  const [cluster, backup, usage] = await Promise.all([
     admin.describeCluster({ signal, timeoutMs: options.timeout }),
     ifAvailable(options, async (bounds): Promise<BackupReport> => {
       const status = await admin.backup.status({ ...bounds, signal });
       const lagMs = isWatching ? undefined : status?.lagMs;
       return { ...backupHealthOf(status), lagMs, unfinishedRestores: status?.restoreIds.length ?? 0 };
     }),
+    ifAvailable(options, (bounds) => admin.metrics.topics({ ...bounds, signal })),
   ]);
   // An interrupted lookup must not make a failing backup look healthy.
   if (signal.aborted) throw new DomainError('CANCELLED', 'the check was interrupted');
-  return reportOf(cluster, backup);
+  return reportOf(cluster, backup, usage?.topics);
 }
 
 /** A watch reports unreachable controllers as a problem and continues. It fails only on its first check or on a permanent error. */
@@ -100,7 +101,11 @@ function withoutResponse(error: unknown, last: HealthReport | undefined, isInter
   return { ...last, healthy: false, problems: [`the controllers are not responding: ${error.code}`] };
 }
 
-export function reportOf(cluster: ClusterDescription, backup?: BackupReport): HealthReport {
+export function reportOf(
+  cluster: ClusterDescription,
+  backup?: BackupReport,
+  topics: readonly TopicUsage[] = [],
+): HealthReport {
   const { controllers, brokers, offlinePartitionCount, underReplicatedPartitionCount, failedReplicas } = cluster;
   const problems: string[] = [];
   if (cluster.lostMetadata !== '') problems.push(`no change is accepted, because ${cluster.lostMetadata}`);
@@ -129,6 +134,7 @@ export function reportOf(cluster: ClusterDescription, backup?: BackupReport): He
     problems.push(countOf(failedReplicas.length - failedReplicasShown, 'more failed log'));
   }
   if (backup?.needsAttention) problems.push(`the backup is ${backup.text}`);
+  problems.push(...describeTiering(topics));
   return {
     healthy: problems.length === 0,
     problems,
@@ -146,6 +152,13 @@ export function reportOf(cluster: ClusterDescription, backup?: BackupReport): He
     ...(backup && { backup }),
     ...(cluster.slowDiskBrokers.length > 0 && { slowDiskBrokers: cluster.slowDiskBrokers }),
   };
+}
+
+function describeTiering(topics: readonly TopicUsage[]): string[] {
+  const [first, ...others] = topics.filter(({ tieringFailure }) => tieringFailure !== undefined);
+  if (first === undefined) return [];
+  const more = others.length === 0 ? '' : ` and ${others.length} more`;
+  return [`tiered storage is failing for topic ${first.topic}${more}: ${first.tieringFailure}`];
 }
 
 function describeSlow({ brokerId, part }: ClusterDescription['slowBrokers'][number]): string {

@@ -1,11 +1,11 @@
 /** Measures the logs of a topic for display. A partition whose leader is down is left out, so that the rest can still be shown. */
-import type { Admin } from '@fleetmq/client';
+import type { Admin, PartitionListing } from '@fleetmq/client';
 import type { TopicMetadata } from '@fleetmq/gen/common/metadata';
 import { DomainError } from '@fleetmq/shared';
 import { countOf, formatBytes } from '../output/words.ts';
 import { type ConnectionOptions, ifAvailable } from '../session.ts';
 
-export interface LogExtent {
+export interface LogExtent extends Pick<PartitionListing, 'remoteBytes' | 'tieringProblem'> {
   readonly partition: number;
   readonly startOffset: number;
   /** The high watermark. */
@@ -36,9 +36,9 @@ export async function measureLogs(
         // The start is read first, so that it is never past the end.
         const starts = await admin.listOffsets(refs, 'earliest', bounds);
         const ends = await admin.listOffsets(refs, 'latest', { ...bounds, sizes: true });
-        return ends.map(({ partition, offset: endOffset, sizeBytes }, index) => {
+        return ends.map(({ topic: _, partition, offset: endOffset, sizeBytes, ...tiering }, index) => {
           const startOffset = starts[index]?.offset ?? 0;
-          return { partition, startOffset, endOffset, records: endOffset - startOffset, sizeBytes };
+          return { partition, startOffset, endOffset, records: endOffset - startOffset, sizeBytes, ...tiering };
         });
       },
       onFailure,
@@ -47,11 +47,17 @@ export async function measureLogs(
   return (await Promise.all(measured)).flatMap((logs) => logs ?? []).sort((a, b) => a.partition - b.partition);
 }
 
-/** `1200 records, 3.5 MiB`. */
+export function isTiered(logs: readonly LogExtent[]): boolean {
+  return logs.some(({ remoteBytes }) => remoteBytes !== undefined);
+}
+
+/** `1200 records, 3.5 MiB`, or `1200 records, 1.0 MiB local, 2.5 MiB remote`. */
 export function describeTotal(topic: TopicMetadata, logs: readonly LogExtent[]): string {
   const records = logs.reduce((sum, log) => sum + log.records, 0);
   const bytes = logs.reduce((sum, log) => sum + (log.sizeBytes ?? Number.NaN), 0);
   const missing = topic.partitions.length - logs.length;
-  const size = Number.isNaN(bytes) ? '' : `, ${formatBytes(bytes)}`;
+  const remoteBytes = logs.reduce((sum, log) => sum + (log.remoteBytes ?? 0), 0);
+  const tiers = isTiered(logs) ? ` local, ${formatBytes(remoteBytes)} remote` : '';
+  const size = Number.isNaN(bytes) ? '' : `, ${formatBytes(bytes)}${tiers}`;
   return `${countOf(records, 'record')}${size}${missing > 0 ? `, not counting ${countOf(missing, 'unavailable partition')}` : ''}`;
 }

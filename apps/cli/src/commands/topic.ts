@@ -1,4 +1,5 @@
 /** `fleetmq topic create`, `list`, `describe`, `alter` and `grow`. */
+import { describeTieringProblems } from '@fleetmq/client/formats';
 import { type TopicSummary, TopicSummarySchema } from '@fleetmq/gen/client/metadata';
 import {
   type ConfigEntry,
@@ -17,7 +18,7 @@ import { type CommonOptions, sayIfDryRun, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
 import { describeFailed } from './health.ts';
 import { type AlterOptions, changesIn, configColumns, printConfig } from './settings.ts';
-import { describeTotal, type LogExtent, measureLogs } from './topic-logs.ts';
+import { describeTotal, isTiered, type LogExtent, measureLogs } from './topic-logs.ts';
 
 interface CreateOptions extends CommonOptions {
   readonly partitions?: number;
@@ -107,6 +108,7 @@ export async function describeTopic(terminal: Terminal, name: string, options: C
             `this is a queue, so retention does not apply and the record counts include finished jobs: see fleetmq queue describe ${name}`,
           ]
         : []),
+      ...describeTieringProblems(logs).map((line) => `tiered storage ${line}`),
       ...failedReplicas.map(describeFailed),
       ...topic.partitions.flatMap(describeUnclean),
       '',
@@ -133,11 +135,13 @@ function logColumns(logs: readonly LogExtent[]): Column<PartitionMetadata>[] {
       return log === undefined ? '?' : pick(log);
     },
   });
+  const size = (title: string, field: 'sizeBytes' | 'remoteBytes'): Column<PartitionMetadata> =>
+    column(title, ({ [field]: bytes }) => (bytes === undefined ? '?' : formatBytes(bytes)));
   return [
     column('START', ({ startOffset }) => startOffset),
     column('END', ({ endOffset }) => endOffset),
     column('RECORDS', ({ records }) => records),
-    column('SIZE', ({ sizeBytes }) => (sizeBytes === undefined ? '?' : formatBytes(sizeBytes))),
+    ...(isTiered(logs) ? [size('LOCAL', 'sizeBytes'), size('REMOTE', 'remoteBytes')] : [size('SIZE', 'sizeBytes')]),
   ];
 }
 

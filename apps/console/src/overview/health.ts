@@ -1,5 +1,5 @@
 import { backupHealthOf } from '@fleetmq/client/formats';
-import type { BackupStatus, ClusterDescription } from '@fleetmq/client/web';
+import type { BackupStatus, ClusterDescription, TopicUsage } from '@fleetmq/client/web';
 import { BrokerState } from '@fleetmq/gen/common/metadata';
 import { plural } from '../format.ts';
 
@@ -25,6 +25,7 @@ export function healthOf(
     underReplicatedPartitionCount,
   }: ClusterDescription,
   backup: BackupStatus | undefined,
+  topics: readonly TopicUsage[] = [],
 ): Health {
   const brokersIn = (state: BrokerState): number => brokers.filter((broker) => broker.state === state).length;
   const problems = (
@@ -42,6 +43,13 @@ export function healthOf(
     .map(([count, noun, state]) => `${plural(count, noun)} ${count === 1 ? 'is' : 'are'} ${state}`);
   const { needsAttention, state } = backupHealthOf(backup);
   if (needsAttention) problems.push(`${problems.length === 0 ? 'The' : 'the'} backup is ${state}`);
+  const [failing, ...others] = topics.filter(({ tieringFailure }) => tieringFailure !== undefined);
+  if (failing !== undefined) {
+    const more = others.length === 0 ? '' : ` (and ${others.length} more)`;
+    problems.push(
+      `${problems.length === 0 ? 'Tiered' : 'tiered'} storage is failing for topic ${failing.topic}${more}`,
+    );
+  }
   if (brokers.length === 0) return { tone: 'danger', sentence: 'No broker has joined the cluster.' };
   if (problems.length === 0)
     return {

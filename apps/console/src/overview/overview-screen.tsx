@@ -92,11 +92,12 @@ function Cluster({ cluster, isStale }: { cluster: ClusterDescription; isStale: b
   const { brokers, controllers } = cluster;
   // The cluster's own totals include internal topics, which the list of topics hides.
   const topics = useResource('topics', ({ admin }, signal) => admin.listTopics({ signal }), 5_000).value;
+  const usage = useResource('usage', ({ admin }, signal) => admin.metrics.topics({ signal }), 15_000).value;
   const backup = useBackup();
   const backupLine = describeBackup(backup);
   const { tone, sentence } = isStale
     ? unknownHealth
-    : healthOf(cluster, backup.error === undefined ? backup.value?.status : undefined);
+    : healthOf(cluster, backup.error === undefined ? backup.value?.status : undefined, usage?.topics);
   const activeCount = brokers.filter(({ state }) => state === BrokerState.ACTIVE).length;
   const facts = {
     'Active brokers': isStale ? unknown : `${activeCount} of ${brokers.length}`,

@@ -22,6 +22,13 @@ export function PartitionsTab({
   const [dialog, open] = useDialog();
   const shape = { name: topic.name, partitionCount: topic.partitions.length };
   const statsOf = ({ partition }: PartitionMetadata) => stats.value?.partitions[partition];
+  const size = (title: string, field: 'sizeBytes' | 'remoteBytes'): Column<PartitionMetadata> => ({
+    title,
+    kind: 'number',
+    width: 7,
+    cell: (row) => formatBytes(statsOf(row)?.[field]),
+    sortBy: (row) => statsOf(row)?.[field],
+  });
   const columns: Column<PartitionMetadata>[] = [
     {
       title: 'Partition',
@@ -40,13 +47,9 @@ export function PartitionsTab({
       cell: (row) => statsOf(row)?.end ?? unknown,
       sortBy: (row) => statsOf(row)?.end,
     },
-    {
-      title: 'Size',
-      kind: 'number',
-      width: 7,
-      cell: (row) => formatBytes(statsOf(row)?.sizeBytes),
-      sortBy: (row) => statsOf(row)?.sizeBytes,
-    },
+    ...(stats.value?.remoteBytes === undefined
+      ? [size('Size', 'sizeBytes')]
+      : [size('Local', 'sizeBytes'), size('Remote', 'remoteBytes')]),
   ];
   const add = (
     <Button

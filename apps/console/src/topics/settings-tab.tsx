@@ -9,7 +9,7 @@ import { Badge, Card } from '../ui/layout.tsx';
 import { Notice } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { DeleteTopicDialog } from './topic-dialogs.tsx';
-import type { TopicStats } from './topic-stats.ts';
+import { formatSize, type TopicStats } from './topic-stats.ts';
 
 export function SettingsTab({
   description: { topic, config },
@@ -20,9 +20,7 @@ export function SettingsTab({
 }) {
   const [dialog, open] = useDialog();
   const contents =
-    stats === undefined
-      ? 'all its records'
-      : `its ${plural(stats.records, 'record')} (${formatBytes(stats.sizeBytes)})`;
+    stats === undefined ? 'all its records' : `its ${plural(stats.records, 'record')} (${formatSize(stats)})`;
   const remove = (
     <Button
       icon="trash"
@@ -90,9 +88,10 @@ function SettingValue({ name, value, note }: ConfigEntry) {
       </>
     );
   const format = name.endsWith('.ms') ? formatDuration : name.endsWith('.bytes') ? formatBytes : undefined;
+  const special = { '-1': 'unlimited', '-2': `the same as ${name.replace('local.', '')}` }[value];
   return (
     <>
-      {value} {format && <span class="muted">({value === '-1' ? 'unlimited' : format(Number(value))})</span>}
+      {value} {format && <span class="muted">({special ?? format(Number(value))})</span>}
     </>
   );
 }
@@ -119,6 +118,9 @@ function SettingDialog({
       />
       {/^(retention\.|cleanup\.)/.test(name) && (
         <Notice tone="warning">Records that the new value does not retain are deleted permanently.</Notice>
+      )}
+      {name === 'remote.storage.enable' && value === 'true' && (
+        <Notice tone="warning">Turning this off permanently deletes the records that are in tiered storage.</Notice>
       )}
       {name === 'flush.policy' && <Notice tone="warning">Any policy but fsync can lose acknowledged records.</Notice>}
     </FormDialog>

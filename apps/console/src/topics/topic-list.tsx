@@ -52,9 +52,10 @@ function TopicTable({ topics }: { topics: readonly TopicSummary[] }) {
     const { topics, missingBrokerIds } = await admin.metrics.topics({ signal });
     return { byName: new Map(topics.map((each) => [each.topic, each])), missingBrokerIds };
   });
+  const hasTiers = topics.some(({ name }) => usage.value?.byName.get(name)?.remoteBytes !== undefined);
   const measure = (
     title: string,
-    field: Exclude<keyof TopicUsage, 'topic'>,
+    field: Exclude<keyof TopicUsage, 'topic' | 'tieringFailure'>,
     format: (value: number | undefined) => string,
   ): Column<TopicSummary> => {
     const valueIn = ({ name }: TopicSummary) => usage.value?.byName.get(name)?.[field];
@@ -62,7 +63,7 @@ function TopicTable({ topics }: { topics: readonly TopicSummary[] }) {
       title,
       kind: 'number',
       width: 6.5,
-      isMinor: title === 'Consumed',
+      isMinor: title === 'Consumed' || (hasTiers && title === 'Produced'),
       cell: (row) => format(valueIn(row)),
       sortBy: valueIn,
     };
@@ -85,7 +86,8 @@ function TopicTable({ topics }: { topics: readonly TopicSummary[] }) {
       cell: (row) => row.replicationFactor,
       sortBy: (row) => row.replicationFactor,
     },
-    measure('Size', 'sizeBytes', formatBytes),
+    measure(hasTiers ? 'Local' : 'Size', 'sizeBytes', formatBytes),
+    ...(hasTiers ? [measure('Remote', 'remoteBytes', formatBytes)] : []),
     measure('Produced', 'recordsInPerSecond', formatRate),
     measure('Consumed', 'recordsOutPerSecond', formatRate),
   ];

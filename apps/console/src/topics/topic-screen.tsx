@@ -1,6 +1,6 @@
 /** One topic: its figures and actions, above the tab that the URL selects. */
 import type { TopicDescription } from '@fleetmq/client/web';
-import { formatBytes, formatRate, plural } from '../format.ts';
+import { formatRate, plural } from '../format.ts';
 import { AggregateTab } from '../records/aggregate-tab.tsx';
 import { ImportDialog } from '../records/import-dialog.tsx';
 import { ProduceDialog } from '../records/produce-dialogs.tsx';
@@ -18,7 +18,7 @@ import { PartitionsTab } from './partitions-tab.tsx';
 import { SchemaTab } from './schema-tab.tsx';
 import { SettingsTab } from './settings-tab.tsx';
 import { TopicSchemaProvider } from './topic-schema.tsx';
-import { readTopicStats, type TopicStats } from './topic-stats.ts';
+import { formatSize, readTopicStats, type TopicStats } from './topic-stats.ts';
 
 const tabs = {
   records: 'Records',
@@ -70,6 +70,11 @@ export function TopicScreen({ topic }: { topic: string }) {
       {!isRestoring && tab !== 'partitions' && isTransient(stats.error) && (
         <Notice tone="warning">Offsets are unavailable: {messageOf(stats.error)}</Notice>
       )}
+      {stats.value?.tieringProblems.map((line) => (
+        <Notice key={line} tone="warning">
+          Tiered storage {line}
+        </Notice>
+      ))}
       <Tabs base={['topics', topic]} tabs={tabs} current={tab} />
       <Loaded resource={description}>
         {(value) => (
@@ -102,7 +107,8 @@ function Tab({ tab, description, stats }: { tab: string; description: TopicDescr
   );
 }
 
-function summaryOf({ partitions, records, sizeBytes, recordsPerSecond }: TopicStats): string {
-  const parts = [plural(partitions.length, 'partition'), plural(records, 'record'), formatBytes(sizeBytes)];
+function summaryOf(stats: TopicStats): string {
+  const { partitions, records, recordsPerSecond } = stats;
+  const parts = [plural(partitions.length, 'partition'), plural(records, 'record'), formatSize(stats)];
   return (recordsPerSecond === undefined ? parts : [...parts, formatRate(recordsPerSecond)]).join(' · ');
 }

@@ -1,5 +1,6 @@
+import { describeTieringProblems } from '@fleetmq/client/formats';
 import type { Client } from '@fleetmq/client/web';
-import { sum } from '../format.ts';
+import { formatBytes, sum } from '../format.ts';
 
 export interface TopicShape {
   readonly name: string;
@@ -12,10 +13,14 @@ export interface TopicStats {
     readonly start: number;
     readonly end: number;
     readonly sizeBytes: number | undefined;
+    readonly remoteBytes: number | undefined;
   }[];
   /** The span of offsets. It exceeds the number of records after compaction, and counts transaction markers. */
   readonly records: number;
   readonly sizeBytes: number | undefined;
+  /** Undefined unless the topic is tiered. */
+  readonly remoteBytes: number | undefined;
+  readonly tieringProblems: readonly string[];
   readonly recordsPerSecond: number | undefined;
 }
 
@@ -32,16 +37,24 @@ export async function readTopicStats({ admin }: Client, name: string, signal: Ab
     ),
     admin.metrics.topics({ prefix: name, signal }),
   ]);
-  const partitions = ends.map(({ offset, sizeBytes }, index) => ({
+  const partitions = ends.map(({ offset, sizeBytes, remoteBytes }, index) => ({
     start: starts[index]?.offset ?? 0,
     end: offset,
     sizeBytes,
+    remoteBytes,
   }));
   const usage = topics.find(({ topic }) => topic === name);
   return {
     partitions,
     records: sum(partitions.map(({ start, end }) => end - start)),
     sizeBytes: usage?.sizeBytes,
+    remoteBytes: usage?.remoteBytes,
+    tieringProblems: describeTieringProblems(ends),
     recordsPerSecond: usage?.recordsInPerSecond,
   };
+}
+
+export function formatSize({ sizeBytes, remoteBytes }: TopicStats): string {
+  const size = formatBytes(sizeBytes);
+  return remoteBytes === undefined ? size : `${size} local, ${formatBytes(remoteBytes)} remote`;
 }

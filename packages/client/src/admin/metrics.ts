@@ -42,8 +42,12 @@ export interface TopicUsageOptions extends CallBounds {
 /** A topic's size, and its average rates over the last 10 to 15 s. */
 export interface TopicUsage extends Rates {
   readonly topic: string;
-  /** The size of one replica of each partition. */
+  /** The size on disk of one replica of each partition. */
   readonly sizeBytes: number;
+  /** The size of its records in tiered storage. Present only for a tiered topic. */
+  readonly remoteBytes?: number;
+  /** Present if the tiered storage of a partition has been failing for a minute or more, and says why. */
+  readonly tieringFailure?: string;
 }
 
 export interface TopicUsageList {
@@ -95,7 +99,13 @@ export class Metrics {
     return {
       topics: pages
         .flatMap(({ topics }) => topics)
-        .map(({ topic, sizeBytes, rates }) => ({ topic, sizeBytes: Number(sizeBytes), ...ratesOf(rates) })),
+        .map(({ topic, sizeBytes, remoteBytes, tieringFailure, rates }) => ({
+          topic,
+          sizeBytes: Number(sizeBytes),
+          ...(remoteBytes !== undefined && { remoteBytes: Number(remoteBytes) }),
+          ...(tieringFailure !== '' && { tieringFailure }),
+          ...ratesOf(rates),
+        })),
       missingBrokerIds: [...new Set(pages.flatMap(({ missingBrokerIds }) => missingBrokerIds))],
     };
   }

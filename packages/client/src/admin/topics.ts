@@ -2,7 +2,7 @@
 import { MetadataService, type TopicSummary } from '@fleetmq/gen/client/metadata';
 import type { ConfigEntry, TopicMetadata } from '@fleetmq/gen/common/metadata';
 import { AdminService, type DescribeTopicResponse } from '@fleetmq/gen/controller/admin';
-import { isDomainError, type Offset, randomId } from '@fleetmq/shared';
+import { isDomainError, type Offset, randomId, toOffset } from '@fleetmq/shared';
 import { checkArgument, checkBounds, checkCall, checkReadBounds, readSettings } from '../call-bounds.ts';
 import { is } from '../check-options.ts';
 import type { CallBounds, Metadata } from '../metadata.ts';
@@ -146,7 +146,18 @@ export class Topics {
           }))
         : checkPartitions('listOffsets()', target, {});
     const questions = partitions.map((ref) => ({ ...ref, position }));
-    return await listOffsets(this.#metadata, this.#clientId, questions, { ...bounds, sizes, isolation });
+    const results = await listOffsets(this.#metadata, this.#clientId, questions, { ...bounds, isolation });
+    return results.map(({ offset, sizeBytes, remoteBytes, tieringProblem }, index) => {
+      const { topic, partition } = partitions[index] as PartitionRef;
+      return {
+        topic,
+        partition,
+        offset: toOffset(offset),
+        ...(sizes && sizeBytes !== undefined && { sizeBytes: Number(sizeBytes) }),
+        ...(sizes && remoteBytes !== undefined && { remoteBytes: Number(remoteBytes) }),
+        ...(sizes && tieringProblem !== '' && { tieringProblem }),
+      };
+    });
   }
 
   async deleteRecords(

@@ -249,6 +249,8 @@ export class Fetcher {
     }
     const error = errorOfResult(fetched, name);
     if (error !== undefined) {
+      // Only a working leader reports a high watermark, so an outage of tiered storage never times out.
+      if (fetched.highWatermark > 0) this.#failingSinceMs.set(progress, this.#ports.clock.monotonicMs());
       // A gateway reports NOT_AVAILABLE for a leaderless partition, and keeps looking for the leader itself.
       if (error.code !== 'NOT_AVAILABLE' || !this.#metadata.viaGateway)
         this.#failed(progress, error, fetched.resumeOffset);

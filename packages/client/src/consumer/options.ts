@@ -42,6 +42,7 @@ export interface ReaderOptions<Key, Value> {
   readonly outOfRange?: 'earliest' | 'latest' | 'error';
   /**
    * What to do with a stored batch that cannot be decoded, because it is corrupt or exceeds the decompression limits.
+   * This includes the batches of a missing or corrupt object in tiered storage.
    *
    * - `'fail'` (default) delivers the records before it, then throws an error with the properties `topic`, `partition`,
    *   `offset` and `resumeOffset`.
@@ -56,7 +57,8 @@ export interface ReaderOptions<Key, Value> {
   readonly heartbeatMs?: number;
   /**
    * How long a partition's leader may be unreachable before the consumer fails. Through a gateway, which waits for
-   * leaders itself, this limits how long no gateway is reachable. Default 120,000 ms.
+   * leaders itself, this limits how long no gateway is reachable. An outage of tiered storage does not count.
+   * Default 120,000 ms.
    */
   readonly unavailableTimeoutMs?: number;
   /**

@@ -6,7 +6,10 @@ import { DomainError, type ErrorName, formatTopicPartition, isDomainError } from
 import type { PartitionProgress } from './progress.ts';
 import type { BufferedBatch } from './record.ts';
 
-/** A stored batch cannot be decoded. `code` is `CORRUPT_BATCH`, `RECORD_TOO_LARGE` or `UNSUPPORTED_CODEC`. */
+/**
+ * A stored batch cannot be decoded. `code` is `CORRUPT_BATCH`, `RECORD_TOO_LARGE` or `UNSUPPORTED_CODEC`, or
+ * `BACKUP_CORRUPT` for the batches of a missing or corrupt object in tiered storage.
+ */
 export class UnreadableBatchError extends DomainError {
   readonly topic: string;
   readonly partition: number;
@@ -29,11 +32,17 @@ export class UnreadableBatchError extends DomainError {
 
 export type OnUnreadable = 'fail' | 'skip' | ((error: UnreadableBatchError) => unknown);
 
-const unreadableCodes: readonly ErrorName[] = ['CORRUPT_BATCH', 'RECORD_TOO_LARGE', 'UNSUPPORTED_CODEC'];
+const unreadableCodes: readonly ErrorName[] = [
+  'CORRUPT_BATCH',
+  'RECORD_TOO_LARGE',
+  'UNSUPPORTED_CODEC',
+  'BACKUP_CORRUPT',
+];
 
 /**
  * A broker decompresses batches for a client that lacks their codec, as a browser may. If that fails, it reports the
- * end of the batch in `resume_offset`. Returns undefined for any other error.
+ * end of the batch in `resume_offset`, as it does for a corrupt object in tiered storage.
+ * Returns undefined for any other error.
  */
 export function reportedUnreadable(
   { code, message }: DomainError,

@@ -27,3 +27,4 @@ export {
   type MessageOutline,
   outlineMessages,
 } from './schema-outline.ts';
+export { describeTieringProblems } from './tiering.ts';

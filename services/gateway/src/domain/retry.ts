@@ -63,6 +63,11 @@ export function isRefusedWhole(status: Failure): boolean {
   return status.code === 'INVALID_REQUEST';
 }
 
+/** Whether a fetch result comes from a working leader that cannot read the offset from tiered storage at the moment. */
+export function isStoreOutage(result: { readonly code: ErrorName | 'OK'; readonly highWatermark: number }): boolean {
+  return result.code === 'NOT_AVAILABLE' && result.highWatermark > 0;
+}
+
 /** Whether the write may be in the log despite this failure. */
 export function isOpen(failure: Failure): boolean {
   return failure.outcomeUnknown || openCodes.has(failure.code);

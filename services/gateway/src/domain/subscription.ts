@@ -11,7 +11,7 @@
  */
 import { CursorEncoder, type CursorEntry } from '@fleetmq/metadata';
 import { type Checksum, type ErrorName, isGone, type TopicId, type TopicPartitionName } from '@fleetmq/shared';
-import { failureInBody, stepAfter } from './retry.ts';
+import { failureInBody, isStoreOutage, stepAfter } from './retry.ts';
 
 /** Identifies an upstream. The state only compares these by identity. */
 export type UpstreamId = object;
@@ -62,6 +62,7 @@ export interface PartitionResult extends TopicPartitionName {
   readonly message: string;
   /** 0 when the broker sent none. */
   readonly nextOffset: number;
+  readonly highWatermark: number;
 }
 
 export class SubscriptionState {
@@ -148,7 +149,13 @@ export class SubscriptionState {
     for (const result of results) {
       const verdict = this.#acceptEntry(result, upstream);
       if (verdict === 'forward') fields.push(result.field);
-      else if (verdict !== 'drop') lost.push(verdict);
+      if (typeof verdict === 'string') continue;
+      lost.push(verdict);
+      // Only the leader's message names the cause, so it replaces the notice that the partition has no leader.
+      if (isStoreOutage(result) && verdict.tellAtMs !== Number.POSITIVE_INFINITY) {
+        verdict.tellAtMs = Number.POSITIVE_INFINITY;
+        fields.push(result.field);
+      }
     }
     return { fields, lost };
   }

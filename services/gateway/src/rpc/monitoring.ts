@@ -48,6 +48,8 @@ function mergeByTopic(shares: readonly TopicUsage[]): TopicUsage[] {
     if (sum === undefined) byTopic.set(share.topic, share);
     else {
       sum.sizeBytes += share.sizeBytes;
+      if (share.remoteBytes !== undefined) sum.remoteBytes = (sum.remoteBytes ?? 0n) + share.remoteBytes;
+      sum.tieringFailure ||= share.tieringFailure;
       addTo(sum.rates, share.rates);
     }
   }

@@ -5,7 +5,8 @@
  * canceled; their partitions report the results of the first round.
  *
  * Failed partitions are retried while there is time left and nothing else to return. A leader change never reaches the
- * caller as NOT_LEADER.
+ * caller as NOT_LEADER. A partition whose tiered storage is down would end every poll at once, so the others are polled
+ * without it for `patienceMs`, which also paces the caller's retries.
  */
 
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
@@ -17,6 +18,7 @@ import {
   type Failure,
   failureInBody,
   isRefusedWhole,
+  isStoreOutage,
   stepAfter,
   stepAtLeader,
   unansweredError,
@@ -54,6 +56,8 @@ interface Slot {
   /** The result to return, once there is one. */
   fetched: Fetched | undefined;
   failure: Failure | undefined;
+  /** The leader's result, if its tiered storage is down. This fetch does not request the partition again. */
+  outage?: Fetched;
 }
 
 interface Group {
@@ -120,9 +124,9 @@ class PartitionsFetch {
   readonly #startedAtMs: number;
   readonly #budgetMs: number;
   /** The duration of the long poll, measured from `#startedAtMs`. */
-  readonly #waitMs: number;
+  #waitMs: number;
   /** How long to keep looking for leaders, measured from `#startedAtMs`. */
-  readonly #patienceMs: number;
+  #patienceMs: number;
 
   constructor(upstreams: Upstreams, ask: FetchParams, context: FetchContext) {
     this.#upstreams = upstreams;
@@ -157,10 +161,14 @@ class PartitionsFetch {
       if (signal.aborted) throw signal.reason;
       const isComplete = this.#slots.every((slot) => slot.fetched !== undefined);
       const hasNews = this.#slots.some(({ fetched }) => fetched !== undefined && isNews(fetched));
+      if (this.#slots.some(({ outage }) => outage !== undefined)) {
+        this.#waitMs = Math.min(this.#budgetMs, patienceMs);
+        this.#patienceMs = this.#waitMs;
+      }
       if (isComplete || hasNews || isLast || this.#spentMs() >= this.#patienceMs) break;
       if (!draining.aborted) await this.#upstreams.beforeRetry(attempt, this.#patienceMs - this.#spentMs(), signal);
     }
-    return this.#slots.map((slot) => slot.fetched ?? this.#refused(slot));
+    return this.#slots.map((slot) => slot.fetched ?? slot.outage ?? this.#refused(slot));
   }
 
   /** Fetches every partition that has no result yet, or an empty one. */
@@ -182,7 +190,7 @@ class PartitionsFetch {
   #groupByLeader(): Group[] {
     const groups = new Map<string, Group>();
     for (const slot of this.#slots) {
-      if (slot.fetched !== undefined && isNews(slot.fetched)) continue;
+      if (slot.outage !== undefined || (slot.fetched !== undefined && isNews(slot.fetched))) continue;
       const location = this.#upstreams.locate(slot.entry);
       if (location.kind === 'missing') {
         slot.fetched = failedResult(slot, location.error);
@@ -209,7 +217,9 @@ class PartitionsFetch {
       if (fetched?.isError === true) return true;
       bytes += fetched?.dataBytes ?? 0;
     }
-    return bytes >= this.#ask.minBytes || groups.some(({ slots }) => slots.some((slot) => slot.failure !== undefined));
+    return (
+      bytes >= this.#ask.minBytes || groups.some(({ slots }) => slots.some(({ failure, outage }) => failure ?? outage))
+    );
   }
 
   async #askAll(
@@ -309,7 +319,13 @@ class PartitionsFetch {
 }
 
 function takeResult(slot: Slot, { content }: Result): void {
-  const { code, message, dataBytes } = summarize(content);
+  const summary = summarize(content);
+  const { code, message, dataBytes } = summary;
+  if (isStoreOutage(summary)) {
+    slot.outage = { content, dataBytes, fetchOffset: slot.fetchOffset, isError: true };
+    slot.fetched = undefined;
+    return;
+  }
   const failure = code === 'OK' ? undefined : failureInBody(code, message);
   const isPassing = failure !== undefined && stepAtLeader(failure, true) === 'retry';
   slot.failure = isPassing ? failure : undefined;

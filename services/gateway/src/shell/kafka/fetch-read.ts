@@ -4,6 +4,7 @@ import { ConsumerService, FetchRequestSchema } from '@fleetmq/gen/client/consume
 import { CompressionType } from '@fleetmq/gen/common/types';
 import {
   compressKafkaRecords,
+  errorCodes,
   failureOf,
   type Init,
   type KafkaRecords,
@@ -13,7 +14,8 @@ import {
 } from '@fleetmq/kafka';
 import type { FetchResponse } from '@fleetmq/kafka/messages';
 import { durationToProto } from '@fleetmq/metadata/wire';
-import { DomainError, isDomainError, type Lease } from '@fleetmq/shared';
+import { DomainError, type ErrorName, isDomainError, type Lease } from '@fleetmq/shared';
+import { isStoreOutage } from '../../domain/retry.ts';
 import type { Result } from '../../wire/entries.ts';
 import { fetchBounds, readFetch, readFetchResult } from '../../wire/fetch.ts';
 import { type FetchedResults, fetchPartitions } from '../fetch/fetch-calls.ts';
@@ -29,6 +31,8 @@ export interface Slot extends Portion {
   readonly fetchOffset: bigint;
   /** Where to read on, after offsets that have no records. */
   gapEnd?: bigint;
+  /** Whether its records are in tiered storage, and that is down. */
+  hasOutage?: boolean;
   readonly partitionMaxBytes: number;
   result: PartitionResult | undefined;
 }
@@ -73,6 +77,11 @@ const acceptedCodecs = [
   CompressionType.COMPRESSION_ZSTD,
   CompressionType.COMPRESSION_SNAPPY,
 ];
+/** A Fetch response has no error messages, so the log gives the details. */
+const warnings: Partial<Record<ErrorName, string>> = {
+  CORRUPT_BATCH: 'a stored batch cannot be transcoded',
+  BACKUP_CORRUPT: 'an object in tiered storage is missing or corrupt',
+};
 const rereadsMax = 16;
 const zstdVersion = 10;
 const skipped = { records: new Uint8Array(0), isComplete: false };
@@ -86,6 +95,9 @@ export async function fillSlots(reader: Reader, plan: FetchPlan): Promise<Filled
       ? reader.session.fetchShares.plan(slots, bytesMax)
       : { order: slots, shareBytes: bytesMax };
   const bytes = await read(reader, { ...plan, slots: order, shareBytes, usedBytes: 0, rereads: rereadsMax });
+  // KafkaJS discards a whole response for one partition's error, so beside other partitions an outage is an empty result.
+  if (slots.every(({ hasOutage }) => hasOutage))
+    for (const slot of slots) slot.result = unreadResult(slot.partition, errorCodes.KAFKA_STORAGE_ERROR);
   await compress(reader.session, plan);
   return { order, bytes };
 }
@@ -157,12 +169,13 @@ async function read(reader: Reader, budget: Budget): Promise<number> {
     if (results[index]?.length === 0) continue;
     try {
       const { code, message, batches, nextOffset, ...offsets } = readFetchResult(results[index] as Uint8Array);
-      if (code !== 'OK') throw new DomainError(code, message);
+      slot.hasOutage = isStoreOutage({ code, highWatermark: offsets.highWatermark });
+      if (code !== 'OK' && !slot.hasOutage) throw new DomainError(code, message);
       // The records may be those of a topic that has since taken this one's name.
       if (slot.topicId !== noUuid && image.topicByName(slot.topic)?.topicId !== slot.topicId)
         throw unknownTopicId(slot.topicId);
       const endOffset = budget.isolationLevel === 0 ? offsets.highWatermark : offsets.lastStableOffset;
-      const isLastRead = nextOffset >= endOffset || budget.rereads === 0;
+      const isLastRead = nextOffset >= endOffset || budget.rereads === 0 || batches.length === 0;
       const range = {
         fetchOffset: Number(slot.fetchOffset),
         nextOffset: isLastRead ? nextOffset : undefined,
@@ -176,7 +189,7 @@ async function read(reader: Reader, budget: Budget): Promise<number> {
       if (!isComplete && records.length === 0 && range.bytesMax < slot.partitionMaxBytes) isFull = true;
       bytes += records.length;
       slot.batchBytes = records.length > 0 ? (batches[0]?.length ?? 0) : 0;
-      slot.hasMore = (isComplete ? nextOffset : slot.fetchOffset) < endOffset;
+      slot.hasMore = !slot.hasOutage && (isComplete ? nextOffset : slot.fetchOffset) < endOffset;
       if (isComplete && records.length === 0 && !isLastRead && nextOffset > (slot.gapEnd ?? slot.fetchOffset)) {
         slot.gapEnd = BigInt(nextOffset);
         inGaps.push(slot);
@@ -189,12 +202,8 @@ async function read(reader: Reader, budget: Budget): Promise<number> {
         records,
       };
     } catch (error) {
-      if (isDomainError(error) && error.code === 'CORRUPT_BATCH') {
-        session.warn(
-          { topic: slot.topic, partition: slot.partition, reason: error.message },
-          'a stored batch cannot be transcoded',
-        );
-      }
+      const warning = isDomainError(error) && warnings[error.code];
+      if (warning) session.warn({ topic: slot.topic, partition: slot.partition, reason: error.message }, warning);
       session.hasBacklog ||= isDomainError(error) && error.code === 'LIMIT_EXCEEDED';
       slot.result = failedResult(slot.partition, error);
     }

@@ -40,6 +40,8 @@ const matchBytes = { partition: 4 * 1024 * 1024, total: 16 * 1024 * 1024 };
 const liveFetchBytes = 1024 * 1024;
 /** A scanner that is keeping up waits this long between fetches, so that frequent small writes are read together. */
 const lingerMs = 20;
+/** How long a fetch of the history waits for records that the leader is loading from tiered storage. */
+const historyWaitMs = 1_000;
 const retryMs = 100;
 /** How long a partition may be unreadable before the scan fails. A failover takes much less. */
 const outageMaxMs = 30_000;
@@ -170,7 +172,13 @@ export class Scanner {
     const { isolationLevel } = this.#selection.params;
     const ranges = scans.map((scan) => scan.nextFetch());
     const maxBytes = this.isLive ? liveFetchBytes : (ranges[0]?.maxBytes ?? 0);
-    const request = { ranges, maxBytes, waitMs: this.isLive ? options.waitMs : 0, isolationLevel, clientId };
+    const request = {
+      ranges,
+      maxBytes,
+      waitMs: this.isLive ? options.waitMs : historyWaitMs,
+      isolationLevel,
+      clientId,
+    };
     using fetched = await fetchRanges(this.#deps.upstreams, request, context);
     this.#selection.checkTopics();
     const chunks = new Map<PartitionScan, Chunk>();
@@ -219,7 +227,7 @@ export class Scanner {
       this.#unreadableSinceMs.delete(scan);
       return result.length > 0 ? result : undefined;
     }
-    // A new leader's high watermark can briefly be lower than the end of the history.
+    // A new leader's high watermark can briefly be lower than the end of the history, or its store can be slow.
     const error = isDomainError(result)
       ? result
       : new DomainError('NOT_AVAILABLE', `the leader of ${scan.topic}-${scan.partition} returns no records: try again`);
