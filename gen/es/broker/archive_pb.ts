@@ -10,6 +10,8 @@ import type { BackupProblem, RestoreSummary } from "../client/backup_pb.ts";
 import { file_client_backup } from "../client/backup_pb.ts";
 import type { TopicState } from "../controller/metadata_log_pb.ts";
 import { file_controller_metadata_log } from "../controller/metadata_log_pb.ts";
+import type { RemoteLogState } from "../controller/remote_log_pb.ts";
+import { file_controller_remote_log } from "../controller/remote_log_pb.ts";
 import type { SecurityEntry } from "../controller/security_state_pb.ts";
 import { file_controller_security_state } from "../controller/security_state_pb.ts";
 import type { Message } from "@bufbuild/protobuf";
@@ -18,7 +20,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file broker/archive.proto.
  */
 export const file_broker_archive: GenFile = /*@__PURE__*/
-  fileDesc("ChRicm9rZXIvYXJjaGl2ZS5wcm90bxINcnVzdG1xLmJyb2tlciLSAwoPQXJjaGl2ZVBvc2l0aW9uEhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIOCgZzZXJpZXMYAyABKAcSFAoMc3RhcnRfb2Zmc2V0GAQgASgEEhIKCmN1dF9vZmZzZXQYBSABKAQSEgoKZW5kX29mZnNldBgGIAEoBBIYChBjaHVua19lbmRfb2Zmc2V0GAcgASgEEhUKDWxhc3RfY2hlY2tzdW0YCCABKAcSFQoNdW5jbGVhbl9lcG9jaBgJIAEoDRISCgp0YWlsX2J5dGVzGAogASgEEhIKCnRhaWxfcm91bmQYCyABKAQSFAoMdGFpbF90aW1lX21zGAwgASgEEhMKC2NodW5rX2J5dGVzGA0gASgEEhMKC2Jhc2Vfc2VyaWVzGA4gASgHEhcKD2Jhc2VfZW5kX29mZnNldBgPIAEoBBIYChBuZXh0X2Jhc2Vfc2VyaWVzGBAgASgHEhgKEG5leHRfYmFzZV9vZmZzZXQYESABKAQSHAoUbmV4dF9iYXNlX2VuZF9vZmZzZXQYEiABKAQSGAoQbmV4dF9jaHVua19ieXRlcxgTIAEoBBIXCg9iZWhpbmRfc2luY2VfbXMYFCABKAQiigEKDEFyY2hpdmVQb2ludBIWCg5jb29yZGluYXRvcl9pZBgBIAEoDRIYChBtZXRhZGF0YV92ZXJzaW9uGAIgASgEEjEKCXBvc2l0aW9ucxgDIAMoCzIeLnJ1c3RtcS5icm9rZXIuQXJjaGl2ZVBvc2l0aW9uEhUKDWVkaXRpb25fbm90ZWQYBCABKAgiWAoMQXJjaGl2ZVRvcGljEiwKBXN0YXRlGAEgASgLMh0ucnVzdG1xLmNvbnRyb2xsZXIuVG9waWNTdGF0ZRIaChJyZXBsaWNhdGlvbl9mYWN0b3IYAiABKA0igAEKD0FyY2hpdmVEZWxldGlvbhIMCgRuYW1lGAEgASgJEhAKCHRvcGljX2lkGAIgASgJEhcKD3BhcnRpdGlvbl9jb3VudBgDIAEoDRIUCgxvZmZzZXRfY291bnQYBCABKAQSDQoFcm91bmQYBSABKAQSDwoHdGltZV9tcxgGIAEoBCLuAgoPQXJjaGl2ZU1ldGFkYXRhEisKBnRvcGljcxgBIAMoCzIbLnJ1c3RtcS5icm9rZXIuQXJjaGl2ZVRvcGljEkkKDmNsdXN0ZXJfY29uZmlnGAIgAygLMjEucnVzdG1xLmJyb2tlci5BcmNoaXZlTWV0YWRhdGEuQ2x1c3RlckNvbmZpZ0VudHJ5EjIKCHNlY3VyaXR5GAMgAygLMiAucnVzdG1xLmNvbnRyb2xsZXIuU2VjdXJpdHlFbnRyeRIUCgxicm9rZXJfY291bnQYBCABKA0SMQoJZGVsZXRpb25zGAUgAygLMh4ucnVzdG1xLmJyb2tlci5BcmNoaXZlRGVsZXRpb24SMAoIaWRlbnRpdHkYBiABKAsyHi5ydXN0bXEuYnJva2VyLkFyY2hpdmVJZGVudGl0eRo0ChJDbHVzdGVyQ29uZmlnRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKEAQoPQXJjaGl2ZUlkZW50aXR5EgwKBG5hbWUYASABKAkSDAoEaG9zdBgCIAEoCRISCgpzdGFydGVkX21zGAMgASgEEhMKC2luZGVwZW5kZW50GAQgASgIEiwKBm9yaWdpbhgFIAEoCzIcLnJ1c3RtcS5icm9rZXIuQXJjaGl2ZU9yaWdpbiJbCg1BcmNoaXZlT3JpZ2luEhIKCnJlc3RvcmVfaWQYASABKAkSEgoKY2x1c3Rlcl9pZBgCIAEoCRIPCgd0aW1lX21zGAMgASgEEhEKCWF1dG9tYXRpYxgEIAEoCCJaCgpCYWNrdXBOb3RlEg0KBXN0b3JlGAEgASgJEgwKBHRlcm0YAiABKAQSDwoHZWRpdGlvbhgDIAEoBBINCgVwb2ludBgEIAEoCRIPCgdsYWNraW5nGAUgASgJInwKC0FyY2hpdmVQYXJ0EhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIOCgZzZXJpZXMYAyABKAcSFAoMc3RhcnRfb2Zmc2V0GAQgASgEEhIKCmVuZF9vZmZzZXQYBSABKAQSDgoGbGVuZ3RoGAYgASgNIjkKDEFyY2hpdmVJbmRleBIpCgVwYXJ0cxgBIAMoCzIaLnJ1c3RtcS5icm9rZXIuQXJjaGl2ZVBhcnQi3gEKDEFyY2hpdmVSYW5nZRIQCgh0b3BpY19pZBgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0SDgoGc2VyaWVzGAMgASgHEhQKDHN0YXJ0X29mZnNldBgEIAEoBBISCgplbmRfb2Zmc2V0GAUgASgEEhMKC2Jhc2Vfc2VyaWVzGAYgASgHEhcKD2Jhc2VfZW5kX29mZnNldBgHIAEoBBIYChBjaHVua19lbmRfb2Zmc2V0GAggASgEEhMKC2ZpcnN0X3JvdW5kGAkgASgEEhIKCmxhc3Rfcm91bmQYCiABKAQifAoMUGxhbm5lZFRvcGljEioKBXRvcGljGAEgASgLMhsucnVzdG1xLmJyb2tlci5BcmNoaXZlVG9waWMSKwoGcmFuZ2VzGAIgAygLMhsucnVzdG1xLmJyb2tlci5BcmNoaXZlUmFuZ2USEwoLcXVldWVfc3RhdGUYAyADKAwiZQoNUGxhbm5lZE9mZnNldBIQCghncm91cF9pZBgBIAEoCRINCgV0b3BpYxgCIAEoCRIRCglwYXJ0aXRpb24YAyABKA0SDgoGb2Zmc2V0GAQgASgEEhAKCG1ldGFkYXRhGAUgASgJIqADCgtSZXN0b3JlUGxhbhIuCgdzdW1tYXJ5GAEgASgLMh0ucnVzdG1xLmNsaWVudC5SZXN0b3JlU3VtbWFyeRIrCgZ0b3BpY3MYAiADKAsyGy5ydXN0bXEuYnJva2VyLlBsYW5uZWRUb3BpYxItCgdvZmZzZXRzGAMgAygLMhwucnVzdG1xLmJyb2tlci5QbGFubmVkT2Zmc2V0EhEKCWNvbW1pdHRlZBgEIAMoCRIZChFwcm9kdWNlcl9pZF9zaGlmdBgFIAEoBBIyCghzZWN1cml0eRgGIAMoCzIgLnJ1c3RtcS5jb250cm9sbGVyLlNlY3VyaXR5RW50cnkSRQoOY2x1c3Rlcl9jb25maWcYByADKAsyLS5ydXN0bXEuYnJva2VyLlJlc3RvcmVQbGFuLkNsdXN0ZXJDb25maWdFbnRyeRITCgtmcm9tX3NvdXJjZRgIIAEoCBIRCglhdXRvbWF0aWMYCSABKAgaNAoSQ2x1c3RlckNvbmZpZ0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiigEKDVJlc3RvcmVSZWNvcmQSDwoHcGFydGlhbBgBIAEoCBIXCg9jcmVhdGVkX3ZlcnNpb24YAiABKAQSDgoGY29waWVkGAMgASgIEi0KB3NraXBwZWQYBCADKAsyHC5ydXN0bXEuY2xpZW50LkJhY2t1cFByb2JsZW0SEAoIcmV2aXNpb24YBSABKA1iBnByb3RvMw", [file_client_backup, file_controller_metadata_log, file_controller_security_state]);
+  fileDesc("ChRicm9rZXIvYXJjaGl2ZS5wcm90bxINcnVzdG1xLmJyb2tlciKFBAoPQXJjaGl2ZVBvc2l0aW9uEhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIOCgZzZXJpZXMYAyABKAcSFAoMc3RhcnRfb2Zmc2V0GAQgASgEEhIKCmN1dF9vZmZzZXQYBSABKAQSEgoKZW5kX29mZnNldBgGIAEoBBIYChBjaHVua19lbmRfb2Zmc2V0GAcgASgEEhUKDWxhc3RfY2hlY2tzdW0YCCABKAcSFQoNdW5jbGVhbl9lcG9jaBgJIAEoDRISCgp0YWlsX2J5dGVzGAogASgEEhIKCnRhaWxfcm91bmQYCyABKAQSFAoMdGFpbF90aW1lX21zGAwgASgEEhMKC2NodW5rX2J5dGVzGA0gASgEEhMKC2Jhc2Vfc2VyaWVzGA4gASgHEhcKD2Jhc2VfZW5kX29mZnNldBgPIAEoBBIYChBuZXh0X2Jhc2Vfc2VyaWVzGBAgASgHEhgKEG5leHRfYmFzZV9vZmZzZXQYESABKAQSHAoUbmV4dF9iYXNlX2VuZF9vZmZzZXQYEiABKAQSGAoQbmV4dF9jaHVua19ieXRlcxgTIAEoBBIXCg9iZWhpbmRfc2luY2VfbXMYFCABKAQSMQoGcmVtb3RlGBUgASgLMiEucnVzdG1xLmNvbnRyb2xsZXIuUmVtb3RlTG9nU3RhdGUiigEKDEFyY2hpdmVQb2ludBIWCg5jb29yZGluYXRvcl9pZBgBIAEoDRIYChBtZXRhZGF0YV92ZXJzaW9uGAIgASgEEjEKCXBvc2l0aW9ucxgDIAMoCzIeLnJ1c3RtcS5icm9rZXIuQXJjaGl2ZVBvc2l0aW9uEhUKDWVkaXRpb25fbm90ZWQYBCABKAgiWAoMQXJjaGl2ZVRvcGljEiwKBXN0YXRlGAEgASgLMh0ucnVzdG1xLmNvbnRyb2xsZXIuVG9waWNTdGF0ZRIaChJyZXBsaWNhdGlvbl9mYWN0b3IYAiABKA0igAEKD0FyY2hpdmVEZWxldGlvbhIMCgRuYW1lGAEgASgJEhAKCHRvcGljX2lkGAIgASgJEhcKD3BhcnRpdGlvbl9jb3VudBgDIAEoDRIUCgxvZmZzZXRfY291bnQYBCABKAQSDQoFcm91bmQYBSABKAQSDwoHdGltZV9tcxgGIAEoBCLuAgoPQXJjaGl2ZU1ldGFkYXRhEisKBnRvcGljcxgBIAMoCzIbLnJ1c3RtcS5icm9rZXIuQXJjaGl2ZVRvcGljEkkKDmNsdXN0ZXJfY29uZmlnGAIgAygLMjEucnVzdG1xLmJyb2tlci5BcmNoaXZlTWV0YWRhdGEuQ2x1c3RlckNvbmZpZ0VudHJ5EjIKCHNlY3VyaXR5GAMgAygLMiAucnVzdG1xLmNvbnRyb2xsZXIuU2VjdXJpdHlFbnRyeRIUCgxicm9rZXJfY291bnQYBCABKA0SMQoJZGVsZXRpb25zGAUgAygLMh4ucnVzdG1xLmJyb2tlci5BcmNoaXZlRGVsZXRpb24SMAoIaWRlbnRpdHkYBiABKAsyHi5ydXN0bXEuYnJva2VyLkFyY2hpdmVJZGVudGl0eRo0ChJDbHVzdGVyQ29uZmlnRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKEAQoPQXJjaGl2ZUlkZW50aXR5EgwKBG5hbWUYASABKAkSDAoEaG9zdBgCIAEoCRISCgpzdGFydGVkX21zGAMgASgEEhMKC2luZGVwZW5kZW50GAQgASgIEiwKBm9yaWdpbhgFIAEoCzIcLnJ1c3RtcS5icm9rZXIuQXJjaGl2ZU9yaWdpbiJbCg1BcmNoaXZlT3JpZ2luEhIKCnJlc3RvcmVfaWQYASABKAkSEgoKY2x1c3Rlcl9pZBgCIAEoCRIPCgd0aW1lX21zGAMgASgEEhEKCWF1dG9tYXRpYxgEIAEoCCJaCgpCYWNrdXBOb3RlEg0KBXN0b3JlGAEgASgJEgwKBHRlcm0YAiABKAQSDwoHZWRpdGlvbhgDIAEoBBINCgVwb2ludBgEIAEoCRIPCgdsYWNraW5nGAUgASgJInwKC0FyY2hpdmVQYXJ0EhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIOCgZzZXJpZXMYAyABKAcSFAoMc3RhcnRfb2Zmc2V0GAQgASgEEhIKCmVuZF9vZmZzZXQYBSABKAQSDgoGbGVuZ3RoGAYgASgNIn0KDEFyY2hpdmVJbmRleBIpCgVwYXJ0cxgBIAMoCzIaLnJ1c3RtcS5icm9rZXIuQXJjaGl2ZVBhcnQSFAoMbWF4X3RpbWVzX21zGAIgAygEEiwKB2Fib3J0ZWQYAyADKAsyGy5ydXN0bXEuYnJva2VyLkFyY2hpdmVBYm9ydCJoCgxBcmNoaXZlQWJvcnQSEwoLcHJvZHVjZXJfaWQYASABKAQSFgoOcHJvZHVjZXJfZXBvY2gYAiABKA0SFAoMZmlyc3Rfb2Zmc2V0GAMgASgEEhUKDW1hcmtlcl9vZmZzZXQYBCABKAQikQIKDEFyY2hpdmVSYW5nZRIQCgh0b3BpY19pZBgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0SDgoGc2VyaWVzGAMgASgHEhQKDHN0YXJ0X29mZnNldBgEIAEoBBISCgplbmRfb2Zmc2V0GAUgASgEEhMKC2Jhc2Vfc2VyaWVzGAYgASgHEhcKD2Jhc2VfZW5kX29mZnNldBgHIAEoBBIYChBjaHVua19lbmRfb2Zmc2V0GAggASgEEhMKC2ZpcnN0X3JvdW5kGAkgASgEEhIKCmxhc3Rfcm91bmQYCiABKAQSMQoGcmVtb3RlGAsgASgLMiEucnVzdG1xLmNvbnRyb2xsZXIuUmVtb3RlTG9nU3RhdGUifAoMUGxhbm5lZFRvcGljEioKBXRvcGljGAEgASgLMhsucnVzdG1xLmJyb2tlci5BcmNoaXZlVG9waWMSKwoGcmFuZ2VzGAIgAygLMhsucnVzdG1xLmJyb2tlci5BcmNoaXZlUmFuZ2USEwoLcXVldWVfc3RhdGUYAyADKAwiZQoNUGxhbm5lZE9mZnNldBIQCghncm91cF9pZBgBIAEoCRINCgV0b3BpYxgCIAEoCRIRCglwYXJ0aXRpb24YAyABKA0SDgoGb2Zmc2V0GAQgASgEEhAKCG1ldGFkYXRhGAUgASgJIqADCgtSZXN0b3JlUGxhbhIuCgdzdW1tYXJ5GAEgASgLMh0ucnVzdG1xLmNsaWVudC5SZXN0b3JlU3VtbWFyeRIrCgZ0b3BpY3MYAiADKAsyGy5ydXN0bXEuYnJva2VyLlBsYW5uZWRUb3BpYxItCgdvZmZzZXRzGAMgAygLMhwucnVzdG1xLmJyb2tlci5QbGFubmVkT2Zmc2V0EhEKCWNvbW1pdHRlZBgEIAMoCRIZChFwcm9kdWNlcl9pZF9zaGlmdBgFIAEoBBIyCghzZWN1cml0eRgGIAMoCzIgLnJ1c3RtcS5jb250cm9sbGVyLlNlY3VyaXR5RW50cnkSRQoOY2x1c3Rlcl9jb25maWcYByADKAsyLS5ydXN0bXEuYnJva2VyLlJlc3RvcmVQbGFuLkNsdXN0ZXJDb25maWdFbnRyeRITCgtmcm9tX3NvdXJjZRgIIAEoCBIRCglhdXRvbWF0aWMYCSABKAgaNAoSQ2x1c3RlckNvbmZpZ0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiigEKDVJlc3RvcmVSZWNvcmQSDwoHcGFydGlhbBgBIAEoCBIXCg9jcmVhdGVkX3ZlcnNpb24YAiABKAQSDgoGY29waWVkGAMgASgIEi0KB3NraXBwZWQYBCADKAsyHC5ydXN0bXEuY2xpZW50LkJhY2t1cFByb2JsZW0SEAoIcmV2aXNpb24YBSABKA1iBnByb3RvMw", [file_client_backup, file_controller_metadata_log, file_controller_remote_log, file_controller_security_state]);
 
 /**
  * How far one partition is backed up.
@@ -165,6 +167,13 @@ export type ArchivePosition = Message<"rustmq.broker.ArchivePosition"> & {
    * @generated from field: uint64 behind_since_ms = 20;
    */
   behindSinceMs: bigint;
+
+  /**
+   * The remote log of a tiered partition, which has the records before start_offset.
+   *
+   * @generated from field: rustmq.controller.RemoteLogState remote = 21;
+   */
+  remote?: RemoteLogState | undefined;
 };
 
 /**
@@ -553,7 +562,7 @@ export const ArchivePartSchema: GenMessage<ArchivePart> = /*@__PURE__*/
   messageDesc(file_broker_archive, 8);
 
 /**
- * The index of a chunk or a tail. The frames follow it, in the order of the parts.
+ * The index of a chunk, a tail or a remote log's object. The frames follow it, in the order of the parts.
  *
  * @generated from message rustmq.broker.ArchiveIndex
  */
@@ -564,6 +573,20 @@ export type ArchiveIndex = Message<"rustmq.broker.ArchiveIndex"> & {
    * @generated from field: repeated rustmq.broker.ArchivePart parts = 1;
    */
   parts: ArchivePart[];
+
+  /**
+   * In a remote log: the highest timestamp of each part, in milliseconds since 1970.
+   *
+   * @generated from field: repeated uint64 max_times_ms = 2;
+   */
+  maxTimesMs: bigint[];
+
+  /**
+   * In a remote log: the aborted transactions that overlap the frames, in the order of their markers.
+   *
+   * @generated from field: repeated rustmq.broker.ArchiveAbort aborted = 3;
+   */
+  aborted: ArchiveAbort[];
 };
 
 /**
@@ -572,6 +595,48 @@ export type ArchiveIndex = Message<"rustmq.broker.ArchiveIndex"> & {
  */
 export const ArchiveIndexSchema: GenMessage<ArchiveIndex> = /*@__PURE__*/
   messageDesc(file_broker_archive, 9);
+
+/**
+ * An aborted transaction in one partition.
+ *
+ * @generated from message rustmq.broker.ArchiveAbort
+ */
+export type ArchiveAbort = Message<"rustmq.broker.ArchiveAbort"> & {
+  /**
+   * The producer ID.
+   *
+   * @generated from field: uint64 producer_id = 1;
+   */
+  producerId: bigint;
+
+  /**
+   * The epoch of its batches.
+   *
+   * @generated from field: uint32 producer_epoch = 2;
+   */
+  producerEpoch: number;
+
+  /**
+   * The offset of its first batch.
+   *
+   * @generated from field: uint64 first_offset = 3;
+   */
+  firstOffset: bigint;
+
+  /**
+   * The offset of its marker.
+   *
+   * @generated from field: uint64 marker_offset = 4;
+   */
+  markerOffset: bigint;
+};
+
+/**
+ * Describes the message rustmq.broker.ArchiveAbort.
+ * Use `create(ArchiveAbortSchema)` to create a new message.
+ */
+export const ArchiveAbortSchema: GenMessage<ArchiveAbort> = /*@__PURE__*/
+  messageDesc(file_broker_archive, 10);
 
 /**
  * The offsets of one partition to read from a backup, and where to find them.
@@ -648,6 +713,13 @@ export type ArchiveRange = Message<"rustmq.broker.ArchiveRange"> & {
    * @generated from field: uint64 last_round = 10;
    */
   lastRound: bigint;
+
+  /**
+   * The offsets before the end of this remote log are read from there.
+   *
+   * @generated from field: rustmq.controller.RemoteLogState remote = 11;
+   */
+  remote?: RemoteLogState | undefined;
 };
 
 /**
@@ -655,7 +727,7 @@ export type ArchiveRange = Message<"rustmq.broker.ArchiveRange"> & {
  * Use `create(ArchiveRangeSchema)` to create a new message.
  */
 export const ArchiveRangeSchema: GenMessage<ArchiveRange> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 10);
+  messageDesc(file_broker_archive, 11);
 
 /**
  * A topic that a restore creates.
@@ -690,7 +762,7 @@ export type PlannedTopic = Message<"rustmq.broker.PlannedTopic"> & {
  * Use `create(PlannedTopicSchema)` to create a new message.
  */
 export const PlannedTopicSchema: GenMessage<PlannedTopic> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 11);
+  messageDesc(file_broker_archive, 12);
 
 /**
  * A group's offset that a restore sets.
@@ -739,7 +811,7 @@ export type PlannedOffset = Message<"rustmq.broker.PlannedOffset"> & {
  * Use `create(PlannedOffsetSchema)` to create a new message.
  */
 export const PlannedOffsetSchema: GenMessage<PlannedOffset> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 12);
+  messageDesc(file_broker_archive, 13);
 
 /**
  * Everything that a restore needs besides the chunks and tails.
@@ -816,7 +888,7 @@ export type RestorePlan = Message<"rustmq.broker.RestorePlan"> & {
  * Use `create(RestorePlanSchema)` to create a new message.
  */
 export const RestorePlanSchema: GenMessage<RestorePlan> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 13);
+  messageDesc(file_broker_archive, 14);
 
 /**
  * How far a restore has come.
@@ -865,5 +937,5 @@ export type RestoreRecord = Message<"rustmq.broker.RestoreRecord"> & {
  * Use `create(RestoreRecordSchema)` to create a new message.
  */
 export const RestoreRecordSchema: GenMessage<RestoreRecord> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 14);
+  messageDesc(file_broker_archive, 15);
 

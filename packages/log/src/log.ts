@@ -44,6 +44,7 @@ import type { EndedTransaction, OpenTransaction, TransactionIndex } from './prod
 import { emptyAnswer, type ReadAnswer, type ReadRequest, readSegment } from './reader.ts';
 import type { RetentionRequest } from './retention.ts';
 import { frameTime } from './scan.ts';
+import { agesOf } from './segment-ages.ts';
 import { LogState, type OpenState } from './state.ts';
 import { findByTime, findInBatch, type TimeQuery } from './time-lookup.ts';
 import { Upkeep } from './upkeep.ts';
@@ -291,6 +292,15 @@ export class Log implements PartitionLog {
 
   advanceStartOffset(offset: Offset): Promise<void> {
     return this.#upkeep.advanceStartOffset(offset);
+  }
+
+  segmentAges(): ReturnType<PartitionLog['segmentAges']> {
+    const { segments, gate } = this.#state.parts;
+    return agesOf(segments).map((age, index) => {
+      const segment = segments.list[index];
+      const gone = { maxTimeMs: Number.POSITIVE_INFINITY, lastAppendMs: Number.POSITIVE_INFINITY };
+      return { ...age, times: () => gate.read(async () => (segment?.isRemoved ? gone : age.times())) };
+    });
   }
 
   applyRetention(at: RetentionRequest): Promise<RetentionReport> {

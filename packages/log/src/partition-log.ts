@@ -10,7 +10,7 @@ import type { OpenSegments } from './open-segments.ts';
 import type { ProducedBatch, ProducerState, SequenceCheck } from './producers/producers.ts';
 import type { EndedTransaction, OpenTransaction } from './producers/transactions.ts';
 import type { ReadAnswer, ReadRequest } from './reader.ts';
-import type { MaintenanceTime, RetentionRequest } from './retention.ts';
+import type { MaintenanceTime, RetentionRequest, SegmentAge } from './retention.ts';
 import type { TailMemory } from './tail-memory.ts';
 
 export interface LogOptions {
@@ -229,6 +229,9 @@ export interface PartitionLog {
    * `highWatermark`.
    */
   applyRetention(at: RetentionRequest): Promise<RetentionReport>;
+
+  /** Describes the segments, oldest first, for a caller that decides about retention itself. */
+  segmentAges(): readonly (SegmentAge & { readonly baseOffset: number })[];
   /**
    * Runs one compaction pass (compaction.ts), which keeps only each key's newest record below `highWatermark`, at its
    * original offset. It runs concurrently with appends and reads. A call made during a pass returns that pass's result.

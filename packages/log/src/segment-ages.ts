@@ -6,9 +6,10 @@ import type { Segment } from './segment.ts';
 import type { Segments } from './segments.ts';
 
 /** Returns the ages, oldest segment first. */
-export function agesOf(segments: Segments): readonly SegmentAge[] {
+export function agesOf(segments: Segments): readonly (SegmentAge & { readonly baseOffset: number })[] {
   return segments.list.map((segment) => ({
     size: segment.size,
+    baseOffset: segment.baseOffset,
     endOffset: segment.endOffset,
     times: () => timesOf(segments, segment),
   }));

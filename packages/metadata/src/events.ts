@@ -125,6 +125,7 @@ function equalPartitions(left: PartitionImage, right: PartitionImage): boolean {
     equalIds(left.inSyncReplicas, right.inSyncReplicas) &&
     equalValues(left.eligibleReplicas, right.eligibleReplicas) &&
     equalValues(left.uncleanElection, right.uncleanElection) &&
+    equalValues(left.remote, right.remote) &&
     equalValues(left.move, right.move)
   );
 }

@@ -18,7 +18,7 @@ interface Feature {
 
 export const features = {
   'metadata.version': {
-    level: 18,
+    level: 19,
     brings: [
       'replicas move to other brokers, settings of the cluster change by compare-and-set, controllers are replaced in one step',
       'replicas that left the ISR with all committed records may lead (KIP-966), brokers stay drained, moves are throttled',
@@ -37,6 +37,7 @@ export const features = {
       'ACLs and token scopes can name partitions',
       'queues have rate limits, schedules and results, and schemas can use draft-04',
       'brokers replicate many partitions in one message',
+      'tiered storage',
     ],
   },
 } as const satisfies Record<string, Feature>;
@@ -78,6 +79,9 @@ export const applicationsLevel = { name: 'metadata.version', level: 17 } as cons
 
 /** The level at which a replication message can carry several partitions. An older broker would read only the first. */
 export const groupedReplicationLevel = { name: 'metadata.version', level: 18 } as const;
+
+/** The level at which old records may leave the disks. An older broker would take them for deleted. */
+export const tieringLevel = { name: 'metadata.version', level: 19, what: 'tiered storage' } as const;
 
 /** The highest supported level of each feature, sorted by name. A node advertises these to the controllers. */
 export const supportedFeatures: FeatureLevels = new Map(

@@ -21,6 +21,7 @@ export {
   requireLevel,
   schemasLevel,
   supportedFeatures,
+  tieringLevel,
   unsupportedFeature,
   whatLevelBrings,
 } from './features.ts';
@@ -32,6 +33,7 @@ export { kafkaSettings, longMax } from './kafka-settings.ts';
 export { joinSnapshotParts, snapshotParts } from './parts.ts';
 export { effectiveQueueConfig, type QueueConfig } from './queues.ts';
 export { RefusedTopics } from './refused-topics.ts';
+export * from './remote-log.ts';
 export * from './schemas.ts';
 export * from './security.ts';
 export type { SecurityView } from './security-image.ts';

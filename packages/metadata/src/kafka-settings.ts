@@ -1,6 +1,7 @@
 /**
- * The topic settings that exist only so that definitions written for Kafka can be used unchanged. Their types, ranges and
- * defaults are those of LogConfig in Kafka 4.4, and a setting without a default is internal there or was removed in 4.0.
+ * Kafka's topic settings that have no cluster-wide default here: those of tiered storage, and those that exist only so that
+ * definitions written for Kafka can be used unchanged. Their types, ranges and defaults are those of LogConfig in Kafka
+ * 4.4, and a setting without a default is internal there or was removed in 4.0.
  *
  * Invariant: a value that promises behavior which FleetMQ lacks is refused, never ignored.
  */
@@ -13,8 +14,10 @@ export interface KafkaSetting {
   readonly normalize: (value: string) => string | undefined;
   /** Completes the phrase "must be". */
   readonly expected: string;
-  /** What the setting does in FleetMQ. */
-  readonly note: string;
+  /** What the setting does in FleetMQ, if that differs from Kafka. */
+  readonly note?: string;
+  /** Its effect otherwise. */
+  readonly description?: string;
 }
 
 type Values = Omit<KafkaSetting, 'note'>;
@@ -90,14 +93,31 @@ export const kafkaSettings: ReadonlyMap<string, KafkaSetting> = new Map([
     'segment.jitter.ms': integer(parseDuration, '0', 0),
   }),
   ...withoutEffect('max.compaction.lag.ms makes compaction run sooner', { 'min.cleanable.dirty.ratio': ratio }),
-  ...withoutEffect("all retained records stay on the brokers' disks", {
-    'remote.storage.enable': flag,
-    'local.retention.bytes': integer(parseByteSize, '-2', -2),
-    'local.retention.ms': integer(parseDuration, '-2', -2),
+  ...Object.entries({
+    'remote.storage.enable': {
+      ...flag,
+      description: 'If true, records past the local retention move to the store at backup.url.',
+    },
+    'local.retention.bytes': {
+      ...integer(parseByteSize, '-2', -2),
+      description: 'How many bytes of a tiered partition stay on the disks. -2 means retention.bytes.',
+    },
+    'local.retention.ms': {
+      ...integer(parseDuration, '-2', -2),
+      description: 'How long the records of a tiered topic stay on the disks, in milliseconds. -2 means retention.ms.',
+    },
+    'remote.log.copy.disable': {
+      ...flag,
+      description: 'If true, no more records move to the store. Those that are there stay readable.',
+    },
+    'remote.log.delete.on.disable': {
+      ...flag,
+      description: 'Allows turning remote.storage.enable off, which deletes the records that are only in the store.',
+    },
+  }),
+  ...withoutEffect('records move to the store when their local retention ends', {
     'remote.copy.lag.bytes': integer(parseByteSize, '-1', -1),
     'remote.copy.lag.ms': integer(parseDuration, '0', -1),
-    'remote.log.copy.disable': flag,
-    'remote.log.delete.on.disable': flag,
   }),
   ...withoutEffect('every write is synced before it is acknowledged', {
     'flush.messages': integer(parseCount, longMax, 1),
@@ -126,4 +146,15 @@ export const kafkaSettings: ReadonlyMap<string, KafkaSetting> = new Map([
 /** Returns the name of a setting by which a topic asks for its writes to be synced. */
 export function flushDemandOf(config: ReadonlyMap<string, string>): string | undefined {
   return ['flush.messages', 'flush.ms'].find((name) => (config.get(name) ?? longMax) !== longMax);
+}
+
+/** Returns the limits past which a tiered topic's records move to the store. */
+export function localRetentionOf(config: ReadonlyMap<string, string>): Record<'ms' | 'bytes', number | undefined> {
+  const limit = (name: string): number | undefined => {
+    const value = Number(config.get(name) ?? -2);
+    return value < 0 || value > Number.MAX_SAFE_INTEGER || config.get('remote.log.copy.disable') === 'true'
+      ? undefined
+      : value;
+  };
+  return { ms: limit('local.retention.ms'), bytes: limit('local.retention.bytes') };
 }

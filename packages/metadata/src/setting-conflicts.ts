@@ -4,6 +4,7 @@
  */
 import { DomainError } from '@fleetmq/shared';
 import { flushDemandOf, kafkaSettings } from './kafka-settings.ts';
+import { isTiered } from './remote-log.ts';
 import { describeTopicConfig } from './settings.ts';
 import type { ClusterImage } from './values.ts';
 
@@ -15,16 +16,23 @@ export function assertNoConflict(config: Config, cluster: Pick<ClusterImage, 'co
   const values = new Map<string, string>(
     describeTopicConfig({ config }, cluster, 1).map(({ name, value }) => [name, value]),
   );
+  const wasTiered = previous !== undefined && isTiered(previous);
+  // Tiered storage implies `delete`, but turning it on must not replace the policy that the topic inherits.
+  if (!wasTiered)
+    values.set('cleanup.policy', config.get('cleanup.policy') ?? cluster.config.get('cleanup.policy') ?? 'delete');
   const get: LookUp = (name) => values.get(name) ?? config.get(name) ?? kafkaSettings.get(name)?.defaultValue;
   assertAtMost(get, 'min.compaction.lag.ms', 'max.compaction.lag.ms');
   const flushDemand = flushDemandOf(config);
   if (flushDemand !== undefined) assertNeeded(get, flushDemand, 'flush.policy', 'fsync');
-  if (get('remote.storage.enable') === 'true') {
+  if (isTiered(config)) {
     assertNeeded(get, 'remote.storage.enable', 'cleanup.policy', 'delete');
     assertTiers(get, 'ms');
     assertTiers(get, 'bytes');
-  } else if (previous?.get('remote.storage.enable') === 'true') {
-    assertNeeded(get, 'remote.storage.enable', 'remote.log.delete.on.disable', 'true');
+  } else if (wasTiered && get('remote.log.delete.on.disable') !== 'true') {
+    throw new DomainError(
+      'INVALID_CONFIG',
+      'remote.storage.enable=false deletes the records that are only in the store, so it needs remote.log.delete.on.disable=true. To keep them, and to keep new records on the disks, set local.retention.ms and local.retention.bytes to -2 instead',
+    );
   }
 }
 

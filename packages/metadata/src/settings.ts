@@ -20,7 +20,8 @@ import {
 import { applicationsLevel, kafkaParityLevel, queuesLevel, schemasLevel } from './features.ts';
 import { safeInternalValue } from './internal-settings.ts';
 import { isInternalTopic } from './internal-topics.ts';
-import { flushDemandOf, kafkaSettings, longMax } from './kafka-settings.ts';
+import { flushDemandOf, kafkaSettings, localRetentionOf, longMax } from './kafka-settings.ts';
+import { isTiered } from './remote-log.ts';
 import type { ClusterImage, TopicImage } from './values.ts';
 
 const quantities = {
@@ -297,6 +298,8 @@ export interface TopicConfig {
   readonly timestampAfterMaxMs: number | undefined;
   readonly enforcesSchema: boolean;
   readonly isQueue?: boolean;
+  /** Present if the topic asks for tiered storage. */
+  readonly localRetention?: { readonly ms: number | undefined; readonly bytes: number | undefined };
 }
 
 /** Without a name, it counts as an ordinary topic. */
@@ -401,6 +404,7 @@ export function effectiveTopicConfig(
     timestampAfterMaxMs: limitOf(text('message.timestamp.after.max.ms')),
     enforcesSchema: text('schema.enforce') === 'true',
     ...(text('cleanup.policy') === 'queue' && { isQueue: true }),
+    ...(isTiered(topic.config) && { localRetention: localRetentionOf(topic.config) }),
   };
 }
 
@@ -428,11 +432,16 @@ export function describeTopicConfig(
 
 /** Returns those of the `kafkaSettings` that the topic has set. */
 export function describeKafkaSettings({ config }: Pick<TopicImage, 'config'>): TopicConfigEntry<string>[] {
-  return [...kafkaSettings].flatMap(([name, { note }]) => {
+  return [...kafkaSettings].flatMap(([name, { note, description }]) => {
     const value = config.get(name);
-    return value === undefined
-      ? []
-      : { name, value, source: 'topic', description: `Accepted for Kafka; ${note}.`, note };
+    if (value === undefined) return [];
+    return {
+      name,
+      value,
+      source: 'topic',
+      description: description ?? `Accepted for Kafka; ${note}.`,
+      ...(note && { note }),
+    };
   });
 }
 
@@ -470,6 +479,8 @@ function lookUpStored(
 
 /** Returns the value that follows from one of the topic's `kafkaSettings`. */
 function impliedValue(name: TopicSettingName, config: TopicImage['config']): string | undefined {
+  // A later cluster-wide default must not compact a topic whose records are in the store.
+  if (name === 'cleanup.policy') return isTiered(config) ? 'delete' : undefined;
   if (name === 'flush.policy') return flushDemandOf(config) && 'fsync';
   if (name !== 'message.timestamp.before.max.ms' && name !== 'message.timestamp.after.max.ms') return undefined;
   const difference = config.get('message.timestamp.difference.max.ms');

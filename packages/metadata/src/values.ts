@@ -19,6 +19,7 @@ import {
   type PartitionId,
   type TopicId,
 } from '@fleetmq/shared';
+import type { RemoteLog } from './remote-log.ts';
 import type { SecurityEntry } from './security.ts';
 
 /** Which listener of a node an address belongs to. */
@@ -117,6 +118,8 @@ export interface PartitionImage {
   readonly move?: PartitionMove;
   /** The latest unclean election. Absent if there has never been one. */
   readonly uncleanElection?: UncleanElection;
+  /** Absent unless the partition has used tiered storage. Requires metadata.version 19. */
+  readonly remote?: RemoteLog;
 }
 
 /** An election in which an operator let an out-of-sync replica lead, so that the partition continued from its log. */

@@ -1,7 +1,8 @@
 /**
  * Encodes partitions without allocating a message for each, because they make up most of every snapshot and of the
  * events when a broker joins or leaves. The bytes equal the protobuf encoding of `partitionStateMessage`. The rare
- * partition that is being reassigned, has eligible replicas or had an unclean election is encoded through that message.
+ * partition that is tiered, is being reassigned, has eligible replicas or had an unclean election is encoded through
+ * that message.
  */
 import { toBinary } from '@bufbuild/protobuf';
 import { PartitionStateSchema } from '@fleetmq/gen/controller/metadata_log';
@@ -62,8 +63,8 @@ export class PartitionWriter {
 /** The field's number in MetadataEvent. */
 const partitionChanged = 5;
 
-function isPlain({ move, eligibleReplicas, uncleanElection }: PartitionImage): boolean {
-  return move === undefined && eligibleReplicas === undefined && uncleanElection === undefined;
+function isPlain({ move, eligibleReplicas, uncleanElection, remote }: PartitionImage): boolean {
+  return move === undefined && eligibleReplicas === undefined && uncleanElection === undefined && remote === undefined;
 }
 
 /** Returns the encoded size of the partition's PartitionMetadata. */

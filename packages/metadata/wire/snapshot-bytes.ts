@@ -10,7 +10,14 @@ import {
   MetadataSnapshotSchema,
   PartitionMoveSchema,
 } from '@fleetmq/gen/controller/metadata_log';
-import type { MetadataSnapshotImage, PartitionImage, PartitionMove, UncleanElection } from '@fleetmq/metadata';
+import { RemoteLogStateSchema } from '@fleetmq/gen/controller/remote_log';
+import type {
+  MetadataSnapshotImage,
+  PartitionImage,
+  PartitionMove,
+  RemoteLog,
+  UncleanElection,
+} from '@fleetmq/metadata';
 import {
   type BrokerId,
   DomainError,
@@ -29,6 +36,7 @@ import {
   WireWriter,
 } from '@fleetmq/shared';
 import { snapshotFromProto } from './log.ts';
+import { remoteLogFromProto } from './remote-log.ts';
 import { brokerIdFromProto, moveFromProto, topicIdFromProto, uncleanElectionFromProto } from './values.ts';
 
 const partitionsField = 5;
@@ -123,11 +131,13 @@ function readPartition(state: WireReader, shared: Shared): PartitionImage {
   let topicId: Uint8Array = noBytes;
   let fields: PartitionFields | undefined;
   let move: PartitionMove | undefined;
+  let remote: RemoteLog | undefined;
   while (!state.done) {
     const field = state.next();
     if (field === 1) topicId = readBytes(state, 'topic_id');
     else if (field === 2) fields = readFields(readMessage(state, 'partition'), partitionFields, noPartition());
     else if (field === 3) move = moveFromProto(fromBinary(PartitionMoveSchema, readBytes(state, 'move')));
+    else if (field === 4) remote = remoteLogFromProto(fromBinary(RemoteLogStateSchema, readBytes(state, 'remote')));
     else state.skip(state.wireType);
   }
   if (fields === undefined) throw new DomainError('INVALID_REQUEST', 'a partition state has no partition');
@@ -142,6 +152,7 @@ function readPartition(state: WireReader, shared: Shared): PartitionImage {
     ...(fields.eligibleReplicas.length === 0 ? {} : { eligibleReplicas: shared.replicas(fields.eligibleReplicas) }),
     ...(fields.uncleanElection && { uncleanElection: fields.uncleanElection }),
     ...(move === undefined ? {} : { move }),
+    ...(remote && { remote }),
   };
 }
 

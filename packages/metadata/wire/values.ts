@@ -49,6 +49,7 @@ import {
   type TopicId,
   toSafeInteger,
 } from '@fleetmq/shared';
+import { remoteLogFromProto, remoteLogToProto } from './remote-log.ts';
 import { schemaFromProto, schemaToProto } from './schemas.ts';
 
 const protoStates: Readonly<Record<BrokerState, ProtoState>> = {
@@ -181,6 +182,7 @@ export function partitionStateMessage(partition: PartitionImage): PartitionState
   return create(PartitionStateSchema, {
     topicId,
     partition: partitionToProto(partition),
+    ...(partition.remote && { remote: remoteLogToProto(partition.remote) }),
     ...(move === undefined ? {} : { move: moveToProto(move) }),
   });
 }
@@ -209,6 +211,7 @@ export function partitionFromMessage(message: PartitionState): PartitionImage {
       : { eligibleReplicas: partition.eligibleReplicas.map(brokerIdFromProto) }),
     ...(partition.uncleanElection && { uncleanElection: uncleanElectionFromProto(partition.uncleanElection) }),
     ...(move === undefined ? {} : { move: moveFromProto(move) }),
+    ...(message.remote && { remote: remoteLogFromProto(message.remote) }),
   };
 }
 

@@ -323,6 +323,7 @@ const nodeRules = [
     revokeSession: { nodes: ['broker', 'gateway'] },
     restoreMetadata: brokers,
     finishRestore: brokers,
+    alterRemoteLog: brokers,
     createPartitions: controllerChange,
     deletePartitions: controllerChange,
     reassignPartitions: controllerChange,

@@ -10,6 +10,7 @@ import type {
 } from '@fleetmq/shared';
 import fc from 'fast-check';
 import { type BrokerImage, type MetadataEvent, MetadataImage, type PartitionImage, type TopicImage } from '../index.ts';
+import type { RemoteLog } from '../remote-log.ts';
 import { type SecurityEntry, securityKey } from '../security.ts';
 
 export interface Step {
@@ -186,6 +187,7 @@ export function somePartition(topicId: TopicId, partition: number, value: number
     ...(value % 5 === 3
       ? { uncleanElection: { leaderId: replicas[0] as BrokerId, leaderEpoch: value as LeaderEpoch } }
       : {}),
+    ...(value % 3 === 1 ? { remote: remoteLog(value) } : {}),
     ...(value % 6 === 2 ? { eligibleReplicas: replicas.slice(1) } : {}),
     ...(value % 4 === 0
       ? { move: { reassignmentId: 'r', sourceReplicas: replicas.slice(0, 1), targetReplicas: replicas.slice(1) } }
@@ -222,4 +224,20 @@ function someSecurityEntry(which: number, value: number, index: number): Securit
     { kind: 'revocation', sessionId: name, principal: 'User:a', expiresAtMs: value },
   ];
   return entries[value % entries.length];
+}
+
+function remoteLog(value: number): RemoteLog {
+  return {
+    revision: value,
+    startOffset: 1,
+    endOffset: 2 ** 40,
+    startBytes: 2,
+    endBytes: 3,
+    peakTimeMs: 4,
+    lastEpoch: 5,
+    uncleanEpoch: 6,
+    store: 's3://bucket',
+    spans: [{ series: 7, endOffset: 2 ** 40 }],
+    transactions: [{ producerId: 2n ** 62n + 1n, producerEpoch: 8, isAborted: true }],
+  };
 }

@@ -1,7 +1,6 @@
 /** BackupService, which gateways forward to the backup coordinator, and BackupPeerService. Both are internal here. */
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { type Timestamp, timestampFromMs, timestampMs } from '@bufbuild/protobuf/wkt';
-import { ArchivePositionSchema } from '@fleetmq/gen/broker/archive';
 import { BackupPeerService } from '@fleetmq/gen/broker/backup';
 import { BackupService, type GetBackupStatusResponseSchema } from '@fleetmq/gen/client/backup';
 import { durationToProto } from '@fleetmq/metadata/wire';
@@ -11,7 +10,8 @@ import { chooseBackup, describeBackup, listStores, type Stores } from '../shell/
 import { planRestore } from '../shell/backup/planner.ts';
 import { problemMessage } from '../shell/backup/problems.ts';
 import { verifyBackup } from '../shell/backup/verifier.ts';
-import { fromPlain, toPlain } from '../wire/backup/numbers.ts';
+import { toPlain } from '../wire/backup/numbers.ts';
+import { positionFromProto, positionToProto } from '../wire/backup/positions.ts';
 import type { RpcContext } from './context.ts';
 
 const laggingMax = 20;
@@ -141,14 +141,14 @@ export function backupPeerRoutes({
       assertServing();
       const uploads = request.uploads.map(({ position, leaderEpoch, targetOffset }) => {
         if (position === undefined) throw new DomainError('INVALID_REQUEST', 'an upload has no position');
-        return { position: toPlain(position), leaderEpoch, targetOffset: Number(targetOffset) };
+        return { position: positionFromProto(position), leaderEpoch, targetOffset: Number(targetOffset) };
       });
       const results = await backup.upload(
         { ...toPlain(request), uploads, archived: request.archived.map(toPlain) },
         signal,
       );
       return {
-        results: results.map((result) => ({ ...result, position: fromPlain(ArchivePositionSchema, result.position) })),
+        results: results.map((result) => ({ ...result, position: positionToProto(result.position) })),
       };
     },
     async restorePartitions(request, { signal }) {

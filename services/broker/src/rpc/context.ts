@@ -28,6 +28,7 @@ import type { ProducerIds } from '../shell/produce/producer-ids.ts';
 import type { Queues } from '../shell/queues/queues.ts';
 import type { ReplicationReceiver } from '../shell/replication/follower.ts';
 import type { Replicator } from '../shell/replication/replicator.ts';
+import type { Tiering } from '../shell/tiering/tiering.ts';
 
 export interface StreamLimits {
   /** The maximum number of requests in flight on one ProduceStream. */
@@ -75,6 +76,7 @@ export interface RpcContext {
   readonly replicator: Replicator;
   readonly migrations: Migrations;
   readonly backup: Backup;
+  readonly tiering: Tiering;
   readonly config: BrokerConfig;
   readonly random: Random;
   readonly metrics: BrokerMetrics;

@@ -39,6 +39,7 @@ import type { ReplicationReceiver } from './replication/follower.ts';
 import type { IsrProposer } from './replication/isr-proposer.ts';
 import type { MoveProgress } from './replication/move-progress.ts';
 import type { Replicator } from './replication/replicator.ts';
+import type { Tiering } from './tiering/tiering.ts';
 
 export interface CoreOptions extends BackupPorts {
   readonly config: BrokerConfig;
@@ -77,6 +78,7 @@ export interface Core extends Handlers, Maintenance, ServingChecks {
   readonly budgets: Budgets;
   readonly migrations: Migrations;
   readonly backup: Backup;
+  readonly tiering: Tiering;
   /** Returns the progress of the reassignments of the partitions that this broker leads. */
   readonly moves: () => MoveProgress[];
   /** Opens this broker's replicas, and applies metadata changes from then on. */

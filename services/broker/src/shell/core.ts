@@ -17,8 +17,9 @@ import { authorityOf } from '@fleetmq/metadata/link';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import type { TopicId } from '@fleetmq/shared';
 import { AnswerMemory, apiVersion, type BrokerId, DomainError, queuesTopic } from '@fleetmq/shared';
+import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import { Alarm } from './alarm.ts';
-import { Backup } from './backup/backup.ts';
+import { Backup, storeNameOf } from './backup/backup.ts';
 import { ByteBudget } from './byte-budget.ts';
 import { BrokerCalls } from './cluster/broker-calls.ts';
 import { ControllerLink, type ControllerLinkOptions } from './cluster/controller-link.ts';
@@ -35,10 +36,13 @@ import type { RemovableEnd } from './maintenance/log-ages.ts';
 import { Retention } from './maintenance/retention.ts';
 import { Scrubber } from './maintenance/scrubber.ts';
 import { Partitions } from './partitions/partitions.ts';
+import type { ReplicaListener } from './partitions/replica.ts';
 import { Purgatory } from './produce/purgatory.ts';
 import { IsrProposer } from './replication/isr-proposer.ts';
 import { type MoveProgress, moveLimit, moveProgress } from './replication/move-progress.ts';
 import { Replicator } from './replication/replicator.ts';
+import { RemoteReader } from './tiering/remote-reader.ts';
+import { Tiering, type TieringOptions } from './tiering/tiering.ts';
 
 export function createCore(options: CoreOptions & { readonly deletionGuard: DeletionGuard }): Core {
   const { config, watch } = options;
@@ -67,28 +71,14 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     image,
     pendingBudget: budgets.pending,
     limits: partitionLimits(config),
-    listener: {
-      onProgress: (replica) => {
-        replicator.onProgress(replica);
-        maintenance.isrProposer.wake();
-      },
-      onRoleChange: (replica) => {
-        replicator.refresh(replica);
-        if (replica.topic === transactionsTopic) handlers.transactions.wake();
-        if (replica.topic === queuesTopic) handlers.queues.coordinators.wake();
-        maintenance.isrProposer.wake();
-      },
-      onFailure: (replica) => {
-        link.beatSoon();
-        handlers.receiver.onFailure(replica);
-        maintenance.rebuilding.within(rebuildCheckMs);
-      },
-      onAckWaiting: (deadlineMs) => maintenance.purgatory.watch(deadlineMs),
-    },
+    hasStore: options.backupStore !== undefined,
+    listener: replicaListener(() => core),
   });
   const serving = servingChecks(localId, link, life, () => backup.assertWritable());
-  const removableEnd: RemovableEnd = (replica) => backup.removableEnd(replica);
+  const removableEnd: RemovableEnd = (replica) => tiering.removableEnd(replica);
+  const remoteReader = createRemoteReader(options, () => backup, life.ending.signal);
   const handlers = createHandlers(options, {
+    remoteReader,
     partitions,
     budgets,
     serving,
@@ -98,9 +88,16 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     removableEnd,
     isDeletionPaused,
   });
-  const backup: Backup = new Backup({ ...options, ...handlers, partitions, headroom: budgets.disk });
+  const backup: Backup = new Backup({
+    ...options,
+    ...handlers,
+    partitions,
+    headroom: budgets.disk,
+    tiering: () => tiering,
+  });
+  const tiering: Tiering = createTiering(options, { backup, partitions, reader: remoteReader, isDeletionPaused });
   const maintenance = createMaintenance(options, { partitions, brokerEpoch }, removableEnd);
-  return {
+  const core: Core = {
     link,
     meter,
     replicator,
@@ -109,6 +106,7 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     migrations: new Migrations({ ...options, localId, partitions, replicator, transportOf: options.transportAt }),
     moves,
     backup,
+    tiering,
     ...maintenance,
     ...handlers,
     ...serving,
@@ -117,6 +115,28 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
       life.isStopping = true;
       life.ending.abort(new DomainError('SHUTTING_DOWN', `broker ${localId} is stopping`));
     },
+  };
+  return core;
+}
+
+function replicaListener(core: () => Core): ReplicaListener {
+  return {
+    onProgress: (replica) => {
+      core().replicator.onProgress(replica);
+      core().isrProposer.wake();
+    },
+    onRoleChange: (replica) => {
+      core().replicator.refresh(replica);
+      if (replica.topic === transactionsTopic) core().transactions.wake();
+      if (replica.topic === queuesTopic) core().queues.coordinators.wake();
+      core().isrProposer.wake();
+    },
+    onFailure: (replica) => {
+      core().link.beatSoon();
+      core().receiver.onFailure(replica);
+      core().rebuilding.within(rebuildCheckMs);
+    },
+    onAckWaiting: (deadlineMs) => core().purgatory.watch(deadlineMs),
   };
 }
 
@@ -189,6 +209,27 @@ function createReplicator(
       watch.image.partition(topicId as TopicId, partition)?.move?.sourceReplicas.includes(id as BrokerId) !== false,
     onClosed: (brokerId) => peers.noteClosed(brokerId as BrokerId),
   });
+}
+
+function createRemoteReader(options: CoreOptions, backup: () => Backup, signal: AbortSignal): RemoteReader {
+  return new RemoteReader({
+    ...options,
+    archive: () => backup().archive(),
+    storeName: storeNameOf(options.config),
+    codecs: nodeCodecs,
+    bytesMax: scaleToMemory(48, 8) * 1024 * 1024,
+    signal,
+  });
+}
+
+function createTiering(
+  options: CoreOptions,
+  parts: Pick<TieringOptions, 'backup' | 'partitions' | 'reader' | 'isDeletionPaused'>,
+): Tiering {
+  const { config, watch } = options;
+  // An object is in memory twice while it is verified.
+  const objectBytes = Math.ceil(config.backup['chunk-bytes'] / 2);
+  return new Tiering({ ...options, ...parts, image: watch.image, storeName: storeNameOf(config), objectBytes });
 }
 
 const pingTimeoutMs = 5_000;

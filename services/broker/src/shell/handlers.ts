@@ -31,10 +31,12 @@ import { VerificationQueue } from './produce/verification-queue.ts';
 import { QueuePeers } from './queues/queue-peers.ts';
 import { Queues } from './queues/queues.ts';
 import { ReplicationReceiver } from './replication/follower.ts';
+import type { RemoteReader } from './tiering/remote-reader.ts';
 
 export interface HandlerDependencies {
   readonly partitions: Partitions;
   readonly budgets: Budgets;
+  readonly remoteReader: RemoteReader;
   readonly serving: ServingChecks;
   readonly brokerEpoch: () => number;
   readonly clusterId: () => string;
@@ -74,6 +76,7 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
     onRefused: (error) => metrics.refused.series(error.code).add(),
   });
   const fetcher = new Fetcher({
+    remoteReader: parts.remoteReader,
     partitions,
     checksum,
     clock,
@@ -97,7 +100,7 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
     onReceived: (bytes) => metrics.replicatedIn.add(bytes),
   });
   const coordinators = createCoordinators(options, parts, { producer, fetcher, enlister, brokers, peers });
-  const recordAges = new RecordAges(clock, checksum);
+  const recordAges = new RecordAges(clock, checksum, parts.remoteReader);
   const handlers: Handlers = {
     producer,
     fetcher,

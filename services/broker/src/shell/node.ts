@@ -347,6 +347,7 @@ function startMaintenance(
   parts.use(core.transactions);
   parts.use(core.queues);
   parts.use(core.backup).start();
+  parts.use(core.tiering);
   const every = (periodMs: number, run: () => void): void => {
     const timer = timers.every(periodMs, run);
     parts.defer(() => timer.cancel());
@@ -364,6 +365,7 @@ function startMaintenance(
   planExpiry();
   every(broker['retention-check-ms'], () => {
     unlessPaused(retention)();
+    core.tiering.tick();
     planExpiry();
   });
   every(broker['compaction-check-ms'], unlessPaused(compactor));

@@ -266,6 +266,7 @@ export class TestController implements AsyncDisposable {
       revokeSession: refuse,
       restoreMetadata: refuse,
       finishRestore: refuse,
+      alterRemoteLog: refuse,
       createPartitions: refuse,
       deletePartitions: refuse,
       reassignPartitions: refuse,

@@ -54,5 +54,5 @@ export { FollowerLink } from '../shell/replication/follower-link.ts';
 export { IsrProposer } from '../shell/replication/isr-proposer.ts';
 export { MessageGroup } from '../shell/replication/message-group.ts';
 export { openEnvelope } from '../wire/backup/envelope.ts';
-export { toPlain } from '../wire/backup/numbers.ts';
+export { rangeFromProto } from '../wire/backup/positions.ts';
 export { createInlineInflater } from './inline-inflater.ts';

@@ -277,6 +277,8 @@ export interface PartitionAnswer {
   readonly batches: Uint8Array;
   /** The aborted transactions in `batches`, for READ_COMMITTED readers. */
   readonly aborted: readonly AbortedTransaction[];
+  /** Set while the records are being read from the store. It resolves when the read should be repeated. */
+  readonly loading?: Promise<void> | undefined;
   /** A lease on the memory of `batches`. */
   readonly lease?: Lease | undefined;
 }

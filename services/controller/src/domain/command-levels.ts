@@ -13,6 +13,7 @@ import {
   requireLevel,
   type SecurityEntry,
   schemasLevel,
+  tieringLevel,
   topicSettingLevel,
 } from '@fleetmq/metadata';
 import { queuesTopic, unreachable } from '@fleetmq/shared';
@@ -60,6 +61,8 @@ function requirementsOf(command: MetadataCommand): readonly Requirement[] {
       ];
     case 'finish-restore':
       return [{ level: 10, what: 'a restore' }];
+    case 'alter-remote-log':
+      return [tieringLevel];
     case 'demote-broker':
       return [demotionLevel];
     case 'alter-schemas':

@@ -10,6 +10,7 @@ import type {
   EndpointImage,
   FeatureLevels,
   PartitionImage,
+  RemoteLog,
   SchemaVersion,
   SecurityEntry,
   SlowPart,
@@ -94,6 +95,15 @@ export interface CreateTopic {
 export interface FinishRestore {
   readonly kind: 'finish-restore';
   readonly restoreId: string;
+}
+
+/** Has no effect unless `remote` has the next revision. */
+export interface AlterRemoteLog {
+  readonly kind: 'alter-remote-log';
+  readonly topicId: TopicId;
+  readonly partition: number;
+  readonly leaderEpoch: number;
+  readonly remote: RemoteLog;
 }
 
 export interface DeleteTopic {
@@ -256,7 +266,8 @@ export type MetadataCommand =
   | FailReplica
   | AlterSecurity
   | AlterSchemas
-  | FinishRestore;
+  | FinishRestore
+  | AlterRemoteLog;
 
 export interface ProducerIdBlock {
   readonly first: bigint;

@@ -165,7 +165,7 @@ export function changePartition(before: PartitionImage, change: PartitionChange)
     equalIds(inSyncReplicas, before.inSyncReplicas) &&
     equalIds(eligibleReplicas, before.eligibleReplicas ?? []);
   if (isSame) return before;
-  const { topicId, partition, leaderEpoch, partitionEpoch, uncleanElection } = before;
+  const { topicId, partition, leaderEpoch, partitionEpoch, uncleanElection, remote } = before;
   const leaderStep = leaderId === before.leaderId ? 0 : 1;
   return {
     topicId,
@@ -178,6 +178,7 @@ export function changePartition(before: PartitionImage, change: PartitionChange)
     ...(eligibleReplicas.length === 0 ? {} : { eligibleReplicas }),
     ...(move === undefined ? {} : { move }),
     ...(uncleanElection === undefined ? {} : { uncleanElection }),
+    ...(remote && { remote }),
   };
 }
 

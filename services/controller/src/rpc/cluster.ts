@@ -6,6 +6,7 @@ import {
   AllocateProducerIdsResponseSchema,
   ControllerBrokerService,
   CreatePartitionsResponseSchema,
+  type DeletePartitionsResponse,
   DeletePartitionsResponseSchema,
   GetClusterConfigResponseSchema,
   type PlannedMove,
@@ -40,7 +41,7 @@ import {
   registrationFromProto,
   topicIdsMax,
 } from '../wire/cluster.ts';
-import { lifeFromProto, throttleFromProto } from '../wire/commands.ts';
+import { alterRemoteLogFromProto, lifeFromProto, throttleFromProto } from '../wire/commands.ts';
 import { movesOf, plannedMoveToProto, reassignProgress, wishFromProto } from '../wire/reassignments.ts';
 import { decodeRequest } from './on-lane.ts';
 import { restoreCalls } from './restore.ts';
@@ -97,17 +98,7 @@ export function clusterRoutes(options: ClusterRoutesOptions): ServiceRoutes {
         metadataVersion: BigInt(version),
       });
     },
-    async deletePartitions(request, { signal }) {
-      const { topicIds } = request;
-      if (topicIds.length < 1 || topicIds.length > topicIdsMax) {
-        throw new DomainError('INVALID_REQUEST', `expected 1 to ${topicIdsMax} topic IDs, got ${topicIds.length}`);
-      }
-      const existed = await topics.deleteByIds(topicIds.map(topicIdFromProto), signal);
-      return create(DeletePartitionsResponseSchema, {
-        results: existed.map((each) => (each ? ErrorCode.OK : ErrorCode.TOPIC_NOT_FOUND)),
-        metadataVersion: BigInt(image().version),
-      });
-    },
+    deletePartitions: (request, { signal }) => deletePartitions(options, request.topicIds, signal),
     async *reassignPartitions(request, { signal }) {
       yield* reassign(options, request, signal);
     },
@@ -138,6 +129,10 @@ export function clusterRoutes(options: ClusterRoutesOptions): ServiceRoutes {
       return create(AllocateProducerIdsResponseSchema, { firstProducerId: block.first, count: block.count });
     },
     ...restoreCalls(options),
+    async alterRemoteLog({ change }, { signal }) {
+      await proposals.propose(alterRemoteLogFromProto(change), signal);
+      return { metadataVersion: BigInt(image().version) };
+    },
     async revokeSession(request, { signal }) {
       const put = [revocationFromProto(request)];
       await proposals.propose({ kind: 'alter-security', put, remove: [], onlyIfNoUsers: false }, signal);
@@ -149,6 +144,21 @@ export function clusterRoutes(options: ClusterRoutesOptions): ServiceRoutes {
     watchMetadata(options, decodeRequest(method, bytes), signal),
   );
   return { ...routes, raw: [rawWatch] };
+}
+
+async function deletePartitions(
+  { image, topics }: ClusterRoutesOptions,
+  topicIds: readonly string[],
+  signal: AbortSignal,
+): Promise<DeletePartitionsResponse> {
+  if (topicIds.length < 1 || topicIds.length > topicIdsMax) {
+    throw new DomainError('INVALID_REQUEST', `expected 1 to ${topicIdsMax} topic IDs, got ${topicIds.length}`);
+  }
+  const existed = await topics.deleteByIds(topicIds.map(topicIdFromProto), signal);
+  return create(DeletePartitionsResponseSchema, {
+    results: existed.map((each) => (each ? ErrorCode.OK : ErrorCode.TOPIC_NOT_FOUND)),
+    metadataVersion: BigInt(image().version),
+  });
 }
 
 function revocationFromProto({ sessionId, principal, expiresAtMs }: RevokeSessionRequest): RevocationEntry {

@@ -18,12 +18,15 @@ import {
   type RegisterBrokerCommand,
   type ReplicaMove as ReplicaMoveMessage,
 } from '@fleetmq/gen/controller/metadata_log';
+import type { AlterRemoteLogCommand } from '@fleetmq/gen/controller/remote_log';
 import type { AlterSecurityCommand } from '@fleetmq/gen/controller/security_state';
 import { compareText } from '@fleetmq/metadata';
 import {
   brokerIdFromProto,
   endpointFromProto,
   endpointToProto,
+  remoteLogFromProto,
+  remoteLogToProto,
   securityEntryFromProto,
   securityEntryToProto,
   topicIdFromProto,
@@ -39,6 +42,7 @@ import {
   unreachable,
 } from '@fleetmq/shared';
 import type {
+  AlterRemoteLog,
   AlterSecurity,
   Assignment,
   BrokerLife,
@@ -82,6 +86,8 @@ function commandCase(command: MetadataCommand): CommandCase {
       return { case: 'drainBroker', value: drainToProto(command) };
     case 'create-topic':
       return { case: 'createTopic', value: createTopicToProto(command) };
+    case 'alter-remote-log':
+      return { case: 'alterRemoteLog', value: { ...command, state: remoteLogToProto(command.remote) } };
     case 'finish-restore':
       return { case: 'finishRestore', value: { restoreId: command.restoreId } };
     case 'delete-topic':
@@ -120,15 +126,11 @@ function commandCase(command: MetadataCommand): CommandCase {
     }
     case 'cancel-reassignment':
       return { case: 'cancelReassignment', value: { reassignmentId: command.reassignmentId } };
-    case 'elect-proven': {
-      const replicas = command.replicas.map(({ topicId, partition, leaderEpoch, ...life }) => ({
-        topicId,
-        partition,
-        leaderEpoch,
-        ...lifeToProto(life),
-      }));
-      return { case: 'electProven', value: { replicas } };
-    }
+    case 'elect-proven':
+      return {
+        case: 'electProven',
+        value: { replicas: command.replicas.map((each) => ({ ...each, ...lifeToProto(each) })) },
+      };
     case 'fail-replica': {
       const { topicId, partition, needsNewEpoch } = command;
       const alsoFailed = [...command.alsoFailed];
@@ -170,6 +172,8 @@ function commandFromProto(message: CommandMessage): MetadataCommand {
       return drainFromProto(command.value);
     case 'createTopic':
       return createTopicFromProto(command.value);
+    case 'alterRemoteLog':
+      return alterRemoteLogFromProto(command.value);
     case 'finishRestore':
       return { kind: 'finish-restore', restoreId: command.value.restoreId };
     case 'deleteTopic':
@@ -193,12 +197,8 @@ function commandFromProto(message: CommandMessage): MetadataCommand {
       return { kind: 'allocate-producer-ids', ...lifeFromProto(command.value), count: command.value.count };
     case 'setClusterId': {
       const { clusterId, features, firstProducerId } = command.value;
-      return {
-        kind: 'set-cluster-id',
-        clusterId,
-        features: toMap(features),
-        firstProducerId: firstProducerId || undefined,
-      };
+      const first = firstProducerId || undefined;
+      return { kind: 'set-cluster-id', clusterId, features: toMap(features), firstProducerId: first };
     }
     case 'startReassignment': {
       const { reassignmentId, moves, bytesPerSecondMax } = command.value;
@@ -414,4 +414,16 @@ export function toMap<Value>(object: Readonly<Record<string, Value>>): ReadonlyM
 
 function toObject<Value>(map: ReadonlyMap<string, Value>): Record<string, Value> {
   return Object.fromEntries([...map].sort(([left], [right]) => compareText(left, right)));
+}
+
+export function alterRemoteLogFromProto(message: AlterRemoteLogCommand | undefined): AlterRemoteLog {
+  if (message?.state === undefined) throw new DomainError('INVALID_REQUEST', 'the change has no state');
+  const { partition, leaderEpoch, state } = message;
+  return {
+    kind: 'alter-remote-log',
+    topicId: topicIdFromProto(message.topicId),
+    partition,
+    leaderEpoch,
+    remote: remoteLogFromProto(state),
+  };
 }

@@ -11,8 +11,8 @@ import {
   neverComplete,
   type PointName,
   planRestore,
+  rangeFromProto,
   readRanges,
-  toPlain,
   verifyBackup,
 } from '@fleetmq/broker/sim';
 import { MetadataImage } from '@fleetmq/metadata';
@@ -95,7 +95,7 @@ export async function rehearse(backup: ClusterBackup, timeMs: number | undefined
   const plan = await planRestore({ ...request, timeMs }, options);
   const logs = new Map<string, RestoredLog>();
   for (const { topic, ranges } of plan.topics) {
-    for (const range of ranges.map(toPlain)) {
+    for (const range of ranges.map(rangeFromProto)) {
       const frames: Frame[] = [];
       for await (const event of readRanges([range], { ...backup, signal })) {
         if (event.missing === undefined) frames.push(...framesOf(event.frames));

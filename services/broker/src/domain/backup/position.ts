@@ -4,7 +4,7 @@
  *
  * Invariants: `startOffset <= endOffset`, `chunkEndOffset <= endOffset`, and a base never ends after `chunkEndOffset`.
  */
-import type { TopicConfig } from '@fleetmq/metadata';
+import { type RemoteLog, type TopicConfig, wholeLogStart } from '@fleetmq/metadata';
 
 export interface PartitionRef {
   readonly topicId: string;
@@ -30,6 +30,7 @@ export interface Position extends PartitionRef {
   readonly nextBaseEndOffset: number;
   readonly nextChunkBytes: number;
   readonly behindSinceMs: number;
+  readonly remote?: RemoteLog;
 }
 
 export interface Range extends PartitionRef {
@@ -41,6 +42,7 @@ export interface Range extends PartitionRef {
   readonly chunkEndOffset: number;
   readonly firstRound: number;
   readonly lastRound: number;
+  readonly remote?: RemoteLog;
 }
 
 /** Consecutive frames that have been uploaded. */
@@ -92,7 +94,13 @@ export function chunkLimitsOf(limits: ChunkLimits, topic: TopicConfig): ChunkLim
   const compactionLagMs = (topic.compacts ? topic.maxCompactionLagMs : undefined) ?? Number.POSITIVE_INFINITY;
   return {
     bytes: Math.min(limits.bytes, topic.segmentBytes),
-    ageMs: Math.min(limits.ageMs, topic.segmentMs, retentionMs, compactionLagMs),
+    ageMs: Math.min(
+      limits.ageMs,
+      topic.segmentMs,
+      retentionMs,
+      compactionLagMs,
+      topic.localRetention?.ms ?? limits.ageMs,
+    ),
   };
 }
 
@@ -133,9 +141,31 @@ export function afterBaseChunk(position: Position, { endOffset, bytes }: Omit<Up
   return { ...position, ...noNextBase, baseSeries, baseEndOffset, chunkBytes };
 }
 
+/** Returns the first offset that a restore gets, which is before the series if the partition is tiered. */
+export function firstOffsetOf({ remote, startOffset, cutOffset }: Position): number {
+  return Math.min(wholeLogStart(remote, startOffset), Math.max(startOffset, cutOffset));
+}
+
 /** Returns all that the store held of a partition at a point in this round. */
 export function rangeOf(position: Position, round: number): Range {
-  const { topicId, partition, series, startOffset, endOffset, baseSeries, baseEndOffset, chunkEndOffset } = position;
+  const { topicId, partition, series, endOffset, baseSeries, baseEndOffset, chunkEndOffset, remote } = position;
+  const startOffset = firstOffsetOf(position);
   const rounds = { firstRound: position.tailRound || round + 1, lastRound: round };
-  return { topicId, partition, series, startOffset, endOffset, baseSeries, baseEndOffset, chunkEndOffset, ...rounds };
+  return {
+    topicId,
+    partition,
+    series,
+    startOffset,
+    endOffset,
+    baseSeries,
+    baseEndOffset,
+    chunkEndOffset,
+    ...rounds,
+    ...(remote && { remote }),
+  };
+}
+
+/** Returns the part of a range that is in chunks and tails. */
+export function withoutRemote({ remote, ...range }: Range): Range {
+  return { ...range, startOffset: Math.max(range.startOffset, Math.min(remote?.endOffset ?? 0, range.endOffset)) };
 }

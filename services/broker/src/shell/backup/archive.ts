@@ -15,9 +15,10 @@ import { formatPoint, formatStamp, type PointName, parsePoint } from '../../doma
 import { keyOf, type Position } from '../../domain/backup/position.ts';
 import { envelopeLength, openEnvelope, sealEnvelope } from '../../wire/backup/envelope.ts';
 import { fromPlain, type Plain, toPlain } from '../../wire/backup/numbers.ts';
+import { positionFromProto } from '../../wire/backup/positions.ts';
 import type { ByteRange, ListOptions, ObjectStore, StoredObject } from './object-store.ts';
 
-export type Directory = 'points' | 'metadata' | 'chunks' | 'tails' | 'restores';
+export type Directory = 'points' | 'metadata' | 'chunks' | 'tails' | 'restores' | 'remote' | `remote/${string}`;
 
 export interface Point extends PointName {
   readonly coordinatorId: number;
@@ -141,7 +142,7 @@ export class Archive {
 
   async readPoint(name: PointName, signal: AbortSignal): Promise<Point> {
     const point = await this.read(ArchivePointSchema, this.keyOf('points', formatPoint(name)), signal);
-    const positions = new Map(point.positions.map((position) => [keyOf(position), toPlain(position)]));
+    const positions = new Map(point.positions.map((position) => [keyOf(position), positionFromProto(position)]));
     const { coordinatorId, editionNoted: isEditionNoted } = point;
     return { ...name, coordinatorId, isEditionNoted, metadataVersion: Number(point.metadataVersion), positions };
   }

@@ -37,7 +37,7 @@ import { Lease } from './lease.ts';
 import { type MeteredStore, meteredStore } from './metered-store.ts';
 import type { ObjectStore } from './object-store.ts';
 import { RestorePlans } from './restore-plans.ts';
-import { Restorer } from './restorer.ts';
+import { Restorer, type RestoreTiering } from './restorer.ts';
 import { Restores } from './restores.ts';
 import { restoreOnStart } from './self-restore.ts';
 import type { UploadResult } from './upload-batch.ts';
@@ -65,6 +65,7 @@ export interface BackupOptions extends BackupPorts {
   readonly groups: Groups;
   readonly queues: Queues;
   readonly headroom: DiskHeadroom;
+  readonly tiering: () => RestoreTiering & { tick(): void };
   readonly registry: MetricsRegistry;
   readonly checksum: Checksum;
   readonly clock: Clock;
@@ -103,6 +104,8 @@ export class Backup implements AsyncDisposable {
   #backupTimeMs = 0;
   readonly #createdAtMs: number;
   #rounds: Promise<unknown> | undefined;
+  /** The sender and the term of the latest round. */
+  #coordinated: Pick<UploadRequest, 'brokerId' | 'term'> | undefined;
   #lastRound: Promise<boolean> | undefined;
   #isUploading = false;
 
@@ -156,6 +159,10 @@ export class Backup implements AsyncDisposable {
       0,
       this.#backupTimeMs === 0 ? clock.monotonicMs() - this.#createdAtMs : clock.wallMs() - this.#backupTimeMs,
     );
+  }
+
+  get isBehind(): boolean {
+    return this.problem !== undefined || this.lagMs > Math.max(silenceMaxMs, 6 * this.#options.intervalMs);
   }
 
   get sharesDisk(): boolean {
@@ -233,6 +240,17 @@ export class Backup implements AsyncDisposable {
     return this.#archiveIn(this.#store, 'backup.url');
   }
 
+  /** Like `archive`, for an object that becomes an only copy. Its write fails unless this is the store that the backup uses. */
+  writableArchive(): Archive {
+    const archive = this.archive();
+    const problem = this.#lease?.problem ?? (this.coordinator.isHeld ? this.coordinator.problem : undefined);
+    if (problem !== undefined) throw new DomainError('NOT_AVAILABLE', problem);
+    if (this.#coordinated !== undefined) return this.#checked(archive, this.#coordinated);
+    // A server that restores itself runs no rounds yet, but its claim is in the store.
+    if (this.#lease !== undefined) return archive;
+    throw new DomainError('NOT_AVAILABLE', this.problem ?? 'the backup has not started yet');
+  }
+
   /** Returns the stores to restore from. Throws like `archive` if there is none. */
   stores(): Stores {
     const { restoreStore, name, watch } = this.#options;
@@ -259,6 +277,8 @@ export class Backup implements AsyncDisposable {
       const isRemote = request.brokerId !== config.node.id;
       if (isRemote) this.#backupTimeMs = request.backupTimeMs;
       this.uploader.setArchived(request.archived);
+      this.#coordinated = { brokerId: request.brokerId, term: request.term };
+      this.#options.tiering().tick();
       return await this.uploader.upload(
         isRemote ? this.#checked(archive, request) : archive,
         request,
@@ -317,7 +337,10 @@ export class Backup implements AsyncDisposable {
   }
 
   /** Returns an archive whose first write checks that it is in the coordinator's store. */
-  #checked({ store, termKey, clusterId, checksum }: Archive, { term, brokerId }: UploadRequest): Archive {
+  #checked(
+    { store, termKey, clusterId, checksum }: Archive,
+    { term, brokerId }: Pick<UploadRequest, 'brokerId' | 'term'>,
+  ): Archive {
     const { localId, storeName } = this.#options;
     let announced: Promise<Uint8Array | undefined> | undefined;
     const put: ObjectStore['put'] = async (key, pieces, signal) => {
@@ -371,9 +394,14 @@ function sharedOptions(options: BackupOptions, archive: () => Archive, signal: A
     localId: node.id,
     brokers: new BrokerCalls(options.watch.image, options.transportAt, signal),
     name: backup.name ?? '',
-    storeName: [backup.url?.replace(/\/+$/, ''), backup.s3.endpoint].filter(Boolean).join(' at '),
+    storeName: storeNameOf(options.config),
     intervalMs: backup['interval-ms'],
     retentionMs: backup['retention-ms'],
     shutdownMs: backup['shutdown-ms'],
   };
+}
+
+/** Returns the store's URL, with its endpoint if it has one. */
+export function storeNameOf({ backup }: Pick<BrokerConfig, 'backup'>): string {
+  return [backup.url?.replace(/\/+$/, ''), backup.s3.endpoint].filter(Boolean).join(' at ');
 }

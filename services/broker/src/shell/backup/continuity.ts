@@ -7,12 +7,15 @@
  */
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { type ArchiveMetadata, BackupNoteSchema } from '@fleetmq/gen/broker/archive';
+import { hasRemoteRecords } from '@fleetmq/metadata';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import { DomainError, isDomainError, type Logger } from '@fleetmq/shared';
 import { formatPoint, type PointName } from '../../domain/backup/names.ts';
 import { archiveMetadata, hasSameContent } from '../../wire/backup/metadata.ts';
-import type { Point } from './archive.ts';
+import { remoteSpans } from '../tiering/remote-objects.ts';
+import type { Archive, Point } from './archive.ts';
 import type { BrokerFiles } from './broker-files.ts';
+import { prefetch } from './prefetch.ts';
 
 export interface ContinuityOptions {
   readonly localId: number;
@@ -61,6 +64,35 @@ export class Continuity {
     throw new BackupHeld(
       `${storeName} no longer has this cluster's backup. Mount its disk or put the objects back, or run "fleetmq backup resume" to start a new backup there`,
     );
+  }
+
+  /** Throws if tiered records were written to another store, and this one lacks any of them. No `resume` overrides that. */
+  async assertHasRemoteLogs(archive: Archive, signal: AbortSignal): Promise<void> {
+    const {
+      watch: { image },
+      storeName,
+    } = this.#options;
+    const moved = image
+      .snapshot()
+      .partitions.filter(({ remote }) => hasRemoteRecords(remote) && remote?.store !== storeName);
+    const findMissing = async (partition: (typeof moved)[number]): Promise<string | undefined> => {
+      for await (const { chunk, startOffset, endOffset } of remoteSpans(
+        archive,
+        partition,
+        partition.remote?.startOffset ?? 0,
+        signal,
+      ))
+        if (chunk === undefined || chunk.object.size !== chunk.size)
+          return `offsets ${startOffset} to ${endOffset - 1}`;
+      return undefined;
+    };
+    for await (const [{ topicId, partition, remote }, missing] of prefetch(moved, () => 0, findMissing)) {
+      if (missing === undefined) continue;
+      throw new DomainError(
+        'BACKUP_STORE_FAILED',
+        `${storeName} lacks ${missing} of ${image.topicById(topicId)?.name}-${partition}, whose only copy was written to ${remote?.store}. Set backup.url back, or copy the directory ${archive.clusterId}/remote from there. If those records are lost, remove them with "fleetmq topic delete-records"`,
+      );
+    }
   }
 
   /** Throws BackupHeld if the point has newer metadata than this cluster, or records that it is known to lack. */

@@ -47,7 +47,7 @@ export class ExpirySchedule extends PeriodicTask {
       return;
     let delayMs = Math.min(retentionMs / 4, periodMaxMs);
     try {
-      const objects = await expire(archive(), nowMs - retentionMs, nowMs, signal);
+      const objects = await expire(archive(), nowMs - retentionMs, nowMs, signal, watch.image.snapshot());
       if (objects > 0) logger.debug({ objects }, 'deleted expired backup objects');
       await expireReplaced(nowMs - retentionMs);
       [this.problem, this.#failures] = [undefined, 0];

@@ -19,6 +19,7 @@ import {
   timeOfRestore,
 } from '../../domain/backup/names.ts';
 import { keyOf, rangeOf } from '../../domain/backup/position.ts';
+import { allRemoteKeys, expiredRemoteKeys, type RemoteReferences } from '../tiering/remote-expiry.ts';
 import type { Archive, Directory, Point } from './archive.ts';
 import { ObjectFailure, type ObjectStore } from './object-store.ts';
 
@@ -29,9 +30,15 @@ const expiredUpTo = new WeakMap<ObjectStore, string>();
 
 /**
  * Keeps what is needed to restore any time from `oldestMs` on. Returns the number of objects deleted. If the store
- * refuses to delete some, it deletes the others and then rejects.
+ * refuses to delete some, it deletes the others and then rejects. Remote logs expire only if `live` is given.
  */
-export async function expire(archive: Archive, oldestMs: number, nowMs: number, signal: AbortSignal): Promise<number> {
+export async function expire(
+  archive: Archive,
+  oldestMs: number,
+  nowMs: number,
+  signal: AbortSignal,
+  live?: RemoteReferences['live'],
+): Promise<number> {
   const points = await archive.list('points', parsePoint, signal);
   const history = new History(points);
   const kept = new Set(history.kept(oldestMs, nowMs));
@@ -61,7 +68,9 @@ export async function expire(archive: Archive, oldestMs: number, nowMs: number, 
     const locked = remaining.filter(({ round }) => round < floor.round);
     const read = (name: PointName): Promise<Point> => archive.readPoint(name, signal);
     const anchors = locked.length > lockedPointsMax ? [read(locked[0] as PointName)] : [...locked.map(read), floor];
-    await deleteUnneeded(deletion, history, await Promise.all(anchors));
+    const references = { oldest: await Promise.all(anchors), newest: history.newest as PointName };
+    await deleteUnneeded(deletion, history, references.oldest);
+    if (live !== undefined) await deletion.deletePages(expiredRemoteKeys(archive, { ...references, live }, signal));
   }
   await deletion.sweep('restores', parseRestore, ({ timeMs }) => timeMs < Math.min(oldestMs, nowMs - planMinMs));
   deletion.throwIfRefused();
@@ -82,8 +91,9 @@ export async function deleteBackup(archive: Archive, signal: AbortSignal): Promi
   await deletion.sweep('tails', parseStamp);
   await deletion.sweep('metadata', parseStamp);
   await deletion.sweep('restores', parseRestore);
+  await deletion.deletePages(allRemoteKeys(archive, signal));
   deletion.throwIfRefused();
-  const directories = (['points', 'chunks', 'tails', 'metadata', 'restores'] as const).map((name) =>
+  const directories = (['points', 'chunks', 'tails', 'metadata', 'restores', 'remote'] as const).map((name) =>
     archive.keyOf(name, ''),
   );
   await archive.store.delete([archive.termKey, ...directories, `${archive.clusterId}/`], signal);
@@ -155,13 +165,20 @@ class Deletion {
     }
   }
 
+  async deletePages(pages: AsyncIterable<readonly string[]>): Promise<void> {
+    for await (const keys of pages) await this.#deleteKeys(keys);
+  }
+
   throwIfRefused(): void {
     if (this.refusal !== undefined) throw this.refusal;
   }
 
-  async #delete(directory: Directory, names: readonly string[]): Promise<void> {
-    if (names.length === 0) return;
-    const keys = names.map((name) => this.#archive.keyOf(directory, name));
+  #delete(directory: Directory, names: readonly string[]): Promise<void> {
+    return this.#deleteKeys(names.map((name) => this.#archive.keyOf(directory, name)));
+  }
+
+  async #deleteKeys(keys: readonly string[]): Promise<void> {
+    if (keys.length === 0) return;
     try {
       await this.#archive.store.delete(keys, this.#signal);
       this.count += keys.length;

@@ -7,7 +7,6 @@ import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import type { GroupCoordinator } from '@fleetmq/coordinator';
 import {
   type ArchiveMetadata,
-  ArchiveRangeSchema,
   type ArchiveTopic,
   type PlannedOffset,
   PlannedOffsetSchema,
@@ -19,6 +18,7 @@ import {
   effectiveTopicConfig,
   isInternalTopic,
   isQueue,
+  isTiered,
   type MetadataImage,
   normalizeTopicConfig,
   partitionAclsLevel,
@@ -31,7 +31,7 @@ import { securityEntryFromProto, topicFromMessage, topicStateMessage } from '@fl
 import { DomainError, isTopicName, loadGroupPrefix, type Random, randomId } from '@fleetmq/shared';
 import { keyOf, neverComplete, type Range } from '../../domain/backup/position.ts';
 import { sourceOf } from '../../domain/backup/window.ts';
-import { fromPlain } from '../../wire/backup/numbers.ts';
+import { rangeToProto } from '../../wire/backup/positions.ts';
 import { chooseBackup, formatTime, type Stores, summarizeBackup } from './catalog.ts';
 import { findCut, type NamedSource } from './cut-finder.ts';
 import { Problems } from './problems.ts';
@@ -117,6 +117,7 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
     : { security: [], clusterConfig: {} };
   const timeMs = Math.min(points.timeMs, points.after.timeMs);
   warnOfRetention(topics, new Map([...Object.entries(clusterConfig), ...image.cluster.config]), nowMs - timeMs, notes);
+  warnOfTiering(topics, options, notes);
   const countOf = (kind: string): number => security.filter(({ entry }) => entry.case === kind).length;
   return create(RestorePlanSchema, {
     summary: {
@@ -135,7 +136,7 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
     },
     topics: topics.map(({ source, name, config, replicationFactor, ranges }) => ({
       topic: { state: topicStateMessage({ ...source, name, config }), replicationFactor },
-      ranges: ranges.map((range) => fromPlain(ArchiveRangeSchema, range)),
+      ranges: ranges.map(rangeToProto),
       queueState: isQueue({ config }) ? queues.snapshot(source.topicId, endOffsetsOf(source, ranges)) : [],
     })),
     offsets,
@@ -207,6 +208,16 @@ function warnOfRetention(
   const names = listed(expiring.map(({ name }) => name));
   notes.push(
     `Retention applies as soon as the restore ends, and may delete the oldest records of ${names}. To keep them, restore with retention.ms=-1.`,
+  );
+}
+
+function warnOfTiering(topics: readonly Restored[], { own }: Stores, notes: string[]): void {
+  const names = topics.filter(({ config }) => isTiered(config)).map(({ name }) => name);
+  if (names.length === 0) return;
+  notes.push(
+    own === undefined
+      ? `This cluster has no backup.url, so these tiered topics must fit on its disks: ${listed(names)}.`
+      : `The old records of these tiered topics are copied to this cluster's backup.url, which needs space for them: ${listed(names)}.`,
   );
 }
 

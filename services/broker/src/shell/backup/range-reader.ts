@@ -1,14 +1,15 @@
 /**
- * Reads ranges of offsets from a backup: first from chunks, and then from the tails, each of which is read once for all
- * ranges. Every offset of a range is reported exactly once and in order, as verified frames or as missing. Different
- * ranges are interleaved.
+ * Reads ranges of offsets from a backup: first from remote logs, then from chunks, and then from the tails, each of which
+ * is read once for all ranges. Every offset of a range is reported exactly once and in order, as verified frames or as
+ * missing. Different ranges are interleaved.
  */
 import { FrameCursor } from '@fleetmq/record';
 import { type Checksum, isDomainError } from '@fleetmq/shared';
 import { type Span, spansOf } from '../../domain/backup/coverage.ts';
 import type { History } from '../../domain/backup/history.ts';
 import { beforeRound, type ChunkName, parseChunk, parseStamp } from '../../domain/backup/names.ts';
-import { keyOf, type Range } from '../../domain/backup/position.ts';
+import { keyOf, type Range, withoutRemote } from '../../domain/backup/position.ts';
+import { remoteSpans } from '../tiering/remote-objects.ts';
 import type { Archive, IndexEntry } from './archive.ts';
 import { type ByteRange, ObjectFailure, type StoredObject } from './object-store.ts';
 import { prefetch } from './prefetch.ts';
@@ -36,7 +37,11 @@ export interface ReaderOptions {
   readonly isWanted?: (range: Range) => boolean;
 }
 
-type Chunk = ChunkName & { readonly object: StoredObject };
+/** A chunk, or an object of a remote log. */
+interface Chunk {
+  readonly size: number;
+  readonly object: StoredObject;
+}
 
 interface Progress {
   readonly range: Range;
@@ -78,19 +83,20 @@ class RangeReader {
     const chunks = Map.groupBy(await this.#listChunks(ranges), keyOf);
     const first: [Progress, Span<Chunk>][] = [];
     const all = ranges.map((range): Progress => {
-      const spans = spansOf(range, chunks.get(keyOf(range)) ?? []);
+      const spans = spansOf(withoutRemote(range), chunks.get(keyOf(range)) ?? []);
       const index = spans.findIndex(({ chunk, endOffset }) => chunk === undefined && endOffset > range.chunkEndOffset);
       const progress = { range, next: range.startOffset, rest: index < 0 ? [] : spans.splice(index) };
       for (const span of spans) first.push([progress, span]);
       return progress;
     });
+    yield* this.#readSpans(this.#remoteSpans(all));
     yield* this.#readSpans(first);
     const open = all.filter(({ rest }) => rest.length > 0);
     if (open.length > 0) yield* this.#readTails(open);
     for (const progress of open) yield* this.#advanceTo(progress, progress.range.endOffset);
   }
 
-  async #listChunks(ranges: readonly Range[]): Promise<Chunk[]> {
+  async #listChunks(ranges: readonly Range[]): Promise<(Chunk & ChunkName)[]> {
     const { archive, history, signal } = this.#options;
     const topicIds = new Set(ranges.map(({ topicId }) => topicId));
     // A few topics are listed singly, because the others may have far more chunks.
@@ -99,10 +105,23 @@ class RangeReader {
     return lists.flat().filter((chunk) => topicIds.has(chunk.topicId) && history.includes(chunk));
   }
 
-  async *#readSpans(spans: readonly [Progress, Span<Chunk>][]): AsyncGenerator<RangeEvent> {
+  async *#remoteSpans(all: readonly Progress[]): AsyncGenerator<[Progress, Span<Chunk>]> {
+    const { archive, signal, isWanted = () => true } = this.#options;
+    for (const progress of all) {
+      const { range } = progress;
+      for await (const span of remoteSpans(archive, range, range.startOffset, signal)) {
+        if (span.startOffset >= range.endOffset || !isWanted(range)) break;
+        yield [progress, { ...span, endOffset: Math.min(span.endOffset, range.endOffset) }];
+      }
+    }
+  }
+
+  async *#readSpans(
+    spans: Iterable<[Progress, Span<Chunk>]> | AsyncIterable<[Progress, Span<Chunk>]>,
+  ): AsyncGenerator<RangeEvent> {
     const { checkOnly, isWanted = () => true } = this.#options;
-    function* wanted(): Generator<[Progress, Span<Chunk>]> {
-      for (const span of spans) if (isWanted(span[0].range)) yield span;
+    async function* wanted(): AsyncGenerator<[Progress, Span<Chunk>]> {
+      for await (const span of spans) if (isWanted(span[0].range)) yield span;
     }
     const fetched = prefetch(
       wanted(),
@@ -246,6 +265,7 @@ class RangeReader {
   }
 
   #absence({ next, range }: Progress): string {
+    if (next < (range.remote?.endOffset ?? 0)) return 'the object of tiered storage that held them is missing';
     if (next < range.chunkEndOffset) return 'the chunk that held them is missing';
     return this.#unreadableTail ?? 'the tail that held them is missing';
   }

@@ -16,20 +16,25 @@ import {
   isDomainError,
   type LeaderEpoch,
   type Logger,
-  type Offset,
   type TopicId,
 } from '@fleetmq/shared';
 import { transactionId } from '../../domain/backup/cut.ts';
 import { keyOf, type Range } from '../../domain/backup/position.ts';
 import { gapFrames, restamp, shiftProducerId } from '../../domain/backup/restamp.ts';
 import { ackLevel, ackRule } from '../../domain/custom-acks.ts';
-import { toPlain } from '../../wire/backup/numbers.ts';
+import { rangeFromProto } from '../../wire/backup/positions.ts';
 import type { DiskHeadroom } from '../disk-headroom.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
 import type { Archive } from './archive.ts';
 import { Problems } from './problems.ts';
 import { type Missing, readRanges } from './range-reader.ts';
+
+/** See `Tiering`. */
+export interface RestoreTiering {
+  catchUp(replica: Replica): Promise<void>;
+  deleteBefore(replica: Replica, offset: number): Promise<void>;
+}
 
 export interface RestorerOptions {
   readonly plan: RestorePlan;
@@ -38,6 +43,7 @@ export interface RestorerOptions {
   readonly image: MetadataImage;
   readonly partitions: Pick<Partitions, 'all'>;
   readonly headroom: Pick<DiskHeadroom, 'admit'>;
+  readonly tiering: () => RestoreTiering;
   readonly checksum: Checksum;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -60,6 +66,8 @@ interface Target {
   /** Where the log must end. It ends elsewhere if an append was rolled back. */
   endOffset: number;
   isDropped: boolean;
+  /** The bytes appended since tiered storage last caught up. */
+  localBytes: number;
 }
 
 /** The bytes that may wait for the disks and the followers. */
@@ -87,7 +95,10 @@ export class Restorer {
     this.#options = options;
     const { topics, summary, producerIdShift } = options.plan;
     for (const { topic, ranges } of topics) {
-      this.#ranges.set(topic?.state?.name ?? '', new Map(ranges.map((range) => [range.partition, toPlain(range)])));
+      this.#ranges.set(
+        topic?.state?.name ?? '',
+        new Map(ranges.map((range) => [range.partition, rangeFromProto(range)])),
+      );
     }
     this.#sourceNames = new Map(summary?.topics.map(({ name, sourceName }) => [name, sourceName]));
     this.#committed = new Set(
@@ -130,7 +141,7 @@ export class Restorer {
       if (range === undefined) return [{ topicId, partition, restoredOffsets: 0, done: true }];
       const isWritten =
         log.endOffset >= range.endOffset &&
-        log.startOffset >= range.startOffset &&
+        replica.startOffset >= range.startOffset &&
         [...log.openTransactions()].length === 0;
       if (!isWritten && !this.#blocked.has(replica.name)) {
         targets.push({
@@ -140,6 +151,7 @@ export class Restorer {
           leaderEpoch: leader.leaderEpoch as LeaderEpoch,
           endOffset: log.endOffset,
           isDropped: false,
+          localBytes: 0,
         });
       }
       const restoredOffsets = Math.max(0, Math.min(leader.highWatermark, range.endOffset) - range.startOffset);
@@ -158,6 +170,7 @@ export class Restorer {
     const byKey = new Map(targets.map((target) => [keyOf(target.range), target]));
     const targetOf = (range: Range): Target => byKey.get(keyOf(range)) as Target;
     try {
+      for (const target of targets) await this.#offload(target);
       const ranges = targets.map(({ range, endOffset }) => ({
         ...range,
         startOffset: Math.max(range.startOffset, endOffset),
@@ -180,6 +193,7 @@ export class Restorer {
         await this.#step(target, () =>
           event.missing ? this.#skip(target, event.missing) : this.#copy(target, event.frames),
         );
+        if (target.localBytes >= windowBytes / 2) await this.#offload(target);
       }
       for (const target of targets) await this.#step(target, () => this.#finish(target));
       await this.#drain(0);
@@ -203,6 +217,14 @@ export class Restorer {
       if (!isDomainError(error)) throw error;
       this.#drop(target, error);
     }
+  }
+
+  /** A tiered topic may be larger than the disks, so it is filled only as fast as its old records leave them. */
+  async #offload(target: Target): Promise<void> {
+    target.localBytes = 0;
+    if (target.replica.config.localRetention === undefined) return;
+    await this.#drain(0);
+    await this.#step(target, () => this.#options.tiering().catchUp(target.replica));
   }
 
   #copy(target: Target, frames: Uint8Array): void {
@@ -238,10 +260,9 @@ export class Restorer {
   }
 
   /** The offsets before the first record were filled with gaps, which is how the followers learned of them. */
-  async #moveStart({ replica, log, range }: Target): Promise<void> {
+  async #moveStart({ replica, range }: Target): Promise<void> {
     if (replica.state.highWatermark < range.startOffset) return;
-    await log.advanceStartOffset(range.startOffset as Offset);
-    replica.onLogStartMoved();
+    await this.#options.tiering().deleteBefore(replica, range.startOffset);
   }
 
   #fillTo(target: Target, endOffset: number, appendTimeMs: number = this.#timeMs): void {
@@ -280,6 +301,7 @@ export class Restorer {
       log: { endOffset },
     } = target;
     target.endOffset = endOffset;
+    target.localBytes += bytes;
     replica.onAppended();
     const deadlineMs = this.#options.clock.monotonicMs() + commitTimeoutMs;
     const settled = new Promise<void>((resolve) => {

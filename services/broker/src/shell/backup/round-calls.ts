@@ -1,12 +1,11 @@
-/** The calls that the backup coordinator makes to all brokers in a round. A broker's failure affects only its partitions. */
-import { ArchivePositionSchema } from '@fleetmq/gen/broker/archive';
 import { BackupPeerService } from '@fleetmq/gen/broker/backup';
 import type { MetadataSnapshotImage } from '@fleetmq/metadata';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import { apiVersion, type BrokerId, isDomainError, pause, type Timers } from '@fleetmq/shared';
 import { keyOf } from '../../domain/backup/position.ts';
 import type { Reading, Task, Watermark } from '../../domain/backup/round.ts';
-import { fromPlain, toPlain } from '../../wire/backup/numbers.ts';
+import { toPlain } from '../../wire/backup/numbers.ts';
+import { positionFromProto, positionToProto } from '../../wire/backup/positions.ts';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
 import { ignoreDomainError } from './best-effort.ts';
 import type { Term } from './term.ts';
@@ -82,7 +81,7 @@ export async function uploadAll(
     const own = byLeader.get(brokerId) ?? [];
     const uploads = own.map(({ position, leaderEpoch, targetOffset = 0 }) => {
       return {
-        position: fromPlain(ArchivePositionSchema, position),
+        position: positionToProto(position),
         leaderEpoch,
         targetOffset: BigInt(targetOffset),
       };
@@ -100,7 +99,7 @@ export async function uploadAll(
         results.set(
           task,
           result?.position
-            ? { ...result, position: toPlain(result.position) }
+            ? { ...result, position: positionFromProto(result.position) }
             : unchanged(task.position, 'it got no result'),
         );
       }

@@ -10,15 +10,14 @@ import {
   type ArchiveMetadata,
   ArchiveMetadataSchema,
   ArchivePointSchema,
-  ArchivePositionSchema,
 } from '@fleetmq/gen/broker/archive';
 import { equalValues, type MetadataSnapshotImage } from '@fleetmq/metadata';
 import { isDomainError, type Logger } from '@fleetmq/shared';
 import type { History } from '../../domain/backup/history.ts';
 import { formatPoint, type PointName, parsePoint } from '../../domain/backup/names.ts';
-import { keyOf, type Position, type Range } from '../../domain/backup/position.ts';
+import { firstOffsetOf, keyOf, type Position, type Range } from '../../domain/backup/position.ts';
 import { archiveMetadata } from '../../wire/backup/metadata.ts';
-import { fromPlain } from '../../wire/backup/numbers.ts';
+import { positionToProto } from '../../wire/backup/positions.ts';
 import type { Archive, Point } from './archive.ts';
 import type { Continuity, Published } from './continuity.ts';
 
@@ -93,6 +92,7 @@ export class Term {
         logger.warn({ reason: error.message }, 'skipping an unreadable restore point');
       }
     }
+    await continuity.assertHasRemoteLogs(archive, signal);
     if (!isForced && history.newest === undefined) await continuity.assertNew();
     if (!isForced && published !== undefined) await continuity.assertContinues(published);
     // A term that wrote no point, such as that of a copy of this cluster, may still have uploaded objects.
@@ -207,7 +207,7 @@ export class Term {
     const message = {
       coordinatorId,
       metadataVersion: BigInt(metadataVersion),
-      positions: Array.from(positions.values(), (position) => fromPlain(ArchivePositionSchema, position)),
+      positions: Array.from(positions.values(), positionToProto),
       editionNoted: isEditionNoted,
     };
     this.#attempted = name;
@@ -245,8 +245,9 @@ export class Term {
 /** Returns the number of offsets that a point restores, by topic ID. */
 export function offsetCounts({ positions }: Point): Map<string, number> {
   const counts = new Map<string, number>();
-  for (const { topicId, startOffset, cutOffset } of positions.values()) {
-    counts.set(topicId, (counts.get(topicId) ?? 0) + cutOffset - startOffset);
+  for (const position of positions.values()) {
+    const { topicId, cutOffset } = position;
+    counts.set(topicId, (counts.get(topicId) ?? 0) + cutOffset - firstOffsetOf(position));
   }
   return counts;
 }

@@ -155,8 +155,8 @@ export class UploadBatch {
 }
 
 /** Reads from `from` until it has reached `upTo` or has at least `bytesMin`. */
-async function readRun(
-  { replica, log }: Job,
+export async function readRun(
+  { replica, log }: Pick<Job, 'replica' | 'log'>,
   series: number,
   from: number,
   upTo: number,

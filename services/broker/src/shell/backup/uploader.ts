@@ -102,7 +102,14 @@ export class Uploader {
     await batch.flushTail();
     deadlineMs = Math.min(deadlineMs, clock.monotonicMs() + baseBudgetMs);
     for (const job of jobs) {
-      const { log, leaderEpoch, result } = job;
+      const {
+        replica: { remote },
+        log,
+        leaderEpoch,
+        result,
+      } = job;
+      // This is read last, so that it reaches the local start that the position has.
+      if (remote !== undefined) result.position = { ...result.position, remote };
       // A failure only delays the base, and the partition is complete without it.
       if (result.problem === '') await batch.attempt({ ...result }, () => this.#rebase(job, batch, hasTime));
       this.#verified.set(log, tokenOf(stamp, leaderEpoch, result.position));

@@ -13,8 +13,9 @@ import {
   parseStamp,
   type Stamp,
 } from '../../domain/backup/names.ts';
-import { type Range, rangeOf } from '../../domain/backup/position.ts';
+import { type Range, rangeOf, withoutRemote } from '../../domain/backup/position.ts';
 import { openEnvelope } from '../../wire/backup/envelope.ts';
+import { remoteSpans } from '../tiering/remote-objects.ts';
 import type { Archive, Directory } from './archive.ts';
 import { type ClusterBackup, unreadable } from './catalog.ts';
 import { ObjectFailure, type StoredObject } from './object-store.ts';
@@ -53,6 +54,7 @@ export async function* verifyBackup(backup: ClusterBackup, signal: AbortSignal):
     for (const name of await archive.list(directory, parse, signal))
       if (history.includes(name)) objects.push({ ...name, directory });
   }
+  for await (const listed of remoteObjects(backup, signal)) objects.push(listed);
   const seen = new Problems();
   const totals = {
     totalObjects: objects.length,
@@ -79,7 +81,8 @@ export async function damagedRanges(archive: Archive, signal: AbortSignal): Prom
   const history = await archive.history(signal);
   const point = history.newest && (await archive.readPoint(history.newest, signal).catch(unreadable));
   if (point === undefined || point instanceof DomainError) return [];
-  const ranges = Array.from(point.positions.values(), (position) => rangeOf(position, point.round));
+  // The disks no longer have the records of remote logs, so another upload would not repair those.
+  const ranges = Array.from(point.positions.values(), (position) => withoutRemote(rangeOf(position, point.round)));
   const damaged = new Set<Range>();
   const isWanted = (range: Range): boolean => !damaged.has(range);
   for await (const { range, missing } of readRanges(ranges, {
@@ -92,6 +95,16 @@ export async function damagedRanges(archive: Archive, signal: AbortSignal): Prom
     if (missing) damaged.add(range);
   }
   return [...damaged];
+}
+
+/** Yields the objects of the newest point's remote logs. */
+async function* remoteObjects({ archive, newest }: ClusterBackup, signal: AbortSignal): AsyncGenerator<Listed> {
+  const point = await archive.readPoint(newest, signal).catch(unreadable);
+  for (const position of point instanceof DomainError ? [] : point.positions.values()) {
+    const { topicId, partition, remote } = position;
+    for await (const { chunk, ...offsets } of remoteSpans(archive, position, remote?.startOffset ?? 0, signal))
+      if (chunk !== undefined) yield { topicId, partition, ...offsets, object: chunk.object, directory: 'remote' };
+  }
 }
 
 function isDamage(error: unknown): error is DomainError {

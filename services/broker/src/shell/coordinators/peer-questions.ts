@@ -94,9 +94,7 @@ export class PeerQuestions {
           ({ target, offset = 0 }) => {
             const replica = ledHere(target);
             const ageMs = replica && recordAges.cachedAgeMs(replica, offset);
-            return ageMs === undefined
-              ? undefined
-              : { offset: Math.max(offset, replica?.log?.startOffset ?? 0), ageMs };
+            return ageMs === undefined ? undefined : { offset: Math.max(offset, replica?.startOffset ?? 0), ageMs };
           },
           (rest) => this.#resumePoints(rest, signal),
         ),

@@ -7,7 +7,7 @@
  * its memory. A read that does not fit is refused before it starts.
  */
 
-import type { EndedTransaction, PartitionLog, ReadAnswer } from '@fleetmq/log';
+import type { EndedTransaction, ReadAnswer } from '@fleetmq/log';
 import type { ListenerName } from '@fleetmq/metadata';
 import type { Rights } from '@fleetmq/security';
 import {
@@ -36,12 +36,15 @@ import {
 } from '../../wire/fetch.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
+import { type RemoteReader, stillLoading } from '../tiering/remote-reader.ts';
 import { EndCheck, type EndCheckOptions } from './end-check.ts';
 import type { BatchInflater } from './inflater.ts';
 import { endOfFrames, needsInflation } from './stored-codecs.ts';
+import { extentOf, offsetForTime, readWhole } from './whole-log.ts';
 
 export interface FetcherOptions extends EndCheckOptions {
   readonly partitions: Partitions;
+  readonly remoteReader: RemoteReader;
   readonly memory: AnswerMemory;
   readonly checksum: Checksum;
   readonly clock: Clock;
@@ -94,6 +97,8 @@ const noneAborted: readonly EndedTransaction[] = [];
 const answerBytesMin = 64 * 1024;
 /** A reader that waits for many bytes is not woken more often than this. */
 const gatherMs = 5;
+/** A fetch without records waits at least this long for the store, because an empty response looks like the end. */
+const storeWaitMs = 2_000;
 
 export class Fetcher {
   readonly #options: FetcherOptions;
@@ -225,13 +230,13 @@ export class Fetcher {
     const { highWatermark, leaderEpoch } = leader;
     const readEnd = isCommittedOnly ? log.lastStableOffset(highWatermark) : highWatermark;
     const at = (offset: number, timestampMs?: number): Located => ({
-      offset: clampOffset(offset, log.startOffset, highWatermark),
+      offset: clampOffset(offset, replica.startOffset, highWatermark),
       timestampMs,
       leaderEpoch,
     });
     switch (position.kind) {
       case 'earliest':
-        return at(log.startOffset);
+        return at(replica.startOffset);
       case 'latest':
         return at(readEnd);
       case 'offset': {
@@ -240,7 +245,7 @@ export class Fetcher {
         return at(position.offset);
       }
       case 'time': {
-        const found = await this.#readLog(replica, (log) => log.offsetForTime(position.timestampMs, readEnd as Offset));
+        const found = await offsetForTime(this.#options.remoteReader, replica, position.timestampMs, readEnd as Offset);
         return found === undefined ? at(readEnd) : at(found.offset, found.timestampMs);
       }
     }
@@ -248,7 +253,7 @@ export class Fetcher {
 
   /** Resolves when one of the partitions changes for its readers, at `untilMs`, or when a signal fires. */
   waitForNews(
-    targets: readonly FetchPartitionParams[],
+    targets: readonly Pick<PartitionAnswer, 'target' | 'loading'>[],
     untilMs: number,
     signals: readonly AbortSignal[],
   ): Promise<void> {
@@ -263,7 +268,8 @@ export class Fetcher {
         resolve();
       };
       try {
-        for (const { target } of targets) {
+        for (const { target, loading } of targets) {
+          void loading?.then(wake);
           const replica = partitions.byName(target.topic, target.partition);
           if (replica !== undefined) stops.push(this.#park(replica, wake));
         }
@@ -289,15 +295,18 @@ export class Fetcher {
     signals: readonly AbortSignal[],
   ): Promise<ReadPass> {
     const { clock } = this.#options;
-    const deadlineMs = clock.monotonicMs() + want.maxWaitMs;
+    const startedAtMs = clock.monotonicMs();
     for (;;) {
       const pass = await this.readAll(asks, want.maxBytes, context);
+      const isLoading = pass.bytes === 0 && pass.answers.some(({ loading }) => loading !== undefined);
+      const deadlineMs = startedAtMs + Math.max(want.maxWaitMs, isLoading ? storeWaitMs : 0);
       const isLate = clock.monotonicMs() >= deadlineMs || signals.some(({ aborted }) => aborted);
+      if (isLate && isLoading) return { ...pass, answers: pass.answers.map(failedIfLoading) };
       if (isLate || isEnough(pass, want.minBytes, context)) return pass;
       letGoUnsent(pass.held);
       releaseAnswers(pass.answers);
       // Do not miss a change that happened since the read.
-      if (!this.hasNews(pass.answers)) await this.waitForNews(asks, deadlineMs, signals);
+      if (!this.hasNews(pass.answers)) await this.waitForNews(pass.answers, deadlineMs, signals);
       if (want.minBytes > 1) await this.#gather(Math.min(deadlineMs, clock.monotonicMs() + gatherMs));
     }
   }
@@ -315,6 +324,7 @@ export class Fetcher {
    * instead if the partition has changed since `answer` was read. Throws LIMIT_EXCEEDED.
    */
   park(answer: PartitionAnswer, wake: () => void): (() => void) | undefined {
+    if (answer.loading !== undefined) return whenLoaded(answer.loading, wake);
     const replica = this.#options.partitions.byName(answer.target.topic, answer.target.partition);
     return replica === undefined || hasChanged(replica, answer) ? undefined : this.#park(replica, wake);
   }
@@ -351,22 +361,23 @@ export class Fetcher {
     assertServable(leader);
     const log = replica.openLog();
     const { highWatermark, leaderEpoch } = leader;
-    const from = readableFrom(ask.fetchOffset, log, leader);
+    const from = readableFrom(ask.fetchOffset, extentOf(replica), leader);
     const lastStableOffset = log.lastStableOffset(highWatermark);
     const readEnd = context.isCommittedOnly ? lastStableOffset : highWatermark;
     let batches = nothing;
     let aborted = noneAborted;
     let nextOffset = from;
     let lease: Lease | undefined;
+    let loading: Promise<void> | undefined;
     if (maxBytes > 0 && from < readEnd) {
       const request = { from: from as Offset, upTo: readEnd as Offset, maxBytes, mustFit };
-      let read = await this.#readLog(replica, (log) => log.read(request));
-      if (context.isCommittedOnly) aborted = log.abortedTransactions(read.baseOffset, read.nextOffset);
-      if (aborted.length > 0) read = this.#withoutAborted(read, aborted);
+      const stored = await readWhole(this.#options.remoteReader, replica, request, context);
+      ({ aborted, loading } = stored);
+      const read = aborted.length > 0 ? this.#withoutAborted(stored, aborted) : stored;
       ({ bytes: batches, nextOffset, lease } = await this.#inflate(read, maxBytes, context));
     }
     const { target } = ask;
-    const { startOffset: logStartOffset } = log;
+    const { startOffset: logStartOffset } = replica;
     return {
       target,
       error: undefined,
@@ -378,6 +389,7 @@ export class Fetcher {
       batches,
       aborted,
       lease,
+      loading,
     };
   }
 
@@ -386,15 +398,6 @@ export class Fetcher {
     if (bytes === read.bytes) return read;
     read.lease?.release();
     return { ...read, bytes, lease: undefined };
-  }
-
-  async #readLog<Answer>(replica: Replica, read: (log: PartitionLog) => Promise<Answer>): Promise<Answer> {
-    try {
-      return await read(replica.openLog());
-    } catch (error) {
-      if (isDomainError(error)) replica.onReadFailure(error);
-      throw error;
-    }
   }
 
   /** Returns the batches as they are stored, but decompresses those whose codec the reader does not accept. */
@@ -446,6 +449,19 @@ export function failedAnswer(
   };
 }
 
+function failedIfLoading(answer: PartitionAnswer): PartitionAnswer {
+  return answer.loading === undefined ? answer : { ...answer, error: stillLoading() };
+}
+
+/** Returns the function that cancels the call of `wake`. */
+function whenLoaded(loading: Promise<void>, wake: () => void): () => void {
+  let isWanted = true;
+  void loading.then(() => isWanted && wake());
+  return () => {
+    isWanted = false;
+  };
+}
+
 /** Releases a response that was never sent. It does not count as read, so it earns the caller no larger responses. */
 function letGoUnsent(held: HeldAnswer): void {
   held.resize(0);
@@ -458,8 +474,9 @@ function isEnough({ bytes, answers }: ReadPass, minBytes: number, { isCommittedO
   return answers.some((answer) => answer.error !== undefined || hasMore(answer, isCommittedOnly));
 }
 
-/** Whether the partition has readable records after those in the answer. */
+/** Whether the partition has records after those in the answer that can be read without waiting. */
 export function hasMore(answer: PartitionAnswer, isCommittedOnly: boolean): boolean {
+  if (answer.loading !== undefined) return false;
   return answer.nextOffset < (isCommittedOnly ? answer.lastStableOffset : answer.highWatermark);
 }
 

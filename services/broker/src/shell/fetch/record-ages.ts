@@ -5,11 +5,13 @@
  * Transaction markers, aborted batches and compaction gaps are skipped: a consumer that has only those left has no lag.
  */
 import { FrameCursor } from '@fleetmq/record';
-import { type Checksum, type Clock, isDomainError, type Offset, Semaphore } from '@fleetmq/shared';
+import { type Checksum, type Clock, type Offset, Semaphore } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
 import { hideAborted } from '../../domain/committed.ts';
 import type { Replica } from '../partitions/replica.ts';
+import type { RemoteReader } from '../tiering/remote-reader.ts';
+import { readWhole } from './whole-log.ts';
 
 /** Lookups must leave the disk to the consumers. */
 const concurrentLookupsMax = 4;
@@ -17,17 +19,23 @@ const concurrentLookupsMax = 4;
 const skippedBytesMax = 4 * 1_048_576;
 const readBytes = 256 * 1_024;
 const cachedMax = 50_000;
+/** The ages of other partitions wait for the same response. The read continues, so the next lookup finds its result. */
+const storeWaitMs = 500;
 
 export class RecordAges {
   readonly #wall: BoundedWall;
   readonly #checksum: Checksum;
+  readonly #clock: Clock;
+  readonly #remote: RemoteReader;
   readonly #lookups = new Semaphore(concurrentLookupsMax);
   /**
    * A group that has stopped is looked up at the same offsets again and again, and its records are rarely in memory.
    */
   readonly #appendTimes = new LRUCache<string, number>({ max: cachedMax });
 
-  constructor(clock: Clock, checksum: Checksum) {
+  constructor(clock: Clock, checksum: Checksum, remote: RemoteReader) {
+    this.#clock = clock;
+    this.#remote = remote;
     this.#wall = new BoundedWall(clock);
     this.#checksum = checksum;
   }
@@ -55,26 +63,31 @@ export class RecordAges {
   }
 
   #lookUp(replica: Replica, offset: number, signal: AbortSignal): Promise<number | undefined> {
+    const deadlineMs = this.#clock.monotonicMs() + storeWaitMs;
     return this.#lookups.run(async () => {
       signal.throwIfAborted();
-      try {
-        return await this.#firstAppendTime(replica, offset);
-      } catch (error) {
-        if (isDomainError(error)) replica.onReadFailure(error);
-        throw error;
-      }
+      return this.#firstAppendTime(replica, offset, deadlineMs, signal);
     }, signal);
   }
 
-  async #firstAppendTime(replica: Replica, offset: number): Promise<number | undefined> {
-    const log = replica.openLog();
+  async #firstAppendTime(
+    replica: Replica,
+    offset: number,
+    deadlineMs: number,
+    signal: AbortSignal,
+  ): Promise<number | undefined> {
+    const call = { isCommittedOnly: true };
     const upTo = replica.state.highWatermark as Offset;
-    let from = Math.max(offset, log.startOffset) as Offset;
+    let from = Math.max(offset, replica.startOffset) as Offset;
     for (let skippedBytes = 0; from < upTo; ) {
       // The first batch is usually the one, and a read returns at least one.
-      const read = await log.read({ from, upTo, maxBytes: skippedBytes === 0 ? 1 : readBytes });
-      const aborted = log.abortedTransactions(read.baseOffset, read.nextOffset);
-      const cursor = new FrameCursor(hideAborted(read.bytes, aborted, this.#checksum));
+      const request = { from, upTo, maxBytes: skippedBytes === 0 ? 1 : readBytes };
+      let read = await readWhole(this.#remote, replica, request, call);
+      if (read.loading !== undefined) {
+        const fromStore = () => this.#remote.wait(() => this.#remote.read(replica, request, call), deadlineMs);
+        read = await this.#lookups.lend(fromStore, signal);
+      }
+      const cursor = new FrameCursor(hideAborted(read.bytes, read.aborted, this.#checksum));
       let isFound = false;
       while (!isFound && cursor.next() === 'frame') isFound = cursor.trailer.recordCount > 0;
       read.lease?.release();
@@ -88,6 +101,6 @@ export class RecordAges {
 }
 
 /** Includes the log start, because deleting records changes which one comes first. */
-function keyOf({ topicId, partition, state, log }: Replica, offset: number): string {
-  return `${topicId} ${partition} ${state.leaderEpoch} ${Math.max(offset, log?.startOffset ?? 0)}`;
+function keyOf({ topicId, partition, state, startOffset }: Replica, offset: number): string {
+  return `${topicId} ${partition} ${state.leaderEpoch} ${Math.max(offset, startOffset)}`;
 }

@@ -6,11 +6,13 @@ import type { ListenerName } from '@fleetmq/metadata';
 import { DomainError, type Timers, type TopicPartitionName, toOffset } from '@fleetmq/shared';
 import { assertServable } from '../../domain/fetch.ts';
 import { assertChangeable } from '../../domain/topics.ts';
+import type { Tiering } from '../tiering/tiering.ts';
 import type { Partitions } from './partitions.ts';
 import type { Replica } from './replica.ts';
 
 export interface DeleteRecordsContext {
   readonly partitions: Partitions;
+  readonly tiering: Pick<Tiering, 'deleteBefore'>;
   readonly listener: ListenerName;
   readonly timers: Timers;
   readonly assertServing: () => void;
@@ -46,11 +48,9 @@ export async function deleteRecords(context: DeleteRecordsContext, ask: DeleteRe
     throw new DomainError('OFFSET_OUT_OF_RANGE', text);
   }
   leader.assertEnoughInsync('nothing was deleted');
-  const log = replica.openLog();
-  await log.advanceStartOffset(before);
-  replica.onLogStartMoved();
+  await context.tiering.deleteBefore(replica, before, ask.signal);
   await untilShared(context, replica, leader.leaderEpoch, ask);
-  return log.startOffset;
+  return Math.max(before, replica.startOffset);
 }
 
 function untilShared(

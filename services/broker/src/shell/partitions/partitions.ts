@@ -37,6 +37,7 @@ import {
 } from '@fleetmq/shared';
 import { RebuildPauses } from '../../domain/rebuild-pauses.ts';
 import { mayBeginAnew } from '../../domain/rebuild-permit.ts';
+import { withTieredSegments } from '../../domain/tiering/remote-log.ts';
 import { locatePartition, mayLead, notLeader } from '../../domain/topics.ts';
 import type { ByteBudget } from '../byte-budget.ts';
 import { folderOf, LogFolders } from './log-folders.ts';
@@ -60,6 +61,8 @@ export interface PartitionsOptions {
   readonly pendingBudget: ByteBudget;
   readonly watermarks: ReadonlyMap<string, number>;
   readonly limits: PartitionLimits;
+  /** Whether there is a store for tiered topics. Default false. */
+  readonly hasStore?: boolean;
 }
 
 /** The report to the controllers about a replica that should not lead. */
@@ -276,13 +279,15 @@ export class Partitions {
       topic: topic.name,
       partition: number,
       replicationFactor,
-      config: effectiveTopicConfig(topic, image.cluster, replicationFactor),
+      config: this.#configOf(partition) as TopicConfig,
+      remote: () => image.partition(topicId, number)?.remote,
       uncleanElection: partition.uncleanElection,
       highWatermark: watermarks.get(watermarkKey(partition)) ?? 0,
       waitersMax: limits.ackWaitersMax,
       pendingBudget,
       listener,
       monotonicMs: () => clock.monotonicMs(),
+      wallMs: () => clock.wallMs(),
     });
     const replicas = this.#replicas.get(topicId) ?? new Map<number, Replica>();
     replicas.set(number, replica);
@@ -343,7 +348,8 @@ export class Partitions {
   #configOf(partition: PartitionImage): TopicConfig | undefined {
     const { image } = this.#options;
     const topic = image.topicById(partition.topicId);
-    return topic && effectiveTopicConfig(topic, image.cluster, replicationFactorOf(partition));
+    const config = topic && effectiveTopicConfig(topic, image.cluster, replicationFactorOf(partition));
+    return config && this.#options.hasStore ? withTieredSegments(config) : config;
   }
 
   /** The partition is no longer assigned to this broker. Only a committed command proves that its log is obsolete. */

@@ -7,13 +7,14 @@
  * or its deadline; an error after the append never claims that nothing was written (P5).
  */
 import type { PartitionLog } from '@fleetmq/log';
-import type { TopicConfig, UncleanElection } from '@fleetmq/metadata';
-import { assert, DomainError, formatTopicPartition } from '@fleetmq/shared';
+import { type RemoteLog, type TopicConfig, type UncleanElection, wholeLogStart } from '@fleetmq/metadata';
+import { assert, DomainError, formatTopicPartition, isDomainError, type LeaderEpoch } from '@fleetmq/shared';
 import { Exposure } from '../../domain/exposure.ts';
 import { type Assignment, PartitionState, type RoleChange } from '../../domain/partition.ts';
 import type { RebuildPermit } from '../../domain/rebuild-permit.ts';
 import type { ByteBudget } from '../byte-budget.ts';
 import { Acknowledgments } from '../produce/acknowledgments.ts';
+import { needsRestart, restartLog } from '../tiering/restart-log.ts';
 import { DurabilityWaiters, type TellDurable } from './durability-waiters.ts';
 import { LogJobs } from './log-jobs.ts';
 import { PendingBytes } from './pending-bytes.ts';
@@ -38,6 +39,8 @@ export interface ReplicaOptions {
   readonly config: TopicConfig;
   /** The partition's latest unclean election. After the next one, a new Replica replaces this one. */
   readonly uncleanElection?: UncleanElection | undefined;
+  /** Returns the partition's remote log from the current metadata. */
+  readonly remote?: () => RemoteLog | undefined;
   /** The high watermark that an earlier incarnation stored. */
   readonly highWatermark: number;
   readonly waitersMax: number;
@@ -45,6 +48,7 @@ export interface ReplicaOptions {
   readonly pendingBudget: ByteBudget;
   readonly listener: ReplicaListener;
   readonly monotonicMs: () => number;
+  readonly wallMs?: () => number;
 }
 
 export class Replica {
@@ -102,6 +106,15 @@ export class Replica {
     return this.#log;
   }
 
+  get remote(): RemoteLog | undefined {
+    return this.#options.remote?.();
+  }
+
+  /** The first offset that clients can read. With tiered storage, it can be before the local log's. */
+  get startOffset(): number {
+    return wholeLogStart(this.remote, this.#log?.startOffset ?? 0);
+  }
+
   get failure(): DomainError | undefined {
     return this.#failure;
   }
@@ -156,6 +169,10 @@ export class Replica {
     const log = this.#log;
     if (log === undefined || this.#failure !== undefined || this.#newest === undefined) return;
     const { assignment, minInsyncReplicas } = this.#newest;
+    if (this.#remoteAhead(log) !== undefined) {
+      void this.runJob(() => this.#restartLog(log));
+      return;
+    }
     const change = this.state.applyAssignment(assignment, {
       endOffset: log.endOffset,
       durableEndOffset: log.durableEndOffset,
@@ -165,6 +182,29 @@ export class Replica {
     if (change !== undefined) this.#onChange(change);
     // Another replica is now in sync, so it can take over and this corrupt log can be rebuilt from it.
     if (this.#damage !== undefined && !this.#isLastInSync()) this.onLogFailure(this.#damage);
+  }
+
+  /** Returns the remote log if this replica is about to lead, and its own log does not continue that. */
+  #remoteAhead(log: PartitionLog): RemoteLog | undefined {
+    const { remote, state } = this;
+    const { leaderId, leaderEpoch = 0 } = this.#newest?.assignment ?? {};
+    const beginsToLead = leaderId === state.localId && leaderEpoch >= state.leaderEpoch && state.leader === undefined;
+    return beginsToLead && remote !== undefined && needsRestart(log, remote) ? remote : undefined;
+  }
+
+  async #restartLog(log: PartitionLog): Promise<void> {
+    const remote = this.#remoteAhead(log);
+    const leaderEpoch = this.#newest?.assignment.leaderEpoch as LeaderEpoch;
+    try {
+      if (remote !== undefined) {
+        await restartLog(log, remote, { leaderEpoch, appendTimeMs: Math.floor(this.#options.wallMs?.() ?? 0) });
+        this.state.onReset(remote.endOffset);
+      }
+      this.#assignNewest();
+    } catch (error) {
+      if (!isDomainError(error)) throw error;
+      this.onLogFailure(error);
+    }
   }
 
   /** Handles a message from a leader. An epoch newer than the known one ends this replica's current role. */

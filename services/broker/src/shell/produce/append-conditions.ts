@@ -51,7 +51,8 @@ export class AppendConditions {
       const text = `${replica.topic} has ${actualCount} partitions, not ${partitionCount}; nothing was written`;
       throw new DomainError('PARTITIONS_CHANGED', text);
     }
-    const { startOffset, endOffset } = replica.openLog();
+    const { endOffset } = replica.openLog();
+    const { startOffset } = replica;
     const verdict =
       expectedOffset === undefined ? 'proceed' : judgeAppend(expectedOffset, endOffset, duplicate?.baseOffset);
     if (verdict === 'proceed' && duplicate === undefined && (retainedOffset ?? startOffset) < startOffset) {

@@ -320,7 +320,7 @@ export class Producer {
     const outcome = {
       offset: appended.baseOffset,
       appendTimeMs: appended.appendTimeMs,
-      logStartOffset: replica.openLog().startOffset,
+      logStartOffset: replica.startOffset,
       leaderId: localId,
     };
     const onAcknowledged = ask.span && traceAppend(ask.span, replica, rule, appended);

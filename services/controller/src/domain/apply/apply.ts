@@ -27,6 +27,7 @@ import { applyDemoteBroker } from './apply-demotion.ts';
 import { applyChangeIsr, applyElectLeader, applyFailReplica } from './apply-partitions.ts';
 import { applyElectProven } from './apply-proven.ts';
 import { applyCancelReassignment, applyStartReassignment } from './apply-reassignments.ts';
+import { applyAlterRemoteLog } from './apply-remote-log.ts';
 import { applyAlterSecurity } from './apply-security.ts';
 import {
   applyAddPartitions,
@@ -83,6 +84,8 @@ function decide(view: MetadataView, command: MetadataCommand, context: ApplyCont
       return applyDrainBroker(view, command, context);
     case 'create-topic':
       return applyCreateTopic(view, command);
+    case 'alter-remote-log':
+      return applyAlterRemoteLog(view, command);
     case 'finish-restore':
       return applyFinishRestore(view, command);
     case 'delete-topic':

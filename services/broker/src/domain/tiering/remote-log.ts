@@ -1,0 +1,81 @@
+/**
+ * How a remote log changes, and how it meets the local log. A change returns undefined if it has already happened or no
+ * longer applies, so the leader can repeat it on the newest state until then.
+ */
+import { hasRemoteRecords, noRemoteLog, type RemoteLog, type TopicConfig } from '@fleetmq/metadata';
+import type { FollowerLog } from '../follower.ts';
+import type { RemoteName } from './names.ts';
+
+/** An object that has been verified, and what the remote log's state needs to know about it. */
+export interface Extension extends Pick<RemoteLog, 'lastEpoch' | 'uncleanEpoch' | 'store' | 'transactions'> {
+  readonly name: RemoteName;
+  /** The first offset that it adds. The object's first frame may start earlier. */
+  readonly from: number;
+}
+
+const mib = 1024 * 1024;
+
+/** Returns the offset at which the next object starts. */
+export function nextOffsetOf(remote: RemoteLog, localStartOffset: number): number {
+  return hasRemoteRecords(remote) ? remote.endOffset : Math.max(remote.endOffset, localStartOffset);
+}
+
+export function extend(remote: RemoteLog, localStartOffset: number, extension: Extension): RemoteLog | undefined {
+  const { name, from, ...facts } = extension;
+  if (from !== nextOffsetOf(remote, localStartOffset)) return undefined;
+  const { series, endOffset, startBytes, endBytes, peakTimeMs } = name;
+  const earlier = remote.spans.at(-1)?.series === series ? remote.spans.slice(0, -1) : remote.spans;
+  return {
+    ...remote,
+    ...(!hasRemoteRecords(remote) && { startOffset: from, startBytes }),
+    ...facts,
+    endOffset,
+    endBytes,
+    peakTimeMs,
+    spans: [...earlier, { series, endOffset }],
+  };
+}
+
+/** Deletes the records before `offset`, which may be in the local log. `bytes` is the new `startBytes`, if it is known. */
+export function trim(remote: RemoteLog, offset: number, bytes: number = remote.startBytes): RemoteLog | undefined {
+  if (offset < remote.startOffset) return undefined;
+  if (offset === remote.startOffset && (bytes <= remote.startBytes || !hasRemoteRecords(remote))) return undefined;
+  if (offset >= remote.endOffset) return { ...noRemoteLog, startOffset: offset, endOffset: offset };
+  const spans = remote.spans.filter(({ endOffset }) => endOffset > offset);
+  return { ...remote, startOffset: offset, startBytes: bytes, spans };
+}
+
+/** Returns the series that the next object continues, or undefined if objects of another history could have it too. */
+export function continuedSeries(remote: RemoteLog, uncleanEpoch: number, hasStrays: boolean): number | undefined {
+  return hasStrays || uncleanEpoch !== remote.uncleanEpoch ? undefined : remote.spans.at(-1)?.series;
+}
+
+/** Returns the offsets from `from` on for which the object counts, or undefined if there are none. */
+export function offsetsIn(
+  { spans }: RemoteLog,
+  name: RemoteName,
+  from: number,
+): { readonly startOffset: number; readonly endOffset: number } | undefined {
+  const startOffset = Math.max(from, name.startOffset);
+  const span = spans.find(({ endOffset }) => endOffset > startOffset);
+  if (span?.series !== name.series || name.endOffset <= startOffset) return undefined;
+  return { startOffset, endOffset: Math.min(span.endOffset, name.endOffset) };
+}
+
+/** Whether a log may lead as it is. Otherwise it would assign offsets that the remote log already has. */
+export function continuesRemote(remote: RemoteLog, log: FollowerLog): boolean {
+  if (log.endOffset < remote.endOffset) return false;
+  if (!hasRemoteRecords(remote) || log.startOffset >= remote.endOffset) return true;
+  return log.epochAt(remote.endOffset - 1) === remote.lastEpoch;
+}
+
+/** Only whole segments leave a disk, so they must be small compared with the local retention. */
+export function withTieredSegments(config: TopicConfig): TopicConfig {
+  const { ms, bytes } = config.localRetention ?? {};
+  if (ms === undefined && bytes === undefined) return config;
+  return {
+    ...config,
+    segmentBytes: Math.min(config.segmentBytes, bytes === undefined ? 64 * mib : Math.max(mib, Math.floor(bytes / 4))),
+    segmentMs: Math.min(config.segmentMs, Math.max(ms ?? Number.POSITIVE_INFINITY, 60_000)),
+  };
+}

@@ -1,0 +1,152 @@
+/**
+ * Puts the next object of one partition's remote log into the store, during one leader epoch. It returns an object only
+ * after it has read it back intact, and it deletes only those that it has written itself and never returned.
+ */
+import type { EndedTransaction } from '@fleetmq/log';
+import type { MetadataImage, RemoteLog } from '@fleetmq/metadata';
+import { DomainError, type Logger, type Random } from '@fleetmq/shared';
+import { gapFrames } from '../../domain/backup/restamp.ts';
+import { type FrameSummary, summarize } from '../../domain/tiering/frames.ts';
+import { formatRemote, type RemoteName, remoteDirectory } from '../../domain/tiering/names.ts';
+import { continuedSeries, type Extension } from '../../domain/tiering/remote-log.ts';
+import type { Archive, Part } from '../backup/archive.ts';
+import { ignoreDomainError } from '../backup/best-effort.ts';
+import { intactPrefix } from '../backup/range-reader.ts';
+import { readRun } from '../backup/upload-batch.ts';
+import type { Replica } from '../partitions/replica.ts';
+import { decodeIndex, encodeIndex, objectsPast, type RemoteObject } from './remote-objects.ts';
+
+export interface ObjectWriterOptions {
+  readonly image: MetadataImage;
+  readonly storeName: string;
+  readonly objectBytes: number;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly signal: AbortSignal;
+}
+
+interface Contents {
+  readonly from: number;
+  readonly parts: readonly Part[];
+  readonly aborted: readonly EndedTransaction[];
+}
+
+export class ObjectWriter {
+  readonly #replica: Replica;
+  readonly #options: ObjectWriterOptions;
+  /** The key of the last write, if it failed. The object may exist nevertheless. */
+  #unverified: string | undefined;
+
+  constructor(replica: Replica, options: ObjectWriterOptions) {
+    this.#replica = replica;
+    this.#options = options;
+  }
+
+  /** Writes the local log's frames from `from` on. Every transaction before `upTo` must have ended. */
+  async copy(archive: Archive, remote: RemoteLog, from: number, upTo: number): Promise<Extension> {
+    const { objectBytes, signal } = this.#options;
+    const replica = this.#replica;
+    await this.#deleteUnverified(archive);
+    const { value: stray } = await objectsPast(archive, replica, from, signal).next();
+    const series = continuedSeries(remote, this.#uncleanEpoch, stray !== undefined) ?? this.#randomId();
+    const log = replica.openLog();
+    const { parts, leases } = await readRun({ replica, log }, series, from, upTo, objectBytes);
+    const aborted = [...log.abortedTransactions(from, (parts.at(-1) as Part).endOffset)];
+    const extension = await this.#write(archive, remote, { from, parts, aborted });
+    for (const lease of leases) lease?.release();
+    return extension;
+  }
+
+  /** Finds an object for the offsets from the remote log's end to `upTo`, which the local log lacks, or writes a gap. */
+  async bridge(archive: Archive, remote: RemoteLog, upTo: number): Promise<Extension> {
+    const { logger, signal } = this.#options;
+    const { topicId, partition, name } = this.#replica;
+    const from = remote.endOffset;
+    await this.#deleteUnverified(archive);
+    let newest: RemoteObject | undefined;
+    let endOffset = upTo;
+    for await (const found of objectsPast(archive, this.#replica, from, signal)) {
+      if (found.startOffset > from) endOffset = Math.min(endOffset, found.startOffset);
+      else if (found.endOffset <= upTo && found.metadataVersion >= (newest?.metadataVersion ?? 0)) newest = found;
+    }
+    if (newest !== undefined) return this.#adopt(archive, remote, newest);
+    const fields = { baseOffset: from, leaderEpoch: remote.lastEpoch, appendTimeMs: remote.peakTimeMs };
+    const frames = gapFrames(fields, endOffset, archive.checksum);
+    const parts = [{ topicId, partition, series: this.#randomId(), startOffset: from, endOffset, frames }];
+    const extension = await this.#write(archive, remote, { from, parts, aborted: [] });
+    logger.error({ partition: name, from, endOffset }, 'offsets are neither on the disk nor in the store');
+    return extension;
+  }
+
+  async #adopt(archive: Archive, remote: RemoteLog, found: RemoteObject): Promise<Extension> {
+    const { key } = found.object;
+    const bytes = await archive.fetch(key, this.#options.signal);
+    const index = decodeIndex(archive, key, bytes);
+    const parts = index.parts.map((entry) => {
+      const frames = (bytes as Uint8Array).subarray(entry.position, entry.position + entry.length);
+      if (intactPrefix(frames, entry, archive.checksum).endOffset === entry.endOffset) return { frames };
+      throw new DomainError('BACKUP_CORRUPT', `${key} is corrupt: put an intact copy there, or delete it`);
+    });
+    this.#options.logger.warn({ key }, 'adding an object to the remote log again, because the metadata has lost it');
+    return this.#extension(found, remote.endOffset, summarize(parts, index.aborted, remote.transactions));
+  }
+
+  async #write(archive: Archive, remote: RemoteLog, { from, parts, aborted }: Contents): Promise<Extension> {
+    const { image, storeName, signal } = this.#options;
+    const summary = summarize(parts, aborted, remote.transactions);
+    const index = encodeIndex(archive, parts, summary.maxTimesMs, aborted);
+    const bytes = parts.reduce((sum, { frames }) => sum + frames.length, 0);
+    const maxTimeMs = Math.max(...summary.maxTimesMs);
+    const { startOffset, series } = parts[0] as Part;
+    const name = {
+      startOffset,
+      endOffset: (parts.at(-1) as Part).endOffset,
+      series,
+      startBytes: remote.endBytes,
+      endBytes: remote.endBytes + bytes,
+      size: index.length + bytes,
+      maxTimeMs,
+      peakTimeMs: Math.max(maxTimeMs, remote.peakTimeMs),
+      lastAppendMs: summary.lastAppendMs,
+      metadataVersion: image.version,
+      nonce: this.#randomId(),
+    };
+    const key = archive.keyOf(remoteDirectory(this.#replica), formatRemote(name));
+    const pieces = [index, ...parts.map(({ frames }) => frames)];
+    this.#unverified = key;
+    await archive.store.put(key, pieces, signal);
+    if (!consistsOf(await archive.fetch(key, signal), pieces)) {
+      await this.#deleteUnverified(archive);
+      throw new DomainError('BACKUP_STORE_FAILED', `${storeName} accepted ${key}, but does not return it intact`);
+    }
+    this.#unverified = undefined;
+    return this.#extension(name, from, summary);
+  }
+
+  #extension(name: RemoteName, from: number, { lastEpoch, transactions }: FrameSummary): Extension {
+    return { name, from, lastEpoch, transactions, uncleanEpoch: this.#uncleanEpoch, store: this.#options.storeName };
+  }
+
+  /** An object that remains only causes a new series. */
+  async #deleteUnverified({ store }: Archive): Promise<void> {
+    if (this.#unverified !== undefined)
+      await store.delete([this.#unverified], this.#options.signal).catch(ignoreDomainError);
+  }
+
+  get #uncleanEpoch(): number {
+    return this.#replica.uncleanElection?.leaderEpoch ?? 0;
+  }
+
+  #randomId(): number {
+    return Math.floor(this.#options.random.next() * 2 ** 32);
+  }
+}
+
+function consistsOf(bytes: Uint8Array | undefined, pieces: readonly Uint8Array[]): boolean {
+  let end = 0;
+  for (const piece of pieces) {
+    if (bytes === undefined || Buffer.compare(piece, bytes.subarray(end, end + piece.length)) !== 0) return false;
+    end += piece.length;
+  }
+  return end === bytes?.length;
+}

@@ -1,0 +1,66 @@
+/**
+ * Finds the objects of remote logs that nothing can read any longer. They may be the only copy of their records, so it
+ * needs proof, which stays valid however outdated this broker's metadata is: a remote log's start never decreases, and a
+ * deleted topic never returns.
+ */
+import type { MetadataSnapshotImage } from '@fleetmq/metadata';
+import type { PointName } from '../../domain/backup/names.ts';
+import { keyOf, type PartitionRef } from '../../domain/backup/position.ts';
+import { parseRemoteDirectory, remoteDirectory } from '../../domain/tiering/names.ts';
+import type { Archive, Point } from '../backup/archive.ts';
+import { objectsPast, type RemoteObject } from './remote-objects.ts';
+
+export interface RemoteReferences {
+  /** The metadata from before the points were listed. */
+  readonly live: Pick<MetadataSnapshotImage, 'version' | 'partitions'>;
+  readonly oldest: readonly Point[];
+  readonly newest: PointName;
+}
+
+const keysPerPage = 1_000;
+
+/** Yields pages of keys to delete. */
+export async function* expiredRemoteKeys(
+  archive: Archive,
+  { live, oldest, newest }: RemoteReferences,
+  signal: AbortSignal,
+): AsyncGenerator<string[]> {
+  const partitions = await archive.list('remote', parseRemoteDirectory, signal);
+  if (partitions.length === 0) return;
+  const current = new Map(live.partitions.map((partition) => [keyOf(partition), partition]));
+  const latest = await archive.readPoint(newest, signal);
+  const { deletions } = await archive.readMetadata(newest, signal);
+  const restorable = new Set(deletions.map(({ topicId }) => topicId));
+  for (const partition of partitions) {
+    const key = keyOf(partition);
+    const earlier = oldest.map(({ positions }) => positions.get(key));
+    const later = [latest.positions.get(key), current.get(key)].filter((each) => each !== undefined);
+    if (later.length === 0 && !earlier.some(Boolean) && !restorable.has(partition.topicId)) {
+      yield* keysWhile(archive, partition, ({ metadataVersion }) => metadataVersion <= live.version, signal);
+      continue;
+    }
+    const start = Math.min(...[...earlier, ...later].map((each) => each?.remote?.startOffset ?? 0));
+    if (start > 0) yield* keysWhile(archive, partition, ({ endOffset }) => endOffset <= start, signal);
+  }
+}
+
+/** Yields the keys of all the cluster's remote logs. */
+export async function* allRemoteKeys(archive: Archive, signal: AbortSignal): AsyncGenerator<string[]> {
+  for (const partition of await archive.list('remote', parseRemoteDirectory, signal))
+    yield* keysWhile(archive, partition, () => true, signal);
+}
+
+/** If all objects are expired, the last key is that of their directory. */
+async function* keysWhile(
+  archive: Archive,
+  partition: PartitionRef,
+  isExpired: (name: RemoteObject) => boolean,
+  signal: AbortSignal,
+): AsyncGenerator<string[]> {
+  const keys: string[] = [];
+  for await (const found of objectsPast(archive, partition, 0, signal)) {
+    if (!isExpired(found)) return yield keys;
+    if (keys.push(found.object.key) === keysPerPage) yield keys.splice(0);
+  }
+  yield [...keys, archive.keyOf(remoteDirectory(partition), '')];
+}

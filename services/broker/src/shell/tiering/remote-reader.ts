@@ -1,0 +1,296 @@
+/**
+ * Reads a leader's remote log, by offset or by time. It finds the object in a listing and the part in the object's index,
+ * and serves only frames whose checksums and offsets it has verified. A sequential reader's next parts are read ahead.
+ *
+ * Its only errors are BACKUP_CORRUPT, which names the lost offsets, and the retriable NOT_AVAILABLE.
+ */
+import type { EndedTransaction, ReadAnswer, ReadRequest, TimeAnswer } from '@fleetmq/log';
+import { noRemoteLog } from '@fleetmq/metadata';
+import { type Codecs, UnreadableFrameError } from '@fleetmq/record';
+import { DomainError, isDomainError, type Logger, type Offset, pause } from '@fleetmq/shared';
+import { LRUCache } from 'lru-cache';
+import type { Span } from '../../domain/backup/coverage.ts';
+import { keyOf } from '../../domain/backup/position.ts';
+import { findInFrames, sliceFrames } from '../../domain/tiering/frames.ts';
+import type { Archive, IndexEntry } from '../backup/archive.ts';
+import { ignoreDomainError } from '../backup/best-effort.ts';
+import { intactPrefix } from '../backup/range-reader.ts';
+import type { Replica } from '../partitions/replica.ts';
+import { type Demand, type Loading, ReadCache, type ReadCacheOptions } from './read-cache.ts';
+import { decodeIndex, firstPageSize, type RemoteIndex, type RemoteObject, remoteSpans } from './remote-objects.ts';
+
+export interface RemoteReaderOptions extends ReadCacheOptions {
+  readonly archive: () => Archive;
+  readonly storeName: string;
+  readonly codecs: Codecs;
+  readonly logger: Logger;
+}
+
+/** Frames, and the aborted transactions that overlap them. */
+export interface RemoteRead extends ReadAnswer {
+  readonly aborted: readonly EndedTransaction[];
+}
+
+type Offsets = Pick<IndexEntry, 'startOffset' | 'endOffset'>;
+type Located = Span<RemoteObject> & { readonly chunk: RemoteObject };
+
+/** The read-ahead doubles with each part, up to this many. */
+const windowMax = 16;
+const spansPerPartitionMax = 4_096;
+const lookupTimeoutMs = 20_000;
+/** A failure is reported for this long, and logged once in that time. */
+const problemMs = 60_000;
+
+export class RemoteReader {
+  readonly #options: RemoteReaderOptions;
+  readonly #cache: ReadCache;
+  /** What recent listings have found, by partition. */
+  readonly #spans = new LRUCache<string, readonly Located[]>({
+    maxSize: 32_768,
+    sizeCalculation: ({ length }) => length,
+  });
+  readonly #indexes = new LRUCache<string, RemoteIndex>({
+    maxSize: 65_536,
+    sizeCalculation: ({ parts, aborted }) => Math.min(8 + parts.length + aborted.length, 16_384),
+  });
+  readonly #problems = new WeakMap<Replica, { readonly error: DomainError; readonly untilMs: number }>();
+
+  constructor(options: RemoteReaderOptions) {
+    this.#options = options;
+    this.#cache = new ReadCache(options);
+  }
+
+  /** Like `PartitionLog.read`, but it never waits. `owner` identifies the call. */
+  read(replica: Replica, request: ReadRequest, owner: object): RemoteRead | Loading {
+    const { from } = request;
+    const demand = { owner, window: 0 };
+    try {
+      const span = this.#span(replica, from, demand);
+      if (span instanceof Promise) return span;
+      const index = this.#index(replica, span, demand);
+      if (index instanceof Promise) return index;
+      const entry = entryAt(index, from);
+      const part = this.#part(replica, span, entry, demand);
+      if (part instanceof Promise) return part;
+      const upTo = Math.min(request.upTo, span.endOffset, entry.endOffset) as Offset;
+      const read = sliceFrames(part.frames, { ...request, upTo });
+      if (read.nextOffset === upTo) {
+        this.#cache.finish(partKey(span, entry));
+        this.#readAhead(replica, upTo, { owner, window: Math.min(windowMax, 2 * part.window || 2) });
+      }
+      const aborted = index.aborted.filter((each) => each.firstOffset < read.nextOffset && each.markerOffset >= from);
+      return { ...read, aborted };
+    } catch (error) {
+      throw this.#failure(replica, error);
+    }
+  }
+
+  /** Like `PartitionLog.offsetForTime`, from `from` on. A time after all remote records does not need the store. */
+  async offsetForTime(replica: Replica, timestampMs: number, from: number): Promise<TimeAnswer | undefined> {
+    const { endOffset, peakTimeMs } = replica.remote ?? noRemoteLog;
+    if (peakTimeMs < timestampMs) return undefined;
+    const demand = { owner: {}, window: 0 };
+    const deadlineMs = this.#options.clock.monotonicMs() + lookupTimeoutMs;
+    const spanAt = (offset: number): Promise<Located> =>
+      this.wait(() => this.#span(replica, offset, demand), deadlineMs);
+    try {
+      for (let next = await firstReaching(timestampMs, from, endOffset, spanAt); next < endOffset; ) {
+        const span = await spanAt(next);
+        const query = {
+          timestampMs,
+          from: next as Offset,
+          upTo: span.endOffset as Offset,
+          codecs: this.#options.codecs,
+        };
+        next = span.endOffset;
+        if (span.chunk.maxTimeMs < timestampMs) continue;
+        const { parts } = await this.wait(() => this.#index(replica, span, demand), deadlineMs);
+        for (const entry of parts.filter((each) => each.maxTimeMs >= timestampMs && each.endOffset > query.from)) {
+          const { frames } = await this.wait(() => this.#part(replica, span, entry, demand), deadlineMs);
+          this.#cache.finish(partKey(span, entry));
+          const found = findInFrames(frames, query);
+          if (found !== undefined) return found;
+        }
+      }
+      return undefined;
+    } catch (error) {
+      throw this.#failure(replica, error);
+    }
+  }
+
+  /** Repeats an attempt until it has its result. Rejects with NOT_AVAILABLE at the monotonic deadline. */
+  async wait<Result>(attempt: () => Result | Loading, deadlineMs: number): Promise<Result> {
+    const { clock, timers, signal } = this.#options;
+    for (;;) {
+      const result = attempt();
+      if (!(result instanceof Promise)) return result;
+      if (clock.monotonicMs() >= deadlineMs || signal.aborted) throw stillLoading();
+      await pause(timers, deadlineMs - clock.monotonicMs(), signal, (wake) => {
+        void result.then(wake);
+        return () => undefined;
+      });
+    }
+  }
+
+  /** Describes a recent failure. */
+  problemOf(replica: Replica): string | undefined {
+    const problem = this.#problems.get(replica);
+    return problem && this.#options.clock.monotonicMs() < problem.untilMs ? problem.error.message : undefined;
+  }
+
+  #readAhead(replica: Replica, from: number, demand: Demand): void {
+    try {
+      for (let next = from, left = demand.window; left > 0 && next < (replica.remote?.endOffset ?? 0); left--) {
+        const span = this.#span(replica, next, demand);
+        if (span instanceof Promise) return;
+        const index = this.#index(replica, span, demand);
+        const entry = index instanceof Promise ? undefined : entryAt(index, next);
+        if (entry !== undefined) void this.#part(replica, span, entry, demand);
+        next = Math.min(span.endOffset, entry?.endOffset ?? span.endOffset);
+      }
+    } catch (error) {
+      ignoreDomainError(error);
+    }
+  }
+
+  #span(replica: Replica, offset: number, demand: Demand): Located | Loading {
+    const key = keyOf(replica);
+    const known = this.#spans
+      .get(key)
+      ?.find(({ startOffset, endOffset }) => startOffset <= offset && offset < endOffset);
+    if (known !== undefined) return known;
+    return this.#cache.request(`${key} ${offset}`, demand, async (signal) => {
+      const found = await this.#list(replica, offset, signal);
+      this.#spans.set(key, [...found, ...(this.#spans.get(key) ?? [])].slice(0, spansPerPartitionMax));
+    });
+  }
+
+  /** Returns the spans of one listing, starting with that of the offset. */
+  async #list(replica: Replica, offset: number, signal: AbortSignal): Promise<Located[]> {
+    const { storeName } = this.#options;
+    const { store } = replica.remote ?? noRemoteLog;
+    const archive = this.#options.archive();
+    const found: Located[] = [];
+    for await (const { chunk, ...offsets } of remoteSpans(archive, replica, offset, signal)) {
+      if (chunk === undefined && found.length === 0 && offset >= replica.startOffset) {
+        if (store === storeName && (await archive.store.get(archive.termKey, signal)) !== undefined)
+          throw lost(replica, offsets, `their object is missing from ${storeName}`);
+        const advice = store === storeName ? 'mount its disk or put the objects back' : `they were written to ${store}`;
+        throw new DomainError('NOT_AVAILABLE', `${storeName} does not have them: ${advice}`);
+      }
+      if (chunk === undefined || found.push({ ...offsets, chunk }) === firstPageSize) break;
+    }
+    if (found.length === 0) throw new DomainError('NOT_AVAILABLE', `the remote log does not include offset ${offset}`);
+    return found;
+  }
+
+  #index(replica: Replica, span: Located, demand: Demand): RemoteIndex | Loading {
+    const { object, size, startBytes, endBytes } = span.chunk;
+    const load = async (signal: AbortSignal): Promise<void> => {
+      const bytes = await this.#fetch(
+        replica,
+        object.key,
+        { position: 0, length: size - endBytes + startBytes },
+        signal,
+      );
+      try {
+        const index = decodeIndex(this.#options.archive(), object.key, bytes);
+        if (!isIndexOf(replica, span.chunk, index))
+          throw new DomainError('BACKUP_CORRUPT', `${object.key} has other records`);
+        this.#indexes.set(object.key, index);
+      } catch (error) {
+        throw isDomainError(error) ? lost(replica, span, error.message) : error;
+      }
+    };
+    return this.#indexes.get(object.key) ?? this.#cache.request(object.key, demand, load);
+  }
+
+  #part(replica: Replica, span: Located, entry: IndexEntry, demand: Demand): ReturnType<ReadCache['part']> {
+    const { key } = span.chunk.object;
+    return this.#cache.part(partKey(span, entry), entry.length, demand, async (signal) => {
+      const frames = await this.#fetch(replica, key, entry, signal);
+      if (intactPrefix(frames, entry, this.#options.archive().checksum).endOffset === entry.endOffset) return frames;
+      throw lost(replica, entry, `${key} is ${frames.length < entry.length ? 'truncated' : 'corrupt'}`);
+    });
+  }
+
+  async #fetch(
+    replica: Replica,
+    key: string,
+    { position: start, length }: Pick<IndexEntry, 'position' | 'length'>,
+    signal: AbortSignal,
+  ): Promise<Uint8Array> {
+    const bytes = await this.#options.archive().fetch(key, signal, { start, length });
+    if (bytes === undefined) {
+      // The next listing shows whether the offsets are in another object, or really missing.
+      this.#spans.delete(keyOf(replica));
+      throw new DomainError('NOT_AVAILABLE', `the store does not return ${key}`);
+    }
+    if (this.#problems.get(replica)?.error.code === 'NOT_AVAILABLE') this.#problems.delete(replica);
+    return bytes;
+  }
+
+  #failure(replica: Replica, cause: unknown): unknown {
+    if (!isDomainError(cause)) return cause;
+    const { clock, logger, signal } = this.#options;
+    const text = `old records of ${replica.name} cannot be read: ${cause.message}`;
+    const error =
+      cause.code === 'BACKUP_CORRUPT' ? cause : new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 500 });
+    const isKnown = this.problemOf(replica) !== undefined && this.#problems.get(replica)?.error.code === error.code;
+    if (isKnown || signal.aborted) return error;
+    this.#problems.set(replica, { error, untilMs: clock.monotonicMs() + problemMs });
+    logger[error === cause ? 'error' : 'warn']({ reason: error.message }, 'a read from the store failed');
+    return error;
+  }
+}
+
+export function stillLoading(): DomainError {
+  return new DomainError('NOT_AVAILABLE', 'the records are still being read from the store', { retryAfterMs: 100 });
+}
+
+/** Returns the first offset that may have the time or a later one. Objects that are missing may have any time. */
+async function firstReaching(
+  timestampMs: number,
+  from: number,
+  upTo: number,
+  spanAt: (offset: number) => Promise<Located>,
+): Promise<number> {
+  let [low, high] = [from, upTo];
+  // A listing covers the following objects too, so a short log needs only the first.
+  for (let probe = low; low < high; probe = Math.floor((low + high) / 2)) {
+    let span: Located | undefined;
+    for (let next = probe; span === undefined && next < high; ) {
+      span = await spanAt(next).catch((error: unknown) => {
+        if (!(error instanceof UnreadableFrameError)) throw error;
+        next = error.resumeOffset;
+        return undefined;
+      });
+    }
+    if (span !== undefined && span.chunk.peakTimeMs < timestampMs) low = span.endOffset;
+    else high = Math.min(probe, span?.chunk.startOffset ?? probe);
+  }
+  return low;
+}
+
+function lost({ name }: Replica, { startOffset, endOffset }: Offsets, reason: string): UnreadableFrameError {
+  const text = `cannot read offsets ${startOffset} to ${endOffset - 1} of ${name}: ${reason}; put an intact copy there, or to skip them, resume from offset ${endOffset}`;
+  return new UnreadableFrameError('BACKUP_CORRUPT', text, endOffset);
+}
+
+function isIndexOf(
+  replica: Replica,
+  { series, startOffset, endOffset }: RemoteObject,
+  { parts }: RemoteIndex,
+): boolean {
+  const [first, last] = [parts[0], parts.at(-1)];
+  if (first === undefined || keyOf(first) !== keyOf(replica)) return false;
+  return first.series === series && first.startOffset === startOffset && last?.endOffset === endOffset;
+}
+
+function entryAt({ parts }: RemoteIndex, offset: number): IndexEntry {
+  return parts.find(({ endOffset }) => endOffset > offset) as IndexEntry;
+}
+
+function partKey({ chunk }: Located, { position }: IndexEntry): string {
+  return `${chunk.object.key} ${position}`;
+}

@@ -1,0 +1,52 @@
+/**
+ * Decides how much of one remote log `retention.ms` and `retention.bytes` delete, by the rules for segments. It remembers
+ * the oldest object, so it uses the store only once that has expired.
+ */
+import { countExpired, type PartitionLog } from '@fleetmq/log';
+import { noRemoteLog } from '@fleetmq/metadata';
+import type { RemoteName } from '../../domain/tiering/names.ts';
+import type { Archive } from '../backup/archive.ts';
+import type { LogAge } from '../maintenance/log-ages.ts';
+import type { Replica } from '../partitions/replica.ts';
+import { remoteSpans } from './remote-objects.ts';
+
+type Extent = Pick<RemoteName, 'endOffset' | 'startBytes' | 'endBytes' | 'maxTimeMs' | 'lastAppendMs'>;
+
+export class RemoteRetention {
+  #oldest: Extent | undefined;
+
+  /** Returns the remote log's new `startOffset` and `startBytes`. */
+  async newStart(
+    archive: Archive,
+    replica: Replica,
+    age: LogAge,
+    signal: AbortSignal,
+  ): Promise<{ readonly offset: number; readonly bytes: number }> {
+    const { remote = noRemoteLog } = replica;
+    const log = replica.openLog();
+    const totalBytes = remote.endBytes + bytesFrom(log, remote.endOffset);
+    const isExpired = async (extent: Extent): Promise<boolean> => {
+      const own = { size: extent.endBytes - extent.startBytes, endOffset: extent.endOffset, times: async () => extent };
+      const rest = { ...own, size: totalBytes - extent.endBytes, endOffset: Number.POSITIVE_INFINITY };
+      return (await countExpired([own, rest], { ...age, startOffset: remote.startOffset }, log.config)) > 0;
+    };
+    if (await isExpired({ ...remote, maxTimeMs: remote.peakTimeMs, lastAppendMs: remote.peakTimeMs }))
+      return { offset: remote.endOffset, bytes: remote.endBytes };
+    let start = { offset: remote.startOffset, bytes: remote.startBytes };
+    if (this.#oldest?.startBytes === start.bytes && !(await isExpired(this.#oldest))) return start;
+    for await (const { chunk, startOffset, endOffset } of remoteSpans(archive, replica, start.offset, signal)) {
+      // A missing object may be put back, so its offsets expire only with the next one.
+      if (chunk === undefined) continue;
+      this.#oldest = chunk;
+      if (!(await isExpired(chunk)))
+        return startOffset === start.offset ? { ...start, bytes: chunk.startBytes } : start;
+      start = { offset: endOffset, bytes: chunk.endBytes };
+    }
+    return start;
+  }
+}
+
+/** A segment that starts before the offset is left out, because counting its records twice would delete too much. */
+function bytesFrom(log: PartitionLog, offset: number): number {
+  return log.segmentAges().reduce((sum, { baseOffset, size }) => sum + (baseOffset >= offset ? size : 0), 0);
+}

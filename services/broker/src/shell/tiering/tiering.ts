@@ -1,0 +1,159 @@
+/**
+ * Runs tiered storage for the partitions that this broker leads (docs/internals/tiered-storage.md), and keeps what went
+ * wrong. Each partition has its own task, so one that fails or has a large backlog does not hold up the others.
+ */
+import { hasLevel, hasRemoteRecords, tieringLevel } from '@fleetmq/metadata';
+import { type Clock, DomainError, isDomainError, type Offset, Semaphore } from '@fleetmq/shared';
+import type { LeaderState } from '../../domain/leader.ts';
+import type { Backup } from '../backup/backup.ts';
+import { ignoreDomainError } from '../backup/best-effort.ts';
+import { LogAges } from '../maintenance/log-ages.ts';
+import type { Partitions } from '../partitions/partitions.ts';
+import type { Replica } from '../partitions/replica.ts';
+import type { RemoteReader } from './remote-reader.ts';
+import { TieredLeader, type TieredLeaderOptions } from './tiered-leader.ts';
+
+export interface TieringOptions extends Omit<TieredLeaderOptions, 'workers' | 'localAges' | 'totalAges' | 'signal'> {
+  readonly backup: Backup;
+  readonly partitions: Pick<Partitions, 'all'>;
+  readonly reader: Pick<RemoteReader, 'problemOf'>;
+  readonly clock: Clock;
+  readonly isDeletionPaused: () => boolean;
+}
+
+export interface TieringStatus {
+  readonly remoteBytes: number;
+  /** Why records stay on the disks, or cannot be read from the store. */
+  readonly problem: string | undefined;
+}
+
+interface Task {
+  readonly leader: TieredLeader;
+  running?: Promise<void> | undefined;
+  problem?: string | undefined;
+  /** The monotonic time at which the running step began. */
+  steppedAtMs: number;
+}
+
+const workers = 3;
+/** A step that takes this long is reported. */
+const stalledMs = 60_000;
+
+export class Tiering implements AsyncDisposable {
+  readonly #options: TieringOptions & TieredLeaderOptions;
+  readonly #tasks = new WeakMap<LeaderState, Task>();
+  readonly #running = new Set<Promise<void>>();
+  readonly #stopping = new AbortController();
+
+  constructor(options: TieringOptions) {
+    this.#options = {
+      ...options,
+      workers: new Semaphore(workers),
+      localAges: new LogAges(options.clock),
+      totalAges: new LogAges(options.clock),
+      signal: this.#stopping.signal,
+    };
+  }
+
+  /** Retention and compaction must leave the replica's records from this offset on. */
+  removableEnd(replica: Replica): number {
+    return this.#isTiered(replica) ? (replica.remote?.endOffset ?? 0) : this.#options.backup.removableEnd(replica);
+  }
+
+  /** Call this periodically, and when the backup has advanced. */
+  tick(): void {
+    for (const replica of this.#options.partitions.all())
+      if (this.#isTiered(replica)) void this.catchUp(replica).catch(ignoreDomainError);
+  }
+
+  /** Resolves once nothing more is due to leave the replica's disk. It does nothing unless the replica leads. */
+  async catchUp(replica: Replica): Promise<void> {
+    const { leader } = replica.state;
+    if (!leader?.servable || !this.#isTiered(replica)) return;
+    const task = this.#taskOf(replica, leader);
+    if (task.running === undefined) {
+      const running = this.#run(replica, leader, task).finally(() => {
+        task.running = undefined;
+        this.#running.delete(running);
+      });
+      task.running = running;
+      this.#running.add(running);
+    }
+    await task.running;
+  }
+
+  /** Advances the start of a leader's whole log, whether or not it is tiered. */
+  async deleteBefore(replica: Replica, offset: number, signal?: AbortSignal): Promise<void> {
+    const { leader } = replica.state;
+    if (leader === undefined) throw new DomainError('NOT_AVAILABLE', `${replica.name} is changing its leader`);
+    if (this.#isTiered(replica)) return this.#taskOf(replica, leader).leader.deleteBefore(offset, signal);
+    await replica.openLog().advanceStartOffset(offset as Offset);
+    replica.onLogStartMoved();
+  }
+
+  /** Returns undefined unless the topic asks for tiered storage. Only a leader knows of all problems. */
+  statusOf(replica: Replica): TieringStatus | undefined {
+    const { remote, config } = replica;
+    if (config.localRetention === undefined && !hasRemoteRecords(remote)) return undefined;
+    return { remoteBytes: remote ? remote.endBytes - remote.startBytes : 0, problem: this.#problemOf(replica) };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stopping.abort(new DomainError('SHUTTING_DOWN', 'the broker is stopping'));
+    await Promise.allSettled(this.#running);
+  }
+
+  async #run(replica: Replica, leader: LeaderState, task: Task): Promise<void> {
+    const { clock, logger, isDeletionPaused, signal } = this.#options;
+    try {
+      for (let hasMore = true; hasMore && !signal.aborted && !isDeletionPaused(); ) {
+        task.steppedAtMs = clock.monotonicMs();
+        hasMore = await task.leader.step();
+        if (task.problem !== undefined) logger.info({ partition: replica.name }, 'tiered storage has resumed');
+        task.problem = undefined;
+      }
+    } catch (error) {
+      if (isDomainError(error) && replica.state.leader === leader && !signal.aborted) {
+        if (task.problem === undefined)
+          logger.warn({ partition: replica.name, reason: error.message }, 'old records cannot move to the store');
+        task.problem = error.message;
+      }
+      throw error;
+    }
+  }
+
+  #problemOf(replica: Replica): string | undefined {
+    const { backup, reader, clock, storeName } = this.#options;
+    const { remote, state } = replica;
+    if (!backup.isOn) {
+      return hasRemoteRecords(remote)
+        ? `old records cannot be read, because the broker has no backup.url: they are in ${remote?.store}`
+        : 'all records stay on the disks, because the broker has no backup.url';
+    }
+    if (!this.#hasLevel) return 'all records stay on the disks until you run "fleetmq cluster upgrade"';
+    const task = state.leader && this.#tasks.get(state.leader);
+    const isStalled = task?.running !== undefined && clock.monotonicMs() - task.steppedAtMs >= stalledMs;
+    let cause = task?.problem;
+    if (isStalled) cause ??= `${storeName} is too slow`;
+    if (backup.isBehind) cause ??= 'the backup is behind (see "fleetmq backup status")';
+    return reader.problemOf(replica) ?? (cause && `old records stay on the disks: ${cause}`);
+  }
+
+  #isTiered({ remote, config }: Replica): boolean {
+    if (hasRemoteRecords(remote)) return true;
+    return config.localRetention !== undefined && this.#options.backup.isOn && this.#hasLevel;
+  }
+
+  get #hasLevel(): boolean {
+    return hasLevel(this.#options.image.cluster.features, tieringLevel);
+  }
+
+  #taskOf(replica: Replica, leader: LeaderState): Task {
+    const task = this.#tasks.get(leader) ?? {
+      leader: new TieredLeader(replica, leader, this.#options),
+      steppedAtMs: 0,
+    };
+    this.#tasks.set(leader, task);
+    return task;
+  }
+}

@@ -1,0 +1,129 @@
+/** The only copy survives a failing store, repairs of the backup, unclean elections, older disks and a new URL. */
+import assert from 'node:assert/strict';
+import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { numbered, objectsOf, readAll, restore, storeDirectory, valuesOf, write } from '../backup/cluster.ts';
+import { offsetsOfObject, patiently, remoteObjects, startOf, startTiered, topic, untilOffloaded } from './cluster.ts';
+
+const values = numbered(0, 60, 800);
+
+async function fill({ client }, some = values) {
+  await write(client, topic, some);
+  await untilOffloaded(client);
+  await client.admin.backup.sync();
+}
+
+test('a corrupt or missing object is reported with its offsets, and is read once it is back', async () => {
+  using store = storeDirectory();
+  await using fleet = await startTiered(store.path);
+  await fill(fleet);
+  const [, corrupt, , missing] = remoteObjects(store.path);
+  const intact = new Map([corrupt, missing].map((path) => [path, readFileSync(path)]));
+  writeFileSync(corrupt, readFileSync(corrupt).fill('?', 0, 1));
+  rmSync(missing);
+  const { problems } = await fleet.client.admin.backup.verify();
+  assert.deepEqual(
+    problems.map(({ startOffset, endOffset }) => [startOffset, endOffset]),
+    [corrupt, missing].map(offsetsOfObject),
+  );
+  for (const [path, bytes] of intact) {
+    const [start, end] = offsetsOfObject(path);
+    const names = (error) =>
+      error.code === 'BACKUP_CORRUPT' && error.message.includes(`offsets ${start} to ${end - 1} `);
+    await waitFor(`the error for ${path}`, () => valuesOf(fleet.client, topic).then(() => false, names), patiently);
+    writeFileSync(path, bytes);
+  }
+  assert.deepEqual(await waitFor('the records', () => valuesOf(fleet.client, topic), patiently), values);
+});
+
+test('a backup that starts again after losing its chunks and points still restores the remote log', async () => {
+  using store = storeDirectory();
+  {
+    await using old = await startTiered(store.path);
+    await fill(old);
+    await old.broker(1).stop();
+    for (const kind of ['chunks', 'tails', 'points']) for (const path of objectsOf(store.path, kind)) rmSync(path);
+    await old.broker(1).start();
+    await old.client.admin.backup.resume();
+  }
+  await using fresh = await startTiered(store.path, { topics: {} });
+  await restore(fresh.client);
+  assert.deepEqual(await valuesOf(fresh.client, topic), values);
+});
+
+test('an unclean election keeps the remote log, and ends the transaction whose marker was lost', async () => {
+  using store = storeDirectory();
+  const broker = { 'transactions.replication-factor': 1 };
+  await using fleet = await startTiered(store.path, {
+    brokers: 2,
+    replicationFactor: 2,
+    config: { 'min.insync.replicas': '1' },
+    broker,
+  });
+  const { client } = fleet;
+  const [ahead, behind] = (await client.admin.describeTopic(topic)).topic.partitions[0].replicas;
+  await write(client, topic, values.slice(0, 1));
+  await fleet.broker(behind).stop();
+  {
+    await using producer = client.transactionalProducer({ transactionalId: 'writer' });
+    await producer.transaction(async (transaction) => {
+      for (const value of values.slice(1)) await transaction.send({ topic, value });
+    });
+  }
+  await untilOffloaded(client);
+  await fleet.broker(ahead).stop();
+  await fleet.broker(behind).start();
+  const elect = () => client.admin.leaders.elect([{ topic, partition: 0, leaderId: behind, unsafeLoseRecords: true }]);
+  await waitFor('the election', async () => (await elect())[0].leaderId === behind, patiently);
+  const kept = await valuesOf(client, topic);
+  assert.deepEqual(kept, values.slice(0, Math.max(45, kept.length)));
+
+  await fleet.broker(ahead).start();
+  const later = numbered(100, 130, 800);
+  await fill(fleet, later);
+  assert.deepEqual(await valuesOf(client, topic), [...kept, ...later]);
+  await restore(client, { topic, as: 'copy' });
+  assert.deepEqual(await readAll(client, 'copy'), await readAll(client, topic));
+});
+
+test('a cluster that continues from older disks never reads the objects of the history that it lost', async () => {
+  using root = storeDirectory();
+  const [store, folder, snapshot] = ['store', 'data', 'snapshot'].map((name) => join(root.path, name));
+  for (const some of [values, numbered(100, 160, 500)]) {
+    if (some !== values) cpSync(folder, snapshot, { recursive: true });
+    await using fleet = await startTiered(store, { storage: { folder } });
+    await fill(fleet, some);
+  }
+  await using older = await startTiered(store, { storage: { folder: snapshot } });
+  await older.client.admin.backup.resume();
+  const later = numbered(200, 260, 800);
+  await fill(older, later);
+  assert.deepEqual(await valuesOf(older.client, topic), [...values, ...later]);
+});
+
+test('a new backup.url is refused until it has the old records', async () => {
+  using root = storeDirectory();
+  const [oldStore, newStore, folder] = ['old', 'new', 'data'].map((name) => join(root.path, name));
+  {
+    await using fleet = await startTiered(oldStore, { storage: { folder } });
+    await fill(fleet);
+  }
+  await using fleet = await startTiered(newStore, { storage: { folder } });
+  const { client } = fleet;
+  const later = numbered(100, 130, 800);
+  await write(client, topic, later);
+  for (const call of ['sync', 'resume'])
+    await assert.rejects(
+      client.admin.backup[call](),
+      /lacks offsets 0 to \d+ of events-0, whose only copy was written to file:.*old\./,
+    );
+  assert.equal(await startOf(client), 0);
+
+  const [clusterId] = readdirSync(oldStore).filter((name) => !name.startsWith('.'));
+  cpSync(join(oldStore, clusterId, 'remote'), join(newStore, clusterId, 'remote'), { recursive: true });
+  renameSync(oldStore, `${oldStore}-gone`);
+  await untilOffloaded(client);
+  assert.deepEqual(await valuesOf(client, topic), [...values, ...later]);
+});

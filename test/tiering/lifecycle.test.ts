@@ -1,0 +1,117 @@
+/** How records move to the store, expire there, and are restored from it. */
+import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { numbered, objectsOf, readAll, restore, storeDirectory, valuesOf, write } from '../backup/cluster.ts';
+import {
+  offsetsOfObject,
+  patiently,
+  remoteObjects,
+  startOf,
+  startTiered,
+  tiered,
+  topic,
+  untilOffloaded,
+} from './cluster.ts';
+
+const values = numbered(0, 100, 800);
+
+test('an existing topic is tiered, and reads the same by offset and by time', async () => {
+  using store = storeDirectory();
+  await using fleet = await startTiered(store.path, { config: { 'remote.storage.enable': 'false' } });
+  const { client } = fleet;
+  const times = Array.from({ length: 400 }, (_, i) => Date.now() - 100_000 + 10 * i + ((i * 7_919) % 300));
+  await using producer = client.producer();
+  for (const timestampMs of times) await producer.send({ topic, value: values[0], timestamp: timestampMs });
+  const before = await readAll(client, topic);
+  await client.admin.alterTopicConfig(topic, { set: tiered });
+  await untilOffloaded(client);
+  for (const timestampMs of times.filter((_, i) => i % 7 === 0).reverse()) {
+    const [{ offset }] = await client.admin.listOffsets(topic, new Date(timestampMs));
+    assert.equal(
+      offset,
+      times.findIndex((each) => each >= timestampMs),
+    );
+  }
+  assert.deepEqual(await readAll(client, topic), before);
+});
+
+test('retention and DeleteRecords apply to the whole log, and only deleted records leave the store', async () => {
+  using store = storeDirectory();
+  await using fleet = await startTiered(store.path, { broker: { 'backup.retention-ms': '1s' } });
+  const { client } = fleet;
+  await write(client, topic, values);
+  await untilOffloaded(client);
+  await waitFor("the backup's copies to expire", () => objectsOf(store.path, 'chunks').length <= 3, patiently);
+  assert.deepEqual(await valuesOf(client, topic), values);
+
+  await client.admin.deleteRecords([{ topic, partition: 0, beforeOffset: 13 }]);
+  assert.deepEqual(await valuesOf(client, topic), values.slice(13));
+
+  await client.admin.alterTopicConfig(topic, { set: { 'retention.bytes': '40000' } });
+  await waitFor('the objects to expire', () => offsetsOfObject(remoteObjects(store.path)[0])[0] > 40, patiently);
+  const start = await startOf(client);
+  assert.ok(start <= 55, `the log starts at ${start}`);
+  assert.deepEqual(await valuesOf(client, topic), values.slice(start));
+
+  await client.admin.alterTopicConfig(topic, { set: { 'retention.ms': '1' } });
+  await waitFor(
+    'an empty log',
+    async () => (await startOf(client)) === 100 && remoteObjects(store.path).length === 0,
+    patiently,
+  );
+});
+
+test("a deleted topic's objects expire", async () => {
+  using store = storeDirectory();
+  await using fleet = await startTiered(store.path, { broker: { 'backup.retention-ms': '1s' } });
+  await write(fleet.client, topic, values);
+  await untilOffloaded(fleet.client);
+  assert.notDeepEqual(remoteObjects(store.path), []);
+  await fleet.client.admin.deleteTopic(topic);
+  await waitFor('the objects to expire', () => objectsOf(store.path, 'remote').length === 0, patiently);
+});
+
+test('turning it off needs consent, and then deletes only what has left the disk', async () => {
+  using store = storeDirectory();
+  await using fleet = await startTiered(store.path);
+  const { client } = fleet;
+  await write(client, topic, values);
+  await untilOffloaded(client);
+  const off = { 'remote.storage.enable': 'false' };
+  for (const change of [{ set: off }, { remove: ['remote.storage.enable'] }])
+    await assert.rejects(
+      client.admin.alterTopicConfig(topic, change),
+      /deletes the records that are only in the store/,
+    );
+  await client.admin.alterTopicConfig(topic, { set: { ...off, 'remote.log.delete.on.disable': 'true' } });
+  await waitFor('the deletion', async () => (await startOf(client)) > 80, patiently);
+  assert.deepEqual((await valuesOf(client, topic)).slice(-5), values.slice(-5));
+});
+
+test('a restored topic is tiered before it opens, and does not depend on the old objects', async () => {
+  using store = storeDirectory();
+  const large = numbered(0, 300, 60_000);
+  {
+    await using old = await startTiered(store.path, {
+      config: { 'local.retention.ms': '1', 'segment.bytes': '1 MiB' },
+      broker: { 'backup.chunk-bytes': '4 MiB' },
+    });
+    await write(old.client, topic, large);
+    await untilOffloaded(old.client);
+    await old.client.admin.deleteRecords([{ topic, partition: 0, beforeOffset: 7 }]);
+    await old.client.admin.backup.sync();
+  }
+  const oldCluster = join(remoteObjects(store.path)[0], '../../..');
+  rmSync(join(oldCluster, 'chunks'), { recursive: true });
+  const broker = { 'backup.chunk-bytes': '4 MiB', 'backup.interval-ms': '1h', 'broker.retention-check-ms': '1h' };
+  await using fresh = await startTiered(store.path, { topics: {}, broker });
+  assert.equal((await restore(fresh.client)).state, 'done');
+  const [{ sizeBytes }] = await fresh.client.admin.listOffsets(topic, 'latest', { sizes: true });
+  assert.ok(sizeBytes < 6_000_000, `${sizeBytes} bytes are local`);
+  rmSync(oldCluster, { recursive: true });
+  assert.equal(await startOf(fresh.client), 7);
+  assert.deepEqual(await valuesOf(fresh.client, topic), large.slice(7));
+});
