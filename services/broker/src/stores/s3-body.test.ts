@@ -5,7 +5,7 @@ import https from 'node:https';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { seededRandom } from '@fleetmq/shared';
-import { makeTestCertificate } from '@fleetmq/shared/testing/certificates';
+import { makeTestCertificate } from '@fleetmq/shared/runtime/testing';
 import { testSeed } from '@fleetmq/shared/testing/seed';
 import { readBody } from './s3-body.ts';
 
