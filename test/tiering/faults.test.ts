@@ -127,3 +127,21 @@ test('a new backup.url is refused until it has the old records', async () => {
   await untilOffloaded(client);
   assert.deepEqual(await valuesOf(client, topic), [...values, ...later]);
 });
+
+for (const known of [0, 30]) {
+  test(`controllers whose metadata is from before offset ${known} learn of the later objects again`, async () => {
+    using root = storeDirectory();
+    const [store, folder, copy] = ['store', 'data', 'copy'].map((name) => join(root.path, name));
+    const controller = join(folder, 'controller-1');
+    for (const [index, some] of [values.slice(0, known), values.slice(known)].entries()) {
+      if (index === 1) cpSync(controller, copy, { recursive: true });
+      await using fleet = await startTiered(store, { storage: { folder } });
+      await fill(fleet, some);
+    }
+    rmSync(controller, { recursive: true });
+    renameSync(copy, controller);
+    await using fleet = await startTiered(store, { storage: { folder } });
+    await waitFor('the old start', async () => (await startOf(fleet.client)) === 0, patiently);
+    assert.deepEqual(await valuesOf(fleet.client, topic), values);
+  });
+}

@@ -63,7 +63,7 @@ export type RemoteLogState = Message<"rustmq.controller.RemoteLogState"> & {
   peakTimeMs: bigint;
 
   /**
-   * The leader epoch of the last frame.
+   * The leader epoch of the last frame, or 0 if it is unknown.
    *
    * @generated from field: uint32 last_epoch = 7;
    */

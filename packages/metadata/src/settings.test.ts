@@ -176,3 +176,11 @@ test("Kafka's settings for syncing and for timestamps are honored", () => {
     timestampAfterMaxMs: 2000,
   });
 });
+
+test('a cluster-wide cleanup.policy neither compacts a tiered topic, nor is replaced by turning tiering on', () => {
+  const cluster = { config: new Map([['cleanup.policy', 'compact']]) };
+  const config = new Map([['remote.storage.enable', 'true']]);
+  assert.equal(effectiveTopicConfig({ config }, cluster, 1).compacts, false);
+  assert.throws(() => assertNoConflict(config, cluster, new Map()), /needs cleanup.policy=delete/);
+  assert.doesNotThrow(() => assertNoConflict(config, cluster, config));
+});

@@ -65,7 +65,7 @@ export function offsetsIn(
 /** Whether a log may lead as it is. Otherwise it would assign offsets that the remote log already has. */
 export function continuesRemote(remote: RemoteLog, log: FollowerLog): boolean {
   if (log.endOffset < remote.endOffset) return false;
-  if (!hasRemoteRecords(remote) || log.startOffset >= remote.endOffset) return true;
+  if (remote.lastEpoch === 0 || log.startOffset >= remote.endOffset) return true;
   return log.epochAt(remote.endOffset - 1) === remote.lastEpoch;
 }
 

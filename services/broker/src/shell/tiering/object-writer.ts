@@ -6,15 +6,14 @@ import type { EndedTransaction } from '@fleetmq/log';
 import type { MetadataImage, RemoteLog } from '@fleetmq/metadata';
 import { DomainError, type Logger, type Random } from '@fleetmq/shared';
 import { gapFrames } from '../../domain/backup/restamp.ts';
-import { type FrameSummary, summarize } from '../../domain/tiering/frames.ts';
-import { formatRemote, type RemoteName, remoteDirectory } from '../../domain/tiering/names.ts';
+import { summarize } from '../../domain/tiering/frames.ts';
+import { formatRemote, remoteDirectory } from '../../domain/tiering/names.ts';
 import { continuedSeries, type Extension } from '../../domain/tiering/remote-log.ts';
 import type { Archive, Part } from '../backup/archive.ts';
 import { ignoreDomainError } from '../backup/best-effort.ts';
-import { intactPrefix } from '../backup/range-reader.ts';
 import { readRun } from '../backup/upload-batch.ts';
 import type { Replica } from '../partitions/replica.ts';
-import { decodeIndex, encodeIndex, objectsPast, type RemoteObject } from './remote-objects.ts';
+import { encodeIndex, objectsPast } from './remote-objects.ts';
 
 export interface ObjectWriterOptions {
   readonly image: MetadataImage;
@@ -57,38 +56,23 @@ export class ObjectWriter {
     return extension;
   }
 
-  /** Finds an object for the offsets from the remote log's end to `upTo`, which the local log lacks, or writes a gap. */
-  async bridge(archive: Archive, remote: RemoteLog, upTo: number): Promise<Extension> {
-    const { logger, signal } = this.#options;
+  /** Writes an object without records, for the lost offsets from the remote log's end to `endOffset`. */
+  async skip(archive: Archive, remote: RemoteLog, endOffset: number): Promise<Extension> {
     const { topicId, partition, name } = this.#replica;
     const from = remote.endOffset;
     await this.#deleteUnverified(archive);
-    let newest: RemoteObject | undefined;
-    let endOffset = upTo;
-    for await (const found of objectsPast(archive, this.#replica, from, signal)) {
-      if (found.startOffset > from) endOffset = Math.min(endOffset, found.startOffset);
-      else if (found.endOffset <= upTo && found.metadataVersion >= (newest?.metadataVersion ?? 0)) newest = found;
-    }
-    if (newest !== undefined) return this.#adopt(archive, remote, newest);
-    const fields = { baseOffset: from, leaderEpoch: remote.lastEpoch, appendTimeMs: remote.peakTimeMs };
-    const frames = gapFrames(fields, endOffset, archive.checksum);
+    const frames = gapFrames(
+      { baseOffset: from, leaderEpoch: 0, appendTimeMs: remote.peakTimeMs },
+      endOffset,
+      archive.checksum,
+    );
     const parts = [{ topicId, partition, series: this.#randomId(), startOffset: from, endOffset, frames }];
     const extension = await this.#write(archive, remote, { from, parts, aborted: [] });
-    logger.error({ partition: name, from, endOffset }, 'offsets are neither on the disk nor in the store');
+    this.#options.logger.error(
+      { partition: name, from, endOffset },
+      'offsets are neither on the disk nor in the store',
+    );
     return extension;
-  }
-
-  async #adopt(archive: Archive, remote: RemoteLog, found: RemoteObject): Promise<Extension> {
-    const { key } = found.object;
-    const bytes = await archive.fetch(key, this.#options.signal);
-    const index = decodeIndex(archive, key, bytes);
-    const parts = index.parts.map((entry) => {
-      const frames = (bytes as Uint8Array).subarray(entry.position, entry.position + entry.length);
-      if (intactPrefix(frames, entry, archive.checksum).endOffset === entry.endOffset) return { frames };
-      throw new DomainError('BACKUP_CORRUPT', `${key} is corrupt: put an intact copy there, or delete it`);
-    });
-    this.#options.logger.warn({ key }, 'adding an object to the remote log again, because the metadata has lost it');
-    return this.#extension(found, remote.endOffset, summarize(parts, index.aborted, remote.transactions));
   }
 
   async #write(archive: Archive, remote: RemoteLog, { from, parts, aborted }: Contents): Promise<Extension> {
@@ -120,11 +104,8 @@ export class ObjectWriter {
       throw new DomainError('BACKUP_STORE_FAILED', `${storeName} accepted ${key}, but does not return it intact`);
     }
     this.#unverified = undefined;
-    return this.#extension(name, from, summary);
-  }
-
-  #extension(name: RemoteName, from: number, { lastEpoch, transactions }: FrameSummary): Extension {
-    return { name, from, lastEpoch, transactions, uncleanEpoch: this.#uncleanEpoch, store: this.#options.storeName };
+    const { lastEpoch, transactions } = summary;
+    return { name, from, lastEpoch, transactions, uncleanEpoch: this.#uncleanEpoch, store: storeName };
   }
 
   /** An object that remains only causes a new series. */

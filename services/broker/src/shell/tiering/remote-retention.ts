@@ -4,6 +4,7 @@
  */
 import { countExpired, type PartitionLog } from '@fleetmq/log';
 import { noRemoteLog } from '@fleetmq/metadata';
+import type { Semaphore } from '@fleetmq/shared';
 import type { RemoteName } from '../../domain/tiering/names.ts';
 import type { Archive } from '../backup/archive.ts';
 import type { LogAge } from '../maintenance/log-ages.ts';
@@ -20,7 +21,7 @@ export class RemoteRetention {
     archive: Archive,
     replica: Replica,
     age: LogAge,
-    signal: AbortSignal,
+    { workers, signal }: { readonly workers: Semaphore; readonly signal: AbortSignal },
   ): Promise<{ readonly offset: number; readonly bytes: number }> {
     const { remote = noRemoteLog } = replica;
     const log = replica.openLog();
@@ -34,15 +35,17 @@ export class RemoteRetention {
       return { offset: remote.endOffset, bytes: remote.endBytes };
     let start = { offset: remote.startOffset, bytes: remote.startBytes };
     if (this.#oldest?.startBytes === start.bytes && !(await isExpired(this.#oldest))) return start;
-    for await (const { chunk, startOffset, endOffset } of remoteSpans(archive, replica, start.offset, signal)) {
-      // A missing object may be put back, so its offsets expire only with the next one.
-      if (chunk === undefined) continue;
-      this.#oldest = chunk;
-      if (!(await isExpired(chunk)))
-        return startOffset === start.offset ? { ...start, bytes: chunk.startBytes } : start;
-      start = { offset: endOffset, bytes: chunk.endBytes };
-    }
-    return start;
+    return workers.run(async () => {
+      for await (const { chunk, startOffset, endOffset } of remoteSpans(archive, replica, start.offset, signal)) {
+        // A missing object may be put back, so its offsets expire only with the next one.
+        if (chunk === undefined) continue;
+        this.#oldest = chunk;
+        if (!(await isExpired(chunk)))
+          return startOffset === start.offset ? { ...start, bytes: chunk.startBytes } : start;
+        start = { offset: endOffset, bytes: chunk.endBytes };
+      }
+      return start;
+    });
   }
 }
 

@@ -14,6 +14,7 @@ import type { Backup } from '../backup/backup.ts';
 import { withDeadline } from '../backup/best-effort.ts';
 import type { LogAge, LogAges } from '../maintenance/log-ages.ts';
 import type { Replica } from '../partitions/replica.ts';
+import { firstForgotten } from './forgotten-objects.ts';
 import { ObjectWriter, type ObjectWriterOptions } from './object-writer.ts';
 import { RemoteRetention } from './remote-retention.ts';
 
@@ -26,6 +27,7 @@ export interface TieredLeaderOptions extends ObjectWriterOptions {
   readonly workers: Semaphore;
   readonly localAges: LogAges;
   readonly totalAges: LogAges;
+  readonly isDeletionPaused: () => boolean;
 }
 
 const commitTimeoutMs = 15_000;
@@ -38,6 +40,8 @@ export class TieredLeader {
   readonly #retention = new RemoteRetention();
   /** An object that waits for the controllers, so that their outage does not fill the store with copies. */
   #uncommitted: Extension | undefined;
+  /** Whether the store is known to have nothing between the remote and the local log. */
+  #isJoined = false;
 
   constructor(replica: Replica, leader: LeaderState, options: TieredLeaderOptions) {
     this.#replica = replica;
@@ -48,6 +52,8 @@ export class TieredLeader {
 
   /** Makes the next change that is due, and returns false if there is none. Calls must not overlap. */
   async step(): Promise<boolean> {
+    if (this.#replica.config.localRetention !== undefined && (await this.#join())) return true;
+    if (this.#options.isDeletionPaused()) return false;
     const { revision, endOffset } = this.#remote;
     if (this.#replica.config.localRetention === undefined) await this.#commit((remote) => trim(remote, endOffset));
     else {
@@ -64,15 +70,36 @@ export class TieredLeader {
     await this.#evict();
   }
 
+  /** Extends a remote log that ends before the local one starts, and returns false if there is no need. */
+  async #join(): Promise<boolean> {
+    const { backup, workers, storeName: store, logger, signal } = this.#options;
+    const [replica, remote] = [this.#replica, this.#remote];
+    const { startOffset } = replica.openLog();
+    const hasGap = hasRemoteRecords(remote);
+    if (remote.endOffset >= startOffset || (this.#isJoined && !hasGap) || this.#uncommitted !== undefined) return false;
+    const name = await workers.run(() => firstForgotten(backup.archive(), replica, remote, signal));
+    const from = Math.max(remote.endOffset, name?.startOffset ?? startOffset);
+    if (hasGap && from > remote.endOffset) {
+      this.#uncommitted = await workers.run(() => this.#writer.skip(backup.writableArchive(), remote, from));
+      await this.#offload();
+    } else if (name !== undefined) {
+      logger.warn(
+        { key: name.object.key },
+        'adding an object to the remote log again, because the metadata has lost it',
+      );
+      const extension = { name, from, store, lastEpoch: 0, uncleanEpoch: remote.uncleanEpoch, transactions: [] };
+      await this.#commit((current) => extend(current, from, extension));
+    } else this.#isJoined = !this.#options.isDeletionPaused();
+    return hasGap || name !== undefined;
+  }
+
   async #expire(): Promise<void> {
-    const { backup, totalAges, workers, signal } = this.#options;
+    const { backup, totalAges } = this.#options;
     const replica = this.#replica;
     const log = replica.openLog();
     const age = totalAges.of(replica, log, log.config.retentionMs);
     if (hasRemoteRecords(this.#remote)) {
-      const { offset, bytes } = await workers.run(() =>
-        this.#retention.newStart(backup.archive(), replica, age, signal),
-      );
+      const { offset, bytes } = await this.#retention.newStart(backup.archive(), replica, age, this.#options);
       await this.#commit((remote) => trim(remote, offset, bytes));
     } else {
       const offset = await this.#expiredEnd(age, backup.removableEnd(replica), log.config);
@@ -91,10 +118,7 @@ export class TieredLeader {
   async #writeNext(): Promise<Extension | undefined> {
     const { backup, localAges, workers } = this.#options;
     const [replica, remote, log] = [this.#replica, this.#remote, this.#replica.openLog()];
-    const { startOffset } = log;
-    const from = nextOffsetOf(remote, startOffset);
-    if (from < startOffset)
-      return workers.run(() => this.#writer.bridge(backup.writableArchive(), remote, startOffset));
+    const from = nextOffsetOf(remote, log.startOffset);
     const { ms: retentionMs = -1, bytes: retentionBytes = -1 } = replica.config.localRetention ?? {};
     const age = localAges.of(replica, log, retentionMs);
     const stableEnd = log.lastStableOffset(age.highWatermark);

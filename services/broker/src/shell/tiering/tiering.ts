@@ -18,7 +18,6 @@ export interface TieringOptions extends Omit<TieredLeaderOptions, 'workers' | 'l
   readonly partitions: Pick<Partitions, 'all'>;
   readonly reader: Pick<RemoteReader, 'problemOf'>;
   readonly clock: Clock;
-  readonly isDeletionPaused: () => boolean;
 }
 
 export interface TieringStatus {
@@ -104,9 +103,9 @@ export class Tiering implements AsyncDisposable {
   }
 
   async #run(replica: Replica, leader: LeaderState, task: Task): Promise<void> {
-    const { clock, logger, isDeletionPaused, signal } = this.#options;
+    const { clock, logger, signal } = this.#options;
     try {
-      for (let hasMore = true; hasMore && !signal.aborted && !isDeletionPaused(); ) {
+      for (let hasMore = true; hasMore && !signal.aborted; ) {
         task.steppedAtMs = clock.monotonicMs();
         hasMore = await task.leader.step();
         if (task.problem !== undefined) logger.info({ partition: replica.name }, 'tiered storage has resumed');
