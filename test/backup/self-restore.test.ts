@@ -10,6 +10,7 @@ import { connect } from '@fleetmq/client/node';
 import { s3Environment, seaweedSkip, startSeaweed } from '@fleetmq/shared/testing/seaweed';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { fleetmq } from '../deploy/testing/command.ts';
+import { remoteObjects, tiered, untilOffloaded } from '../tiering/cluster.ts';
 import { numbered, objectsOf, restore, startBackedUp, storeDirectory, valuesOf, write } from './cluster.ts';
 
 const patience = { timeoutMs: 120_000 };
@@ -206,4 +207,18 @@ test('a server refuses writes that it cannot back up, and its successor says tha
   await waitFor('the refusal', () => old.stderr().includes('refused until they can be backed up'), patience);
   const next = await start('next', '--backup.shutdown-ms=1s');
   await waitFor('the error', () => next.stderr().includes('did not finish its last upload'));
+});
+
+test("a tiered topic comes back, and outlives the previous server's objects", async (t) => {
+  const { store, start } = hosts(t, '--backup.retention-ms=2s');
+  const values = numbered(0, 100, 60_000);
+  const first = await start('first', startEmpty);
+  await first.client.admin.alterTopicConfig('orders', { set: { ...tiered, 'local.retention.ms': '1' } });
+  await write(first.client, 'orders', values);
+  await untilOffloaded(first.client, 'orders');
+  await first.stop('SIGTERM');
+  const oldCluster = join(remoteObjects(store)[0], '../../..');
+  const second = await start('second');
+  await waitFor('the old backup to be deleted', () => !existsSync(oldCluster), patience);
+  assert.deepEqual(await valuesOf(second.client, 'orders'), values);
 });

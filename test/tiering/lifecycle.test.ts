@@ -115,3 +115,22 @@ test('a restored topic is tiered before it opens, and does not depend on the old
   assert.equal(await startOf(fresh.client), 7);
   assert.deepEqual(await valuesOf(fresh.client, topic), large.slice(7));
 });
+
+test('a restore can turn tiering on, but not for compacted topics and queues', async () => {
+  using store = storeDirectory();
+  const topics = {
+    [topic]: {},
+    jobs: { config: { 'cleanup.policy': 'queue' } },
+    users: { config: { 'cleanup.policy': 'compact' } },
+  };
+  {
+    await using old = await startTiered(store.path, { topics });
+    await write(old.client, topic, values);
+    await old.client.admin.backup.sync();
+  }
+  await using fresh = await startTiered(store.path, { topics: {} });
+  const { plan } = await restore(fresh.client, { config: { ...tiered, 'local.retention.ms': '1' } });
+  assert.match(plan.notes.toSorted().join(), /space for them: events\..*jobs is not tiered.*users is not tiered/);
+  await untilOffloaded(fresh.client);
+  assert.deepEqual(await valuesOf(fresh.client, topic), values);
+});

@@ -131,7 +131,7 @@ export async function verifyBackup(
     code: 'BACKUP_CORRUPT',
     message: `the backup has ${countOf(problems.length, 'problem')}`,
     advice:
-      'a cluster now uploads again what its own backup lacks; for other times and clusters, put the objects back or restore with --partial',
+      'a cluster now uploads again what its own backup lacks; for tiered records, other times and other clusters, put the objects back or restore with --partial',
   });
 }
 

@@ -291,6 +291,7 @@ function settingsOf(
   // A single topic keeps the settings that it had from its old cluster's defaults, if this cluster's differ.
   const inherited = Object.entries(metadata.clusterConfig).filter(([setting, value]) => {
     const here = image.cluster.config.get(setting);
+    if (setting === 'cleanup.policy' && isTiered(own)) return false;
     return here !== value && (request.topic !== '' || here !== undefined);
   });
   const config = new Map([...inherited, ...own]);
@@ -299,6 +300,11 @@ function settingsOf(
     notes.push(`min.insync.replicas of ${name} is lowered to ${replicationFactor}.`);
   }
   for (const [setting, value] of normalizeTopicConfig(request.config)) config.set(setting, value);
+  const policy = config.get('cleanup.policy') ?? (isTiered(own) ? undefined : metadata.clusterConfig['cleanup.policy']);
+  if (isTiered(config) && (policy ?? 'delete') !== 'delete') {
+    config.delete('remote.storage.enable');
+    notes.push(`${name} is not tiered, because it has cleanup.policy=${policy}.`);
+  }
   validateTopicConfig(config, replicationFactor);
   return { config, replicationFactor };
 }

@@ -11,6 +11,12 @@ import type { LogAge } from '../maintenance/log-ages.ts';
 import type { Replica } from '../partitions/replica.ts';
 import { remoteSpans } from './remote-objects.ts';
 
+interface RetentionPorts {
+  readonly backup: { archive(): Archive };
+  readonly workers: Semaphore;
+  readonly signal: AbortSignal;
+}
+
 type Extent = Pick<RemoteName, 'endOffset' | 'startBytes' | 'endBytes' | 'maxTimeMs' | 'lastAppendMs'>;
 
 export class RemoteRetention {
@@ -18,10 +24,9 @@ export class RemoteRetention {
 
   /** Returns the remote log's new `startOffset` and `startBytes`. */
   async newStart(
-    archive: Archive,
     replica: Replica,
     age: LogAge,
-    { workers, signal }: { readonly workers: Semaphore; readonly signal: AbortSignal },
+    { backup, workers, signal }: RetentionPorts,
   ): Promise<{ readonly offset: number; readonly bytes: number }> {
     const { remote = noRemoteLog } = replica;
     const log = replica.openLog();
@@ -36,7 +41,12 @@ export class RemoteRetention {
     let start = { offset: remote.startOffset, bytes: remote.startBytes };
     if (this.#oldest?.startBytes === start.bytes && !(await isExpired(this.#oldest))) return start;
     return workers.run(async () => {
-      for await (const { chunk, startOffset, endOffset } of remoteSpans(archive, replica, start.offset, signal)) {
+      for await (const { chunk, startOffset, endOffset } of remoteSpans(
+        backup.archive(),
+        replica,
+        start.offset,
+        signal,
+      )) {
         // A missing object may be put back, so its offsets expire only with the next one.
         if (chunk === undefined) continue;
         this.#oldest = chunk;

@@ -99,7 +99,7 @@ export class TieredLeader {
     const log = replica.openLog();
     const age = totalAges.of(replica, log, log.config.retentionMs);
     if (hasRemoteRecords(this.#remote)) {
-      const { offset, bytes } = await this.#retention.newStart(backup.archive(), replica, age, this.#options);
+      const { offset, bytes } = await this.#retention.newStart(replica, age, this.#options);
       await this.#commit((remote) => trim(remote, offset, bytes));
     } else {
       const offset = await this.#expiredEnd(age, backup.removableEnd(replica), log.config);
