@@ -160,6 +160,17 @@ tests:
         exp_samples:
           - { labels: '{alertname="FleetMQBackupBehind",job="fleetmq-bad"}', value: 1 }
 
+  - name: tiered storage that keeps failing, but not one that has recovered
+    interval: 1m
+    input_series:
+      - { series: 'fleetmq_broker_tiering_failing_seconds{job="fleetmq",instance="bad"}', values: '0+60x20' }
+      - { series: 'fleetmq_broker_tiering_failing_seconds{job="fleetmq",instance="good"}', values: '0+60x18 0 0' }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="FleetMQTieredStorageFailing",job="fleetmq",instance="bad"}', value: 1 }
+
   - name: a broker that stays demoted, but not one that has returned
     interval: 1m
     input_series:

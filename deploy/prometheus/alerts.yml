@@ -162,6 +162,14 @@ groups:
           summary: 'The backup of {{ or $labels.app_kubernetes_io_instance $labels.job }} is {{ $value | humanizeDuration }} behind. Retention and compaction wait for it, so disks will fill.'
           runbook: docs/operating/runbooks.md#the-backup-is-behind
 
+      - alert: FleetMQTieredStorageFailing
+        expr: fleetmq_broker_tiering_failing_seconds > 300
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Tiered storage has been failing on {{ $labels.instance }} for {{ $value | humanizeDuration }}. Old records cannot be read, or the disks will fill.'
+          runbook: docs/operating/tiered-storage.md#when-something-fails
+
       - alert: FleetMQDiskAlmostFull
         expr: fleetmq_disk_free_bytes / fleetmq_disk_size_bytes < 0.1
         for: 5m

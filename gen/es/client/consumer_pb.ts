@@ -2164,7 +2164,7 @@ export type ListOffsetsPartitionResponse = Message<"rustmq.client.ListOffsetsPar
   /**
    * With include_age: the time since the first record at or after offset was appended, by the leader's clock, or 0 if
    * there is none. Records of aborted transactions do not count. Absent if the leader runs release 0.1.0, or if that
-   * record is in tiered storage and cannot be read within a second.
+   * record is in tiered storage and cannot be read within 500 ms.
    *
    * @generated from field: google.protobuf.Duration age = 9;
    */

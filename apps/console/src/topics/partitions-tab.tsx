@@ -25,7 +25,7 @@ export function PartitionsTab({
   const size = (title: string, field: 'sizeBytes' | 'remoteBytes'): Column<PartitionMetadata> => ({
     title,
     kind: 'number',
-    width: 7,
+    width: 6.5,
     cell: (row) => formatBytes(statsOf(row)?.[field]),
     sortBy: (row) => statsOf(row)?.[field],
   });
@@ -39,11 +39,11 @@ export function PartitionsTab({
     { title: 'Leader', width: 5, cell: ({ leaderId }) => leaderId || unknown, sortBy: ({ leaderId }) => leaderId },
     { title: 'Replicas', cell: ({ replicas }) => replicas.join(', ') },
     { title: 'In sync', cell: ({ inSyncReplicas }) => inSyncReplicas.join(', ') },
-    { title: 'Start offset', kind: 'number', width: 10, cell: (row) => statsOf(row)?.start ?? unknown },
+    { title: 'Start offset', kind: 'number', width: 9, cell: (row) => statsOf(row)?.start ?? unknown },
     {
       title: 'End offset',
       kind: 'number',
-      width: 10,
+      width: 9,
       cell: (row) => statsOf(row)?.end ?? unknown,
       sortBy: (row) => statsOf(row)?.end,
     },

@@ -50,7 +50,7 @@ export function reportedUnreadable(
 ): Pick<BufferedBatch, 'endOffset' | 'error'> | undefined {
   // UnreadableBatchError adds the same words around the reason. Brokers of 0.2.0 report the offset only there.
   const [, reason = message, offsetInText = 0] =
-    /cannot read offsets \d+ to \d+: (.*); to skip them, resume from offset (\d+)$/s.exec(message) ?? [];
+    /cannot read offsets \d+ to \d+[^:]*: (.*)(?:;|, or) to skip them, resume from offset (\d+)$/s.exec(message) ?? [];
   const endOffset = resumeOffset || Number(offsetInText);
   if (endOffset === 0 || !unreadableCodes.includes(code)) return undefined;
   return { endOffset, error: new DomainError(code, reason) };

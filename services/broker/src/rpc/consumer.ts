@@ -80,7 +80,7 @@ export function consumerRoutes(context: RpcContext): ServiceRoutes {
 type OffsetCalls = Pick<ServiceImpl<typeof ConsumerService>, 'listOffsets' | 'deleteRecords'>;
 
 function offsetCalls(context: RpcContext, assertCount: (count: number) => void): OffsetCalls {
-  const { fetcher, recordAges, listener } = context;
+  const { fetcher, recordAges, tiering, listener } = context;
   return {
     async listOffsets(request, call) {
       assertCount(request.partitions.length);
@@ -93,9 +93,15 @@ function offsetCalls(context: RpcContext, assertCount: (count: number) => void):
               rightsOf(call).require('DESCRIBE', 'topic', target.topic);
               const located = await fetcher.locate(target, positionOf(position), readContext);
               const replica = context.partitions.byName(target.topic, target.partition);
-              const result = locatedToProto(target, located, replica?.log?.sizeBytes);
+              const result = locatedToProto(
+                target,
+                located,
+                replica?.log?.sizeBytes,
+                replica && tiering.statusOf(replica),
+              );
               if (request.includeAge && replica !== undefined) {
-                result.age = durationToProto(await recordAges.ageMs(replica, located.offset, call.signal));
+                const ageMs = await recordAges.ageMs(replica, located.offset, call.signal);
+                if (ageMs !== undefined) result.age = durationToProto(ageMs);
               }
               return result;
             },

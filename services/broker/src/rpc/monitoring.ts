@@ -11,6 +11,7 @@ import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { DomainError } from '@fleetmq/shared';
 import { intervalMs, type Traffic } from '../domain/traffic-history.ts';
+import { tieredTopics } from '../shell/monitoring/tiered-topics.ts';
 import { topicSizes } from '../shell/monitoring/topic-sizes.ts';
 import { historyMs } from '../shell/monitoring/traffic-meter.ts';
 import type { RpcContext } from './context.ts';
@@ -18,10 +19,13 @@ import type { RpcContext } from './context.ts';
 const windowDefaultMs = 15 * 60_000;
 const pageSizeDefault = 1_000;
 const pageSizeMax = 10_000;
+/** A shorter failure of tiered storage does not make the cluster unhealthy. */
+const lastingMs = 60_000;
 
 export function monitoringRoutes({
   metrics: { traffic },
   partitions,
+  tiering,
   clock,
   assertServing,
 }: RpcContext): ServiceRoutes {
@@ -41,11 +45,19 @@ export function monitoringRoutes({
       assertServing();
       const rights = rightsOf(call);
       const sizes = topicSizes(partitions, 'led');
+      const tiered = tieredTopics({ partitions, tiering });
       const names = [...sizes.keys()]
         .filter((topic) => topic > pageToken && topic.startsWith(prefix) && rights.allows('DESCRIBE', 'topic', topic))
         .sort();
       const topics = names.slice(0, Math.min(pageSize || pageSizeDefault, pageSizeMax)).map((topic) => {
-        return { topic, rates: ratesToProto(traffic.ratesOf(topic)), sizeBytes: BigInt(sizes.get(topic) ?? 0) };
+        const { remoteBytes, problem = '', failingMs = 0 } = tiered.get(topic) ?? {};
+        return {
+          topic,
+          rates: ratesToProto(traffic.ratesOf(topic)),
+          sizeBytes: BigInt(sizes.get(topic) ?? 0),
+          ...(remoteBytes !== undefined && { remoteBytes: BigInt(remoteBytes) }),
+          tieringFailure: failingMs >= lastingMs ? problem : '',
+        };
       });
       const nextPageToken = names.length > topics.length ? (topics.at(-1)?.topic ?? '') : '';
       return create(ListTopicUsageResponseSchema, { topics, nextPageToken });

@@ -19,6 +19,7 @@ import type { Transactions } from './coordinators/transactions.ts';
 import type { BatchInflater } from './fetch/inflater.ts';
 import { type GroupMetricsParts, observeGroups } from './monitoring/group-metrics.ts';
 import { observeQueues } from './monitoring/queue-metrics.ts';
+import { observeTiering, type TieredParts } from './monitoring/tiered-topics.ts';
 import { observeTopicSizes } from './monitoring/topic-sizes.ts';
 import { TrafficMeter } from './monitoring/traffic-meter.ts';
 import { observeTransactions } from './monitoring/transaction-metrics.ts';
@@ -89,7 +90,7 @@ export function createBrokerMetrics(metrics: MetricsRegistry, clock: Clock, seri
   };
 }
 
-export interface ObservedParts extends GroupMetricsParts {
+export interface ObservedParts extends GroupMetricsParts, TieredParts {
   readonly clock: Clock;
   /** The limit of each metric that is labeled by topic or group. */
   readonly seriesMax: number;
@@ -144,6 +145,7 @@ export function observeBroker(metrics: MetricsRegistry, parts: ObservedParts): v
   );
   addMetadataMetrics(metrics, parts.watch);
   observeTopicSizes(metrics, partitions, parts.seriesMax);
+  observeTiering(metrics, parts, parts.seriesMax);
   observeGroups(metrics, parts, parts.seriesMax);
   observeQueues(metrics, parts.queues, parts.seriesMax);
   observeTransactions(metrics, parts.transactions, parts.clock);

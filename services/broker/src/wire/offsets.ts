@@ -37,10 +37,12 @@ export function locatedToProto(
   target: TopicPartitionName,
   located: { readonly offset: number; readonly timestampMs: number | undefined; readonly leaderEpoch: number },
   sizeBytes: number | undefined,
+  tiering?: { readonly remoteBytes: number; readonly problem: string | undefined },
 ): ListOffsetsPartitionResponse {
   const { offset, timestampMs, leaderEpoch } = located;
   const size = sizeBytes === undefined ? {} : { sizeBytes: BigInt(sizeBytes) };
-  const answer = { topicPartition: target, offset: BigInt(offset), leaderEpoch, ...size };
+  const remote = tiering && { remoteBytes: BigInt(tiering.remoteBytes), tieringProblem: tiering.problem ?? '' };
+  const answer = { topicPartition: target, offset: BigInt(offset), leaderEpoch, ...size, ...remote };
   if (timestampMs === undefined) return create(ListOffsetsPartitionResponseSchema, answer);
   const seconds = Math.floor(timestampMs / 1_000);
   const timestamp = { seconds: BigInt(seconds), nanos: (timestampMs - seconds * 1_000) * 1_000_000 };

@@ -97,7 +97,10 @@ const noneAborted: readonly EndedTransaction[] = [];
 const answerBytesMin = 64 * 1024;
 /** A reader that waits for many bytes is not woken more often than this. */
 const gatherMs = 5;
-/** A fetch without records waits at least this long for the store, because an empty response looks like the end. */
+/**
+ * A client's fetch without records waits at least this long for the store, because an empty response looks like the end.
+ * A gateway does that itself, since it may have records from other leaders.
+ */
 const storeWaitMs = 2_000;
 
 export class Fetcher {
@@ -298,7 +301,10 @@ export class Fetcher {
     const startedAtMs = clock.monotonicMs();
     for (;;) {
       const pass = await this.readAll(asks, want.maxBytes, context);
-      const isLoading = pass.bytes === 0 && pass.answers.some(({ loading }) => loading !== undefined);
+      const isLoading =
+        context.listener !== 'internal' &&
+        pass.bytes === 0 &&
+        pass.answers.some(({ loading }) => loading !== undefined);
       const deadlineMs = startedAtMs + Math.max(want.maxWaitMs, isLoading ? storeWaitMs : 0);
       const isLate = clock.monotonicMs() >= deadlineMs || signals.some(({ aborted }) => aborted);
       if (isLate && isLoading) return { ...pass, answers: pass.answers.map(failedIfLoading) };
@@ -369,10 +375,11 @@ export class Fetcher {
     let nextOffset = from;
     let lease: Lease | undefined;
     let loading: Promise<void> | undefined;
+    let error: DomainError | undefined;
     if (maxBytes > 0 && from < readEnd) {
       const request = { from: from as Offset, upTo: readEnd as Offset, maxBytes, mustFit };
       const stored = await readWhole(this.#options.remoteReader, replica, request, context);
-      ({ aborted, loading } = stored);
+      ({ aborted, loading, error } = stored);
       const read = aborted.length > 0 ? this.#withoutAborted(stored, aborted) : stored;
       ({ bytes: batches, nextOffset, lease } = await this.#inflate(read, maxBytes, context));
     }
@@ -380,7 +387,7 @@ export class Fetcher {
     const { startOffset: logStartOffset } = replica;
     return {
       target,
-      error: undefined,
+      error,
       highWatermark,
       lastStableOffset,
       logStartOffset,
@@ -476,7 +483,7 @@ function isEnough({ bytes, answers }: ReadPass, minBytes: number, { isCommittedO
 
 /** Whether the partition has records after those in the answer that can be read without waiting. */
 export function hasMore(answer: PartitionAnswer, isCommittedOnly: boolean): boolean {
-  if (answer.loading !== undefined) return false;
+  if (answer.loading !== undefined || answer.error !== undefined) return false;
   return answer.nextOffset < (isCommittedOnly ? answer.lastStableOffset : answer.highWatermark);
 }
 

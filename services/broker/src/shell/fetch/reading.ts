@@ -166,23 +166,29 @@ export class Reading {
     how: StartOptions,
     failed: PartitionAnswer[],
   ): Promise<SubscriptionStart[]> {
-    const starts: SubscriptionStart[] = [];
     const seen = new Set<string>();
-    const check = this.#options.fetcher.newEndCheck();
-    for (const { target, start, topicId: knownId } of wanted) {
+    for (const { target } of wanted) {
       const key = keyOf(target);
       if (seen.has(key)) throw new DomainError('INVALID_REQUEST', `${target.topic}-${target.partition} is named twice`);
       seen.add(key);
+    }
+    const check = this.#options.fetcher.newEndCheck();
+    // The lookups run together, because one by time may wait for tiered storage.
+    const lookups = wanted.map(async ({ target, start, topicId: knownId }) => {
       try {
         const topicId = this.#topicIdOf(target.topic, how.rights, target.partition);
         assertSameTopic(target.topic, knownId, topicId);
         const place = known.get(placeOf({ topicId, partition: target.partition }));
-        const nextOffset = place?.nextOffset ?? (await this.#offsetOf(target, start, how, check));
-        starts.push({ target, topicId, nextOffset });
+        return { target, topicId, nextOffset: place?.nextOffset ?? (await this.#offsetOf(target, start, how, check)) };
       } catch (error) {
         if (!isDomainError(error)) throw error;
-        failed.push(failedAnswer({ target, fetchOffset: 0 }, error));
+        return failedAnswer({ target, fetchOffset: 0 }, error);
       }
+    });
+    const starts: SubscriptionStart[] = [];
+    for (const result of await Promise.all(lookups)) {
+      if ('error' in result) failed.push(result);
+      else starts.push(result);
     }
     return starts;
   }

@@ -5,13 +5,13 @@
  * Transaction markers, aborted batches and compaction gaps are skipped: a consumer that has only those left has no lag.
  */
 import { FrameCursor } from '@fleetmq/record';
-import { type Checksum, type Clock, type Offset, Semaphore } from '@fleetmq/shared';
+import { type Checksum, type Clock, isDomainError, type Offset, Semaphore } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
 import { hideAborted } from '../../domain/committed.ts';
 import type { Replica } from '../partitions/replica.ts';
 import type { RemoteReader } from '../tiering/remote-reader.ts';
-import { readWhole } from './whole-log.ts';
+import { isRemote, readWhole } from './whole-log.ts';
 
 /** Lookups must leave the disk to the consumers. */
 const concurrentLookupsMax = 4;
@@ -41,12 +41,19 @@ export class RecordAges {
   }
 
   /**
-   * Returns 0 if there is no committed record from `offset` on. Rejects with the log's errors or the signal's reason.
+   * Returns 0 if there is no committed record from `offset` on, and undefined if tiered storage does not return it
+   * in time. Rejects with the log's errors or the signal's reason.
    */
-  async ageMs(replica: Replica, offset: number, signal: AbortSignal): Promise<number> {
+  async ageMs(replica: Replica, offset: number, signal: AbortSignal): Promise<number | undefined> {
     if (offset >= replica.state.highWatermark) return 0;
     const key = keyOf(replica, offset);
-    const appendTimeMs = this.#appendTimes.get(key) ?? (await this.#lookUp(replica, offset, signal));
+    let appendTimeMs = this.#appendTimes.get(key);
+    try {
+      appendTimeMs ??= await this.#lookUp(replica, offset, signal);
+    } catch (error) {
+      if (isDomainError(error) && !signal.aborted && isRemote(replica, offset)) return undefined;
+      throw error;
+    }
     if (appendTimeMs === undefined) return 0;
     this.#appendTimes.set(key, appendTimeMs);
     return this.#since(appendTimeMs);
@@ -83,6 +90,7 @@ export class RecordAges {
       // The first batch is usually the one, and a read returns at least one.
       const request = { from, upTo, maxBytes: skippedBytes === 0 ? 1 : readBytes };
       let read = await readWhole(this.#remote, replica, request, call);
+      if (read.error !== undefined) throw read.error;
       if (read.loading !== undefined) {
         const fromStore = () => this.#remote.wait(() => this.#remote.read(replica, request, call), deadlineMs);
         read = await this.#lookups.lend(fromStore, signal);

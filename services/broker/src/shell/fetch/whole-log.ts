@@ -4,7 +4,7 @@
  */
 import type { EndedTransaction, PartitionLog, ReadAnswer, ReadRequest, TimeAnswer } from '@fleetmq/log';
 import { hasRemoteRecords } from '@fleetmq/metadata';
-import { isDomainError, type Offset } from '@fleetmq/shared';
+import { type DomainError, isDomainError, type Offset } from '@fleetmq/shared';
 import type { Replica } from '../partitions/replica.ts';
 import type { Loading } from '../tiering/read-cache.ts';
 import { type RemoteReader, stillLoading } from '../tiering/remote-reader.ts';
@@ -14,6 +14,8 @@ export interface LogRead extends ReadAnswer {
   readonly aborted: readonly EndedTransaction[];
   /** Set if there are no frames because they are not in memory yet. */
   readonly loading?: Loading;
+  /** Set if there are no frames because the store is unavailable. */
+  readonly error?: DomainError;
 }
 
 const noneAborted: readonly EndedTransaction[] = [];
@@ -52,10 +54,16 @@ export async function readWhole(
       if (!hasLeftDisk(replica, log, from)) throw error;
     }
   }
-  const read = remote.read(replica, request, call);
-  if (read instanceof Promise)
-    return { bytes: new Uint8Array(0), baseOffset: from, nextOffset: from, aborted: noneAborted, loading: read };
-  return call.isCommittedOnly ? read : { ...read, aborted: noneAborted };
+  const none = { bytes: new Uint8Array(0), baseOffset: from, nextOffset: from, aborted: noneAborted };
+  try {
+    const read = remote.read(replica, request, call);
+    if (read instanceof Promise) return { ...none, loading: read };
+    return call.isCommittedOnly ? read : { ...read, aborted: noneAborted };
+  } catch (error) {
+    // The result keeps its watermarks, by which readers tell an outage of the store from one of the leader.
+    if (isDomainError(error) && error.code === 'NOT_AVAILABLE') return { ...none, error };
+    throw error;
+  }
 }
 
 export async function offsetForTime(

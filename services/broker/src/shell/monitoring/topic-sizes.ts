@@ -1,5 +1,5 @@
 /** The size of each topic's logs on this broker. */
-import type { MetricsRegistry } from '@fleetmq/shared/node';
+import type { MetricsRegistry, Reading } from '@fleetmq/shared/node';
 import type { Partitions } from '../partitions/partitions.ts';
 import { otherTopics } from './traffic-meter.ts';
 
@@ -12,13 +12,17 @@ export function topicSizes(partitions: Partitions, which: 'all' | 'led'): Map<st
   return sizes;
 }
 
-/** The largest topics get their own series, and the others share one, so the sum is always the size of all logs. */
 export function observeTopicSizes(registry: MetricsRegistry, partitions: Partitions, seriesMax: number): void {
   const help = "Size of the topic's replicas on this broker, without indexes.";
-  registry.sampled({ name: 'fleetmq_topic_size_bytes', help, labels: ['topic'], seriesMax: seriesMax + 1 }, () => {
-    const readings = [...topicSizes(partitions, 'all')].map(([topic, value]) => ({ labels: [topic], value }));
-    if (readings.length <= seriesMax) return readings;
-    const rest = readings.sort((a, b) => b.value - a.value).splice(seriesMax);
-    return [...readings, { labels: [otherTopics], value: rest.reduce((sum, { value }) => sum + value, 0) }];
-  });
+  registry.sampled({ name: 'fleetmq_topic_size_bytes', help, labels: ['topic'], seriesMax: seriesMax + 1 }, () =>
+    largestTopics(topicSizes(partitions, 'all'), seriesMax),
+  );
+}
+
+/** The largest topics get their own series, and the others share one, so the sum is always complete. */
+export function largestTopics(sizes: Iterable<readonly [string, number]>, seriesMax: number): Reading[] {
+  const readings = Array.from(sizes, ([topic, value]) => ({ labels: [topic], value }));
+  if (readings.length <= seriesMax) return readings;
+  const rest = readings.sort((a, b) => b.value - a.value).splice(seriesMax);
+  return [...readings, { labels: [otherTopics], value: rest.reduce((sum, { value }) => sum + value, 0) }];
 }

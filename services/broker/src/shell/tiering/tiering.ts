@@ -24,6 +24,8 @@ export interface TieringStatus {
   readonly remoteBytes: number;
   /** Why records stay on the disks, or cannot be read from the store. */
   readonly problem: string | undefined;
+  /** How long there has been a problem. It is 0 if tiered storage has merely not been set up. */
+  readonly failingMs: number;
 }
 
 interface Task {
@@ -41,6 +43,7 @@ const stalledMs = 60_000;
 export class Tiering implements AsyncDisposable {
   readonly #options: TieringOptions & TieredLeaderOptions;
   readonly #tasks = new WeakMap<LeaderState, Task>();
+  readonly #failingSinceMs = new WeakMap<LeaderState, number>();
   readonly #running = new Set<Promise<void>>();
   readonly #stopping = new AbortController();
 
@@ -61,8 +64,11 @@ export class Tiering implements AsyncDisposable {
 
   /** Call this periodically, and when the backup has advanced. */
   tick(): void {
-    for (const replica of this.#options.partitions.all())
-      if (this.#isTiered(replica)) void this.catchUp(replica).catch(ignoreDomainError);
+    for (const replica of this.#options.partitions.all()) {
+      if (!this.#isTiered(replica)) continue;
+      this.#timeFailure(replica, this.#problemOf(replica));
+      void this.catchUp(replica).catch(ignoreDomainError);
+    }
   }
 
   /** Resolves once nothing more is due to leave the replica's disk. It does nothing unless the replica leads. */
@@ -94,7 +100,9 @@ export class Tiering implements AsyncDisposable {
   statusOf(replica: Replica): TieringStatus | undefined {
     const { remote, config } = replica;
     if (config.localRetention === undefined && !hasRemoteRecords(remote)) return undefined;
-    return { remoteBytes: remote ? remote.endBytes - remote.startBytes : 0, problem: this.#problemOf(replica) };
+    const problem = this.#problemOf(replica);
+    const remoteBytes = remote ? remote.endBytes - remote.startBytes : 0;
+    return { remoteBytes, problem, failingMs: this.#timeFailure(replica, problem) };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -119,6 +127,16 @@ export class Tiering implements AsyncDisposable {
       }
       throw error;
     }
+  }
+
+  /** Notes whether a leader has a problem, and returns how long it has had one. */
+  #timeFailure(replica: Replica, problem: string | undefined): number {
+    const { leader } = replica.state;
+    if (leader === undefined) return 0;
+    const nowMs = this.#options.clock.monotonicMs();
+    if (problem === undefined || !this.#isTiered(replica)) this.#failingSinceMs.delete(leader);
+    else if (!this.#failingSinceMs.has(leader)) this.#failingSinceMs.set(leader, nowMs);
+    return nowMs - (this.#failingSinceMs.get(leader) ?? nowMs);
   }
 
   #problemOf(replica: Replica): string | undefined {

@@ -58,6 +58,8 @@ interface Slot {
   failure: Failure | undefined;
   /** The leader's result, if its tiered storage is down. This fetch does not request the partition again. */
   outage?: Fetched;
+  /** Whether the result is empty although there are records, as while the leader loads them from tiered storage. */
+  isLoading?: boolean;
 }
 
 interface Group {
@@ -74,6 +76,8 @@ const deadlineDefaultMs = 60_000;
 export const patienceMs = 500;
 /** How much later than the requested wait a leader's response to a long poll may arrive. */
 const graceMs = 2_000;
+/** A fetch without records waits at least this long for those being loaded, because an empty response looks like the end. */
+const storeWaitMs = 2_000;
 
 /** Serves an encoded FetchRequest. */
 export async function fetchRaw(
@@ -159,16 +163,32 @@ class PartitionsFetch {
       const isLast = draining.aborted;
       await this.#look();
       if (signal.aborted) throw signal.reason;
-      const isComplete = this.#slots.every((slot) => slot.fetched !== undefined);
-      const hasNews = this.#slots.some(({ fetched }) => fetched !== undefined && isNews(fetched));
-      if (this.#slots.some(({ outage }) => outage !== undefined)) {
-        this.#waitMs = Math.min(this.#budgetMs, patienceMs);
-        this.#patienceMs = this.#waitMs;
-      }
-      if (isComplete || hasNews || isLast || this.#spentMs() >= this.#patienceMs) break;
+      if (this.#hasNews() || isLast) break;
+      if (this.#slots.some(({ outage }) => outage !== undefined)) this.#waitUntil(patienceMs);
+      else if (this.#awaitsStore()) this.#waitUntil(Math.max(this.#waitMs, storeWaitMs));
+      else if (this.#slots.every((slot) => slot.fetched !== undefined)) break;
+      if (this.#spentMs() >= this.#patienceMs) break;
       if (!draining.aborted) await this.#upstreams.beforeRetry(attempt, this.#patienceMs - this.#spentMs(), signal);
     }
+    if (this.#awaitsStore() && !this.#hasNews()) {
+      const error = new DomainError('NOT_AVAILABLE', 'the records are still being read from the store');
+      for (const slot of this.#slots) if (slot.isLoading) slot.fetched = failedResult(slot, error);
+    }
     return this.#slots.map((slot) => slot.fetched ?? slot.outage ?? this.#refused(slot));
+  }
+
+  #hasNews(): boolean {
+    return this.#slots.some(({ fetched }) => fetched !== undefined && isNews(fetched));
+  }
+
+  /** A caller with `lateReads` expects empty results. */
+  #awaitsStore(): boolean {
+    return this.#context.lateReads === undefined && this.#slots.some(({ isLoading }) => isLoading);
+  }
+
+  #waitUntil(spentMs: number): void {
+    this.#waitMs = Math.min(this.#budgetMs, spentMs);
+    this.#patienceMs = this.#waitMs;
   }
 
   /** Fetches every partition that has no result yet, or an empty one. */
@@ -320,7 +340,8 @@ class PartitionsFetch {
 
 function takeResult(slot: Slot, { content }: Result): void {
   const summary = summarize(content);
-  const { code, message, dataBytes } = summary;
+  const { code, message, dataBytes, nextOffset, lastStableOffset } = summary;
+  slot.isLoading = code === 'OK' && dataBytes === 0 && nextOffset === slot.fetchOffset && nextOffset < lastStableOffset;
   if (isStoreOutage(summary)) {
     slot.outage = { content, dataBytes, fetchOffset: slot.fetchOffset, isError: true };
     slot.fetched = undefined;
@@ -336,6 +357,7 @@ function takeResult(slot: Slot, { content }: Result): void {
 
 /** A timeout is retried like an unreachable leader, because a broker that hangs may no longer be the leader. */
 function takeFailure(slot: Slot, error: DomainError): void {
+  slot.isLoading = false;
   const isPassing = stepAfter(error, true) === 'retry';
   slot.failure = isPassing ? error : undefined;
   slot.fetched = isPassing ? undefined : failedResult(slot, error);

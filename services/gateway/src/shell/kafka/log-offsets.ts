@@ -24,7 +24,7 @@ import { isKnown } from '../../domain/locate.ts';
 import { callPartitions } from './partitions.ts';
 import type { Handler, KafkaSession } from './session.ts';
 
-/** The timestamps with a special meaning. There is no tiered storage, so the local log is the whole log. */
+/** The timestamps with a special meaning. */
 const special = { latest: -1n, earliest: -2n, highestTimestamp: -3n, earliestLocal: -4n, latestTiered: -5n };
 const timestampMaxMs = 253_402_300_799_999n;
 const probeIntervalMs = 500;
@@ -138,6 +138,14 @@ async function entryCheck(
   };
 }
 
+/** The tiers meet at the end of the remote log. For both of their boundaries, `found` is the start of the whole log. */
+function boundaryOf({ image }: KafkaSession, { topic, partition, timestamp }: Lookup, found: bigint): bigint {
+  const topicId = image.topicByName(topic)?.topicId;
+  const remoteEnd = BigInt((topicId && image.partition(topicId, partition)?.remote?.endOffset) ?? 0);
+  if (timestamp === special.latestTiered) return remoteEnd > found ? remoteEnd - 1n : -1n;
+  return timestamp === special.earliestLocal && remoteEnd > found ? remoteEnd : found;
+}
+
 export const listOffsets: Handler<ListOffsetsRequest, ListOffsetsResponse> = async (request, { session }) => {
   const isolationLevel = request.isolationLevel === 0 ? 0 : 1;
   const lookups = request.topics.map(({ name, partitions }) =>
@@ -158,9 +166,9 @@ export const listOffsets: Handler<ListOffsetsRequest, ListOffsetsResponse> = asy
     name,
     partitions: outcomes[index]?.map(({ entry, errorCode, result }) => {
       const none = { partitionIndex: entry.partition, errorCode };
-      if (result === undefined || entry.timestamp === special.latestTiered) return none;
+      if (result === undefined) return none;
       if (entry.timestamp < 0n && entry.timestamp !== special.highestTimestamp)
-        return { ...none, offset: result.offset };
+        return { ...none, offset: boundaryOf(session, entry, result.offset) };
       // Without a record at or after the time, FleetMQ returns the end of the log, and Kafka no offset.
       return result.timestamp
         ? { ...none, offset: result.offset, timestamp: BigInt(timestampMs(result.timestamp)) }
@@ -221,7 +229,7 @@ export const deleteRecords: Handler<DeleteRecordsRequest, DeleteRecordsResponse>
   return { topics };
 };
 
-/** Reports one directory, with the size of each partition at its leader. One whose leader is unavailable is left out. */
+/** Reports one directory, with each partition's size on its leader's disk. One whose leader is unavailable is left out. */
 export const describeLogDirs: Handler<DescribeLogDirsRequest, DescribeLogDirsResponse> = (request, { session }) =>
   attempt({ UNAUTHORIZED: 'CLUSTER_AUTHORIZATION_FAILED' }, async () => {
     const { image } = session;

@@ -227,7 +227,7 @@ export class Scanner {
       this.#unreadableSinceMs.delete(scan);
       return result.length > 0 ? result : undefined;
     }
-    // A new leader's high watermark can briefly be lower than the end of the history, or its store can be slow.
+    // A new leader's high watermark can briefly be lower than the end of the history.
     const error = isDomainError(result)
       ? result
       : new DomainError('NOT_AVAILABLE', `the leader of ${scan.topic}-${scan.partition} returns no records: try again`);
