@@ -40,6 +40,10 @@ export class DiskHeadroom {
     this.#options = options;
   }
 
+  get freeBytes(): number {
+    return this.#freeBytes;
+  }
+
   /** The free bytes while producers are rejected, and otherwise undefined. */
   get freeBytesIfFull(): number | undefined {
     return this.#freeBytes < this.#options.headroomBytes ? Math.max(0, this.#freeBytes) : undefined;

@@ -42,7 +42,7 @@ export interface RestorerOptions {
   readonly archive: Archive;
   readonly image: MetadataImage;
   readonly partitions: Pick<Partitions, 'all'>;
-  readonly headroom: Pick<DiskHeadroom, 'admit'>;
+  readonly headroom: Pick<DiskHeadroom, 'admit' | 'freeBytes'>;
   readonly tiering: () => RestoreTiering;
   readonly checksum: Checksum;
   readonly clock: Clock;
@@ -224,7 +224,19 @@ export class Restorer {
     target.localBytes = 0;
     if (target.replica.config.localRetention === undefined) return;
     await this.#drain(0);
-    await this.#step(target, () => this.#options.tiering().catchUp(target.replica));
+    await this.#step(target, async () => {
+      try {
+        await this.#options.tiering().catchUp(target.replica);
+      } catch (error) {
+        // The store may be full or read-only, which must not stop a restore that fits into half of the free space.
+        if (!isDomainError(error) || this.#restoredBytes() > this.#options.headroom.freeBytes) throw error;
+      }
+    });
+  }
+
+  #restoredBytes(): number {
+    const restoring = [...this.#options.partitions.all()].filter(({ topic }) => this.#ranges.has(topic));
+    return restoring.reduce((sum, { log }) => sum + (log?.sizeBytes ?? 0), 0);
   }
 
   #copy(target: Target, frames: Uint8Array): void {

@@ -47,7 +47,9 @@ export class ObjectWriter {
     const replica = this.#replica;
     await this.#deleteUnverified(archive);
     const { value: stray } = await objectsPast(archive, replica, from, signal).next();
-    const series = continuedSeries(remote, this.#uncleanEpoch, stray !== undefined) ?? this.#randomId();
+    // A write that failed may still land, and nothing has verified it.
+    const hasStrays = stray !== undefined || this.#unverified !== undefined;
+    const series = continuedSeries(remote, this.#uncleanEpoch, hasStrays) ?? this.#randomId();
     const log = replica.openLog();
     const { parts, leases } = await readRun({ replica, log }, series, from, upTo, objectBytes);
     const aborted = [...log.abortedTransactions(from, (parts.at(-1) as Part).endOffset)];
@@ -108,7 +110,7 @@ export class ObjectWriter {
     return { name, from, lastEpoch, transactions, uncleanEpoch: this.#uncleanEpoch, store: storeName };
   }
 
-  /** An object that remains only causes a new series. */
+  /** An object that remains is ignored, and expires with its offsets. */
   async #deleteUnverified({ store }: Archive): Promise<void> {
     if (this.#unverified !== undefined)
       await store.delete([this.#unverified], this.#options.signal).catch(ignoreDomainError);
