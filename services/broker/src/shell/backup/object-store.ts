@@ -35,7 +35,10 @@ export interface ByteRange {
 export interface ObjectStore {
   /** Stores the pieces as one object, durably and atomically. They must stay unchanged until the promise settles. */
   put(key: string, pieces: readonly Uint8Array[], signal: AbortSignal): Promise<void>;
-  /** Returns undefined if there is no such object, and fewer bytes than the range, or none, if the object ends earlier. */
+  /**
+   * Returns undefined if there is no such object, and fewer bytes than the range, or none, if the object ends earlier.
+   * The caller owns the result's whole buffer, and may free it.
+   */
   get(key: string, signal: AbortSignal, range?: ByteRange): Promise<Uint8Array | undefined>;
   /** Lists the objects and directories whose keys start with `prefix`, in ascending order. It does not descend. */
   list(prefix: string, signal: AbortSignal, options?: ListOptions): Promise<StoredObject[]>;

@@ -2,9 +2,19 @@
  * Runs the store's requests for readers, and caches the frames that they return. Nothing here waits or queues: a reader
  * that cannot be served gets a promise, and tries again when that resolves. A reader that has left therefore costs nothing.
  *
- * Invariant: the frames that are cached or being loaded fit into `bytesMax`, unless there is only one part.
+ * Invariant: the frames that are cached or being loaded fit into `bytesMax`, unless there is only one part. An evicted
+ * part is freed as soon as no response uses it, because the garbage collector would take much more time and memory.
  */
-import { type Clock, DomainError, isDomainError, type Timers } from '@fleetmq/shared';
+import {
+  type Clock,
+  CountedLease,
+  DomainError,
+  isDomainError,
+  type Lease,
+  type Timer,
+  type Timers,
+  whenAborted,
+} from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
 import { withDeadline } from '../backup/best-effort.ts';
 
@@ -27,7 +37,7 @@ export interface Demand {
 
 export interface CachedPart extends Demand {
   readonly bytes: number;
-  frames: Uint8Array | undefined;
+  frames: Lease | undefined;
   loadedAtMs: number;
 }
 
@@ -42,6 +52,8 @@ const failureMs = 1_000;
 const pinnedMs = 1_000;
 /** It counts against its call and against reading ahead for this long. */
 const reservedMs = 5_000;
+/** Any part is evicted after once or twice this time, so the cache of an idle broker is empty. */
+const expiryMs = 15_000;
 const unreadPerCallMax = 16;
 const recheckMs = 250;
 /** This also limits the number of parts. */
@@ -56,11 +68,13 @@ export class ReadCache {
   readonly #unread = new Map<string, CachedPart>();
   readonly #finished = new Map<string, CachedPart>();
   #bytes = 0;
+  #expiry: Timer | undefined;
   /** Set while readers wait for a slot or for memory. */
   #capacity: { readonly freed: Loading; readonly wake: () => void } | undefined;
 
   constructor(options: ReadCacheOptions) {
     this.#options = options;
+    whenAborted(options.signal, () => this.#expiry?.cancel());
   }
 
   /** Starts `work` unless it is running or there is no capacity. Throws its recent failure, or NOT_AVAILABLE if it is overdue. */
@@ -75,13 +89,13 @@ export class ReadCache {
     return this.#whenFreed();
   }
 
-  /** Like `request`, for frames of this size. */
+  /** Like `request`, for frames of this size. A caller must retain them to use them after it has yielded or called again. */
   part(
     key: string,
     size: number,
     demand: Demand,
     load: (signal: AbortSignal) => Promise<Uint8Array>,
-  ): { readonly frames: Uint8Array; readonly window: number } | Loading {
+  ): { readonly frames: Lease; readonly window: number } | Loading {
     const cached = this.#unread.get(key) ?? this.#finished.get(key);
     if (cached?.frames !== undefined) return { frames: cached.frames, window: cached.window };
     const bytes = Math.max(size, partBytesMin);
@@ -90,8 +104,10 @@ export class ReadCache {
       this.#unread.set(key, part);
       this.#bytes += bytes;
       try {
-        part.frames = await load(signal);
+        const frames = await load(signal);
+        part.frames = new CountedLease(frames, () => (frames.buffer as ArrayBuffer).transfer(0));
         part.loadedAtMs = this.#options.clock.monotonicMs();
+        this.#expireLater();
       } finally {
         if (part.frames === undefined) this.#evict(key, part);
       }
@@ -154,7 +170,19 @@ export class ReadCache {
     return fits();
   }
 
-  #evict(key: string, { bytes }: CachedPart): void {
+  #expireLater(): void {
+    const { clock, timers, signal } = this.#options;
+    if (this.#bytes === 0 || signal.aborted) return;
+    this.#expiry ??= timers.after(expiryMs, () => {
+      for (const [key, part] of [...this.#finished, ...this.#unread])
+        if (part.loadedAtMs + expiryMs <= clock.monotonicMs()) this.#evict(key, part);
+      this.#expiry = undefined;
+      this.#expireLater();
+    });
+  }
+
+  #evict(key: string, { bytes, frames }: CachedPart): void {
+    frames?.release();
     this.#unread.delete(key);
     this.#finished.delete(key);
     this.#bytes -= bytes;

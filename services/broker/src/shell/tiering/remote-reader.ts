@@ -17,6 +17,7 @@ import { ignoreDomainError } from '../backup/best-effort.ts';
 import { intactPrefix } from '../backup/range-reader.ts';
 import type { Replica } from '../partitions/replica.ts';
 import { type Demand, type Loading, ReadCache, type ReadCacheOptions } from './read-cache.ts';
+import { ReadProblems } from './read-problems.ts';
 import { decodeIndex, firstPageSize, type RemoteIndex, type RemoteObject, remoteSpans } from './remote-objects.ts';
 
 export interface RemoteReaderOptions extends ReadCacheOptions {
@@ -38,8 +39,6 @@ type Located = Span<RemoteObject> & { readonly chunk: RemoteObject };
 const windowMax = 16;
 const spansPerPartitionMax = 4_096;
 const lookupTimeoutMs = 20_000;
-/** A failure is reported for this long, and logged once in that time. */
-const problemMs = 60_000;
 
 export class RemoteReader {
   readonly #options: RemoteReaderOptions;
@@ -53,11 +52,12 @@ export class RemoteReader {
     maxSize: 65_536,
     sizeCalculation: ({ parts, aborted }) => Math.min(8 + parts.length + aborted.length, 16_384),
   });
-  readonly #problems = new WeakMap<Replica, { readonly error: DomainError; readonly untilMs: number }>();
+  readonly #problems: ReadProblems;
 
   constructor(options: RemoteReaderOptions) {
     this.#options = options;
     this.#cache = new ReadCache(options);
+    this.#problems = new ReadProblems(options);
   }
 
   /** Like `PartitionLog.read`, but it never waits. `owner` identifies the call. */
@@ -73,13 +73,16 @@ export class RemoteReader {
       const part = this.#part(replica, span, entry, demand);
       if (part instanceof Promise) return part;
       const upTo = Math.min(request.upTo, span.endOffset, entry.endOffset) as Offset;
-      const read = sliceFrames(part.frames, { ...request, upTo });
+      const read = sliceFrames(part.frames.bytes, { ...request, upTo });
+      const lease = read.bytes.buffer === part.frames.bytes.buffer ? part.frames : undefined;
+      lease?.retain();
+      this.#problems.onRead(replica, read);
       if (read.nextOffset === upTo) {
         this.#cache.finish(partKey(span, entry));
         this.#readAhead(replica, upTo, { owner, window: Math.min(windowMax, 2 * part.window || 2) });
       }
       const aborted = index.aborted.filter((each) => each.firstOffset < read.nextOffset && each.markerOffset >= from);
-      return { ...read, aborted };
+      return { ...read, lease, aborted };
     } catch (error) {
       throw this.#failure(replica, error);
     }
@@ -106,9 +109,11 @@ export class RemoteReader {
         if (span.chunk.maxTimeMs < timestampMs) continue;
         const { parts } = await this.wait(() => this.#index(replica, span, demand), deadlineMs);
         for (const entry of parts.filter((each) => each.maxTimeMs >= timestampMs && each.endOffset > query.from)) {
-          const { frames } = await this.wait(() => this.#part(replica, span, entry, demand), deadlineMs);
+          const found = await this.wait(() => {
+            const part = this.#part(replica, span, entry, demand);
+            return part instanceof Promise ? part : findInFrames(part.frames.bytes, query);
+          }, deadlineMs);
           this.#cache.finish(partKey(span, entry));
-          const found = findInFrames(frames, query);
           if (found !== undefined) return found;
         }
       }
@@ -132,10 +137,8 @@ export class RemoteReader {
     }
   }
 
-  /** Describes a recent failure. */
   problemOf(replica: Replica): string | undefined {
-    const problem = this.#problems.get(replica);
-    return problem && this.#options.clock.monotonicMs() < problem.untilMs ? problem.error.message : undefined;
+    return this.#problems.of(replica);
   }
 
   #readAhead(replica: Replica, from: number, demand: Demand): void {
@@ -226,20 +229,16 @@ export class RemoteReader {
       this.#spans.delete(keyOf(replica));
       throw new DomainError('NOT_AVAILABLE', `the store does not return ${key}`);
     }
-    if (this.#problems.get(replica)?.error.code === 'NOT_AVAILABLE') this.#problems.delete(replica);
+    this.#problems.onStoreResponse(replica);
     return bytes;
   }
 
   #failure(replica: Replica, cause: unknown): unknown {
     if (!isDomainError(cause)) return cause;
-    const { clock, logger, signal } = this.#options;
     const text = `old records of ${replica.name} cannot be read: ${cause.message}`;
     const error =
       cause.code === 'BACKUP_CORRUPT' ? cause : new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 500 });
-    const isKnown = this.problemOf(replica) !== undefined && this.#problems.get(replica)?.error.code === error.code;
-    if (isKnown || signal.aborted) return error;
-    this.#problems.set(replica, { error, untilMs: clock.monotonicMs() + problemMs });
-    logger[error === cause ? 'error' : 'warn']({ reason: error.message }, 'a read from the store failed');
+    if (!this.#options.signal.aborted) this.#problems.add(replica, error);
     return error;
   }
 }
