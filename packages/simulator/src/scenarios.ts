@@ -7,6 +7,7 @@ import { queues } from './fleet/queues/seed.ts';
 import { runFleet } from './fleet/run.ts';
 import { backup, kafka, secured } from './fleet/seed.ts';
 import { tables } from './fleet/tables/seed.ts';
+import { tiering } from './fleet/tiering/seed.ts';
 import { accessMutants } from './mutants/access.ts';
 import { backupMutants } from './mutants/backup.ts';
 import type { CatchOptions, CatchResult } from './mutants/catch.ts';
@@ -15,6 +16,7 @@ import { kafkaMutants } from './mutants/kafka.ts';
 import { queueFeatureMutants } from './mutants/queue-features.ts';
 import { queueMutants } from './mutants/queues.ts';
 import { tableMutants } from './mutants/tables.ts';
+import { tieringMutants } from './mutants/tiering.ts';
 import { mutants } from './mutants.ts';
 import type { RunResult } from './run-result.ts';
 
@@ -78,6 +80,12 @@ export const scenarios: readonly Scenario[] = [
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...tables(seed), ...lasting(faultsMs) }, print }),
     mutants: tableMutants,
     catchMutant: (name, options) => catchFleetMutant(named(tableMutants, name), options),
+  },
+  {
+    name: 'tiering',
+    run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...tiering(seed), ...lasting(faultsMs) }, print }),
+    mutants: tieringMutants,
+    catchMutant: (name, options) => catchFleetMutant(named(tieringMutants, name), options),
   },
 ];
 

@@ -13,7 +13,7 @@ import {
   StateMachine,
   splitEntryData,
 } from '@fleetmq/controller/sim';
-import { type BrokerImage, MetadataImage, type PartitionImage } from '@fleetmq/metadata';
+import { type BrokerImage, equalValues, MetadataImage, type PartitionImage } from '@fleetmq/metadata';
 import { decodeConfChange, type Entry, emptyConfState, leaveJointChange } from '@fleetmq/raft';
 import type { LogIndex, Term } from '@fleetmq/shared';
 import { nodeChecksum } from '@fleetmq/shared/node';
@@ -237,6 +237,13 @@ export class Reference {
     if (!inSyncReplicas.every((id) => replicas.includes(id))) this.#fail('the ISR is part of the replicas', name);
     const old = before.partition(after);
     if (old === undefined) return;
+    if (command.kind === 'alter-remote-log') {
+      const isNext =
+        command.leaderEpoch === old.leaderEpoch && command.remote.revision === (old.remote?.revision ?? 0) + 1;
+      if (!isNext) this.#fail('a remote log changes only with matching epoch and revision', name);
+      return;
+    }
+    if (!equalValues(after.remote, old.remote)) this.#fail('only its leader changes a remote log', name);
     this.#world.counts.add('partition changes');
     if (after.leaderEpoch < old.leaderEpoch || after.partitionEpoch <= old.partitionEpoch) {
       this.#fail('epochs of a partition rise', name);

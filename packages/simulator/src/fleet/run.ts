@@ -51,6 +51,9 @@ import { startAtLevel } from './start-level.ts';
 import type { TablesSeedPart } from './tables/seed.ts';
 import { TableWorkload } from './tables/workload.ts';
 import { ThrottledMoves } from './throttled-moves.ts';
+import type { TieringSeedPart } from './tiering/seed.ts';
+import { playTieringTrial } from './tiering/trials.ts';
+import { TieringWorkload } from './tiering/workload.ts';
 import { type FleetWorld, firstMember, firstProgram, firstTransactor, outputName } from './world.ts';
 
 export interface FleetRunOptions {
@@ -61,7 +64,7 @@ export interface FleetRunOptions {
   /** What a mutant changes. */
   readonly twists?: FleetTwists;
   /** Overrides the values drawn from the seed. */
-  readonly fixed?: Partial<QueuesSeedPart & TablesSeedPart & IllnessSeedPart> | undefined;
+  readonly fixed?: Partial<QueuesSeedPart & TablesSeedPart & IllnessSeedPart & TieringSeedPart> | undefined;
   /** Replaces the seed's random faults. */
   readonly script?: FleetScript | undefined;
 }
@@ -122,6 +125,7 @@ class FleetRun {
   readonly #table: TableWorkload | undefined;
   readonly #store: SimStore | undefined;
   readonly #backup: BackupWatch | undefined;
+  readonly #tiering: TieringWorkload | undefined;
   readonly #script: FleetScript | undefined;
 
   constructor(options: FleetRunOptions) {
@@ -153,7 +157,12 @@ class FleetRun {
     this.#store = store;
     this.#brokers = new SimBrokers(world, { twists, logger, watcher: this.#invariants, reference, store });
     const { seats } = this.#brokers;
-    this.#backup = store && new BackupWatch(world, { store, seats, reference, deletions, lost: this.#invariants.lost });
+    if (store !== undefined) {
+      const parts = { store, seats, reference, deletions, lost: this.#invariants.lost };
+      this.#backup = new BackupWatch(world, parts);
+      this.#tiering =
+        seed.tiering && new TieringWorkload(world, seed.tiering, { ...parts, ledger: this.#backup.ledger });
+    }
     this.#gateway = new SimGateway(world, reference);
     this.#deletedKeys = new DeletedKeys(world, () => this.#brokers.seats);
     this.#history = new FleetHistory(world, this.#invariants, deletions, this.#deletedKeys);
@@ -212,7 +221,7 @@ class FleetRun {
     const watchers = this.#programs.length > 0 ? [this.#programWatcher] : [];
     const clients = [...this.#producers, ...this.#consumers, ...this.#transactors, ...this.#members, ...this.#programs];
     const others = [this.#remade, this.#keyedCaller, this.#lateTopic, this.#resets];
-    const scenarios = [this.#secured, this.#kafka, this.#queue, this.#table];
+    const scenarios = [this.#secured, this.#kafka, this.#queue, this.#table, this.#tiering];
     return [...clients, ...auditors, ...watchers, ...others, ...scenarios].filter((each) => each !== undefined);
   }
 
@@ -227,6 +236,7 @@ class FleetRun {
     const { world } = this;
     const { scheduler, seed } = world;
     if (this.#backup !== undefined) await playHistoryTrial(world, options.print);
+    await playTieringTrial(world, options.fixed?.tiering?.trial, options.print);
     if (world.failure !== undefined) return this.result();
     for (const seat of this.#cluster.seats) this.#cluster.start(seat);
     for (const seat of this.#brokers.seats) this.#brokers.start(seat);
@@ -298,6 +308,7 @@ class FleetRun {
     let isPassed = false;
     await world.scheduler.run(untilMs, () => {
       this.#controllerInvariants.look();
+      this.#tiering?.watch.look();
       this.#invariants.look();
       this.#states.look();
       this.#secured?.ledger.look();
@@ -364,6 +375,7 @@ class FleetRun {
     if (this.#secured !== undefined) yield this.#secured.progressPhase(elapsedMs, convergence.lost);
     if (this.#kafka !== undefined) yield this.#kafka.stablePhase(elapsedMs);
     if (this.#backup !== undefined) yield this.#backup.catchUpPhase(elapsedMs);
+    if (this.#tiering !== undefined) yield* this.#tiering.settlePhases(healedMs);
     if (this.#queue !== undefined) yield this.#queue.drainPhase(elapsedMs);
     if (this.#table !== undefined) yield this.#table.settlePhase(elapsedMs);
   }

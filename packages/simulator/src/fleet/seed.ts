@@ -137,7 +137,7 @@ export interface FleetSeed extends ControllersSeed {
   readonly kafkaClients?: KafkaClientSeed;
   /** The `group.protocol` of the Kafka clients. By default, odd seeds have `classic` and even ones `consumer`. */
   readonly kafkaGroupProtocol?: 'classic' | 'consumer';
-  /** Set only in the "backup" scenario. */
+  /** Set only in the "backup" and "tiering" scenarios. */
   readonly backup?: BackupSeed;
 }
 
@@ -154,6 +154,8 @@ export interface BackupSeed {
   /** The fraction of the other requests that take seconds. */
   readonly lateRate: number;
   readonly hasOutages: boolean;
+  /** The fraction of the writes to a remote log that are acknowledged, but dropped or damaged. */
+  readonly damageRate?: number;
   readonly restoreFrom: RestoreSource;
   readonly trial?: HistoryTrial | undefined;
 }

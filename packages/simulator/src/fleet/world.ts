@@ -103,6 +103,8 @@ const others = [
   'counter 3',
   'job follower',
   'scheduler',
+  'tiering operator',
+  'old reader',
 ] as const;
 const firstOther = 60;
 

@@ -19,7 +19,7 @@ import type { BackupSeed, FleetSeedPart } from '../fleet/seed.ts';
 import type { FleetMutant } from './fleet-mutant.ts';
 import { method, patch, patchGetter, together } from './mutant.ts';
 
-const backup: BackupSeed = {
+export const backup: BackupSeed = {
   intervalMs: 1_000,
   chunkBytes: 4_096,
   chunkMs: 5_000,
@@ -49,7 +49,8 @@ const briefly = (changed: Partial<BackupSeed>): FleetSeedPart => ({
 });
 
 const doNothing = () => async () => undefined;
-const ignoreArchive = () => patch(Backup.prototype, 'removableEnd', () => () => Number.POSITIVE_INFINITY);
+export const ignoreArchive = (): (() => void) =>
+  patch(Backup.prototype, 'removableEnd', () => () => Number.POSITIVE_INFINITY);
 
 export const backupMutants: readonly FleetMutant[] = [
   {

@@ -45,7 +45,11 @@ export async function restoreDisasters(world: FleetWorld, watch: BackupWatch, op
       if (timeMs === undefined && !isOvertaken(backup, disaster, watch)) {
         // Idle rounds advance the backup time without a point, so it can be later than the plan's.
         const name = `${expected.name}, reported as ${disaster.reportedMs}`;
-        judge.judge(restored, { name, committedMs: disaster.reportedMs - 3 * watch.skewMs, deletedMs: disaster.atMs });
+        judge.judge(restored, {
+          name,
+          committedMs: disaster.reportedMs - 3 * watch.ledger.skewMs,
+          deletedMs: disaster.atMs,
+        });
       }
       if (world.failure !== undefined) return;
       rehearsed.push({ order: { ...disaster, clusterId: backup.archive.clusterId, timeMs }, expected });
@@ -125,7 +129,7 @@ interface Rehearsal {
 /** Checks the plan's problems, and returns what its time promises. */
 async function expectationOf(
   { counts, fail, seed }: FleetWorld,
-  { skewMs, points }: BackupWatch,
+  { ledger: { skewMs }, points }: BackupWatch,
   { backup: { archive, history, newest }, disaster, timeMs, restored }: Rehearsal,
 ): Promise<Expectation> {
   const name = `after a disaster at ${Math.floor(disaster.atMs)}, the restore to ${timeMs ?? 'the end'}`;

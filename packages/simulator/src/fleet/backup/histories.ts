@@ -5,48 +5,30 @@
 import { Archive, listBackups } from '@fleetmq/broker/sim';
 import { isDomainError, type Random } from '@fleetmq/shared';
 import { nodeChecksum } from '@fleetmq/shared/node';
-import { describeError } from '../../failure.ts';
-import { newWorld } from '../../run-world.ts';
 import { oneOf } from '../operations.ts';
-import type { BackupSeed, FleetSeed, HistoryTrial } from '../seed.ts';
+import type { BackupSeed, HistoryTrial } from '../seed.ts';
 import { type FleetWorld, topicName } from '../world.ts';
 import { rehearse } from './disasters.ts';
 import { Site, type SiteChange, type Snapshot, siteChanges } from './site.ts';
 import { storeOf } from './store.ts';
+import { playTrial } from './trial.ts';
 
 const intervalMs = 500;
 const idleIntervals = 60;
-const withinMs = 180_000;
 
-/** A failure and the trace are added to those of the seed's main run. */
 export async function playHistoryTrial(first: FleetWorld, print: ((line: string) => void) | undefined): Promise<void> {
   const backup = first.seed.backup as BackupSeed;
   const { trial } = backup;
   if (trial === undefined) return;
-  const seed: FleetSeed = {
-    ...first.seed,
-    network: { ...first.seed.network, lossRate: 0, straggleRate: 0 },
-    controllers: 1,
-    spares: 0,
+  const fixed = {
     brokers: oneOf(first.random('history trial'), [1, 3]),
     backup: { ...backup, intervalMs, retentionMs: 86_400_000 },
   };
-  const world = newWorld(seed, { print });
-  using sites = new DisposableStack();
-  const play = new Play(world, sites);
-  let isOver = false;
-  play.run(trial).then(
-    () => {
-      isOver = true;
-    },
-    (error: unknown) => world.fail('safety', 'a case goes as its script says', describeError(error)),
+  await playTrial(
+    first,
+    { kind: 'history trial', name: trial, fixed, print },
+    (world, sites) => new Play(world, sites),
   );
-  await world.scheduler.run(withinMs, () => isOver || world.failure !== undefined);
-  if (!isOver) world.fail('liveness', 'a history trial ends within a bounded time', play.step);
-  first.trace.note(`history trial ${world.trace.hash}`);
-  first.counts.add(`history trial: ${trial}`);
-  const { failure } = world;
-  if (failure) first.fail(failure.kind, failure.name, `at ${failure.atMs.toFixed(3)} ms of ${trial}: ${failure.text}`);
 }
 
 class Play {

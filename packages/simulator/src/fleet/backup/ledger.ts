@@ -4,6 +4,7 @@
  * are therefore read from a broker's disk as soon as its high watermark passes them.
  */
 import type { Replica } from '@fleetmq/broker/sim';
+import { type RemoteLog, wholeLogStart } from '@fleetmq/metadata';
 import { attribute, FrameCursor, openBatch, readBatchHeader, viewRecords } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import type { TopicId } from '@fleetmq/shared';
@@ -19,6 +20,7 @@ export interface LedgerRecord {
   readonly offset: number;
   readonly key: Uint8Array | undefined;
   readonly value: Uint8Array | undefined;
+  readonly timestampMs: number;
   /** Equal for equal records. */
   readonly content: string;
 }
@@ -26,6 +28,7 @@ export interface LedgerRecord {
 export interface Frame {
   readonly baseOffset: number;
   readonly endOffset: number;
+  readonly size: number;
   readonly appendTimeMs: number;
   readonly producerId: bigint;
   /** For the records of a transaction: its producer ID and epoch. */
@@ -44,6 +47,9 @@ export interface LedgerLog extends PartitionId {
   /** The highest log start of any replica, whenever it rose. It is infinite once the topic has been deleted. */
   readonly starts: { readonly offset: number; readonly atMs: number }[];
 }
+
+/** A broker follows a jump of its clock at this rate (P23). */
+const slewRatio = 0.05;
 
 export class Ledger {
   /** Keyed by `topicId:partition`. */
@@ -66,6 +72,17 @@ export class Ledger {
     return wallStartMs + suspendedMs + nowMs;
   }
 
+  /** How far a broker's idea of the time may be from the true time by now, unless its clock is days ahead. */
+  get skewMs(): number {
+    const { seed, scheduler } = this.#world;
+    return 1 + scheduler.time.nowMs * (seed.clockDrift + (seed.fleetFaults.includes('clock-jump') ? slewRatio : 0));
+  }
+
+  /** Returns the remote log that the controllers have committed. */
+  remoteOf({ topicId, partition }: LedgerLog): RemoteLog | undefined {
+    return this.#reference.image.partitions(topicId as TopicId)[partition]?.remote;
+  }
+
   /** Call it after every event. `visit` receives the replicas that may have changed. */
   look(visit?: (seat: BrokerSeat, replica: Replica, log: LedgerLog) => void): void {
     for (const seat of this.#seats) {
@@ -76,7 +93,7 @@ export class Ledger {
         if (replica.log === undefined) continue;
         const log = this.#logOf(replica);
         if (replica.state.highWatermark > log.endOffset && !replica.isBusy) this.#read(seat, replica, log);
-        this.#onStart(log, replica.log.startOffset);
+        this.#onStart(log, wholeLogStart(this.remoteOf(log), replica.log.startOffset));
         visit?.(seat, replica, log);
       }
     }
@@ -121,22 +138,36 @@ export function startAt({ starts }: LedgerLog, timeMs: number): number {
   return starts.findLast(({ atMs }) => atMs <= timeMs)?.offset ?? 0;
 }
 
+/** Returns undefined while the frame's transaction is open. A frame outside transactions is committed. */
+export function outcomeOf({ frames }: LedgerLog, { transaction, producerId, baseOffset }: Frame): Frame['marker'] {
+  if (transaction === undefined) return 'commit';
+  return frames.find((each) => each.baseOffset > baseOffset && each.marker && each.producerId === producerId)?.marker;
+}
+
+/** Returns the start of the first frame from `from` on whose outcome is unknown, or the log's end. */
+export function stableEndOf(log: LedgerLog, from: number): number {
+  return (
+    log.frames.find((frame) => frame.endOffset > from && outcomeOf(log, frame) === undefined)?.baseOffset ??
+    log.endOffset
+  );
+}
+
 export function framesOf(bytes: Uint8Array): Frame[] {
   const frames: Frame[] = [];
   for (const cursor = new FrameCursor(bytes); cursor.next() === 'frame'; ) frames.push(frameAt(cursor));
   return frames;
 }
 
-function frameAt({ bytes, batchStart, end, trailer }: FrameCursor): Frame {
+function frameAt({ bytes, start, batchStart, end, trailer }: FrameCursor): Frame {
   const { baseOffset, endOffset, appendTimeMs, recordCount } = trailer;
   const { attributes, producerId, producerEpoch } = readBatchHeader(bytes, batchStart, end);
   const batch = recordCount > 0 && openBatch(new Uint8Array(bytes.subarray(batchStart, end)), { codecs: nodeCodecs });
   const records = Array.from(batch ? viewRecords(batch) : [], ({ offset, key, value, headers, timestampMs }) => {
     const [keyCrc, valueCrc] = [key, value].map((field) => field && nodeChecksum.crc32(field));
-    return { offset, key, value, content: `${keyCrc} ${valueCrc} ${headers.length} ${timestampMs}` };
+    return { offset, key, value, timestampMs, content: `${keyCrc} ${valueCrc} ${headers.length} ${timestampMs}` };
   });
   const transaction = attributes === attribute.transactional ? `${producerId}/${producerEpoch}` : undefined;
   const outcome = (attributes & attribute.aborted) === 0 ? 'commit' : 'abort';
   const marker = (attributes & attribute.control) === 0 ? undefined : outcome;
-  return { baseOffset, endOffset, appendTimeMs, producerId, transaction, marker, records };
+  return { baseOffset, endOffset, size: end - start, appendTimeMs, producerId, transaction, marker, records };
 }

@@ -22,6 +22,8 @@ import { SimGateway } from '../gateway.ts';
 import { insist } from '../operations.ts';
 import { FleetOperator } from '../operator.ts';
 import type { BackupSeed, FleetFaultKind, FleetSeed } from '../seed.ts';
+import { OldReader } from '../tiering/reader.ts';
+import { RemoteWatch, type TieringParts } from '../tiering/watch.ts';
 import { clientNumberOf, type FleetWorld, partitionName } from '../world.ts';
 import { Ledger, startAt } from './ledger.ts';
 import { offsetCommits, type Restored } from './restored.ts';
@@ -70,6 +72,7 @@ export async function restoreInCluster(
   first.counts.add('restores: in a second cluster');
   for (const [name, count] of counts.entries()) {
     if (name.startsWith('fault: ')) first.counts.add('restores: faults', count);
+    if (name.startsWith('tiering: ')) first.counts.add(`restores, ${name}`, count);
   }
   if (failure === undefined) return restored;
   first.fail(failure.kind, failure.name, `at ${failure.atMs.toFixed(3)} ms of the second cluster: ${failure.text}`);
@@ -96,6 +99,8 @@ class SecondCluster {
   readonly #store: SimStore;
   readonly #parts: FleetFaultParts;
   readonly #ledger: Ledger;
+  /** Undefined without a `backup.url`. */
+  readonly #tiering: TieringParts | undefined;
   #state = 'not started';
   #restored: Restored | undefined;
 
@@ -126,6 +131,14 @@ class SecondCluster {
       operator: new FleetOperator(world, this.#deletions),
     };
     this.#ledger = new Ledger(world, seats(), reference);
+    const { store } = stores;
+    this.#tiering = store && {
+      store,
+      reference,
+      ledger: this.#ledger,
+      deletions: this.#deletions,
+      lost: invariants.lost,
+    };
   }
 
   async run(): Promise<Restored | undefined> {
@@ -134,10 +147,12 @@ class SecondCluster {
     for (const seat of cluster.seats) cluster.start(seat);
     for (const seat of brokers.seats) brokers.start(seat);
     gateway.start();
+    const remoteLogs = this.#tiering && new RemoteWatch(world, this.#tiering);
     void this.#restore();
     try {
       await world.scheduler.run(withinMs, () => {
         this.#controllers.look();
+        remoteLogs?.look();
         invariants.look();
         this.#ledger.look();
         return this.#restored !== undefined || world.failure !== undefined;
@@ -173,6 +188,8 @@ class SecondCluster {
       world.fail('safety', 'a restore of an intact backup succeeds', `${state}: ${JSON.stringify(problems)}`);
     });
     await this.#checkOrigin(backup);
+    this.#state = 'done, but not readable';
+    if (this.#tiering !== undefined) await new OldReader(world, this.#tiering).readAll();
     const logs = Array.from(this.#ledger.logs.values(), (log) => {
       return [partitionName(log), { startOffset: startAt(log, this.#ledger.nowMs), frames: log.frames }] as const;
     });

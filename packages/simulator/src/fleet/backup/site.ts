@@ -4,6 +4,7 @@
  */
 import type { Client } from '@fleetmq/client';
 import type { MemoryDisk } from '@fleetmq/log/testing';
+import type { PartitionImage } from '@fleetmq/metadata';
 import { silentLogger } from '@fleetmq/shared';
 import { SimCluster } from '../../controllers/cluster.ts';
 import { Reference } from '../../controllers/reference.ts';
@@ -13,7 +14,7 @@ import { openClient } from '../clients/open-client.ts';
 import { SimGateway } from '../gateway.ts';
 import { insist, oneOf } from '../operations.ts';
 import type { BackupSeed } from '../seed.ts';
-import { clientNumberOf, type FleetWorld, topicName } from '../world.ts';
+import { clientListener, clientNumberOf, type FleetWorld, internalListener, topicName } from '../world.ts';
 import { SimStore } from './store.ts';
 
 /** All disks of a cluster at one moment, and what they hold. */
@@ -30,6 +31,8 @@ const ignore = (): void => undefined;
 export class Site implements Disposable {
   readonly name: string;
   readonly store: SimStore;
+  readonly brokers: SimBrokers;
+  readonly client: Client;
   readonly admin: Client['admin'];
   /** The record values, topic names and quotas' client IDs. Each names the cluster that added it. */
   content: string[];
@@ -38,9 +41,7 @@ export class Site implements Disposable {
   #changes = 0;
   readonly #world: FleetWorld;
   readonly #cluster: SimCluster;
-  readonly #brokers: SimBrokers;
   readonly #gateway: SimGateway;
-  readonly #client: Client;
 
   constructor(shared: FleetWorld, name: string, objects: Map<string, Uint8Array>, snapshot?: Snapshot) {
     const random: FleetWorld['random'] = (stream) => shared.random(`${name}: ${stream}`);
@@ -59,9 +60,9 @@ export class Site implements Disposable {
     this.content = [...(snapshot?.content ?? [])];
     this.#world = world;
     this.#cluster = new SimCluster(world, watcher, plain);
-    this.#brokers = new SimBrokers(world, { ...plain, watcher, reference, store: this.store });
+    this.brokers = new SimBrokers(world, { ...plain, watcher, reference, store: this.store });
     this.#gateway = new SimGateway(world, reference);
-    this.#client = client;
+    this.client = client;
     for (const [index, seat] of this.#seats.entries()) seat.memory = snapshot?.disks[index] ?? seat.memory;
   }
 
@@ -73,11 +74,26 @@ export class Site implements Disposable {
     return this.#gateway.watch?.version ?? 0;
   }
 
+  /** The main topic's only partition. */
+  get partition(): PartitionImage | undefined {
+    const image = this.#gateway.watch?.image;
+    const topic = image?.topicByName(topicName);
+    return topic && image?.partitions(topic.topicId)[0];
+  }
+
+  /** Drops what a broker sends to the other brokers and the controllers. */
+  cutOff(id: number): Disposable {
+    const { network } = this.#world;
+    for (const seat of this.#cluster.seats) network.cut(clientListener + id, seat.id);
+    for (const seat of this.brokers.seats) network.cut(clientListener + id, internalListener + seat.id);
+    return { [Symbol.dispose]: () => network.healAll() };
+  }
+
   /** Starts the nodes that are down, and waits until all brokers are in service. */
   async start(): Promise<this> {
-    const { seats } = this.#brokers;
+    const { seats } = this.brokers;
     for (const seat of this.#cluster.seats) this.#cluster.start(seat);
-    for (const seat of seats) this.#brokers.start(seat);
+    for (const seat of seats) this.brokers.start(seat);
     this.#gateway.start();
     while (!seats.every(({ life }) => life?.node?.link.state === 'active')) await this.#world.scheduler.time.pass(100);
     return this;
@@ -87,9 +103,9 @@ export class Site implements Disposable {
   async restartCoordinator(): Promise<void> {
     const { scheduler, seed } = this.#world;
     const random = this.#world.random(`restart at ${scheduler.time.nowMs}`);
-    const [seat, kind] = [this.#brokers.seat(1), oneOf(random, ['stop', 'kill', 'power-loss'] as const)];
-    if (kind === 'stop') await this.#brokers.stop(seat);
-    else this.#brokers.crash(seat, kind);
+    const [seat, kind] = [this.brokers.seat(1), oneOf(random, ['stop', 'kill', 'power-loss'] as const)];
+    if (kind === 'stop') await this.brokers.stop(seat);
+    else this.brokers.crash(seat, kind);
     await scheduler.time.pass(random.next() * 2 * seed.sessionTimeoutMs);
     await this.start();
   }
@@ -97,7 +113,7 @@ export class Site implements Disposable {
   async change(kind: SiteChange, value = `${this.name}-${kind}-${this.#changes++}`): Promise<void> {
     const { admin } = this;
     const options = { partitions: 1, replicationFactor: this.#world.seed.brokers, ifNotExists: true };
-    if (kind === 'record') await this.#client.producer().send({ topic: topicName, value });
+    if (kind === 'record') await this.client.producer().send({ topic: topicName, value });
     else if (kind === 'topic') await insist(this.#world, () => admin.createTopic(value, options));
     else await insist(this.#world, () => admin.quotas.set({ clientId: value, produceBytesPerSecond: 1_000_000 }));
     this.content.push(value);
@@ -119,7 +135,7 @@ export class Site implements Disposable {
   }
 
   kill(): void {
-    for (const seat of this.#brokers.seats) this.#brokers.crash(seat, 'kill');
+    for (const seat of this.brokers.seats) this.brokers.crash(seat, 'kill');
     for (const seat of this.#cluster.seats) this.#cluster.crash(seat, 'kill');
     this.#gateway.kill();
   }
@@ -129,6 +145,6 @@ export class Site implements Disposable {
   }
 
   get #seats(): { memory: MemoryDisk }[] {
-    return [...this.#cluster.seats, ...this.#brokers.seats];
+    return [...this.#cluster.seats, ...this.brokers.seats];
   }
 }

@@ -6,6 +6,7 @@ import type { ListOptions, ObjectStore, StoredObject } from '@fleetmq/broker/sim
 import { concatBytes, DomainError, type Random } from '@fleetmq/shared';
 import { FaultTimes } from '../../fault-times.ts';
 import type { SimProcess } from '../../process.ts';
+import { oneOf } from '../operations.ts';
 import type { BackupSeed } from '../seed.ts';
 import type { FleetWorld } from '../world.ts';
 
@@ -22,12 +23,17 @@ const outageEveryMs = 15_000;
 
 export class SimStore {
   readonly objects: Map<string, Uint8Array>;
+  /** The keys of the objects that differ from what was written. */
+  readonly damaged: Set<string> = new Set();
   watcher: StoreWatcher | undefined;
   isReadOnly = false;
+  /** Replaces the seed's damage to a remote log's objects. It returns what is stored, or undefined to drop the write. */
+  alterRemote: ((key: string, bytes: Uint8Array) => Uint8Array | undefined) | undefined;
   readonly #world: FleetWorld;
   readonly #seed: BackupSeed;
   readonly #random: Random;
   readonly #times: FaultTimes;
+  readonly #lastWriters = new Map<string, SimProcess>();
   #isFaulty = false;
   #isDown = false;
 
@@ -56,12 +62,16 @@ export class SimStore {
       put: (key, pieces, signal) => {
         const bytes = new Uint8Array(concatBytes(pieces));
         this.watcher?.onSent(key, bytes);
+        this.#lastWriters.set(directoryOf(key), process);
         if (this.isReadOnly) return refuse();
         return this.#request(process, signal, async () => {
           if (!process.isAlive) this.#world.counts.add('store: puts that outlived their broker');
-          this.objects.set(key, bytes);
+          const stored = key.includes('/remote/') ? this.#damage(key, bytes, process) : bytes;
+          if (stored === undefined) return;
+          if (stored !== bytes) this.damaged.add(key);
+          this.objects.set(key, stored);
           this.#world.trace.note('stored', [bytes.length], () => key);
-          this.watcher?.onStored?.(key, bytes);
+          this.watcher?.onStored?.(key, stored);
         });
       },
       get: (key, signal, range) => this.#request(process, signal, () => direct.get(key, signal, range)),
@@ -75,6 +85,16 @@ export class SimStore {
               this.watcher?.onDeleted?.(keys);
             }),
     };
+  }
+
+  #damage(key: string, bytes: Uint8Array, writer: SimProcess): Uint8Array | undefined {
+    if (this.alterRemote !== undefined) return this.alterRemote(key, bytes);
+    // A former leader's damaged object would hide its successor's intact one until an operator deleted it.
+    if (!writer.isAlive || this.#lastWriters.get(directoryOf(key)) !== writer) return bytes;
+    if (!this.#isFaulty || this.#random.next() >= (this.#seed.damageRate ?? 0)) return bytes;
+    this.#world.counts.add('store: writes dropped or damaged');
+    const at = Math.floor(this.#random.next() * bytes.length);
+    return oneOf(this.#random, [undefined, bytes.subarray(0, at), bytes.with(at, (bytes[at] as number) ^ 1)]);
   }
 
   #request<Result>(process: SimProcess, signal: AbortSignal, work: () => Promise<Result>): Promise<Result> {
@@ -129,6 +149,10 @@ export function storeOf(objects: Objects): ObjectStore {
     get: async (key, _signal, range) => objects.get(key)?.slice(range?.start, range && range.start + range.length),
     list: async (prefix, _signal, options) => list(objects, prefix, options),
   };
+}
+
+function directoryOf(key: string): string {
+  return key.slice(0, key.lastIndexOf('/'));
 }
 
 function refuse(): Promise<void> {

@@ -34,8 +34,6 @@ export interface BackupParts {
 const catchUpMs = 30_000;
 /** The fraction of the points and deletions after which a disaster strikes. */
 const disasterRate = 0.2;
-/** A broker follows a jump of its clock at this rate (P23). */
-const slewRatio = 0.05;
 
 export class BackupWatch implements StoreWatcher {
   readonly ledger: Ledger;
@@ -60,12 +58,6 @@ export class BackupWatch implements StoreWatcher {
     parts.store.watcher = this;
   }
 
-  /** How far a broker's idea of the time may be from the true time by now, unless its clock is days ahead. */
-  get skewMs(): number {
-    const { seed, scheduler } = this.#world;
-    return 1 + scheduler.time.nowMs * (seed.clockDrift + (seed.fleetFaults.includes('clock-jump') ? slewRatio : 0));
-  }
-
   /** Call it after every event. */
   look(): void {
     this.ledger.look((seat, replica, log) => this.#checkRemovals(seat, replica, log));
@@ -74,7 +66,7 @@ export class BackupWatch implements StoreWatcher {
       const timeMs = life?.node?.backup.backupTimeMs ?? 0;
       if (timeMs === this.#brokerTimes[id]) continue;
       this.#brokerTimes[id] = timeMs;
-      if (timeMs <= this.ledger.nowMs + this.skewMs) this.#reportedMs = Math.max(this.#reportedMs, timeMs);
+      if (timeMs <= this.ledger.nowMs + this.ledger.skewMs) this.#reportedMs = Math.max(this.#reportedMs, timeMs);
     }
   }
 
@@ -120,7 +112,7 @@ export class BackupWatch implements StoreWatcher {
     let wanted: string | undefined = 'no status';
     const operate = async (): Promise<void> => {
       const { backup } = openClient(this.#world, clientNumberOf('backup operator'), true).admin;
-      const sinceMs = this.ledger.nowMs + this.skewMs;
+      const sinceMs = this.ledger.nowMs + this.ledger.skewMs;
       for (let isDone = false; !isDone; await scheduler.time.pass(500)) {
         const status = await backup.status();
         wanted = JSON.stringify(status);
@@ -133,7 +125,7 @@ export class BackupWatch implements StoreWatcher {
     };
     return {
       name: 'the backup catches up within a bounded time',
-      withinMs: elapsedMs + catchUpMs + 2 * this.skewMs,
+      withinMs: elapsedMs + catchUpMs + 2 * this.ledger.skewMs,
       begin: () => void insist(this.#world, operate),
       wants: () => (this.#parts.lost.size > 0 ? undefined : wanted),
     };
@@ -160,8 +152,9 @@ export class BackupWatch implements StoreWatcher {
 
   #checkComplete({ timeMs, term, round }: PointName, log: LedgerLog, cutOffset: number): void {
     const { nowMs } = this.ledger;
-    if (timeMs > nowMs + this.skewMs || this.#parts.lost.has(partitionName(log))) return;
-    const dueOffset = log.frames.findLast(({ committedAtMs }) => committedAtMs < timeMs - this.skewMs)?.endOffset ?? 0;
+    if (timeMs > nowMs + this.ledger.skewMs || this.#parts.lost.has(partitionName(log))) return;
+    const dueOffset =
+      log.frames.findLast(({ committedAtMs }) => committedAtMs < timeMs - this.ledger.skewMs)?.endOffset ?? 0;
     if (dueOffset <= Math.max(cutOffset, startAt(log, nowMs))) return;
     const text = `round ${round} of term ${term} has ${partitionName(log)} up to ${cutOffset} instead of ${dueOffset}`;
     this.#world.fail('safety', 'a complete point has everything that was committed before its time', text);

@@ -3,6 +3,7 @@
  * age (P23). Records whose deletion was acknowledged must not reappear.
  */
 import type { Replica } from '@fleetmq/broker/sim';
+import type { RemoteLog } from '@fleetmq/metadata';
 import type { BrokerSeat } from '../broker-seat.ts';
 import { type FleetWorld, type PartitionId, partitionName, topicName } from '../world.ts';
 import { type CommittedLog, segmentsOf } from './committed.ts';
@@ -22,6 +23,7 @@ interface Deleted {
   /** The acknowledged log start offset. A new consumer must find no record before it. */
   answered: number;
   committedEnd: number;
+  remoteEnd: number;
   /**
    * Increasing log end offsets, and when each was first reached. If too few replicas are in sync, the commit may come
    * much later.
@@ -67,6 +69,17 @@ export class Deletions {
     if (end > (appended.at(-1)?.end ?? 0)) appended.push({ end, atMs: this.#nowMs });
   }
 
+  /** Records a remote log that has been checked. */
+  offloaded(place: PartitionId, { startOffset, endOffset }: RemoteLog): void {
+    const deleted = this.#of(place);
+    deleted.allowed = Math.max(deleted.allowed, startOffset);
+    deleted.remoteEnd = endOffset;
+  }
+
+  appendedEnd(place: PartitionId): number {
+    return this.#of(place).appended.at(-1)?.end ?? 0;
+  }
+
   allowedStart(place: PartitionId): number {
     return this.#of(place).allowed;
   }
@@ -87,7 +100,8 @@ export class Deletions {
   ): string | undefined {
     const start = replica.log?.startOffset ?? 0;
     const deleted = this.#of(replica);
-    if (start <= deleted.allowed) return undefined;
+    if (start <= Math.max(deleted.allowed, deleted.remoteEnd)) return undefined;
+    if (replica.remote !== undefined) return `it begins at ${start}, but the remote log ends at ${deleted.remoteEnd}`;
     const { retentionBytes, retentionMs, changes } = this.#world.seed;
     // All other topics retain everything or are compacted, and compaction does not move the log start.
     const cleanup = replica.topic === topicName ? this.#world.seed.cleanup : 'none';
@@ -129,6 +143,7 @@ export class Deletions {
       requested: 0,
       answered: 0,
       committedEnd: 0,
+      remoteEnd: 0,
       appended: [],
     };
     this.#partitions.set(name, known);

@@ -1,0 +1,105 @@
+/**
+ * Checks the remote logs in the controllers' metadata against the ledger and the store, and tells `Deletions` how far
+ * they allow the local logs to be deleted.
+ */
+import { parseRemote, type RemoteName } from '@fleetmq/broker/sim';
+import type { RemoteLog } from '@fleetmq/metadata';
+import type { Reference } from '../../controllers/reference.ts';
+import { type Ledger, type LedgerLog, stableEndOf } from '../backup/ledger.ts';
+import type { SimStore } from '../backup/store.ts';
+import type { Deletions } from '../checks/deletions.ts';
+import { type FleetWorld, partitionName } from '../world.ts';
+
+export interface TieringParts {
+  readonly store: SimStore;
+  readonly ledger: Ledger;
+  readonly reference: Reference;
+  readonly deletions: Deletions;
+  readonly lost: ReadonlySet<string>;
+}
+
+/** The size of a frame with one record. Retention also counts uncommitted records, which the ledger lacks. */
+const recordBytesMax = 256;
+
+export class RemoteWatch {
+  readonly #world: FleetWorld;
+  readonly #parts: TieringParts;
+  readonly #ends = new Map<LedgerLog, number>();
+  #version = 0;
+  #objects = 0;
+
+  constructor(world: FleetWorld, parts: TieringParts) {
+    this.#world = world;
+    this.#parts = parts;
+  }
+
+  /** Call it after every event, before the fleet's invariants. */
+  look(): void {
+    const { store, ledger, reference, deletions, lost } = this.#parts;
+    if (reference.image.version === this.#version && store.objects.size === this.#objects) return;
+    [this.#version, this.#objects] = [reference.image.version, store.objects.size];
+    for (const log of ledger.logs.values()) {
+      const remote = ledger.remoteOf(log);
+      if (remote === undefined || lost.has(partitionName(log))) continue;
+      this.#checkStart(log, remote);
+      this.#checkEnd(log, remote);
+      this.#checkStored(log, remote);
+      deletions.offloaded(log, remote);
+    }
+  }
+
+  #checkStart(log: LedgerLog, { startOffset }: RemoteLog): void {
+    const { deletions, ledger } = this.#parts;
+    const { cleanup, changes, retentionBytes, retentionMs } = this.#world.seed;
+    const allowed = deletions.allowedStart(log);
+    if (startOffset <= allowed) return;
+    this.#world.counts.add('tiering: deletions by retention');
+    const leftBytes = bytesFrom(log, startOffset) + (deletions.appendedEnd(log) - log.endOffset) * recordBytesMax;
+    if ((cleanup === 'bytes' || changes.includes('cleanup')) && leftBytes >= retentionBytes) return;
+    const deleted = log.frames
+      .flatMap(({ records }) => records)
+      .filter(({ offset }) => offset >= allowed && offset < startOffset);
+    const ageMs = ledger.nowMs - Math.max(...deleted.map(({ timestampMs }) => timestampMs));
+    if (cleanup === 'age' && ageMs + ledger.skewMs > retentionMs) return;
+    const text = `it begins at ${startOffset}: ${leftBytes} bytes are left, and a deleted record was ${ageMs} ms old`;
+    this.#fail('only retention and DeleteRecords move the start of a tiered log', log, text);
+  }
+
+  #checkEnd(log: LedgerLog, { startOffset, endOffset }: RemoteLog): void {
+    const from = Math.max(startOffset, this.#ends.get(log) ?? 0);
+    if (endOffset <= from) return;
+    this.#ends.set(log, endOffset);
+    this.#world.counts.add('tiering: objects committed');
+    const stableEnd = stableEndOf(log, from);
+    if (endOffset > stableEnd)
+      this.#fail('a remote log ends by the last stable offset', log, `${endOffset} is past ${stableEnd}`);
+  }
+
+  #checkStored(log: LedgerLog, { startOffset, endOffset }: RemoteLog): void {
+    const { store } = this.#parts;
+    let next = startOffset;
+    for (const object of objectsOf(store, log)) {
+      if (object.startOffset <= next && !store.damaged.has(object.key)) next = Math.max(next, object.endOffset);
+    }
+    if (next < endOffset) this.#fail('the store has all of a remote log intact', log, `it lacks offset ${next}`);
+  }
+
+  #fail(name: string, log: LedgerLog, text: string): void {
+    this.#world.fail('safety', name, `${partitionName(log)}: ${text}`);
+  }
+}
+
+/** Returns all of the partition's remote objects, ordered by their end offsets. */
+export function objectsOf(
+  { objects }: SimStore,
+  { topicId, partition }: LedgerLog,
+): (RemoteName & { readonly key: string })[] {
+  return [...objects.keys()].sort().flatMap((key) => {
+    const name = parseRemote(key.split(`/remote/${topicId}-${partition}/`)[1] ?? '');
+    return name === undefined ? [] : { ...name, key };
+  });
+}
+
+export function bytesFrom({ frames }: LedgerLog, offset: number): number {
+  return frames.reduce((sum, { endOffset, size }) => sum + (endOffset > offset ? size : 0), 0);
+}
