@@ -4,6 +4,7 @@ import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } 
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
+import { DirectoryStore } from '../../services/broker/src/stores/directory-store.ts';
 import { numbered, objectsOf, readAll, restore, storeDirectory, valuesOf, write } from '../backup/cluster.ts';
 import { offsetsOfObject, patiently, remoteObjects, startOf, startTiered, topic, untilOffloaded } from './cluster.ts';
 
@@ -14,6 +15,22 @@ async function fill({ client }, some = values) {
   await untilOffloaded(client);
   await client.admin.backup.sync();
 }
+
+test('one damaged response for each index and part does not stop a consumer', async (t) => {
+  using store = storeDirectory();
+  await using fleet = await startTiered(store.path);
+  await fill(fleet);
+  const { get } = DirectoryStore.prototype;
+  const damaged = new Set();
+  t.mock.method(DirectoryStore.prototype, 'get', async function (key, signal, range) {
+    const bytes = await get.call(this, key, signal, range);
+    if (range === undefined || !key.includes('/remote/') || damaged.has(key + range.start)) return bytes;
+    damaged.add(key + range.start);
+    return bytes.fill(0, -20);
+  });
+  assert.deepEqual(await valuesOf(fleet.client, topic), values);
+  assert.ok(damaged.size > 2);
+});
 
 test('a corrupt or missing object is reported with its offsets, and is read once it is back', async () => {
   using store = storeDirectory();

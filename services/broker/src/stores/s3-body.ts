@@ -1,14 +1,13 @@
 /**
- * Reads a response's body into one buffer, which can be transferred to another thread. Node allocates a buffer for each
- * read from the socket, and its HTTP parser copies the body's part into another. Both are freed at once, because the
- * garbage collector would let tens of megabytes of them pile up.
+ * Reads a response's body into one buffer, which can be transferred to another thread. Node's HTTP parser copies each
+ * piece into a new buffer, which is freed at once, because the garbage collector would take much more time.
  */
 import type { IncomingMessage } from 'node:http';
 import { finished } from 'node:stream/promises';
 import { joinPieces } from './s3-store.ts';
 
 export async function readBody(body: IncomingMessage): Promise<Uint8Array<ArrayBuffer>> {
-  const { socket, headers } = body;
+  const { headers } = body;
   if (body.complete || headers['content-length'] === undefined) return joinPieces(await body.toArray());
   const bytes = new Uint8Array(Buffer.allocUnsafeSlow(Number(headers['content-length'])).buffer);
   let filled = 0;
@@ -17,13 +16,7 @@ export async function readBody(body: IncomingMessage): Promise<Uint8Array<ArrayB
     filled += piece.length;
     free(piece);
   });
-  // The parser's listener was added earlier, so it has finished with the buffer.
-  socket.on('data', free);
-  try {
-    await finished(body);
-  } finally {
-    socket.off('data', free);
-  }
+  await finished(body);
   return bytes.subarray(0, filled);
 }
 

@@ -9,7 +9,6 @@ import { noRemoteLog } from '@fleetmq/metadata';
 import { type Codecs, UnreadableFrameError } from '@fleetmq/record';
 import { DomainError, isDomainError, type Logger, type Offset, pause } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
-import type { Span } from '../../domain/backup/coverage.ts';
 import { keyOf } from '../../domain/backup/position.ts';
 import { findInFrames, sliceFrames } from '../../domain/tiering/frames.ts';
 import type { Archive, IndexEntry } from '../backup/archive.ts';
@@ -19,6 +18,7 @@ import type { Replica } from '../partitions/replica.ts';
 import { type Demand, type Loading, ReadCache, type ReadCacheOptions } from './read-cache.ts';
 import { ReadProblems } from './read-problems.ts';
 import { decodeIndex, firstPageSize, type RemoteIndex, type RemoteObject, remoteSpans } from './remote-objects.ts';
+import { findTime, type Located, type LookupSource } from './time-lookup.ts';
 
 export interface RemoteReaderOptions extends ReadCacheOptions {
   readonly archive: () => Archive;
@@ -33,7 +33,6 @@ export interface RemoteRead extends ReadAnswer {
 }
 
 type Offsets = Pick<IndexEntry, 'startOffset' | 'endOffset'>;
-type Located = Span<RemoteObject> & { readonly chunk: RemoteObject };
 
 /** The read-ahead doubles with each part, up to this many. */
 const windowMax = 16;
@@ -93,31 +92,21 @@ export class RemoteReader {
     const { endOffset, peakTimeMs } = replica.remote ?? noRemoteLog;
     if (peakTimeMs < timestampMs) return undefined;
     const demand = { owner: {}, window: 0 };
-    const deadlineMs = this.#options.clock.monotonicMs() + lookupTimeoutMs;
-    const spanAt = (offset: number): Promise<Located> =>
-      this.wait(() => this.#span(replica, offset, demand), deadlineMs);
-    try {
-      for (let next = await firstReaching(timestampMs, from, endOffset, spanAt); next < endOffset; ) {
-        const span = await spanAt(next);
-        const query = {
-          timestampMs,
-          from: next as Offset,
-          upTo: span.endOffset as Offset,
-          codecs: this.#options.codecs,
-        };
-        next = span.endOffset;
-        if (span.chunk.maxTimeMs < timestampMs) continue;
-        const { parts } = await this.wait(() => this.#index(replica, span, demand), deadlineMs);
-        for (const entry of parts.filter((each) => each.maxTimeMs >= timestampMs && each.endOffset > query.from)) {
-          const found = await this.wait(() => {
-            const part = this.#part(replica, span, entry, demand);
-            return part instanceof Promise ? part : findInFrames(part.frames.bytes, query);
-          }, deadlineMs);
+    const { clock, codecs } = this.#options;
+    const deadlineMs = clock.monotonicMs() + lookupTimeoutMs;
+    const source: LookupSource = {
+      spanAt: (offset) => this.wait(() => this.#span(replica, offset, demand), deadlineMs),
+      indexOf: (span) => this.wait(() => this.#index(replica, span, demand), deadlineMs),
+      search: (span, entry, query) =>
+        this.wait(() => {
+          const part = this.#part(replica, span, entry, demand);
+          if (part instanceof Promise) return part;
           this.#cache.finish(partKey(span, entry));
-          if (found !== undefined) return found;
-        }
-      }
-      return undefined;
+          return findInFrames(part.frames.bytes, query);
+        }, deadlineMs),
+    };
+    try {
+      return await findTime(source, { timestampMs, from: from as Offset, upTo: endOffset as Offset, codecs });
     } catch (error) {
       throw this.#failure(replica, error);
     }
@@ -163,7 +152,7 @@ export class RemoteReader {
       ?.find(({ startOffset, endOffset }) => startOffset <= offset && offset < endOffset);
     if (known !== undefined) return known;
     return this.#cache.request(`${key} ${offset}`, demand, async (signal) => {
-      const found = await this.#list(replica, offset, signal);
+      const found = await withSecondAttempt(() => this.#list(replica, offset, signal));
       this.#spans.set(key, [...found, ...(this.#spans.get(key) ?? [])].slice(0, spansPerPartitionMax));
     });
   }
@@ -205,16 +194,22 @@ export class RemoteReader {
         throw isDomainError(error) ? lost(replica, span, error.message) : error;
       }
     };
-    return this.#indexes.get(object.key) ?? this.#cache.request(object.key, demand, load);
+    return (
+      this.#indexes.get(object.key) ??
+      this.#cache.request(object.key, demand, (signal) => withSecondAttempt(() => load(signal)))
+    );
   }
 
   #part(replica: Replica, span: Located, entry: IndexEntry, demand: Demand): ReturnType<ReadCache['part']> {
     const { key } = span.chunk.object;
-    return this.#cache.part(partKey(span, entry), entry.length, demand, async (signal) => {
+    const load = async (signal: AbortSignal): Promise<Uint8Array> => {
       const frames = await this.#fetch(replica, key, entry, signal);
       if (intactPrefix(frames, entry, this.#options.archive().checksum).endOffset === entry.endOffset) return frames;
       throw lost(replica, entry, `${key} is ${frames.length < entry.length ? 'truncated' : 'corrupt'}`);
-    });
+    };
+    return this.#cache.part(partKey(span, entry), entry.length, demand, (signal) =>
+      withSecondAttempt(() => load(signal)),
+    );
   }
 
   async #fetch(
@@ -247,28 +242,12 @@ export function stillLoading(): DomainError {
   return new DomainError('NOT_AVAILABLE', 'the records are still being read from the store', { retryAfterMs: 100 });
 }
 
-/** Returns the first offset that may have the time or a later one. Objects that are missing may have any time. */
-async function firstReaching(
-  timestampMs: number,
-  from: number,
-  upTo: number,
-  spanAt: (offset: number) => Promise<Located>,
-): Promise<number> {
-  let [low, high] = [from, upTo];
-  // A listing covers the following objects too, so a short log needs only the first.
-  for (let probe = low; low < high; probe = Math.floor((low + high) / 2)) {
-    let span: Located | undefined;
-    for (let next = probe; span === undefined && next < high; ) {
-      span = await spanAt(next).catch((error: unknown) => {
-        if (!(error instanceof UnreadableFrameError)) throw error;
-        next = error.resumeOffset;
-        return undefined;
-      });
-    }
-    if (span !== undefined && span.chunk.peakTimeMs < timestampMs) low = span.endOffset;
-    else high = Math.min(probe, span?.chunk.startOffset ?? probe);
-  }
-  return low;
+/** One bad response must not stop a consumer, or make it skip intact records. */
+function withSecondAttempt<Result>(load: () => Promise<Result>): Promise<Result> {
+  return load().catch((error: unknown) => {
+    if (!(error instanceof UnreadableFrameError)) throw error;
+    return load();
+  });
 }
 
 function lost({ name }: Replica, { startOffset, endOffset }: Offsets, reason: string): UnreadableFrameError {
