@@ -89,6 +89,11 @@ export async function runFleet(options: FleetRunOptions): Promise<RunResult> {
   });
 }
 
+function seedOf({ seed, fixed = {} }: FleetRunOptions) {
+  const drawn = { ...fleetSeed(seed), ...fixed };
+  return { ...drawn, transforms: drawn.kafkaClients !== undefined || (drawn.transforms && drawn.groupMembers > 0) };
+}
+
 class FleetRun {
   readonly world: FleetWorld;
   readonly #controllerInvariants: Invariants;
@@ -129,14 +134,12 @@ class FleetRun {
   readonly #script: FleetScript | undefined;
 
   constructor(options: FleetRunOptions) {
-    const { print, twists = {}, logger = silentLogger, fixed = {} } = options;
-    const drawn = { ...fleetSeed(options.seed), ...fixed };
-    const transforms = drawn.kafkaClients !== undefined || (drawn.transforms && drawn.groupMembers > 0);
-    const seed = { ...drawn, transforms };
+    const { twists = {}, logger = silentLogger } = options;
+    const seed = seedOf(options);
     const isSecured = seed.securityMode === 'secured';
     this.world = newWorld(seed, {
       connectionOf: isSecured ? simulatedConnections() : undefined,
-      print,
+      print: options.print,
       keepaliveMs: seed.keepaliveMs,
       // The timeout of an upload is longer than a run.
       breaksOnLoss: seed.backup !== undefined,
@@ -157,12 +160,10 @@ class FleetRun {
     this.#store = store;
     this.#brokers = new SimBrokers(world, { twists, logger, watcher: this.#invariants, reference, store });
     const { seats } = this.#brokers;
-    if (store !== undefined) {
-      const parts = { store, seats, reference, deletions, lost: this.#invariants.lost };
-      this.#backup = new BackupWatch(world, parts);
-      this.#tiering =
-        seed.tiering && new TieringWorkload(world, seed.tiering, { ...parts, ledger: this.#backup.ledger });
-    }
+    const stored = store && { store, seats, reference, deletions, lost: this.#invariants.lost };
+    this.#backup = stored && new BackupWatch(world, stored);
+    const tiered = stored && this.#backup && { ...stored, ledger: this.#backup.ledger };
+    this.#tiering = seed.tiering && tiered && new TieringWorkload(world, seed.tiering, tiered);
     this.#gateway = new SimGateway(world, reference);
     this.#deletedKeys = new DeletedKeys(world, () => this.#brokers.seats);
     this.#history = new FleetHistory(world, this.#invariants, deletions, this.#deletedKeys);
