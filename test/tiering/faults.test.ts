@@ -134,7 +134,7 @@ test('a new backup.url is refused until it has the old records', async () => {
   for (const call of ['sync', 'resume'])
     await assert.rejects(
       client.admin.backup[call](),
-      /lacks offsets 0 to \d+ of events-0, whose only copy was written to file:.*old\./,
+      /lacks the only copy of records of events-0 before offset \d+\. They were written to file:.*old,/,
     );
   assert.equal(await startOf(client), 0);
 
@@ -162,3 +162,19 @@ for (const known of [0, 30]) {
     assert.deepEqual(await valuesOf(fleet.client, topic), values);
   });
 }
+
+test('the backup does not resume in an emptied store until the lost records have been given up', async () => {
+  using store = storeDirectory();
+  await using fleet = await startTiered(store.path);
+  const { admin } = fleet.client;
+  await fill(fleet);
+  await fleet.broker(1).stop();
+  rmSync(join(remoteObjects(store.path)[0], '../../..'), { recursive: true });
+  await fleet.broker(1).start();
+  await assert.rejects(admin.backup.resume(), /lacks the only copy.*remote\.log\.delete\.on\.disable=true/);
+  await admin.alterTopicConfig(topic, {
+    set: { 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' },
+  });
+  await waitFor('the backup', () => admin.backup.resume(), patiently);
+  assert.deepEqual(await valuesOf(fleet.client, topic), values.slice(await startOf(fleet.client)));
+});

@@ -134,3 +134,39 @@ test('a restore can turn tiering on, but not for compacted topics and queues', a
   await untilOffloaded(fresh.client);
   assert.deepEqual(await valuesOf(fresh.client, topic), values);
 });
+
+for (const limit of [{ 'local.retention.ms': '6h' }, { 'local.retention.bytes': '1 KiB' }]) {
+  test(`an idle topic with one large segment leaves the disk by ${Object.keys(limit)}`, async () => {
+    using store = storeDirectory();
+    await using fleet = await startTiered(store.path, {
+      topics: { [topic]: {} },
+      broker: { 'backup.chunk-bytes': '16 MiB' },
+    });
+    const { client } = fleet;
+    const large = numbered(0, 30, 100_000);
+    await using producer = client.producer();
+    for (const value of large) await producer.send({ topic, value, timestamp: Date.now() - 86_400_000 });
+    await client.admin.backup.sync();
+    await client.admin.alterTopicConfig(topic, { set: { 'remote.storage.enable': 'true', ...limit } });
+    await untilOffloaded(client);
+    assert.deepEqual(await valuesOf(client, topic), large);
+  });
+}
+
+test('a restore of many small partitions keeps little on the leaders and the followers', async () => {
+  using store = storeDirectory();
+  {
+    await using old = await startTiered(store.path, { topics: { [topic]: { partitions: 40 } } });
+    await using producer = old.client.producer();
+    for (let partition = 0; partition < 40; partition++)
+      await producer.send({ topic, partition, value: 'x'.repeat(900_000) });
+    await old.client.admin.backup.sync();
+  }
+  const broker = { 'backup.interval-ms': '1h', 'broker.retention-check-ms': '1h' };
+  await using fresh = await startTiered(store.path, { brokers: 2, topics: {}, broker });
+  await fresh.client.admin.backup.sync();
+  await restore(fresh.client, { config: { 'remote.storage.enable': 'true', 'local.retention.ms': '1' } });
+  const replicas = [...fresh.broker(1).member.partitions.all()].filter((each) => each.topic === topic);
+  assert.equal(replicas.length, 40);
+  await waitFor('the evictions', () => replicas.filter(({ log }) => log.sizeBytes > 0).length <= 10, patiently);
+});

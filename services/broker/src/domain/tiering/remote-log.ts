@@ -79,3 +79,19 @@ export function withTieredSegments(config: TopicConfig): TopicConfig {
     segmentMs: Math.min(config.segmentMs, Math.max(ms ?? Number.POSITIVE_INFINITY, 60_000)),
   };
 }
+
+/**
+ * Retention by size keeps at least its limit, and with that any large segment from before tiering was turned on. Returns
+ * the end of the segments that must go nevertheless, or 0.
+ */
+export function oversizedEnd(
+  segments: readonly { readonly size: number; readonly endOffset: number }[],
+  { localRetention, segmentBytes, maxMessageBytes }: TopicConfig,
+): number {
+  let left = (localRetention?.bytes ?? Number.POSITIVE_INFINITY) + 2 * Math.max(segmentBytes, maxMessageBytes);
+  for (const { size, endOffset } of segments.toReversed()) {
+    left -= size;
+    if (left < 0) return endOffset;
+  }
+  return 0;
+}

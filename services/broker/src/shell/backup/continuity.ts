@@ -66,31 +66,34 @@ export class Continuity {
     );
   }
 
-  /** Throws if tiered records were written to another store, and this one lacks any of them. No `resume` overrides that. */
-  async assertHasRemoteLogs(archive: Archive, signal: AbortSignal): Promise<void> {
+  /**
+   * Throws if the store lacks the end of a remote log that was written to another one, or with `checksAll`, of any. No
+   * `resume` overrides that, because the backup would then claim to have those records.
+   */
+  async assertHasRemoteLogs(archive: Archive, checksAll: boolean, signal: AbortSignal): Promise<void> {
     const {
       watch: { image },
       storeName,
     } = this.#options;
-    const moved = image
+    const doubtful = image
       .snapshot()
-      .partitions.filter(({ remote }) => hasRemoteRecords(remote) && remote?.store !== storeName);
-    const findMissing = async (partition: (typeof moved)[number]): Promise<string | undefined> => {
-      for await (const { chunk, startOffset, endOffset } of remoteSpans(
-        archive,
-        partition,
-        partition.remote?.startOffset ?? 0,
-        signal,
-      ))
-        if (chunk === undefined || chunk.object.size !== chunk.size)
-          return `offsets ${startOffset} to ${endOffset - 1}`;
-      return undefined;
-    };
-    for await (const [{ topicId, partition, remote }, missing] of prefetch(moved, () => 0, findMissing)) {
-      if (missing === undefined) continue;
+      .partitions.flatMap(({ topicId, partition, remote }) =>
+        remote && hasRemoteRecords(remote) && (checksAll || remote.store !== storeName)
+          ? { topicId, partition, remote }
+          : [],
+      );
+    const lastSpanOf = (log: (typeof doubtful)[number]) =>
+      remoteSpans(archive, log, log.remote.endOffset - 1, signal).next();
+    for await (const [{ topicId, partition, remote }, last] of prefetch(doubtful, () => 0, lastSpanOf)) {
+      if (last.value?.chunk !== undefined) continue;
+      const topic = image.topicById(topicId)?.name;
+      const remedy =
+        remote.store === storeName
+          ? `Put the directory ${archive.clusterId}/remote back`
+          : `They were written to ${remote.store}, so set backup.url back, or copy the directory ${archive.clusterId}/remote from there`;
       throw new DomainError(
         'BACKUP_STORE_FAILED',
-        `${storeName} lacks ${missing} of ${image.topicById(topicId)?.name}-${partition}, whose only copy was written to ${remote?.store}. Set backup.url back, or copy the directory ${archive.clusterId}/remote from there. If those records are lost, remove them with "fleetmq topic delete-records"`,
+        `${storeName} lacks the only copy of records of ${topic}-${partition} before offset ${remote.endOffset}. ${remedy}. To give up all of the topic's records that have left the disks, run "fleetmq topic alter ${topic} -c remote.storage.enable=false -c remote.log.delete.on.disable=true"`,
       );
     }
   }

@@ -66,8 +66,6 @@ interface Target {
   /** Where the log must end. It ends elsewhere if an append was rolled back. */
   endOffset: number;
   isDropped: boolean;
-  /** The bytes appended since tiered storage last caught up. */
-  localBytes: number;
 }
 
 /** The bytes that may wait for the disks and the followers. */
@@ -88,6 +86,9 @@ export class Restorer {
   readonly #blocked = new Set<string>();
   readonly #window: { readonly bytes: number; readonly settled: Promise<void> }[] = [];
   #windowBytes = 0;
+  /** The tiered partitions that have grown since they were last offloaded, and by how much in total. */
+  readonly #grown = new Set<Target>();
+  #grownBytes = 0;
   #isPartial = false;
   #pass: Promise<void> | undefined;
 
@@ -151,7 +152,6 @@ export class Restorer {
           leaderEpoch: leader.leaderEpoch as LeaderEpoch,
           endOffset: log.endOffset,
           isDropped: false,
-          localBytes: 0,
         });
       }
       const restoredOffsets = Math.max(0, Math.min(leader.highWatermark, range.endOffset) - range.startOffset);
@@ -170,7 +170,7 @@ export class Restorer {
     const byKey = new Map(targets.map((target) => [keyOf(target.range), target]));
     const targetOf = (range: Range): Target => byKey.get(keyOf(range)) as Target;
     try {
-      for (const target of targets) await this.#offload(target);
+      await this.#offload(targets.filter(({ replica }) => replica.config.localRetention !== undefined));
       const ranges = targets.map(({ range, endOffset }) => ({
         ...range,
         startOffset: Math.max(range.startOffset, endOffset),
@@ -193,7 +193,7 @@ export class Restorer {
         await this.#step(target, () =>
           event.missing ? this.#skip(target, event.missing) : this.#copy(target, event.frames),
         );
-        if (target.localBytes >= windowBytes / 2) await this.#offload(target);
+        if (this.#grownBytes >= windowBytes / 2) await this.#offload([...this.#grown]);
       }
       for (const target of targets) await this.#step(target, () => this.#finish(target));
       await this.#drain(0);
@@ -220,18 +220,23 @@ export class Restorer {
   }
 
   /** A tiered topic may be larger than the disks, so it is filled only as fast as its old records leave them. */
-  async #offload(target: Target): Promise<void> {
-    target.localBytes = 0;
-    if (target.replica.config.localRetention === undefined) return;
+  async #offload(targets: readonly Target[]): Promise<void> {
+    this.#grown.clear();
+    this.#grownBytes = 0;
+    if (targets.length === 0) return;
     await this.#drain(0);
-    await this.#step(target, async () => {
-      try {
-        await this.#options.tiering().catchUp(target.replica);
-      } catch (error) {
-        // The store may be full or read-only, which must not stop a restore that fits into half of the free space.
-        if (!isDomainError(error) || this.#restoredBytes() > this.#options.headroom.freeBytes) throw error;
-      }
-    });
+    const failures: DomainError[] = [];
+    const catchUp = ({ replica }: Target): Promise<void> =>
+      this.#options
+        .tiering()
+        .catchUp(replica)
+        .catch((error: unknown) => {
+          if (!isDomainError(error)) throw error;
+          failures.push(error);
+        });
+    await Promise.all(targets.map(catchUp));
+    // The store may be full or read-only, which must not stop a restore that fits into half of the free space.
+    if (failures.length > 0 && this.#restoredBytes() > this.#options.headroom.freeBytes) throw failures[0];
   }
 
   #restoredBytes(): number {
@@ -313,7 +318,10 @@ export class Restorer {
       log: { endOffset },
     } = target;
     target.endOffset = endOffset;
-    target.localBytes += bytes;
+    if (replica.config.localRetention !== undefined) {
+      this.#grown.add(target);
+      this.#grownBytes += bytes;
+    }
     replica.onAppended();
     const deadlineMs = this.#options.clock.monotonicMs() + commitTimeoutMs;
     const settled = new Promise<void>((resolve) => {

@@ -92,7 +92,7 @@ export class Term {
         logger.warn({ reason: error.message }, 'skipping an unreadable restore point');
       }
     }
-    await continuity.assertHasRemoteLogs(archive, signal);
+    await continuity.assertHasRemoteLogs(archive, isForced && history.newest === undefined, signal);
     if (!isForced && history.newest === undefined) await continuity.assertNew();
     if (!isForced && published !== undefined) await continuity.assertContinues(published);
     // A term that wrote no point, such as that of a copy of this cluster, may still have uploaded objects.

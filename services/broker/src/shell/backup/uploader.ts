@@ -55,6 +55,7 @@ export class Uploader {
   /** Identifies the uploads that each log is known to continue. */
   readonly #verified = new WeakMap<PartitionLog, string>();
   #archived = new WeakMap<Replica, number>();
+  readonly #requested = new WeakMap<Replica, number>();
 
   constructor(options: UploaderOptions) {
     this.#options = options;
@@ -63,6 +64,11 @@ export class Uploader {
   /** Retention and compaction must leave the replica's records from this offset on. */
   archivedOffset(replica: Replica): number {
     return this.#archived.get(replica) ?? 0;
+  }
+
+  /** Has the records before the offset put into chunks without further delay, so that they can leave the disk. */
+  requestChunks(replica: Replica, offset: number): void {
+    this.#requested.set(replica, offset);
   }
 
   setArchived(offsets: readonly (PartitionRef & { readonly offset: number })[]): void {
@@ -147,7 +153,9 @@ export class Uploader {
     const startOffset = Math.max(position.startOffset, log.startOffset);
     if (continues) result.position = { ...position, ...(isFirst && noNextBase), startOffset };
     else result.position = { ...emptyPosition(position, this.#newSeries(), log.startOffset), uncleanEpoch };
-    return { replica, log, leaderEpoch, result, limits: chunkLimitsOf(this.#options.limits, replica.config) };
+    const limits = chunkLimitsOf(this.#options.limits, replica.config);
+    const isRequested = (this.#requested.get(replica) ?? 0) > result.position.chunkEndOffset;
+    return { replica, log, leaderEpoch, result, limits: isRequested ? { ...limits, ageMs: 0 } : limits };
   }
 
   /** Uploads the compacted log as a new base. Compaction pauses meanwhile, so that all its chunks fit together. */

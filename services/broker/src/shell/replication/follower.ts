@@ -20,6 +20,7 @@ import type { DiskHeadroom } from '../disk-headroom.ts';
 import { followerView } from '../partitions/log-view.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
+import { evictBefore } from '../tiering/evict.ts';
 
 export interface ReceiverOptions {
   readonly localId: number;
@@ -233,12 +234,13 @@ export class ReplicationReceiver {
       };
       const start = Math.min(message.logStartOffset, replica.state.highWatermark);
       if (start <= log.startOffset) done();
-      else void replica.runJob(() => this.#followStart(log, { start, message, answer, done }));
+      else void replica.runJob(() => this.#followStart(replica, log, { start, message, answer, done }));
     });
   }
 
   /** Deletes what the leader has deleted, as far as it is committed. The response confirms the deletion. */
   async #followStart(
+    { config }: Replica,
     log: PartitionLog,
     ask: {
       readonly start: number;
@@ -249,7 +251,8 @@ export class ReplicationReceiver {
   ): Promise<void> {
     const { start, message, answer, done } = ask;
     try {
-      await log.advanceStartOffset(Math.min(start, log.endOffset) as Offset);
+      const offset = Math.min(start, log.endOffset) as Offset;
+      await (config.localRetention === undefined ? log.advanceStartOffset(offset) : evictBefore(log, offset));
       done();
     } catch (error) {
       if (!isDomainError(error)) throw error;

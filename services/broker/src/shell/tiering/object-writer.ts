@@ -101,7 +101,11 @@ export class ObjectWriter {
     const pieces = [index, ...parts.map(({ frames }) => frames)];
     this.#unverified = key;
     await archive.store.put(key, pieces, signal);
-    if (!consistsOf(await archive.fetch(key, signal), pieces)) {
+    const stored = await archive.fetch(key, signal);
+    const isIntact = consistsOf(stored, pieces);
+    // The garbage collector would let many of these pile up.
+    (stored?.buffer as ArrayBuffer | undefined)?.transfer(0);
+    if (!isIntact) {
       await this.#deleteUnverified(archive);
       throw new DomainError('BACKUP_STORE_FAILED', `${storeName} accepted ${key}, but does not return it intact`);
     }

@@ -9,17 +9,18 @@ import type { ControllerCalls, MetadataWatch } from '@fleetmq/metadata/link';
 import { remoteLogToProto } from '@fleetmq/metadata/wire';
 import { apiVersion, DomainError, type Offset, type Semaphore, type Timers, type TopicId } from '@fleetmq/shared';
 import type { LeaderState } from '../../domain/leader.ts';
-import { type Extension, extend, nextOffsetOf, trim } from '../../domain/tiering/remote-log.ts';
+import { type Extension, extend, nextOffsetOf, oversizedEnd, trim } from '../../domain/tiering/remote-log.ts';
 import type { Backup } from '../backup/backup.ts';
 import { withDeadline } from '../backup/best-effort.ts';
 import type { LogAge, LogAges } from '../maintenance/log-ages.ts';
 import type { Replica } from '../partitions/replica.ts';
+import { evictBefore } from './evict.ts';
 import { firstForgotten } from './forgotten-objects.ts';
 import { ObjectWriter, type ObjectWriterOptions } from './object-writer.ts';
 import { RemoteRetention } from './remote-retention.ts';
 
 export interface TieredLeaderOptions extends ObjectWriterOptions {
-  readonly backup: Pick<Backup, 'archive' | 'writableArchive' | 'removableEnd'>;
+  readonly backup: Pick<Backup, 'archive' | 'writableArchive' | 'removableEnd' | 'uploader'>;
   readonly watch: MetadataWatch;
   readonly calls: ControllerCalls;
   readonly timers: Timers;
@@ -80,6 +81,7 @@ export class TieredLeader {
     const name = await workers.run(() => firstForgotten(backup.archive(), replica, remote, signal));
     const from = Math.max(remote.endOffset, name?.startOffset ?? startOffset);
     if (hasGap && from > remote.endOffset) {
+      if (this.#options.isDeletionPaused()) return false;
       this.#uncommitted = await workers.run(() => this.#writer.skip(backup.writableArchive(), remote, from));
       await this.#offload();
     } else if (name !== undefined) {
@@ -124,7 +126,11 @@ export class TieredLeader {
     const stableEnd = log.lastStableOffset(age.highWatermark);
     // The backup reads only the local log, and skips topics that are being restored.
     const limit = this.#isRestoring ? stableEnd : Math.min(stableEnd, backup.removableEnd(replica));
-    const upTo = await this.#expiredEnd(age, limit, { retentionMs, retentionBytes });
+    const expiredEnd = await this.#expiredEnd(age, age.highWatermark, { retentionMs, retentionBytes });
+    const segments = log.segmentAges();
+    const dueEnd = Math.max(expiredEnd, oversizedEnd(segments, replica.config));
+    backup.uploader.requestChunks(replica, dueEnd);
+    const upTo = segments.findLast(({ endOffset }) => endOffset <= Math.min(dueEnd, limit))?.endOffset ?? 0;
     if (upTo <= from) return undefined;
     return workers.run(() => this.#writer.copy(backup.writableArchive(), remote, from, upTo));
   }
@@ -143,10 +149,8 @@ export class TieredLeader {
     const log = this.#replica.openLog();
     const offset = Math.min(this.#remote.endOffset, this.#leader.highWatermark) as Offset;
     if (offset <= log.startOffset) return;
-    await log.advanceStartOffset(offset);
+    await evictBefore(log, offset);
     this.#replica.onLogStartMoved();
-    // Only retention deletes the active segment.
-    await log.applyRetention({ nowMs: 0, highWatermark: offset });
   }
 
   /** Resolves once this broker's metadata has the change, or a state to which it does not apply. */
