@@ -16,6 +16,11 @@ export const preparations: readonly Preparation[] = [
     program: 'test/foreign/prepare.ts',
   },
   {
+    name: 'Java client',
+    neededBy: /^test\/tiering\/capacity\./,
+    program: 'test/conformance/java/prepare.ts',
+  },
+  {
     name: 'npm archives',
     neededBy: /^test\/install\/(archives|client|git|launcher)\./,
     program: 'test/install/testing/prepare.ts',

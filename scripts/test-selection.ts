@@ -27,6 +27,7 @@ export const extendedTests: readonly string[] = [
   'test/deploy/helm',
   'test/fleet/disk-full',
   'test/metrics/prometheus',
+  'test/tiering/capacity',
   // Long fault and load tests.
   'packages/log/src/{crash,crash-cut,compaction/compaction-crash,journal/journal}',
   'packages/simulator',

@@ -2,6 +2,7 @@
 import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import org.apache.kafka.clients.admin.*;
 import org.apache.kafka.clients.consumer.*;
 import org.apache.kafka.clients.producer.*;
@@ -82,16 +83,24 @@ abstract class Checks {
 
   /** Reads a topic up to its current end. */
   static List<ConsumerRecord<String, String>> read(String topic, String... pairs) throws Exception {
+    var records = new ArrayList<ConsumerRecord<String, String>>();
+    readEach(topic, records::add, pairs);
+    return records;
+  }
+
+  static void readEach(String topic, Consumer<ConsumerRecord<String, String>> onRecord, String... pairs) throws Exception {
     try (var consumer = consumer(pairs)) {
       var partitions = consumer.partitionsFor(topic).stream().map(each -> new TopicPartition(topic, each.partition())).toList();
       consumer.assign(partitions);
       var ends = consumer.endOffsets(partitions);
-      var records = new ArrayList<ConsumerRecord<String, String>>();
       waitFor("the end of " + topic, () -> {
-        consumer.poll(pollTime).forEach(records::add);
-        return partitions.stream().allMatch(each -> consumer.position(each) >= ends.get(each));
+        for (;;) {
+          var records = consumer.poll(pollTime);
+          records.forEach(onRecord);
+          if (partitions.stream().allMatch(each -> consumer.position(each) >= ends.get(each))) return true;
+          if (records.isEmpty()) return false;
+        }
       });
-      return records;
     }
   }
 

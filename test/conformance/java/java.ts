@@ -1,5 +1,6 @@
 /** Fetches Kafka's jars from Maven Central, and runs Java programs with them. It needs a JDK 17 and Maven. */
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,8 +16,14 @@ const jvmFlags = [...smallJvm, `-Dlog4j2.configurationFile=${join(here, 'log4j2.
 
 type Pom = 'clients' | 'connect' | 'debezium' | 'flink';
 
+/** Returns the `skip` option of a test that needs Java. */
+export function javaSkip(): string | false {
+  const isMissing = ['javac', 'mvn'].some((program) => spawnSync(program, ['--version']).status !== 0);
+  return isMissing && 'a JDK or Maven is not installed';
+}
+
 /** Returns the class path with the dependencies of `NAME.pom.xml`. */
-async function classPathOf(name: Pom): Promise<string> {
+export async function classPathOf(name: Pom): Promise<string> {
   const pom = join(here, `${name}.pom.xml`);
   const digest = createHash('sha256').update(readFileSync(pom)).digest('hex').slice(0, 8);
   const jars = await cached(`java-${name}-${digest}`, (directory) =>
@@ -25,18 +32,23 @@ async function classPathOf(name: Pom): Promise<string> {
   return join(jars, '*');
 }
 
-/** Compiles and runs a program of this directory, and counts the checks that it prints. */
+/** Compiles a program of this directory into `directory`, and runs it. */
+export async function runJava(directory: string, program: string, args: string[], pom: Pom = 'clients') {
+  const jars = await classPathOf(pom);
+  const compiler = [...smallJvm.map((flag) => `-J${flag}`), '-proc:none', '-sourcepath', here, '-d', directory];
+  await run('javac', [...compiler, '-cp', jars, join(here, `${program}.java`)]);
+  const classPath = `${directory}:${jars}`;
+  return await tryRun('java', [...jvmFlags, '-cp', classPath, program, ...args]);
+}
+
+/** Runs a program of this directory, and counts the checks that it prints. */
 export async function runChecks(
   { directory, check }: SuiteContext,
   program: string,
   args: string[],
   pom: Pom = 'clients',
 ): Promise<void> {
-  const jars = await classPathOf(pom);
-  const compiler = [...smallJvm.map((flag) => `-J${flag}`), '-proc:none', '-sourcepath', here, '-d', directory];
-  await run('javac', [...compiler, '-cp', jars, join(here, `${program}.java`)]);
-  const classPath = `${directory}:${jars}`;
-  const { stdout, stderr, failure } = await tryRun('java', [...jvmFlags, '-cp', classPath, program, ...args]);
+  const { stdout, stderr, failure } = await runJava(directory, program, args, pom);
   writeFileSync(join(directory, 'java.log'), stderr);
   for (const [, result, name, reason] of stdout.matchAll(/^(passed|failed)\t([^\t\n]+)\t?(.*)$/gm)) {
     await check(name, () => assert.ok(result === 'passed', reason));

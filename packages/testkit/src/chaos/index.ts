@@ -7,3 +7,5 @@ export type { Summary } from './judge.ts';
 export { formatSummary } from './report.ts';
 export { missingRequirement } from './requirements.ts';
 export { type ChaosOptions, runChaos } from './run.ts';
+export { claimSlot } from './slot.ts';
+export { mountSmallDisk } from './small-disk.ts';
