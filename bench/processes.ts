@@ -78,3 +78,14 @@ export function endChildren(): void {
     }
   }
 }
+
+/** Only the processes that `start` spawns inherit the options, so a profiler does not slow clients and baselines. */
+export async function withNodeOptions<Result>(options: string, start: () => Promise<Result>): Promise<Result> {
+  const inherited = process.env['NODE_OPTIONS'] ?? '';
+  process.env['NODE_OPTIONS'] = `${inherited} ${options}`.trim();
+  try {
+    return await start();
+  } finally {
+    process.env['NODE_OPTIONS'] = inherited;
+  }
+}

@@ -2,6 +2,7 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { settleDisk } from '../page-cache.ts';
+import { withNodeOptions } from '../processes.ts';
 import type { Row } from '../results.ts';
 import { say } from '../say.ts';
 import type { Case } from '../suite.ts';
@@ -38,15 +39,4 @@ export function onCluster<Cluster extends Target>(
     return { versions, jvmWarmUp, rounds: rounds.slice(-runs) };
   };
   return { name, method, measure };
-}
-
-/** Only the processes that `start` spawns inherit the options, so a profiler does not slow clients and baselines. */
-async function withNodeOptions<Result>(options: string, start: () => Promise<Result>): Promise<Result> {
-  const inherited = process.env['NODE_OPTIONS'] ?? '';
-  process.env['NODE_OPTIONS'] = `${inherited} ${options}`.trim();
-  try {
-    return await start();
-  } finally {
-    process.env['NODE_OPTIONS'] = inherited;
-  }
 }

@@ -1,6 +1,6 @@
 /** FleetMQ as a target, with a controller, brokers and a gateway in separate processes. Its endpoints are `direct` and `gateway`. */
 import { readFileSync } from 'node:fs';
-import { startTestFleet, type TestFleet } from '@fleetmq/testkit';
+import { startTestFleet, type TestFleet, type TestFleetOptions } from '@fleetmq/testkit';
 import type { DriverSpec } from '../client/driver.ts';
 import { forgetChild, rememberChild } from '../processes.ts';
 import { credentialsFor } from './fleet-security.ts';
@@ -16,10 +16,10 @@ export interface FleetTarget extends Target {
 
 export function fleetOf(
   brokers: number,
-  { secure = false }: { readonly secure?: boolean } = {},
+  options: Pick<TestFleetOptions, 'secure' | 'flags'> = {},
 ): (folder: string) => Promise<FleetTarget> {
   return async (folder) => {
-    const fleet = await startTestFleet({ controllers: 1, brokers, dataFolder: folder, secure });
+    const fleet = await startTestFleet({ controllers: 1, brokers, dataFolder: folder, ...options });
     const processes = fleet.processes.members.map(({ role, id, pid }) => {
       return { name: `${role} ${id}`, pid, isBroker: role === 'broker' };
     });
