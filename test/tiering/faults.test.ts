@@ -1,6 +1,6 @@
 /** The only copy survives a failing store, repairs of the backup, unclean elections, older disks and a new URL. */
 import assert from 'node:assert/strict';
-import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
@@ -177,4 +177,21 @@ test('the backup does not resume in an emptied store until the lost records have
   });
   await waitFor('the backup', () => admin.backup.resume(), patiently);
   assert.deepEqual(await valuesOf(fleet.client, topic), values.slice(await startOf(fleet.client)));
+});
+
+test('a short response is retried, and counts as a truncation only if the listing agrees', async (t) => {
+  using store = storeDirectory();
+  await using fleet = await startTiered(store.path);
+  await fill(fleet);
+  const truncated = remoteObjects(store.path)[3];
+  truncateSync(truncated, 20);
+  const { get } = DirectoryStore.prototype;
+  let shortResponses = 2;
+  t.mock.method(DirectoryStore.prototype, 'get', async function (key, signal, range) {
+    return range && shortResponses-- > 0 ? new Uint8Array(5) : get.call(this, key, signal, range);
+  });
+  await assert.rejects(valuesOf(fleet.client, topic), {
+    code: 'BACKUP_CORRUPT',
+    offset: offsetsOfObject(truncated)[0],
+  });
 });

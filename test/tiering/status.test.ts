@@ -81,3 +81,13 @@ test('sizes and a lasting failure show everywhere', async (t) => {
   outage[Symbol.dispose]();
   await waitFor('the recovery', async () => (await failingSeconds(fleet)) === 0);
 });
+
+test('consume and a lookup by time say that they are waiting for the store', async () => {
+  using store = storeDirectory();
+  await using fleet = await startCluster(store.path);
+  await createOld(fleet, 'orders');
+  using _ = breakStore('hangs');
+  await using consume = fleetmq(['consume', 'orders', '--from', 'earliest'], { FLEETMQ_URL: fleet.url });
+  await assert.rejects(fleet.client.admin.listOffsets('orders', new Date(1), { timeoutMs: 12_000 }), /the store/);
+  await waitFor('the notice', () => /tiered storage: .*the store/.test(consume.stderr()));
+});

@@ -185,6 +185,6 @@ function outcomeUnknown(name: string, cause: DomainError): DomainError {
 }
 
 function unanswered(name: string, timeoutMs: number, cause: DomainError): DomainError {
-  const text = `${name}: no controller could serve the request within ${timeoutMs} ms: ${cause.message}`;
+  const text = `${name}: no controller could serve the request within ${Math.round(timeoutMs)} ms: ${cause.message}`;
   return new DomainError('NOT_AVAILABLE', text, { cause });
 }

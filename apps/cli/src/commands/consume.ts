@@ -12,6 +12,7 @@ import { Decoding, type SchemaOption } from '../records/decoding.ts';
 import { encoderOf, type PrintOptions, writeAll } from '../records/printing.ts';
 import { type ConnectionOptions, ifAvailable, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
+import { sayTieringProblems } from './tiering-notice.ts';
 
 interface ConsumeOptions extends ConnectionOptions, SchemaOption, PrintOptions {
   readonly from?: Start;
@@ -37,9 +38,11 @@ export async function consume(terminal: Terminal, topic: string, options: Consum
     const schema = options.schema !== false && options.raw !== true;
     await using decoding = new Decoding(terminal, client, { schema, isLive: until === undefined });
     using waiting = sayWhenIdle(terminal, options, () => describeWait(consumer, topic, options));
+    using tiering = sayTieringProblems(terminal, options, client, consumer);
     try {
       for await (const { records } of consumer.batches()) {
         waiting.postpone();
+        tiering.postpone();
         const taken = records.slice(0, limit - count);
         await writeAll(terminal, taken, await decoding.decode(taken), encode);
         count += taken.length;

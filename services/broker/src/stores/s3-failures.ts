@@ -36,7 +36,8 @@ export function statusOf({ $metadata, statusCode }: S3Failure): number | undefin
 
 /** Whether a retry may succeed. An error with status 200 means that the response's body was broken. */
 export function isTransient(error: S3Failure): boolean {
-  if (['TimeoutError', 'RequestTimeout', 'SlowDown', 'InvalidListing'].includes(error.name ?? '')) return true;
+  if (['TimeoutError', 'RequestTimeout', 'SlowDown', 'InvalidListing', 'WebPage'].includes(error.name ?? ''))
+    return true;
   const status = statusOf(error);
   if (status === undefined) return networkCodes.test(error.code ?? '');
   return [200, 408, 429].includes(status) || (status >= 500 && status !== 501 && status !== 507);

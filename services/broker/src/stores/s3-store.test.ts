@@ -209,3 +209,10 @@ for (const source of ['STS', 'a container']) {
     await assert.rejects(store.put('denied', [], signal), /HTTP 407.*used the proxy http:\/\/127/);
   });
 }
+
+test('a web page is not taken for an object', async (t) => {
+  const store = await mock(t, ({ response }) =>
+    response.writeHead(200, { 'content-type': 'text/html' }).end('<p>Back soon'),
+  );
+  await assert.rejects(store.get('a', signal, { start: 0, length: 3 }), /web page instead of the object/);
+});

@@ -58,7 +58,7 @@ export interface S3Response {
 }
 
 /** The idle timeout detects a dead store. `runMs` only ends a transfer that trickles, or a credential source that hangs. */
-const limits = { runningMax: 32, waitMs: 60_000, runMs: 30 * 60_000 };
+const limits = { runningMax: 48, waitMs: 60_000, runMs: 30 * 60_000 };
 /** S3 accepts 1,000, but a slow store must delete them all within the idle timeout. */
 const keysPerDelete = 250;
 /** Even the smallest page is large enough to show whether the store sorts its listings. */

@@ -121,6 +121,9 @@ async function download(
       abortSignal,
     });
     const bytes = await readBody(response.Body as IncomingMessage);
+    // A proxy's maintenance page must not pass for a corrupt object, which readers may then skip.
+    if (response.ETag === undefined && response.ContentType?.startsWith('text/html'))
+      throw Object.assign(new Error('the response is a web page instead of the object'), { name: 'WebPage' });
     if (range === undefined) return bytes;
     // A server may ignore the range and return the whole object.
     const start = response.ContentRange === undefined ? range.start : 0;

@@ -41,7 +41,7 @@ export interface CachedPart extends Demand {
   loadedAtMs: number;
 }
 
-/** The other half of the S3 store's slots stays free for uploads. */
+/** With the reader's two caches, a third of the S3 store's slots stays free for uploads. */
 const requestsMax = 16;
 /** Readers then get an error. The request continues, so that a retry can succeed however slow the store is. */
 const overdueMs = 5_000;

@@ -11,6 +11,7 @@ import { DomainError, isDomainError, type Logger, type Offset, pause } from '@fl
 import { LRUCache } from 'lru-cache';
 import { keyOf } from '../../domain/backup/position.ts';
 import { findInFrames, sliceFrames } from '../../domain/tiering/frames.ts';
+import { remoteDirectory } from '../../domain/tiering/names.ts';
 import type { Archive, IndexEntry } from '../backup/archive.ts';
 import { ignoreDomainError } from '../backup/best-effort.ts';
 import { intactPrefix } from '../backup/range-reader.ts';
@@ -37,11 +38,16 @@ type Offsets = Pick<IndexEntry, 'startOffset' | 'endOffset'>;
 /** The read-ahead doubles with each part, up to this many. */
 const windowMax = 16;
 const spansPerPartitionMax = 4_096;
-const lookupTimeoutMs = 20_000;
+/** The caller then learns that it waits for the store. Its retry continues with what has been cached. */
+const lookupTimeoutMs = 5_000;
 
 export class RemoteReader {
   readonly #options: RemoteReaderOptions;
   readonly #cache: ReadCache;
+  /** Runs listings and reads of indexes, so that a lookup in many partitions does not hold up the readers of frames. */
+  readonly #lookups: Pick<ReadCache, 'request'>;
+  /** The last time that was found in each partition, because a client that times out requests them all again. */
+  readonly #found = new WeakMap<Replica, { readonly query: string; readonly answer: TimeAnswer }>();
   /** What recent listings have found, by partition. */
   readonly #spans = new LRUCache<string, readonly Located[]>({
     maxSize: 32_768,
@@ -56,6 +62,7 @@ export class RemoteReader {
   constructor(options: RemoteReaderOptions) {
     this.#options = options;
     this.#cache = new ReadCache(options);
+    this.#lookups = new ReadCache(options);
     this.#problems = new ReadProblems(options);
   }
 
@@ -91,22 +98,26 @@ export class RemoteReader {
   async offsetForTime(replica: Replica, timestampMs: number, from: number): Promise<TimeAnswer | undefined> {
     const { endOffset, peakTimeMs } = replica.remote ?? noRemoteLog;
     if (peakTimeMs < timestampMs) return undefined;
+    const [query, last] = [`${timestampMs} ${from}`, this.#found.get(replica)];
+    if (last?.query === query) return last.answer;
     const demand = { owner: {}, window: 0 };
     const { clock, codecs } = this.#options;
     const deadlineMs = clock.monotonicMs() + lookupTimeoutMs;
     const source: LookupSource = {
       spanAt: (offset) => this.wait(() => this.#span(replica, offset, demand), deadlineMs),
       indexOf: (span) => this.wait(() => this.#index(replica, span, demand), deadlineMs),
-      search: (span, entry, query) =>
+      search: (span, entry, inSpan) =>
         this.wait(() => {
           const part = this.#part(replica, span, entry, demand);
           if (part instanceof Promise) return part;
           this.#cache.finish(partKey(span, entry));
-          return findInFrames(part.frames.bytes, query);
+          return findInFrames(part.frames.bytes, inSpan);
         }, deadlineMs),
     };
     try {
-      return await findTime(source, { timestampMs, from: from as Offset, upTo: endOffset as Offset, codecs });
+      const answer = await findTime(source, { timestampMs, from: from as Offset, upTo: endOffset as Offset, codecs });
+      if (answer !== undefined) this.#found.set(replica, { query, answer });
+      return answer;
     } catch (error) {
       throw this.#failure(replica, error);
     }
@@ -151,7 +162,7 @@ export class RemoteReader {
       .get(key)
       ?.find(({ startOffset, endOffset }) => startOffset <= offset && offset < endOffset);
     if (known !== undefined) return known;
-    return this.#cache.request(`${key} ${offset}`, demand, async (signal) => {
+    return this.#lookups.request(`${key} ${offset}`, demand, async (signal) => {
       const found = await withSecondAttempt(() => this.#list(replica, offset, signal));
       this.#spans.set(key, [...found, ...(this.#spans.get(key) ?? [])].slice(0, spansPerPartitionMax));
     });
@@ -166,7 +177,11 @@ export class RemoteReader {
     for await (const { chunk, ...offsets } of remoteSpans(archive, replica, offset, signal)) {
       if (chunk === undefined && found.length === 0 && offset >= replica.startOffset) {
         if (store === storeName && (await archive.store.get(archive.termKey, signal)) !== undefined)
-          throw lost(replica, offsets, `their object is missing from ${storeName}`);
+          throw lost(
+            replica,
+            offsets,
+            `their object is missing from ${archive.keyOf(remoteDirectory(replica), '')} in ${storeName}`,
+          );
         const advice = store === storeName ? 'mount its disk or put the objects back' : `they were written to ${store}`;
         throw new DomainError('NOT_AVAILABLE', `${storeName} does not have them: ${advice}`);
       }
@@ -181,7 +196,7 @@ export class RemoteReader {
     const load = async (signal: AbortSignal): Promise<void> => {
       const bytes = await this.#fetch(
         replica,
-        object.key,
+        span.chunk,
         { position: 0, length: size - endBytes + startBytes },
         signal,
       );
@@ -196,14 +211,14 @@ export class RemoteReader {
     };
     return (
       this.#indexes.get(object.key) ??
-      this.#cache.request(object.key, demand, (signal) => withSecondAttempt(() => load(signal)))
+      this.#lookups.request(object.key, demand, (signal) => withSecondAttempt(() => load(signal)))
     );
   }
 
   #part(replica: Replica, span: Located, entry: IndexEntry, demand: Demand): ReturnType<ReadCache['part']> {
     const { key } = span.chunk.object;
     const load = async (signal: AbortSignal): Promise<Uint8Array> => {
-      const frames = await this.#fetch(replica, key, entry, signal);
+      const frames = await this.#fetch(replica, span.chunk, entry, signal);
       if (intactPrefix(frames, entry, this.#options.archive().checksum).endOffset === entry.endOffset) return frames;
       throw lost(replica, entry, `${key} is ${frames.length < entry.length ? 'truncated' : 'corrupt'}`);
     };
@@ -214,15 +229,15 @@ export class RemoteReader {
 
   async #fetch(
     replica: Replica,
-    key: string,
+    { object: { key, size: listedSize } }: RemoteObject,
     { position: start, length }: Pick<IndexEntry, 'position' | 'length'>,
     signal: AbortSignal,
   ): Promise<Uint8Array> {
     const bytes = await this.#options.archive().fetch(key, signal, { start, length });
-    if (bytes === undefined) {
-      // The next listing shows whether the offsets are in another object, or really missing.
+    if (bytes?.length !== Math.min(length, Math.max(0, listedSize - start))) {
+      // The next listing shows whether the offsets are in another object, or really missing or truncated.
       this.#spans.delete(keyOf(replica));
-      throw new DomainError('NOT_AVAILABLE', `the store does not return ${key}`);
+      throw new DomainError('NOT_AVAILABLE', `the store does not return ${key} as it has listed it`);
     }
     this.#problems.onStoreResponse(replica);
     return bytes;

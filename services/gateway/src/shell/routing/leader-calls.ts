@@ -67,6 +67,8 @@ interface Pending<Part> {
   readonly part: Part;
   readonly index: number;
   failure: Failure;
+  /** Whether the failure is a leader's result for this part. */
+  isFromLeader?: boolean;
   /** Whether an attempt had an unknown outcome, so that the write may have taken effect. */
   isOpen: boolean;
 }
@@ -143,7 +145,7 @@ class CallRun<Part extends TopicPartitionName> {
         continue;
       }
       const leader = location.kind === 'leader' ? location.leader : undefined;
-      if (leader === undefined) each.failure = notLed;
+      if (leader === undefined) [each.failure, each.isFromLeader] = [notLed, false];
       const group = groups.get(leader?.url);
       if (group === undefined) groups.set(leader?.url, { leader, pending: [each] });
       else group.pending.push(each);
@@ -183,7 +185,9 @@ class CallRun<Part extends TopicPartitionName> {
     const { part, index } = each;
     const step = stepAtLeader(failure, this.#call.isSafe(part));
     const wasOpen = each.isOpen;
-    each.failure = failure;
+    // The last attempt is usually cut short by the deadline, which says less than a leader's earlier reason.
+    if (failure.code !== 'TIMEOUT' || !each.isFromLeader)
+      [each.failure, each.isFromLeader] = [failure, content !== undefined];
     each.isOpen = this.#call.isWrite && (wasOpen || isOpen(failure));
     if (step === 'retry') return false;
     if (step === 'unknown' || (wasOpen && !this.#isFinal(failure.code))) this.#giveUp(each);
