@@ -133,13 +133,12 @@ class FleetRun {
   readonly #tiering: TieringWorkload | undefined;
   readonly #script: FleetScript | undefined;
 
-  constructor(options: FleetRunOptions) {
-    const { twists = {}, logger = silentLogger } = options;
+  constructor({ print, twists = {}, logger = silentLogger, ...options }: FleetRunOptions) {
     const seed = seedOf(options);
     const isSecured = seed.securityMode === 'secured';
     this.world = newWorld(seed, {
       connectionOf: isSecured ? simulatedConnections() : undefined,
-      print: options.print,
+      print,
       keepaliveMs: seed.keepaliveMs,
       // The timeout of an upload is longer than a run.
       breaksOnLoss: seed.backup !== undefined,
