@@ -145,23 +145,41 @@ test('a new backup.url is refused until it has the old records', async () => {
   assert.deepEqual(await valuesOf(client, topic), [...values, ...later]);
 });
 
+/** Writes all values, and then gives the controller the disk that it had after the first `known`. */
+async function withOlderController(root, known) {
+  const [store, folder, copy] = ['store', 'data', 'copy'].map((name) => join(root, name));
+  const controller = join(folder, 'controller-1');
+  for (const [index, some] of [values.slice(0, known), values.slice(known)].entries()) {
+    if (index === 1) cpSync(controller, copy, { recursive: true });
+    await using fleet = await startTiered(store, { storage: { folder } });
+    await fill(fleet, some);
+  }
+  rmSync(controller, { recursive: true });
+  renameSync(copy, controller);
+  return { store, folder };
+}
+
 for (const known of [0, 30]) {
   test(`controllers whose metadata is from before offset ${known} learn of the later objects again`, async () => {
     using root = storeDirectory();
-    const [store, folder, copy] = ['store', 'data', 'copy'].map((name) => join(root.path, name));
-    const controller = join(folder, 'controller-1');
-    for (const [index, some] of [values.slice(0, known), values.slice(known)].entries()) {
-      if (index === 1) cpSync(controller, copy, { recursive: true });
-      await using fleet = await startTiered(store, { storage: { folder } });
-      await fill(fleet, some);
-    }
-    rmSync(controller, { recursive: true });
-    renameSync(copy, controller);
+    const { store, folder } = await withOlderController(root.path, known);
     await using fleet = await startTiered(store, { storage: { folder } });
     await waitFor('the old start', async () => (await startOf(fleet.client)) === 0, patiently);
     assert.deepEqual(await valuesOf(fleet.client, topic), values);
   });
 }
+
+test('if one of those objects is gone, readers skip only its offsets once deletions are resumed', async () => {
+  using root = storeDirectory();
+  const { store, folder } = await withOlderController(root.path, 30);
+  const gone = remoteObjects(store).find((path) => offsetsOfObject(path)[1] > 32);
+  const [start, end] = offsetsOfObject(gone);
+  rmSync(gone);
+  await using fleet = await startTiered(store, { storage: { folder } });
+  await fleet.client.admin.backup.resume();
+  rmSync(join(folder, 'broker-1', 'deletion-paused'));
+  assert.deepEqual(await valuesOf(fleet.client, topic), values.toSpliced(start, end - start));
+});
 
 test('the backup does not resume in an emptied store until the lost records have been given up', async () => {
   using store = storeDirectory();
