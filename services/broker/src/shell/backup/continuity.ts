@@ -9,7 +9,7 @@ import type { MessageInitShape } from '@bufbuild/protobuf';
 import { type ArchiveMetadata, BackupNoteSchema } from '@fleetmq/gen/broker/archive';
 import { hasRemoteRecords } from '@fleetmq/metadata';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
-import { DomainError, isDomainError, type Logger } from '@fleetmq/shared';
+import { type BrokerId, DomainError, isDomainError, type Logger } from '@fleetmq/shared';
 import { formatPoint, type PointName } from '../../domain/backup/names.ts';
 import { archiveMetadata, hasSameContent } from '../../wire/backup/metadata.ts';
 import { remoteSpans } from '../tiering/remote-objects.ts';
@@ -112,6 +112,11 @@ export class Continuity {
     const notes = await files.readAll(BackupNoteSchema, `edition-${point.coordinatorId}`);
     if (notes.some(({ term, edition }) => term > point.term || (term >= point.term && edition >= point.edition)))
       return;
+    if (watch.image.broker(point.coordinatorId as BrokerId)?.state === 'fenced') {
+      throw new BackupHeld(
+        `the backup continues when broker ${point.coordinatorId} is back, because no broker in service can confirm that its last restore point is from this cluster. If that broker is lost, and the cluster was not started from older disks, run "fleetmq backup resume"`,
+      );
+    }
     throw olderData('topics, settings or users that these brokers have never had');
   }
 
