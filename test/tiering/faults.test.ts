@@ -4,9 +4,12 @@ import { cpSync, readdirSync, readFileSync, renameSync, rmSync, truncateSync, wr
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
+import { Restorer } from '../../services/broker/src/shell/backup/restorer.ts';
+import { DiskHeadroom } from '../../services/broker/src/shell/disk-headroom.ts';
 import { DirectoryStore } from '../../services/broker/src/stores/directory-store.ts';
 import { numbered, objectsOf, readAll, restore, storeDirectory, valuesOf, write } from '../backup/cluster.ts';
 import { offsetsOfObject, patiently, remoteObjects, startOf, startTiered, topic, untilOffloaded } from './cluster.ts';
+import { breakStore } from './testing/old-records.ts';
 
 const values = numbered(0, 60, 800);
 
@@ -212,4 +215,29 @@ test('a short response is retried, and counts as a truncation only if the listin
     code: 'BACKUP_CORRUPT',
     offset: offsetsOfObject(truncated)[0],
   });
+});
+
+test('while the store refuses uploads, the retries of a restore take no more of the disk', async (t) => {
+  using store = storeDirectory();
+  await using fleet = await startTiered(store.path, { topics: { [topic]: { partitions: 20 } } });
+  const { client } = fleet;
+  await using producer = client.producer();
+  for (let partition = 0; partition < 20; partition++)
+    await producer.send({ topic, partition, value: 'x'.repeat(900_000) });
+  await client.admin.backup.sync();
+  t.mock.getter(DiskHeadroom.prototype, 'freeBytes', () => 6_000_000);
+  const polls = t.mock.method(Restorer.prototype, 'poll').mock;
+  const copied = () =>
+    [...fleet.broker(1).member.partitions.all()].filter((each) => each.topic === 'copy' && each.log?.endOffset > 0)
+      .length;
+  using outage = breakStore('is down');
+  const restoring = restore(client, {
+    topic,
+    as: 'copy',
+    config: { 'remote.storage.enable': 'true', 'local.retention.ms': '1' },
+  });
+  await waitFor('retries', () => copied() > 10 || (copied() === 10 && polls.callCount() > 15), patiently);
+  assert.equal(copied(), 10);
+  outage[Symbol.dispose]();
+  assert.equal((await restoring).state, 'done');
 });

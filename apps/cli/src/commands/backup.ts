@@ -145,8 +145,11 @@ export async function resumeBackup(terminal: Terminal, options: DestructiveOptio
   );
   if (status === undefined) throw backupIsOff();
   const { isHeld, problem, unrestored, retentionMs } = status;
-  if (!isHeld && unrestored === undefined)
-    return say(terminal, options, 'the backup is not waiting for a decision, so nothing was changed');
+  if (!isHeld && unrestored === undefined) {
+    await say(terminal, options, 'the backup is not waiting for a decision, so nothing was changed');
+    if (problem !== undefined) await waitForBackup(terminal, options, 'sync');
+    return;
+  }
   if (isHeld) await say(terminal, options, `the backup has stopped because ${problem}`);
   const latestMs = clusters.find(({ isOwn }) => isOwn)?.latestTimeMs;
   const replacement =

@@ -9,7 +9,7 @@ import type { MessageInitShape } from '@bufbuild/protobuf';
 import { type ArchiveMetadata, BackupNoteSchema } from '@fleetmq/gen/broker/archive';
 import { hasRemoteRecords } from '@fleetmq/metadata';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
-import { type BrokerId, DomainError, isDomainError, type Logger } from '@fleetmq/shared';
+import { DomainError, isDomainError, type Logger } from '@fleetmq/shared';
 import { formatPoint, type PointName } from '../../domain/backup/names.ts';
 import { archiveMetadata, hasSameContent } from '../../wire/backup/metadata.ts';
 import { remoteSpans } from '../tiering/remote-objects.ts';
@@ -84,18 +84,24 @@ export class Continuity {
       );
     const lastSpanOf = (log: (typeof doubtful)[number]) =>
       remoteSpans(archive, log, log.remote.endOffset - 1, signal).next();
-    for await (const [{ topicId, partition, remote }, last] of prefetch(doubtful, () => 0, lastSpanOf)) {
-      if (last.value?.chunk !== undefined) continue;
-      const topic = image.topicById(topicId)?.name;
-      const remedy =
-        remote.store === storeName
-          ? `Put the directory ${archive.clusterId}/remote back`
-          : `They were written to ${remote.store}, so set backup.url back, or copy the directory ${archive.clusterId}/remote from there`;
-      throw new DomainError(
-        'BACKUP_STORE_FAILED',
-        `${storeName} lacks the only copy of records of ${topic}-${partition} before offset ${remote.endOffset}. ${remedy}. To give up all of the topic's records that have left the disks, run "fleetmq topic alter ${topic} -c remote.storage.enable=false -c remote.log.delete.on.disable=true"`,
-      );
-    }
+    const lost: typeof doubtful = [];
+    for await (const [log, last] of prefetch(doubtful, () => 0, lastSpanOf))
+      if (last.value?.chunk === undefined) lost.push(log);
+    if (lost[0] === undefined) return;
+    const { partition, remote } = lost[0];
+    const [topic, ...others] = new Set(lost.map(({ topicId }) => image.topicById(topicId)?.name));
+    const more =
+      others.length === 0
+        ? ''
+        : `, and also of ${others.slice(0, 10).join(', ')}${others.length > 10 ? ' and others' : ''}`;
+    const remedy =
+      remote.store === storeName
+        ? `Put the directory ${archive.clusterId}/remote back`
+        : `They were written to ${remote.store}, so set backup.url back, or copy the directory ${archive.clusterId}/remote from there`;
+    throw new DomainError(
+      'BACKUP_STORE_FAILED',
+      `${storeName} lacks the only copy of records of ${topic}-${partition} before offset ${remote.endOffset}${more}. ${remedy}. To give up all of a topic's records that have left the disks, run "fleetmq topic alter ${topic} -c remote.storage.enable=false -c remote.log.delete.on.disable=true", and remove the second setting afterward`,
+    );
   }
 
   /** Throws BackupHeld if the point has newer metadata than this cluster, or records that it is known to lack. */
@@ -112,9 +118,10 @@ export class Continuity {
     const notes = await files.readAll(BackupNoteSchema, `edition-${point.coordinatorId}`);
     if (notes.some(({ term, edition }) => term > point.term || (term >= point.term && edition >= point.edition)))
       return;
-    if (watch.image.broker(point.coordinatorId as BrokerId)?.state === 'fenced') {
+    const absent = watch.image.brokers().find(({ state }) => state === 'fenced');
+    if (absent !== undefined) {
       throw new BackupHeld(
-        `the backup continues when broker ${point.coordinatorId} is back, because no broker in service can confirm that its last restore point is from this cluster. If that broker is lost, and the cluster was not started from older disks, run "fleetmq backup resume"`,
+        `the backup continues when broker ${absent.brokerId} is back, because no broker in service can confirm that its last restore point is from this cluster. If that broker is lost, and the cluster was not started from older disks, run "fleetmq backup resume"`,
       );
     }
     throw olderData('topics, settings or users that these brokers have never had');

@@ -87,7 +87,7 @@ export class Restorer {
   readonly #window: { readonly bytes: number; readonly settled: Promise<void> }[] = [];
   #windowBytes = 0;
   /** The tiered partitions that have grown since they were last offloaded, and by how much in total. */
-  readonly #grown = new Set<Target>();
+  readonly #grown = new Set<Replica>();
   #grownBytes = 0;
   #isPartial = false;
   #pass: Promise<void> | undefined;
@@ -170,7 +170,7 @@ export class Restorer {
     const byKey = new Map(targets.map((target) => [keyOf(target.range), target]));
     const targetOf = (range: Range): Target => byKey.get(keyOf(range)) as Target;
     try {
-      await this.#offload(targets.filter(({ replica }) => replica.config.localRetention !== undefined));
+      await this.#offload(this.#replicas.filter(({ config }) => config.localRetention !== undefined));
       const ranges = targets.map(({ range, endOffset }) => ({
         ...range,
         startOffset: Math.max(range.startOffset, endOffset),
@@ -220,13 +220,13 @@ export class Restorer {
   }
 
   /** A tiered topic may be larger than the disks, so it is filled only as fast as its old records leave them. */
-  async #offload(targets: readonly Target[]): Promise<void> {
+  async #offload(replicas: readonly Replica[]): Promise<void> {
     this.#grown.clear();
     this.#grownBytes = 0;
-    if (targets.length === 0) return;
+    if (replicas.length === 0) return;
     await this.#drain(0);
     const failures: DomainError[] = [];
-    const catchUp = ({ replica }: Target): Promise<void> =>
+    const catchUp = (replica: Replica): Promise<void> =>
       this.#options
         .tiering()
         .catchUp(replica)
@@ -234,14 +234,16 @@ export class Restorer {
           if (!isDomainError(error)) throw error;
           failures.push(error);
         });
-    await Promise.all(targets.map(catchUp));
+    await Promise.all(replicas.map(catchUp));
+    if (failures.length === 0) return;
     // The store may be full or read-only, which must not stop a restore that fits into half of the free space.
-    if (failures.length > 0 && this.#restoredBytes() > this.#options.headroom.freeBytes) throw failures[0];
+    const restoredBytes = this.#replicas.reduce((sum, { log }) => sum + (log?.sizeBytes ?? 0), 0);
+    if (restoredBytes > this.#options.headroom.freeBytes) throw failures[0];
   }
 
-  #restoredBytes(): number {
-    const restoring = [...this.#options.partitions.all()].filter(({ topic }) => this.#ranges.has(topic));
-    return restoring.reduce((sum, { log }) => sum + (log?.sizeBytes ?? 0), 0);
+  /** This broker's replicas of the restored topics, including those that are complete. */
+  get #replicas(): Replica[] {
+    return [...this.#options.partitions.all()].filter(({ topic }) => this.#ranges.has(topic));
   }
 
   #copy(target: Target, frames: Uint8Array): void {
@@ -319,7 +321,7 @@ export class Restorer {
     } = target;
     target.endOffset = endOffset;
     if (replica.config.localRetention !== undefined) {
-      this.#grown.add(target);
+      this.#grown.add(replica);
       this.#grownBytes += bytes;
     }
     replica.onAppended();

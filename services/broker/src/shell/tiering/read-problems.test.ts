@@ -29,13 +29,13 @@ test('lost offsets are reported until they are read or deleted', () => {
   for (const error of [loss, outage]) problems.add(replica, error);
   time.moveTo(86_400_000);
   for (const baseOffset of [0, 20]) problems.onRead(replica, { baseOffset, nextOffset: baseOffset + 10 });
-  assert.equal(problems.of(replica), 'lost');
+  assert.match(problems.of(replica), /^lost/);
   problems.onRead(replica, { baseOffset: 10, nextOffset: 20 });
   assert.equal(problems.of(replica), undefined);
 
   problems.add(replica, loss);
   replica.startOffset = 19;
-  assert.equal(problems.of(replica), 'lost');
+  assert.match(problems.of(replica), /^lost/);
   replica.startOffset = 20;
   assert.equal(problems.of(replica), undefined);
 });

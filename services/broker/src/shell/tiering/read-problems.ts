@@ -24,7 +24,10 @@ export class ReadProblems {
 
   of(replica: Replica): string | undefined {
     const loss = this.#losses.get(replica);
-    return this.#outageOf(replica) ?? (loss && loss.resumeOffset > replica.startOffset ? loss.message : undefined);
+    const isLost = loss !== undefined && loss.resumeOffset > replica.startOffset;
+    return (
+      this.#outageOf(replica) ?? (isLost ? `${loss.message} (reported until they are read or deleted)` : undefined)
+    );
   }
 
   add(replica: Replica, error: DomainError): void {

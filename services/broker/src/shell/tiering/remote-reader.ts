@@ -237,7 +237,10 @@ export class RemoteReader {
     if (bytes?.length !== Math.min(length, Math.max(0, listedSize - start))) {
       // The next listing shows whether the offsets are in another object, or really missing or truncated.
       this.#spans.delete(keyOf(replica));
-      throw new DomainError('NOT_AVAILABLE', `the store does not return ${key} as it has listed it`);
+      throw new DomainError(
+        'NOT_AVAILABLE',
+        `the store lists ${key}, but returned ${bytes?.length ?? 0} bytes of it instead of ${length}`,
+      );
     }
     this.#problems.onStoreResponse(replica);
     return bytes;

@@ -31,12 +31,14 @@ export interface TieringStatus {
 interface Task {
   readonly leader: TieredLeader;
   running?: Promise<void> | undefined;
-  problem?: string | undefined;
+  /** The last of the consecutive failures, and the monotonic time before which there is no retry. */
+  failure?: { readonly error: DomainError; readonly count: number; readonly retryAtMs: number } | undefined;
   /** The monotonic time at which the running step began. */
   steppedAtMs: number;
 }
 
 const workers = 3;
+const retryMaxMs = 10_000;
 /** A step that takes this long is reported. */
 const stalledMs = 60_000;
 
@@ -77,6 +79,7 @@ export class Tiering implements AsyncDisposable {
     if (!leader?.servable || !this.#isTiered(replica)) return;
     const task = this.#taskOf(replica, leader);
     if (task.running === undefined) {
+      if (task.failure && this.#options.clock.monotonicMs() < task.failure.retryAtMs) throw task.failure.error;
       const running = this.#run(replica, leader, task).finally(() => {
         task.running = undefined;
         this.#running.delete(running);
@@ -116,14 +119,15 @@ export class Tiering implements AsyncDisposable {
       for (let hasMore = true; hasMore && !signal.aborted; ) {
         task.steppedAtMs = clock.monotonicMs();
         hasMore = await task.leader.step();
-        if (task.problem !== undefined) logger.info({ partition: replica.name }, 'tiered storage has resumed');
-        task.problem = undefined;
+        if (task.failure !== undefined) logger.info({ partition: replica.name }, 'tiered storage has resumed');
+        task.failure = undefined;
       }
     } catch (error) {
       if (isDomainError(error) && replica.state.leader === leader && !signal.aborted) {
-        if (task.problem === undefined)
+        if (task.failure === undefined)
           logger.warn({ partition: replica.name, reason: error.message }, 'old records cannot move to the store');
-        task.problem = error.message;
+        const count = (task.failure?.count ?? 0) + 1;
+        task.failure = { error, count, retryAtMs: clock.monotonicMs() + Math.min(100 * 2 ** count, retryMaxMs) };
       }
       throw error;
     }
@@ -150,7 +154,7 @@ export class Tiering implements AsyncDisposable {
     if (!this.#hasLevel) return 'all records stay on the disks until you run "fleetmq cluster upgrade"';
     const task = state.leader && this.#tasks.get(state.leader);
     const isStalled = task?.running !== undefined && clock.monotonicMs() - task.steppedAtMs >= stalledMs;
-    let cause = task?.problem;
+    let cause = task?.failure?.error.message;
     if (isStalled) cause ??= `${storeName} is too slow`;
     if (backup.isBehind) cause ??= 'the backup is behind (see "fleetmq backup status")';
     return reader.problemOf(replica) ?? (cause && `old records stay on the disks: ${cause}`);
