@@ -446,7 +446,7 @@ export const ErrorCode = {
   BACKUP_NOT_FOUND: 52,
 
   /**
-   * Status data_loss, not retriable. Restore an earlier time, or skip what is missing with a partial restore.
+   * Status data_loss, not retriable. Put the object back, restore an earlier time, or skip what is missing with a partial restore or a seek.
    *
    * @generated from enum value: BACKUP_CORRUPT = 53;
    */

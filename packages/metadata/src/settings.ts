@@ -432,9 +432,11 @@ export function describeTopicConfig(
 
 /** Returns those of the `kafkaSettings` that the topic has set. */
 export function describeKafkaSettings({ config }: Pick<TopicImage, 'config'>): TopicConfigEntry<string>[] {
-  return [...kafkaSettings].flatMap(([name, { note, description }]) => {
+  return [...kafkaSettings].flatMap(([name, { note: ownNote, description }]) => {
     const value = config.get(name);
     if (value === undefined) return [];
+    const isUnused = name.startsWith('local.retention.') && !isTiered(config);
+    const note = isUnused ? 'no effect: remote.storage.enable is not true' : ownNote;
     return {
       name,
       value,
