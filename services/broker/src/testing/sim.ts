@@ -61,5 +61,6 @@ export { RemoteRetention } from '../shell/tiering/remote-retention.ts';
 export { TieredLeader } from '../shell/tiering/tiered-leader.ts';
 export { Tiering } from '../shell/tiering/tiering.ts';
 export { openEnvelope } from '../wire/backup/envelope.ts';
+export { toPlain } from '../wire/backup/numbers.ts';
 export { rangeFromProto } from '../wire/backup/positions.ts';
 export { createInlineInflater } from './inline-inflater.ts';
