@@ -21,6 +21,6 @@ export type { ProducerState, StoredBatch } from './producers/producers.ts';
 export { AbortedRanges, type EndedTransaction, type OpenTransaction } from './producers/transactions.ts';
 export type { ReadAnswer, ReadRequest } from './reader.ts';
 export { countExpired } from './retention.ts';
-export { indexedFrame } from './scan.ts';
+export { frameTime, indexedFrame } from './scan.ts';
 export { TailMemory } from './tail-memory.ts';
 export { findInBatch, type TimeQuery } from './time-lookup.ts';

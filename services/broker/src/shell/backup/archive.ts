@@ -1,13 +1,6 @@
 /** Reads, writes and lists one cluster's objects in the store. docs/internals/backup.md describes them. */
 import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
-import {
-  ArchiveIndexSchema,
-  type ArchiveMetadata,
-  ArchiveMetadataSchema,
-  type ArchivePart,
-  ArchivePartSchema,
-  ArchivePointSchema,
-} from '@fleetmq/gen/broker/archive';
+import { ArchiveIndexSchema, type ArchiveMetadata, ArchiveMetadataSchema, type ArchivePart, ArchivePartSchema, ArchivePointSchema, type ArchiveIndex } from '@fleetmq/gen/broker/archive';
 import type { Checksum } from '@fleetmq/shared';
 import { type Claim, claimsDirectory, parseClaims } from '../../domain/backup/claims.ts';
 import { History } from '../../domain/backup/history.ts';
@@ -157,9 +150,8 @@ export class Archive {
 
   /** Writes a chunk or a tail. `keyFor` receives the object's size. */
   writeParts(keyFor: (size: number) => string, parts: readonly Part[], signal: AbortSignal): Promise<void> {
-    const entries = parts.map((part) => fromPlain(ArchivePartSchema, { ...part, length: part.frames.length }));
     const pieces = [
-      sealEnvelope(ArchiveIndexSchema, { parts: entries }, this.checksum),
+      sealEnvelope(ArchiveIndexSchema, { parts: parts.map(partMessage) }, this.checksum),
       ...parts.map(({ frames }) => frames),
     ];
     return this.store.put(keyFor(pieces.reduce((sum, { length }) => sum + length, 0)), pieces, signal);
@@ -174,11 +166,19 @@ export class Archive {
 
   /** Decodes the index at the start of a chunk or a tail. Throws like `read`. */
   indexOf(key: string, bytes: Uint8Array | undefined): IndexEntry[] {
-    const { parts } = openEnvelope(ArchiveIndexSchema, key, bytes, this.checksum);
-    let end = envelopeLength(bytes as Uint8Array);
-    return parts.map((part) => {
-      end += part.length;
-      return { ...toPlain(part), position: end - part.length };
-    });
-  }
+return entriesOf(openEnvelope(ArchiveIndexSchema, key, bytes, this.checksum), bytes as Uint8Array);
+}
+}
+
+export function partMessage(part: Part): ArchivePart {
+return fromPlain(ArchivePartSchema, { ...part, length: part.frames.length });
+}
+
+/** Locates the parts of the index that `bytes` start with. */
+export function entriesOf({ parts }: ArchiveIndex, bytes: Uint8Array): IndexEntry[] {
+let end = envelopeLength(bytes);
+return parts.map((part) => {
+end += part.length;
+return { ...toPlain(part), position: end - part.length };
+});
 }

@@ -1,3 +1,4 @@
+/** The calls that the backup coordinator makes to all brokers in a round. A broker's failure affects only its partitions. */
 import { BackupPeerService } from '@fleetmq/gen/broker/backup';
 import type { MetadataSnapshotImage } from '@fleetmq/metadata';
 import type { MetadataWatch } from '@fleetmq/metadata/link';

@@ -1,5 +1,5 @@
 /** Lists the objects of remote logs, a page at a time, and encodes and decodes their indexes. */
-import { ArchiveIndexSchema, ArchivePartSchema } from '@fleetmq/gen/broker/archive';
+import { ArchiveIndexSchema } from '@fleetmq/gen/broker/archive';
 import type { EndedTransaction } from '@fleetmq/log';
 import type { RemoteLog } from '@fleetmq/metadata';
 import type { Span } from '../../domain/backup/coverage.ts';
@@ -7,8 +7,8 @@ import type { PartitionRef } from '../../domain/backup/position.ts';
 import { formatRemote, parseRemote, pastOffset, type RemoteName, remoteDirectory } from '../../domain/tiering/names.ts';
 import { offsetsIn } from '../../domain/tiering/remote-log.ts';
 import { openEnvelope, sealEnvelope } from '../../wire/backup/envelope.ts';
-import { fromPlain, toPlain } from '../../wire/backup/numbers.ts';
-import type { Archive, IndexEntry, Part } from '../backup/archive.ts';
+import { toPlain } from '../../wire/backup/numbers.ts';
+import { type Archive, type IndexEntry, type Part, entriesOf, partMessage } from '../backup/archive.ts';
 import type { StoredObject } from '../backup/object-store.ts';
 
 export type RemoteObject = RemoteName & { readonly object: StoredObject };
@@ -64,7 +64,7 @@ export function encodeIndex(
   aborted: readonly EndedTransaction[],
 ): Uint8Array {
   const index = {
-    parts: parts.map((part) => fromPlain(ArchivePartSchema, { ...part, length: part.frames.length })),
+    parts: parts.map(partMessage),
     maxTimesMs: maxTimesMs.map(BigInt),
     aborted: aborted.map((each) => {
       return { ...each, firstOffset: BigInt(each.firstOffset), markerOffset: BigInt(each.markerOffset) };
@@ -75,9 +75,10 @@ export function encodeIndex(
 
 /** Throws BACKUP_CORRUPT. */
 export function decodeIndex(archive: Archive, key: string, bytes: Uint8Array | undefined): RemoteIndex {
-  const { maxTimesMs, aborted } = openEnvelope(ArchiveIndexSchema, key, bytes, archive.checksum);
+  const message = openEnvelope(ArchiveIndexSchema, key, bytes, archive.checksum);
+const { maxTimesMs, aborted } = message;
   return {
-    parts: archive.indexOf(key, bytes).map((entry, index) => ({ ...entry, maxTimeMs: Number(maxTimesMs[index]) })),
+    parts: entriesOf(message, bytes as Uint8Array).map((entry, index) => ({ ...entry, maxTimeMs: Number(maxTimesMs[index]) })),
     aborted: aborted.map((each) => ({ ...toPlain(each), producerId: each.producerId })),
   };
 }

@@ -3,7 +3,7 @@
  * wrong. Each partition has its own task, so one that fails or has a large backlog does not hold up the others.
  */
 import { hasLevel, hasRemoteRecords, tieringLevel } from '@fleetmq/metadata';
-import { type Clock, DomainError, isDomainError, type Offset, Semaphore } from '@fleetmq/shared';
+import { type Clock, DomainError, isDomainError, type Offset, Semaphore, backoffMs } from '@fleetmq/shared';
 import type { LeaderState } from '../../domain/leader.ts';
 import type { Backup } from '../backup/backup.ts';
 import { ignoreDomainError } from '../backup/best-effort.ts';
@@ -38,7 +38,7 @@ interface Task {
 }
 
 const workers = 3;
-const retryMaxMs = 10_000;
+const retryBackoff = { baseMs: 200, maxMs: 10_000 };
 /** A step that takes this long is reported. */
 const stalledMs = 60_000;
 
@@ -114,7 +114,7 @@ export class Tiering implements AsyncDisposable {
   }
 
   async #run(replica: Replica, leader: LeaderState, task: Task): Promise<void> {
-    const { clock, logger, signal } = this.#options;
+    const { clock, logger, random, signal } = this.#options;
     try {
       for (let hasMore = true; hasMore && !signal.aborted; ) {
         task.steppedAtMs = clock.monotonicMs();
@@ -127,7 +127,7 @@ export class Tiering implements AsyncDisposable {
         if (task.failure === undefined)
           logger.warn({ partition: replica.name, reason: error.message }, 'old records cannot move to the store');
         const count = (task.failure?.count ?? 0) + 1;
-        task.failure = { error, count, retryAtMs: clock.monotonicMs() + Math.min(100 * 2 ** count, retryMaxMs) };
+        task.failure = { error, count, retryAtMs: clock.monotonicMs() + backoffMs(count, retryBackoff, random) };
       }
       throw error;
     }
