@@ -1,5 +1,15 @@
 /** Summarizes, slices and searches the frames of remote objects. The frames must have been verified. */
-import { AbortedRanges, type EndedTransaction, findInBatch, indexedFrame, type ReadAnswer, type ReadRequest, type TimeAnswer, type TimeQuery, frameTime } from '@fleetmq/log';
+import {
+  AbortedRanges,
+  type EndedTransaction,
+  findInBatch,
+  frameTime,
+  indexedFrame,
+  type ReadAnswer,
+  type ReadRequest,
+  type TimeAnswer,
+  type TimeQuery,
+} from '@fleetmq/log';
 import type { RemoteTransaction } from '@fleetmq/metadata';
 import { attribute, FrameCursor, readBatchHeader } from '@fleetmq/record';
 import type { Offset } from '@fleetmq/shared';
@@ -26,9 +36,13 @@ export function summarize(
     let maxTimeMs = 0;
     for (const cursor = new FrameCursor(frames); cursor.next() === 'frame'; ) {
       const { baseOffset, appendTimeMs, leaderEpoch } = cursor.trailer;
-      const { attributes, producerId, producerEpoch, maxTimestampMs } = readBatchHeader(frames, cursor.batchStart, cursor.end);
-maxTimeMs = Math.max(maxTimeMs, frameTime(maxTimestampMs, appendTimeMs));
-[lastAppendMs, lastEpoch] = [appendTimeMs, leaderEpoch];
+      const { attributes, producerId, producerEpoch, maxTimestampMs } = readBatchHeader(
+        frames,
+        cursor.batchStart,
+        cursor.end,
+      );
+      maxTimeMs = Math.max(maxTimeMs, frameTime(maxTimestampMs, appendTimeMs));
+      [lastAppendMs, lastEpoch] = [appendTimeMs, leaderEpoch];
       if ((attributes & attribute.control) !== 0) open.delete(producerId);
       else if ((attributes & attribute.transactional) !== 0)
         open.set(producerId, { producerId, producerEpoch, isAborted: ranges.has(producerId, baseOffset) });

@@ -1,6 +1,14 @@
 /** Reads, writes and lists one cluster's objects in the store. docs/internals/backup.md describes them. */
 import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
-import { ArchiveIndexSchema, type ArchiveMetadata, ArchiveMetadataSchema, type ArchivePart, ArchivePartSchema, ArchivePointSchema, type ArchiveIndex } from '@fleetmq/gen/broker/archive';
+import {
+  type ArchiveIndex,
+  ArchiveIndexSchema,
+  type ArchiveMetadata,
+  ArchiveMetadataSchema,
+  type ArchivePart,
+  ArchivePartSchema,
+  ArchivePointSchema,
+} from '@fleetmq/gen/broker/archive';
 import type { Checksum } from '@fleetmq/shared';
 import { type Claim, claimsDirectory, parseClaims } from '../../domain/backup/claims.ts';
 import { History } from '../../domain/backup/history.ts';
@@ -166,19 +174,19 @@ export class Archive {
 
   /** Decodes the index at the start of a chunk or a tail. Throws like `read`. */
   indexOf(key: string, bytes: Uint8Array | undefined): IndexEntry[] {
-return entriesOf(openEnvelope(ArchiveIndexSchema, key, bytes, this.checksum), bytes as Uint8Array);
-}
+    return entriesOf(openEnvelope(ArchiveIndexSchema, key, bytes, this.checksum), bytes as Uint8Array);
+  }
 }
 
 export function partMessage(part: Part): ArchivePart {
-return fromPlain(ArchivePartSchema, { ...part, length: part.frames.length });
+  return fromPlain(ArchivePartSchema, { ...part, length: part.frames.length });
 }
 
 /** Locates the parts of the index that `bytes` start with. */
 export function entriesOf({ parts }: ArchiveIndex, bytes: Uint8Array): IndexEntry[] {
-let end = envelopeLength(bytes);
-return parts.map((part) => {
-end += part.length;
-return { ...toPlain(part), position: end - part.length };
-});
+  let end = envelopeLength(bytes);
+  return parts.map((part) => {
+    end += part.length;
+    return { ...toPlain(part), position: end - part.length };
+  });
 }

@@ -8,7 +8,7 @@ import { formatRemote, parseRemote, pastOffset, type RemoteName, remoteDirectory
 import { offsetsIn } from '../../domain/tiering/remote-log.ts';
 import { openEnvelope, sealEnvelope } from '../../wire/backup/envelope.ts';
 import { toPlain } from '../../wire/backup/numbers.ts';
-import { type Archive, type IndexEntry, type Part, entriesOf, partMessage } from '../backup/archive.ts';
+import { type Archive, entriesOf, type IndexEntry, type Part, partMessage } from '../backup/archive.ts';
 import type { StoredObject } from '../backup/object-store.ts';
 
 export type RemoteObject = RemoteName & { readonly object: StoredObject };
@@ -76,9 +76,12 @@ export function encodeIndex(
 /** Throws BACKUP_CORRUPT. */
 export function decodeIndex(archive: Archive, key: string, bytes: Uint8Array | undefined): RemoteIndex {
   const message = openEnvelope(ArchiveIndexSchema, key, bytes, archive.checksum);
-const { maxTimesMs, aborted } = message;
+  const { maxTimesMs, aborted } = message;
   return {
-    parts: entriesOf(message, bytes as Uint8Array).map((entry, index) => ({ ...entry, maxTimeMs: Number(maxTimesMs[index]) })),
+    parts: entriesOf(message, bytes as Uint8Array).map((entry, index) => ({
+      ...entry,
+      maxTimeMs: Number(maxTimesMs[index]),
+    })),
     aborted: aborted.map((each) => ({ ...toPlain(each), producerId: each.producerId })),
   };
 }

@@ -3,7 +3,7 @@
  * wrong. Each partition has its own task, so one that fails or has a large backlog does not hold up the others.
  */
 import { hasLevel, hasRemoteRecords, tieringLevel } from '@fleetmq/metadata';
-import { type Clock, DomainError, isDomainError, type Offset, Semaphore, backoffMs } from '@fleetmq/shared';
+import { backoffMs, type Clock, DomainError, isDomainError, type Offset, Semaphore } from '@fleetmq/shared';
 import type { LeaderState } from '../../domain/leader.ts';
 import type { Backup } from '../backup/backup.ts';
 import { ignoreDomainError } from '../backup/best-effort.ts';

@@ -185,8 +185,8 @@ class CallRun<Part extends TopicPartitionName> {
     const { part, index } = each;
     const step = stepAtLeader(failure, this.#call.isSafe(part));
     const wasOpen = each.isOpen;
-    // The last attempt is usually cut short by the deadline, which says less than a leader's earlier reason.
-    if (failure.code !== 'TIMEOUT' || !each.isFromLeader)
+    // A read's last attempt is usually cut short by the deadline, which says less than a leader's earlier reason.
+    if (this.#call.isWrite || failure.code !== 'TIMEOUT' || !each.isFromLeader)
       [each.failure, each.isFromLeader] = [failure, content !== undefined];
     each.isOpen = this.#call.isWrite && (wasOpen || isOpen(failure));
     if (step === 'retry') return false;
