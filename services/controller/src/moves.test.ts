@@ -218,6 +218,9 @@ describe('reassignments', { timeout: 120_000 }, () => {
     await fleet.changeIsr(topicId, 0, [1]);
     const drain = async () => (await admin.drainBroker({ brokerId: 1 })).remainingLeaders;
     assert.equal(await drain(), 2);
+    // A new controller records its disk in the background, which also writes to the log.
+    const { stateMachine } = (await fleet.cluster.leader()).node;
+    await waitFor('the disk ID', () => stateMachine.membership.members.some(({ diskId }) => diskId !== ''));
     const { commitIndex } = await admin.describeCluster({});
     for (let again = 0; again < 3; again++) assert.equal(await drain(), 2);
     assert.equal((await admin.describeCluster({})).commitIndex, commitIndex);
