@@ -2,7 +2,7 @@
  * Which code may import what. `npm run generate` turns this table into the `noRestrictedImports` overrides of biome.json,
  * and leaves the rest of that file as it is. Biome does not merge the rows that match a file, so they must not overlap.
  */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from './tools.ts';
 
@@ -13,11 +13,13 @@ interface Ban {
 
 const ban = (patterns: string, message: string): Ban => ({ group: patterns.split(' '), message });
 
-/** Bans all of our packages but these. */
+/** Bans all of our packages but these. A package's main entry point includes its `/internal`. */
 function only(names: string): Ban {
   const allowed = names.split(' ').map((name) => `@fleetmq/${name}`);
+  const internal = names.split(' ').filter((name) => existsSync(join(root, 'packages', name, 'src/internal.ts')));
+  const entries = [...allowed, ...internal.map((name) => `@fleetmq/${name}/internal`)];
   return {
-    group: ['@fleetmq/**', ...allowed.map((name) => `!${name}`)],
+    group: ['@fleetmq/**', ...entries.map((name) => `!${name}`)],
     message: `Of our packages, this code may import only ${allowed.join(', ')}. See scripts/import-rules.ts.`,
   };
 }

@@ -18,7 +18,7 @@ interface Feature {
 
 export const features = {
   'metadata.version': {
-    level: 19,
+    level: 20,
     brings: [
       'replicas move to other brokers, settings of the cluster change by compare-and-set, controllers are replaced in one step',
       'replicas that left the ISR with all committed records may lead (KIP-966), brokers stay drained, moves are throttled',
@@ -38,6 +38,7 @@ export const features = {
       'queues have rate limits, schedules and results, and schemas can use draft-04',
       'brokers replicate many partitions in one message',
       'tiered storage',
+      'the topic setting retention.granularity',
     ],
   },
 } as const satisfies Record<string, Feature>;

@@ -17,11 +17,12 @@ import {
   parseDuration,
   suggestion,
 } from '@fleetmq/shared';
-import { applicationsLevel, kafkaParityLevel, queuesLevel, schemasLevel } from './features.ts';
+import { applicationsLevel, hasLevel, kafkaParityLevel, queuesLevel, schemasLevel } from './features.ts';
 import { safeInternalValue } from './internal-settings.ts';
 import { isInternalTopic } from './internal-topics.ts';
 import { flushDemandOf, kafkaSettings, localRetentionOf, longMax } from './kafka-settings.ts';
 import { isTiered } from './remote-log.ts';
+import { granularityLevel, hasSegmentMarker, keepsSegments, recordExpiryLevel } from './retention-granularity.ts';
 import type { ClusterImage, TopicImage } from './values.ts';
 
 const quantities = {
@@ -97,7 +98,15 @@ export const topicSettings = {
     unlimited: -1,
     defaultValue: String(7 * dayMs),
     description:
-      'Deletes a segment, even the active one, when its newest record is older than this many milliseconds. With compact,delete, each record also expires this long after its append. -1 is unlimited.',
+      'Deletes a segment, even the active one, when its newest record is older than this many milliseconds. For compact,delete, see also retention.granularity. -1 is unlimited.',
+  },
+  'retention.granularity': {
+    kind: 'choice',
+    choices: ['record', 'segment'],
+    defaultValue: 'record',
+    level: granularityLevel.level,
+    description:
+      'Applies only to compact,delete. With record, each record expires retention.ms after its append. With segment, it stays until its whole segment has expired.',
   },
   'retention.bytes': {
     kind: 'size',
@@ -298,12 +307,17 @@ export interface TopicConfig {
   readonly timestampAfterMaxMs: number | undefined;
   readonly enforcesSchema: boolean;
   readonly isQueue?: boolean;
+  /** Whether each record expires at `retentionMs`, instead of with its segment. */
+  readonly expiresRecords?: boolean;
   /** Present if the topic asks for tiered storage. */
   readonly localRetention?: { readonly ms: number | undefined; readonly bytes: number | undefined };
 }
 
 /** Without a name, it counts as an ordinary topic. */
 type ConfiguredTopic = Pick<TopicImage, 'config'> & { readonly name?: string };
+
+/** Without features, it counts as being at the highest levels. */
+type ConfiguredCluster = Pick<ClusterImage, 'config'> & Partial<Pick<ClusterImage, 'features'>>;
 
 /** A setting's value and where it was set. */
 export interface TopicConfigEntry<Name = TopicSettingName> {
@@ -380,7 +394,7 @@ export function unknownTopicSetting(name: string): DomainError {
 /** Returns all of a topic's settings as typed values. The `config` values must already have been validated. */
 export function effectiveTopicConfig(
   topic: ConfiguredTopic,
-  cluster: Pick<ClusterImage, 'config'>,
+  cluster: ConfiguredCluster,
   replicationFactor: number,
 ): TopicConfig {
   const text = (name: TopicSettingName): string => lookUp(name, topic, cluster, replicationFactor).value;
@@ -404,13 +418,15 @@ export function effectiveTopicConfig(
     timestampAfterMaxMs: limitOf(text('message.timestamp.after.max.ms')),
     enforcesSchema: text('schema.enforce') === 'true',
     ...(text('cleanup.policy') === 'queue' && { isQueue: true }),
+    ...(text('cleanup.policy') === 'compact,delete' &&
+      text('retention.granularity') === 'record' && { expiresRecords: true }),
     ...(isTiered(topic.config) && { localRetention: localRetentionOf(topic.config) }),
   };
 }
 
 export function schemaCompatibilityOf(
   topic: Pick<TopicImage, 'config'>,
-  cluster: Pick<ClusterImage, 'config'>,
+  cluster: ConfiguredCluster,
 ): 'full' | 'backward' {
   return lookUp('schema.compatibility', topic, cluster, 1).value === 'backward' ? 'backward' : 'full';
 }
@@ -418,7 +434,7 @@ export function schemaCompatibilityOf(
 /** Returns all the settings that apply to a topic with their sources, sorted by name. */
 export function describeTopicConfig(
   topic: ConfiguredTopic,
-  cluster: Pick<ClusterImage, 'config'>,
+  cluster: ConfiguredCluster,
   replicationFactor: number,
 ): TopicConfigEntry[] {
   const names = topicSettingNames.filter((name) => isQueue(topic) || !isOfQueue(name));
@@ -435,8 +451,9 @@ export function describeKafkaSettings({ config }: Pick<TopicImage, 'config'>): T
   return [...kafkaSettings].flatMap(([name, { note: ownNote, description }]) => {
     const value = config.get(name);
     if (value === undefined) return [];
-    const isUnused = name.startsWith('local.retention.') && !isTiered(config);
-    const note = isUnused ? 'no effect: remote.storage.enable is not true' : ownNote;
+    let note = ownNote;
+    if (name.startsWith('local.retention.') && !isTiered(config)) note = 'no effect: remote.storage.enable is not true';
+    if (keepsSegments([name, value])) note = 'this value makes segment the default of retention.granularity';
     return {
       name,
       value,
@@ -448,7 +465,7 @@ export function describeKafkaSettings({ config }: Pick<TopicImage, 'config'>): T
 }
 
 /** Returns the cluster-wide defaults with their sources, sorted by name. */
-export function describeClusterConfig(cluster: Pick<ClusterImage, 'config'>): TopicConfigEntry[] {
+export function describeClusterConfig(cluster: ConfiguredCluster): TopicConfigEntry[] {
   const entries = describeTopicConfig({ config: new Map() }, cluster, Number.POSITIVE_INFINITY);
   return entries.filter(({ name }) => name !== 'schema.enforce');
 }
@@ -456,7 +473,7 @@ export function describeClusterConfig(cluster: Pick<ClusterImage, 'config'>): To
 function lookUp(
   name: TopicSettingName,
   topic: ConfiguredTopic,
-  cluster: Pick<ClusterImage, 'config'>,
+  cluster: ConfiguredCluster,
   replicationFactor: number,
 ): Pick<TopicConfigEntry, 'value' | 'source' | 'note'> {
   const stored = lookUpStored(name, topic, cluster, replicationFactor);
@@ -468,21 +485,28 @@ function lookUp(
 function lookUpStored(
   name: TopicSettingName,
   topic: ConfiguredTopic,
-  cluster: Pick<ClusterImage, 'config'>,
+  cluster: ConfiguredCluster,
   replicationFactor: number,
 ): Pick<TopicConfigEntry, 'value' | 'source'> {
   const own = topic.config.get(name) ?? impliedValue(name, topic.config);
   if (own !== undefined) return { value: own, source: 'topic' };
   const shared = cluster.config.get(name);
-  const value = shared ?? topicSettings[name].defaultValue;
+  const value = shared ?? defaultOf(name, cluster);
   const capped = name === 'min.insync.replicas' && Number(value) > replicationFactor;
   return { value: capped ? String(replicationFactor) : value, source: shared === undefined ? 'default' : 'cluster' };
+}
+
+function defaultOf(name: TopicSettingName, { features }: ConfiguredCluster): string {
+  const isBySegment =
+    name === 'retention.granularity' && features !== undefined && !hasLevel(features, recordExpiryLevel);
+  return isBySegment ? 'segment' : topicSettings[name].defaultValue;
 }
 
 /** Returns the value that follows from one of the topic's `kafkaSettings`. */
 function impliedValue(name: TopicSettingName, config: TopicImage['config']): string | undefined {
   // A later cluster-wide default must not compact a topic whose records are in the store.
   if (name === 'cleanup.policy') return isTiered(config) ? 'delete' : undefined;
+  if (name === 'retention.granularity') return hasSegmentMarker(config) ? 'segment' : undefined;
   if (name === 'flush.policy') return flushDemandOf(config) && 'fsync';
   if (name !== 'message.timestamp.before.max.ms' && name !== 'message.timestamp.after.max.ms') return undefined;
   const difference = config.get('message.timestamp.difference.max.ms');

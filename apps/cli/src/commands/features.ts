@@ -3,7 +3,7 @@ import { type FeatureLevel, FeatureLevelSchema } from '@fleetmq/gen/controller/a
 import { type Pair, parsePositive } from '../arguments/parse.ts';
 import { confirm, type DestructiveOptions } from '../confirm.ts';
 import { type Column, plainOf, printRows } from '../output/print.ts';
-import { type CommonOptions, sayIfDryRun, withClient } from '../session.ts';
+import { type CommonOptions, say, sayIfDryRun, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
 
 const columns: Column<FeatureLevel>[] = [
@@ -32,5 +32,6 @@ export async function upgradeCluster(
     admin.features.update({ levels, validateOnly: dryRun }),
   );
   await printRows(terminal, options.output, features, columns, (each) => plainOf(FeatureLevelSchema, each));
+  for (const { note } of features) if (note !== undefined) await say(terminal, options, note);
   await sayIfDryRun(terminal, options);
 }

@@ -27,6 +27,7 @@ import {
   type TopicImage,
   validateTopicConfig,
 } from '@fleetmq/metadata';
+import { segmentSettingAt } from '@fleetmq/metadata/internal';
 import { securityEntryFromProto, topicFromMessage, topicStateMessage } from '@fleetmq/metadata/wire';
 import { DomainError, isTopicName, loadGroupPrefix, type Random, randomId } from '@fleetmq/shared';
 import { keyOf, neverComplete, type Range } from '../../domain/backup/position.ts';
@@ -299,6 +300,8 @@ function settingsOf(
     config.set('min.insync.replicas', String(replicationFactor));
     notes.push(`min.insync.replicas of ${name} is lowered to ${replicationFactor}.`);
   }
+  const bySegment = segmentSettingAt(image.cluster.features);
+  if (bySegment !== undefined && predatesRecordExpiry(own, metadata)) config.set(...bySegment);
   for (const [setting, value] of normalizeTopicConfig(request.config)) config.set(setting, value);
   const policy = config.get('cleanup.policy') ?? (isTiered(own) ? undefined : metadata.clusterConfig['cleanup.policy']);
   if (isTiered(config) && (policy ?? 'delete') !== 'delete') {
@@ -307,6 +310,13 @@ function settingsOf(
   }
   validateTopicConfig(config, replicationFactor);
   return { config, replicationFactor };
+}
+
+/** A backup does not record its cluster's level, but one without an identity was made below level 14. */
+function predatesRecordExpiry(config: TopicImage['config'], { identity, clusterConfig }: ArchiveMetadata): boolean {
+  return (
+    identity === undefined && (config.get('cleanup.policy') ?? clusterConfig['cleanup.policy']) === 'compact,delete'
+  );
 }
 
 /** A partition that a group would have read from its beginning gets that as its offset. */

@@ -18,14 +18,16 @@ export interface RetentionOptions {
 /** Keys with a shorter lifetime than this are checked ten times in it, but at most once a second. */
 const shortLifeMs = 300_000;
 
-function isShortLived({ config: { compacts, deletes, retentionMs } }: Replica): boolean {
-  return compacts && deletes && retentionMs !== undefined && retentionMs < shortLifeMs;
+function isShortLived({ config: { expiresRecords, retentionMs } }: Replica): boolean {
+  return expiresRecords === true && retentionMs !== undefined && retentionMs < shortLifeMs;
 }
 
 export class Retention {
   readonly #options: RetentionOptions;
   readonly #ages: LogAges;
   readonly #task: PeriodicTask = new PeriodicTask(() => this.#round());
+  /** Short-lived keys can expire every second, so their offsets are logged once per full round. */
+  readonly #expired = new Map<Replica, { readonly fromOffset: number; readonly beforeOffset: number }>();
   #isFullRoundDue = false;
 
   constructor(options: RetentionOptions) {
@@ -52,8 +54,9 @@ export class Retention {
     this.#task.tick();
   }
 
-  stop(): Promise<void> {
-    return this.#task.stop();
+  async stop(): Promise<void> {
+    await this.#task.stop();
+    this.#logExpired();
   }
 
   async #round(): Promise<void> {
@@ -70,7 +73,9 @@ export class Retention {
         logger.warn(fields, 'log retention failed');
       }
     }
-    if (isFull) await partitions.removeOldStrays();
+    if (!isFull) return;
+    this.#logExpired();
+    await partitions.removeOldStrays();
   }
 
   async #apply(replica: Replica): Promise<void> {
@@ -78,11 +83,23 @@ export class Retention {
     if (log === undefined || failure !== undefined || isBusy) return;
     const { startOffset } = log;
     const age = this.#ages.of(replica, log, log.config.retentionMs);
-    const { compacts, deletes } = replica.config;
-    const report = await log.applyRetention({ ...age, expiresFrames: compacts && deletes });
-    if (report.deletedSegments > 0 || log.startOffset > startOffset) replica.onLogStartMoved();
+    const report = await log.applyRetention({ ...age, expiresFrames: replica.config.expiresRecords === true });
+    if (report.deletedSegments === 0 && log.startOffset <= startOffset) return;
+    replica.onLogStartMoved();
     if (report.deletedSegments > 0) {
-      this.#options.logger.info({ partition: replica.name, ...report }, 'retention deleted old segments');
+      const fields = { partition: replica.name, fromOffset: startOffset, beforeOffset: log.startOffset };
+      this.#options.logger.info({ ...fields, ...report }, 'retention deleted old segments');
+    } else {
+      const fromOffset = this.#expired.get(replica)?.fromOffset ?? startOffset;
+      this.#expired.set(replica, { fromOffset, beforeOffset: log.startOffset });
     }
+  }
+
+  #logExpired(): void {
+    for (const [{ name, config }, offsets] of this.#expired) {
+      const fields = { partition: name, ...offsets, retentionMs: config.retentionMs };
+      this.#options.logger.info(fields, 'retention deleted expired records');
+    }
+    this.#expired.clear();
   }
 }

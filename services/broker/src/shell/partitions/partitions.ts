@@ -85,7 +85,7 @@ export class Partitions {
   readonly #rebuilds: RebuildPauses;
   #count = 0;
   /** The cluster settings that have been applied to all logs. */
-  #clusterConfig: ClusterImage['config'] | undefined;
+  #configuredCluster: ClusterImage | undefined;
   #closing = false;
 
   constructor(options: PartitionsOptions) {
@@ -138,7 +138,7 @@ export class Partitions {
 
   /** Applies a metadata change. Call it for each change, after the image has been updated. */
   apply(events: readonly MetadataEvent[], source: 'log' | 'snapshot' = 'log'): void {
-    this.#clusterConfig ??= this.#options.image.cluster.config;
+    this.#configuredCluster ??= this.#options.image.cluster;
     for (const event of events) this.#applyOne(event, source);
   }
 
@@ -315,9 +315,10 @@ export class Partitions {
   }
 
   /** Most cluster changes only allocate producer IDs, and must not reconfigure thousands of logs. */
-  #configureAll({ config }: ClusterImage): void {
-    if (equalValues(config, this.#clusterConfig)) return;
-    this.#clusterConfig = config;
+  #configureAll(cluster: ClusterImage): void {
+    const before = this.#configuredCluster;
+    if (equalValues(cluster.config, before?.config) && equalValues(cluster.features, before?.features)) return;
+    this.#configuredCluster = cluster;
     for (const topicId of this.#replicas.keys()) this.#configureTopic(topicId as TopicId);
   }
 

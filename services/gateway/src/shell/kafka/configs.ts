@@ -10,6 +10,7 @@ import type {
   IncrementalAlterConfigsRequest,
 } from '@fleetmq/kafka/messages';
 import { replicationFactorOf, type TopicImage } from '@fleetmq/metadata';
+import { keepsSegments } from '@fleetmq/metadata/internal';
 import { DomainError, isTopicName } from '@fleetmq/shared';
 import { createsAutomatically } from './auto-create.ts';
 import { type Handler, type KafkaCall, type KafkaSession, nodeId } from './session.ts';
@@ -175,11 +176,11 @@ function fewestReplicas({ image }: KafkaSession, { topicId }: TopicImage): numbe
     .reduce((fewest, each) => Math.min(fewest, replicationFactorOf(each)), Number.POSITIVE_INFINITY);
 }
 
-/** Replaces all of a topic's settings. */
+/** Replaces all of a topic's settings, except the retention rule that an upgrade added without the caller's knowledge. */
 export const alterConfigs: Handler<AlterConfigsRequest, AlterConfigsResponse> = (request, call) =>
   alter(call, request, ({ configs }, topic) => ({
     set: configs.filter(({ value }) => value !== null),
-    remove: [...topic.config.keys()],
+    remove: [...topic.config].filter((setting) => !keepsSegments(setting)).map(([name]) => name),
   }));
 
 export const incrementalAlterConfigs: Handler<IncrementalAlterConfigsRequest, AlterConfigsResponse> = (request, call) =>

@@ -1,0 +1,10 @@
+/** Internal to FleetMQ's own packages. Any release may change or remove these names. */
+export {
+  granularityLevel,
+  hasSegmentMarker,
+  keepsSegments,
+  recordExpiryLevel,
+  segmentGranularity,
+  segmentMarker,
+  segmentSettingAt,
+} from './retention-granularity.ts';
