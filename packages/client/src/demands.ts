@@ -6,6 +6,8 @@
  *
  * Many of these names are also ordinary words. They count for less in an object that has other keys of the
  * application's, because that is probably a row or a configuration that was spread into it.
+ *
+ * The list of names is closed, because a new one could stop a working program. A strict client does not guess.
  */
 
 export type DemandKind = 'condition' | 'deduplication' | 'transaction' | 'delay' | 'schedule' | 'expiry' | 'timeout';
@@ -17,7 +19,7 @@ export interface DemandSettings {
    */
   readonly role: 'write' | 'record' | 'settings' | 'read';
   /** Refuses every demand. Only a call that no release has had without this may set it. */
-  readonly isStrict?: boolean;
+  readonly refusesAll?: boolean;
   /** What to do instead, if the default advice does not fit the call. */
   readonly advice?: Readonly<Partial<Record<DemandKind, string>>>;
 }
@@ -120,7 +122,7 @@ const kinds: Readonly<Record<DemandKind, readonly [options: readonly string[], a
   condition: [['expectedOffset', 'expectedVersion', 'ifNotExists'], 'it cannot check a condition'],
   deduplication: [['jobId', 'loadId'], "it cannot deduplicate by ID, as a queue's add() does with jobId"],
   transaction: [['transaction'], 'it cannot be part of a transaction'],
-  delay: [['delayMs'], "it cannot start later, as a queue's add() does with delayMs"],
+  delay: [['delayMs', 'at'], "it cannot start later, as a queue's add() does with delayMs"],
   schedule: [['cron'], "it cannot repeat, as a queue's schedule() does"],
   expiry: [['lifetimeMs'], "only the topic's setting retention.ms makes records expire"],
   timeout: [['timeoutMs', 'timeMaxMs', 'deliveryTimeoutMs', 'signal'], 'it has no time limit'],
@@ -153,7 +155,7 @@ export function* findDemands(
   given: Readonly<Record<string, unknown>>,
   unknown: readonly string[],
   offered: readonly string[],
-  { role, advice, isStrict = false }: DemandSettings,
+  { role, advice, refusesAll = false }: DemandSettings,
 ): Generator<{ readonly key: string; readonly advice: string; readonly isRefused: boolean }> {
   const hasOwnKeys = unknown.some((key) => !mayDemand(key, role, false));
   const keys = unknown.flatMap((key) => {
@@ -167,11 +169,12 @@ export function* findDemands(
     const [kind] = row;
     const [options, otherwise] = kinds[kind];
     const candidates = /signal$/i.test(name) ? ['signal', ...options] : options;
-    const option = candidates.find((each) => offered.includes(each));
+    const usable = candidates.filter((each) => offered.includes(each));
+    const [option] = usable;
     // The caller has translated the key itself. One condition does not stand for another, though.
-    if (option !== undefined && kind !== 'condition' && isGiven(given[option])) continue;
-    const refusal = refusalOf(row, role, dataOf(owner, name));
-    const isRefused = isStrict || refusal === 'always' || (refusal === 'alone' && !hasOwnKeys);
+    if (kind !== 'condition' && usable.some((each) => isGiven(given[each]))) continue;
+    const refusal = refusalOf(row, role, dataOf(owner, name), given);
+    const isRefused = refusesAll || refusal === 'always' || (refusal === 'alone' && !hasOwnKeys);
     yield { key, isRefused, advice: advice?.[kind] ?? (option === undefined ? otherwise : `use ${option}`) };
   }
 }
@@ -188,9 +191,13 @@ function dataOf(owner: Readonly<Record<string, unknown>>, key: string): unknown 
 /** When a key is refused. `alone` means in an object without keys of the application's. */
 export type Refusal = 'always' | 'alone' | 'never';
 
-function refusalOf([kind, certainty]: Row, role: DemandSettings['role'], value: unknown): Refusal {
+function refusalOf([kind, certainty]: Row, role: DemandSettings['role'], value: unknown, given: object): Refusal {
   if (kind === 'transaction' && isTransaction(value, ['commitOffsets'])) return 'always';
-  return role === 'write' || amongOwnKeys[role].includes(certainty) ? 'alone' : 'never';
+  // A call that ignores a time limit still gives the right result.
+  if (kind === 'timeout') return 'never';
+  // Options with a key may be the row that is being written.
+  const actual = role === 'write' && 'key' in given ? 'record' : role;
+  return amongOwnKeys[actual].includes(certainty) || (actual === 'write' && kind === 'condition') ? 'alone' : 'never';
 }
 
 export type RefusalTest = (owner: object) => Refusal;
@@ -202,6 +209,6 @@ export function refusalTestOf(key: string, role: DemandSettings['role']): Refusa
   return (owner) => {
     const value = dataOf(owner as Record<string, unknown>, key);
     const row = candidates.find(([, , asks]) => asks(value));
-    return row === undefined ? 'never' : refusalOf(row, role, value);
+    return row === undefined ? 'never' : refusalOf(row, role, value, owner);
   };
 }

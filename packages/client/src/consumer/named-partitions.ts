@@ -32,6 +32,7 @@ export class NamedPartitions<Key, Value> implements PartitionSource {
     const reader = this.#reader;
     const { signal } = reader;
     const isOpenEnded = until === undefined || (typeof until === 'object' && 'count' in until);
+    reader.expect(assignment);
     await startByLeader(this.#deps.metadata, assignment, {
       signal,
       retryMs: isOpenEnded ? reader.unavailableTimeoutMs : 0,

@@ -23,7 +23,7 @@ export class Parking {
   readonly #onLeft: () => void;
   /** When each partition was parked. */
   readonly #parked = new Map<PartitionProgress, number>();
-  /** Whether each partition that the consumer reads, or once read, is paused. */
+  /** Whether each partition that is assigned, or once was, is paused. */
   readonly #isPausedByName = new Map<string, boolean>();
   #pausesNew = false;
   #timer: Timer | undefined;
@@ -35,14 +35,20 @@ export class Parking {
     this.#onLeft = onLeft;
   }
 
-  /** The consumer starts to read this partition. */
-  add(progress: PartitionProgress): void {
-    const name = formatTopicPartition(progress.topic, progress.partition);
-    progress.isPaused = this.#isPausedByName.get(name) ?? this.#pausesNew;
-    this.#isPausedByName.set(name, progress.isPaused);
+  /** Lets the application pause a partition whose starting offset is not known yet, and returns whether it has. */
+  expect({ topic, partition }: PartitionRef): boolean {
+    const name = formatTopicPartition(topic, partition);
+    const isPaused = this.#isPausedByName.get(name) ?? this.#pausesNew;
+    this.#isPausedByName.set(name, isPaused);
+    return isPaused;
   }
 
-  /** Records a pause or a resume, by default of all partitions. Throws INVALID_REQUEST for one that was never read. */
+  /** The consumer starts to read this partition. */
+  add(progress: PartitionProgress): void {
+    progress.isPaused = this.expect(progress);
+  }
+
+  /** Records a pause or a resume, by default of all partitions. Throws INVALID_REQUEST for one that was never assigned. */
   mark(partitions: readonly PartitionRef[] | undefined, isPaused: boolean): void {
     const names = partitions?.map(({ topic, partition }) => formatTopicPartition(topic, partition));
     const unknown = names?.find((name) => !this.#isPausedByName.has(name));

@@ -110,6 +110,11 @@ export class RecordReader<Key, Value> {
     return this.#yield?.ifDue();
   }
 
+  /** These partitions are assigned, and are added once their starting offsets are known. */
+  expect(partitions: readonly PartitionRef[]): void {
+    for (const each of partitions) this.#parking.expect(each);
+  }
+
   add(progress: PartitionProgress): void {
     this.#parking.add(progress);
     this.#partitions.set(formatTopicPartition(progress.topic, progress.partition), progress);

@@ -48,7 +48,7 @@ const hints = {
 
 /** For the fourth argument of `schedule`. */
 export const scheduleSettings: CheckSettings = {
-  demands: { role: 'write', isStrict: true },
+  demands: { role: 'write', refusesAll: true },
   hints: {
     ...jobHints,
     ...hints,
@@ -64,7 +64,7 @@ export function toWireTiming(timing: ScheduleTiming) {
     everyMs,
   } = checkOptions('schedule()', timing, timingRules, {
     code: 'INVALID_REQUEST',
-    demands: { role: 'write', isStrict: true, advice: { delay: unbounded, expiry: unbounded } },
+    demands: { role: 'write', refusesAll: true, advice: { delay: unbounded, expiry: unbounded } },
     hints,
   });
   return { cron, timeZone, ...(everyMs !== undefined && { every: toDuration(everyMs) }) };

@@ -275,6 +275,7 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
   async #begin(entries: readonly HeldPartition[]): Promise<void> {
     const bounds = this.#reader.bounds({ timeoutMs: this.#settings.unavailableTimeoutMs });
     const refs = entries.map(({ ref }) => ref);
+    this.#reader.expect(refs);
     const places = await this.#places.of(refs, bounds);
     const targets = places.map((place, index) => ({ ...place, entry: entries[index] as HeldPartition }));
     const commits: Promise<void>[] = [];
