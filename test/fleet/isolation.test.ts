@@ -109,6 +109,28 @@ const missingFailover: Case = async (client, topic) => {
   };
 };
 
+/** A partition whose starting offset is still unknown can be paused, and stays so when it starts. */
+function pausing(isInGroup: boolean): Case {
+  return async (client, topic) => {
+    await fill(client, topic);
+    return async () => {
+      const consumer = client.consumer({ topic, from: 'earliest', ...(isInGroup && { group: topic }) });
+      const records = consumer[Symbol.asyncIterator]();
+      assert.equal((await records.next()).value.partition, healthy);
+      consumer.pause(all.map((partition) => ({ topic, partition })));
+      assert.throws(() => consumer.pause([{ topic, partition: all.length }]), /not assigned/);
+      return async () => {
+        await consumer.start();
+        for (const partition of stuck.toReversed()) {
+          consumer.resume([{ topic, partition }]);
+          assert.equal((await records.next()).value.partition, partition);
+        }
+        await consumer.close();
+      };
+    };
+  };
+}
+
 const cases: Record<string, Case> = {
   'a producer with a shared stream': producing({}),
   'a producer with shared requests': producing({ bytes: 20_000 }),
@@ -172,6 +194,8 @@ const faults = {
   offline: {
     cases: {
       ...cases,
+      'a consumer that pauses': pausing(false),
+      'a group member that pauses': pausing(true),
       'a producer that has missed a failover': missingFailover,
     },
     begin: () => fleet.processes.kill('broker', 2, 'SIGTERM'),

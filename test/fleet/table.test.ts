@@ -141,6 +141,38 @@ test('becomes ready while the topic is being written', async () => {
   await Promise.all(writing);
 });
 
+test('of many writers that create a key, exactly one does', async () => {
+  const topic = await newTopic();
+  await using first = await direct.table(topic, json);
+  await using second = await fleet.client.table(topic, json);
+  const results = await Promise.all([first, second, first, second].map((table, n) => table.create('lock', n)));
+  assert.equal(results.filter(Boolean).length, 1);
+  assert.deepEqual([first.get('lock'), second.get('lock')], Array(2).fill(results.indexOf(true)));
+  assert.equal((await recordsOf(topic)).length, 1);
+  await first.delete('lock');
+  assert.equal(await second.create('lock', 0), true);
+  assert.equal(await first.create('lock', 0), false);
+  assert.deepEqual(await Promise.all([first.update('lock', () => null), first.create('lock', 7)]), [undefined, true]);
+  await assert.rejects(first.create('other', 1, { own: 1 }), /does not accept "own"/);
+});
+
+test('warns if a load reads far more than it keeps', async (t) => {
+  const warn = t.mock.method(console, 'warn', () => {});
+  await using plain = direct.producer({ compression: 'none' });
+  for (const [keys, warnings] of [
+    [50, 0],
+    [2, 1],
+  ]) {
+    const topic = await newTopic();
+    await plain.send(
+      Array.from({ length: 50 }, (_, n) => ({ topic, key: String(n % keys), value: 'x'.repeat(100_000) })),
+    );
+    await using _ = await direct.table(topic);
+    assert.equal(warn.mock.callCount(), warnings);
+  }
+  assert.match(warn.mock.calls[0].arguments[0], /read 5 MiB for 2 keys.*max\.compaction\.lag\.ms/);
+});
+
 test('forgets the keys whose records were deleted', async () => {
   const topic = await newTopic(1, { 'cleanup.policy': 'compact,delete' });
   await put(topic, { old: 1, recent: 2 });

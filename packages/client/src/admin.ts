@@ -225,7 +225,7 @@ export class Admin {
 
   /** Returns the cluster's ID, nodes, security mode and versions, as the responding server knows them. */
   async clusterMetadata(given: CallBounds = {}): Promise<ClusterMetadata> {
-    const options = checkReadBounds('clusterMetadata()', given);
+    const options = checkReadBounds(this.#deps, 'clusterMetadata()', given);
     // `connect` makes this call, so it must not need the admin part.
     const { metadata, clientId, timeoutMs } = this.#deps;
     const response = await metadata.call({ timeoutMs, ...options }, async (channel, call) =>

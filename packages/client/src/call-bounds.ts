@@ -1,5 +1,6 @@
 /** Validates the arguments of single calls, most of which take a timeout and a signal. Mistakes are INVALID_REQUEST. */
 import {
+  type CheckMode,
   type CheckSettings,
   checkOptions,
   checkValue,
@@ -10,7 +11,7 @@ import {
 } from './check-options.ts';
 import type { CallBounds } from './metadata.ts';
 
-const boundsRules: Rules<CallBounds> = {
+export const boundsRules: Rules<CallBounds> = {
   timeoutMs: is.rule('0 or more milliseconds', (value) => typeof value === 'number' && value >= 0),
   signal: is.signal,
 };
@@ -35,6 +36,7 @@ export function checkArgument(name: string, value: unknown, rule: Rule): void {
  * dry run that the call does not offer is refused, because ignoring it would make the change.
  */
 export function checkCall<Options extends CallBounds>(
+  mode: CheckMode,
   call: string,
   options: Options,
   rules: NoInfer<Rules<Omit<Options, keyof CallBounds>>>,
@@ -46,7 +48,7 @@ export function checkCall<Options extends CallBounds>(
   const hints = { dryRun: advice, validateOnly: advice, ...settings.hints };
   const { demands = { role: 'settings' } } = settings;
   const { shared = demands.role === 'settings' ? existenceNames : [] } = settings;
-  const checked = checkOptions(call, options, allRules, {
+  const checked = checkOptions(mode, call, options, allRules, {
     ...settings,
     shared,
     demands,
@@ -57,17 +59,17 @@ export function checkCall<Options extends CallBounds>(
 }
 
 /** For a call that changes something. */
-export function checkBounds(call: string, bounds: CallBounds): CallBounds {
-  return checkCall(call, bounds, {});
+export function checkBounds(mode: CheckMode, call: string, bounds: CallBounds): CallBounds {
+  return checkCall(mode, call, bounds, {});
 }
 
 /** For a call that only reads. */
-export function checkReadBounds(call: string, bounds: CallBounds): CallBounds {
-  return checkCall(call, bounds, {}, readSettings);
+export function checkReadBounds(mode: CheckMode, call: string, bounds: CallBounds): CallBounds {
+  return checkCall(mode, call, bounds, {}, readSettings);
 }
 
 /** As an event listener, a `close` is given a signal's name or an exit code, which is not meant for it. */
-export function checkCloseBounds(bounds: CallBounds): CallBounds {
+export function checkCloseBounds(mode: CheckMode, bounds: CallBounds): CallBounds {
   const isFromEvent = bounds === null || (typeof bounds === 'string' && /^SIG/.test(bounds)) || bounds === (0 as never);
-  return isFromEvent ? {} : checkReadBounds('close()', bounds);
+  return isFromEvent ? {} : checkReadBounds(mode, 'close()', bounds);
 }

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runInNewContext } from 'node:vm';
-import { checkOptions, is } from './check-options.ts';
+import { checkOptions, is, lenient } from './check-options.ts';
 import { resemblanceOf } from './mistaken-keys.ts';
 
 const rules = { lingerMs: is.number(0, 100), name: is.string, verify: is.boolean, ids: is.listOf(is.integer(1, 9)) };
-const check = (options, settings) => checkOptions('open()', options, rules, settings);
+const check = (options, settings) => checkOptions(lenient, 'open()', options, rules, settings);
 
 test('returns the known options that are present', () => {
   const options = { lingerMs: 0, name: null, verify: undefined, unknown: undefined, other: 1 };

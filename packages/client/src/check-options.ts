@@ -4,7 +4,7 @@
  *
  * An object may also hold the application's own keys, or options for another call. Those are ignored, unless a key is
  * evidently a mistake for an option that is absent (`mistaken-keys.ts`), or evidently asks for something that the call
- * cannot do (`demands.ts`). A key that may be either gets a warning.
+ * cannot do (`demands.ts`). A key that may be either gets a warning. A strict client refuses them all.
  */
 import { DomainError, type ErrorName } from '@fleetmq/shared';
 import { type DemandSettings, findDemands } from './demands.ts';
@@ -22,10 +22,19 @@ export interface Rule {
 /** One rule for each option, so that the compiler reports an option without one. */
 export type Rules<Options> = { readonly [Name in keyof Options]-?: Rule };
 
+/** How a client treats the keys that a call does not know. The dependencies of its parts extend this. */
+export interface CheckMode {
+  /** See `ClientOptions.strict`. */
+  readonly isStrict?: boolean | undefined;
+}
+
+/** For calls that have no client, and for objects that are data rather than options. */
+export const lenient: CheckMode = {};
+
 export interface CheckSettings {
   /** Default `INVALID_CONFIG`. */
   readonly code?: ErrorName;
-  /** Keys that are ignored although they resemble an option. */
+  /** Keys that a lenient client ignores although they resemble an option. */
   readonly shared?: readonly string[];
   /**
    * Keys that are refused unless they are false, because ignoring them gives a wrong result, with what to do instead.
@@ -90,17 +99,22 @@ export function checkValue(name: string, value: unknown, rule: Rule, code: Error
  * value that breaks its rule. `call` names the caller's call in messages, as in `producer()`.
  */
 export function checkOptions<Options extends object>(
+  mode: CheckMode,
   call: string,
   options: Options,
   rules: NoInfer<Rules<Options>>,
   settings: CheckSettings = {},
 ): Options {
-  checkKeys(call, options, rules, settings);
+  if (typeof options !== 'object' || options === null || Symbol.iterator in options || 'then' in options) {
+    throw new DomainError(settings.code ?? 'INVALID_CONFIG', `${call} was given ${show(options)}, expected an object`);
+  }
+  if (mode.isStrict) refuseUnknownKeys(call, options, Object.keys(rules), settings);
+  else checkKeys(call, options, rules, settings);
   const checked: Record<string, unknown> = {};
   for (const [name, rule] of Object.entries<Rule>(rules)) {
     const value = (options as Record<string, unknown>)[name];
     if (value === undefined || value === null) continue;
-    if (settings.added?.includes(name) && !rule.accepts(value)) {
+    if (!mode.isStrict && settings.added?.includes(name) && !rule.accepts(value)) {
       warnOfIgnored(call, name, `expected ${rule.expected}`);
       continue;
     }
@@ -110,16 +124,34 @@ export function checkOptions<Options extends object>(
   return checked as Options;
 }
 
+/** A strict client's check for an object that a lenient one takes as it is. Mistakes are INVALID_REQUEST. */
+export function checkIfStrict<Options extends object>(
+  mode: CheckMode,
+  call: string,
+  options: Options,
+  rules: NoInfer<Rules<Options>>,
+): void {
+  if (mode.isStrict) checkOptions(mode, call, options, rules, { code: 'INVALID_REQUEST' });
+}
+
+function refuseUnknownKeys(call: string, options: object, names: readonly string[], settings: CheckSettings): void {
+  const key = Object.keys(options).find((each) => !names.includes(each));
+  if (key === undefined) return;
+  const { code = 'INVALID_CONFIG', hints, warnings } = settings;
+  const hint = new Map(Object.entries({ ...hints, ...warnings })).get(key);
+  const similar = resemblanceOf(key, names)?.option;
+  const expected = names.length === 0 ? 'it has no options' : `expected one of ${names.join(', ')}`;
+  const advice = hint ?? (similar === undefined ? expected : `did you mean ${similar}?`);
+  throw new DomainError(code, `${call} does not accept ${show(key)}: ${advice}`);
+}
+
 function checkKeys(
   call: string,
-  options: unknown,
+  options: object,
   rules: Readonly<Record<string, Rule>>,
   settings: CheckSettings,
 ): void {
   const { code = 'INVALID_CONFIG', shared = [], hints = {}, warnings = {}, added = [], demands } = settings;
-  if (typeof options !== 'object' || options === null || Symbol.iterator in options || 'then' in options) {
-    throw new DomainError(code, `${call} was given ${show(options)}, expected an object`);
-  }
   const isAbsent = (name: string): boolean => ((options as Record<string, unknown>)[name] ?? undefined) === undefined;
   const refusal = (key: string, advice: string | undefined): DomainError =>
     new DomainError(code, `${call} does not accept ${show(key)}: ${advice}`);

@@ -1,7 +1,7 @@
 /** The options of `connect` that all platforms share, and their validation. */
 import type { Clock, Timers } from '@fleetmq/shared';
 import { type Auth, authRule } from './auth/options.ts';
-import { checkOptions, is, type Rules } from './check-options.ts';
+import { type CheckMode, checkOptions, is, type Rules } from './check-options.ts';
 import { cancelled } from './rpc/errors.ts';
 import type { TracingHooks } from './tracing/hooks.ts';
 
@@ -29,6 +29,11 @@ export interface ClientOptions {
    * none.
    */
   readonly tracing?: { readonly hooks: TracingHooks } | undefined;
+  /**
+   * Makes every call of this client refuse an unknown or malformed option, or an unknown field of a record. Recommended
+   * for new programs. Default false, which ignores the keys that may be the application's own.
+   */
+  readonly strict?: boolean | undefined;
   /** Cancels `connect` itself. It has no effect on the client afterwards. */
   readonly signal?: AbortSignal | undefined;
   /**
@@ -46,9 +51,14 @@ export const clientRules: Rules<ClientOptions> = {
   auth: authRule,
   allowPlaintextAuth: is.boolean,
   tracing: is.rule("the result of openTelemetry() from '@fleetmq/client/tracing'", (value) => 'hooks' in Object(value)),
+  strict: is.boolean,
   signal: is.signal,
   clock: is.objectWith('a clock with wallMs() and monotonicMs()', 'wallMs', 'monotonicMs'),
 };
+
+export function modeOf(options: ClientOptions): CheckMode {
+  return { isStrict: Object(options).strict === true };
+}
 
 /** Checks the options of a `connect`; `rules` are for those that its platform adds. */
 export function checkConnectOptions<Options extends ClientOptions>(
@@ -57,14 +67,17 @@ export function checkConnectOptions<Options extends ClientOptions>(
 ): Options {
   const given = Object(options) as Record<string, unknown>;
   const { url, brokers, tls } = given;
+  const mode = modeOf(options);
   // These options are newer than 0.1.0, when `tls: false` could only be the application's own key.
-  const isOff = (name: string): boolean => ['auth', 'tls', 'tracing'].includes(name) && given[name] === false;
+  const isOff = (name: string): boolean =>
+    !mode.isStrict && ['auth', 'tls', 'tracing'].includes(name) && given[name] === false;
   const entries = Object.entries({ ...rules, ...clientRules }).filter(([name]) => !isOff(name));
   const allRules = Object.fromEntries(entries) as Rules<Options>;
   // A request for TLS must not be ignored, unless the connection has TLS anyway.
   const hasTls = ('tls' in rules && Boolean(tls)) || String(url ?? brokers).startsWith('https:');
   const advice = 'use an https:// address for TLS';
-  const checked = checkOptions('connect()', options, allRules, {
+  const checked = checkOptions(mode, 'connect()', options, allRules, {
+    added: ['strict'],
     hints: hasTls ? {} : { ssl: advice, tls: advice },
     shared: url === undefined ? [] : ['broker'],
   });

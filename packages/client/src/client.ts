@@ -17,9 +17,9 @@ import {
 import { assertEncrypted, checkAuth, type PasswordAuth } from './auth/options.ts';
 import { Session } from './auth/session.ts';
 import { checkCloseBounds, checkReadBounds } from './call-bounds.ts';
-import { checkOptions, is, show } from './check-options.ts';
+import { type CheckMode, checkOptions, is, lenient, show } from './check-options.ts';
 import { type Child, type ChildKind, Children } from './children.ts';
-import { type ClientOptions, clientRules } from './client-options.ts';
+import { type ClientOptions, clientRules, modeOf } from './client-options.ts';
 import { type Consumer, createConsumer } from './consumer/consumer.ts';
 import { GroupConsumer } from './consumer/group/group-consumer.ts';
 import type { GroupConsumerOptions } from './consumer/group/options.ts';
@@ -71,6 +71,7 @@ export class Client implements AsyncDisposable {
   /** Manages topics, groups, users, ACLs, brokers and controllers. */
   readonly admin: Admin;
   readonly #deps: ClientDeps;
+  readonly #mode: CheckMode;
   readonly #metadata: Metadata;
   readonly #session: Session;
   readonly #auth: AuthCalls;
@@ -86,7 +87,9 @@ export class Client implements AsyncDisposable {
   #closed: Promise<void> | undefined;
 
   constructor(options: ClientOptions, deps: ClientDeps) {
-    const checked = checkOptions('Client', options, clientRules);
+    // `connect` has checked the keys, among which are those of its platform.
+    const checked = checkOptions(lenient, 'Client', options, clientRules, { added: ['strict'] });
+    this.#mode = modeOf(checked);
     const { clientId = 'fleetmq', timeoutMs = 30_000, clock = ambientPorts.clock } = checked;
     this.#timeoutMs = timeoutMs;
     this.#deps = deps;
@@ -94,7 +97,7 @@ export class Client implements AsyncDisposable {
     const tracing = checked.tracing?.hooks;
     this.#ports = { ...ambientPorts, clock, timers, tracing, ...deps.ports };
     const { auth, allowPlaintextAuth = false } = checked;
-    this.#session = new Session(auth && checkAuth(auth), {
+    this.#session = new Session(auth && checkAuth(this.#mode, auth), {
       ports: this.#ports,
       timeoutMs,
       call: (bounds, run) => this.#metadata.call(bounds, run),
@@ -110,9 +113,10 @@ export class Client implements AsyncDisposable {
       clientId,
       timeoutMs,
     });
-    this.#auth = new AuthCalls(this.#metadata, this.#session, clientId);
+    this.#auth = new AuthCalls(this.#metadata, this.#session, clientId, this.#mode);
     this.#parts = new Parts(this.#ports, timeoutMs, deps.parts, (bounds) => this.admin.clusterMetadata(bounds));
     this.#childDeps = {
+      ...this.#mode,
       metadata: this.#metadata,
       clientId,
       codecs: deps.codecs,
@@ -131,7 +135,9 @@ export class Client implements AsyncDisposable {
    * @throws NOT_AVAILABLE or TIMEOUT if it does not.
    */
   async ping(bounds: CallBounds = {}): Promise<{ readonly clusterId: string; readonly serverVersion: string }> {
-    const { clusterId, serverVersion } = await this.admin.clusterMetadata(checkReadBounds('ping()', bounds));
+    const { clusterId, serverVersion } = await this.admin.clusterMetadata(
+      checkReadBounds(this.#mode, 'ping()', bounds),
+    );
     return { clusterId, serverVersion };
   }
 
@@ -242,7 +248,7 @@ export class Client implements AsyncDisposable {
     options: AppendOptions<Key, Value>,
   ): Promise<AppendReceipt> {
     const defaults = { timeoutMs: this.#timeoutMs, nowMs: this.#ports.clock.wallMs() };
-    const append = checkAppend({ topic, partition, records }, options, defaults);
+    const append = checkAppend(this.#mode, { topic, partition, records }, options, defaults);
     this.#children.assertOpen('producer');
     this.#appender ??= this.#own('producer', (deps) => new Appender(deps));
     return await this.#appender.append(append);
@@ -278,9 +284,14 @@ export class Client implements AsyncDisposable {
       );
     }
     // Checked here, because the default would hide a misspelling of it.
-    const { requestTimeoutMs = this.#timeoutMs } = checkOptions<{ requestTimeoutMs?: number }>('consumer()', options, {
-      requestTimeoutMs: is.number(1),
-    });
+    const { requestTimeoutMs = this.#timeoutMs } = checkOptions<{ requestTimeoutMs?: number }>(
+      lenient,
+      'consumer()',
+      options,
+      {
+        requestTimeoutMs: is.number(1),
+      },
+    );
     return this.#own<Consumer<Key, Value>>('consumer', (deps) =>
       isOfGroup(options)
         ? new GroupConsumer({ ...options, requestTimeoutMs }, deps)
@@ -328,7 +339,7 @@ export class Client implements AsyncDisposable {
     options: TableOptions<Key, Value> = {},
   ): Promise<Table<Key, Value>> {
     return await this.#parts.call(tablePart, [options], ({ checkTableOptions, Table }, [given]) => {
-      const settings = checkTableOptions(topic, given, this.#timeoutMs);
+      const settings = checkTableOptions(this.#mode, topic, given, this.#timeoutMs);
       // It closes with the producers, so that a consumer's last handlers can still use it.
       return Table.open(this.#own('producer', (deps) => new Table(settings, deps)));
     });
@@ -424,7 +435,7 @@ export class Client implements AsyncDisposable {
    * process.once('SIGTERM', () => client.close({ timeoutMs: 25_000 }));
    */
   async close(bounds: CallBounds = {}): Promise<void> {
-    const checked = checkCloseBounds(bounds);
+    const checked = checkCloseBounds(this.#mode, bounds);
     if (this.#closed === undefined) this.#closed = this.#close(checked);
     // A later call with its own limit cuts the first one short.
     else if (Object.keys(checked).length > 0) await this.#close(checked);

@@ -11,7 +11,7 @@ import { nodeChecksum } from '@fleetmq/shared/runtime/checksum';
 import { type Addresses, parseAddresses } from './addresses.ts';
 import { is } from './check-options.ts';
 import { Client, whenReached } from './client.ts';
-import { type ClientOptions, checkConnectOptions } from './client-options.ts';
+import { type ClientOptions, checkConnectOptions, modeOf } from './client-options.ts';
 import { laneChannel } from './node/lane-channel.ts';
 import { TlsFailures } from './node/tls-failures.ts';
 import { checkTls, type TlsOptions, tlsRule } from './node/tls-options.ts';
@@ -81,7 +81,7 @@ export async function connect(options: NodeConnectOptions): Promise<Client> {
   if ((url === undefined) === (brokers === undefined)) {
     throw new DomainError('INVALID_CONFIG', 'connect() needs exactly one of url (a gateway) and brokers');
   }
-  const tls = checked.tls && checkTls(checked.tls);
+  const tls = checked.tls && checkTls(modeOf(checked), checked.tls);
   const entrance = parseAddresses(url === undefined ? 'brokers' : 'url', url ?? brokers, tls !== undefined);
   const calls = createRpcPool({ limits: { receiveBufferBytes }, keepalive, tls });
   // Subscriptions have their own connections, so that they never use up the streams or the memory of other calls.

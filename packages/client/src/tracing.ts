@@ -5,7 +5,7 @@
 import { isSampled } from '@fleetmq/shared';
 import { type Context, context, ROOT_CONTEXT, SpanKind, type TracerProvider, trace } from '@opentelemetry/api';
 import { checkArgument } from './call-bounds.ts';
-import { checkOptions, is } from './check-options.ts';
+import { checkOptions, is, lenient } from './check-options.ts';
 import type { TracedRecord, TracingHooks } from './tracing/hooks.ts';
 import { ProcessSpans, runInSpan } from './tracing/process-span.ts';
 import { SendSpan, sendsByBatch } from './tracing/send-span.ts';
@@ -64,7 +64,7 @@ const producerKind = { kind: SpanKind.PRODUCER };
  * await using client = await connect({ url: 'localhost:7600', tracing });
  */
 export function openTelemetry(options: TracingOptions = {}): Tracing {
-  const checked = checkOptions('openTelemetry()', options, optionRules);
+  const checked = checkOptions(lenient, 'openTelemetry()', options, optionRules);
   const { tracerProvider = trace, rootSampleRatio = 1, propagateUnsampled = false } = checked;
   const tracer = tracerProvider.getTracer('@fleetmq/client');
   const isSkipped = (parent: Context): boolean =>

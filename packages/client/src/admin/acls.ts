@@ -13,7 +13,7 @@ import {
   type ResourceType,
 } from '../auth/grants.ts';
 import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../call-bounds.ts';
-import { is, type Rules } from '../check-options.ts';
+import { type CheckMode, is, type Rules } from '../check-options.ts';
 import type { CallBounds } from '../metadata.ts';
 import { checkBody } from '../rpc/errors.ts';
 import type { AdminCalls } from './calls.ts';
@@ -87,8 +87,8 @@ export class Acls {
    * ]);
    */
   async create(acls: Acl | readonly Acl[], options: CallBounds = {}): Promise<void> {
-    const request = { clientId: this.#calls.clientId, acls: aclsToProto(acls) };
-    const bounds = checkBounds('acls.create()', options);
+    const request = { clientId: this.#calls.clientId, acls: aclsToProto(this.#calls, acls) };
+    const bounds = checkBounds(this.#calls, 'acls.create()', options);
     const { metadataVersion } = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.createAcls, request, call), 'create ACLs'),
     );
@@ -101,8 +101,8 @@ export class Acls {
    * `list`.
    */
   async delete(acls: Acl | readonly Acl[], options: CallBounds = {}): Promise<number> {
-    const request = { clientId: this.#calls.clientId, acls: aclsToProto(acls) };
-    const bounds = checkBounds('acls.delete()', options);
+    const request = { clientId: this.#calls.clientId, acls: aclsToProto(this.#calls, acls) };
+    const bounds = checkBounds(this.#calls, 'acls.delete()', options);
     if (request.acls.length === 0) return 0;
     const { deletedCount, metadataVersion } = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.deleteAcls, request, call), 'delete ACLs'),
@@ -119,7 +119,7 @@ export class Acls {
       resourceType = '',
       resourceName = '',
       ...bounds
-    } = checkCall('acls.list()', options, rules);
+    } = checkCall(this.#calls, 'acls.list()', options, rules);
     const request = { clientId: this.#calls.clientId, principal, resourceType, resourceName };
     const { acls } = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.listAcls, request, call), 'list ACLs'),
@@ -137,7 +137,7 @@ export class Acls {
    * });
    */
   async check(access: Access, options: CallBounds = {}): Promise<AclDecision> {
-    const checked = checkGrant('acls.check()', access, accessRules);
+    const checked = checkGrant(this.#calls, 'acls.check()', access, accessRules);
     const { principal, host, operation, resourceType, resourceName } = completeAcl(checked);
     const groups = [...(checked.groups ?? [])];
     const request = {
@@ -151,15 +151,15 @@ export class Acls {
       partitions: [...(checked.partitions ?? [])],
     };
     const { allowed, decidedBy } = await this.#calls.idempotent(
-      checkReadBounds('acls.check()', options),
+      checkReadBounds(this.#calls, 'acls.check()', options),
       async (channel, call) => checkBody(await channel.unary(AdminService.method.evaluateAcl, request, call), 'check'),
     );
     return { allowed, decidedBy: decidedBy && completeAcl(decidedBy) };
   }
 }
 
-function aclsToProto(acls: Acl | readonly Acl[]): Omit<WireAcl, '$typeName'>[] {
-  return checkEach<Acl>('an ACL', acls, aclRules).map(completeAcl).map(grantToProto);
+function aclsToProto(mode: CheckMode, acls: Acl | readonly Acl[]): Omit<WireAcl, '$typeName'>[] {
+  return checkEach<Acl>(mode, 'an ACL', acls, aclRules).map(completeAcl).map(grantToProto);
 }
 
 function completeAcl(acl: Acl | WireAcl): AclListing {

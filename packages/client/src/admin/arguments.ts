@@ -3,7 +3,7 @@
  */
 import { DomainError } from '@fleetmq/shared';
 import { checkArgument } from '../call-bounds.ts';
-import { checkOptions, is, type Rules, show } from '../check-options.ts';
+import { type CheckMode, checkOptions, is, type Rules, show } from '../check-options.ts';
 import type { CallBounds } from '../metadata.ts';
 import type { PartitionRef } from '../offsets.ts';
 import type { ConfigChanges, CreateTopicOptions } from './types.ts';
@@ -39,9 +39,13 @@ export function toSettings(settings: Readonly<Record<string, string>> = {}): Rec
   return Object.fromEntries(entries.map(([name, value]) => [name, String(value)]));
 }
 
-export function checkChanges(call: string, changes: ConfigChanges): { set: Record<string, string>; remove: string[] } {
+export function checkChanges(
+  mode: CheckMode,
+  call: string,
+  changes: ConfigChanges,
+): { set: Record<string, string>; remove: string[] } {
   const rules = { set: objectRule, remove: is.listOf(is.string) };
-  const { set, remove = [] } = checkOptions(call, changes, rules, { code: 'INVALID_REQUEST' });
+  const { set, remove = [] } = checkOptions(mode, call, changes, rules, { code: 'INVALID_REQUEST' });
   const setting = Object.keys(changes).find((key) => key.includes('.'));
   if (setting !== undefined) {
     throw new DomainError('INVALID_REQUEST', `${call} does not accept ${show(setting)}: put settings in { set }`);
@@ -51,6 +55,7 @@ export function checkChanges(call: string, changes: ConfigChanges): { set: Recor
 
 /** Checks a list of partitions, each with further fields that follow `rules`. */
 export function checkPartitions<Entry extends PartitionRef>(
+  mode: CheckMode,
   call: string,
   entries: readonly Entry[],
   rules: NoInfer<Rules<Omit<Entry, keyof PartitionRef>>>,
@@ -58,7 +63,7 @@ export function checkPartitions<Entry extends PartitionRef>(
   checkArgument('partitions', entries, is.rule('a list of { topic, partition }', Array.isArray));
   const allRules = { topic: is.anything, partition: is.anything, ...rules } as Rules<Entry>;
   return Array.from(entries, (entry) => {
-    const checked = checkOptions(call, entry, allRules, { code: 'INVALID_REQUEST' });
+    const checked = checkOptions(mode, call, entry, allRules, { code: 'INVALID_REQUEST' });
     checkArgument('topic', checked.topic, is.string);
     checkArgument('partition', checked.partition, idRule);
     return checked;

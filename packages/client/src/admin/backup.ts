@@ -53,7 +53,7 @@ export class Backup {
 
   /** Returns how far behind the backup is, or undefined if backup is off. */
   async status(options: CallBounds = {}): Promise<BackupStatus | undefined> {
-    const response = await this.#status(checkReadBounds('backup.status()', options));
+    const response = await this.#status(checkReadBounds(this.#calls, 'backup.status()', options));
     const { url, coordinatorId, backupTime, laggingPartitionCount, restoreIds, blockedRestoreIds } = response;
     if (url === '') return undefined;
     return {
@@ -78,7 +78,9 @@ export class Backup {
 
   /** Returns their IDs, or undefined if the brokers have neither `backup.url` nor `backup.restore-url`. */
   async unfinishedRestores(options: CallBounds = {}): Promise<readonly string[] | undefined> {
-    const { url, restoreUrl, restoreIds } = await this.#status(checkReadBounds('backup.unfinishedRestores()', options));
+    const { url, restoreUrl, restoreIds } = await this.#status(
+      checkReadBounds(this.#calls, 'backup.unfinishedRestores()', options),
+    );
     return url === '' && restoreUrl === '' ? undefined : restoreIds;
   }
 
@@ -87,7 +89,7 @@ export class Backup {
    * works like `sync`. Newer data in the store can then be restored only by its time, until it expires.
    */
   async resume(options: CallBounds = {}): Promise<number> {
-    const bounds = { timeoutMs: longCallMs, ...checkCall('backup.resume()', options, {}) };
+    const bounds = { timeoutMs: longCallMs, ...checkCall(this.#calls, 'backup.resume()', options, {}) };
     const { backupTime } = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(method.resumeBackup, { clientId: this.#calls.clientId }, call), 'resume backup'),
     );
@@ -99,7 +101,7 @@ export class Backup {
    * minutes.
    */
   async sync(options: CallBounds = {}): Promise<number> {
-    const bounds = { timeoutMs: longCallMs, ...checkReadBounds('backup.sync()', options) };
+    const bounds = { timeoutMs: longCallMs, ...checkReadBounds(this.#calls, 'backup.sync()', options) };
     const { backupTime } = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(method.syncBackup, { clientId: this.#calls.clientId }, call), 'sync backup'),
     );
@@ -108,7 +110,7 @@ export class Backup {
 
   /** Lists the backups in the store, most recent first. They may be of other clusters. */
   async list(options: CallBounds = {}): Promise<readonly ClusterBackup[]> {
-    const bounds = { timeoutMs: longCallMs, ...checkReadBounds('backup.list()', options) };
+    const bounds = { timeoutMs: longCallMs, ...checkReadBounds(this.#calls, 'backup.list()', options) };
     const { clusters } = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(method.listBackups, { clientId: this.#calls.clientId }, call), 'list backups'),
     );
@@ -121,7 +123,11 @@ export class Backup {
    */
   async verify(options: VerifyOptions = {}): Promise<VerifyProgress> {
     const rules = { clusterId: is.string, onProgress: is.function };
-    const { clusterId = '', onProgress, ...bounds } = checkCall('backup.verify()', options, rules, readSettings);
+    const {
+      clusterId = '',
+      onProgress,
+      ...bounds
+    } = checkCall(this.#calls, 'backup.verify()', options, rules, readSettings);
     const { input, output } = method.verifyBackup;
     const request = toBinary(input, create(input, { clientId: this.#calls.clientId, clusterId }));
     return await this.#calls.idempotent(bounds, async (channel) => {
@@ -177,7 +183,7 @@ export class Backup {
       replicationFactor = 0,
       config,
       ...bounds
-    } = checkCall('backup.plan()', options, rules, readSettings);
+    } = checkCall(this.#calls, 'backup.plan()', options, rules, readSettings);
     const request = {
       clientId: this.#calls.clientId,
       clusterId,
@@ -206,7 +212,7 @@ export class Backup {
       partial = false,
       onProgress,
       ...given
-    } = checkCall('backup.restore()', options, { partial: is.boolean, onProgress: is.function });
+    } = checkCall(this.#calls, 'backup.restore()', options, { partial: is.boolean, onProgress: is.function });
     const bounds = { timeoutMs: longCallMs, ...given };
     const request = { clientId: this.#calls.clientId, restoreId, partial };
     await this.#calls.idempotent(bounds, async (channel, call) =>
@@ -225,7 +231,7 @@ export class Backup {
     checkArgument('restoreId', restoreId, is.string);
     const request = { clientId: this.#calls.clientId, restoreId };
     const response = await this.#calls.idempotent(
-      checkReadBounds('backup.progress()', options),
+      checkReadBounds(this.#calls, 'backup.progress()', options),
       async (channel, call) => checkBody(await channel.unary(method.getRestore, request, call), 'get restore'),
     );
     this.#calls.noteVersion(response.metadataVersion);

@@ -4,14 +4,16 @@
  * Reads and idempotent changes are retried freely. A deletion or addition is retried too. If an earlier attempt had an
  * unknown outcome, a response that the change has already been made then counts as success.
  */
+
 import { DomainError, type ErrorName } from '@fleetmq/shared';
+import type { CheckMode } from '../check-options.ts';
 import type { CallBounds, Metadata } from '../metadata.ts';
 import type { Parts } from '../parts/loader.ts';
 import type { ClientPorts } from '../ports.ts';
 import type { Channel, UnaryCall } from '../rpc/channel.ts';
 import { toClientError } from '../rpc/errors.ts';
 
-export interface AdminDeps {
+export interface AdminDeps extends CheckMode {
   readonly metadata: Metadata;
   readonly parts: Parts;
   readonly clientId: string;
@@ -20,12 +22,14 @@ export interface AdminDeps {
 
 export type Run<Result> = (channel: Channel, call: UnaryCall) => Promise<Result>;
 
-export class AdminCalls {
+export class AdminCalls implements CheckMode {
   readonly #metadata: Metadata;
   readonly #timeoutMs: number;
   readonly clientId: string;
+  readonly isStrict: boolean | undefined;
 
-  constructor({ metadata, clientId, timeoutMs }: AdminDeps) {
+  constructor({ metadata, clientId, timeoutMs, isStrict }: AdminDeps) {
+    this.isStrict = isStrict;
     this.#metadata = metadata;
     this.clientId = clientId;
     this.#timeoutMs = timeoutMs;

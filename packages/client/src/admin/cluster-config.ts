@@ -30,11 +30,13 @@ export class ClusterConfig {
   /** Returns the defaults. The read is linearizable. */
   async describe(options: CallBounds = {}): Promise<ClusterConfigDescription> {
     const request = { clientId: this.#calls.clientId };
-    return this.#calls.idempotent(checkReadBounds('clusterConfig.describe()', options), async (channel, call) =>
-      checkBody(
-        await channel.unary(AdminService.method.describeClusterConfig, request, call),
-        'settings of the cluster',
-      ),
+    return this.#calls.idempotent(
+      checkReadBounds(this.#calls, 'clusterConfig.describe()', options),
+      async (channel, call) =>
+        checkBody(
+          await channel.unary(AdminService.method.describeClusterConfig, request, call),
+          'settings of the cluster',
+        ),
     );
   }
 
@@ -46,14 +48,14 @@ export class ClusterConfig {
    * response was lost.
    */
   async alter(changes: ConfigChanges, given: AlterClusterConfigOptions = {}): Promise<ClusterConfigDescription> {
-    const options = checkCall('clusterConfig.alter()', given, {
+    const options = checkCall(this.#calls, 'clusterConfig.alter()', given, {
       validateOnly: is.boolean,
       expectedVersion: versionRule,
     });
     const { validateOnly = false, expectedVersion = 0n } = options;
     const request = {
       clientId: this.#calls.clientId,
-      ...checkChanges('clusterConfig.alter()', changes),
+      ...checkChanges(this.#calls, 'clusterConfig.alter()', changes),
       validateOnly,
       expectedVersion,
     };

@@ -1,12 +1,13 @@
 /** Consumer group administration, which works through a gateway or directly with brokers. */
 import { ConsumerService, type GroupLag, type GroupMember, type GroupSummary } from '@fleetmq/gen/client/consumer';
-import { checkArgument, checkCall } from '../call-bounds.ts';
-import { is } from '../check-options.ts';
+import { boundsRules, checkArgument, checkCall } from '../call-bounds.ts';
+import { checkIfStrict, is } from '../check-options.ts';
 import { type CommitResult, resultOf } from '../consumer/group/calls.ts';
 import type { CallBounds, Metadata } from '../metadata.ts';
 import { type PartitionRef, type Position, toStartPosition } from '../offsets.ts';
 import { CoordinatorCalls } from '../rpc/coordinator.ts';
 import { checkBody } from '../rpc/errors.ts';
+import { objectRule } from './arguments.ts';
 import { type AdminCalls, allPages, orDone } from './calls.ts';
 
 export interface GroupDescription {
@@ -62,6 +63,12 @@ export class Groups {
    * for (const { groupId, lag } of await client.admin.groups.list({ lag: true })) console.log(groupId, lag ?? 'unknown');
    */
   async list(options: ListGroupsOptions = {}): Promise<readonly GroupSummary[]> {
+    checkIfStrict(this.#calls, 'groups.list()', options, {
+      prefix: is.string,
+      topic: is.string,
+      lag: is.boolean,
+      ...boundsRules,
+    });
     const { clientId } = this.#calls;
     const selection = { prefix: options.prefix ?? '', topic: options.topic ?? '', includeLag: options.lag ?? false };
     const pages = await allPages((pageToken) => {
@@ -79,6 +86,7 @@ export class Groups {
    * @throws GROUP_NOT_FOUND if the group does not exist.
    */
   async describe(groupId: string, options: CallBounds = {}): Promise<GroupDescription> {
+    checkIfStrict(this.#calls, 'groups.describe()', options, boundsRules);
     const request = { clientId: this.#calls.clientId, groupId };
     const answer = await this.#coordinator.call(this.#calls.bounds(options), async (channel, call) =>
       checkBody(await channel.unary(ConsumerService.method.describeGroup, request, call), `group ${groupId}`),
@@ -94,7 +102,7 @@ export class Groups {
   async delete(groupId: string, options: CallBounds = {}): Promise<void> {
     const request = { clientId: this.#calls.clientId, groupId };
     await this.#coordinator.call(
-      this.#calls.bounds(checkChange('groups.delete()', options, {})),
+      this.#calls.bounds(checkChange(this.#calls, 'groups.delete()', options, {})),
       orDone('GROUP_NOT_FOUND', async (channel, call) =>
         checkBody(await channel.unary(ConsumerService.method.deleteGroup, request, call), `group ${groupId}`),
       ),
@@ -112,7 +120,7 @@ export class Groups {
     checkArgument('topic', topic, is.string);
     const request = { clientId: this.#calls.clientId, groupId, topic };
     const answer = await this.#coordinator.call(
-      this.#calls.bounds(checkChange('groups.deleteOffsets()', options, {})),
+      this.#calls.bounds(checkChange(this.#calls, 'groups.deleteOffsets()', options, {})),
       orDone('GROUP_NOT_FOUND', async (channel, call) =>
         checkBody(await channel.unary(ConsumerService.method.deleteOffsets, request, call), `group ${groupId}`),
       ),
@@ -128,7 +136,12 @@ export class Groups {
    * given.
    */
   async reset(groupId: string, position: Position, given: ResetOptions = {}): Promise<readonly CommitResult[]> {
-    const options = checkChange('groups.reset()', given, { partitions: is.anything, dryRun: is.anything });
+    checkIfStrict(this.#calls, 'groups.reset()', given, {
+      partitions: is.listOf(objectRule),
+      dryRun: is.boolean,
+      ...boundsRules,
+    });
+    const options = checkChange(this.#calls, 'groups.reset()', given, { partitions: is.anything, dryRun: is.anything });
     const request = {
       clientId: this.#calls.clientId,
       groupId,
@@ -165,7 +178,7 @@ function withLag(description: GroupDescription): GroupDescription {
 }
 
 /** Release 0.3.0 did not check these calls' options, which may even be the index that `map` passes. */
-const checkChange: typeof checkCall = (call, options, rules) =>
-  checkCall(call, typeof options === 'object' ? options : ({} as never), rules, {
+const checkChange: typeof checkCall = (mode, call, options, rules) =>
+  checkCall(mode, call, mode.isStrict || typeof options === 'object' ? options : ({} as never), rules, {
     added: ['timeoutMs', 'signal', 'partitions'],
   });

@@ -32,7 +32,10 @@ export class Leaders {
    * `electLeaders`.
    */
   async elect(wanted: readonly WantedLeader[], options: CallBounds = {}): Promise<readonly ElectedLeader[]> {
-    const checked = checkPartitions('leaders.elect()', wanted, { leaderId: idRule, unsafeLoseRecords: is.boolean });
+    const checked = checkPartitions(this.#calls, 'leaders.elect()', wanted, {
+      leaderId: idRule,
+      unsafeLoseRecords: is.boolean,
+    });
     const request = {
       clientId: this.#calls.clientId,
       choices: checked.map(({ topic, partition, leaderId = 0, unsafeLoseRecords = false }) => ({
@@ -41,8 +44,10 @@ export class Leaders {
         unsafeLoseRecords,
       })),
     };
-    const response = await this.#calls.idempotent(checkBounds('leaders.elect()', options), async (channel, call) =>
-      checkBody(await channel.unary(AdminService.method.electLeaders, request, call), 'elect leaders'),
+    const response = await this.#calls.idempotent(
+      checkBounds(this.#calls, 'leaders.elect()', options),
+      async (channel, call) =>
+        checkBody(await channel.unary(AdminService.method.electLeaders, request, call), 'elect leaders'),
     );
     this.#calls.noteVersion(response.metadataVersion);
     return response.results;

@@ -27,7 +27,7 @@ export class Nodes {
   }
 
   async describeCluster(given: CallBounds = {}): Promise<ClusterDescription> {
-    const options = checkReadBounds('describeCluster()', given);
+    const options = checkReadBounds(this.#calls, 'describeCluster()', given);
     return this.#calls.idempotent(options, async (channel, call) =>
       checkBody(
         await channel.unary(AdminService.method.describeCluster, { clientId: this.#clientId }, call),
@@ -37,11 +37,15 @@ export class Nodes {
   }
 
   async listControllers(options: CallBounds = {}): Promise<readonly ControllerStatus[]> {
-    return this.#calls.idempotent(checkReadBounds('listControllers()', options), this.#listControllers);
+    return this.#calls.idempotent(checkReadBounds(this.#calls, 'listControllers()', options), this.#listControllers);
   }
 
   async addController(address: ControllerAddress, given: AddControllerOptions = {}): Promise<number> {
-    const options = checkCall('addController()', given, { id: idRule, diskId: is.string, learnerOnly: is.boolean });
+    const options = checkCall(this.#calls, 'addController()', given, {
+      id: idRule,
+      diskId: is.string,
+      learnerOnly: is.boolean,
+    });
     const { id = 0, diskId = '', learnerOnly = false } = options;
     const request = { clientId: this.#clientId, controllerId: id, ...checkAddress(address), diskId, learnerOnly };
     const place = `${address.host}:${address.port}`;
@@ -57,7 +61,7 @@ export class Nodes {
     given: Omit<AddControllerOptions, 'learnerOnly'> = {},
   ): Promise<number> {
     checkArgument('replacedId', replacedId, idRule);
-    const options = checkCall<AddControllerOptions>('replaceController()', given, {
+    const options = checkCall<AddControllerOptions>(this.#calls, 'replaceController()', given, {
       id: idRule,
       diskId: is.string,
       learnerOnly: is.rule('false, because it replaces a voter', (value) => value === false),
@@ -75,7 +79,7 @@ export class Nodes {
 
   async removeController(id: number, given: CallBounds & { readonly force?: boolean } = {}): Promise<void> {
     checkArgument('id', id, idRule);
-    const options = checkCall('removeController()', given, { force: is.boolean });
+    const options = checkCall(this.#calls, 'removeController()', given, { force: is.boolean });
     const request = { clientId: this.#clientId, controllerId: id, force: options.force ?? false };
     await this.#calls.change(
       'INVALID_REQUEST',
@@ -88,7 +92,7 @@ export class Nodes {
 
   async transferController(target = 0, given: CallBounds = {}): Promise<number> {
     checkArgument('target', target, idRule);
-    const options = checkBounds('transferController()', given);
+    const options = checkBounds(this.#calls, 'transferController()', given);
     const request = { clientId: this.#clientId, targetId: target };
     const response = await this.#calls.idempotent(options, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.transferController, request, call), 'transfer controllers'),
@@ -98,7 +102,7 @@ export class Nodes {
 
   async drainBroker(id: number, given: DrainOptions = {}): Promise<DrainedBroker> {
     checkArgument('id', id, idRule);
-    const options = checkCall('drainBroker()', given, {
+    const options = checkCall(this.#calls, 'drainBroker()', given, {
       moveReplicas: is.boolean,
       cancel: is.boolean,
       bytesPerSecondMax: throttleRule,
@@ -114,7 +118,7 @@ export class Nodes {
 
   async unregisterBroker(id: number, given: CallBounds & { readonly force?: boolean } = {}): Promise<void> {
     checkArgument('id', id, idRule);
-    const options = checkCall('unregisterBroker()', given, { force: is.boolean });
+    const options = checkCall(this.#calls, 'unregisterBroker()', given, { force: is.boolean });
     const request = { clientId: this.#clientId, brokerId: id, force: options.force ?? false };
     const done = await this.#calls.change('BROKER_NOT_FOUND', options, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.unregisterBroker, request, call), `unregister broker ${id}`),
@@ -123,7 +127,7 @@ export class Nodes {
   }
 
   async brokers(given: CallBounds = {}): Promise<readonly BrokerMetadata[]> {
-    const options = checkReadBounds('brokers()', given);
+    const options = checkReadBounds(this.#calls, 'brokers()', given);
     return this.#metadata.brokers(this.#calls.bounds(options));
   }
 

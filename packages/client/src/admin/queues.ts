@@ -7,7 +7,7 @@ import { type ListJobsResponse, QueueService } from '@fleetmq/gen/client/queue';
 import type { TopicMetadata } from '@fleetmq/gen/common/metadata';
 import { DomainError, isDomainError, jobsPerCallMax } from '@fleetmq/shared';
 import { checkArgument, checkBounds, checkCall, checkReadBounds, readSettings } from '../call-bounds.ts';
-import { is, show } from '../check-options.ts';
+import { type CheckMode, checkIfStrict, is, show } from '../check-options.ts';
 import type { CallBounds, Metadata } from '../metadata.ts';
 import type { PartitionListing, PartitionRef } from '../offsets.ts';
 import { finishedStates } from '../queue/job-status.ts';
@@ -104,9 +104,15 @@ export class Queues {
    * await client.admin.queues.create('emails', { attempts: 5, ifNotExists: true });
    */
   async create(name: string, given: CreateQueueOptions = {}): Promise<TopicMetadata> {
-    const options = checkCall('queues.create()', given, { ...createTopicRules, ...settingRules }, { added, warnings });
+    const options = checkCall(
+      this.#calls,
+      'queues.create()',
+      given,
+      { ...createTopicRules, ...settingRules },
+      { added, warnings },
+    );
     // A new queue has no limit to remove, and a cluster without rate limits would refuse the setting.
-    const settings = configOf({ ...options, rateLimit: options.rateLimit || undefined });
+    const settings = configOf(this.#calls, { ...options, rateLimit: options.rateLimit || undefined });
     const config = { 'cleanup.policy': 'queue', 'segment.bytes': String(segmentBytes), ...settings };
     checkArgument('cleanup.policy', config['cleanup.policy'], is.oneOf('queue'));
     const { attempts, backoffMs, maxBackoffMs, leaseMs, deduplicationMs, rateLimit, keepResultsMs, ...topicOptions } =
@@ -129,8 +135,8 @@ export class Queues {
    * @throws INVALID_CONFIG for an invalid value or a topic that is not a queue; TOPIC_NOT_FOUND.
    */
   async configure(name: string, settings: ConfigureQueueOptions): Promise<void> {
-    const options = checkCall('queues.configure()', settings, settingRules, { added, warnings });
-    const set = configOf(options);
+    const options = checkCall(this.#calls, 'queues.configure()', settings, settingRules, { added, warnings });
+    const set = configOf(this.#calls, options);
     if (Object.keys(set).length === 0) {
       const expected = Object.keys(settingRules).join(', ');
       throw new DomainError('INVALID_REQUEST', `queues.configure() was given no setting, expected one of ${expected}`);
@@ -142,12 +148,18 @@ export class Queues {
 
   /** Stops leasing jobs to workers. Running jobs finish, and jobs can still be added. */
   async pause(name: string, options: CallBounds = {}): Promise<void> {
-    await this.configure(name, { ...checkBounds('queues.pause()', options), config: { 'queue.paused': 'true' } });
+    await this.configure(name, {
+      ...checkBounds(this.#calls, 'queues.pause()', options),
+      config: { 'queue.paused': 'true' },
+    });
   }
 
   /** Resumes a paused queue. */
   async resume(name: string, options: CallBounds = {}): Promise<void> {
-    await this.configure(name, { ...checkBounds('queues.resume()', options), config: { 'queue.paused': 'false' } });
+    await this.configure(name, {
+      ...checkBounds(this.#calls, 'queues.resume()', options),
+      config: { 'queue.paused': 'false' },
+    });
   }
 
   /**
@@ -156,7 +168,7 @@ export class Queues {
    * @throws INVALID_CONFIG for a topic that is not a queue; TOPIC_NOT_FOUND.
    */
   async delete(name: string, options: CallBounds = {}): Promise<void> {
-    const bounds = checkBounds('queues.delete()', options);
+    const bounds = checkBounds(this.#calls, 'queues.delete()', options);
     await this.#topicOf(name, bounds);
     await this.#topics.deleteTopic(name, bounds);
   }
@@ -167,7 +179,7 @@ export class Queues {
    * @throws INVALID_CONFIG for a topic that is not a queue; TOPIC_NOT_FOUND.
    */
   async purge(name: string, options: CallBounds = {}): Promise<void> {
-    const bounds = checkBounds('queues.purge()', options);
+    const bounds = checkBounds(this.#calls, 'queues.purge()', options);
     await this.#topicOf(name, bounds);
     const ends = await this.#topics.listOffsets(name, 'latest', bounds);
     await this.#topics.deleteRecords(
@@ -186,7 +198,7 @@ export class Queues {
    * for (const queue of await client.admin.queues.list()) console.log(queue.name, queue.error ?? queue.waiting);
    */
   async list(options: CallBounds = {}): Promise<readonly QueueListing[]> {
-    const bounds = this.#calls.bounds(checkReadBounds('queues.list()', options));
+    const bounds = this.#calls.bounds(checkReadBounds(this.#calls, 'queues.list()', options));
     const { clock } = this.#calls.ports;
     const deadlineMs = clock.monotonicMs() + bounds.timeoutMs;
     const request = { clientId: this.#calls.clientId };
@@ -218,7 +230,7 @@ export class Queues {
    */
   async describe(name: string, options: CallBounds = {}): Promise<QueueDescription> {
     checkArgument('name', name, is.string);
-    const bounds = this.#calls.bounds(checkReadBounds('queues.describe()', options));
+    const bounds = this.#calls.bounds(checkReadBounds(this.#calls, 'queues.describe()', options));
     return queueOf(name, await this.#callsTo(name)('describeQueue', {}, bounds));
   }
 
@@ -237,7 +249,7 @@ export class Queues {
       limit: wholeRule,
       omitRecords: is.boolean,
     };
-    const options = checkCall('queues.jobs()', given, rules, readSettings);
+    const options = checkCall(this.#calls, 'queues.jobs()', given, rules, readSettings);
     const { state, from = { partition: 0, offset: 0 }, omitRecords = false } = options;
     const selection = { state: state ? wireStates[state] : 0, omitRecords };
     const call = this.#callsTo(name);
@@ -255,7 +267,7 @@ export class Queues {
   /** Returns one job, or undefined if it is finished or never existed. `queue.job` also knows finished ones. */
   async job(name: string, position: JobPosition, options: CallBounds = {}): Promise<JobDescription | undefined> {
     checkArgument('position', position, positionRule);
-    const bounds = checkReadBounds('queues.job()', options);
+    const bounds = checkReadBounds(this.#calls, 'queues.job()', options);
     for await (const job of this.jobs(name, { ...bounds, from: position, limit: 1 })) {
       if (job.partition === position.partition && job.offset === position.offset) return job;
     }
@@ -281,12 +293,12 @@ export class Queues {
    * const { count } = await client.admin.queues.retry('emails', 'dead');
    */
   async retry(name: string, jobs: readonly JobPosition[] | 'dead', options: CallBounds = {}): Promise<ChangedJobs> {
-    return await this.#change('retryJobs', name, jobs, checkBounds('queues.retry()', options));
+    return await this.#change('retryJobs', name, jobs, checkBounds(this.#calls, 'queues.retry()', options));
   }
 
   /** Permanently removes jobs, and aborts the signals of running ones. Finished jobs are skipped. */
   async discard(name: string, jobs: readonly JobPosition[] | 'dead', options: CallBounds = {}): Promise<ChangedJobs> {
-    return await this.#change('discardJobs', name, jobs, checkBounds('queues.discard()', options));
+    return await this.#change('discardJobs', name, jobs, checkBounds(this.#calls, 'queues.discard()', options));
   }
 
   async #change(
@@ -340,7 +352,8 @@ export class Queues {
 }
 
 /** The topic settings that the options stand for. */
-function configOf(options: ConfigureQueueOptions): Record<string, string> {
+function configOf(mode: CheckMode, options: ConfigureQueueOptions): Record<string, string> {
+  checkIfStrict(mode, 'rateLimit', options.rateLimit || {}, { max: is.anything, perMs: is.anything });
   const config = toSettings(options.config);
   for (const [name, option, value] of settingsOf(options)) {
     if (value === undefined) continue;

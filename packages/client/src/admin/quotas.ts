@@ -58,7 +58,7 @@ export class Quotas {
    * await client.admin.quotas.set({ user: 'billing', produceBytesPerSecond: 10_000_000 });
    */
   async set(quotas: Quota | readonly Quota[], options: CallBounds = {}): Promise<void> {
-    const checked = checkEach<Quota>('a quota', quotas, quotaRules);
+    const checked = checkEach<Quota>(this.#calls, 'a quota', quotas, quotaRules);
     if (checked.some(({ user: _user, clientId: _clientId, ...limits }) => Object.keys(limits).length === 0)) {
       throw new DomainError('INVALID_REQUEST', 'a quota needs at least one limit; to remove a quota, delete it');
     }
@@ -67,21 +67,26 @@ export class Quotas {
 
   /** Removes the quotas of the given targets, if they have any. `{}` is the default quota. */
   async delete(targets: QuotaTarget | readonly QuotaTarget[], options: CallBounds = {}): Promise<void> {
-    const checked = checkEach<Quota>('a quota', targets, quotaRules).map(({ user, clientId }) => ({ user, clientId }));
+    const checked = checkEach<Quota>(this.#calls, 'a quota', targets, quotaRules).map(({ user, clientId }) => ({
+      user,
+      clientId,
+    }));
     if (checked.length > 0) await this.#send('delete', checked, options);
   }
 
   /** Returns the quotas, ordered by user and client ID. The read is linearizable. Kafka: `describeClientQuotas`. */
   async list(options: CallBounds = {}): Promise<readonly Quota[]> {
     const request = { clientId: this.#calls.clientId };
-    const { quotas } = await this.#calls.idempotent(checkReadBounds('quotas.list()', options), async (channel, call) =>
-      checkBody(await channel.unary(AdminService.method.listQuotas, request, call), 'list quotas'),
+    const { quotas } = await this.#calls.idempotent(
+      checkReadBounds(this.#calls, 'quotas.list()', options),
+      async (channel, call) =>
+        checkBody(await channel.unary(AdminService.method.listQuotas, request, call), 'list quotas'),
     );
     return quotas.map(fromWire);
   }
 
   async #send(verb: 'set' | 'delete', quotas: readonly Quota[], options: CallBounds): Promise<void> {
-    const bounds = checkBounds(`quotas.${verb}()`, options);
+    const bounds = checkBounds(this.#calls, `quotas.${verb}()`, options);
     const request = { clientId: this.#calls.clientId, quotas: quotas.map(toWire) };
     const { metadataVersion } = await this.#calls.idempotent(bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.setQuotas, request, call), `${verb} quotas`),

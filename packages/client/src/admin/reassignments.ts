@@ -64,8 +64,11 @@ export class Reassignments {
     given: StartReassignmentOptions = {},
   ): Promise<StartedReassignment> {
     const name = 'reassignments.start()';
-    const options = checkCall(name, given, { validateOnly: is.boolean, bytesPerSecondMax: throttleRule });
-    const checked = checkPartitions(name, partitions, { replicas: is.listOf(idRule), replicationFactor: countRule });
+    const options = checkCall(this.#calls, name, given, { validateOnly: is.boolean, bytesPerSecondMax: throttleRule });
+    const checked = checkPartitions(this.#calls, name, partitions, {
+      replicas: is.listOf(idRule),
+      replicationFactor: countRule,
+    });
     for (const { replicas = [], replicationFactor = replicas.length } of checked) {
       if (replicas.length === 0 || replicas.length === replicationFactor) continue;
       const text = `replicationFactor is ${replicationFactor}, but replicas lists ${replicas.length} brokers`;
@@ -91,8 +94,10 @@ export class Reassignments {
   /** Returns the partitions that are moving, and the progress of each reassignment. The read is linearizable. */
   async list(options: CallBounds = {}): Promise<ReassignmentList> {
     const request = { clientId: this.#calls.clientId };
-    return this.#calls.idempotent(checkReadBounds('reassignments.list()', options), async (channel, call) =>
-      checkBody(await channel.unary(AdminService.method.listReassignments, request, call), 'list reassignments'),
+    return this.#calls.idempotent(
+      checkReadBounds(this.#calls, 'reassignments.list()', options),
+      async (channel, call) =>
+        checkBody(await channel.unary(AdminService.method.listReassignments, request, call), 'list reassignments'),
     );
   }
 
@@ -105,7 +110,7 @@ export class Reassignments {
    */
   async *watch(id: string, options: CallBounds = {}): AsyncGenerator<ReassignmentProgress, void> {
     checkArgument('id', id, is.string);
-    const bounds = checkReadBounds('reassignments.watch()', options);
+    const bounds = checkReadBounds(this.#calls, 'reassignments.watch()', options);
     const { clock, timers } = this.#calls.ports;
     let reported: string | undefined;
     for (;;) {
@@ -130,7 +135,7 @@ export class Reassignments {
     checkArgument('id', id, is.string);
     const request = { clientId: this.#calls.clientId, reassignmentId: id };
     const response = await this.#calls.idempotent(
-      checkBounds('reassignments.cancel()', options),
+      checkBounds(this.#calls, 'reassignments.cancel()', options),
       async (channel, call) =>
         checkBody(await channel.unary(AdminService.method.cancelReassignment, request, call), `cancel ${id}`),
     );

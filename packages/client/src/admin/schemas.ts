@@ -121,7 +121,7 @@ export class Schemas {
     source: SchemaSource,
     given: CallBounds & { readonly force?: boolean | undefined } = {},
   ): Promise<SetSchemaResult> {
-    const options = checkCall('schemas.set()', given, { force: is.boolean }, upsertSettings);
+    const options = checkCall(this.#calls, 'schemas.set()', given, { force: is.boolean }, upsertSettings);
     const request = { ...this.#head(topic), definition: toDefinition(source), force: options.force ?? false };
     const { schema, unchanged, earlierVersion, warnings, findings, metadataVersion } = await this.#calls.idempotent(
       options,
@@ -134,7 +134,7 @@ export class Schemas {
 
   /** Compares a schema with the topic's versions, and changes nothing. It throws as `set` does, except for findings. */
   async check(topic: string, source: SchemaSource, given: CallBounds = {}): Promise<SchemaCheck> {
-    const options = checkReadBounds('schemas.check()', given);
+    const options = checkReadBounds(this.#calls, 'schemas.check()', given);
     const request = { ...this.#head(topic), definition: toDefinition(source) };
     const { findings, unchanged, earlierVersion, warnings, newestVersion } = await this.#calls.idempotent(
       options,
@@ -157,7 +157,10 @@ export class Schemas {
    * @throws SCHEMA_NOT_FOUND or TOPIC_NOT_FOUND.
    */
   async get(topic: string, given: VersionOptions = {}): Promise<TopicSchema> {
-    const { schema } = await this.#read(topic, checkCall('schemas.get()', given, { version: idRule }, readSettings));
+    const { schema } = await this.#read(
+      topic,
+      checkCall(this.#calls, 'schemas.get()', given, { version: idRule }, readSettings),
+    );
     return { ...toSummary(topic, schema), content: schema?.definition?.content ?? new Uint8Array(0) };
   }
 
@@ -167,13 +170,13 @@ export class Schemas {
    * @throws SCHEMA_NOT_FOUND or TOPIC_NOT_FOUND.
    */
   async versions(topic: string, given: CallBounds = {}): Promise<readonly SchemaSummary[]> {
-    const { versions } = await this.#read(topic, checkReadBounds('schemas.versions()', given));
+    const { versions } = await this.#read(topic, checkReadBounds(this.#calls, 'schemas.versions()', given));
     return versions.map((version) => toSummary(topic, version));
   }
 
   /** Returns the newest version of every topic that has a schema, ordered by topic. */
   async list(given: CallBounds = {}): Promise<readonly SchemaSummary[]> {
-    const topics = await this.#admin.listTopics(checkReadBounds('schemas.list()', given));
+    const topics = await this.#admin.listTopics(checkReadBounds(this.#calls, 'schemas.list()', given));
     return topics.flatMap(({ name, schema }) => (schema === undefined ? [] : toSummary(name, schema)));
   }
 
@@ -184,7 +187,7 @@ export class Schemas {
    * @throws INVALID_REQUEST if it would leave a topic that has `schema.enforce=true` without a schema.
    */
   async delete(topic: string, given: VersionOptions = {}): Promise<void> {
-    const options = checkCall('schemas.delete()', given, { version: idRule });
+    const options = checkCall(this.#calls, 'schemas.delete()', given, { version: idRule });
     const request = { ...this.#head(topic), schemaVersion: options.version ?? 0 };
     const done = await this.#calls.change('SCHEMA_NOT_FOUND', options, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.deleteSchema, request, call), `delete the schema of ${topic}`),

@@ -4,7 +4,7 @@ import type { ConfigEntry, TopicMetadata } from '@fleetmq/gen/common/metadata';
 import { AdminService, type DescribeTopicResponse } from '@fleetmq/gen/controller/admin';
 import { isDomainError, type Offset, randomId, toOffset } from '@fleetmq/shared';
 import { checkArgument, checkBounds, checkCall, checkReadBounds, readSettings } from '../call-bounds.ts';
-import { is } from '../check-options.ts';
+import { is, lenient } from '../check-options.ts';
 import type { CallBounds, Metadata } from '../metadata.ts';
 import {
   deleteRecordsBefore,
@@ -40,18 +40,18 @@ export class Topics {
 
   async createTopic(name: string, given: CreateTopicOptions = {}): Promise<TopicMetadata> {
     checkArgument('name', name, is.string);
-    const options = checkCall('createTopic()', given, createTopicRules);
+    const options = checkCall(this.#calls, 'createTopic()', given, createTopicRules);
     try {
       return await this.#createTopic(name, options);
     } catch (error) {
       const isThere = isDomainError(error) && error.code === 'TOPIC_ALREADY_EXISTS';
       if (!isThere || options.ifNotExists !== true) throw error;
-      return (await this.describeTopic(name, options)).topic;
+      return (await this.describeTopic(name, this.#calls.bounds(options))).topic;
     }
   }
 
   async deleteTopic(name: string, given: CallBounds = {}): Promise<void> {
-    const options = checkBounds('deleteTopic()', given);
+    const options = checkBounds(this.#calls, 'deleteTopic()', given);
     const { topicId } = (await this.describeTopic(name, options)).topic;
     const done = await this.#calls.change('TOPIC_NOT_FOUND', options, async (channel, call) =>
       checkBody(
@@ -64,7 +64,7 @@ export class Topics {
 
   async describeTopic(name: string, given: CallBounds = {}): Promise<TopicDescription> {
     checkArgument('name', name, is.string);
-    const options = checkReadBounds('describeTopic()', given);
+    const options = checkReadBounds(this.#calls, 'describeTopic()', given);
     const response = await this.#calls.idempotent(options, this.#describeTopic(name));
     this.#metadata.noteVersion(response.metadataVersion);
     const { topic, config, failedReplicas } = response;
@@ -77,11 +77,11 @@ export class Topics {
     given: CallBounds & { readonly validateOnly?: boolean } = {},
   ): Promise<readonly ConfigEntry[]> {
     checkArgument('name', name, is.string);
-    const options = checkCall('alterTopicConfig()', given, { validateOnly: is.boolean });
+    const options = checkCall(this.#calls, 'alterTopicConfig()', given, { validateOnly: is.boolean });
     const request = {
       clientId: this.#clientId,
       name,
-      ...checkChanges('alterTopicConfig()', changes),
+      ...checkChanges(this.#calls, 'alterTopicConfig()', changes),
       validateOnly: options.validateOnly ?? false,
     };
     const response = await this.#calls.idempotent(options, async (channel, call) =>
@@ -98,7 +98,7 @@ export class Topics {
   ): Promise<TopicMetadata> {
     checkArgument('name', name, is.string);
     checkArgument('total', total, idRule);
-    const options = checkCall('addPartitions()', given, { validateOnly: is.boolean });
+    const options = checkCall(this.#calls, 'addPartitions()', given, { validateOnly: is.boolean });
     const request = { clientId: this.#clientId, name, totalCount: total, validateOnly: options.validateOnly ?? false };
     const describe = this.#describeTopic(name);
     const added = await this.#calls.change(
@@ -115,7 +115,13 @@ export class Topics {
   }
 
   async listTopics(given: ListTopicsOptions = {}): Promise<readonly TopicSummary[]> {
-    const options = checkCall('listTopics()', given, { prefix: is.string, includeInternal: is.boolean }, readSettings);
+    const options = checkCall(
+      this.#calls,
+      'listTopics()',
+      given,
+      { prefix: is.string, includeInternal: is.boolean },
+      readSettings,
+    );
     const { prefix = '', includeInternal = false } = options;
     const pages = await allPages((pageToken) => {
       const request = { clientId: this.#clientId, prefix, includeInternal, pageSize, pageToken };
@@ -136,7 +142,7 @@ export class Topics {
       sizes = false,
       isolation = 'uncommitted',
       ...options
-    } = checkCall('listOffsets()', given, rules, readSettings);
+    } = checkCall(this.#calls, 'listOffsets()', given, rules, readSettings);
     const bounds = this.#calls.bounds(options);
     const partitions: readonly PartitionRef[] =
       typeof target === 'string'
@@ -144,7 +150,7 @@ export class Topics {
             topic: target,
             partition,
           }))
-        : checkPartitions('listOffsets()', target, {});
+        : checkPartitions(lenient, 'listOffsets()', target, {});
     const questions = partitions.map((ref) => ({ ...ref, position }));
     const results = await listOffsets(this.#metadata, this.#clientId, questions, { ...bounds, isolation });
     return results.map(({ offset, sizeBytes, remoteBytes, tieringProblem }, index) => {
@@ -164,8 +170,8 @@ export class Topics {
     requests: readonly (PartitionRef & { readonly beforeOffset: number })[],
     given: CallBounds = {},
   ): Promise<readonly OffsetListing[]> {
-    const options = checkBounds('deleteRecords()', given);
-    const checked = checkPartitions('deleteRecords()', requests, { beforeOffset: is.anything });
+    const options = checkBounds(this.#calls, 'deleteRecords()', given);
+    const checked = checkPartitions(this.#calls, 'deleteRecords()', requests, { beforeOffset: is.anything });
     for (const { beforeOffset } of checked) checkArgument('beforeOffset', beforeOffset, offsetRule);
     const offsets = await deleteRecordsBefore(this.#metadata, this.#clientId, checked, this.#calls.bounds(options));
     return requests.map(({ topic, partition }, index) => ({ topic, partition, offset: offsets[index] as Offset }));

@@ -35,7 +35,11 @@ export class Transactions {
    */
   async list(options: ListTransactionsOptions = {}): Promise<TransactionSummary[]> {
     const rules = { prefix: is.string, openOnly: is.boolean };
-    const { prefix = '', openOnly = false, ...bounds } = checkCall('transactions.list()', options, rules, readSettings);
+    const {
+      prefix = '',
+      openOnly = false,
+      ...bounds
+    } = checkCall(this.#calls, 'transactions.list()', options, rules, readSettings);
     const lists = await this.#metadata.call(this.#calls.bounds(bounds), async (_any, call) => {
       const channels = await this.#metadata.everyPart(call);
       return Promise.all(
@@ -61,7 +65,7 @@ export class Transactions {
    */
   async describe(transactionalId: string, options: CallBounds = {}): Promise<DescribeTransactionResponse> {
     checkArgument('transactionalId', transactionalId, is.string);
-    const bounds = checkReadBounds('transactions.describe()', options);
+    const bounds = checkReadBounds(this.#calls, 'transactions.describe()', options);
     const request = { clientId: this.#calls.clientId, transactionalId };
     return this.#coordinator.call(this.#calls.bounds(bounds), async (channel, call) =>
       checkBody(await channel.unary(ProducerService.method.describeTransaction, request, call), transactionalId),
@@ -75,7 +79,7 @@ export class Transactions {
    */
   async abort(transactionalId: string, options: CallBounds = {}): Promise<boolean> {
     checkArgument('transactionalId', transactionalId, is.string);
-    const bounds = checkBounds('transactions.abort()', options);
+    const bounds = checkBounds(this.#calls, 'transactions.abort()', options);
     const request = { clientId: this.#calls.clientId, transactionalId };
     const { aborted } = await this.#coordinator.call(this.#calls.bounds(bounds), async (channel, call) =>
       checkBody(await channel.unary(ProducerService.method.forceAbortTransaction, request, call), transactionalId),

@@ -45,7 +45,13 @@ export class Users {
   async set(name: string, password: string, options: SetUserOptions = {}): Promise<void> {
     checkArgument('name', name, is.string);
     checkArgument('password', password, is.secret(is.string));
-    const { iterations, ...bounds } = checkCall('users.set()', options, { iterations: countRule }, upsertSettings);
+    const { iterations, ...bounds } = checkCall(
+      this.#calls,
+      'users.set()',
+      options,
+      { iterations: countRule },
+      upsertSettings,
+    );
     const credential = await deriveCredential(password, { iterations, salt: await this.#saltOf(name, bounds) });
     const request = { clientId: this.#calls.clientId, name, mechanism: scramMechanism, ...credential };
     const { metadataVersion } = await this.#calls.idempotent(bounds, async (channel, call) =>
@@ -62,7 +68,7 @@ export class Users {
    */
   async delete(name: string, options: CallBounds = {}): Promise<void> {
     checkArgument('name', name, is.string);
-    const bounds = checkBounds('users.delete()', options);
+    const bounds = checkBounds(this.#calls, 'users.delete()', options);
     const request = { clientId: this.#calls.clientId, name };
     const response = await this.#calls.change('USER_NOT_FOUND', bounds, async (channel, call) =>
       checkBody(await channel.unary(AdminService.method.deleteScramUser, request, call), `delete user ${name}`),
@@ -73,8 +79,10 @@ export class Users {
   /** Returns the users, ordered by name. The read is linearizable. Kafka: `describeUserScramCredentials`. */
   async list(options: CallBounds = {}): Promise<readonly UserListing[]> {
     const request = { clientId: this.#calls.clientId };
-    const { users } = await this.#calls.idempotent(checkReadBounds('users.list()', options), async (channel, call) =>
-      checkBody(await channel.unary(AdminService.method.listScramUsers, request, call), 'list users'),
+    const { users } = await this.#calls.idempotent(
+      checkReadBounds(this.#calls, 'users.list()', options),
+      async (channel, call) =>
+        checkBody(await channel.unary(AdminService.method.listScramUsers, request, call), 'list users'),
     );
     return users.map(({ name, mechanism, iterations }) => ({ name, mechanism, iterations }));
   }

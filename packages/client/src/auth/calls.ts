@@ -3,7 +3,7 @@ import { AuthService } from '@fleetmq/gen/client/auth';
 import { chunksOf, DomainError } from '@fleetmq/shared';
 import { orDone } from '../admin/calls.ts';
 import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../call-bounds.ts';
-import { is } from '../check-options.ts';
+import { type CheckMode, is } from '../check-options.ts';
 import type { CallBounds, Metadata } from '../metadata.ts';
 import { checkBody, durationMs, toDuration } from '../rpc/errors.ts';
 import { type Complete, checkEach, completeGrant, type Grant, grantRules, grantToProto } from './grants.ts';
@@ -67,11 +67,13 @@ const checksPerCall = 100;
 const scopeRule = is.rule('a list of { operation, resourceType, resourceName }', Array.isArray);
 
 export class AuthCalls {
+  readonly #mode: CheckMode;
   readonly #metadata: Metadata;
   readonly #session: Session;
   readonly #clientId: string;
 
-  constructor(metadata: Metadata, session: Session, clientId: string) {
+  constructor(metadata: Metadata, session: Session, clientId: string, mode: CheckMode) {
+    this.#mode = mode;
     this.#metadata = metadata;
     this.#session = session;
     this.#clientId = clientId;
@@ -79,7 +81,7 @@ export class AuthCalls {
 
   async whoAmI(bounds: CallBounds): Promise<Identity> {
     const { principal, groups, method, expiresAt, scope } = await this.#metadata.call(
-      checkReadBounds('whoAmI()', bounds),
+      checkReadBounds(this.#mode, 'whoAmI()', bounds),
       async (channel, call) => checkBody(await channel.unary(AuthService.method.whoAmI, {}, call), 'identity'),
     );
     return {
@@ -93,14 +95,15 @@ export class AuthCalls {
 
   async checkPermissions(permissions: readonly PermissionCheck[], options: CallBounds): Promise<boolean[]> {
     const { prefixed: _, ...rules } = grantRules;
-    const all = checkEach<PermissionCheck>('a permission', permissions, { ...rules, anyPartition: is.boolean }).map(
-      (permission) => {
-        const { partitions, ...grant } = completeGrant(permission);
-        const check = { ...grant, anyPartition: permission.anyPartition ?? false };
-        return partitions?.map((partition) => ({ ...check, partition })) ?? [check];
-      },
-    );
-    const bounds = checkReadBounds('checkPermissions()', options);
+    const all = checkEach<PermissionCheck>(this.#mode, 'a permission', permissions, {
+      ...rules,
+      anyPartition: is.boolean,
+    }).map((permission) => {
+      const { partitions, ...grant } = completeGrant(permission);
+      const check = { ...grant, anyPartition: permission.anyPartition ?? false };
+      return partitions?.map((partition) => ({ ...check, partition })) ?? [check];
+    });
+    const bounds = checkReadBounds(this.#mode, 'checkPermissions()', options);
     const results: boolean[] = [];
     for (const checks of chunksOf(all.flat(), checksPerCall)) {
       const { allowed } = await this.#metadata.call(bounds, async (channel, call) =>
@@ -116,7 +119,7 @@ export class AuthCalls {
 
   async loginMethods(bounds: CallBounds): Promise<LoginMethods> {
     const { securityMode, methods, oidc } = await this.#metadata.call(
-      checkReadBounds('loginMethods()', bounds),
+      checkReadBounds(this.#mode, 'loginMethods()', bounds),
       async (channel, call) => {
         const response = await channel.unary(AuthService.method.listLoginMethods, {}, { ...call, token: '' });
         return checkBody(response, 'login methods');
@@ -131,11 +134,11 @@ export class AuthCalls {
 
   async createToken(options: CreateTokenOptions): Promise<AccessToken> {
     const rules = { scope: is.anything, lifetimeMs: is.number(1) };
-    const { scope, lifetimeMs, ...bounds } = checkCall('createToken()', options, rules);
+    const { scope, lifetimeMs, ...bounds } = checkCall(this.#mode, 'createToken()', options, rules);
     checkArgument('scope', scope, scopeRule);
     const request = {
       clientId: this.#clientId,
-      scope: checkEach<Grant>('a grant in scope', scope, grantRules).map(completeGrant).map(grantToProto),
+      scope: checkEach<Grant>(this.#mode, 'a grant in scope', scope, grantRules).map(completeGrant).map(grantToProto),
       ...(lifetimeMs !== undefined && { lifetime: toDuration(lifetimeMs) }),
     };
     return await this.#metadata.call(bounds, async (channel, call) => {
@@ -150,7 +153,10 @@ export class AuthCalls {
     if (this.#session.hasCredentials) {
       throw new DomainError('INVALID_REQUEST', 'this client already has credentials: log out, or use another client');
     }
-    const token = await this.#session.logIn(checkPasswordAuth('login()', auth), checkBounds('login()', bounds));
+    const token = await this.#session.logIn(
+      checkPasswordAuth(this.#mode, 'login()', auth),
+      checkBounds(this.#mode, 'login()', bounds),
+    );
     const { clock } = this.#metadata.ports;
     return { token: token.value, expiresAt: new Date(clock.wallMs() + token.expiresAtMs - clock.monotonicMs()) };
   }
@@ -159,7 +165,7 @@ export class AuthCalls {
     const logout = orDone('UNAUTHENTICATED', async (channel, call) =>
       checkBody(await channel.unary(AuthService.method.logout, {}, call), 'log out'),
     );
-    await this.#metadata.call(checkBounds('logout()', bounds), logout);
+    await this.#metadata.call(checkBounds(this.#mode, 'logout()', bounds), logout);
     this.#session.forget();
   }
 }

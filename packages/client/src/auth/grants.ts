@@ -1,7 +1,7 @@
 /** The vocabulary that ACLs and the scopes of tokens share. */
 import { DomainError } from '@fleetmq/shared';
 import { checkArgument } from '../call-bounds.ts';
-import { type CheckSettings, checkOptions, is, type Rules } from '../check-options.ts';
+import { type CheckMode, type CheckSettings, checkOptions, is, type Rules } from '../check-options.ts';
 import { warnOfIgnored } from '../ignored-keys.ts';
 
 /** Allowing READ, WRITE, ALTER or DELETE also allows DESCRIBE. */
@@ -35,6 +35,7 @@ type WireGrant<Fields> = Omit<Fields, 'resourceType' | 'partitions'> & { resourc
 const partitionType = 'partition';
 const partitionList = is.listOf(is.integer(0, 2 ** 31 - 1));
 
+const noPartitions = is.rule('none, because only topics have them', (value) => (value ?? null) === null);
 const wholeTopic = 'the whole topic is meant unless partitions is a list such as [0]';
 
 const grantSettings: CheckSettings = {
@@ -57,6 +58,7 @@ export const grantRules: Rules<Grant> = {
 
 /** Checks one item or a list of them, and returns a list. */
 export function checkEach<Item extends object>(
+  mode: CheckMode,
   call: string,
   items: Item | readonly Item[],
   rules: NoInfer<Rules<Item>>,
@@ -64,9 +66,9 @@ export function checkEach<Item extends object>(
   const list = (Array.isArray(items) ? items : [items]) as readonly Item[];
   const isGrant = 'partitions' in rules;
   return Array.from(list, (item) => {
-    if (!isGrant) return checkOptions(call, item, rules, { code: 'INVALID_REQUEST' });
+    if (!isGrant) return checkOptions(mode, call, item, rules, { code: 'INVALID_REQUEST' });
     checkSelection(call, Object(item));
-    return checkGrant(call, item, rules);
+    return checkGrant(mode, call, item, rules);
   });
 }
 
@@ -91,12 +93,18 @@ function checkSelection(call: string, grant: Readonly<Record<string, unknown>>):
  * `partitions` may be the application's own key, such as a count or an empty column. A list for a topic is a request to
  * limit the grant, though, so an invalid one is refused: the whole topic would certainly be too much.
  */
-export function checkGrant<Item extends object>(call: string, item: Item, rules: NoInfer<Rules<Item>>): Item {
+export function checkGrant<Item extends object>(
+  mode: CheckMode,
+  call: string,
+  item: Item,
+  rules: NoInfer<Rules<Item>>,
+): Item {
   const { partitions, resourceType }: Record<string, unknown> = Object(item);
   const isTopic = isTopicType(resourceType);
   if (isTopic && isList(partitions)) checkArgument('partitions', partitions, grantRules.partitions);
+  else if (mode.isStrict) checkArgument('partitions', partitions, isTopic ? is.anything : noPartitions);
   else if (partitions !== undefined) warnOfIgnored(call, 'partitions', isTopic ? wholeTopic : 'only topics have them');
-  const checked = checkOptions(call, item, rules, grantSettings);
+  const checked = checkOptions(mode, call, item, rules, grantSettings);
   return isTopic ? checked : { ...checked, partitions: undefined };
 }
 

@@ -9,7 +9,7 @@
  */
 import { type DomainError, formatTopicPartition, type Offset, type Timers } from '@fleetmq/shared';
 import { checkCloseBounds, checkReadBounds } from '../call-bounds.ts';
-import { is } from '../check-options.ts';
+import { type CheckMode, is } from '../check-options.ts';
 import type { CallBounds } from '../metadata.ts';
 import type { PartitionRef, Position } from '../offsets.ts';
 import { cancelled } from '../rpc/errors.ts';
@@ -49,6 +49,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   readonly #source: PartitionSource;
   readonly #signal: AbortSignal | undefined;
   readonly #onClosed: (() => void) | undefined;
+  readonly #mode: CheckMode;
   readonly #timers: Timers;
   /** Resolves with the reason when a caller of `close` stops waiting for work in progress. */
   readonly #expired = Promise.withResolvers<DomainError>();
@@ -61,12 +62,18 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   constructor(
     reader: RecordReader<Key, Value>,
     source: PartitionSource,
-    { signal, onClosed, ports }: Pick<ReaderOptions<Key, Value>, 'signal'> & Pick<ConsumerDeps, 'onClosed' | 'ports'>,
+    {
+      signal,
+      onClosed,
+      ports,
+      isStrict,
+    }: Pick<ReaderOptions<Key, Value>, 'signal'> & Pick<ConsumerDeps, 'onClosed' | 'ports' | 'isStrict'>,
   ) {
     this.#reader = reader;
     this.#source = source;
     this.#signal = signal;
     this.#onClosed = onClosed;
+    this.#mode = { isStrict };
     this.#timers = ports.timers;
     if (signal === undefined) return;
     allowManyListeners(signal);
@@ -156,7 +163,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   ): Promise<void> {
     checkPartition('partition', partition);
     checkPosition('position', position);
-    const checked = checkReadBounds('seek()', bounds);
+    const checked = checkReadBounds(this.#mode, 'seek()', bounds);
     await this.#untilReadable();
     if (this.#reader.partition(partition.topic, partition.partition) === undefined) await this.start();
     const progress = this.#reader.partition(partition.topic, partition.partition);
@@ -242,7 +249,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
    * process.once('SIGTERM', () => consumer.close({ timeoutMs: 20_000 }));
    */
   async close(bounds: CallBounds = {}): Promise<void> {
-    const { timeoutMs, signal } = checkCloseBounds(bounds);
+    const { timeoutMs, signal } = checkCloseBounds(this.#mode, bounds);
     // The default must not cut short the timeout of an earlier call.
     const waitMs = timeoutMs ?? (this.#closed === undefined ? this.#source.closeTimeoutMs : undefined);
     this.#closed ??= this.#close(timeoutMs !== undefined);
@@ -320,7 +327,7 @@ export function createConsumer<Key, Value>(
   given: ConsumerOptions<Key, Value>,
   deps: ConsumerDeps,
 ): Consumer<Key, Value> {
-  const options = checkConsumerOptions(given);
+  const options = checkConsumerOptions(deps, given);
   const reader = new RecordReader(options, deps);
   return new Consumer(reader, new NamedPartitions(options, deps, reader), { ...options, ...deps });
 }

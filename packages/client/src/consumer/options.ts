@@ -1,7 +1,15 @@
 /** A consumer's options, with their defaults and limits. They are validated once, when the consumer is created. */
 import type { Codecs } from '@fleetmq/record';
 import { type Checksum, DomainError, formatTopicPartition } from '@fleetmq/shared';
-import { type CheckSettings, checkOptions, is, type Rule, type Rules } from '../check-options.ts';
+import {
+  type CheckMode,
+  type CheckSettings,
+  checkIfStrict,
+  checkOptions,
+  is,
+  type Rule,
+  type Rules,
+} from '../check-options.ts';
 import type { Metadata } from '../metadata.ts';
 import type { Isolation, PartitionRef, Position } from '../offsets.ts';
 import type { ClientPorts } from '../ports.ts';
@@ -88,7 +96,7 @@ export interface ConsumerOptions<Key, Value> extends ReaderOptions<Key, Value> {
   readonly discoverMs?: number;
 }
 
-export interface ConsumerDeps {
+export interface ConsumerDeps extends CheckMode {
   readonly metadata: Metadata;
   readonly clientId: string;
   readonly codecs: Codecs;
@@ -135,13 +143,16 @@ function selectionSettings(given: object): CheckSettings {
 }
 
 /** Validates the options of a consumer without a group, and returns those that are present. */
-export function checkConsumerOptions<Key, Value>(given: ConsumerOptions<Key, Value>): ConsumerOptions<Key, Value> {
+export function checkConsumerOptions<Key, Value>(
+  mode: CheckMode,
+  given: ConsumerOptions<Key, Value>,
+): ConsumerOptions<Key, Value> {
   // `group` is absent here. It has a rule so that a mistake for it is recognized.
   const rules = { ...readingRules, group: is.string, assignment: is.anything, discoverMs: is.number(1) };
-  const options = checkOptions('consumer()', given, rules, selectionSettings(given));
-  checkReading(options, 'a list of topic names (use topic for one; a pattern needs a group)');
+  const options = checkOptions(mode, 'consumer()', given, rules, selectionSettings(given));
+  checkReading(mode, options, 'a list of topic names (use topic for one; a pattern needs a group)');
   const { topic, topics, assignment } = options;
-  if (assignment !== undefined) checkAssignment(assignment, options.from !== undefined);
+  if (assignment !== undefined) checkAssignment(mode, assignment, options.from !== undefined);
   const targets = [topic, topics, assignment].filter((target) => target !== undefined);
   if (targets.length === 1 && topics?.length !== 0 && assignment?.length !== 0) return options;
   const text = 'a consumer needs exactly one of topic, topics and assignment, and it must not be empty';
@@ -149,7 +160,11 @@ export function checkConsumerOptions<Key, Value>(given: ConsumerOptions<Key, Val
 }
 
 /** Throws INVALID_REQUEST for the options that say what to read. `expectedTopics` describes a valid `topics`. */
-export function checkReading(options: ConsumerOptions<unknown, unknown>, expectedTopics: string): void {
+export function checkReading(
+  mode: CheckMode,
+  options: ConsumerOptions<unknown, unknown>,
+  expectedTopics: string,
+): void {
   const rules: Partial<Record<keyof typeof options, Rule>> = {
     topic: nonEmptyString,
     topics: is.rule(expectedTopics, is.listOf(nonEmptyString).accepts),
@@ -161,20 +176,25 @@ export function checkReading(options: ConsumerOptions<unknown, unknown>, expecte
     if (value !== undefined) checkArgument(name, value, rule);
   }
   if (options.from !== undefined) checkPosition('from', options.from);
-  if (options.until !== undefined) checkUntil(options.until);
+  if (options.until !== undefined) checkUntil(mode, options.until);
 }
 
-function checkUntil(until: Until): void {
+function checkUntil(mode: CheckMode, until: Until): void {
   if (typeof until === 'number' || until instanceof Date) {
     checkPosition('until', until);
   } else if (until !== 'end') {
     const counted = is.rule('"end", an offset, a Date or { count }', (value) => 'count' in Object(value));
     checkArgument('until', until, counted);
+    checkIfStrict(mode, 'until', until, { count: is.anything });
     checkArgument('until.count', until.count, wholeNumber);
   }
 }
 
-function checkAssignment(assignment: NonNullable<ConsumerOptions<never, never>['assignment']>, hasFrom: boolean): void {
+function checkAssignment(
+  mode: CheckMode,
+  assignment: NonNullable<ConsumerOptions<never, never>['assignment']>,
+  hasFrom: boolean,
+): void {
   checkPartitions('assignment', assignment);
   const names = new Set<string>();
   for (const [index, entry] of assignment.entries()) {
@@ -183,12 +203,12 @@ function checkAssignment(assignment: NonNullable<ConsumerOptions<never, never>['
     names.add(name);
     if (entry.from !== undefined && entry.from !== null) {
       checkPosition(`assignment[${index}].from`, entry.from);
-      continue;
+      if (!mode.isStrict) continue;
     }
     // Without any `from`, KafkaJS's `offset` is evidently meant as the start.
     const hints = hasFrom ? {} : { offset: 'use from' };
     const rules = { topic: is.anything, partition: is.anything, from: is.anything };
-    checkOptions(`assignment[${index}]`, entry, rules, { code: 'INVALID_REQUEST', hints });
+    checkOptions(mode, `assignment[${index}]`, entry, rules, { code: 'INVALID_REQUEST', hints });
   }
 }
 

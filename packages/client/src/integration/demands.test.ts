@@ -92,7 +92,6 @@ test('a write refuses a demand in its options, and a configuration gets one warn
     repeat: { every: 5 },
     ttl: '10s',
     expiration: { type: 'EX', value: 5 },
-    deadline: 5,
   };
   const writes = [
     ...sends.slice(0, 5),
@@ -102,10 +101,17 @@ test('a write refuses a demand in its options, and a configuration gets one warn
   ];
   for (const call of writes)
     for (const [key, value] of Object.entries(demands)) await assertRefused(call, { [key]: value });
-  await assertRefused((options) => transactional.transaction(() => {}, options), { timeoutMs: 5 });
   await assertWarnsOnce((options) => client.producer(options), demands);
   await assertWarnsOnce((options) => client.query({ topic: 't', ...options }), { timeoutMs: 5 });
   await assertWarnsOnce((options) => client.consumer({ topic: 't', ...options }), { partitions: [0] });
+});
+
+test('a time limit, or a field of the row that is written, never stops a write', async () => {
+  for (const call of sends) await call({ deadline: 5, timeLimit: 5, idempotencyKey: 'a', sendAt: new Date() });
+  const row = (fields) => producer.send('t', 'v', { key: 'page-1', ...fields });
+  await assertWarnsOnce(row, { revision: 3, expiresAt: new Date() });
+  await assertRefused(row, { ifNotExists: true });
+  await assertRefused(sends[0], { revision: 3 });
 });
 
 test("an application's own key may have the name of a newer option, or resemble it", async () => {

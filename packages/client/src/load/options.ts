@@ -2,7 +2,7 @@
 import { DomainError } from '@fleetmq/shared';
 import type { TopicSchema } from '../admin/schemas.ts';
 import { checkCall } from '../call-bounds.ts';
-import { checkOptions, checkValue, is } from '../check-options.ts';
+import { type CheckMode, checkOptions, checkValue, is, lenient } from '../check-options.ts';
 import type { CallBounds } from '../metadata.ts';
 import { isBytes } from '../serde.ts';
 import type { LoadRemedy } from './fault.ts';
@@ -163,7 +163,7 @@ const csvRules = {
   textColumns: is.listOf(is.string),
 };
 
-export function checkLoadOptions(options: LoadOptions): LoadOptions {
+export function checkLoadOptions(mode: CheckMode, options: LoadOptions): LoadOptions {
   if ((options as { dryRun?: unknown } | undefined)?.dryRun) {
     throw new DomainError('INVALID_REQUEST', 'load() has no dryRun option: call previewLoad() instead');
   }
@@ -176,7 +176,8 @@ export function checkLoadOptions(options: LoadOptions): LoadOptions {
     onProgress: is.function,
   };
   const checked = checkReading(
-    checkCall('load()', options, rules, { added: ['partition'], demands: { role: 'write' } }),
+    mode,
+    checkCall(mode, 'load()', options, rules, { added: ['partition'], demands: { role: 'write' } }),
   );
   if (checked.format === 'records' && checked.key) {
     throw new DomainError(
@@ -196,12 +197,12 @@ export function checkPreviewOptions(options: PreviewOptions): PreviewOptions {
     schema: is.rule('a result of admin.schemas.get()', (value) => isBytes(Object(value).content)),
   };
   const shared = ['loadId', 'key', 'partition', 'allowDuplicates', 'onProgress', 'timeoutMs'];
-  const checked = checkOptions('previewLoad()', options, rules, { code: 'INVALID_REQUEST', shared });
+  const checked = checkOptions(lenient, 'previewLoad()', options, rules, { code: 'INVALID_REQUEST', shared });
   checkValue('format', checked.format, is.oneOf('csv', 'ndjson', 'records'), 'INVALID_REQUEST');
-  return checkReading(checked);
+  return checkReading(lenient, checked);
 }
 
-function checkReading<Options extends ReadOptions>(options: Options): Options {
+function checkReading<Options extends ReadOptions>(mode: CheckMode, options: Options): Options {
   const { format, encoding } = options;
   const expect = (expected: string, isValid: boolean): void =>
     checkValue(
@@ -212,7 +213,7 @@ function checkReading<Options extends ReadOptions>(options: Options): Options {
     );
   expect('csv or ndjson, because an encoding is set', encoding === undefined || format !== 'batches');
   if (options.csv === undefined) return options;
-  const csv = checkOptions('csv', options.csv, csvRules, { code: 'INVALID_REQUEST' });
+  const csv = checkOptions(mode, 'csv', options.csv, csvRules, { code: 'INVALID_REQUEST' });
   const isSet = (value: unknown): boolean => (Array.isArray(value) ? value.length > 0 : Boolean(value));
   expect(
     'csv, because CSV options are set',

@@ -1,7 +1,7 @@
 /** The `tls` option of the Node client, and its validation. No message ever quotes a key. */
 import { createSecureContext } from 'node:tls';
 import { DomainError } from '@fleetmq/shared';
-import { checkOptions, is, type Rules } from '../check-options.ts';
+import { type CheckMode, checkOptions, is, type Rules } from '../check-options.ts';
 
 /** The contents of a PEM file, not its path. */
 export type Pem = string | Uint8Array;
@@ -46,8 +46,8 @@ const rules: Rules<TlsOptions> = {
 };
 
 /** Throws INVALID_CONFIG, also for a key that does not match its certificate. */
-export function checkTls(options: TlsOptions): CheckedTls {
-  const { ca, cert, key, servername } = checkOptions('tls', options, rules);
+export function checkTls(mode: CheckMode, options: TlsOptions): CheckedTls {
+  const { ca, cert, key, servername } = checkOptions(mode, 'tls', options, rules);
   if ((cert === undefined) !== (key === undefined)) {
     throw new DomainError('INVALID_CONFIG', 'tls needs both cert and key, or neither');
   }

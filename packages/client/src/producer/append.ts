@@ -1,7 +1,7 @@
 /** Validates and encodes the arguments of `client.append`. Mistakes are INVALID_REQUEST, and nothing is sent. */
 import { isTopicName } from '@fleetmq/shared';
 import { checkArgument, checkCall } from '../call-bounds.ts';
-import { is, type Rule } from '../check-options.ts';
+import { type CheckMode, is, type Rule } from '../check-options.ts';
 import { wholeNumber } from '../consumer/arguments.ts';
 import type { CallBounds } from '../metadata.ts';
 import type { PartitionRef } from '../offsets.ts';
@@ -10,7 +10,7 @@ import type { OutgoingRecord } from './batch.ts';
 import { completeSpread } from './forwarding.ts';
 import { producerRules } from './options.ts';
 import { acceptRecord, keepRecord, type ProducerRecord, withContext } from './record.ts';
-import { plainChecks } from './send-checks.ts';
+import { sendChecksOf } from './send-checks.ts';
 
 export interface Append extends PartitionRef {
   /** Nothing may change them until the append has settled. */
@@ -64,6 +64,7 @@ const recordList = is.rule(
 const recordRule = is.rule('an object with a value', (value) => 'value' in Object(value));
 
 export function checkAppend<Key, Value>(
+  mode: CheckMode,
   given: { topic: string; partition: number; records: readonly AppendRecord<Key, Value>[] },
   options: AppendOptions<Key, Value>,
   defaults: { readonly timeoutMs: number; readonly nowMs: number },
@@ -76,7 +77,7 @@ export function checkAppend<Key, Value>(
   const rules = { expectedOffset: wholeNumber, retainedOffset: wholeNumber, topicId: is.string, key, value };
   // An append is atomic, and its offset keeps a repeated call from writing twice.
   const shared = ['atomic', 'idempotencyKey'];
-  const checked = checkCall('append()', options, rules, {
+  const checked = checkCall(mode, 'append()', options, rules, {
     shared,
     added: ['retainedOffset'],
     demands: { role: 'write' },
@@ -91,7 +92,7 @@ export function checkAppend<Key, Value>(
     try {
       const record = completeSpread(input, ['key', 'value', 'headers']);
       checkArgument('the record', record, recordRule);
-      plainChecks.record.check(record);
+      sendChecksOf(mode).record.check(record);
       return keepRecord(acceptRecord<Key, Value>(topic, record.value, record, serdes, defaults.nowMs));
     } catch (error) {
       throw withContext(`records[${index}]`, error);

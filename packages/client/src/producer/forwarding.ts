@@ -30,3 +30,8 @@ export function completeSpread<Fields>(fields: Fields, names: readonly ('key' | 
   for (const name of names) if (!(name in complete)) complete[name] = source[name];
   return complete as Fields;
 }
+
+/** Whether `fields` has this property because a received record, such as a query's, was spread into it. */
+export function isForwardedField(fields: object, name: string): boolean {
+  return Object.hasOwn((fields as Partial<Forwarded<unknown, unknown>>)[original] ?? {}, name);
+}

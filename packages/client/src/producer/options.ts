@@ -1,7 +1,7 @@
 /** The options of a producer, with their defaults and limits. They are checked once, when the producer is created. */
 import { type BuildOptions, type Codecs, codecId, requireCodec } from '@fleetmq/record';
 import { DomainError, type Random } from '@fleetmq/shared';
-import { type CheckSettings, checkOptions, is, type Rules, show } from '../check-options.ts';
+import { type CheckMode, type CheckSettings, checkOptions, is, type Rules, show } from '../check-options.ts';
 import type { Serde } from '../serde.ts';
 import { type Acks, checkAcks } from './acks.ts';
 import type { Partitioner } from './partitioner.ts';
@@ -145,8 +145,11 @@ export const producerSettings: CheckSettings = {
 };
 
 /** Returns the options that are present. Throws INVALID_CONFIG for one that is misspelled or invalid. */
-export function checkProducerOptions<Key, Value>(options: ProducerOptions<Key, Value>): ProducerOptions<Key, Value> {
-  return checkOptions('producer()', options, producerRules, producerSettings);
+export function checkProducerOptions<Key, Value>(
+  mode: CheckMode,
+  options: ProducerOptions<Key, Value>,
+): ProducerOptions<Key, Value> {
+  return checkOptions(mode, 'producer()', options, producerRules, producerSettings);
 }
 
 /** Throws INVALID_ACKS, or UNSUPPORTED_CODEC for a codec that cannot compress on this platform. */

@@ -33,7 +33,7 @@ import {
   type SendOptions,
   withContext,
 } from './record.ts';
-import { boundsOf, checkListOptions, plainChecks, type SendChecks, transactionChecks } from './send-checks.ts';
+import { boundsOf, checkListOptions, type SendChecks, sendChecksOf } from './send-checks.ts';
 
 /** This many more records reuse one clock reading, which would otherwise be a tenth of a small record's cost. */
 const recordsPerTime = 63;
@@ -66,7 +66,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
   #stopListening: (() => void) | undefined;
 
   constructor(given: ProducerOptions<Key, Value>, deps: ProducerDeps) {
-    const options = checkProducerOptions(given);
+    const options = checkProducerOptions(deps, given);
     this.#options = withDefaults(options, deps.codecs);
     this.#deps = deps;
     this.#serdes = {
@@ -76,7 +76,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
     const { bufferBytes, bufferRecords } = this.#options;
     const { transaction, ports } = deps;
     const { clock, timers } = ports;
-    this.#checks = transaction === undefined ? plainChecks : transactionChecks;
+    this.#checks = sendChecksOf(deps, transaction !== undefined);
     this.#wallMs = () => Math.floor(clock.wallMs());
     this.#budget = new Budget({
       bytesMax: bufferBytes,
@@ -136,7 +136,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
     const trace = this.#deps.ports.tracing?.startSend(target);
     let sent: Promise<Receipt | Receipt[]>;
     try {
-      const bounds = boundsOf(typeof target === 'string' ? options : value);
+      const bounds = boundsOf(this.#deps, typeof target === 'string' ? options : value);
       if (bounds?.signal?.aborted) throw cancelled(bounds.signal.reason);
       if (typeof target === 'string')
         sent = this.#sendOne(this.#acceptValue(target, value as Value | null, options, trace));
@@ -192,7 +192,8 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
     trace: SendTrace | undefined,
   ): Promise<void> {
     checkArgument('records', records, recordsRule);
-    const bounds = options === noOptions ? options : checkCall('sendBatch()', options, {}, this.#checks.batch);
+    const bounds =
+      options === noOptions ? options : checkCall(this.#deps, 'sendBatch()', options, {}, this.#checks.batch);
     let index = 0;
     let nowMs = 0;
     let timedRecords = 0;
@@ -219,7 +220,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
    * @throws TIMEOUT or CANCELLED if it stops waiting. The records are still sent.
    */
   async flush(options: CallBounds = {}): Promise<void> {
-    const bounds = checkReadBounds('flush()', options);
+    const bounds = checkReadBounds(this.#deps, 'flush()', options);
     await withDeadline(this.#settleAll(), 'flush', this.#deps.ports.timers, bounds);
     this.#reports.throwUnreported();
   }
@@ -231,7 +232,7 @@ export class Producer<Key = Plain, Value = Plain> implements AsyncDisposable {
    * @throws What `flush` throws.
    */
   async close(options: CallBounds = {}): Promise<void> {
-    const bounds = checkCloseBounds(options);
+    const bounds = checkCloseBounds(this.#deps, options);
     if (this.#pipeline.isEnded) return;
     if (this.#closing === undefined) {
       this.#closing = this.flush();

@@ -4,11 +4,21 @@
  */
 import { DomainError } from '@fleetmq/shared';
 import { dryRunNames } from '../call-bounds.ts';
-import { type CheckSettings, checkOptions, is, timerMsMax } from '../check-options.ts';
+import {
+  type CheckMode,
+  type CheckSettings,
+  checkIfStrict,
+  checkOptions,
+  is,
+  lenient,
+  type Rule,
+  timerMsMax,
+} from '../check-options.ts';
 import { type DemandSettings, mayDemand, type RefusalTest, refusalTestOf } from '../demands.ts';
 import { hasWarnedOf, warnOfIgnored } from '../ignored-keys.ts';
 import type { CallBounds } from '../metadata.ts';
 import { resemblanceOf } from '../mistaken-keys.ts';
+import { isForwardedField } from './forwarding.ts';
 
 /** `topic` and `value` are known, so that a whole record can serve as options. */
 const fieldNames = ['topic', 'value', 'key', 'headers', 'partition', 'timestamp', 'context'];
@@ -36,7 +46,7 @@ export class KeyCheck {
   check(fields: object): void {
     if (typeof fields === 'object' && fields !== null && this.#isHarmless(fields)) return;
     const shared = this.settings.shared.concat('offset' in Object(fields) ? ['timestampMs'] : []);
-    checkOptions('the producer', fields as Record<string, unknown>, fieldRules, { ...this.settings, shared });
+    checkOptions(lenient, 'the producer', fields as Record<string, unknown>, fieldRules, { ...this.settings, shared });
     for (const name in fields) {
       if (!this.#kinds.has(name) || shared.includes(name) || !hasWarnedOf('the producer', name)) continue;
       // After its warning, a key needs the full check only in an object that may be refused.
@@ -78,16 +88,21 @@ export class KeyCheck {
 }
 
 export interface SendChecks {
-  readonly record: KeyCheck;
-  readonly options: KeyCheck;
+  readonly record: Pick<KeyCheck, 'check'>;
+  /** For the options of `send(topic, value)`. */
+  readonly options: Pick<KeyCheck, 'check'>;
+  /** For the options of `send(records)`. */
+  readonly list: Pick<KeyCheck, 'check'>;
   /** For the options of `sendBatch`. */
   readonly batch: CheckSettings;
 }
 
 function checksFor(shared: readonly string[]): SendChecks {
+  const options = new KeyCheck('write', [...shared, 'timeoutMs', 'signal']);
   return {
     record: new KeyCheck('record', shared),
-    options: new KeyCheck('write', [...shared, 'timeoutMs', 'signal']),
+    options,
+    list: { check: (given) => checkOptions(lenient, 'send()', { ...given }, {}, options.settings) },
     batch: {
       shared: [...shared, ...dryRunNames],
       demands: { role: 'write', advice },
@@ -95,9 +110,9 @@ function checksFor(shared: readonly string[]): SendChecks {
   };
 }
 
-export const plainChecks: SendChecks = checksFor([]);
+const plainChecks: SendChecks = checksFor([]);
 /** A transaction's own sends already do what these keys ask for. */
-export const transactionChecks: SendChecks = checksFor([
+const transactionChecks: SendChecks = checksFor([
   'transaction',
   'tx',
   'txn',
@@ -107,11 +122,45 @@ export const transactionChecks: SendChecks = checksFor([
   'atomic',
 ]);
 
+/** Refuses every key without a rule. A field's value is checked when the record is encoded. */
+function strictCheck(call: string, rules: Readonly<Record<string, Rule>>): Pick<KeyCheck, 'check'> {
+  const byName = new Map(Object.entries(rules));
+  const hasOnlyFields = (fields: object): boolean => {
+    for (const name in fields) if (byName.get(name) !== is.anything && !isForwardedField(fields, name)) return false;
+    return true;
+  };
+  return {
+    check(fields) {
+      if (typeof fields === 'object' && fields !== null && !(Symbol.iterator in fields) && hasOnlyFields(fields))
+        return;
+      const forwarded = Object.keys(Object(fields)).filter((name) => isForwardedField(fields, name));
+      const all = { ...rules, ...Object.fromEntries(forwarded.map((name) => [name, is.anything])) };
+      checkIfStrict({ isStrict: true }, call, fields as Record<string, unknown>, all);
+    },
+  };
+}
+
+const waitRules = {
+  timeoutMs: is.rule('a positive number', (value) => typeof value === 'number' && value > 0),
+  signal: is.signal,
+};
+const { topic: _topic, value: _value, ...optionRules } = fieldRules;
+const strictChecks: SendChecks = {
+  record: strictCheck('a record', fieldRules),
+  options: strictCheck('send()', { ...optionRules, ...waitRules }),
+  list: strictCheck('send()', waitRules),
+  batch: {},
+};
+
+export function sendChecksOf({ isStrict }: CheckMode, isInTransaction = false): SendChecks {
+  if (isStrict) return strictChecks;
+  return isInTransaction ? transactionChecks : plainChecks;
+}
+
 /** Checks the second argument of `send(records)`, which must not have a field, because no record would get it. */
 export function checkListOptions(options: unknown, checks: SendChecks): void {
   // As the callback of `map`, `send` is given an index.
   if (typeof options !== 'object' || options === null) return;
-  const given: Record<string, unknown> = { ...options };
   const name = ['key', 'headers', 'partition', 'timestamp'].find((field) => (Object(options)[field] ?? null) !== null);
   if (name !== undefined) {
     throw new DomainError(
@@ -119,14 +168,19 @@ export function checkListOptions(options: unknown, checks: SendChecks): void {
       `send(records) takes no options for its records: put ${name} in each record`,
     );
   }
-  checkOptions('send()', given, {}, checks.options.settings);
+  checks.list.check(options);
+}
+
+export function hasBounds(options: unknown): options is CallBounds {
+  const bounds = options as CallBounds | null | undefined;
+  return bounds?.timeoutMs !== undefined || bounds?.signal !== undefined;
 }
 
 /** Returns the limits on the wait of a `send`, if it has any. An invalid value may be the application's own. */
-export function boundsOf(options: unknown): CallBounds | undefined {
-  if (options === undefined || options === null) return undefined;
-  const { timeoutMs, signal } = options as CallBounds;
-  if (timeoutMs === undefined && signal === undefined) return undefined;
+export function boundsOf(mode: CheckMode, options: unknown): CallBounds | undefined {
+  if (!hasBounds(options)) return undefined;
+  const { timeoutMs, signal } = options;
+  checkIfStrict(mode, 'send()', { timeoutMs, signal }, waitRules);
   const hasTimeout = typeof timeoutMs === 'number' && timeoutMs > 0;
   const hasSignal = is.signal.accepts(signal);
   if (!hasTimeout && (timeoutMs ?? 0) !== 0) warnOfIgnored('send()', 'timeoutMs', 'expected a positive number');

@@ -1,5 +1,5 @@
 /** The options of a transactional producer and of its transactions, and their validation. */
-import { checkOptions, checkValue, is } from '../check-options.ts';
+import { type CheckMode, checkOptions, checkValue, is } from '../check-options.ts';
 import type { GroupConsumer } from '../consumer/group/group-consumer.ts';
 import { type ProducerOptions, producerRules, producerSettings } from './options.ts';
 
@@ -35,18 +35,21 @@ const idRule = is.rule(
 );
 
 /** Returns the options that are present. Throws INVALID_CONFIG for one that is misspelled or invalid. */
-export function checkTransactionalOptions<Key, Value>(given: AcceptedOptions<Key, Value>): AcceptedOptions<Key, Value> {
+export function checkTransactionalOptions<Key, Value>(
+  mode: CheckMode,
+  given: AcceptedOptions<Key, Value>,
+): AcceptedOptions<Key, Value> {
   const rules = { ...producerRules, transactionalId: idRule, transactionTimeoutMs: is.number(1) };
-  const options = checkOptions('transactionalProducer()', given, rules, producerSettings);
+  const options = checkOptions(mode, 'transactionalProducer()', given, rules, producerSettings);
   checkValue('transactionalId', options.transactionalId, idRule);
   return options;
 }
 
-export function checkTransactionOptions(options: TransactionOptions): TransactionOptions {
+export function checkTransactionOptions(mode: CheckMode, options: TransactionOptions): TransactionOptions {
   const rules = { consumer: is.objectWith('a consumer with a group', 'beginTransaction') };
   const advice = { timeout: 'pass transactionTimeoutMs to client.transactionalProducer()' };
   const shared = ['transactionalId', 'atomic'];
-  return checkOptions('transaction()', options, rules, {
+  return checkOptions(mode, 'transaction()', options, rules, {
     code: 'INVALID_REQUEST',
     shared,
     demands: { role: 'write', advice },

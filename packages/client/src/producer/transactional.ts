@@ -23,7 +23,7 @@ import type { ProducerDeps } from './deps.ts';
 import type { Identities } from './identity.ts';
 import { type ProducerOptions, withDefaults } from './options.ts';
 import { Producer } from './producer.ts';
-import { boundsOf } from './send-checks.ts';
+import { hasBounds } from './send-checks.ts';
 import {
   checkTransactionalOptions,
   checkTransactionOptions,
@@ -71,7 +71,7 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
   #isClosed = false;
 
   constructor(given: TransactionalOptions<Key, Value>, deps: ProducerDeps) {
-    const { transactionalId, transactionTimeoutMs = 60_000, ...options } = checkTransactionalOptions(given);
+    const { transactionalId, transactionTimeoutMs = 60_000, ...options } = checkTransactionalOptions(deps, given);
     withDefaults(options, deps.codecs); // Refuses an unsupported codec now, rather than in the first transaction.
     this.#transactionalId = transactionalId;
     this.#timeoutMs = transactionTimeoutMs;
@@ -96,7 +96,7 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
    */
   async transaction<Result>(work: Work<Key, Value, Result>, options: TransactionOptions = {}): Promise<Result> {
     checkArgument('work', work, is.function);
-    const { consumer } = checkTransactionOptions(options);
+    const { consumer } = checkTransactionOptions(this.#deps, options);
     if (this.#running !== undefined) {
       throw new DomainError(
         'INVALID_REQUEST',
@@ -122,7 +122,7 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
    * @throws TIMEOUT if the transaction is still open, as it always is when `close` is awaited inside its own work.
    */
   async close(options: CallBounds = {}): Promise<void> {
-    const bounds = checkCloseBounds(options);
+    const bounds = checkCloseBounds(this.#deps, options);
     this.#isClosed = true;
     const ended = Promise.resolve(this.#running?.catch(() => undefined));
     try {
@@ -206,7 +206,7 @@ export class TransactionalProducer<Key = Plain, Value = Plain> implements AsyncD
       // list, or with a time limit, rejects slightly later.
       const noted = calls.note(receipt);
       const options = record.at(typeof record[0] === 'string' ? 2 : 1);
-      if (Array.isArray(record[0]) || boundsOf(options) !== undefined) lists.push(noted);
+      if (Array.isArray(record[0]) || hasBounds(options)) lists.push(noted);
       return receipt;
     };
     try {

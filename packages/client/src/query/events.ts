@@ -42,7 +42,7 @@ export class EventFeed<Key = Uint8Array, Value = Uint8Array>
   readonly #stream: ReconnectingStream;
 
   constructor(options: EventsOptions<Key, Value>, deps: StreamDeps) {
-    this.#options = checkEventsOptions(options);
+    this.#options = checkEventsOptions(deps, options);
     this.#clientId = deps.clientId;
     this.#point = new ResumePoint('cursor', this.#options.cursor);
     this.#stream = new ReconnectingStream(this.#options, deps);

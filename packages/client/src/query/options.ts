@@ -1,6 +1,6 @@
 /** The options of `query()` and `events()`. Their types are checked here, and their expressions by the gateway. */
 import { DomainError } from '@fleetmq/shared';
-import { checkOptions, is, type Rule, type Rules } from '../check-options.ts';
+import { type CheckMode, checkOptions, is, type Rule, type Rules } from '../check-options.ts';
 import { checkPosition, nonEmptyString } from '../consumer/arguments.ts';
 import { readingRules } from '../consumer/options.ts';
 import type { Isolation, Position } from '../offsets.ts';
@@ -165,8 +165,16 @@ const eventsRules: Rules<EventsOptions> = {
 const hints = { filter: 'use where', start: 'use from', orderBy: 'sort the results yourself, or use newestFirst' };
 
 /** Returns the options that are present. `call` names the caller's call in errors. */
-export function checkQueryOptions<Key, Value>(call: string, given: QueryOptions<Key, Value>): QueryOptions<Key, Value> {
-  const options = checkOptions(call, given, queryRules, { code: 'INVALID_REQUEST', hints, demands: { role: 'read' } });
+export function checkQueryOptions<Key, Value>(
+  mode: CheckMode,
+  call: string,
+  given: QueryOptions<Key, Value>,
+): QueryOptions<Key, Value> {
+  const options = checkOptions(mode, call, given, queryRules, {
+    code: 'INVALID_REQUEST',
+    hints,
+    demands: { role: 'read' },
+  });
   const { from, until, follow } = options;
   if (from !== undefined) checkPosition('from', from);
   if (until !== undefined && until !== 'end') checkPosition('until', until);
@@ -176,8 +184,11 @@ export function checkQueryOptions<Key, Value>(call: string, given: QueryOptions<
 }
 
 /** Returns the options that are present. */
-export function checkEventsOptions<Key, Value>(given: EventsOptions<Key, Value>): EventsOptions<Key, Value> {
-  const options = checkOptions('events()', given, eventsRules, {
+export function checkEventsOptions<Key, Value>(
+  mode: CheckMode,
+  given: EventsOptions<Key, Value>,
+): EventsOptions<Key, Value> {
+  const options = checkOptions(mode, 'events()', given, eventsRules, {
     added: ['partitions'],
     code: 'INVALID_REQUEST',
     hints,

@@ -29,7 +29,7 @@ export class Query<Result> implements AsyncIterable<Result>, AsyncDisposable {
   #run: QueryRun | undefined;
 
   constructor(options: QueryOptions<unknown, unknown>, deps: QueryDeps) {
-    this.#options = checkQueryOptions('query()', options);
+    this.#options = checkQueryOptions(deps, 'query()', options);
     if (topicsOf(this.#options).length === 0) throw new DomainError('INVALID_REQUEST', 'query() needs topic or topics');
     this.#deps = deps;
     this.#point = new ResumePoint('pageToken', this.#options.pageToken, this.#options.newestFirst);

@@ -3,8 +3,10 @@
  * whenever the stream is cut, goes silent or outlives its token. Its owner builds each request, and so decides where to
  * resume. It reads only when its owner asks for a message, so a slow loop slows the gateway down through flow control.
  */
+
 import type { DescMethodServerStreaming } from '@bufbuild/protobuf';
 import { DomainError } from '@fleetmq/shared';
+import type { CheckMode } from '../check-options.ts';
 import { allowManyListeners } from '../consumer/signals.ts';
 import type { Metadata } from '../metadata.ts';
 import type { Part, Parts } from '../parts/loader.ts';
@@ -13,7 +15,7 @@ import { cancelled, toClientError } from '../rpc/errors.ts';
 import { retryDelayMs, sleep } from '../rpc/retry.ts';
 import type { StreamOptions } from './options.ts';
 
-export interface StreamDeps {
+export interface StreamDeps extends CheckMode {
   readonly metadata: Pick<Metadata, 'anyChannel'>;
   readonly clientId: string;
   readonly ports: ClientPorts;

@@ -15,7 +15,7 @@ export type QueryValidation =
 
 export async function validateQuery(given: QueryOptions<unknown, unknown>, deps: StreamDeps): Promise<QueryValidation> {
   try {
-    const options = checkQueryOptions('validateQuery()', given);
+    const options = checkQueryOptions(deps, 'validateQuery()', given);
     const { limit = 0, scanBytesMax, timeMaxMs } = options;
     const pageToken = new ResumePoint('pageToken', options.pageToken).rewind();
     const stream = new ReconnectingStream(options, deps);

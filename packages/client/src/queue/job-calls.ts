@@ -27,12 +27,12 @@ export class JobCalls<Key, Value, Result> {
   }
 
   async job(job: JobPosition | string, options: CallBounds): Promise<JobStatus<Key, Value, Result> | undefined> {
-    const found = await this.#find(job, checkReadBounds('job()', options));
+    const found = await this.#find(job, checkReadBounds(this.#deps, 'job()', options));
     return found && statusOf(found, this.#serdes);
   }
 
   async cancel(job: JobPosition | string, options: CallBounds): Promise<boolean> {
-    const bounds = checkBounds('cancel()', options);
+    const bounds = checkBounds(this.#deps, 'cancel()', options);
     const found = await this.#find(job, bounds);
     if (found === undefined || found.state in finishedStates) return false;
     const position = positionOf(found);
@@ -42,7 +42,7 @@ export class JobCalls<Key, Value, Result> {
   }
 
   async result(job: JobPosition | string, options: CallBounds): Promise<Result> {
-    const bounds = { timeoutMs: resultTimeoutMs, ...checkReadBounds('result()', options) };
+    const bounds = { timeoutMs: resultTimeoutMs, ...checkReadBounds(this.#deps, 'result()', options) };
     let position = job;
     if (typeof position === 'string') {
       const found = await this.#find(position, bounds);

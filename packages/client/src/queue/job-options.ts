@@ -1,6 +1,6 @@
 /** The options of new jobs, and their validation. */
 import { DomainError, jobIdBytesMax } from '@fleetmq/shared';
-import { type CheckSettings, checkOptions, is, type Rules, show } from '../check-options.ts';
+import { type CheckMode, type CheckSettings, checkOptions, is, type Rules, show } from '../check-options.ts';
 import { warnOfIgnored } from '../ignored-keys.ts';
 import type { HeaderInput } from '../producer/record.ts';
 import type { Transaction } from '../producer/transactional.ts';
@@ -75,16 +75,16 @@ const listSettings: CheckSettings = {
   hints: { ...hints, ...Object.fromEntries(Object.keys(jobRules).map((name) => [name, 'put it in each job'])) },
 };
 
-export function checkOneJob<Key>(options: JobOptions<Key> & AddOptions): JobOptions<Key> & AddOptions {
-  return checkOptions('add()', options, oneJobRules, oneJobSettings);
+export function checkOneJob<Key>(mode: CheckMode, options: JobOptions<Key> & AddOptions): JobOptions<Key> & AddOptions {
+  return checkOptions(mode, 'add()', options, oneJobRules, oneJobSettings);
 }
 
-export function checkListedJob<Key, Value>(job: NewJob<Key, Value>): NewJob<Key, Value> {
-  return checkOptions('addMany()', job, listedJobRules, listedJobSettings);
+export function checkListedJob<Key, Value>(mode: CheckMode, job: NewJob<Key, Value>): NewJob<Key, Value> {
+  return checkOptions(mode, 'addMany()', job, listedJobRules, listedJobSettings);
 }
 
-export function checkList(options: AddOptions): AddOptions {
-  return checkOptions('addMany()', options, addRules, listSettings);
+export function checkList(mode: CheckMode, options: AddOptions): AddOptions {
+  return checkOptions(mode, 'addMany()', options, addRules, listSettings);
 }
 
 /**

@@ -100,7 +100,7 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
       key = codec.string,
       value = plainSerde,
       result = defaultResultSerde,
-    } = checkOptions('queue()', options, rules, queueSettings);
+    } = checkOptions(deps, 'queue()', options, rules, queueSettings);
     this.name = name;
     this.#serdes = { key, value, result } as QueueSerdes<Key, Value, Result>;
     this.#deps = deps;
@@ -118,7 +118,7 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
    */
   add(value: Input, options: JobOptions<Key> & AddOptions = {}, none?: undefined): Promise<Receipt> {
     try {
-      const checked = checkOneJob(options);
+      const checked = checkOneJob(this.#deps, options);
       if (typeof value === 'string') checkNameFirst(value, options, none);
       const record = this.#recordOf(value, checked);
       return this.#send(checked, (producer) => producer.send(record));
@@ -138,10 +138,10 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
   addMany(jobs: readonly NewJob<Key, Input>[], options: AddOptions = {}): Promise<Receipt[]> {
     try {
       checkArgument('jobs', jobs, is.rule('a list of { value }', Array.isArray));
-      const checked = checkList(options);
+      const checked = checkList(this.#deps, options);
       const records = Array.from(jobs, (job, index) => {
         try {
-          const fields = checkListedJob(job);
+          const fields = checkListedJob(this.#deps, job);
           return this.#recordOf(fields.value, fields);
         } catch (error) {
           throw withContext(`jobs[${index}]`, error);
@@ -216,7 +216,13 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
   ): Promise<ScheduleDescription<Key, Value>> {
     checkArgument('id', id, is.string);
     checkArgument('value', value, valueRule);
-    const checked = checkCall('schedule()', options, { key: is.anything, headers: is.anything }, scheduleSettings);
+    const checked = checkCall(
+      this.#deps,
+      'schedule()',
+      options,
+      { key: is.anything, headers: is.anything },
+      scheduleSettings,
+    );
     const record = {
       ...(checked.key !== undefined && { key: this.#serdes.key.encode(checked.key as Key) }),
       value: this.#serdes.value.encode(value as never),
@@ -224,7 +230,7 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
     };
     const { schedule } = await this.#call(
       'setSchedule',
-      { schedule: { id, ...toWireTiming(timing), record } },
+      { schedule: { id, ...toWireTiming(this.#deps, timing), record } },
       checked,
     );
     return scheduleOf(schedule as JobSchedule, this.#serdes);
@@ -232,14 +238,14 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
 
   /** Lists the queue's schedules, ordered by ID. */
   async schedules(options: CallBounds = {}): Promise<ScheduleDescription<Key, Value>[]> {
-    const { schedules } = await this.#call('listSchedules', {}, checkReadBounds('schedules()', options));
+    const { schedules } = await this.#call('listSchedules', {}, checkReadBounds(this.#deps, 'schedules()', options));
     return schedules.map((schedule) => scheduleOf(schedule, this.#serdes));
   }
 
   /** Removes a schedule, but not the jobs that it has added. Returns false if there is none with this ID. */
   async unschedule(id: string, options: CallBounds = {}): Promise<boolean> {
     checkArgument('id', id, is.string);
-    return (await this.#call('deleteSchedule', { id }, checkBounds('unschedule()', options))).deleted;
+    return (await this.#call('deleteSchedule', { id }, checkBounds(this.#deps, 'unschedule()', options))).deleted;
   }
 
   readonly #call: QueueCall = (name, request, bounds) =>

@@ -12,7 +12,7 @@ import { toClientError, toDuration } from '../rpc/errors.ts';
 import { sleep, withDeadline } from '../rpc/retry.ts';
 import { longPoll, type QueueCall, queueCalls } from './queue-calls.ts';
 
-export type ResultDeps = Pick<ProducerDeps, 'metadata' | 'clientId' | 'later'>;
+export type ResultDeps = Pick<ProducerDeps, 'metadata' | 'clientId' | 'later' | 'isStrict'>;
 
 interface Wanted extends PromiseWithResolvers<JobMessage> {
   readonly position: JobPosition;

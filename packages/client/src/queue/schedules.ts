@@ -1,7 +1,7 @@
 /** The options and descriptions of a queue's schedules. The coordinator validates their timing. */
 import type { JobSchedule } from '@fleetmq/gen/client/queue';
 import type { RecordHeader } from '@fleetmq/record';
-import { type CheckSettings, checkOptions, is } from '../check-options.ts';
+import { type CheckMode, type CheckSettings, checkOptions, is } from '../check-options.ts';
 import type { Serdes } from '../consumer/record.ts';
 import type { CallBounds } from '../metadata.ts';
 import type { HeaderInput } from '../producer/record.ts';
@@ -57,12 +57,12 @@ export const scheduleSettings: CheckSettings = {
   },
 };
 
-export function toWireTiming(timing: ScheduleTiming) {
+export function toWireTiming(mode: CheckMode, timing: ScheduleTiming) {
   const {
     cron = '',
     timeZone = '',
     everyMs,
-  } = checkOptions('schedule()', timing, timingRules, {
+  } = checkOptions(mode, 'schedule()', timing, timingRules, {
     code: 'INVALID_REQUEST',
     demands: { role: 'write', refusesAll: true, advice: { delay: unbounded, expiry: unbounded } },
     hints,

@@ -38,7 +38,10 @@ export interface WorkOptions {
   readonly closeTimeoutMs?: number | undefined;
 }
 
-export type WorkerDeps = Pick<ProducerDeps, 'metadata' | 'clientId' | 'ports' | 'parts' | 'later' | 'onClosed'>;
+export type WorkerDeps = Pick<
+  ProducerDeps,
+  'metadata' | 'clientId' | 'ports' | 'parts' | 'later' | 'onClosed' | 'isStrict'
+>;
 
 const workRules: Rules<WorkOptions> = {
   concurrency: is.integer(1, 10_000),
@@ -86,7 +89,7 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
   #interruption: DomainError | undefined;
 
   constructor(task: Task, options: WorkOptions, deps: WorkerDeps) {
-    const checked = checkOptions('work()', options, workRules, workSettings);
+    const checked = checkOptions(deps, 'work()', options, workRules, workSettings);
     const { concurrency = 1, closeTimeoutMs = 30_000, jitter = 0, signal, onError = warn } = checked;
     const timeoutMs = checked.timeoutMs ? Math.min(checked.timeoutMs, timerMsMax) : undefined;
     const { queue } = task;
@@ -141,7 +144,7 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
    * @throws TIMEOUT or CANCELLED if it stops waiting for a job. The worker is closed regardless.
    */
   async close(bounds: CallBounds = {}): Promise<void> {
-    const { timeoutMs = this.#closeTimeoutMs, signal } = checkCloseBounds(bounds);
+    const { timeoutMs = this.#closeTimeoutMs, signal } = checkCloseBounds(this.#deps, bounds);
     this.#loop.stop();
     try {
       await withDeadline(this.#ended, `closing ${this.#name}`, this.#deps.ports.timers, { timeoutMs, signal });

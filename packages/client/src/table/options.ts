@@ -1,6 +1,6 @@
 /** A table's options, with their defaults and limits. They are validated once, when the table is opened. */
 import { checkArgument, checkCall } from '../call-bounds.ts';
-import { checkOptions, is, type Rules } from '../check-options.ts';
+import { type CheckMode, checkOptions, is, type Rules } from '../check-options.ts';
 import type { CallBounds } from '../metadata.ts';
 import { topicName } from '../producer/append.ts';
 import type { Partitioner } from '../producer/partitioner.ts';
@@ -60,25 +60,30 @@ const rules: Rules<TableOptions<never, never>> = {
 };
 
 const advice = {
-  condition: 'check the condition in the function that you pass to update()',
+  condition: 'use create(), or check the condition in the function that you pass to update()',
   transaction: 'a table cannot write in a transaction, so call transaction.send(topic, value, { key })',
   expiry: 'keys expire if the topic has cleanup.policy=compact,delete, after its retention.ms',
 };
 
 /** Throws INVALID_REQUEST for an invalid option, or one that asks for something that a table's write cannot do. */
-export function checkWriteOptions(call: 'set()' | 'update()' | 'delete()', options: CallBounds): CallBounds {
+export function checkWriteOptions(
+  mode: CheckMode,
+  call: 'set()' | 'update()' | 'delete()',
+  options: CallBounds,
+): CallBounds {
   const shared = call === 'delete()' ? ['atomic', 'ifExists'] : ['atomic'];
-  return checkCall(call, options, {}, { shared, demands: { role: 'write', advice } });
+  return checkCall(mode, call, options, {}, { shared, demands: { role: 'write', advice } });
 }
 
 /** Throws INVALID_REQUEST for an invalid topic name, and INVALID_CONFIG for an invalid or misspelled option. */
 export function checkTableOptions<Key, Value>(
+  mode: CheckMode,
   topic: string,
   given: TableOptions<Key, Value>,
   callTimeoutMs: number,
 ): TableSettings<Key, Value> {
   checkArgument('topic', topic, topicName);
-  const options = checkOptions('table()', given, rules, { demands: { role: 'settings', advice } });
+  const options = checkOptions(mode, 'table()', given, rules, { demands: { role: 'settings', advice } });
   const { key = codec.string as Serde<never>, value = plainSerde as Serde<never> } = options;
   const { maxBytes = 256 * 1024 * 1024, timeoutMs = 120_000 } = options;
   return { ...options, topic, key, value, maxBytes, timeoutMs, callTimeoutMs };

@@ -18,6 +18,10 @@ import { Entries, type TableChange } from './entries.ts';
 import type { TableSettings } from './options.ts';
 import { Waiters } from './waiters.ts';
 
+/** A load gets a warning if it reads at least this much, and this many times what it keeps. */
+const wastefulBytes = 4 * 1024 * 1024;
+const wastefulRatio = 10;
+
 interface Instant {
   readonly monotonicMs: number;
   readonly wallMs: number;
@@ -36,6 +40,7 @@ export class Scan<Key, Value> {
   #partitions: readonly PartitionProgress[] = [];
   #startOffsets: readonly number[] = [];
   #deleteRetentionMs: number;
+  #receivedBytes = 0;
   /** When the scan began, or a later time before which it has read everything. */
   #freshAt: Instant;
 
@@ -111,6 +116,16 @@ export class Scan<Key, Value> {
     await this.#waiters.until(() => this.position(partition) >= offset, signal);
   }
 
+  /** Call it after the first load. */
+  warnIfUncompacted(): void {
+    const { topic, maxBytes } = this.#settings;
+    if (this.#receivedBytes < Math.max(wastefulBytes, wastefulRatio * (maxBytes - this.entries.spareBytes))) return;
+    const read = `${Math.round(this.#receivedBytes / 2 ** 20)} MiB for ${this.entries.byId.size} keys`;
+    console.warn(
+      `fleetmq: the table of ${topic} read ${read}, mostly older values: to compact them sooner, set or lower the topic's max.compaction.lag.ms`,
+    );
+  }
+
   end(reason: DomainError): void {
     this.#ending.abort(reason);
     void this.#reader.close();
@@ -161,7 +176,8 @@ export class Scan<Key, Value> {
     }
   }
 
-  #apply({ buffered: { progress, endOffset }, records }: OpenedBatch<unknown, unknown>): void {
+  #apply({ buffered: { progress, endOffset, size }, records }: OpenedBatch<unknown, unknown>): void {
+    this.#receivedBytes += size;
     const skipsOffsets = records.length < endOffset - progress.position;
     if (skipsOffsets && this.#ageMs() > this.#deleteRetentionMs) {
       const text = `reading ${this.view.name} took longer than its delete.retention.ms (${this.#deleteRetentionMs}), so deletions may have been missed: raise that setting`;

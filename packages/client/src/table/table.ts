@@ -1,6 +1,6 @@
 /** The public table. Reads come from memory, `follower.ts` keeps that up to date, and `writer.ts` makes the writes. */
 import { DomainError, whenAborted } from '@fleetmq/shared';
-import { checkArgument, checkCloseBounds, checkReadBounds } from '../call-bounds.ts';
+import { checkArgument, checkBounds, checkCloseBounds, checkReadBounds } from '../call-bounds.ts';
 import { is } from '../check-options.ts';
 import { toLatin1 } from '../formats/escape.ts';
 import type { CallBounds } from '../metadata.ts';
@@ -47,7 +47,7 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
     const { topic, timeoutMs, signal } = table.#settings;
     table.#follower.start();
     try {
-      await table.#use(`loading the table of ${topic}`, { timeoutMs, signal }, () => undefined);
+      await table.#use(`loading the table of ${topic}`, { timeoutMs, signal }, (scan) => scan.warnIfUncompacted());
       return table;
     } catch (error) {
       await table.close();
@@ -124,7 +124,7 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
    * the transactions that are open in the topic.
    */
   async sync(bounds: CallBounds = {}): Promise<void> {
-    const { timeoutMs = this.#settings.callTimeoutMs, signal } = checkReadBounds('sync()', bounds);
+    const { timeoutMs = this.#settings.callTimeoutMs, signal } = checkReadBounds(this.#deps, 'sync()', bounds);
     const what = 'sync(), which also waits for open transactions,';
     await this.#use(what, { timeoutMs, signal }, (scan, valid) => scan.refresh('uncommitted', valid));
   }
@@ -136,9 +136,25 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
    */
   async set(key: Key, value: Value, bounds: CallBounds = {}): Promise<void> {
     checkArgument('value', value, valueRule);
-    const checked = checkWriteOptions('set()', bounds);
+    const checked = checkWriteOptions(this.#deps, 'set()', bounds);
     const target = this.#admit(key, checked);
     await this.#writer.write({ ...target, change: this.#recordOf(target.keyBytes, value) }, checked);
+  }
+
+  /**
+   * Writes a value only if the key has none, and resolves with whether it did. Of several concurrent calls for a key, in
+   * any processes, at most one resolves with true. It throws like `update`. NATS: `kv.create`. Redis: `SET NX`.
+   *
+   * @example
+   * if (!(await usernames.create('alice', userId))) throw new Error('that name is taken');
+   */
+  async create(key: Key, value: Value, bounds: CallBounds = {}): Promise<boolean> {
+    checkArgument('value', value, valueRule);
+    // No release has ignored this call's unknown options.
+    const checked = checkBounds({ isStrict: true }, 'create()', bounds);
+    const target = this.#admit(key, checked);
+    const write = { ...target, change: this.#recordOf(target.keyBytes, value), isCreation: true };
+    return (await this.#writer.write(write, checked)).record !== undefined;
   }
 
   /**
@@ -146,7 +162,7 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
    * It throws like `set`.
    */
   async delete(key: Key, bounds: CallBounds = {}): Promise<void> {
-    const checked = checkWriteOptions('delete()', bounds);
+    const checked = checkWriteOptions(this.#deps, 'delete()', bounds);
     const target = this.#admit(key, checked);
     const tombstone = { ...target, change: this.#recordOf(target.keyBytes, null) };
     const writes = this.#entries.copiesOf(target.id).map(({ partition }) => ({ ...tombstone, partition }));
@@ -168,8 +184,8 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
   update(key: Key, updater: Updater<Value>, bounds?: CallBounds): Promise<Value | undefined>;
   async update(key: Key, updater: Updater<Value>, bounds: CallBounds = {}): Promise<Value | undefined> {
     checkArgument('updater', updater, is.function);
-    const checked = checkWriteOptions('update()', bounds);
-    return await this.#writer.write({ ...this.#admit(key, checked), change: updater }, checked);
+    const checked = checkWriteOptions(this.#deps, 'update()', bounds);
+    return (await this.#writer.write({ ...this.#admit(key, checked), change: updater }, checked)).value;
   }
 
   /**
@@ -177,7 +193,7 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
    * expires or `signal` aborts first, the remaining writes fail with CANCELLED.
    */
   async close(bounds: CallBounds = {}): Promise<void> {
-    const checked = checkCloseBounds(bounds);
+    const checked = checkCloseBounds(this.#deps, bounds);
     this.#isClosing = true;
     // The writes report their own failures.
     await withDeadline(this.#writer.idle(), 'closing', this.#deps.ports.timers, checked).catch(() => undefined);

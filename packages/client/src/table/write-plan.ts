@@ -15,12 +15,20 @@ export type Updater<Value> = (current: Value | undefined) => Value | null | unde
 export interface Write<Value> {
   readonly id: string;
   readonly keyBytes: Uint8Array;
-  /** An update's function, or the finished record of a `set` or `delete`. */
+  /** An update's function, or the finished record of another write. */
   readonly change: Updater<Value> | OutgoingRecord;
+  /** Whether the record is written only if the key has no value. */
+  readonly isCreation?: boolean;
   /** The partition of a key that is being deleted, which need not be the partitioner's choice. */
   readonly partition?: number | undefined;
   /** It was in a batch that was refused, and gets its own to find out whether it was the cause. */
   isAlone: boolean;
+}
+
+/** An update's resulting value, and the record to write, if there is one. */
+export interface Effect<Value> {
+  readonly value: Value | undefined;
+  readonly record?: OutgoingRecord;
 }
 
 /** The planned effect of a write, provided that the entries are up to date. */
@@ -41,8 +49,9 @@ export interface PlanContext<Value> {
 
 const writesMax = 1000;
 
-export function isUpdate<Value>({ change }: Write<Value>): boolean {
-  return typeof change === 'function';
+/** Whether the write depends on the key's current value. */
+export function isUpdate<Value>({ change, isCreation }: Write<Value>): boolean {
+  return typeof change === 'function' || isCreation === true;
 }
 
 /** Throws INVALID_REQUEST, RECORD_TOO_LARGE, or whatever the codec throws. */
@@ -99,18 +108,22 @@ export function oldestSeenOffset<Value>(
 }
 
 function stepOf<Value>(
-  { id, keyBytes, change, partition: fixed }: Write<Value>,
+  { id, keyBytes, change, isCreation, partition: fixed }: Write<Value>,
   earlier: OutgoingRecord | undefined,
   { settings, entries, partition, nowMs }: PlanContext<Value>,
-): { readonly value: Value | undefined; readonly record?: OutgoingRecord } {
+): Effect<Value> {
   const entry = entries.byId.get(id);
   const elsewhere = entries.copiesOf(id).find((copy) => copy.partition !== partition);
   if (elsewhere !== undefined && fixed === undefined) {
     const text = `the key is in partition ${elsewhere.partition} of ${settings.topic}, but the partitioner chooses ${partition}: ${partitionerAdvice}; give the table the partitioner that wrote the key, or delete() the key and write it again`;
     throw new DomainError('INVALID_CONFIG', text);
   }
-  if (typeof change !== 'function') return { value: undefined, record: change };
+  if (typeof change !== 'function' && !isCreation) return { value: undefined, record: change };
   entries.assertDecodable(partition, id, keyBytes);
+  if (typeof change !== 'function') {
+    const isAbsent = (earlier === undefined ? entry : earlier.value) === undefined;
+    return { value: undefined, ...(isAbsent && { record: change }) };
+  }
   // The function gets a copy, because a change in place would outlive an attempt that conflicts.
   const bytes = earlier === undefined ? entry && settings.value.encode(entry.value) : earlier.value;
   const decode = copyingDecoder(settings.value);

@@ -15,10 +15,10 @@ import { sleep, withDeadline } from '../rpc/retry.ts';
 import type { Follower } from './follower.ts';
 import type { TableSettings } from './options.ts';
 import type { Scan } from './scan.ts';
-import { isUpdate, oldestSeenOffset, planBatch, type Step, type Write } from './write-plan.ts';
+import { type Effect, isUpdate, oldestSeenOffset, planBatch, type Step, type Write } from './write-plan.ts';
 
 interface Pending<Value> extends Write<Value> {
-  readonly result: PromiseWithResolvers<Value | undefined>;
+  readonly result: PromiseWithResolvers<Effect<Value>>;
   readonly deadlineMs: number;
   /** After this time a conflict is final, so that the caller gets a definite error instead of a timeout. */
   readonly retriesUntilMs: number;
@@ -69,7 +69,7 @@ export class TableWriter<Key, Value> {
     this.#appender = new Appender(deps);
   }
 
-  async write(given: Omit<Write<Value>, 'isAlone'>, bounds: CallBounds): Promise<Value | undefined> {
+  async write(given: Omit<Write<Value>, 'isAlone'>, bounds: CallBounds): Promise<Effect<Value>> {
     const { timeoutMs = this.#settings.callTimeoutMs, signal } = bounds;
     const { clock, timers } = this.#deps.ports;
     const bytes = typeof given.change === 'function' ? given.keyBytes.length : given.change.cost;
@@ -123,7 +123,7 @@ export class TableWriter<Key, Value> {
   #settle(step: Steps<Value>[number]): void {
     this.#dequeue(step.write);
     if ('error' in step) step.write.result.reject(step.error);
-    else step.write.result.resolve(step.value);
+    else step.write.result.resolve(step);
   }
 
   #abandon(write: Pending<Value>, thrown: unknown): void {

@@ -41,7 +41,7 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
 
   /** @throws `INVALID_REQUEST` or `INVALID_CONFIG` for an option that is misspelled or invalid. */
   constructor(given: GroupConsumerOptions<Key, Value>, deps: ProducerDeps) {
-    const options = checkGroupOptions(given);
+    const options = checkGroupOptions(deps, given);
     const settings = groupSettingsOf(options);
     const reader = new RecordReader(options, deps);
     const partitions = new GroupPartitions(options, settings, deps, reader);
@@ -85,7 +85,7 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
    */
   commit(offsets?: readonly PartitionOffset[]): Promise<void>;
   async commit(offsets?: readonly PartitionOffset[], extra?: unknown): Promise<void> {
-    checkCommitExtra(extra);
+    checkCommitExtra(this.#deps, extra);
     if (offsets !== undefined) checkNextOffsets(offsets);
     await this.#partitions.commit(offsets);
   }
@@ -138,7 +138,7 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
    * });
    */
   async run(options: RunOptions<Key, Value>): Promise<void> {
-    const given = checkRunOptions(options, this.#topics);
+    const given = checkRunOptions(this.#deps, options, this.#topics);
     const eachRecord = this.#deps.ports.tracing?.handler(given.eachRecord, this.#group) ?? given.eachRecord;
     const checked = { ...given, eachRecord };
     this.#reader.claim();

@@ -1,6 +1,6 @@
 /** A group consumer's options, with their defaults and limits. */
 import { DomainError } from '@fleetmq/shared';
-import { checkOptions, is, type Rules } from '../../check-options.ts';
+import { type CheckMode, checkOptions, is, type Rules } from '../../check-options.ts';
 import type { Position } from '../../offsets.ts';
 import { checkArgument, nonEmptyString } from '../arguments.ts';
 import { checkReading, type ReaderOptions, readingRules } from '../options.ts';
@@ -111,13 +111,14 @@ const rules: Rules<GroupConsumerOptions<never, never>> = {
 
 /** Validates the options and returns those that are present. Throws INVALID_REQUEST or INVALID_CONFIG. */
 export function checkGroupOptions<Key, Value>(
+  mode: CheckMode,
   given: GroupConsumerOptions<Key, Value>,
 ): GroupConsumerOptions<Key, Value> {
-  const options = checkOptions('consumer()', given, rules);
+  const options = checkOptions(mode, 'consumer()', given, rules);
   const { group, topic, topics = [], until } = options;
   checkArgument('group', group, nonEmptyString);
   const names = topics instanceof RegExp ? [] : topics;
-  checkReading({ ...options, topics: names }, 'a list of topic names or a RegExp (use topic for one)');
+  checkReading(mode, { ...options, topics: names }, 'a list of topic names or a RegExp (use topic for one)');
   const isSubscribed = topic === undefined ? topics instanceof RegExp || names.length > 0 : !('topics' in options);
   if (!isSubscribed || ('assignment' in given && given.assignment !== undefined && given.assignment !== null)) {
     const text = `a consumer in group ${group} needs exactly one of topic and topics, and no assignment: the group assigns the partitions`;
@@ -157,11 +158,11 @@ function patternOf({ source, flags }: RegExp): string {
 }
 
 /** `commit` has no options, so this throws for a second argument that asks for something. */
-export function checkCommitExtra(extra: unknown): void {
+export function checkCommitExtra(mode: CheckMode, extra: unknown): void {
   if (typeof extra !== 'object' || extra === null) return;
   const advice = {
     transaction: 'pass { consumer } to producer.transaction()',
     timeout: 'pass requestTimeoutMs to client.consumer()',
   };
-  checkOptions('commit()', { ...extra }, {}, { code: 'INVALID_REQUEST', demands: { role: 'write', advice } });
+  checkOptions(mode, 'commit()', { ...extra }, {}, { code: 'INVALID_REQUEST', demands: { role: 'write', advice } });
 }

@@ -3,7 +3,7 @@
  * topic.
  */
 import { DomainError, murmur2 } from '@fleetmq/shared';
-import { checkOptions, checkValue, is, type Rules } from '../../check-options.ts';
+import { type CheckMode, checkOptions, checkValue, is, type Rules } from '../../check-options.ts';
 import { NonRetriableError } from '../../non-retriable-error.ts';
 import type { ClientPorts } from '../../ports.ts';
 import { toClientError } from '../../rpc/errors.ts';
@@ -88,17 +88,21 @@ const autoCommitAdvice = 'run() does not accept "autoCommit": pass commit to cli
 
 /** Validates the options and returns those that are present. `topics` is the consumer's subscription. */
 export function checkRunOptions<Key, Value>(
+  mode: CheckMode,
   given: RunOptions<Key, Value>,
   topics: readonly string[] | RegExp,
 ): RunOptions<Key, Value> {
   checkArgument('eachRecord', given?.eachRecord, is.rule('a function, as in run({ eachRecord })', is.function.accepts));
   const advice = { timeout: 'pass a signal to client.consumer(), or limit the time in your handler' };
   // The consumer may have been given the same signal.
-  const options = checkOptions('run()', given, runRules, { shared: ['signal'], demands: { role: 'settings', advice } });
+  const options = checkOptions(mode, 'run()', given, runRules, {
+    shared: ['signal'],
+    demands: { role: 'settings', advice },
+  });
   if ('autoCommit' in given && given.autoCommit === false) throw new DomainError('INVALID_CONFIG', autoCommitAdvice);
   if (options.deadLetterTopic !== undefined) checkDeadLetters(options.deadLetterTopic, topics);
   if (options.retry === undefined) return options;
-  const retry = checkOptions('retry', options.retry, {
+  const retry = checkOptions(mode, 'retry', options.retry, {
     attempts: is.anything,
     baseMs: is.anything,
     maxMs: is.anything,
