@@ -1,4 +1,4 @@
-/** The rule table covers the contract, and docs/reference/permissions.md describes it. */
+/** The rule table covers the contract, and docs/reference/rpcs.md describes it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { create, type DescMethod } from '@bufbuild/protobuf';
@@ -6,7 +6,7 @@ import { type Permission, type Rule, rules } from '@fleetmq/security/gate';
 import { namesIn, readPage, tableRows } from '../docs/testing/markdown.ts';
 import { methods } from './testing/contract.ts';
 
-const listOf = (permissions: readonly Permission[] = []) => permissions.map((each) => each.join(' ')).join(', ');
+const listOf = (permissions: readonly Permission[]) => permissions.map((each) => each.join(' ')).join(', ');
 
 function requirementOf(method: DescMethod, { clients, needs }: Rule): string {
   if (needs === undefined) return { anyone: 'nothing', authenticated: 'credentials', none: '' }[clients ?? 'none'];
@@ -20,7 +20,10 @@ function requirementOf(method: DescMethod, { clients, needs }: Rule): string {
 function cellsOf(method: DescMethod, rule: Rule): string[] {
   const nodes = `${rule.nodes?.join(', ') ?? ''}${rule.sender === undefined ? '' : ' (own ID)'}`;
   if (rule.clients === undefined) return [nodes];
-  return [requirementOf(method, rule), listOf(rule.each), listOf(rule.filters), nodes];
+  const parts = [requirementOf(method, rule)];
+  if (rule.each?.length) parts.push(`per entry: ${listOf(rule.each)}`);
+  if (rule.filters?.length) parts.push(`filtered by: ${listOf(rule.filters)}`);
+  return [parts.join('; '), nodes];
 }
 
 test('every method of every service has a rule that lets someone call it', () => {
@@ -29,12 +32,16 @@ test('every method of every service has a rule that lets someone call it', () =>
 
 test('the reference page has the rule of every method', () => {
   const documented: Record<string, string[]> = {};
-  for (const section of readPage('docs/reference/permissions.md').split('\n### ')) {
+  for (const section of readPage('docs/reference/rpcs.md').split('\n## ')) {
     const [service] = section.split('\n');
-    for (const [calls, ...cells] of tableRows(section, 'Call')) {
-      for (const name of namesIn(calls)) documented[`${service}.${name}`] = cells;
+    for (const [calls, , , ...cells] of tableRows(section, 'Call')) {
+      for (const name of namesIn(calls)) {
+        const call = `${service}.${name}`;
+        assert.ok(!(call in documented), `${call} has two rows`);
+        documented[call] = cells;
+      }
     }
   }
-  const actual = methods.map((method) => [`${method.parent.name}.${method.name}`, cellsOf(method, rules.get(method))]);
+  const actual = methods.map((each) => [`${each.parent.typeName}.${each.name}`, cellsOf(each, rules.get(each))]);
   assert.deepEqual(documented, Object.fromEntries(actual));
 });
