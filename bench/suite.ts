@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { inspect } from 'node:util';
 import { measureBareSync } from './bare-sync.ts';
 import { publishedResults, scratchResults } from './destination.ts';
-import { formatFigures } from './figures.ts';
+import { cellsWithTarget, formatFigures } from './figures.ts';
 import { describeOrigin } from './machine.ts';
 import { formatCount } from './page.ts';
 import { settleDisk } from './page-cache.ts';
@@ -51,7 +51,8 @@ export async function runSuite({ name, cases, extraCases = [] }: Suite, options:
   for (const each of only.length === 0 ? cases : all.filter(({ name }) => only.includes(name))) {
     try {
       const report = await runCase(each, options);
-      process.stdout.write(`## ${each.name} (${formatCount(report.seconds)} s)\n\n${formatFigures([report])}\n\n`);
+      const figures = formatFigures([report], cellsWithTarget);
+      process.stdout.write(`## ${each.name} (${formatCount(report.seconds)} s)\n\n${figures}\n\n`);
       const out = options.out === publishedResults && !cases.includes(each) ? scratchResults : options.out;
       const kept = Object.entries({ ...loadReport(out, name), [each.name]: report }).filter(([key]) =>
         (out === publishedResults ? cases : all).some(({ name }) => name === key),
