@@ -76,10 +76,12 @@ for (const page of pages) {
   test(`${page} has no broken references`, () => assert.deepEqual(brokenReferences(page), []));
 }
 
-test('the README links to every page of the manual', () => {
-  const readme = readPage('README.md');
+test('the README links to the index, and the index to every other page of the manual', () => {
+  assert.ok(readPage('README.md').includes('](docs/README.md)'));
+  const index = readPage('docs/README.md');
+  const manual = pages.filter((page) => page.startsWith('docs/') && page !== 'docs/README.md');
   assert.deepEqual(
-    pages.filter((page) => page.startsWith('docs/') && !readme.includes(`](${page})`)),
+    manual.filter((page) => !index.includes(`](${page.slice('docs/'.length)})`)),
     [],
   );
 });
