@@ -1,4 +1,4 @@
-/** docs/reference/client-api.md lists every export of the client, and exactly the methods and getters of its classes. */
+/** docs/reference/client-api.md lists the client's exports, and exactly the methods and getters of its classes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as node from '@fleetmq/client/node';
