@@ -49,7 +49,7 @@ function showMessage({ topic, value }: ConsumedRecord<Uint8Array, string>): void
 }
 
 try {
-  const client = await connect({ url: GATEWAY_URL, auth: { token: fetchToken } });
+  const client = await connect({ url: GATEWAY_URL, auth: { token: fetchToken }, strict: true });
   sendOnSubmit(client);
   Object.assign(status, { className: 'live', textContent: 'Live' });
   const consumer = client.consumer({ topics: ['room.news', 'room.lobby'], from: 'earliest', value: codec.string });

@@ -4,7 +4,7 @@
  */
 import { codec, connect } from '@fleetmq/client/node';
 
-await using client = await connect({ url: process.env.FLEETMQ_URL ?? 'http://127.0.0.1:7600' });
+await using client = await connect({ url: process.env.FLEETMQ_URL ?? 'http://127.0.0.1:7600', strict: true });
 await client.admin.createTopic('invoices', { ifNotExists: true });
 
 // A restart with the same ID aborts the crashed process's transaction and takes over its partitions.

@@ -13,7 +13,7 @@ async function resize({ photo, width }: Job): Promise<void> {
   console.log(`resized ${photo}`);
 }
 
-await using client = await connect({ url: process.env.FLEETMQ_URL ?? 'http://127.0.0.1:7600' });
+await using client = await connect({ url: process.env.FLEETMQ_URL ?? 'http://127.0.0.1:7600', strict: true });
 await client.admin.createTopic('resize-jobs', { partitions: 6, ifNotExists: true });
 await client.admin.createTopic('failed-jobs', { ifNotExists: true });
 

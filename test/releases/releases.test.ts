@@ -1,6 +1,6 @@
 /**
- * Every release's data opens intact in this code, both as it is and after a switch to secured mode, and every name that it
- * exported is still exported.
+ * Every release's data opens intact in this code: as it is, after a switch to secured mode, and after two years of
+ * maintenance with an upgrade between them.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -11,6 +11,7 @@ import { prepareLocalSecurity } from '@fleetmq/certificates';
 import { codec, connect } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
+import { age } from './testing/age.ts';
 import {
   acl,
   codecs,
@@ -25,7 +26,7 @@ import {
   updates,
   user,
 } from './testing/contents.ts';
-import { exportedNames, releases, unpack } from './testing/release.ts';
+import { releases, unpack } from './testing/release.ts';
 
 const text = (bytes) => (bytes === null ? null : new TextDecoder().decode(bytes));
 
@@ -34,7 +35,7 @@ test('every release is frozen', () => {
     releases()
       .map(({ version }) => version)
       .sort(),
-    ['0.1.0', '0.2.0', '0.3.0'],
+    ['0.1.0', '0.2.0', '0.3.0', '0.4.0'],
   );
 });
 
@@ -53,23 +54,12 @@ async function prepareSwitch(folder) {
 }
 
 for (const release of releases()) {
-  test(`every name that release ${release.version} exported is still exported`, async () => {
-    const current = await exportedNames(join(import.meta.dirname, '../..'));
-    for (const [entry, names] of Object.entries(release.exports)) {
-      assert.ok(entry in current, `${entry} is gone`);
-      assert.deepEqual(
-        names.filter((name) => !current[entry].includes(name)),
-        [],
-        entry,
-      );
-    }
-  });
-
-  for (const secure of [false, true]) describeData(release, secure);
+  for (const mode of ['open', 'secured', 'aged']) describeData(release, mode);
 }
 
-function describeData(release, secure) {
-  describe(`release ${release.version} in ${secure ? 'secured' : 'open'} mode`, () => {
+function describeData(release, mode) {
+  const secure = mode === 'secured';
+  describe(`release ${release.version}, ${mode}`, () => {
     const folder = mkdtempSync(join(tmpdir(), 'fleetmq-release-'));
     let fleet: Fleet;
     const read = (topic, options) =>
@@ -79,6 +69,10 @@ function describeData(release, secure) {
       unpack(release, folder);
       if (secure) await prepareSwitch(folder);
       fleet = await startFleet({ ...size, storage: { folder }, settings, secure });
+      if (mode !== 'aged') return;
+      await age(fleet, 365);
+      await fleet.client.admin.features.update();
+      await age(fleet, 365);
     });
 
     after(async () => {

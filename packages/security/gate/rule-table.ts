@@ -1,6 +1,6 @@
 /**
  * The rule of every RPC. Operations follow Kafka's table of operations and resources wherever Kafka has an equivalent
- * call. A test keeps docs/reference/permissions.md equal to this table.
+ * call. A test keeps docs/reference/rpcs.md equal to this table.
  */
 
 import type { DescMethod } from '@bufbuild/protobuf';

@@ -1,4 +1,7 @@
 /** What the data directory of a release fixture contains. `write-release.ts` stores it, and the tests expect it. */
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+
 export const codecs = ['none', 'lz4', 'zstd', 'snappy'];
 
 /** Nothing expires, so the fixture reads the same on any date. */
@@ -64,3 +67,18 @@ export const protobuf = { fields: 'int32 n = 1;', record: Uint8Array.of(8, 7) };
 
 /** Since 0.3.0: the values of the topic `journaled`, which are in the broker's journal and not yet in a segment. */
 export const journaled = ['first in the journal', 'second in the journal'];
+
+/** Since 0.4.0, a second cluster has a store, and the data whose meaning depends on the time. */
+export const storeSettings = (directory) => ({
+  broker: {
+    ...settings.broker,
+    'backup.url': pathToFileURL(join(directory, 'store')).href,
+    'backup.interval-ms': '200ms',
+    'backup.chunk-bytes': '8 KiB',
+    'broker.retention-check-ms': '100ms',
+  },
+});
+export const tieredValues = Array.from({ length: 40 }, (_, index) => `event ${index}`.padEnd(1000, '.'));
+export const partitionAcl = { ...acl, resourceName: 'tiered', partitions: [0] };
+export const timing = { cron: '30 6 1 6 *', timeZone: 'Europe/Berlin' };
+export const rateLimit = { max: 50, perMs: 2000 };

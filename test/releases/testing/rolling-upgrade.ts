@@ -61,7 +61,7 @@ export function testUpgradeFrom(version, commit) {
     // No mix of versions may apply these to the whole topic.
     const limitRule = () => admin.acls.create({ ...acl, partitions: [1] });
     const limitLoad = () => client.load(topic, Buffer.from('1\n'), { format: 'ndjson', partition: 1 });
-    if (level >= 6) {
+    if (level >= 6 && level < 16) {
       await assert.rejects(limitRule(), { code: 'INVALID_REQUEST', message: /resource type "partition"/ });
       await assert.rejects(limitLoad(), { code: 'UNSUPPORTED_VERSION' });
     }
@@ -71,7 +71,7 @@ export function testUpgradeFrom(version, commit) {
     await admin.describeCluster();
     if (level < 6) await assert.rejects(admin.acls.create(acl), { code: 'UNSUPPORTED_VERSION' });
     else await admin.acls.create(acl);
-    await assert.rejects(limitRule(), { code: 'UNSUPPORTED_VERSION' });
+    if (level < 16) await assert.rejects(limitRule(), { code: 'UNSUPPORTED_VERSION' });
     await admin.createTopic('created-in-between');
     // No mix of versions may write a conditional append unconditionally.
     const append = () => client.append('created-in-between', 0, [{ value: 'a' }], { expectedOffset: 5 });
@@ -80,7 +80,12 @@ export function testUpgradeFrom(version, commit) {
     await roll(mainOf, [...controllers.slice(1), ...brokers, gateway]);
     const needsUpgrade = { code: 'UNSUPPORTED_VERSION', message: /cluster upgrade/ };
     await assert.rejects(append(), level < 12 ? needsUpgrade : pastEnd);
-    for (const limit of [limitRule, limitLoad]) await assert.rejects(limit(), needsUpgrade);
+    for (const limit of level < 16 ? [limitRule, limitLoad] : []) await assert.rejects(limit(), needsUpgrade);
+    if (level < 20)
+      await assert.rejects(
+        admin.alterTopicConfig(topic, { set: { 'retention.granularity': 'segment' } }),
+        needsUpgrade,
+      );
     if (level < 12) {
       await assert.rejects(admin.schemas.set(topic, { jsonSchema: {} }), needsUpgrade);
       await assert.rejects(admin.alterTopicConfig(topic, { set: { 'schema.enforce': 'true' } }), needsUpgrade);

@@ -5,7 +5,7 @@
  * afterwards.
  */
 import assert from 'node:assert/strict';
-import { globSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { extname, join, resolve } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
@@ -28,7 +28,8 @@ import {
   updates,
   user,
 } from './contents.ts';
-import { exportedNames } from './release.ts';
+import { exportedNames, pack } from './release.ts';
+import { writeWithStore } from './write-with-store.ts';
 
 const checkout = resolve(process.argv[2]);
 const version = process.argv[3] ?? JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8')).version;
@@ -120,14 +121,13 @@ const running = await start({ 'journal.checkpoint-ms': '10min' });
 await running.client.admin.createTopic('journaled', topics.transactions);
 for (const value of journaled) await running.client.producer({ compression: 'none' }).send('journaled', value);
 
-const paths = globSync('**', { cwd: folder, exclude: ['*/lock*', '*/disk-reserve'] }).filter((path) =>
-  statSync(join(folder, path)).isFile(),
-);
-const files = Object.fromEntries(paths.sort().map((path) => [path, readFileSync(join(folder, path), 'base64')]));
+const files = pack(folder);
+const paths = Object.keys(files);
 const holders = paths.filter((path) => Buffer.from(files[path], 'base64').includes(journaled.at(-1)));
 assert.deepEqual(holders.map(extname), ['.journal']);
+const withStore = await writeWithStore(startFleet);
 const target = new URL(`../${version}.json.gz`, import.meta.url);
-writeFileSync(target, gzipSync(JSON.stringify({ exports: await exportedNames(checkout), files })));
+writeFileSync(target, gzipSync(JSON.stringify({ exports: await exportedNames(checkout), files, withStore })));
 rmSync(folder, { recursive: true });
 console.log(`wrote ${paths.length} files of release ${version} to ${target.pathname}`);
 process.exit(0);

@@ -2,8 +2,9 @@
 import { type FeatureLevel, FeatureLevelSchema } from '@fleetmq/gen/controller/admin';
 import { type Pair, parsePositive } from '../arguments/parse.ts';
 import { confirm, type DestructiveOptions } from '../confirm.ts';
+import { say } from '../output/notices.ts';
 import { type Column, plainOf, printRows } from '../output/print.ts';
-import { type CommonOptions, say, sayIfDryRun, withClient } from '../session.ts';
+import { type CommonOptions, sayIfDryRun, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
 
 const columns: Column<FeatureLevel>[] = [
