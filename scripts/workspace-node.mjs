@@ -7,7 +7,7 @@ import { dirname, join, relative, sep } from 'node:path';
 import { nodeVersion, privateNode } from '../apps/cli/bin/node-runtime.mjs';
 
 /** Earlier versions can loop forever in HTTP/2 after a stream reset, which hangs rpc-server-listener.test.ts. */
-const oldest = '24.21.0';
+export const oldest = '24.21.0';
 
 /** Returns the path of the binary. `modules` is the workspace's node_modules. Throws an error with a one-line message. */
 export function workspaceNode(modules, { execPath, versions } = process) {

@@ -1,14 +1,23 @@
-/** The image's shell scripts, run without Docker. */
+/** The image's shell scripts and its Node version, checked without Docker. */
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
+import { testedNodeVersions } from '@fleetmq/rpc/internal';
 import { MetricsRegistry, Readiness, startOps } from '@fleetmq/shared/node';
+import { nodeVersion } from '../../apps/cli/bin/node-runtime.mjs';
 import { createProgram } from '../../apps/cli/src/program.ts';
 import { root } from '../../scripts/tools.ts';
+import { oldest } from '../../scripts/workspace-node.mjs';
+
+test('the image, the workspace and the launcher use tested versions of Node', () => {
+  const images = readFileSync(join(root, 'Dockerfile'), 'utf8').match(/(?<=^FROM node:)[^-\s]+/gm);
+  assert.deepEqual(images, [nodeVersion, nodeVersion]);
+  for (const version of [nodeVersion, oldest]) assert.ok(testedNodeVersions.includes(version), version);
+});
 
 test('the entry point runs fleetmq, unless it is given a script or another program', (t) => {
   const bin = mkdtempSync(join(tmpdir(), 'fleetmq-bin-'));

@@ -4,12 +4,15 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { createContextKey } from '@connectrpc/connect';
 import { waitFor } from '@fleetmq/shared/testing/wait';
+import { isTestedNode } from '../tested-node.ts';
 import { connect, startLane, unaryMethod } from './testing/lane.ts';
 
 setFlagsFromString('--expose-gc');
 const collect = runInNewContext('gc') as (options: { readonly type: 'minor' | 'major' }) => void;
 
-test('what belonged to a call is gone with the next collections of the young generation', async () => {
+const skip = !isTestedNode && 'this Node takes the plain path';
+
+test('what belonged to a call is gone with the next collections of the young generation', { skip }, async () => {
   const ballast = createContextKey<readonly number[]>([]);
   const [calls, ballastBytes] = [100, 100_000];
   await using server = await startLane({

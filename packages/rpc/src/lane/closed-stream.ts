@@ -8,12 +8,15 @@
  * Source: CheckAssigningFunctionLiteralToProperty in V8's src/parsing/parser.h, which marks such functions as pretenured.
  */
 import type { Http2Stream } from 'node:http2';
+import { isTestedNode } from '../tested-node.ts';
 
 /** An `error` event without a listener would end the process. */
 const ignoreError = (): void => undefined;
 
 /** To be called when the stream is closed, by whoever looks after it. The other listeners of that event still hear of it. */
 export function letGoOfStream(stream: Http2Stream): void {
+  // This also removes Node's own listeners.
+  if (!isTestedNode) return;
   stream.removeAllListeners();
   stream.on('error', ignoreError);
 }

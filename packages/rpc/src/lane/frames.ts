@@ -10,6 +10,7 @@
 import type { Writable } from 'node:stream';
 import { type BufferPool, DomainError } from '@fleetmq/shared';
 import { hasSentAll, type PeerConnection } from '../server/connection.ts';
+import { isTestedNode } from '../tested-node.ts';
 
 /** One outgoing message, whole or as pieces that follow each other. The bytes must not change before the call has ended. */
 export type RawMessage = Uint8Array | readonly Uint8Array[] | OwnedMessage;
@@ -253,6 +254,7 @@ export function writeFrame(
   caller?: PeerConnection,
 ): boolean {
   if (length <= joinedMax) return stream.write(joinedFrame(message, length));
+  if (!isTestedNode) return writeCopy(stream, message, length, caller);
   const header = Buffer.allocUnsafe(headerLength);
   writeHeader(header, length);
   stream.cork();
@@ -262,6 +264,13 @@ export function writeFrame(
   const free = stream.write(pieces.at(-1), onLeft(stream, message, caller));
   stream.uncork();
   return free;
+}
+
+/** The plain path. Node never sees the sender's memory, so it does not matter how long Node keeps reading what it was given. */
+function writeCopy(stream: Writable, message: RawMessage, length: number, caller: PeerConnection | undefined): boolean {
+  if (caller !== undefined) return stream.write(joinedFrame(message, length));
+  // A request is released only once it has been sent, because a failed one may be retried.
+  return stream.write(joinedFrame(piecesOf(message), length), onLeft(stream, message, undefined));
 }
 
 /**

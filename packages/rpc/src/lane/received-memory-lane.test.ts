@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { makeTestCertificate } from '@fleetmq/shared/runtime/testing';
 import { rawBidi, rawUnary } from '../call/routes.ts';
 import { createSniffingServer } from '../server/rpc-server-listener.ts';
+import { isTestedNode } from '../tested-node.ts';
 import { createLaneTransport, type LaneTransport } from './client.ts';
 import { createLane } from './server.ts';
 import { bidiMethod, unaryMethod } from './testing/lane.ts';
@@ -77,7 +78,7 @@ for (const isTls of [false, true]) {
     await using client = createLaneTransport({ baseUrl: server.url, ...(isTls ? { tls: { ca: ca.cert } } : {}) });
     const work = [1, 2, 3].flatMap((seed) => [streamThere(client, seed), callThere(client, seed + 10)]);
     await Promise.all(work);
-    // Or nothing was put to the test.
-    assert.ok(givenBack.mock.callCount() > 100, `${givenBack.mock.callCount()} slabs were given back`);
+    const freed = givenBack.mock.callCount();
+    assert.ok(isTestedNode ? freed > 100 : freed === 0, `${freed} slabs were freed`);
   });
 }

@@ -38,7 +38,7 @@ const part = fc.record({
   length: fc.nat(40).map((length) => length + 1),
 });
 
-describe('memory of received data', () => {
+describe('memory of received data', { skip: letGoOfChunk === undefined && 'this Node takes the plain path' }, () => {
   test('a slab is given back when all that is in it was let go, in whatever order', async () => {
     const property = fc.asyncProperty(fc.array(part, { minLength: 1, maxLength: 8 }), fc.nat(), async (parts, turn) => {
       const own = parts.map((each) => ({ ...each, kind: 'own' as const }));

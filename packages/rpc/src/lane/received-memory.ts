@@ -13,6 +13,7 @@
  */
 // Jest's jsdom environment removes the global.
 import { setImmediate } from 'node:timers';
+import { isTestedNode } from '../tested-node.ts';
 
 /** What has been let go of a slab. */
 interface Slab {
@@ -30,10 +31,9 @@ let spent: ArrayBuffer[] = [];
 
 /**
  * Says that nobody will look at this chunk again, once per chunk that an HTTP/2 stream has delivered, and never for any other
- * memory. Undefined in a Node that cannot give memory back (before 21).
+ * memory. Undefined on the plain path.
  */
-export const letGoOfChunk: ((chunk: Uint8Array) => void) | undefined =
-  typeof ArrayBuffer.prototype.transfer === 'function' ? letGo : undefined;
+export const letGoOfChunk: ((chunk: Uint8Array) => void) | undefined = isTestedNode ? letGo : undefined;
 
 function letGo({ buffer, byteOffset, length }: Uint8Array): void {
   const slab = slabs.get(buffer) ?? { start: byteOffset, end: 0, bytes: 0, chunks: 0 };

@@ -12,6 +12,7 @@ import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { type ContextKey, createContextKey } from '@connectrpc/connect';
 import { commonNameOf, type NodeIdentity, nodeIdentityOf } from '@fleetmq/shared/runtime/identity';
+import { isTestedNode } from '../tested-node.ts';
 
 export interface PeerConnection {
   /** `address:port` of the peer, IPv6 in brackets. */
@@ -85,7 +86,7 @@ function describeCertificate(certificate: X509Certificate | undefined) {
  */
 export function hasSentAll(connection: PeerConnection): boolean {
   const socket = sockets.get(connection) as (Socket & { _handle?: { writeQueueSize?: number } | null }) | undefined;
-  return socket !== undefined && (socket.closed || socket._handle?.writeQueueSize === 0);
+  return isTestedNode && socket !== undefined && (socket.closed || socket._handle?.writeQueueSize === 0);
 }
 
 /** Remembers the connection of an HTTP/2 session, whose socket is hidden behind a proxy. */

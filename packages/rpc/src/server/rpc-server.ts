@@ -15,6 +15,7 @@ import { typedAsRaw } from '../call/typed-routes.ts';
 import { type ConnectParts, connectHandler, connectParts } from '../connect/router.ts';
 import { createLane, type Lane } from '../lane/server.ts';
 import { callStreamRoutes } from '../multiplexer/server.ts';
+import { logPlainPath } from '../tested-node.ts';
 import { type HealthState, healthRoutes } from './health-service.ts';
 import type { HostGuard } from './host-guard.ts';
 import type { KafkaHandler } from './kafka-socket.ts';
@@ -134,6 +135,7 @@ function mountedServices(options: RpcPartsOptions, draining: AbortSignal, lane: 
  */
 export async function startRpcServer(options: RpcServerOptions): Promise<RpcServer> {
   const logger = options.logger ?? silentLogger;
+  logPlainPath(logger);
   const parts = createRpcParts(options);
   const handler = await (options.createHandler?.(parts) ?? connectHandler(parts, logger));
   const server = createSniffingServer(withHostGuard(handler, options.hostGuard), {

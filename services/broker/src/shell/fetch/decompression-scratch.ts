@@ -1,5 +1,7 @@
 /** Frees decompressed bytes as soon as a job is done with them, instead of at the next garbage collection. */
 import { type Codecs, codecsOf } from '@fleetmq/record';
+// biome-ignore lint/style/noRestrictedImports: this is the package, not the service's rpc/ layer.
+import { isTestedNode } from '@fleetmq/rpc/internal';
 
 export class DecompressionScratch {
   /** What these decompress is valid until the next `free`. */
@@ -20,8 +22,8 @@ export class DecompressionScratch {
 
   /** Frees the outputs so far, and the job's input unless it has been transferred. */
   free(input: Uint8Array): void {
-    // A smaller output may be a slice of Node's shared pool.
-    const outputs = this.#outputs.splice(0).filter(({ buffer }) => buffer.byteLength > Buffer.poolSize);
+    // A smaller output may be a slice of Node's shared pool. An untested Node may share larger ones too.
+    const outputs = this.#outputs.splice(0).filter(({ buffer }) => isTestedNode && buffer.byteLength > Buffer.poolSize);
     for (const bytes of [input, ...outputs]) {
       const buffer = bytes.buffer as ArrayBuffer;
       if (!buffer.detached) buffer.transfer(0);

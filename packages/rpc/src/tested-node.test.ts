@@ -1,0 +1,64 @@
+/** Tests the plain path in a process that reports an untested Node version. The lane's own tests cover the fast path. */
+import assert from 'node:assert/strict';
+import { Writable } from 'node:stream';
+import { describe, test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { silentLogger } from '@fleetmq/shared';
+
+// The version is read on import. Even a patch release of a tested version is untested.
+Object.defineProperty(process.versions, 'node', { value: '24.23.999' });
+const { writeFrame } = await import('./lane/frames.ts');
+const { unknownConnection } = await import('./server/connection.ts');
+const { kafkaSocketOf } = await import('./server/kafka-socket.ts');
+const { startServer } = await import('./testing/rpc-server.ts');
+
+/** A stream that reports each write as complete, but keeps using its memory. */
+function retainingStream(error?: Error) {
+  const chunks: Buffer[] = [];
+  const stream = new Writable({
+    write(chunk, _encoding, done) {
+      chunks.push(chunk);
+      done(error);
+    },
+  });
+  return { stream: stream.on('error', () => undefined), sent: () => Buffer.concat(chunks) };
+}
+
+const senders = {
+  'a request': (stream, message) => writeFrame(stream, message),
+  'a response': (stream, message) => writeFrame(stream, message, undefined, unknownConnection),
+  'a Kafka response': (stream, { pieces, release }) =>
+    kafkaSocketOf(stream, new AbortController().signal).write(pieces).then(release),
+};
+
+for (const [name, send] of Object.entries(senders)) {
+  test(`${name} stays intact if Node reads it after its memory was reused`, async (t) => {
+    const { stream, sent } = retainingStream();
+    const bytes = Buffer.alloc(100_000, 1);
+    const release = t.mock.fn(() => bytes.fill(2));
+    await send(stream, { pieces: [bytes], release });
+    await nextTurn();
+    assert.equal(release.mock.callCount(), 1);
+    assert.ok(sent().includes(Buffer.alloc(bytes.length, 1)));
+  });
+}
+
+test('a failed request keeps its memory for a retry', async (t) => {
+  const release = t.mock.fn();
+  writeFrame(retainingStream(new Error('reset')).stream, { pieces: [Buffer.alloc(100_000)], release });
+  await nextTurn();
+  assert.equal(release.mock.callCount(), 0);
+});
+
+test('a process logs once that it takes the plain path', async () => {
+  const lines: string[] = [];
+  const logger = { ...silentLogger, info: (fields, message) => lines.push(`${fields.nodeVersion} ${message}`) };
+  await using _first = await startServer({ logger });
+  await using _second = await startServer({ logger });
+  assert.equal(lines.filter((line) => line.startsWith('24.23.999 using the plain data path')).length, 1);
+});
+
+describe("the lane's memory tests", async () => {
+  await import('./lane/received-memory-lane.test.ts');
+  await import('./lane/dropped-answers.test.ts');
+});

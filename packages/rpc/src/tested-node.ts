@@ -1,0 +1,26 @@
+/**
+ * Decides whether this process may rely on undocumented behavior of Node: who else uses a buffer that Node has delivered, when
+ * Node stops reading one that it was given, and the private state of sockets and streams. A minor release has changed such
+ * behavior before, so any version that is not listed takes the plain path, which copies what it sends and leaves Node's
+ * objects to the garbage collector. docs/internals/data-path.md lists the differences, and says how to add a version.
+ */
+import type { Logger } from '@fleetmq/shared';
+
+export const testedNodeVersions: readonly string[] = ['24.21.0', '24.23.0', '24.24.0'];
+
+/** Other runtimes report a Node version too, but have their own internals. */
+export const isTestedNode: boolean =
+  testedNodeVersions.includes(process.versions.node) &&
+  !['bun', 'deno', 'electron'].some((runtime) => runtime in process.versions);
+
+let hasLogged = false;
+
+/** Logs at most once, however many listeners the process opens. */
+export function logPlainPath(logger: Logger): void {
+  if (isTestedNode || hasLogged) return;
+  hasLogged = true;
+  logger.info(
+    { nodeVersion: process.versions.node, testedNodeVersions },
+    'using the plain data path, which needs more CPU time and memory, because this Node version is untested',
+  );
+}
