@@ -47,3 +47,10 @@ export async function bundlePrograms(directory: string): Promise<void> {
     logLevel: 'error',
   });
 }
+
+/** The variables that make a process load `test-loader.mjs`, with the bundles in `directory`. */
+export function loaderEnvironment(directory: string): NodeJS.ProcessEnv {
+  const loader = new URL('./test-loader.mjs', import.meta.url);
+  loader.searchParams.set('directory', directory);
+  return { NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --import=${loader}` };
+}

@@ -43,13 +43,18 @@ export interface FileResult {
   readonly tookMs: number;
 }
 
-/** `file` is relative to the workspace root, and `env` adds variables. Never rejects because of what the file does. */
-export async function runTestFile(file: string, timeoutMs: number, env: NodeJS.ProcessEnv = {}): Promise<FileResult> {
+/** `file` is relative to `cwd`, and `env` adds variables. Never rejects because of what the file does. */
+export async function runTestFile(
+  file: string,
+  timeoutMs: number,
+  env: NodeJS.ProcessEnv = {},
+  cwd: string = root,
+): Promise<FileResult> {
   const directory = mkdtempSync(join(tmpdir(), 'fleetmq-test-report-'));
   const reportPath = join(directory, 'report.ndjson');
   const started = performance.now();
   try {
-    const ending = await execute(file, reportPath, timeoutMs, env);
+    const ending = await execute(file, reportPath, timeoutMs, env, cwd);
     return {
       ...judge(file, readReport(reportPath), ending),
       output: ending.output,
@@ -72,12 +77,18 @@ interface Ending {
   readonly output: string;
 }
 
-function execute(file: string, reportPath: string, timeoutMs: number, env: NodeJS.ProcessEnv): Promise<Ending> {
+function execute(
+  file: string,
+  reportPath: string,
+  timeoutMs: number,
+  env: NodeJS.ProcessEnv,
+  cwd: string,
+): Promise<Ending> {
   const child = spawn(
     process.execPath,
     [`--import=${preload}`, `--test-reporter=${reporter}`, `--test-reporter-destination=${reportPath}`, file],
     {
-      cwd: root,
+      cwd,
       detached: hasProcessGroups,
       stdio: ['ignore', 'pipe', 'pipe'],
       env: { ...process.env, ...env, NODE_ENV: 'test', NODE_TEST_CONTEXT: undefined },

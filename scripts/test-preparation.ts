@@ -27,6 +27,6 @@ export const preparations: readonly Preparation[] = [
   },
 ];
 
-export function prepare({ program }: Preparation): Promise<RunResult> {
-  return tryRun(process.execPath, [join(root, program)], { cwd: root, timeoutMs: 3_600_000 });
+export function prepare({ program }: Preparation, cwd: string = root): Promise<RunResult> {
+  return tryRun(process.execPath, [join(cwd, program)], { cwd, timeoutMs: 3_600_000 });
 }

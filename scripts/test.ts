@@ -13,10 +13,10 @@ import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { bundlePrograms } from './test-bundles.ts';
+import { bundlePrograms, loaderEnvironment } from './test-bundles.ts';
 import { type FileResult, formatFailure, formatSlowFiles, runTestFile, stopRunningTests } from './test-file.ts';
 import { type Preparation, preparations, prepare } from './test-preparation.ts';
-import { isClusterTest, runScheduled } from './test-schedule.ts';
+import { runScheduled, timeoutMsOf } from './test-schedule.ts';
 import { applyFilters, findTestFiles, isExtendedTest, isUnitTest } from './test-selection.ts';
 import { formatSkip, isExpectedSkip } from './test-skips.ts';
 import { formatSeconds, print, refuse } from './tools.ts';
@@ -73,9 +73,7 @@ async function runPreparation(preparation: Preparation): Promise<void> {
 async function runAll(files: readonly string[]): Promise<void> {
   using scratch = mkdtempDisposableSync(join(tmpdir(), 'fleetmq-test-run-'));
   if (filters.length === 0 && !flags.unit) await bundlePrograms(scratch.path);
-  const loader = new URL('./test-loader.mjs', import.meta.url);
-  loader.searchParams.set('directory', scratch.path);
-  const cached = { NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --import=${loader}` };
+  const cached = loaderEnvironment(scratch.path);
   const groups = Map.groupBy(files, groupOf);
   const results = new Map<string, FileResult[]>();
   await runScheduled(files, async (file, worker) => {
@@ -88,12 +86,6 @@ async function runAll(files: readonly string[]): Promise<void> {
     record(result);
     if (soFar.length === groups.get(group)?.length) showGroup(group, soFar);
   });
-}
-
-/** The limit only ends a hang. An extended test can need minutes of CPU time, for which the others compete. */
-function timeoutMsOf(file: string): number {
-  if (isExtendedTest(file)) return 900_000;
-  return isClusterTest(file) ? 300_000 : 120_000;
 }
 
 /** The first two directories of a path, such as `packages/log` or `test/fleet`. */

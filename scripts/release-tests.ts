@@ -1,0 +1,76 @@
+/** Decides which of the last release's tests `npm run test:release` runs, and which of their failures it excuses. */
+import { posix } from 'node:path';
+import type { Failure, FileResult } from './test-file.ts';
+
+/** 0.4.0. */
+export const lastRelease: string = 'f9332421505e9b8435fca20e94d9ed0bb5244acb';
+
+export interface Excuse {
+  readonly file: string;
+  /** The test's own name, without those of its suites. */
+  readonly name: string;
+  /** Any other failure of the same test still counts. */
+  readonly error: RegExp;
+  /** Why no program that was written against the release is affected. */
+  readonly reason: string;
+}
+
+export const excuses: readonly Excuse[] = [];
+
+/** Tests that use the product from outside, as globs that git also understands. */
+export const blackBoxTests: readonly string[] = [
+  'test/**/*.test.ts',
+  'apps/cli/src/commands/*.test.ts',
+  'apps/cli/src/dev*.test.ts',
+];
+
+const leftOut = [
+  // These test the repository and its tools.
+  'test/{conformance,fence,install,releases}/**',
+  'test/docs/links.test.ts',
+  // These require a table to list every RPC, setting or metric, so any addition fails them.
+  'test/contract/{method-table,permissions,rpcs}.test.ts',
+  'test/docs/operations.test.ts',
+  // These only start this checkout's own fault tests.
+  'test/chaos/**',
+  // No program depends on the console's screens.
+  'test/console/**',
+];
+
+/** Quick files that cover the main interfaces, and need nothing but npm. */
+export const sample: readonly string[] = [
+  'apps/cli/src/commands/produce.test.ts',
+  'test/backup/restore.test.ts',
+  'test/fleet/{bad-input,groups,table,transactions}.test.ts',
+  'test/kafka/kafkajs.test.ts',
+  'test/queues/queues.test.ts',
+  'test/schemas/schemas.test.ts',
+  'test/security/client.test.ts',
+];
+
+export function isLeftOut(file: string): boolean {
+  return leftOut.some((pattern) => posix.matchesGlob(file, pattern));
+}
+
+export function staleExcuse({ file, name }: Excuse): Failure {
+  return { name, location: file, error: 'the excused failure did not occur; update scripts/release-tests.ts' };
+}
+
+/** Removes a file's excused failures, and adds a failure for each stale excuse. */
+export function applyExcuses(
+  result: FileResult,
+  all: readonly Excuse[],
+): FileResult & { readonly excused: readonly Excuse[] } {
+  const own = all.filter(({ file }) => file === result.file);
+  const covers = ({ name, error }: Excuse, failure: Failure): boolean =>
+    name === failure.name && error.test(failure.error);
+  const excused = own.filter((excuse) => result.failures.some((failure) => covers(excuse, failure)));
+  // A skipped suite does not report the names of its tests.
+  const wasSkipped = ({ name }: Excuse): boolean =>
+    result.skips.some((skip) => skip.name === name || result.passed === 0);
+  const failures = [
+    ...result.failures.filter((failure) => !own.some((excuse) => covers(excuse, failure))),
+    ...own.filter((excuse) => !excused.includes(excuse) && !wasSkipped(excuse)).map(staleExcuse),
+  ];
+  return { ...result, failures, failed: result.failed - result.failures.length + failures.length, excused };
+}

@@ -1,0 +1,101 @@
+/**
+ * `npm run test:release -- [--sample] [--commit COMMIT] [PATH ...]` runs the last release's black-box tests, unchanged,
+ * against this checkout. release-tests.ts selects the tests and lists the excused failures.
+ *
+ * - `--sample` selects about a minute of them, and PATH the files whose path contains it.
+ * - `--commit` takes the tests from another commit, and excuses nothing.
+ *
+ * The last line is `N passed, N failed`, in which an excused failure counts as neither. The exit code is 1 if anything failed or
+ * an excuse is stale, and 2 for invalid arguments.
+ */
+import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { constants, tmpdir } from 'node:os';
+import { join, posix } from 'node:path';
+import { parseArgs } from 'node:util';
+import { buildOverlay } from './release-overlay.ts';
+import { applyExcuses, excuses, lastRelease, sample, staleExcuse } from './release-tests.ts';
+import { bundlePrograms, loaderEnvironment } from './test-bundles.ts';
+import { type Failure, formatFailure, runTestFile, stopRunningTests } from './test-file.ts';
+import { preparations, prepare } from './test-preparation.ts';
+import { runScheduled, timeoutMsOf } from './test-schedule.ts';
+import { applyFilters } from './test-selection.ts';
+import { formatSkip } from './test-skips.ts';
+import { formatSeconds, print, refuse } from './tools.ts';
+
+const program = 'test:release';
+const { values: flags, positionals: filters } = readArguments();
+const commit = flags.commit ?? lastRelease;
+const applicable = commit === lastRelease ? excuses : [];
+
+process.once('exit', stopRunningTests);
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
+  process.on(signal, () => process.exit(128 + constants.signals[signal]));
+}
+const overlay = scratchDirectory('fleetmq-release-');
+const bundles = scratchDirectory('fleetmq-test-run-');
+
+const files = await buildOverlay(commit, overlay).catch((error: Error) =>
+  refuse(program, `cannot extract ${commit} (a shallow clone needs \`git fetch --unshallow\`): ${error.message}`),
+);
+const candidates = files.filter((file) => !flags.sample || sample.some((glob) => posix.matchesGlob(file, glob)));
+const { selected, unmatched } = applyFilters(candidates, filters);
+if (unmatched.length > 0) refuse(program, `no selected test of the release matches ${unmatched.join(', ')}`);
+
+const totals = { files: 0, passed: 0, failed: 0 };
+/** Skips, excuses and the first lines of each failure, which are printed at the end. */
+const summary: string[] = [];
+
+print(`running ${selected.length} of the ${files.length} black-box test files of ${commit.slice(0, 8)}`);
+recordFailures(applicable.filter(({ file }) => !files.includes(file)).map(staleExcuse));
+for (const each of preparations.filter(({ neededBy }) => selected.some((file) => neededBy.test(file)))) {
+  const name = `preparing the ${each.name}`;
+  print(`${name}...`);
+  const { failure, stderr } = await prepare(each, overlay);
+  if (failure !== undefined) recordFailures([{ name, location: each.program, error: `${failure}\n${stderr}` }]);
+}
+if (filters.length === 0) await bundlePrograms(bundles);
+await runScheduled(selected, runFile);
+print(...summary, `${totals.passed} passed, ${totals.failed} failed`);
+process.exitCode = totals.failed === 0 ? 0 : 1;
+
+function readArguments() {
+  try {
+    return parseArgs({ options: { sample: { type: 'boolean' }, commit: { type: 'string' } }, allowPositionals: true });
+  } catch (error) {
+    const usage = `usage: npm run ${program} -- [--sample] [--commit COMMIT] [PATH ...]`;
+    return refuse(program, `${(error as Error).message}\n${usage}`);
+  }
+}
+
+function scratchDirectory(prefix: string): string {
+  const path = mkdtempSync(join(realpathSync(tmpdir()), prefix));
+  process.once('exit', () => rmSync(path, { recursive: true, force: true }));
+  return path;
+}
+
+async function runFile(file: string, worker: number): Promise<void> {
+  const env = { ...loaderEnvironment(bundles), FLEET_TEST_WORKER: String(worker) };
+  const result = applyExcuses(await runTestFile(file, timeoutMsOf(file), env, overlay), applicable);
+  const { passed, failed, excused, skips, output } = result;
+  const counts = Object.entries({ passed, FAILED: failed, excused: excused.length, skipped: skips.length })
+    .flatMap(([label, count]) => (count > 0 ? [`${count} ${label}`] : []))
+    .join(', ');
+  const progress = `${++totals.files}/${selected.length}`.padStart(7);
+  print(`${progress}  ${file.padEnd(44)} ${counts.padEnd(24)} ${formatSeconds(result.tookMs).padStart(8)}`);
+  totals.passed += passed;
+  summary.push(...skips.map(formatSkip), ...excused.map(({ name, reason }) => `excused  ${file}: ${name} (${reason})`));
+  recordFailures(result.failures, failed);
+  if (failed > 0 && output !== '') print(output.trimEnd().replace(/^/gm, '  | '));
+}
+
+/** The overlay is deleted, so its paths are printed in the form that `git show` takes. */
+function recordFailures(failures: readonly Failure[], count = failures.length): void {
+  totals.failed += count;
+  for (const failure of failures) {
+    const text = formatFailure(failure)
+      .replaceAll(`file://${overlay}`, overlay)
+      .replaceAll(`${overlay}/`, `${commit.slice(0, 8)}:`);
+    print(text);
+    summary.push(...text.split('\n').slice(0, 10));
+  }
+}
