@@ -40,7 +40,6 @@ const leftOut = [
 /** Quick files that cover the main interfaces, and need nothing but npm. */
 export const sample: readonly string[] = [
   'apps/cli/src/commands/produce.test.ts',
-  'test/backup/restore.test.ts',
   'test/fleet/{bad-input,groups,table,transactions}.test.ts',
   'test/kafka/kafkajs.test.ts',
   'test/queues/queues.test.ts',
