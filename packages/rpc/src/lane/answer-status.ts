@@ -7,7 +7,7 @@ import { constants, type IncomingHttpHeaders } from 'node:http2';
 import { DomainError, type DomainErrorOptions } from '@fleetmq/shared';
 import { errorOfHttpStatus, errorOfTrailers } from './status.ts';
 
-/** How an answer ends; without an error: OK. */
+/** The outcome of a response. No error means OK. */
 export interface Status {
   readonly error: DomainError | undefined;
 }
@@ -17,12 +17,12 @@ export class AnswerStatus {
   #inHeaders: Status | undefined;
   #ofHttp: Status | undefined;
 
-  /** Undefined as long as there is none. */
+  /** Undefined until a status has arrived. */
   get current(): Status | undefined {
     return this.#inTrailers ?? this.#inHeaders ?? this.#ofHttp;
   }
 
-  /** Throws for an answer that is none of gRPC and looks like a good one. */
+  /** Throws if the response has HTTP status 200 but is not gRPC. */
   takeHeaders(headers: IncomingHttpHeaders): void {
     const httpStatus = Number(headers[':status']);
     const type = headers['content-type'] ?? '';
@@ -34,7 +34,7 @@ export class AnswerStatus {
     }
   }
 
-  /** A body has begun: a status in the headers before it means nothing. */
+  /** Once a body has begun, a status in the headers no longer counts. */
   takeData(): void {
     this.#inHeaders = undefined;
   }
@@ -44,14 +44,17 @@ export class AnswerStatus {
   }
 }
 
-/** What cannot be read is the peer's fault and not the caller's, and says nothing of what the peer has done. */
+/** An unreadable response is the peer's fault, not the caller's, and leaves the call's outcome unknown. */
 export function errorOfAnswer(error: DomainError): DomainError {
   if (error.outcomeUnknown) return error;
   const code = error.code === 'INVALID_REQUEST' ? 'NOT_AVAILABLE' : error.code;
   return new DomainError(code, `the response cannot be read: ${error.message}`, { outcomeUnknown: true, cause: error });
 }
 
-/** For a stream that was reset, or lost with its connection. What gRPC calls INTERNAL or CANCELLED is worth another node here. */
+/**
+ * Returns the error for a stream that was reset or lost its connection. What gRPC calls INTERNAL or CANCELLED becomes
+ * NOT_AVAILABLE, so that the caller tries another node.
+ */
 export function errorOfReset(rstCode: number, call: string, text: string, options: DomainErrorOptions): DomainError {
   switch (rstCode) {
     case constants.NGHTTP2_ENHANCE_YOUR_CALM:

@@ -6,14 +6,17 @@
  * A body that the peer does not read delays the next one by at most `patienceMs`.
  */
 const patienceMs = 100;
-/** A shorter body does not wait: it is a few frames, and its caller may care for latency. */
+/** A smaller body does not wait, because it is only a few frames and its caller may be sensitive to latency. */
 export const longBodyBytes = 64 * 1024;
 
 export class BodyTurns {
   readonly #waiting: (() => Promise<void>)[] = [];
   #isTaken = false;
 
-  /** `send` begins to send, at once if nobody does, and resolves when the body has left or never will. Must not throw. */
+  /**
+   * Queues `send`, or calls it immediately if no other body is being sent. It must resolve once its body has been sent or
+   * abandoned, and must not throw.
+   */
   take(send: () => Promise<void>): void {
     if (this.#isTaken) this.#waiting.push(send);
     else void this.#run(send);

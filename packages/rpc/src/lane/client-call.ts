@@ -20,7 +20,7 @@ import { letGoOfStream } from './closed-stream.ts';
 import { endWithFrame, messageLength, type RawMessage, writeFrame } from './frames.ts';
 import { timerMsMax } from './timeout.ts';
 
-/** Takes what the peer answers. `push` and `finish` may throw DomainErrors for what is not gRPC. */
+/** Receives the peer's response. `push` and `finish` may throw DomainErrors for invalid gRPC. */
 export interface Receiver {
   attach?(stream: ClientHttp2Stream): void;
   push(chunk: Uint8Array): void;
@@ -30,15 +30,18 @@ export interface Receiver {
 
 /** A call whose request is a stream. */
 export interface RawBidiCall {
-  /** False: above the high-water mark, await `drained()`. Throws the call's error when it is over, LIMIT_EXCEEDED when full. */
+  /**
+   * Returns false above the high-water mark, and the caller should then await `drained()`. Throws the call's error if it
+   * has ended, and LIMIT_EXCEEDED if the buffer is full.
+   */
   send(message: RawMessage): boolean;
-  /** Resolves when `send` has room again; rejects with the call's error when it is over. */
+  /** Resolves when `send` has capacity again. Rejects with the call's error if the call ends. */
   drained(): Promise<void>;
-  /** Ends the request; answers still come. */
+  /** Ends the request stream. Responses can still arrive. */
   end(): void;
-  /** One consumer. Leaving the loop early cancels the call. */
+  /** Supports one consumer. Leaving the loop early cancels the call. */
   readonly responses: AsyncIterableIterator<Uint8Array>;
-  /** Cancels the call if it is not over. */
+  /** Cancels the call unless it has already ended. */
   close(): void;
 }
 
@@ -49,15 +52,15 @@ export interface ClientCallOptions {
   readonly signal: AbortSignal | undefined;
   readonly onData: (() => void) | undefined;
   readonly writeMaxBytes: number;
-  /** `send` asks to wait above this many bytes that have not left, and refuses above twice as many. */
+  /** Above this many unsent bytes, `send` returns false. Above twice as many, it throws. */
   readonly sendBufferBytes: number;
-  /** Host and port, for error texts. */
+  /** The host and port, for error messages. */
   readonly peer: string;
-  /** Text for a connection that is lost under the call. */
+  /** Returns the error message for a connection that is lost during the call. */
   readonly failureText: (stream: ClientHttp2Stream) => string;
   /** The error for headers above the peer's limit, for which it resets the stream as it does for a flood. */
   readonly headerError: (stream: ClientHttp2Stream) => DomainError | undefined;
-  /** Told once, when the call is over. */
+  /** Called once, when the call ends. */
   readonly onOver: (call: ClientCall) => void;
 }
 
@@ -80,11 +83,11 @@ export class ClientCall {
   #error: DomainError | undefined;
   #streamError: Error | undefined;
   #waiters: Waiter[] = [];
-  /** Headers of the answer, once they are there. */
+  /** The response headers, once they have arrived. */
   headers: IncomingHttpHeaders = {};
-  /** Trailers of the answer, once they are there. */
+  /** The response trailers, once they have arrived. */
   trailers: IncomingHttpHeaders = {};
-  /** True when the peer has certainly not begun with this call. */
+  /** True if the peer has certainly not started to process this call. */
   unprocessed = false;
 
   constructor(options: ClientCallOptions) {
@@ -103,12 +106,12 @@ export class ClientCall {
     return this.#over;
   }
 
-  /** Headers of the answer; rejects when the call ends without any. */
+  /** Resolves with the response headers, or rejects if the call ends without any. */
   get responded(): Promise<IncomingHttpHeaders> {
     return this.#responded.promise;
   }
 
-  /** The session is open and this is the call's stream. Sends what was held. */
+  /** Attaches the call's stream once the session is open, and sends the buffered messages. */
   start(stream: ClientHttp2Stream): void {
     stream.on('error', (error) => {
       this.#streamError = error;
@@ -135,7 +138,10 @@ export class ClientCall {
     this.#sendHeld(stream);
   }
 
-  /** Sends one message. False: above the high-water mark, wait for `drained`. Throws when the call is over or the buffer full. */
+  /**
+   * Sends one message. Returns false above the high-water mark, and the caller should then await `drained`. Throws if the
+   * call has ended or the buffer is full.
+   */
   send(message: RawMessage): boolean {
     this.#assertSendable();
     const length = this.#checkedLength(message);
@@ -161,7 +167,7 @@ export class ClientCall {
     else endWithFrame(this.#stream, message, length);
   }
 
-  /** Resolves when all of the request has left, or the call is over. To be called once. */
+  /** Resolves when the whole request has been sent or the call has ended. Call it only once. */
   sent(): Promise<void> {
     if (this.#over || this.#stream?.writableFinished === true) return Promise.resolve();
     return new Promise((resolve) => {
@@ -169,21 +175,21 @@ export class ClientCall {
     });
   }
 
-  /** Ends the request; the answer still comes. */
+  /** Ends the request stream. The response can still arrive. */
   end(): void {
     if (this.#hasEnded || this.#over) return;
     this.#hasEnded = true;
     this.#stream?.end();
   }
 
-  /** Resolves when `send` would say true; rejects when the call is over. */
+  /** Resolves when the send buffer is below its high-water mark. Rejects if the call ends. */
   drained(): Promise<void> {
     if (this.#over) return Promise.reject(this.#overError());
     if (this.#waitingBytes() < this.#options.sendBufferBytes) return Promise.resolve();
     return new Promise((resolve, reject) => this.#waiters.push({ resolve, reject }));
   }
 
-  /** Ends the call with this error, unless it is over. The peer is told with a reset. */
+  /** Fails the call with this error and resets its stream, unless the call has already ended. */
   fail(error: DomainError): void {
     if (this.#over) return;
     this.#finish(error);
@@ -291,7 +297,7 @@ export class ClientCall {
     );
   }
 
-  /** Runs a step of reading; what a peer sends may end the call, never throw into the event loop. */
+  /** Runs a read step. Data from the peer may fail the call, but must never throw into the event loop. */
   #guard(step: () => void): void {
     if (this.#over) return;
     try {
@@ -310,7 +316,7 @@ export class ClientCall {
     this.#held = [];
     this.#heldBytes = 0;
     this.#onSent?.();
-    // An error costs its stack: none is made for a call that ended well with nobody waiting, which is nearly every call.
+    // Capturing a stack trace is expensive, so the usual call, which succeeds with no waiters, creates no error.
     if (error !== undefined || this.#waiters.length > 0) {
       const failure = this.#overError();
       for (const waiter of this.#waiters.splice(0)) waiter.reject(failure);
@@ -324,9 +330,10 @@ export class ClientCall {
 const aborted = AbortSignal.abort();
 
 /**
- * Resets a stream with CANCEL. The stream's own `close` would end the request properly before it resets it, so that a peer
- * might take half a request for all of it; what an abort signal destroys is reset alone. The error that it makes for that is seen
- * by nobody, and without a stack costs a fifth: a gateway may cancel hundreds of calls in one turn.
+ * Resets a stream with CANCEL. The stream's own `close` would end the request normally before the reset, so the peer could
+ * mistake a partial request for a complete one. An abort signal sends only the reset. Nothing reads the error that Node
+ * creates for the abort, and omitting its stack trace cuts the cost to a fifth. That matters because a gateway may cancel
+ * hundreds of calls in one turn.
  */
 function cancel(stream: ClientHttp2Stream): void {
   if (stream.destroyed) return;

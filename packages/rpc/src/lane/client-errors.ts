@@ -6,7 +6,7 @@ export function timeout(path: string, timeoutMs: number): DomainError {
   return new DomainError('TIMEOUT', text, { outcomeUnknown: true });
 }
 
-/** `reason` is that of the caller's signal. */
+/** `reason` is the abort reason of the caller's signal. */
 export function cancellation(reason: unknown): DomainError {
   return isDomainError(reason) ? reason : new DomainError('CANCELLED', 'the call was cancelled', { cause: reason });
 }

@@ -26,7 +26,7 @@ const reservedHeaders = new Set([
   'user-agent',
 ]);
 
-/** Node writes header values as they are, and throws late for some names: what is not allowed is refused here. */
+/** Rejects invalid headers up front, because Node writes values unchecked, and throws only later for some names. */
 export function pushHeaders(target: string[], headers: Readonly<Record<string, string>>): void {
   for (const [name, value] of Object.entries(headers)) {
     if (!headerName.test(name) || reservedHeaders.has(name) || !headerValue.test(value)) {
@@ -48,12 +48,12 @@ export function headerSizeError(headers: readonly string[], bytesMax: number): D
   return bytes > bytesMax ? headersTooLarge(`${bytes} bytes, limit ${bytesMax}`) : undefined;
 }
 
-/** Any form of web headers as a plain object. */
+/** Converts any form of web headers to a plain object. */
 export function plainHeaders(header: HeadersInit | undefined): Record<string, string> | undefined {
   return header === undefined ? undefined : Object.fromEntries(new Headers(header));
 }
 
-/** Headers without HTTP/2's pseudo headers. */
+/** Converts to web headers, omitting HTTP/2's pseudo-headers. */
 export function webHeaders(headers: IncomingHttpHeaders): Headers {
   const web = new Headers();
   for (const [name, value] of Object.entries(headers)) {

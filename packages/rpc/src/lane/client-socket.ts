@@ -7,7 +7,7 @@ import * as tls from 'node:tls';
 import { type ConnectionFault, DomainError } from '@fleetmq/shared';
 import { asTrustAnchors, hostsOf } from '@fleetmq/shared/runtime/identity';
 
-/** What a client needs for TLS: PEM texts, in the form of Node's own options. */
+/** A client's TLS options, in Node's own format. Certificates and keys are PEM. */
 export type ClientTls = Pick<tls.ConnectionOptions, 'ca' | 'cert' | 'key' | 'servername' | 'checkServerIdentity'>;
 
 export function openSocket(url: URL, options: ClientTls = {}): net.Socket {

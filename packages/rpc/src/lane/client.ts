@@ -37,48 +37,57 @@ import { formatTimeout } from './timeout.ts';
 import { UnaryReceiver } from './unary-receiver.ts';
 
 export interface LaneClientLimits {
-  /** Largest answer message, in bytes. Default 16 MiB. */
+  /** The maximum size of a response message, in bytes. Default 16 MiB. */
   readonly readMaxBytes: number;
-  /** Largest request message, in bytes. Default 16 MiB. */
+  /** The maximum size of a request message, in bytes. Default 16 MiB. */
   readonly writeMaxBytes: number;
-  /** Answer bytes of a stream that may wait for the consumer before the peer is stopped. Default 8 MiB. */
+  /** How many unread response bytes a stream buffers before flow control stops the peer. Default 8 MiB. */
   readonly receiveBufferBytes: number;
   /** Above this many unsent bytes, `send` returns false, and refuses a message that would exceed twice as many. Default 1 MiB. */
   readonly sendBufferBytes: number;
-  /** Open calls of the transport. Default 4,096. */
+  /** The maximum number of open calls on the transport. Default 4,096. */
   readonly callsMax: number;
-  /** Deadline of a unary call that names none. Default 30 s. */
+  /** The timeout of a unary call that does not set one. Default 30 s. */
   readonly defaultTimeoutMs: number;
 }
 
 export interface LaneTransportOptions {
-  /** `http://host:port` or `https://host:port`. A path is put before the path of every call. */
+  /** `http://host:port` or `https://host:port`. If it has a path, that prefixes the path of every call. */
   readonly baseUrl: string;
   /** A function must return the same object until the options change. New calls then use a new connection. */
   readonly tls?: ClientTls | (() => ClientTls | undefined) | undefined;
   readonly limits?: Partial<LaneClientLimits>;
-  /** Flow control: bytes per stream (default 1 MiB) and per connection (default 16 MiB). */
+  /** The flow-control windows, in bytes per stream (default 1 MiB) and per connection (default 16 MiB). */
   readonly windows?: { readonly streamBytes?: number; readonly connectionBytes?: number };
-  /** PING a silent peer under open calls after `intervalMs` (default 30 s); it has `timeoutMs` to answer (default 10 s). */
+  /**
+   * While calls are open, a peer that is silent for `intervalMs` (default 30 s) gets a PING, and must respond within
+   * `timeoutMs` (default 10 s).
+   */
   readonly keepalive?: { readonly intervalMs?: number; readonly timeoutMs?: number };
-  /** Bound on opening a connection, TLS and HTTP/2 handshake included. Default 5 s. */
+  /** The timeout for opening a connection, including the TLS and HTTP/2 handshakes. Default 5 s. */
   readonly connectTimeoutMs?: number;
   /** Memory that Node lets one HTTP/2 session use, in MiB. Default 64. */
   readonly sessionMemoryMiB?: number;
   /** Opens more connections when calls exceed the peer's stream limit, instead of queueing them. Default false. */
   readonly spreadCalls?: boolean;
-  /** Where long answers are put together. Who has done with one releases its lease (`buffers.leaseOf(answer)`); none has to. Default: memory of their own. */
+  /**
+   * The pool in which large responses are assembled. A caller that has finished with a response may release its lease
+   * (`buffers.leaseOf(response)`), but need not. By default, each gets a new buffer.
+   */
   readonly buffers?: BufferPool | undefined;
-  /** Headers for each call, asked for when the call starts, such as `authorization`. */
+  /** Returns extra headers, such as `authorization`. It is called when each call starts. */
   readonly headers?: (method: DescMethod) => Readonly<Record<string, string>>;
 }
 
 export interface RawCallOptions {
   readonly signal?: AbortSignal | undefined;
-  /** Sent as `grpc-timeout` and enforced here. Unary: the transport's default if absent. Streams: none if absent. */
+  /**
+   * Sent as `grpc-timeout` and also enforced locally. If absent, a unary call uses the transport's default, and a stream
+   * has no timeout.
+   */
   readonly timeoutMs?: number | undefined;
   readonly headers?: Readonly<Record<string, string>> | undefined;
-  /** Told whenever bytes of the answer have come, whole messages or not. */
+  /** Called whenever response bytes arrive, even if they do not complete a message. */
   readonly onData?: (() => void) | undefined;
 }
 
@@ -86,15 +95,15 @@ export type { RawBidiCall };
 
 export interface LaneTransport extends Transport, AsyncDisposable {
   readonly baseUrl: string;
-  /** Calls that are not over. */
+  /** The number of calls in flight. */
   readonly openCalls: number;
   /** False once open calls take half of the peer's stream limit: another long call might starve the short ones. */
   readonly hasRoomForStream?: boolean;
-  /** One message each way. The answer is a view of receive buffers: copy what is kept for long. */
+  /** Makes a unary call. The response is a view of the receive buffers, so copy anything that you keep for long. */
   rawUnary(method: DescMethod, message: RawMessage, options?: RawCallOptions): Promise<Uint8Array>;
-  /** One message, many answers. Starts when it is called, not when it is iterated; leaving the loop cancels the call. */
+  /** Makes a server-streaming call, which starts immediately, not on iteration. Leaving the loop cancels it. */
   rawServerStream(method: DescMethod, message: RawMessage, options?: RawCallOptions): AsyncIterableIterator<Uint8Array>;
-  /** Many messages each way; also for methods that answer once. */
+  /** Makes a bidirectional or client-streaming call. */
   rawBidi(method: DescMethod, options?: RawCallOptions): RawBidiCall;
   /** Ends all calls with CANCELLED or NOT_AVAILABLE and closes the connection. */
   close(): Promise<void>;
@@ -372,7 +381,7 @@ interface UnaryAnswer {
   readonly call?: ClientCall;
 }
 
-/** Encodes and sends a typed request stream, as fast as the peer takes it. */
+/** Encodes and sends a typed request stream, as fast as the peer reads it. */
 async function pumpRequests<I extends DescMessage>(
   schema: I,
   input: AsyncIterable<MessageInitShape<I>>,
@@ -385,7 +394,7 @@ async function pumpRequests<I extends DescMessage>(
     }
     call.end();
   } catch (error) {
-    // An error of the call itself is already with its receiver; an error of the input ends the call.
+    // If the call failed, its receiver already has the error. If the input failed, this ends the call.
     call.fail(
       isDomainError(error) ? error : new DomainError('CANCELLED', 'the request stream failed', { cause: error }),
     );

@@ -26,7 +26,7 @@ test('what belonged to a call is gone with the next collections of the young gen
   collect({ type: 'major' });
   for (let i = 0; i < calls; i++) await client.rawUnary(unaryMethod, Buffer.alloc(100));
   await waitFor('the server has closed its calls', () => server.lane.openCalls === 0);
-  // What has survived one may be moved by the second.
+  // An object that survives one collection may be promoted by the next.
   for (let i = 0; i < 3; i++) collect({ type: 'minor' });
   const before = process.memoryUsage().heapUsed;
   collect({ type: 'major' });

@@ -13,7 +13,7 @@ import { isTestedNode } from '../tested-node.ts';
 /** An `error` event without a listener would end the process. */
 const ignoreError = (): void => undefined;
 
-/** To be called when the stream is closed, by whoever looks after it. The other listeners of that event still hear of it. */
+/** The stream's owner calls this on its `close` event. The other listeners of that event still run. */
 export function letGoOfStream(stream: Http2Stream): void {
   // This also removes Node's own listeners.
   if (!isTestedNode) return;

@@ -1,4 +1,4 @@
-/** What gRPC over HTTP/2 says of a client, answer by answer, for the lane's client and for Connect's. */
+/** Checks how the lane's client and Connect's handle each kind of response, against the gRPC over HTTP/2 specification. */
 import assert from 'node:assert/strict';
 import type { ServerHttp2Stream } from 'node:http2';
 import { after, before, describe, test } from 'node:test';
@@ -39,7 +39,7 @@ function compare(result: CallResult, { messages = [], text }: AnswerCase): void 
   else if (text !== undefined) assert.match(result.text, text);
 }
 
-/** A client, and a server that answers each of its calls as the case says. */
+/** Starts a client, and a server that responds to each of its calls as the case specifies. */
 function startAnswering(connect: (url: string, readMaxBytes: number) => ConformanceClient) {
   let server: Awaited<ReturnType<typeof startHttp2>>;
   let client: ConformanceClient;

@@ -1,4 +1,4 @@
-/** Every client against every server: the lane's two halves, Connect's, and those of @grpc/grpc-js must agree on each outcome. */
+/** Runs every client against every server. The lane, Connect and @grpc/grpc-js must agree on each outcome. */
 import assert from 'node:assert/strict';
 import { constants } from 'node:http2';
 import { after, before, describe, test } from 'node:test';
@@ -29,7 +29,7 @@ import { startHttp2 } from './testing/peer.ts';
 interface OutcomeCase extends CallRequest {
   readonly name: string;
   readonly messages: readonly string[];
-  /** Absent: OK. */
+  /** Defaults to OK. */
   readonly fails?: { readonly status: number; readonly code: ErrorName; readonly text: string | RegExp };
   readonly cancelsAfter?: string;
 }

@@ -1,6 +1,6 @@
 /**
- * What gRPC over HTTP/2 says of a server, case by case on the wire, for the lane and for Connect. The expectations come from
- * gRPC's PROTOCOL-HTTP2.md, statuscodes.md and compression.md and from what the Connect project's conformance suite asks.
+ * Checks the lane's server and Connect's against gRPC over HTTP/2, at the wire level. The expectations come from gRPC's
+ * PROTOCOL-HTTP2.md, statuscodes.md and compression.md, and from the Connect project's conformance suite.
  */
 import assert from 'node:assert/strict';
 import * as http2 from 'node:http2';

@@ -1,4 +1,4 @@
-/** The memory of an answer that its caller does not take comes back, but never while the socket may still read it. */
+/** The memory of an unread response is released, but never while the socket may still read it. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import * as http2 from 'node:http2';
@@ -15,7 +15,7 @@ import { connect, frame, startLane, unaryMethod } from './testing/lane.ts';
 
 const mebibyte = 1024 * 1024;
 const reason = new DomainError('LIMIT_EXCEEDED', 'others need the memory');
-/** Content of an answer, and what its memory is overwritten with as soon as it has come back. */
+/** The byte that fills a response, and the byte that overwrites it as soon as it is released. */
 const [content, spoiled] = [1, 2];
 
 async function startAnswering(bytes: number, listener: Partial<ListenerLimits> = {}) {
@@ -74,7 +74,10 @@ for (const [what, end] of Object.entries(endings)) {
   }
 }
 
-/** A way to the port on which nothing comes back until `flow`, which resolves with all that has come when the port has closed it. */
+/**
+ * Starts a proxy to the port that reads no responses until `flow` is called. That resolves with all the received bytes
+ * once the server has closed the connection.
+ */
 async function blockedWay(port: number) {
   const received: Buffer[] = [];
   const far = Promise.withResolvers<net.Socket>();
@@ -82,7 +85,7 @@ async function blockedWay(port: number) {
     const socket = net.connect(port, '127.0.0.1');
     for (const each of [near, socket]) each.on('error', () => undefined);
     near.pipe(socket);
-    // The first bytes let the caller's HTTP/2 begin.
+    // The client needs the first bytes to complete its HTTP/2 handshake.
     socket.once('data', (first: Buffer) => {
       socket.pause();
       near.write(first);
@@ -95,7 +98,7 @@ async function blockedWay(port: number) {
     url: `http://127.0.0.1:${(server.address() as net.AddressInfo).port}`,
     async flow(): Promise<Buffer> {
       const socket = await far.promise;
-      // A reset is what is to be expected: `once` would throw it.
+      // A reset is expected here, and `once` would throw it.
       const closed = new Promise((resolve) => socket.once('close', resolve));
       socket.on('data', (chunk: Buffer) => received.push(chunk));
       socket.resume();
@@ -107,9 +110,10 @@ async function blockedWay(port: number) {
 }
 
 test('what still waits in a socket when its HTTP/2 session is ended is what it was when it was sent', async () => {
-  // More than the kernel keeps for both ends; the rest of the answer has no window, so HTTP/2 holds back a part of the same memory.
+  // The window exceeds the kernel's buffers at both ends. The response exceeds the window, so HTTP/2 also queues part of the
+  // same memory.
   const [answerBytes, windowBytes] = [32 * mebibyte, 24 * mebibyte];
-  // The session of a silent caller ends at the second look, and its socket at the third.
+  // A silent client's session is closed at the second check, and its socket at the third.
   const { lane, contexts } = await startAnswering(answerBytes, { pingMs: 1, pingTimeoutMs: 1, checkMs: 500 });
   await using _lane = lane;
   using way = await blockedWay(lane.port);

@@ -70,7 +70,7 @@ test('compression, foreign flags and cut frames are refused', () => {
   }
 });
 
-/** Bytes of the heap that are in use, garbage not counted. */
+/** Returns the heap bytes in use, excluding garbage. */
 function memoryInUse(): number {
   setFlagsFromString('--expose-gc');
   (runInNewContext('gc') as () => void)();

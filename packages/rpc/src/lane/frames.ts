@@ -12,38 +12,38 @@ import { type BufferPool, DomainError } from '@fleetmq/shared';
 import { hasSentAll, type PeerConnection } from '../server/connection.ts';
 import { isTestedNode } from '../tested-node.ts';
 
-/** One outgoing message, whole or as pieces that follow each other. The bytes must not change before the call has ended. */
+/** One outgoing message, as a single buffer or consecutive pieces. The bytes must not change until the call ends. */
 export type RawMessage = Uint8Array | readonly Uint8Array[] | OwnedMessage;
 
-/** A message whose memory the sender wants back. */
+/** A message whose memory the sender wants to reuse. */
 export interface OwnedMessage {
   readonly pieces: readonly Uint8Array[];
   /**
-   * Runs once, when the bytes have left, or were dropped with an answer that its caller did not take. Never for bytes that may still be
-   * on their way, nor for a request that failed: its caller may want to repeat it.
+   * Called once, when the bytes have been sent or copied, or were discarded with a response that the client did not read.
+   * It is never called while the bytes may still be in flight, or for a failed request, which the caller may retry.
    */
   readonly release: () => void;
 }
 
 const headerLength = 5;
-/** Chunks below this size are gathered in a block instead of being held one by one. */
+/** Smaller chunks are coalesced into a block instead of being retained individually. */
 const smallChunk = 1_024;
 const blockLength = 8_192;
-/** A message up to this size is copied behind its header: one write is cheaper than two. */
+/** A message up to this size is copied into one buffer with its header, because one write is cheaper than two. */
 export const joinedMax = 8_192;
 
 const awaitingHeader = -1;
 
 export interface FrameReaderOptions {
-  /** Where messages that are put together from several chunks lie, where it has memory for their length. */
+  /** The pool in which messages that span several chunks are assembled, if it has buffers of their size. */
   readonly buffers?: BufferPool | undefined;
-  /** Told of each chunk that the reader has done with: all of it was copied. The others are in the hands of who got the messages. */
+  /** Called for each chunk that the reader has copied completely. Other chunks belong to the recipients of the messages. */
   readonly letGo?: ((chunk: Uint8Array) => void) | undefined;
-  /** Takes note of messages that are marked as compressed. Without it there is no encoding, and they are refused. */
+  /** Collects the messages that are flagged as compressed. If absent, the call has no encoding, and they are rejected. */
   readonly compressed?: WeakSet<Uint8Array> | undefined;
 }
 
-/** Cuts chunks into messages. Throws DomainErrors; after a throw it must not be used again. */
+/** Splits chunks into messages. It throws DomainErrors, and must not be used again after one. */
 export class FrameReader {
   readonly #messageBytesMax: number;
   readonly #buffers: BufferPool | undefined;
@@ -52,10 +52,10 @@ export class FrameReader {
   #isCompressed = false;
   #length = awaitingHeader;
   #headerBytes = 0;
-  /** Only for a header that comes in pieces. */
+  /** Allocated only if a header spans chunks. */
   #header: Uint8Array | undefined;
   #held: Uint8Array[] = [];
-  /** Chunks of which nothing is needed once the held pieces are copied. */
+  /** Chunks that are no longer needed once the held pieces have been copied. */
   #heldChunks: Uint8Array[] = [];
   #heldBytes = 0;
   #block: Uint8Array | undefined;
@@ -69,7 +69,7 @@ export class FrameReader {
     this.#compressed = compressed;
   }
 
-  /** Takes the next chunk and hands each message that it completes to `deliver`, in order. Keeps views of `chunk`. */
+  /** Reads the next chunk, and passes each message that it completes to `deliver`, in order. Retains views of `chunk`. */
   push(chunk: Uint8Array, deliver: (message: Uint8Array) => void): void {
     let at = 0;
     let isDelivered = false;
@@ -98,7 +98,7 @@ export class FrameReader {
     else this.#letGo?.(chunk);
   }
 
-  /** To be called at the end of the stream: a frame that is cut short is refused with INVALID_REQUEST. */
+  /** Call this at the end of the stream. Throws INVALID_REQUEST if the last frame is truncated. */
   finish(): void {
     if (this.#length === awaitingHeader && this.#headerBytes === 0) return;
     const got = this.#length === awaitingHeader ? this.#headerBytes : headerLength + this.#heldBytes;
@@ -119,7 +119,7 @@ export class FrameReader {
     return at;
   }
 
-  /** What a whole header at `at` says; refuses it unless it is one of a message that may come. */
+  /** Returns the message length from the complete header at `at`. Throws if its flag or length is not allowed. */
   #lengthOf(bytes: Uint8Array, at: number): number {
     const flag = bytes[at];
     const length =
@@ -141,7 +141,7 @@ export class FrameReader {
     if (flag !== 1) {
       throw new DomainError('INVALID_REQUEST', `a gRPC frame starts with flag ${flag}, not with 0 or 1`);
     }
-    // No encoding was agreed on, by either side: gRPC wants INTERNAL for it (compression.md, "ill-constructed message").
+    // Neither side declared an encoding, so gRPC requires INTERNAL (compression.md, "ill-constructed message").
     if (this.#compressed === undefined) {
       throw new DomainError('UNKNOWN_ERROR', 'a message is marked as compressed, without an encoding');
     }
@@ -153,7 +153,7 @@ export class FrameReader {
     this.#isCompressed = false;
   }
 
-  /** False when the piece was copied. */
+  /** Returns true if the piece was retained, and false if it was copied. */
   #hold(piece: Uint8Array): boolean {
     this.#heldBytes += piece.length;
     if (piece.length >= smallChunk) {
@@ -180,7 +180,7 @@ export class FrameReader {
 
   #join(last: Uint8Array): Uint8Array {
     this.#closeBlock();
-    // Not from Node's pool: the message may live long, and its slice must not be shared with anyone.
+    // This avoids Node's pool, because the message may be long-lived and must not share its buffer.
     const message = this.#buffers?.take(this.#length)?.bytes ?? Buffer.allocUnsafeSlow(this.#length);
     let at = 0;
     for (const piece of this.#held) {
@@ -197,13 +197,13 @@ export class FrameReader {
   }
 }
 
-/** A message as its pieces. */
+/** Returns a message's pieces. */
 export function piecesOf(message: RawMessage): readonly Uint8Array[] {
   if (message instanceof Uint8Array) return [message];
   return 'pieces' in message ? message.pieces : message;
 }
 
-/** Bytes of a message. */
+/** Returns a message's length in bytes. */
 export function messageLength(message: RawMessage): number {
   if (message instanceof Uint8Array) return message.length;
   let length = 0;
@@ -211,7 +211,7 @@ export function messageLength(message: RawMessage): number {
   return length;
 }
 
-/** A message as one stretch of memory, the sender's where that is possible; one that is owned is copied and let go. */
+/** Returns a message as one buffer, which is the sender's own if possible. An owned message is copied and released. */
 export function joinPieces(message: RawMessage): Uint8Array {
   if (message instanceof Uint8Array) return message;
   const joined = Buffer.concat(piecesOf(message));
@@ -244,8 +244,8 @@ function joinedFrame(message: RawMessage, length: number): Buffer {
 }
 
 /**
- * Writes one message as a frame; large ones without copying them. False when the stream asks to wait for `drain`. With the
- * connection of its caller the message is an answer, whose memory comes back also when the caller does not take it.
+ * Writes one message as a frame, without copying a large one on a tested Node. Returns false if the writer should wait for
+ * `drain`. Pass `caller` for a response, so that its memory is released even if the client never reads it.
  */
 export function writeFrame(
   stream: Writable,

@@ -17,9 +17,9 @@ const waitingMax = 1_024;
 let running = 0;
 const waiting = new Ring<() => void>(waitingMax);
 
-/** The messages of one call: some are marked as compressed, and others may come between them. */
+/** Decompresses the messages of one call, which may mix compressed and uncompressed ones. */
 export class GzipMessages {
-  /** Those that are marked, as the reader of their frames has found them. */
+  /** The messages that the frame reader found flagged as compressed. */
   readonly marked = new WeakSet<Uint8Array>();
   readonly #messageBytesMax: number;
 
@@ -27,19 +27,19 @@ export class GzipMessages {
     this.#messageBytesMax = messageBytesMax;
   }
 
-  /** The message as its caller had it. Rejects with what `inflateMessage` does. */
+  /** Resolves with the original message. Rejects with the errors of `inflateMessage`. */
   async open(message: Uint8Array): Promise<Uint8Array> {
     return this.marked.has(message) ? await inflateMessage(message, this.#messageBytesMax) : message;
   }
 
-  /** Opens each message when it is asked for. */
+  /** Decompresses each message on demand. */
   openAll(messages: AsyncIterableIterator<Uint8Array>): AsyncIterableIterator<Uint8Array> {
     return {
       next: async () => {
         const next = await messages.next();
         return next.done === true ? next : { done: false, value: await this.open(next.value) };
       },
-      // Not left to a generator: that would wait for a message that is being asked for.
+      // A generator's `return` would wait for a pending `next`.
       return: async () => (await messages.return?.()) ?? { done: true, value: undefined },
       [Symbol.asyncIterator]() {
         return this;
@@ -48,7 +48,10 @@ export class GzipMessages {
   }
 }
 
-/** For a call with this `grpc-encoding`; undefined: its messages are not compressed. UNIMPLEMENTED for what is not taken. */
+/**
+ * Returns the decompressor for a `grpc-encoding`, or undefined if messages are not compressed. Throws UNIMPLEMENTED for an
+ * unsupported encoding.
+ */
 export function gzipMessagesOf(
   encoding: string | string[] | undefined,
   messageBytesMax: number,
@@ -59,8 +62,8 @@ export function gzipMessagesOf(
 }
 
 /**
- * Rejects with REQUEST_TOO_LARGE as soon as the message is longer than `messageBytesMax`, with INVALID_REQUEST when it is not gzip or
- * is cut short, with LIMIT_EXCEEDED when too many wait. An empty message stays empty.
+ * Rejects with REQUEST_TOO_LARGE as soon as the output exceeds `messageBytesMax`, with INVALID_REQUEST if the input is
+ * truncated or not gzip, and with LIMIT_EXCEEDED if the queue is full. An empty message stays empty.
  */
 export async function inflateMessage(message: Uint8Array, messageBytesMax: number): Promise<Uint8Array<ArrayBuffer>> {
   if (message.length === 0) return new Uint8Array();

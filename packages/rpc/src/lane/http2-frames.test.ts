@@ -39,7 +39,7 @@ function requestHeaders(method: string, contentType: string): Buffer {
   ]);
 }
 
-/** Mostly sensible frames, so that streams get as far as a handler before something goes wrong. */
+/** Generates mostly valid frames, so that streams reach a handler before something goes wrong. */
 const streamId = fc.constantFrom(0, 1, 1, 1, 3, 3, 5, 2);
 const uint32 = fc.integer({ min: 0, max: 0xffffffff }).map((value) => {
   const bytes = Buffer.alloc(4);
@@ -80,7 +80,7 @@ const anyRequestFrame = fc.oneof(
 );
 
 test('no sequence of HTTP/2 frames harms the process or leaves a call behind', async () => {
-  // Some sequences make Node keep a session that neither reads nor writes: those are found by silence.
+  // Some sequences make Node keep a session that neither reads nor writes. The server detects those by their silence.
   const listener = { checkMs: 20, pingMs: 40, pingTimeoutMs: 40 };
   const handlers: FixtureHandlers = {
     unary: async (request) => request,

@@ -13,14 +13,15 @@ import { FrameReader } from './frames.ts';
 import { letGoOfChunk } from './received-memory.ts';
 
 export interface InboundOptions {
-  /** Largest message, in bytes; a larger claim fails the call before anything is allocated. */
+  /** The maximum message size, in bytes. A larger length prefix fails the call before anything is allocated. */
   readonly messageBytesMax: number;
   /**
-   * The stream is paused above this many waiting bytes; each message counts 64 bytes more than its length. 0: it flows only while
-   * the consumer waits for a message, so that who does not read has a stream window in memory and no message.
+   * The stream is paused above this many buffered bytes, where each message counts as 64 bytes more than its length. With
+   * 0, the stream flows only while the consumer awaits a message, so an idle consumer holds one stream window and no
+   * messages.
    */
   readonly bufferBytesMax: number;
-  /** Where long messages are put together. Default: memory of their own. */
+  /** The pool in which large messages are assembled. By default, each gets a new buffer. */
   readonly buffers?: BufferPool | undefined;
   /** See `FrameReaderOptions`. */
   readonly compressed?: WeakSet<Uint8Array> | undefined;
@@ -32,7 +33,7 @@ export interface InboundOptions {
 }
 
 const messageOverhead = 64;
-/** One chunk of 64 KiB holds at most this many frames: the queue may pass its bound by one chunk. */
+/** The queue may exceed its limit by one 64 KiB chunk, which holds at most this many frames. */
 const framesPerChunkMax = 16_384;
 
 const done: IteratorResult<Uint8Array> = { done: true, value: undefined };
@@ -65,7 +66,7 @@ export class Inbound implements AsyncIterableIterator<Uint8Array> {
     this.#queue = new Ring(Math.ceil(options.bufferBytesMax / messageOverhead) + framesPerChunkMax);
   }
 
-  /** The stream that is paused while too much waits. Its owner feeds `push`. */
+  /** Sets the stream to pause while the buffer is full. Its owner passes the chunks to `push`. */
   attach(stream: Http2Stream): void {
     this.#stream = stream;
   }
@@ -75,7 +76,7 @@ export class Inbound implements AsyncIterableIterator<Uint8Array> {
     this.#onReturn = callback;
   }
 
-  /** Takes a chunk of the stream. Throws DomainErrors for what is not gRPC; the owner ends the call with them. */
+  /** Reads a chunk of the stream. Throws a DomainError for invalid gRPC, with which the owner fails the call. */
   push(chunk: Uint8Array): void {
     if (this.#over) return;
     this.#reader.push(chunk, this.#deliver);
@@ -86,7 +87,7 @@ export class Inbound implements AsyncIterableIterator<Uint8Array> {
     }
   }
 
-  /** The peer has ended its half. Throws INVALID_REQUEST when it did so inside a frame. */
+  /** Call this when the peer has ended its half of the stream. Throws INVALID_REQUEST if the last frame is truncated. */
   finish(): void {
     if (this.#over) return;
     this.#reader.finish();
@@ -94,7 +95,7 @@ export class Inbound implements AsyncIterableIterator<Uint8Array> {
     this.#settle();
   }
 
-  /** What is queued is still delivered, then `next()` rejects with this error. */
+  /** Queued messages are still delivered, and then `next()` rejects with this error. */
   fail(error: DomainError): void {
     if (this.#over) return;
     this.#over = true;
@@ -102,7 +103,7 @@ export class Inbound implements AsyncIterableIterator<Uint8Array> {
     this.#settle();
   }
 
-  /** Throws away what is queued; the consumer sees the error if there is one, else the end. */
+  /** Discards the queued messages. The consumer gets the error if there is one, and otherwise the end of the stream. */
   drop(error?: DomainError): void {
     while (this.#queue.shift() !== undefined);
     this.#bytes = 0;
@@ -138,7 +139,7 @@ export class Inbound implements AsyncIterableIterator<Uint8Array> {
     return this;
   }
 
-  /** The error is given once; after it the stream is simply at its end, as a finished generator is. */
+  /** The error is thrown only once. After that the iterator is done, like a finished generator. */
   #ending(): Promise<IteratorResult<Uint8Array>> {
     const error = this.#error;
     if (error === undefined) return Promise.resolve(done);

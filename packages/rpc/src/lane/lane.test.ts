@@ -103,7 +103,7 @@ test('deadlines end the call on both sides', async () => {
     },
   });
   await using client = connect(server.url);
-  // On a busy machine the time may be over before the connection is open, and then the server never hears of the call.
+  // On a busy machine, the deadline may expire before the connection opens, and then the server never receives the call.
   while (!hasBegun) {
     await assert.rejects(client.rawUnary(unaryMethod, bytesOf('x'), { timeoutMs: 30 }), failsWith('TIMEOUT'));
   }

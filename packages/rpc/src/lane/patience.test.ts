@@ -1,4 +1,4 @@
-/** How long the lane bears with a caller: whose request does not come, whose answer is not taken, whose memory others need. */
+/** Tests the lane's timeouts for clients that send no request, read no response, or hold memory that other calls need. */
 import assert from 'node:assert/strict';
 import * as http2 from 'node:http2';
 import { test } from 'node:test';
@@ -15,7 +15,7 @@ interface Caller extends Disposable {
   readonly status: () => string | undefined;
 }
 
-/** A caller whose window lets `windowBytes` of an answer through, and no more. */
+/** Creates a client whose flow-control window admits only `windowBytes` of a response. */
 function call(url: string, path: string, windowBytes: number, headers: http2.OutgoingHttpHeaders = {}): Caller {
   const session = http2.connect(url, { settings: { initialWindowSize: windowBytes } });
   session.on('error', () => undefined);

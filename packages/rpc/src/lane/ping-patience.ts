@@ -4,7 +4,7 @@
  * timeout doubles the limit, and faster responses reduce it again.
  */
 
-/** Times the time that was asked for. */
+/** The maximum, as a multiple of the configured timeout. */
 const patienceMax = 8;
 
 export class PingPatience {

@@ -1,4 +1,4 @@
-/** Memory that is given back while HTTP/2 still needs it would show as damaged, missing or mixed messages. */
+/** Freeing memory that HTTP/2 still needs would show up as corrupt, missing or mixed messages. */
 import assert from 'node:assert/strict';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
@@ -30,7 +30,7 @@ async function startEcho(isTls: boolean) {
   return { url, [Symbol.asyncDispose]: () => server.drain(0) };
 }
 
-/** Sizes around those of frames, slabs and what is copied, in an order that is always the same. */
+/** Yields sizes near the frame size, the slab size and the copy thresholds, in a deterministic order. */
 function* sizes(seed: number, count: number): Generator<number> {
   const around = [0, 1, 100, 1_024, 8_192, 16_379, 16_384, 65_536, 300_000];
   let state = seed;
@@ -40,7 +40,7 @@ function* sizes(seed: number, count: number): Generator<number> {
   }
 }
 
-/** Every byte says which message it is of, and where it stands. */
+/** Each byte depends on its message and its position. */
 function message(tag: number, length: number): Buffer {
   const bytes = Buffer.allocUnsafe(length);
   for (let i = 0; i < length; i++) bytes[i] = (tag * 31 + i) & 0xff;

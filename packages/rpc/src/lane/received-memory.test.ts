@@ -6,14 +6,14 @@ import { FrameReader } from './frames.ts';
 import { letGoOfChunk } from './received-memory.ts';
 
 type Part =
-  /** A DATA frame of a stream that lets go of its chunks. */
+  /** A DATA frame of a stream that releases its chunks. */
   | { readonly kind: 'own'; readonly length: number }
-  /** One of a stream that may keep them. */
+  /** A DATA frame of a stream that may retain its chunks. */
   | { readonly kind: 'other'; readonly length: number }
   /** A frame without data. */
   | { readonly kind: 'frame'; readonly length: number };
 
-/** A slab as HTTP/2 fills it: what is left of a frame that began before, frames, and maybe the head of one more. */
+/** Builds a slab as HTTP/2 fills it: the rest of an earlier frame, complete frames, and possibly the start of another. */
 function slabOf(first: number, parts: readonly Part[], tail: number): { buffer: ArrayBuffer; own: Uint8Array[] } {
   const length = parts.reduce((sum, part) => sum + 9 + part.length, first + tail);
   const buffer = new ArrayBuffer(length);
@@ -80,7 +80,7 @@ describe('memory of received data', { skip: letGoOfChunk === undefined && 'this 
     const bytes = Buffer.concat([message(10_000), message(3_000), message(3), message(20_000)]);
     const property = fc.property(fc.array(fc.nat(bytes.length), { maxLength: 20 }), (cuts) => {
       const places = [0, ...cuts.sort((left, right) => left - right), bytes.length];
-      // Each chunk has memory of its own here, to tell by the message whose it is.
+      // Each chunk gets its own buffer, so that a message's buffer identifies its chunk.
       const chunks = places.slice(1).map((end, index) => Uint8Array.from(bytes.subarray(places[index], end)));
       const letGo: Uint8Array[] = [];
       const inUse = new Set<ArrayBufferLike>();

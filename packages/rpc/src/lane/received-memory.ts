@@ -15,7 +15,7 @@
 import { setImmediate } from 'node:timers';
 import { isTestedNode } from '../tested-node.ts';
 
-/** What has been let go of a slab. */
+/** The released parts of a slab. */
 interface Slab {
   start: number;
   end: number;
@@ -26,12 +26,12 @@ interface Slab {
 const frameHeaderLength = 9;
 
 const slabs = new WeakMap<ArrayBufferLike, Slab>();
-/** To be given back in the next turn of the event loop: whoever is on the stack may still be reading. */
+/** These are freed in the next event-loop turn, because code on the current stack may still be reading them. */
 let spent: ArrayBuffer[] = [];
 
 /**
- * Says that nobody will look at this chunk again, once per chunk that an HTTP/2 stream has delivered, and never for any other
- * memory. Undefined on the plain path.
+ * Declares that a chunk will never be read again. Call it at most once per chunk that an HTTP/2 stream has delivered, and
+ * never for any other memory. It is undefined on the plain path.
  */
 export const letGoOfChunk: ((chunk: Uint8Array) => void) | undefined = isTestedNode ? letGo : undefined;
 

@@ -19,28 +19,28 @@ const okHeadersToSend = /^24\.[0-6]\./.test(process.versions.node)
   ? okHeaders
   : Object.entries(okHeaders).flatMap(([name, value]) => [name, String(value)]);
 export const okTrailers: OutgoingHttpHeaders = { 'grpc-status': '0' };
-// `sendDate` is an option of Node that its types lack: gRPC has no use for the header, and it costs bytes in each answer.
+// Node's types lack its `sendDate` option. gRPC does not use the Date header, which would add bytes to every response.
 const withTrailers = { waitForTrailers: true, sendDate: false } as ServerStreamResponseOptions;
 const withoutBody = { endStream: true, sendDate: false } as ServerStreamResponseOptions;
 
-/** Messages may follow, then the stream asks for its trailers (`wantTrailers`). */
+/** Sends the response headers. After any messages, the stream emits `wantTrailers`. */
 export function sendHeaders(stream: ServerHttp2Stream): void {
   stream.respond(okHeadersToSend, withTrailers);
 }
 
-/** The status behind the messages. */
+/** Sends the status after the messages. */
 export function sendTrailers(stream: ServerHttp2Stream, trailers: OutgoingHttpHeaders): void {
   stream.sendTrailers(trailers);
   releaseRequest(stream);
 }
 
-/** An answer that is nothing but a status ("Trailers-Only"). */
+/** Sends a response that consists only of a status ("Trailers-Only"). */
 export function sendOnlyTrailers(stream: ServerHttp2Stream, trailers: OutgoingHttpHeaders): void {
   stream.respond({ ...okHeaders, ...trailers }, withoutBody);
   releaseRequest(stream);
 }
 
-/** The answer is complete before the request is: tell the caller to stop sending (RFC 9113, section 8.1). */
+/** If the response ends before the request, this asks the client to stop sending (RFC 9113, section 8.1). */
 function releaseRequest(stream: ServerHttp2Stream): void {
   if (stream.readableEnded) return;
   setImmediate(() => stream.close(constants.NGHTTP2_NO_ERROR));

@@ -20,7 +20,7 @@ import { okTrailers, sendHeaders, sendOnlyTrailers, sendTrailers } from './serve
 import { errorTrailers } from './status.ts';
 import { parseTimeout } from './timeout.ts';
 
-/** An error of a stream is followed by its close event, which says how it ended. */
+/** A stream's `error` event is followed by `close`, which reports how it ended. */
 const ignoreError = (): void => undefined;
 
 export class ServerCall implements CallSource {
@@ -32,7 +32,7 @@ export class ServerCall implements CallSource {
   readonly #environment: CallEnvironment;
   /** Limits the current wait for the client. */
   #timer: Timer | undefined;
-  /** Only for a call whose messages may be compressed. */
+  /** Set only if the call's messages may be compressed. */
   #gzip: GzipMessages | undefined;
   #inbound: Inbound | undefined;
   #wake: (() => void) | undefined;
@@ -80,7 +80,7 @@ export class ServerCall implements CallSource {
     const stream = this.#stream;
     this.#inbound?.drop(error);
     this.#wake?.();
-    // What the client still sends is read and discarded, so that the stream can end.
+    // Any further request data is read and discarded, so that the stream can end.
     if (!stream.destroyed) stream.resume();
     if (stream.destroyed || stream.closed || this.#isAbandoned) return;
     const { flushMs } = this.#environment.limits;
@@ -190,7 +190,7 @@ export class ServerCall implements CallSource {
     if (this.#sendHeaders()) stream.end();
   }
 
-  /** A live record leaves before its subscription prepares for the next. Responses that have piled up follow without a pause. */
+  /** Lets a live record be sent before its subscription prepares the next. A backlog of responses is sent without pauses. */
   async #pauseUntilSent(): Promise<void> {
     await new Promise<void>(afterPoll);
     this.#hasJustPaused = true;

@@ -20,9 +20,9 @@ export interface Lane {
   routeAt(path: string): RawRoute | undefined;
   /** The route that serves this request on the lane, if there is one. */
   find(headers: IncomingHttpHeaders): RawRoute | undefined;
-  /** Serves a call; never throws. */
+  /** Serves a call. It never throws. */
   serve(route: RawRoute, stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void;
-  /** Calls whose stream is still open. */
+  /** The number of calls whose stream is still open. */
   readonly openCalls: number;
   /** Fails every call in the environment. */
   cancelAll(error: DomainError): void;

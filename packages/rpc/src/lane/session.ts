@@ -41,9 +41,9 @@ export interface SessionOptions {
   readonly tls: () => ClientTls | undefined;
   /** Default 5 s. */
   readonly connectTimeoutMs: number;
-  /** While calls are open and the peer is silent, a PING is sent so often. Default 30 s. */
+  /** The interval between PINGs while calls are open and the peer is silent. Default 30 s. */
   readonly keepaliveMs: number;
-  /** The PING must be answered by then. Default 10 s. */
+  /** How long the peer has to acknowledge a PING. Default 10 s. */
   readonly keepaliveTimeoutMs: number;
   /** Flow control window of each stream. Default 1 MiB. */
   readonly streamWindowBytes: number;
@@ -54,13 +54,13 @@ export interface SessionOptions {
   readonly spreadCalls: boolean;
 }
 
-/** Node numbers streams up to 2^31 by two; a session retires long before it runs out. */
+/** Stream IDs increase by two, up to 2^31. A session is retired long before they run out. */
 const requestsPerSessionMax = 2 ** 29;
 
-/** Until the peer's SETTINGS arrive. RFC 9113, section 6.5.2, recommends no less. */
+/** The stream limit that is assumed until the peer's SETTINGS arrive. RFC 9113, section 6.5.2, recommends no less. */
 const assumedStreamsMax = 100;
 
-/** After a close, the last frames have this long to leave. */
+/** How long a closing connection has to flush its last frames. */
 const closeMs = 250;
 
 interface Connection {
@@ -97,7 +97,7 @@ export class LaneSession {
     return this.#available()?.streamsMax ?? assumedStreamsMax;
   }
 
-  /** Opens a stream at once if there is a usable session, else undefined: then `ready` comes first. */
+  /** Opens a stream immediately. Returns undefined if no session is usable, and the caller must then await `ready`. */
   request(headers: readonly string[]): http2.ClientHttp2Stream | undefined {
     const connection = this.#available();
     if (connection === undefined || !connection.isOpen) return undefined;
@@ -127,13 +127,13 @@ export class LaneSession {
     return Math.min(announced ?? sentHeaderBytesMax, sentHeaderBytesMax);
   }
 
-  /** Why the connection under this stream was lost, for error texts. */
+  /** Explains why this stream's connection was lost, for error messages. */
   failureText(stream: http2.ClientHttp2Stream): string {
     const failure = this.#owners.get(stream)?.failure;
     return failure === undefined ? 'the connection is lost' : reasonOf(failure);
   }
 
-  /** Ends all sessions and with them their calls. */
+  /** Destroys all sessions, which ends their calls. */
   async close(): Promise<void> {
     this.#closed = true;
     this.#active.clear();
@@ -175,7 +175,7 @@ export class LaneSession {
       maxOutstandingPings: 10,
     });
     const opened = Promise.withResolvers<void>();
-    opened.promise.catch(() => undefined); // Whoever waits gets it; when nobody does any more, it is not an error.
+    opened.promise.catch(() => undefined); // Waiting callers get the rejection, but there may be none left.
     const connection: Connection = {
       session,
       socket,
@@ -231,7 +231,10 @@ export class LaneSession {
     return connection;
   }
 
-  /** Finds a peer that is gone without a word. Looks only while calls are open, and asks only when nothing came in between. */
+  /**
+   * Detects a peer that has vanished silently. It sends a PING only if calls are open and nothing arrived since the last
+   * check.
+   */
   #keepAlive(connection: Connection): () => void {
     const { session, socket } = connection;
     const patience = this.#patience;
@@ -240,7 +243,8 @@ export class LaneSession {
     let answerBy: NodeJS.Timeout | undefined;
     const lose = (): void => {
       answerBy = undefined;
-      // Any byte that came since is a sign of life: over a slow line the answer comes behind others, and after GOAWAY no PING goes out.
+      // Any received byte shows that the peer is alive. On a slow link the acknowledgment is queued after other data, and
+      // after GOAWAY no PING is sent.
       if (socket.bytesRead !== bytesAsked) return;
       cut(connection, new Error(`no response to a PING within ${patience.ms} ms`));
       patience.noteLoss();
@@ -267,7 +271,7 @@ export class LaneSession {
   }
 }
 
-/** Ends a connection without waiting for a peer that may be gone: Node alone would wait until its buffers are empty. */
+/** Destroys a connection immediately. Node would wait for its buffers to drain, although the peer may be gone. */
 function cut(connection: Connection, reason: Error): void {
   connection.failure ??= reason;
   connection.session.destroy(reason);

@@ -24,7 +24,7 @@ import { toErrorResponse } from '../call/errors.ts';
 
 const typeUrl = `type.googleapis.com/${ErrorResponseSchema.typeName}`;
 
-/** Percent-encodes everything but printable ASCII, and the percent sign itself. */
+/** Percent-encodes the percent sign, and everything that is not printable ASCII. */
 export function encodeStatusMessage(text: string): string {
   let encoded = '';
   for (const byte of new TextEncoder().encode(text)) {
@@ -34,7 +34,7 @@ export function encodeStatusMessage(text: string): string {
   return encoded;
 }
 
-/** Decodes what `encodeStatusMessage` wrote; a text with broken escapes is returned as it came. */
+/** Reverses `encodeStatusMessage`. Text with invalid escapes is returned unchanged. */
 export function decodeStatusMessage(encoded: string): string {
   try {
     return decodeURIComponent(encoded);
@@ -43,7 +43,7 @@ export function decodeStatusMessage(encoded: string): string {
   }
 }
 
-/** The trailers that end a call with this error; each value is safe in a header. */
+/** Returns the trailers that end a call with this error. Every value is safe to use in a header. */
 export function errorTrailers(error: DomainError): Record<string, string> {
   const status = statusOf(error.code);
   const message = boundText(error.message);
@@ -58,7 +58,7 @@ export function errorTrailers(error: DomainError): Record<string, string> {
   };
 }
 
-/** Undefined for status 0; else the error. `headers` must contain `grpc-status`. */
+/** Returns the error, or undefined for status 0. `headers` must contain `grpc-status`. */
 export function errorOfTrailers(headers: IncomingHttpHeaders): DomainError | undefined {
   const status = headers['grpc-status'];
   if (status === '0') return undefined;
@@ -119,7 +119,7 @@ const statusOfHttp: ReadonlyMap<number, number> = new Map([
   [504, 14],
 ]);
 
-/** For a peer that answered plain HTTP: https://github.com/grpc/grpc/blob/master/doc/http-grpc-status-mapping.md */
+/** Maps the status of a plain HTTP response: https://github.com/grpc/grpc/blob/master/doc/http-grpc-status-mapping.md */
 export function errorOfHttpStatus(status: number): DomainError {
   if (status === 413) return new DomainError('REQUEST_TOO_LARGE', 'the server returned HTTP 413');
   if (status === 431) return headersTooLarge('the server returned HTTP 431');

@@ -9,10 +9,10 @@ export class UnaryReceiver implements Receiver {
   readonly #answer = Promise.withResolvers<Uint8Array>();
   #message: Uint8Array | undefined;
 
-  /** `buffers`: where a long answer is put together. */
+  /** `buffers` is the pool in which a large response is assembled. */
   constructor(readMaxBytes: number, buffers?: BufferPool) {
     this.#reader = new FrameReader(readMaxBytes, { buffers, letGo: letGoOfChunk });
-    this.#answer.promise.catch(() => undefined); // A call that fails before it is sent has nobody waiting.
+    this.#answer.promise.catch(() => undefined); // Nothing awaits a call that fails before it is sent.
   }
 
   get answer(): Promise<Uint8Array> {
@@ -37,7 +37,7 @@ export class UnaryReceiver implements Receiver {
   }
 }
 
-/** The status that gRPC has for a wrong number of answers (statuscodes.md). */
+/** UNIMPLEMENTED is gRPC's status for a wrong number of response messages (statuscodes.md). */
 function badAnswer(text: string): DomainError {
   return new DomainError('UNIMPLEMENTED', text, { outcomeUnknown: true });
 }

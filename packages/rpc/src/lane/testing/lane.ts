@@ -1,6 +1,6 @@
 /**
- * For the tests of the lane: a listener with raw routes on a free port, and a wait for a condition. The methods are those
- * of StreamingService, which has one of each kind; the lane never looks into their messages, so tests send any bytes.
+ * Helpers for the lane's tests, including a listener with raw routes on a free port. It uses the methods of
+ * StreamingService, which has one of each kind. The lane never decodes their messages, so tests can send any bytes.
  */
 import assert from 'node:assert/strict';
 import type { AddressInfo } from 'node:net';
@@ -84,7 +84,7 @@ export function connect(url: string, options: Omit<LaneTransportOptions, 'baseUr
   return createLaneTransport({ ...options, baseUrl: url });
 }
 
-/** A gRPC frame. It may lie about its length. */
+/** Builds a gRPC frame, optionally with a false length. */
 export function frame(message: Uint8Array, flag = 0, length = message.length): Buffer {
   const header = Buffer.alloc(5);
   header[0] = flag;

@@ -1,8 +1,8 @@
-/** For the tests of the lane's client: peers that answer what they like, over a bare socket or over HTTP/2. */
+/** Peers for testing the lane's client, which send arbitrary responses over a raw socket or HTTP/2. */
 import * as http2 from 'node:http2';
 import * as net from 'node:net';
 
-/** A peer that is no gRPC server. */
+/** A peer that is not a gRPC server. */
 export async function startPeer(
   onSocket: (socket: net.Socket) => void,
 ): Promise<AsyncDisposable & { readonly url: string }> {
@@ -48,7 +48,7 @@ export async function startHttp2(
   };
 }
 
-/** One message and status OK; nothing if the caller has given up meanwhile. */
+/** Responds with one message and status OK, unless the client has already canceled the call. */
 export function answerOk(stream: http2.ServerHttp2Stream, body: string): void {
   if (stream.destroyed || stream.closed) return;
   stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });

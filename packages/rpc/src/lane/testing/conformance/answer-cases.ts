@@ -1,8 +1,8 @@
 /**
- * Cases of the conformance tests about answers: what a peer sends, what gRPC makes of it, and what the lane's client calls it.
+ * Conformance cases for responses: what a peer sends, the status that gRPC requires, and the lane client's error code.
  *
- * The lane's client has no numbers but the codes of the catalogue, by which callers decide whether to try again. Where its
- * code travels as another number than gRPC names, the case says why.
+ * The lane's client reports catalogue codes instead of numeric statuses, and callers use them to decide whether to retry.
+ * If its code maps to a different status than gRPC specifies, the case gives the reason.
  */
 import { constants, type OutgoingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
 import { DomainError, type ErrorName, errorNameOfStatus } from '@fleetmq/shared';
@@ -15,22 +15,22 @@ export interface AnswerCase {
   readonly kind: Kind;
   readonly answer: (stream: ServerHttp2Stream) => void;
   readonly messages?: readonly string[];
-  /** The gRPC status that the call ends with, as Connect's client has it; default 0. */
+  /** The call's final gRPC status, as Connect's client reports it. Default 0. */
   readonly status?: number;
-  /** The code of the lane's client; default: the one that stands for the status. */
+  /** The lane client's error code. Defaults to the code that corresponds to the status. */
   readonly code?: ErrorName | 'OK';
   /** Why the two differ. */
   readonly why?: string;
   readonly text?: string | RegExp;
-  /** What Connect's client makes of it instead. */
+  /** The result that Connect's client reports instead. */
   readonly connect?: { readonly status: number; readonly why: string };
-  /** The lane's client must not say that nothing was done. */
+  /** The lane's client must report the outcome as unknown. */
   readonly outcomeUnknown?: true;
 }
 
 const grpcHeaders = { ':status': 200, 'content-type': 'application/grpc' };
 
-/** Headers, a body in DATA frames of their own, and trailers; without trailers the body ends the stream. */
+/** Sends headers, a body in separate DATA frames, and trailers. Without trailers, the body ends the stream. */
 function answers(headers: OutgoingHttpHeaders, body: readonly Uint8Array[], trailers?: OutgoingHttpHeaders) {
   return async (stream: ServerHttp2Stream): Promise<void> => {
     stream.respond({ ...grpcHeaders, ...headers }, { waitForTrailers: trailers !== undefined });

@@ -1,4 +1,4 @@
-/** Cases of the conformance tests about calls as they are meant: kinds of calls, statuses, metadata. */
+/** Conformance cases for well-formed calls: call kinds, statuses and metadata. */
 import type { Code } from '@connectrpc/connect';
 import type { ErrorName } from '@fleetmq/shared';
 import { frame } from '../lane.ts';
@@ -44,7 +44,7 @@ const successes: readonly WireCase[] = [
   ...kinds.map((kind): WireCase => ({ name: `an empty message (${kind})`, kind, steps: sends(empty), expect: ok('') })),
 ];
 
-/** One code of the catalogue for every status that it can name; 2 (UNKNOWN) is not among them. */
+/** One catalogue code for each status that the catalogue uses, which excludes 2 (UNKNOWN). */
 export const codeOfStatus: ReadonlyMap<number, ErrorName> = new Map([
   [1, 'CANCELLED'],
   [3, 'INVALID_REQUEST'],

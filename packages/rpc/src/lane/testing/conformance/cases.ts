@@ -1,19 +1,19 @@
-/** How a case of the conformance tests is written down: what is sent, what gRPC says must come back, and where Connect differs. */
+/** The format of a conformance case: the request, the response that gRPC requires, and where Connect differs. */
 import { constants } from 'node:http2';
 import type { ErrorName } from '@fleetmq/shared';
 import { frame } from '../lane.ts';
 import { encodeRequest, type Script } from './service.ts';
 import type { Outcome, Request, Step } from './wire.ts';
 
-/** What must hold of an outcome; what is not named is as in a call that ends well, with an answer in gRPC. */
+/** The expected outcome. Omitted fields default to those of a successful call with a gRPC response. */
 export type Expectation = Partial<Omit<Outcome, 'text'>> & { readonly text?: string | RegExp };
 
 export interface WireCase extends Request {
   readonly name: string;
   readonly expect: Expectation;
-  /** Where Connect answers something else that a gRPC client can live with, and why that is so. */
+  /** Connect's response, if it differs in a way that gRPC clients tolerate, and the reason. */
   readonly connect?: { readonly expect: Expectation; readonly why: string };
-  /** The handler must be told that its call is over. */
+  /** The handler must be notified that its call has ended. */
   readonly abortsHandler?: true;
 }
 
@@ -33,29 +33,29 @@ export function ok(...messages: readonly string[]): Expectation {
   return { messages };
 }
 
-/** A call that its handler failed: the ErrorResponse must arrive whoever serves it. */
+/** Expects an error from the handler. The ErrorResponse must arrive from either server. */
 export function fails(status: number, detail: ErrorName, text: string, messages: readonly string[] = []): Expectation {
   return { status, detail, text, messages };
 }
 
-/** A call that the server itself refuses. */
+/** Expects the server itself to reject the call. */
 export function refused(status: number, text: RegExp, messages: readonly string[] = []): Expectation {
   return { status, text, messages };
 }
 
-/** A call that is over before its request is: the caller is told to stop sending. */
+/** Expects the call to end before its request does, and the server to ask the client to stop sending. */
 export function early(expect: Expectation): Pick<WireCase, 'expect' | 'connect'> {
   const why = 'Connect answers, and leaves it to the caller to close a request that is still open';
   return { expect: { ...expect, reset: 'NO_ERROR' }, connect: { expect, why } };
 }
 
-/** A call whose messages are encoded in a way that the server does not know. */
+/** Expects the server to reject an unknown message encoding. */
 export function unknownEncoding(encoding: string): Pick<WireCase, 'expect'> {
   const expect = refused(12, new RegExp(`"${encoding}"`));
   return { expect: { ...expect, accepts: 'gzip' } };
 }
 
-/** A request that gets an answer of HTTP alone. */
+/** Expects a plain HTTP response. */
 export function plain(http: number): Expectation {
   return { http, type: 'other', status: -1 };
 }

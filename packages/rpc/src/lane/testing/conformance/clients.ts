@@ -1,6 +1,6 @@
 /**
- * For the conformance tests: clients of the scripted service that tell what they got in one form. The lane's client and
- * Connect's gRPC client run under the generated client, @grpc/grpc-js on bytes.
+ * Clients of the scripted conformance service, which report their results in a common format. The lane's transport and
+ * Connect's gRPC transport use the generated client, and @grpc/grpc-js uses raw bytes.
  */
 import { type CallOptions, type Client, ConnectError, createClient, type Transport } from '@connectrpc/connect';
 import { createGrpcTransport, Http2SessionManager } from '@connectrpc/connect-node';
@@ -25,12 +25,12 @@ export interface CallRequest {
 
 export interface CallResult {
   readonly messages: readonly string[];
-  /** Number of the gRPC status. For the lane's client, whose errors carry no number: the one that its code travels as. */
+  /** The numeric gRPC status. The lane client's errors have none, so it reports the status that its error code maps to. */
   readonly status: number;
   readonly text: string;
-  /** Code of the error, from the details of the status where there are any. */
+  /** The error code, taken from the status details if there are any. */
   readonly code: ErrorName | 'OK';
-  /** Only the lane's client says so: the call may have acted although it failed. */
+  /** Whether the failed call may have taken effect. Only the lane's client reports this. */
   readonly outcomeUnknown: boolean;
 }
 
@@ -109,7 +109,7 @@ function failureOf(error: unknown): Omit<CallResult, 'messages'> {
   return { status: error.code, text: error.rawMessage, code: fromConnectError(error).code, outcomeUnknown: false };
 }
 
-/** `options`: of the library's channel. */
+/** `options` configures the library's channel. */
 export function grpcJsClient(url: string, options?: grpc.ChannelOptions): ConformanceClient {
   const client = new grpc.Client(new URL(url).host, grpc.credentials.createInsecure(), options);
   return {
@@ -121,7 +121,7 @@ export function grpcJsClient(url: string, options?: grpc.ChannelOptions): Confor
 
 type GrpcCall = grpc.ClientUnaryCall | grpc.ClientReadableStream<Buffer>;
 
-/** Messages stay bytes within the library, which takes an empty text for none. */
+/** Messages pass through the library as bytes, because it treats an empty string as no message. */
 const asIs = (bytes: Buffer): Buffer => bytes;
 
 function callGrpcJs(client: grpc.Client, request: CallRequest): Promise<CallResult> {
@@ -156,7 +156,7 @@ function callGrpcJs(client: grpc.Client, request: CallRequest): Promise<CallResu
     }
     if ('read' in call) call.on('data', take).on('error', () => undefined);
     signal?.addEventListener('abort', () => call.cancel(), { once: true });
-    // The status comes before the callback of a single answer.
+    // The status arrives before the callback of a single response runs.
     const onStatus = (status: grpc.StatusObject): void =>
       void setImmediate(() => resolve({ messages, ...resultOf(status) }));
     call.on('status', onStatus);

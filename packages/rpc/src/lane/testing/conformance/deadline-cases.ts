@@ -1,4 +1,4 @@
-/** Cases of the conformance tests about the end of a call before its time: deadlines, and callers that cancel. */
+/** Conformance cases for calls that end early, through a deadline or cancellation. */
 import { asking, cancel, early, ok, refused, sends, type WireCase } from './cases.ts';
 import { kinds } from './service.ts';
 

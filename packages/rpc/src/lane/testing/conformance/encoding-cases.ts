@@ -1,4 +1,4 @@
-/** Cases of the conformance tests about messages that are compressed, or said to be. */
+/** Conformance cases for messages that are compressed, or flagged as compressed. */
 import { gzipSync } from 'node:zlib';
 import { frame } from '../lane.ts';
 import { asking, ok, refused, sends, unknownEncoding, type WireCase } from './cases.ts';

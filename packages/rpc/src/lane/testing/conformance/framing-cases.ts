@@ -1,4 +1,4 @@
-/** Cases of the conformance tests about bytes: frames, numbers of messages, lengths, flags. */
+/** Conformance cases for framing: frames, message counts, lengths and flags. */
 
 import { frame } from '../lane.ts';
 import { asking, early, ok, refused, sends, type WireCase } from './cases.ts';
@@ -9,7 +9,7 @@ const writeMax = conformanceLimits.writeMaxBytes;
 const single: readonly Kind[] = ['unary', 'serverStream'];
 const streamed: readonly Kind[] = ['clientStream', 'bidi'];
 
-/** A request whose message has exactly so many bytes: its script is filled up with spaces. */
+/** Builds a request message of exactly this size, by padding its script with spaces. */
 export function sized(bytes: number, script: Script): Buffer {
   const overhead = encodeRequest('x'.repeat(bytes)).length - bytes;
   return frame(encodeRequest(JSON.stringify(script).padEnd(bytes - overhead)));

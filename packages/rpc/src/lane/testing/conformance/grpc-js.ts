@@ -1,4 +1,4 @@
-/** For the conformance tests: the scripted service on a server of @grpc/grpc-js, which shares no code with the lane. */
+/** Runs the scripted conformance service on a @grpc/grpc-js server, which shares no code with the lane. */
 import type { EventEmitter } from 'node:events';
 import { isDomainError } from '@fleetmq/shared';
 import * as grpc from '@grpc/grpc-js';
@@ -46,7 +46,7 @@ export async function startGrpcJsServer(): Promise<ConformanceServer> {
   };
 }
 
-/** Messages stay bytes here: of texts, the library takes an empty one for none. */
+/** Messages pass through the library as bytes, because it treats an empty string as no message. */
 function definitionOf(kind: Kind): grpc.MethodDefinition<Buffer, Buffer> {
   const asIs = (bytes: Buffer): Buffer => bytes;
   return {
@@ -63,7 +63,7 @@ function definitionOf(kind: Kind): grpc.MethodDefinition<Buffer, Buffer> {
 function contextOf(call: SingleCall | StreamedCall, events: HandlerEvents): ScriptContext {
   const controller = new AbortController();
   events.started++;
-  // All calls are emitters; of their union of types TypeScript cannot tell which `on` this is.
+  // Every call is an EventEmitter, but TypeScript cannot resolve `on` for the union of their types.
   (call as EventEmitter).on('cancelled', () => {
     events.aborted++;
     controller.abort(new Error('cancelled'));
@@ -78,7 +78,7 @@ function contextOf(call: SingleCall | StreamedCall, events: HandlerEvents): Scri
 
 type Requests = readonly Buffer[] | AsyncIterable<Buffer>;
 
-/** A loop that is left early must not destroy the call: its status is still to be sent. */
+/** Leaving the loop early must not destroy the call, because its status has yet to be sent. */
 function requestsOf(call: StreamedCall): AsyncIterable<Buffer> {
   return call.iterator({ destroyOnReturn: false });
 }

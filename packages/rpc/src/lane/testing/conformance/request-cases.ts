@@ -1,4 +1,4 @@
-/** Cases of the conformance tests about what a request says of itself: content type, method, path, `te`. */
+/** Conformance cases for request headers: content type, method, path and `te`. */
 
 import { frame } from '../lane.ts';
 import { asking, type Expectation, fails, ok, plain, sends, type WireCase } from './cases.ts';

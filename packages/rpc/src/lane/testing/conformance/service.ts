@@ -1,9 +1,9 @@
 /**
- * For the conformance tests: one service that does what a request's script says, mounted on the lane and on Connect alone.
+ * The conformance tests' service, which runs the script in each request. It is mounted on the lane, or on Connect alone.
  *
- * A request carries its script in `client_id` (field 2 of all four request messages): JSON as in `Script`, or any other text,
- * which is said back. Requests and answers are written field by field, because half of the cases are about bytes that no
- * message class would write.
+ * A request carries its script in `client_id` (field 2 of all four request messages). That is either a `Script` as JSON,
+ * or any other text, which is echoed. Messages are encoded field by field, because half of the cases need bytes that no
+ * generated class would write.
  */
 import { type Code, ConnectError } from '@connectrpc/connect';
 import { StreamingService } from '@fleetmq/gen/streaming/stream';
@@ -26,21 +26,21 @@ export const methodOf = {
 /** What the handler does, in this order. */
 export interface Script {
   readonly say?: readonly string[];
-  /** Says a header of the request, by its name. */
+  /** Responds with the value of this request header. */
   readonly header?: string;
-  /** Says whether the call has a deadline. */
+  /** Responds with whether the call has a deadline. */
   readonly deadline?: true;
-  /** Says so many letters. */
+  /** Responds with this many letters. */
   readonly size?: number;
   readonly hang?: true;
   readonly fail?: { readonly code: ErrorName; readonly message: string };
-  /** Fails with a bare status, as code does that relays an error of Connect. */
+  /** Fails with a bare status, like code that relays a Connect error. */
   readonly status?: Code;
-  /** Fails with an error that nobody foresaw. */
+  /** Fails with an unexpected error. */
   readonly crash?: true;
 }
 
-/** What a script needs to know of its call: also a server that is not ours can run one. */
+/** The parts of a call that a script needs, so that a third-party server can run one too. */
 export type ScriptContext = Pick<RawContext, 'header' | 'signal' | 'deadlineMs'>;
 
 export async function* perform(text: string, context: ScriptContext): AsyncGenerator<string> {
@@ -69,7 +69,7 @@ function aborted(signal: AbortSignal): Promise<never> {
   });
 }
 
-/** Number of the field that carries the text of an answer. */
+/** The number of the field that carries a response's text. */
 const answerField: Readonly<Record<Kind, number>> = { unary: 2, serverStream: 4, clientStream: 2, bidi: 5 };
 const requestField = 2;
 
@@ -104,7 +104,7 @@ function readText(field: number, bytes: Uint8Array): string {
   return text;
 }
 
-/** How many handlers have begun, were told that their call is over, and saw the end of a request of many messages. */
+/** Counts the handlers that started, were notified that their call ended, and reached the end of a request stream. */
 export interface HandlerEvents {
   started: number;
   aborted: number;

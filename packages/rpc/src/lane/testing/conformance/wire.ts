@@ -1,6 +1,6 @@
 /**
- * For the conformance tests: sends the bytes of a case over HTTP/2 and tells what came back, without any code of the lane's
- * client. What a server must never do, whatever the case, is checked here.
+ * Sends the bytes of a conformance case over HTTP/2 and reports the response, without using the lane's client. It also
+ * checks the rules that a server must follow in every case.
  */
 import assert from 'node:assert/strict';
 import * as http2 from 'node:http2';
@@ -11,10 +11,10 @@ import { methodPath } from '../../../call/routes.ts';
 import { errorOfTrailers } from '../../status.ts';
 import { decodeAnswer, type HandlerEvents, type Kind, methodOf } from './service.ts';
 
-/** What the client does next. */
+/** The client's next action. */
 export type Step =
   | { readonly send: Uint8Array }
-  /** Waits until so many messages have come. */
+  /** Waits until this many messages have arrived. */
   | { readonly waitFor: number }
   /** Waits until the handler runs. */
   | { readonly started: true }
@@ -22,10 +22,10 @@ export type Step =
   | { readonly reset: number };
 
 export interface Outcome {
-  /** Status of HTTP; 0: no answer. */
+  /** The HTTP status, or 0 if there was no response. */
   readonly http: number;
   readonly type: 'grpc' | 'grpc+json' | 'grpc-web' | 'other' | 'none';
-  /** `grpc-status`; -1: none. */
+  /** The `grpc-status`, or -1 if there was none. */
   readonly status: number;
   /** `grpc-message`, decoded. */
   readonly text: string;
@@ -34,15 +34,15 @@ export interface Outcome {
   readonly messages: readonly string[];
   /** The RST_STREAM that the server sent. */
   readonly reset: string;
-  /** The status came in the headers, and nothing after them. */
+  /** Whether the status arrived in the headers, with nothing after them. */
   readonly trailersOnly: boolean;
-  /** `grpc-accept-encoding` of the answer. */
+  /** The response's `grpc-accept-encoding`. */
   readonly accepts: string;
 }
 
 export interface Request {
   readonly kind: Kind;
-  /** Replace the usual headers; undefined leaves one out. */
+  /** Overrides the default headers. An undefined value omits that header. */
   readonly headers?: Readonly<Record<string, string | readonly string[] | undefined>>;
   readonly steps: readonly Step[];
   /** Ends the request with its headers. */
@@ -51,7 +51,7 @@ export interface Request {
 
 const withinMs = 20_000;
 
-/** One connection to a server, and what its handlers were told. */
+/** A connection to a server, and the events that its handlers have observed. */
 export interface Target {
   readonly session: http2.ClientHttp2Session;
   readonly events: HandlerEvents;
@@ -145,7 +145,10 @@ class Answer {
     return this.#frames().length;
   }
 
-  /** Waits for the end. A stream of which only the request is open is closed by us, once the server had its chance to. */
+  /**
+   * Waits for the stream to close. If only its request half is open, the client closes it after giving the server a chance
+   * to.
+   */
   async closed(session: http2.ClientHttp2Session): Promise<void> {
     await waitFor('the answer has ended', () => this.isOver, { timeoutMs: withinMs });
     if (!this.#isClosed && !this.#stream.writableEnded) {
