@@ -2,13 +2,14 @@
  * `npm run check`: everything that can be judged without running the product. Formatting, lint and architecture (Biome),
  * types, the contract (lint, and compatibility with every image in proto/baseline), generated code, unused code (knip).
  * All checks run, whatever fails; then come the output of those that failed and a table. Exit code 1 if any failed.
+ * `npm run check -- contract` runs only the checks whose name starts with `contract`.
  */
 import { existsSync, globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errorsPage, errorsPagePath } from './errors-page.ts';
 import { updatedBiomeConfig } from './import-rules.ts';
-import { formatSeconds, root, runTool, type ToolResult } from './tools.ts';
+import { formatSeconds, refuse, root, runTool, type ToolResult } from './tools.ts';
 import { versionedFiles } from './version.ts';
 
 interface Check {
@@ -17,7 +18,7 @@ interface Check {
 }
 
 const baselines = globSync('proto/baseline/*.binpb', { cwd: root }).sort();
-const checks: readonly Check[] = [
+const allChecks: readonly Check[] = [
   { name: 'format, lint, fence', run: () => runTool('biome', ['ci', '--colors=off', '--max-diagnostics=60', '.']) },
   { name: 'types', run: () => runTool('tsc', ['-b']) },
   { name: 'contract: lint', run: () => runTool('buf', ['lint']) },
@@ -32,6 +33,12 @@ const checks: readonly Check[] = [
   { name: 'version', run: compareVersion },
   { name: 'unused code', run: () => runTool('knip', ['--treat-config-hints-as-errors']) },
 ];
+
+const prefix = process.argv.slice(2).join(' ');
+const checks = allChecks.filter(({ name }) => name.startsWith(prefix));
+if (checks.length === 0) {
+  refuse('check', `no check starts with "${prefix}"; the checks are:\n${allChecks.map(({ name }) => name).join('\n')}`);
+}
 
 let failed = 0;
 const table: string[] = [];

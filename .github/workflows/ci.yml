@@ -1,0 +1,53 @@
+# Runs each stage of .ci/run as a check. This file passes actionlint, but has not run on GitHub.
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  stage:
+    name: ${{ matrix.name }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { stage: check, name: static checks }
+          - { stage: contract, name: buf breaking }
+          - { stage: test, name: tests, conda: true }
+          # The fault tests need network namespaces and loop devices.
+          - { stage: extended, name: extended tests, conda: true, languages: true, docker: --privileged --volume /dev:/dev }
+          - { stage: release, name: tests of the last release }
+          - { stage: conformance, name: Kafka clients, languages: true }
+          - { stage: simulations, name: simulations }
+    # The stages install Debian packages as root. Under Node 20, the workspace downloads its pinned Node.
+    container:
+      image: node:20-bookworm
+      options: --init --shm-size 1g ${{ matrix.docker }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # Tests extract earlier releases from the history.
+          fetch-depth: 0
+          persist-credentials: false
+      - name: Let root use the runner's checkout
+        run: chown -R root:root "$GITHUB_WORKSPACE" "$HOME"
+      - if: matrix.conda
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - if: matrix.languages
+        uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          cache: false
+      - if: matrix.languages
+        run: apt-get update && apt-get install -y --no-install-recommends python3-pip python3-venv
+      - run: .ci/run ${{ matrix.stage }}
