@@ -137,7 +137,7 @@ test('a new backup.url is refused until it has the old records', async () => {
   for (const call of ['sync', 'resume'])
     await assert.rejects(
       client.admin.backup[call](),
-      /lacks the only copy of records of events-0 before offset \d+\. They were written to file:.*old,/,
+      /lacks the only copy of records of events-0 before offset \d+\. They were written to file:.*old, so copy .* keep its own backup\.url/,
     );
   assert.equal(await startOf(client), 0);
 

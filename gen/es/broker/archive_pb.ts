@@ -20,7 +20,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file broker/archive.proto.
  */
 export const file_broker_archive: GenFile = /*@__PURE__*/
-  fileDesc("ChRicm9rZXIvYXJjaGl2ZS5wcm90bxINcnVzdG1xLmJyb2tlciKFBAoPQXJjaGl2ZVBvc2l0aW9uEhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIOCgZzZXJpZXMYAyABKAcSFAoMc3RhcnRfb2Zmc2V0GAQgASgEEhIKCmN1dF9vZmZzZXQYBSABKAQSEgoKZW5kX29mZnNldBgGIAEoBBIYChBjaHVua19lbmRfb2Zmc2V0GAcgASgEEhUKDWxhc3RfY2hlY2tzdW0YCCABKAcSFQoNdW5jbGVhbl9lcG9jaBgJIAEoDRISCgp0YWlsX2J5dGVzGAogASgEEhIKCnRhaWxfcm91bmQYCyABKAQSFAoMdGFpbF90aW1lX21zGAwgASgEEhMKC2NodW5rX2J5dGVzGA0gASgEEhMKC2Jhc2Vfc2VyaWVzGA4gASgHEhcKD2Jhc2VfZW5kX29mZnNldBgPIAEoBBIYChBuZXh0X2Jhc2Vfc2VyaWVzGBAgASgHEhgKEG5leHRfYmFzZV9vZmZzZXQYESABKAQSHAoUbmV4dF9iYXNlX2VuZF9vZmZzZXQYEiABKAQSGAoQbmV4dF9jaHVua19ieXRlcxgTIAEoBBIXCg9iZWhpbmRfc2luY2VfbXMYFCABKAQSMQoGcmVtb3RlGBUgASgLMiEucnVzdG1xLmNvbnRyb2xsZXIuUmVtb3RlTG9nU3RhdGUiigEKDEFyY2hpdmVQb2ludBIWCg5jb29yZGluYXRvcl9pZBgBIAEoDRIYChBtZXRhZGF0YV92ZXJzaW9uGAIgASgEEjEKCXBvc2l0aW9ucxgDIAMoCzIeLnJ1c3RtcS5icm9rZXIuQXJjaGl2ZVBvc2l0aW9uEhUKDWVkaXRpb25fbm90ZWQYBCABKAgiWAoMQXJjaGl2ZVRvcGljEiwKBXN0YXRlGAEgASgLMh0ucnVzdG1xLmNvbnRyb2xsZXIuVG9waWNTdGF0ZRIaChJyZXBsaWNhdGlvbl9mYWN0b3IYAiABKA0igAEKD0FyY2hpdmVEZWxldGlvbhIMCgRuYW1lGAEgASgJEhAKCHRvcGljX2lkGAIgASgJEhcKD3BhcnRpdGlvbl9jb3VudBgDIAEoDRIUCgxvZmZzZXRfY291bnQYBCABKAQSDQoFcm91bmQYBSABKAQSDwoHdGltZV9tcxgGIAEoBCLuAgoPQXJjaGl2ZU1ldGFkYXRhEisKBnRvcGljcxgBIAMoCzIbLnJ1c3RtcS5icm9rZXIuQXJjaGl2ZVRvcGljEkkKDmNsdXN0ZXJfY29uZmlnGAIgAygLMjEucnVzdG1xLmJyb2tlci5BcmNoaXZlTWV0YWRhdGEuQ2x1c3RlckNvbmZpZ0VudHJ5EjIKCHNlY3VyaXR5GAMgAygLMiAucnVzdG1xLmNvbnRyb2xsZXIuU2VjdXJpdHlFbnRyeRIUCgxicm9rZXJfY291bnQYBCABKA0SMQoJZGVsZXRpb25zGAUgAygLMh4ucnVzdG1xLmJyb2tlci5BcmNoaXZlRGVsZXRpb24SMAoIaWRlbnRpdHkYBiABKAsyHi5ydXN0bXEuYnJva2VyLkFyY2hpdmVJZGVudGl0eRo0ChJDbHVzdGVyQ29uZmlnRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKEAQoPQXJjaGl2ZUlkZW50aXR5EgwKBG5hbWUYASABKAkSDAoEaG9zdBgCIAEoCRISCgpzdGFydGVkX21zGAMgASgEEhMKC2luZGVwZW5kZW50GAQgASgIEiwKBm9yaWdpbhgFIAEoCzIcLnJ1c3RtcS5icm9rZXIuQXJjaGl2ZU9yaWdpbiJbCg1BcmNoaXZlT3JpZ2luEhIKCnJlc3RvcmVfaWQYASABKAkSEgoKY2x1c3Rlcl9pZBgCIAEoCRIPCgd0aW1lX21zGAMgASgEEhEKCWF1dG9tYXRpYxgEIAEoCCJaCgpCYWNrdXBOb3RlEg0KBXN0b3JlGAEgASgJEgwKBHRlcm0YAiABKAQSDwoHZWRpdGlvbhgDIAEoBBINCgVwb2ludBgEIAEoCRIPCgdsYWNraW5nGAUgASgJInwKC0FyY2hpdmVQYXJ0EhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIOCgZzZXJpZXMYAyABKAcSFAoMc3RhcnRfb2Zmc2V0GAQgASgEEhIKCmVuZF9vZmZzZXQYBSABKAQSDgoGbGVuZ3RoGAYgASgNIn0KDEFyY2hpdmVJbmRleBIpCgVwYXJ0cxgBIAMoCzIaLnJ1c3RtcS5icm9rZXIuQXJjaGl2ZVBhcnQSFAoMbWF4X3RpbWVzX21zGAIgAygEEiwKB2Fib3J0ZWQYAyADKAsyGy5ydXN0bXEuYnJva2VyLkFyY2hpdmVBYm9ydCJoCgxBcmNoaXZlQWJvcnQSEwoLcHJvZHVjZXJfaWQYASABKAQSFgoOcHJvZHVjZXJfZXBvY2gYAiABKA0SFAoMZmlyc3Rfb2Zmc2V0GAMgASgEEhUKDW1hcmtlcl9vZmZzZXQYBCABKAQikQIKDEFyY2hpdmVSYW5nZRIQCgh0b3BpY19pZBgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0SDgoGc2VyaWVzGAMgASgHEhQKDHN0YXJ0X29mZnNldBgEIAEoBBISCgplbmRfb2Zmc2V0GAUgASgEEhMKC2Jhc2Vfc2VyaWVzGAYgASgHEhcKD2Jhc2VfZW5kX29mZnNldBgHIAEoBBIYChBjaHVua19lbmRfb2Zmc2V0GAggASgEEhMKC2ZpcnN0X3JvdW5kGAkgASgEEhIKCmxhc3Rfcm91bmQYCiABKAQSMQoGcmVtb3RlGAsgASgLMiEucnVzdG1xLmNvbnRyb2xsZXIuUmVtb3RlTG9nU3RhdGUifAoMUGxhbm5lZFRvcGljEioKBXRvcGljGAEgASgLMhsucnVzdG1xLmJyb2tlci5BcmNoaXZlVG9waWMSKwoGcmFuZ2VzGAIgAygLMhsucnVzdG1xLmJyb2tlci5BcmNoaXZlUmFuZ2USEwoLcXVldWVfc3RhdGUYAyADKAwiZQoNUGxhbm5lZE9mZnNldBIQCghncm91cF9pZBgBIAEoCRINCgV0b3BpYxgCIAEoCRIRCglwYXJ0aXRpb24YAyABKA0SDgoGb2Zmc2V0GAQgASgEEhAKCG1ldGFkYXRhGAUgASgJIqADCgtSZXN0b3JlUGxhbhIuCgdzdW1tYXJ5GAEgASgLMh0ucnVzdG1xLmNsaWVudC5SZXN0b3JlU3VtbWFyeRIrCgZ0b3BpY3MYAiADKAsyGy5ydXN0bXEuYnJva2VyLlBsYW5uZWRUb3BpYxItCgdvZmZzZXRzGAMgAygLMhwucnVzdG1xLmJyb2tlci5QbGFubmVkT2Zmc2V0EhEKCWNvbW1pdHRlZBgEIAMoCRIZChFwcm9kdWNlcl9pZF9zaGlmdBgFIAEoBBIyCghzZWN1cml0eRgGIAMoCzIgLnJ1c3RtcS5jb250cm9sbGVyLlNlY3VyaXR5RW50cnkSRQoOY2x1c3Rlcl9jb25maWcYByADKAsyLS5ydXN0bXEuYnJva2VyLlJlc3RvcmVQbGFuLkNsdXN0ZXJDb25maWdFbnRyeRITCgtmcm9tX3NvdXJjZRgIIAEoCBIRCglhdXRvbWF0aWMYCSABKAgaNAoSQ2x1c3RlckNvbmZpZ0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiigEKDVJlc3RvcmVSZWNvcmQSDwoHcGFydGlhbBgBIAEoCBIXCg9jcmVhdGVkX3ZlcnNpb24YAiABKAQSDgoGY29waWVkGAMgASgIEi0KB3NraXBwZWQYBCADKAsyHC5ydXN0bXEuY2xpZW50LkJhY2t1cFByb2JsZW0SEAoIcmV2aXNpb24YBSABKA1iBnByb3RvMw", [file_client_backup, file_controller_metadata_log, file_controller_remote_log, file_controller_security_state]);
+  fileDesc("ChRicm9rZXIvYXJjaGl2ZS5wcm90bxINcnVzdG1xLmJyb2tlciKFBAoPQXJjaGl2ZVBvc2l0aW9uEhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIOCgZzZXJpZXMYAyABKAcSFAoMc3RhcnRfb2Zmc2V0GAQgASgEEhIKCmN1dF9vZmZzZXQYBSABKAQSEgoKZW5kX29mZnNldBgGIAEoBBIYChBjaHVua19lbmRfb2Zmc2V0GAcgASgEEhUKDWxhc3RfY2hlY2tzdW0YCCABKAcSFQoNdW5jbGVhbl9lcG9jaBgJIAEoDRISCgp0YWlsX2J5dGVzGAogASgEEhIKCnRhaWxfcm91bmQYCyABKAQSFAoMdGFpbF90aW1lX21zGAwgASgEEhMKC2NodW5rX2J5dGVzGA0gASgEEhMKC2Jhc2Vfc2VyaWVzGA4gASgHEhcKD2Jhc2VfZW5kX29mZnNldBgPIAEoBBIYChBuZXh0X2Jhc2Vfc2VyaWVzGBAgASgHEhgKEG5leHRfYmFzZV9vZmZzZXQYESABKAQSHAoUbmV4dF9iYXNlX2VuZF9vZmZzZXQYEiABKAQSGAoQbmV4dF9jaHVua19ieXRlcxgTIAEoBBIXCg9iZWhpbmRfc2luY2VfbXMYFCABKAQSMQoGcmVtb3RlGBUgASgLMiEucnVzdG1xLmNvbnRyb2xsZXIuUmVtb3RlTG9nU3RhdGUiigEKDEFyY2hpdmVQb2ludBIWCg5jb29yZGluYXRvcl9pZBgBIAEoDRIYChBtZXRhZGF0YV92ZXJzaW9uGAIgASgEEjEKCXBvc2l0aW9ucxgDIAMoCzIeLnJ1c3RtcS5icm9rZXIuQXJjaGl2ZVBvc2l0aW9uEhUKDWVkaXRpb25fbm90ZWQYBCABKAgiWAoMQXJjaGl2ZVRvcGljEiwKBXN0YXRlGAEgASgLMh0ucnVzdG1xLmNvbnRyb2xsZXIuVG9waWNTdGF0ZRIaChJyZXBsaWNhdGlvbl9mYWN0b3IYAiABKA0igAEKD0FyY2hpdmVEZWxldGlvbhIMCgRuYW1lGAEgASgJEhAKCHRvcGljX2lkGAIgASgJEhcKD3BhcnRpdGlvbl9jb3VudBgDIAEoDRIUCgxvZmZzZXRfY291bnQYBCABKAQSDQoFcm91bmQYBSABKAQSDwoHdGltZV9tcxgGIAEoBCLuAgoPQXJjaGl2ZU1ldGFkYXRhEisKBnRvcGljcxgBIAMoCzIbLnJ1c3RtcS5icm9rZXIuQXJjaGl2ZVRvcGljEkkKDmNsdXN0ZXJfY29uZmlnGAIgAygLMjEucnVzdG1xLmJyb2tlci5BcmNoaXZlTWV0YWRhdGEuQ2x1c3RlckNvbmZpZ0VudHJ5EjIKCHNlY3VyaXR5GAMgAygLMiAucnVzdG1xLmNvbnRyb2xsZXIuU2VjdXJpdHlFbnRyeRIUCgxicm9rZXJfY291bnQYBCABKA0SMQoJZGVsZXRpb25zGAUgAygLMh4ucnVzdG1xLmJyb2tlci5BcmNoaXZlRGVsZXRpb24SMAoIaWRlbnRpdHkYBiABKAsyHi5ydXN0bXEuYnJva2VyLkFyY2hpdmVJZGVudGl0eRo0ChJDbHVzdGVyQ29uZmlnRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKEAQoPQXJjaGl2ZUlkZW50aXR5EgwKBG5hbWUYASABKAkSDAoEaG9zdBgCIAEoCRISCgpzdGFydGVkX21zGAMgASgEEhMKC2luZGVwZW5kZW50GAQgASgIEiwKBm9yaWdpbhgFIAEoCzIcLnJ1c3RtcS5icm9rZXIuQXJjaGl2ZU9yaWdpbiJbCg1BcmNoaXZlT3JpZ2luEhIKCnJlc3RvcmVfaWQYASABKAkSEgoKY2x1c3Rlcl9pZBgCIAEoCRIPCgd0aW1lX21zGAMgASgEEhEKCWF1dG9tYXRpYxgEIAEoCCJaCgpCYWNrdXBOb3RlEg0KBXN0b3JlGAEgASgJEgwKBHRlcm0YAiABKAQSDwoHZWRpdGlvbhgDIAEoBBINCgVwb2ludBgEIAEoCRIPCgdsYWNraW5nGAUgASgJInwKDUhlYXJ0YmVhdE5vdGUSOwoIdGltZXNfbXMYASADKAsyKS5ydXN0bXEuYnJva2VyLkhlYXJ0YmVhdE5vdGUuVGltZXNNc0VudHJ5Gi4KDFRpbWVzTXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAQ6AjgBIqgBCgxMb2NhdGlvbk5vdGUSEAoIbG9jYXRpb24YASABKAkSFAoMcmV0ZW50aW9uX21zGAIgASgEEhEKCXBlcmlvZF9tcxgDIAEoBBIQCghtb3ZlZF9tcxgEIAEoBBIPCgd3YWl0X21zGAUgASgEEh4KFmluaGVyaXRlZF9yZXRlbnRpb25fbXMYBiABKAQSGgoSaW5oZXJpdGVkX3VudGlsX21zGAcgASgEInwKC0FyY2hpdmVQYXJ0EhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIOCgZzZXJpZXMYAyABKAcSFAoMc3RhcnRfb2Zmc2V0GAQgASgEEhIKCmVuZF9vZmZzZXQYBSABKAQSDgoGbGVuZ3RoGAYgASgNIn0KDEFyY2hpdmVJbmRleBIpCgVwYXJ0cxgBIAMoCzIaLnJ1c3RtcS5icm9rZXIuQXJjaGl2ZVBhcnQSFAoMbWF4X3RpbWVzX21zGAIgAygEEiwKB2Fib3J0ZWQYAyADKAsyGy5ydXN0bXEuYnJva2VyLkFyY2hpdmVBYm9ydCJoCgxBcmNoaXZlQWJvcnQSEwoLcHJvZHVjZXJfaWQYASABKAQSFgoOcHJvZHVjZXJfZXBvY2gYAiABKA0SFAoMZmlyc3Rfb2Zmc2V0GAMgASgEEhUKDW1hcmtlcl9vZmZzZXQYBCABKAQikQIKDEFyY2hpdmVSYW5nZRIQCgh0b3BpY19pZBgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0SDgoGc2VyaWVzGAMgASgHEhQKDHN0YXJ0X29mZnNldBgEIAEoBBISCgplbmRfb2Zmc2V0GAUgASgEEhMKC2Jhc2Vfc2VyaWVzGAYgASgHEhcKD2Jhc2VfZW5kX29mZnNldBgHIAEoBBIYChBjaHVua19lbmRfb2Zmc2V0GAggASgEEhMKC2ZpcnN0X3JvdW5kGAkgASgEEhIKCmxhc3Rfcm91bmQYCiABKAQSMQoGcmVtb3RlGAsgASgLMiEucnVzdG1xLmNvbnRyb2xsZXIuUmVtb3RlTG9nU3RhdGUifAoMUGxhbm5lZFRvcGljEioKBXRvcGljGAEgASgLMhsucnVzdG1xLmJyb2tlci5BcmNoaXZlVG9waWMSKwoGcmFuZ2VzGAIgAygLMhsucnVzdG1xLmJyb2tlci5BcmNoaXZlUmFuZ2USEwoLcXVldWVfc3RhdGUYAyADKAwiZQoNUGxhbm5lZE9mZnNldBIQCghncm91cF9pZBgBIAEoCRINCgV0b3BpYxgCIAEoCRIRCglwYXJ0aXRpb24YAyABKA0SDgoGb2Zmc2V0GAQgASgEEhAKCG1ldGFkYXRhGAUgASgJIqADCgtSZXN0b3JlUGxhbhIuCgdzdW1tYXJ5GAEgASgLMh0ucnVzdG1xLmNsaWVudC5SZXN0b3JlU3VtbWFyeRIrCgZ0b3BpY3MYAiADKAsyGy5ydXN0bXEuYnJva2VyLlBsYW5uZWRUb3BpYxItCgdvZmZzZXRzGAMgAygLMhwucnVzdG1xLmJyb2tlci5QbGFubmVkT2Zmc2V0EhEKCWNvbW1pdHRlZBgEIAMoCRIZChFwcm9kdWNlcl9pZF9zaGlmdBgFIAEoBBIyCghzZWN1cml0eRgGIAMoCzIgLnJ1c3RtcS5jb250cm9sbGVyLlNlY3VyaXR5RW50cnkSRQoOY2x1c3Rlcl9jb25maWcYByADKAsyLS5ydXN0bXEuYnJva2VyLlJlc3RvcmVQbGFuLkNsdXN0ZXJDb25maWdFbnRyeRITCgtmcm9tX3NvdXJjZRgIIAEoCBIRCglhdXRvbWF0aWMYCSABKAgaNAoSQ2x1c3RlckNvbmZpZ0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiigEKDVJlc3RvcmVSZWNvcmQSDwoHcGFydGlhbBgBIAEoCBIXCg9jcmVhdGVkX3ZlcnNpb24YAiABKAQSDgoGY29waWVkGAMgASgIEi0KB3NraXBwZWQYBCADKAsyHC5ydXN0bXEuY2xpZW50LkJhY2t1cFByb2JsZW0SEAoIcmV2aXNpb24YBSABKA1iBnByb3RvMw", [file_client_backup, file_controller_metadata_log, file_controller_remote_log, file_controller_security_state]);
 
 /**
  * How far one partition is backed up.
@@ -506,6 +506,90 @@ export const BackupNoteSchema: GenMessage<BackupNote> = /*@__PURE__*/
   messageDesc(file_broker_archive, 7);
 
 /**
+ * The heartbeats that one coordinator has started to write, which it notes on the brokers' disks.
+ *
+ * @generated from message rustmq.broker.HeartbeatNote
+ */
+export type HeartbeatNote = Message<"rustmq.broker.HeartbeatNote"> & {
+  /**
+   * The time of each run's latest heartbeat in milliseconds since 1970, by the run's ID.
+   *
+   * @generated from field: map<string, uint64> times_ms = 1;
+   */
+  timesMs: { [key: string]: bigint };
+};
+
+/**
+ * Describes the message rustmq.broker.HeartbeatNote.
+ * Use `create(HeartbeatNoteSchema)` to create a new message.
+ */
+export const HeartbeatNoteSchema: GenMessage<HeartbeatNote> = /*@__PURE__*/
+  messageDesc(file_broker_archive, 8);
+
+/**
+ * What a broker notes on its own disk when it starts, so that it recognizes a data directory that may have been copied.
+ *
+ * @generated from message rustmq.broker.LocationNote
+ */
+export type LocationNote = Message<"rustmq.broker.LocationNote"> & {
+  /**
+   * Identifies the host, its boot and the data directory.
+   *
+   * @generated from field: string location = 1;
+   */
+  location: string;
+
+  /**
+   * The broker's backup.retention-ms.
+   *
+   * @generated from field: uint64 retention_ms = 2;
+   */
+  retentionMs: bigint;
+
+  /**
+   * The time between its heartbeats, in milliseconds.
+   *
+   * @generated from field: uint64 period_ms = 3;
+   */
+  periodMs: bigint;
+
+  /**
+   * When the location last changed, in milliseconds since 1970, or 0.
+   *
+   * @generated from field: uint64 moved_ms = 4;
+   */
+  movedMs: bigint;
+
+  /**
+   * An original that is running has written a heartbeat within this many milliseconds of that.
+   *
+   * @generated from field: uint64 wait_ms = 5;
+   */
+  waitMs: bigint;
+
+  /**
+   * The backup.retention-ms at the previous location, or 0.
+   *
+   * @generated from field: uint64 inherited_retention_ms = 6;
+   */
+  inheritedRetentionMs: bigint;
+
+  /**
+   * Before this time, in milliseconds since 1970, remote logs do not expire under a shorter retention than that.
+   *
+   * @generated from field: uint64 inherited_until_ms = 7;
+   */
+  inheritedUntilMs: bigint;
+};
+
+/**
+ * Describes the message rustmq.broker.LocationNote.
+ * Use `create(LocationNoteSchema)` to create a new message.
+ */
+export const LocationNoteSchema: GenMessage<LocationNote> = /*@__PURE__*/
+  messageDesc(file_broker_archive, 9);
+
+/**
  * A run of consecutive frames of one partition in a chunk or a tail.
  *
  * @generated from message rustmq.broker.ArchivePart
@@ -559,7 +643,7 @@ export type ArchivePart = Message<"rustmq.broker.ArchivePart"> & {
  * Use `create(ArchivePartSchema)` to create a new message.
  */
 export const ArchivePartSchema: GenMessage<ArchivePart> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 8);
+  messageDesc(file_broker_archive, 10);
 
 /**
  * The index of a chunk, a tail or a remote log's object. The frames follow it, in the order of the parts.
@@ -594,7 +678,7 @@ export type ArchiveIndex = Message<"rustmq.broker.ArchiveIndex"> & {
  * Use `create(ArchiveIndexSchema)` to create a new message.
  */
 export const ArchiveIndexSchema: GenMessage<ArchiveIndex> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 9);
+  messageDesc(file_broker_archive, 11);
 
 /**
  * An aborted transaction in one partition.
@@ -636,7 +720,7 @@ export type ArchiveAbort = Message<"rustmq.broker.ArchiveAbort"> & {
  * Use `create(ArchiveAbortSchema)` to create a new message.
  */
 export const ArchiveAbortSchema: GenMessage<ArchiveAbort> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 10);
+  messageDesc(file_broker_archive, 12);
 
 /**
  * The offsets of one partition to read from a backup, and where to find them.
@@ -727,7 +811,7 @@ export type ArchiveRange = Message<"rustmq.broker.ArchiveRange"> & {
  * Use `create(ArchiveRangeSchema)` to create a new message.
  */
 export const ArchiveRangeSchema: GenMessage<ArchiveRange> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 11);
+  messageDesc(file_broker_archive, 13);
 
 /**
  * A topic that a restore creates.
@@ -762,7 +846,7 @@ export type PlannedTopic = Message<"rustmq.broker.PlannedTopic"> & {
  * Use `create(PlannedTopicSchema)` to create a new message.
  */
 export const PlannedTopicSchema: GenMessage<PlannedTopic> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 12);
+  messageDesc(file_broker_archive, 14);
 
 /**
  * A group's offset that a restore sets.
@@ -811,7 +895,7 @@ export type PlannedOffset = Message<"rustmq.broker.PlannedOffset"> & {
  * Use `create(PlannedOffsetSchema)` to create a new message.
  */
 export const PlannedOffsetSchema: GenMessage<PlannedOffset> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 13);
+  messageDesc(file_broker_archive, 15);
 
 /**
  * Everything that a restore needs besides the chunks and tails.
@@ -888,7 +972,7 @@ export type RestorePlan = Message<"rustmq.broker.RestorePlan"> & {
  * Use `create(RestorePlanSchema)` to create a new message.
  */
 export const RestorePlanSchema: GenMessage<RestorePlan> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 14);
+  messageDesc(file_broker_archive, 16);
 
 /**
  * How far a restore has come.
@@ -937,5 +1021,5 @@ export type RestoreRecord = Message<"rustmq.broker.RestoreRecord"> & {
  * Use `create(RestoreRecordSchema)` to create a new message.
  */
 export const RestoreRecordSchema: GenMessage<RestoreRecord> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 15);
+  messageDesc(file_broker_archive, 17);
 

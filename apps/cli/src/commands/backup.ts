@@ -139,13 +139,20 @@ export function syncBackup(terminal: Terminal, options: CommonOptions): Promise<
   return waitForBackup(terminal, options, 'sync');
 }
 
-export async function resumeBackup(terminal: Terminal, options: DestructiveOptions): Promise<void> {
+export async function resumeBackup(
+  terminal: Terminal,
+  options: DestructiveOptions & { readonly reclaim?: boolean },
+): Promise<void> {
   const [status, clusters] = await withBackup(terminal, options, {}, ({ backup, bounds }) =>
     Promise.all([backup.status(bounds), backup.list(bounds)]),
   );
   if (status === undefined) throw backupIsOff();
-  const { isHeld, problem, unrestored, retentionMs } = status;
-  if (!isHeld && unrestored === undefined) {
+  const { isHeld, problem, unrestored, expiryProblem, retentionMs } = status;
+  const { reclaim = false } = options;
+  if (expiryProblem !== undefined)
+    await say(terminal, options, `expired objects are not being deleted: ${expiryProblem}`);
+  const isWaiting = isHeld || unrestored !== undefined;
+  if (!isWaiting && !reclaim) {
     await say(terminal, options, 'the backup is not waiting for a decision, so nothing was changed');
     if (problem !== undefined) await waitForBackup(terminal, options, 'sync');
     return;
@@ -156,16 +163,23 @@ export async function resumeBackup(terminal: Terminal, options: DestructiveOptio
     latestMs === undefined
       ? `start a new backup in ${status.url}`
       : `make this cluster's data the backup's newest state. What the backup has now can then be restored only with --at ${formatTime(latestMs)}, for up to ${formatDuration(retentionMs)}`;
-  const action = isHeld ? replacement : `stop reporting this backup, which stays in the store: ${unrestored}`;
+  const decision = isHeld ? replacement : `stop reporting this backup, which stays in the store: ${unrestored}`;
+  const deletion = `let this cluster delete whatever it no longer needs in ${status.url}, even the only copy of records that a clone or its original still has`;
+  const action = [reclaim && deletion, isWaiting && decision].filter(Boolean).join(', and ');
   if (await confirm(terminal, options, { action, plain: { problem, unrestored } }))
-    await waitForBackup(terminal, options, 'resume');
+    await waitForBackup(terminal, options, 'resume', { reclaim });
 }
 
-async function waitForBackup(terminal: Terminal, options: CommonOptions, method: 'sync' | 'resume'): Promise<void> {
+async function waitForBackup(
+  terminal: Terminal,
+  options: CommonOptions,
+  method: 'sync' | 'resume',
+  request: { readonly reclaim?: boolean } = {},
+): Promise<void> {
   const advice = { TIMEOUT: 'fleetmq backup status to see what is lagging, or a longer --timeout' };
   const backupTimeMs = await withBackup(terminal, options, advice, async ({ backup, bounds }) => {
     using _ = sayWhenIdle(terminal, options, () => 'waiting for the backup; fleetmq backup status shows what it lacks');
-    return await backup[method](bounds);
+    return await backup[method]({ ...bounds, ...request });
   });
   await printOne(terminal, options.output, { backupTimeMs }, () => [
     `the backup has everything that was committed before ${formatTime(backupTimeMs)}`,

@@ -38,7 +38,10 @@ export function addBackup(program: Command, terminal: Terminal): void {
     .addHelpText('after', examples('fleetmq backup sync --timeout 1m'))
     .action(action((m) => m.syncBackup));
   destructive(
-    storeCommand('resume', "accept this cluster's data although the store has newer data or has lost the backup"),
+    storeCommand(
+      'resume',
+      "accept this cluster's data although the store has newer data or has lost the backup",
+    ).option('--reclaim', 'delete expired objects again, because no copy of this cluster needs the store'),
   )
     .addHelpText('after', examples('fleetmq backup resume --dry-run'))
     .action(action((m) => m.resumeBackup));

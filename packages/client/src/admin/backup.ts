@@ -87,11 +87,18 @@ export class Backup {
   /**
    * Accepts the cluster's data as the backup's newest state, although the status has `isHeld` or `unrestored`, and then
    * works like `sync`. Newer data in the store can then be restored only by its time, until it expires.
+   *
+   * `reclaim` also declares that no copy of the cluster, such as a cloned VM, needs the store. Expired objects are then
+   * deleted again, including old records that only a copy still has in its topics.
+   *
+   * @throws INVALID_REQUEST if `reclaim` is set and a copy may still be running.
    */
-  async resume(options: CallBounds = {}): Promise<number> {
-    const bounds = { timeoutMs: longCallMs, ...checkCall(this.#calls, 'backup.resume()', options, {}) };
+  async resume(options: CallBounds & { readonly reclaim?: boolean | undefined } = {}): Promise<number> {
+    const { reclaim = false, ...given } = checkCall(this.#calls, 'backup.resume()', options, { reclaim: is.boolean });
+    const bounds = { timeoutMs: longCallMs, ...given };
+    const request = { clientId: this.#calls.clientId, reclaim };
     const { backupTime } = await this.#calls.idempotent(bounds, async (channel, call) =>
-      checkBody(await channel.unary(method.resumeBackup, { clientId: this.#calls.clientId }, call), 'resume backup'),
+      checkBody(await channel.unary(method.resumeBackup, request, call), 'resume backup'),
     );
     return timeOf(backupTime) ?? 0;
   }

@@ -33,10 +33,10 @@ export function backupRoutes(context: RpcContext): ServiceRoutes {
       await coordinator.sync(signal);
       return timeOf(backup);
     },
-    async resumeBackup(_request, { signal }) {
+    async resumeBackup({ reclaim }, { signal }) {
       coordinated();
       backup.archive();
-      await coordinator.resume(signal);
+      await coordinator.resume(signal, reclaim);
       return timeOf(backup);
     },
     async listBackups(_request, { signal }) {
@@ -107,7 +107,7 @@ async function statusOf({
     retention: durationToProto(retentionMs),
     problem: backup.problem ?? '',
     held: coordinator.isHeld,
-    expiryProblem: backup.expiry.problem ?? '',
+    expiryProblem: backup.clones.problem ?? backup.expiry.problem ?? '',
     laggingPartitionCount: coordinator.lagging.length,
     laggingPartitions: coordinator.lagging.slice(0, laggingMax).map(problemMessage),
     unrestored: backup.identity.unrestored,

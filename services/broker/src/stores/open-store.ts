@@ -1,5 +1,5 @@
 /** Chooses the stores that the settings name. Messages never repeat a URL, because a mistyped one may hold a secret. */
-import { stat } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { dirname, isAbsolute, relative, resolve, sep } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -17,7 +17,12 @@ export function openStores({ backup, data }: BrokerConfig, opened: AsyncDisposab
   const { url, 'restore-url': restoreUrl } = backup;
   const open = (each: string | undefined): ObjectStore | undefined =>
     each === undefined ? undefined : opened.use(openStore({ ...backup, url: each }, data.folder));
-  const ports = { backupStore: open(url), hostName: hostname(), sharesDisk: watchDevice(url, data.folder) };
+  const ports = {
+    backupStore: open(url),
+    hostName: hostname(),
+    location: () => locationOf(data.folder),
+    sharesDisk: watchDevice(url, data.folder),
+  };
   try {
     if (url !== undefined && url.replace(/\/+$/, '') === restoreUrl?.replace(/\/+$/, ''))
       throw invalid('is the same as backup.url, which is written to; remove one of them');
@@ -25,6 +30,13 @@ export function openStores({ backup, data }: BrokerConfig, opened: AsyncDisposab
   } catch (error) {
     throw new DomainError('INVALID_CONFIG', (error as Error).message.replace(/^backup\.url/, 'backup.restore-url'));
   }
+}
+
+/** A cloned VM may keep its host name and its paths, but not its boot ID, which only Linux has. */
+async function locationOf(dataFolder: string): Promise<string> {
+  const bootId = await readFile('/proc/sys/kernel/random/boot_id', 'utf8').catch(() => '');
+  const directory = await stat(dataFolder).catch(() => undefined);
+  return [hostname(), bootId.trim(), directory?.dev, directory?.ino, resolve(dataFolder)].join(' ');
 }
 
 /** The result returns what the previous look has found, because a hung mount must not delay its caller. */

@@ -19,7 +19,15 @@ import { fromPlain, type Plain, toPlain } from '../../wire/backup/numbers.ts';
 import { positionFromProto } from '../../wire/backup/positions.ts';
 import type { ByteRange, ListOptions, ObjectStore, StoredObject } from './object-store.ts';
 
-export type Directory = 'points' | 'metadata' | 'chunks' | 'tails' | 'restores' | 'remote' | `remote/${string}`;
+export type Directory =
+  | 'points'
+  | 'metadata'
+  | 'chunks'
+  | 'tails'
+  | 'restores'
+  | 'heartbeats'
+  | 'remote'
+  | `remote/${string}`;
 
 export interface Point extends PointName {
   readonly coordinatorId: number;

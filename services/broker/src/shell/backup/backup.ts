@@ -11,6 +11,7 @@ import {
   DomainError,
   isDomainError,
   type Logger,
+  type Offset,
   type Random,
   type Timers,
 } from '@fleetmq/shared';
@@ -28,6 +29,7 @@ import { Archive } from './archive.ts';
 import { ignoreDomainError, withDeadline } from './best-effort.ts';
 import { BrokerFiles } from './broker-files.ts';
 import type { Stores } from './catalog.ts';
+import { CloneGuard } from './clone-guard.ts';
 import { Continuity } from './continuity.ts';
 import { BackupCoordinator } from './coordinator.ts';
 import { ExpirySchedule } from './expiry-schedule.ts';
@@ -52,12 +54,20 @@ export interface BackupPorts {
   readonly sharesDisk?: (() => boolean) | undefined;
   /** Labels a backup that has no name. */
   readonly hostName?: string | undefined;
+  /** Returns a text that differs for a copy of the data directory, and usually survives a restart. */
+  readonly location?: (() => Promise<string>) | undefined;
   readonly onLastUploadFailed?: (() => void) | undefined;
 }
 
+/** The settings that callers who were written for 0.3.0 do not pass. */
+type LaterSetting = 'restore-on-start' | 'start-empty' | 'lease-ms' | 'shutdown-ms';
+
 export interface BackupOptions extends BackupPorts {
-  readonly config: Pick<BrokerConfig, 'backup' | 'node'>;
-  readonly disk: Disk;
+  readonly config: Pick<BrokerConfig, 'node'> & {
+    readonly backup: Omit<BrokerConfig['backup'], LaterSetting> & Partial<BrokerConfig['backup']>;
+  };
+  /** Without it, the plans of restores go to the store, and older disks may go unnoticed. */
+  readonly disk?: Disk | undefined;
   readonly watch: MetadataWatch;
   readonly calls: ControllerCalls;
   readonly transportAt: ConstructorParameters<typeof BrokerCalls>[1];
@@ -65,7 +75,8 @@ export interface BackupOptions extends BackupPorts {
   readonly groups: Groups;
   readonly queues: Queues;
   readonly headroom: DiskHeadroom;
-  readonly tiering: () => RestoreTiering & { tick(): void };
+  /** Without it, restored records stay on the disks. */
+  readonly tiering?: (() => BackupTiering) | undefined;
   readonly registry: MetricsRegistry;
   readonly checksum: Checksum;
   readonly clock: Clock;
@@ -73,6 +84,8 @@ export interface BackupOptions extends BackupPorts {
   readonly random: Random;
   readonly logger: Logger;
 }
+
+type BackupTiering = RestoreTiering & { tick(): void };
 
 export interface UploadRequest extends UploadRound {
   readonly brokerId: number;
@@ -86,6 +99,17 @@ const silenceMaxMs = 30_000;
 const markTimeoutMs = 3_000;
 /** A round that stops short of its target gives no complete point, so this is long enough for a burst of writes. */
 const uploadBudgetMs = 60_000;
+/** 0.3.0 had no `backup.shutdown-ms`, and waited this long. */
+const fallbackShutdownMs = 5_000;
+
+const noTiering: BackupTiering = {
+  tick: () => undefined,
+  catchUp: async () => undefined,
+  async deleteBefore(replica, offset) {
+    await replica.openLog().advanceStartOffset(offset as Offset);
+    replica.onLogStartMoved();
+  },
+};
 
 export class Backup implements AsyncDisposable {
   readonly coordinator: BackupCoordinator;
@@ -95,6 +119,7 @@ export class Backup implements AsyncDisposable {
   readonly plans: RestorePlans;
   readonly identity: Identity;
   readonly expiry: ExpirySchedule;
+  readonly clones: CloneGuard;
   readonly #options: ReturnType<typeof sharedOptions>;
   readonly #store: MeteredStore | undefined;
   #lease: Lease | undefined;
@@ -121,7 +146,14 @@ export class Backup implements AsyncDisposable {
     this.files = new BrokerFiles(this.#options);
     this.plans = new RestorePlans(this.files, () => this.stores().own);
     this.identity = new Identity({ ...this.#options, files: this.files });
-    const shared = { ...this.#options, files: this.files, plans: this.plans, identity: this.identity };
+    this.clones = new CloneGuard({ ...this.#options, files: this.files });
+    const shared = {
+      ...this.#options,
+      clones: this.clones,
+      files: this.files,
+      plans: this.plans,
+      identity: this.identity,
+    };
     this.expiry = new ExpirySchedule({ ...shared, expireReplaced: (oldestMs) => this.#lease?.expire(oldestMs) });
     const onBackupTime = (timeMs: number): void => {
       this.#backupTimeMs = timeMs;
@@ -193,7 +225,7 @@ export class Backup implements AsyncDisposable {
   }
 
   startRounds(): void {
-    this.#rounds ??= Promise.all([this.#probe(), this.coordinator.run()]);
+    this.#rounds ??= Promise.all([this.#probe(), this.clones.locate(), this.coordinator.run()]);
   }
 
   /** Resolves when the server may open its port. */
@@ -215,7 +247,7 @@ export class Backup implements AsyncDisposable {
       ...this.#options,
       backup: this,
       lease,
-      mayStartEmpty: backup['start-empty'],
+      mayStartEmpty: backup['start-empty'] ?? false,
       isOpenByDefault,
       signal,
     }).catch(async (error: unknown) => {
@@ -397,11 +429,12 @@ function sharedOptions(options: BackupOptions, archive: () => Archive, signal: A
     storeName: storeNameOf(options.config),
     intervalMs: backup['interval-ms'],
     retentionMs: backup['retention-ms'],
-    shutdownMs: backup['shutdown-ms'],
+    shutdownMs: backup['shutdown-ms'] ?? fallbackShutdownMs,
+    tiering: options.tiering ?? (() => noTiering),
   };
 }
 
 /** Returns the store's URL, with its endpoint if it has one. */
-export function storeNameOf({ backup }: Pick<BrokerConfig, 'backup'>): string {
+export function storeNameOf({ backup }: Pick<BackupOptions['config'], 'backup'>): string {
   return [backup.url?.replace(/\/+$/, ''), backup.s3.endpoint].filter(Boolean).join(' at ');
 }

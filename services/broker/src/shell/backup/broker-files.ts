@@ -21,7 +21,8 @@ import type { BrokerCalls } from '../cluster/broker-calls.ts';
 
 export interface BrokerFilesOptions {
   readonly localId: number;
-  readonly disk: Disk;
+  /** Without it, the backup works as it does below the level of these files. */
+  readonly disk?: Disk | undefined;
   readonly brokers: BrokerCalls;
   readonly checksum: Checksum;
   readonly logger: Logger;
@@ -43,7 +44,8 @@ export class BrokerFiles {
 
   /** Until this is true, no file can be written. */
   get isSupported(): boolean {
-    return hasLevel(this.#options.brokers.image.cluster.features, backupHistoryLevel);
+    const { disk, brokers } = this.#options;
+    return disk !== undefined && hasLevel(brokers.image.cluster.features, backupHistoryLevel);
   }
 
   /** Rejects if this broker cannot store the file. Returns whether all others in service have it too. */
@@ -52,8 +54,8 @@ export class BrokerFiles {
     name: string,
     message: MessageInitShape<Schema>,
   ): Promise<boolean> {
-    const { brokers, localId, checksum, logger } = this.#options;
-    await this.#save(name, sealEnvelope(schema, message, checksum));
+    const { brokers, localId, logger } = this.#options;
+    await this.writeLocal(schema, name, message);
     const request = { version: apiVersion, brokerId: localId, name };
     const copies = this.#peers().map(async (brokerId) => {
       try {
@@ -68,26 +70,37 @@ export class BrokerFiles {
     return !(await Promise.all(copies)).includes(false);
   }
 
+  writeLocal<Schema extends DescMessage>(
+    schema: Schema,
+    name: string,
+    message: MessageInitShape<Schema>,
+  ): Promise<void> {
+    return this.#save(name, sealEnvelope(schema, message, this.#options.checksum));
+  }
+
+  async readLocal<Schema extends DescMessage>(schema: Schema, name: string): Promise<MessageShape<Schema> | undefined> {
+    return this.#open(schema, name, await this.#options.disk?.readFile(pathOf(name)))[0];
+  }
+
   /** Returns the intact copies of all brokers in service, and rejects if one of them does not respond. */
   async readAll<Schema extends DescMessage>(schema: Schema, name: string): Promise<MessageShape<Schema>[]> {
     if (!this.isSupported) return [];
-    const local = this.#options.disk.readFile(pathOf(name));
+    const local = this.#options.disk?.readFile(pathOf(name));
     const copies = await Promise.all([local, ...this.#peers().map((brokerId) => this.#fetch(brokerId, name))]);
     return copies.flatMap((bytes) => this.#open(schema, name, bytes));
   }
 
   /** Reads a file that never changes. If this broker lacks it, it keeps a copy. */
   async read<Schema extends DescMessage>(schema: Schema, name: string): Promise<MessageShape<Schema> | undefined> {
-    const { disk, checksum } = this.#options;
-    const [local] = this.#open(schema, name, await disk.readFile(pathOf(name)));
+    const local = await this.readLocal(schema, name);
     if (local !== undefined) return local;
     const [remote] = await this.readAll(schema, name);
-    if (remote !== undefined) await this.#save(name, sealEnvelope(schema, remote, checksum));
+    if (remote !== undefined) await this.writeLocal(schema, name, remote);
     return remote;
   }
 
   async readPart(name: string, firstByte: number): Promise<{ part: Uint8Array; size: number }> {
-    const bytes = (await this.#options.disk.readFile(pathOf(name))) ?? new Uint8Array();
+    const bytes = (await this.#options.disk?.readFile(pathOf(name))) ?? new Uint8Array();
     return { part: bytes.subarray(firstByte, firstByte + partBytes), size: bytes.length };
   }
 
@@ -132,8 +145,9 @@ export class BrokerFiles {
   #save(name: string, bytes: Uint8Array): Promise<void> {
     const { disk } = this.#options;
     const saved = this.#writing.then(async () => {
+      if (disk === undefined) throw new DomainError('INVALID_CONFIG', `the backup has no disk for ${pathOf(name)}`);
       await disk.makeFolder(directory);
-      if (name.endsWith('.plan')) await this.#prune(timeOfRestore(restoreIdOf(name)) ?? 0);
+      if (name.endsWith('.plan')) await this.#prune(disk, timeOfRestore(restoreIdOf(name)) ?? 0);
       await disk.writeFileAtomic(pathOf(name), bytes);
     });
     this.#writing = saved.catch(() => undefined);
@@ -141,8 +155,8 @@ export class BrokerFiles {
   }
 
   /** Deletes the files of old restores, unless they are unfinished. */
-  async #prune(nowMs: number): Promise<void> {
-    const { disk, brokers, retentionMs, logger } = this.#options;
+  async #prune(disk: Disk, nowMs: number): Promise<void> {
+    const { brokers, retentionMs, logger } = this.#options;
     const unfinished = new Set(brokers.image.topics().map(({ restoreId }) => restoreId));
     const restores = [...Map.groupBy(await disk.list(directory), restoreIdOf)].filter(
       ([restoreId]) => timeOfRestore(restoreId) !== undefined && !unfinished.has(restoreId),

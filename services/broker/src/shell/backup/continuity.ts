@@ -97,7 +97,7 @@ export class Continuity {
     const remedy =
       remote.store === storeName
         ? `Put the directory ${archive.clusterId}/remote back`
-        : `They were written to ${remote.store}, so set backup.url back, or copy the directory ${archive.clusterId}/remote from there`;
+        : `They were written to ${remote.store}, so copy the directory ${archive.clusterId}/remote from there. If this cluster is a clone, keep its own backup.url, because the original still needs that store`;
     throw new DomainError(
       'BACKUP_STORE_FAILED',
       `${storeName} lacks the only copy of records of ${topic}-${partition} before offset ${remote.endOffset}${more}. ${remedy}. To give up all of a topic's records that have left the disks, run "fleetmq topic alter ${topic} -c remote.storage.enable=false -c remote.log.delete.on.disable=true", and remove the second setting afterward`,

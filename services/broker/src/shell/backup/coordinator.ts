@@ -5,6 +5,7 @@
 import { backupCoordinatorOf } from '@fleetmq/metadata';
 import { backoffMs, DomainError, isDomainError, pause, type Random, whenAborted } from '@fleetmq/shared';
 import { ignoreDomainError, withDeadline } from './best-effort.ts';
+import type { CloneGuard } from './clone-guard.ts';
 import { BackupHeld } from './continuity.ts';
 import type { ExpirySchedule } from './expiry-schedule.ts';
 import type { Problem } from './problems.ts';
@@ -14,6 +15,7 @@ import { damagedRanges } from './verifier.ts';
 export interface CoordinatorOptions extends RoundsOptions {
   readonly random: Random;
   readonly expiry: ExpirySchedule;
+  readonly clones: CloneGuard;
 }
 
 interface Waiter {
@@ -61,7 +63,7 @@ export class BackupCoordinator {
 
   /** Runs rounds whenever this broker is the coordinator, until the signal aborts. */
   async run(): Promise<void> {
-    const { clock, timers, random, intervalMs, signal, watch, expiry } = this.#options;
+    const { clock, timers, random, intervalMs, signal, watch, expiry, clones } = this.#options;
     let result: RoundResult | undefined;
     const stopWatching = watch.onChange(() => result === undefined && this.isCoordinator && this.#wake());
     while (!signal.aborted) {
@@ -70,6 +72,7 @@ export class BackupCoordinator {
       this.#isUrgent = false;
       result = this.isCoordinator ? await this.#tryRound(waiters) : this.#resign();
       this.#failures = result?.outcome === 'failed' ? this.#failures + 1 : 0;
+      if (result !== undefined) clones.tick();
       // A full store accepts no point until its old objects are gone, so this does not wait for a round to succeed.
       if (result !== undefined && !this.isHeld) expiry.tick();
       for (const { resolve } of waiters) resolve(result);
@@ -84,7 +87,7 @@ export class BackupCoordinator {
     }
     stopWatching();
     for (const { resolve } of this.#waiters) resolve(undefined);
-    await expiry.stop();
+    await Promise.all([expiry.stop(), clones.stop()]);
   }
 
   /**
@@ -119,12 +122,14 @@ export class BackupCoordinator {
     return this.problem ?? (first ? `${first.topic}-${first.partition}: ${first.reason}` : 'the store is slow');
   }
 
-  /** Accepts the cluster's data as the backup's newest state, and then waits like `sync`. */
-  async resume(signal: AbortSignal): Promise<void> {
-    const { identity, logger } = this.#options;
+  /** Accepts the cluster's data as the backup's newest state, and then waits like `sync`. Only `reclaim` ends a pause of expiry. */
+  async resume(signal: AbortSignal, reclaim = false): Promise<void> {
+    const { identity, clones, logger } = this.#options;
+    if (reclaim) await clones.reclaim();
     identity.declareIndependent();
     await this.#nextRound('check', true, signal);
     if (this.isHeld) {
+      if (!reclaim) await clones.beforeOverride();
       logger.warn({ reason: this.problem }, 'an administrator has resumed the backup');
       this.#rounds.reset(true);
     }
@@ -197,6 +202,7 @@ export class BackupCoordinator {
       logger.error({ reason: problem }, 'the backup has stopped');
       this.#loggedAtMs = clock.monotonicMs();
     }
+    if (isHeld && !this.isHeld) this.#options.clones.hurry();
     if (this.problem === undefined) this.problemSinceMs = clock.monotonicMs();
     [this.problem, this.isHeld] = [problem, isHeld];
   }

@@ -4,12 +4,14 @@ import { type Clock, isDomainError, type Logger } from '@fleetmq/shared';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
 import { PeriodicTask } from '../maintenance/periodic-task.ts';
 import type { Archive } from './archive.ts';
+import type { CloneGuard } from './clone-guard.ts';
 import { expire } from './expiry.ts';
 
 export interface ExpiryScheduleOptions {
   readonly archive: () => Archive;
   /** Deletes the backups of the servers that had been replaced by this time. */
   readonly expireReplaced: (oldestMs: number) => Promise<void> | undefined;
+  readonly clones?: Pick<CloneGuard, 'allowsExpiry' | 'allowsRemoteExpiry'>;
   readonly watch: MetadataWatch;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -40,16 +42,14 @@ export class ExpirySchedule extends PeriodicTask {
   }
 
   async #run(): Promise<void> {
-    const { archive, expireReplaced, watch, clock, intervalMs, retentionMs, logger, signal } = this.#options;
+    const { watch, clock, intervalMs, retentionMs, logger, signal } = this.#options;
     const nowMs = this.#wall.earliestMs();
     // A restore may need the oldest objects.
     if (clock.monotonicMs() < this.#dueAtMs || watch.image.topics().some(({ restoreId }) => restoreId !== undefined))
       return;
     let delayMs = Math.min(retentionMs / 4, periodMaxMs);
     try {
-      const objects = await expire(archive(), nowMs - retentionMs, nowMs, signal, watch.image.snapshot());
-      if (objects > 0) logger.debug({ objects }, 'deleted expired backup objects');
-      await expireReplaced(nowMs - retentionMs);
+      await this.#expire(nowMs);
       [this.problem, this.#failures] = [undefined, 0];
     } catch (error) {
       if (!isDomainError(error)) throw error;
@@ -58,5 +58,14 @@ export class ExpirySchedule extends PeriodicTask {
       delayMs = Math.min(delayMs, intervalMs * 2 ** this.#failures++);
     }
     this.#dueAtMs = clock.monotonicMs() + delayMs;
+  }
+
+  async #expire(nowMs: number): Promise<void> {
+    const { archive, expireReplaced, clones, watch, retentionMs, logger, signal } = this.#options;
+    const remote = { live: watch.image.snapshot(), isAllowed: async () => clones?.allowsRemoteExpiry() ?? true };
+    if (clones !== undefined && !(await clones.allowsExpiry())) return;
+    const objects = await expire(archive(), nowMs - retentionMs, nowMs, signal, remote);
+    if (objects > 0) logger.debug({ objects }, 'deleted expired backup objects');
+    await expireReplaced(nowMs - retentionMs);
   }
 }

@@ -6,6 +6,7 @@
  * It never writes, so it works on a full store. It holds the names of the points, and one page of any other listing.
  */
 import { isNeeded } from '../../domain/backup/coverage.ts';
+import { parseHeartbeat } from '../../domain/backup/heartbeats.ts';
 import { History } from '../../domain/backup/history.ts';
 import {
   type ChunkName,
@@ -30,14 +31,14 @@ const expiredUpTo = new WeakMap<ObjectStore, string>();
 
 /**
  * Keeps what is needed to restore any time from `oldestMs` on. Returns the number of objects deleted. If the store
- * refuses to delete some, it deletes the others and then rejects. Remote logs expire only if `live` is given.
+ * refuses to delete some, it deletes the others and then rejects. Remote logs expire only if `remote` is given.
  */
 export async function expire(
   archive: Archive,
   oldestMs: number,
   nowMs: number,
   signal: AbortSignal,
-  live?: RemoteReferences['live'],
+  remote?: Pick<RemoteReferences, 'live' | 'isAllowed'>,
 ): Promise<number> {
   const points = await archive.list('points', parsePoint, signal);
   const history = new History(points);
@@ -49,6 +50,7 @@ export async function expire(
   const hasExpired = oldest.timeMs < oldestMs && expiredUpTo.get(archive.store) !== oldestKey;
   const floor = hasExpired ? await archive.readPoint(oldest, signal) : undefined;
   const deletion = new Deletion(archive, signal);
+  let isComplete = hasExpired;
 
   // A term's points tell which objects are a deposed coordinator's, so those must be gone before its last point goes.
   const isStray = (stamp: Stamp): boolean => stamp.round <= oldest.round && history.excludes(stamp);
@@ -70,11 +72,18 @@ export async function expire(
     const anchors = locked.length > lockedPointsMax ? [read(locked[0] as PointName)] : [...locked.map(read), floor];
     const references = { oldest: await Promise.all(anchors), newest: history.newest as PointName };
     await deleteUnneeded(deletion, history, references.oldest);
-    if (live !== undefined) await deletion.deletePages(expiredRemoteKeys(archive, { ...references, live }, signal));
+    if (remote !== undefined) {
+      // A full store gets no new point, so remote logs that had to wait must be tried again with this one.
+      const isAllowed = async (): Promise<boolean> => {
+        isComplete = await remote.isAllowed();
+        return isComplete;
+      };
+      await deletion.deletePages(expiredRemoteKeys(archive, { ...references, live: remote.live, isAllowed }, signal));
+    }
   }
   await deletion.sweep('restores', parseRestore, ({ timeMs }) => timeMs < Math.min(oldestMs, nowMs - planMinMs));
   deletion.throwIfRefused();
-  if (hasExpired) expiredUpTo.set(archive.store, oldestKey);
+  if (isComplete) expiredUpTo.set(archive.store, oldestKey);
   return deletion.count;
 }
 
@@ -92,9 +101,10 @@ export async function deleteBackup(archive: Archive, signal: AbortSignal): Promi
   await deletion.sweep('metadata', parseStamp);
   await deletion.sweep('restores', parseRestore);
   await deletion.deletePages(allRemoteKeys(archive, signal));
+  await deletion.sweep('heartbeats', parseHeartbeat);
   deletion.throwIfRefused();
-  const directories = (['points', 'chunks', 'tails', 'metadata', 'restores', 'remote'] as const).map((name) =>
-    archive.keyOf(name, ''),
+  const directories = (['points', 'chunks', 'tails', 'metadata', 'restores', 'remote', 'heartbeats'] as const).map(
+    (name) => archive.keyOf(name, ''),
   );
   await archive.store.delete([archive.termKey, ...directories, `${archive.clusterId}/`], signal);
 }

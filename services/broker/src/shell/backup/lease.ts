@@ -21,6 +21,7 @@ import {
   hasServed,
   takeoverDelayMs,
 } from '../../domain/backup/claims.ts';
+import { parseHeartbeat } from '../../domain/backup/heartbeats.ts';
 import { Archive } from './archive.ts';
 import { withDeadline } from './best-effort.ts';
 import type { BackupCoordinator } from './coordinator.ts';
@@ -159,6 +160,9 @@ export class Lease {
       if (!kept.has(clusterId)) {
         const replaced = new Archive(store, clusterId, checksum);
         if (((await replaced.history(signal)).newest?.timeMs ?? 0) >= oldestMs) continue;
+        // A copy of that server whose backup is held writes no points, but still reads its remote logs.
+        const heartbeats = await replaced.list('heartbeats', parseHeartbeat, signal);
+        if (heartbeats.some(({ timeMs }) => timeMs >= oldestMs)) continue;
         await deleteBackup(replaced, signal);
         logger.info({ clusterId }, 'deleted the expired backup of a replaced server');
       }

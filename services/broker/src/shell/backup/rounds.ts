@@ -46,6 +46,10 @@ const incompleteMinMs = 30_000;
 /** An idle cluster writes a point this often, which shows that the store works and lets older points expire. */
 const idleIntervals = 60;
 
+export function idlePeriodMs({ intervalMs, retentionMs }: Pick<RoundsOptions, 'intervalMs' | 'retentionMs'>): number {
+  return Math.min(idleIntervals * intervalMs, retentionMs / 4);
+}
+
 export class Rounds {
   /** The monotonic time at which the store last had the expected point. */
   checkedAtMs: number = Number.NEGATIVE_INFINITY;
@@ -80,7 +84,7 @@ export class Rounds {
     const { watch, localId, identity, clock, intervalMs, retentionMs, signal, onBackupTime } = this.#options;
     if (this.#divergence !== undefined) throw this.#divergence;
     const startedAtMs = clock.monotonicMs();
-    const isDue = startedAtMs - this.#publishedAtMs >= Math.min(idleIntervals * intervalMs, retentionMs / 4);
+    const isDue = startedAtMs - this.#publishedAtMs >= idlePeriodMs(this.#options);
     // A deposed coordinator's point may still arrive, so a young term checks whenever its age has doubled.
     const isYoung =
       startedAtMs - this.checkedAtMs >= this.checkedAtMs - this.#begunAtMs && watch.image.brokers().length > 1;

@@ -45,7 +45,7 @@ export interface Upload {
 
 export interface UploadRound extends Stamp {
   /** See `UploadPartitionsRequest.keep_diverged`. */
-  readonly keepDiverged: boolean;
+  readonly keepDiverged?: boolean;
 }
 
 const workers = 3;

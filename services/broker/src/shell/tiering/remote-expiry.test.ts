@@ -15,7 +15,7 @@ async function expired({ oldest, newest, live, version = 5, deletions = [] }) {
     readMetadata: async () => ({ deletions }),
     keyOf: () => 'directory',
   };
-  const references = { live: { version, partitions: logs(live) }, oldest: [point(oldest)] };
+  const references = { live: { version, partitions: logs(live) }, oldest: [point(oldest)], isAllowed: () => true };
   return (await Array.fromAsync(expiredRemoteKeys(archive, references))).flat();
 }
 

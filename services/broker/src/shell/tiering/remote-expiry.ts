@@ -1,7 +1,7 @@
 /**
  * Finds the objects of remote logs that nothing can read any longer. They may be the only copy of their records, so it
  * needs proof, which stays valid however outdated this broker's metadata is: a remote log's start never decreases, and a
- * deleted topic never returns.
+ * deleted topic never returns. That proof says nothing about a copy of the cluster, which is what `isAllowed` is for.
  */
 import type { MetadataSnapshotImage } from '@fleetmq/metadata';
 import type { PointName } from '../../domain/backup/names.ts';
@@ -13,6 +13,8 @@ import { objectsPast, type RemoteObject } from './remote-objects.ts';
 export interface RemoteReferences {
   /** The metadata from before the points were listed. */
   readonly live: Pick<MetadataSnapshotImage, 'version' | 'partitions'>;
+  /** Called after the listing, and only if the store has remote logs. */
+  readonly isAllowed: () => Promise<boolean>;
   readonly oldest: readonly Point[];
   readonly newest: PointName;
 }
@@ -22,11 +24,11 @@ const keysPerPage = 1_000;
 /** Yields pages of keys to delete. */
 export async function* expiredRemoteKeys(
   archive: Archive,
-  { live, oldest, newest }: RemoteReferences,
+  { live, isAllowed, oldest, newest }: RemoteReferences,
   signal: AbortSignal,
 ): AsyncGenerator<string[]> {
   const partitions = await archive.list('remote', parseRemoteDirectory, signal);
-  if (partitions.length === 0) return;
+  if (partitions.length === 0 || !(await isAllowed())) return;
   const current = new Map(live.partitions.map((partition) => [keyOf(partition), partition]));
   const latest = await archive.readPoint(newest, signal);
   const { deletions } = await archive.readMetadata(newest, signal);
