@@ -142,11 +142,18 @@ test('num.partitions applies wherever a Kafka client gives no count', async () =
   assert.equal((await kafka.call(DescribeConfigs, { resources })).results[0].configs[0].value, '2');
 });
 
-test('internal topics, and those whose creation was refused, are not created automatically', async () => {
+test('a refusal without settings does not prevent automatic creation', async () => {
+  assert.equal(errorOf(await create('three', {}, { replicationFactor: 3 })), 'INVALID_REPLICATION_FACTOR');
+  assert.equal(errorOf(await create('zero', {}, { numPartitions: 0 })), 'INVALID_PARTITIONS');
+  await assert.rejects(admin.createTopic('native-three', { replicationFactor: 3 }));
+  for (const name of ['three', 'zero', 'native-three']) assert.equal(errorOf(await use(name)), 'NONE', name);
+});
+
+test('internal topics, and those that were refused with settings, are not created automatically', async () => {
   const misspelled = { 'retension.ms': '-1' };
   await create('misspelled', misspelled);
-  await create('empty', {}, { numPartitions: 0 });
-  await create('wide', {}, { replicationFactor: 3 });
+  await create('empty', { 'retention.ms': '-1' }, { numPartitions: 0 });
+  await create('wide', { 'retention.ms': '-1' }, { replicationFactor: 3 });
   await assert.rejects(admin.createTopic('native', { config: misspelled }));
   const assertMissing = async () => {
     for (const name of ['misspelled', 'empty', 'wide', 'native', '__consumer_offsets', '__transactions']) {

@@ -264,7 +264,7 @@ export type CreateTopicRequest = Message<"rustmq.controller.CreateTopicRequest">
 
   /**
    * The topic is being created only because a client used its name. This fails with TOPIC_NOT_FOUND, whose message is
-   * the earlier reason, if the last explicit request to create the topic was refused.
+   * the earlier reason, if an explicit request to create the topic with settings was refused.
    *
    * @generated from field: bool automatic = 10;
    */

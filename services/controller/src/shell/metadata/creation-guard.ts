@@ -1,6 +1,7 @@
 /**
- * Keeps a topic whose creation was refused from being created automatically. Every creation passes through the leader,
- * so this holds across gateways and protocols. The refusals are not replicated, and gateways also remember those they see.
+ * Keeps a topic that was requested with settings, and refused, from being created automatically without them. Every creation
+ * passes through the leader, so this holds across gateways and protocols. The refusals are not replicated, and gateways also
+ * remember those they see.
  */
 import { type MetadataImage, RefusedTopics } from '@fleetmq/metadata';
 import { DomainError, type ErrorName, isDomainError, isTopicName } from '@fleetmq/shared';
@@ -8,6 +9,7 @@ import { DomainError, type ErrorName, isDomainError, isTopicName } from '@fleetm
 /** See CreateTopicRequest. */
 interface Creation {
   readonly name: string;
+  readonly config: Readonly<Record<string, string>>;
   readonly validateOnly: boolean;
   readonly automatic: boolean;
   readonly refusal: string;
@@ -31,7 +33,7 @@ export class CreationGuard {
   }
 
   async run<Result>(
-    { name, validateOnly, automatic, refusal }: Creation,
+    { name, config, validateOnly, automatic, refusal }: Creation,
     signal: AbortSignal,
     create: () => Promise<Result>,
   ): Promise<Result> {
@@ -49,7 +51,8 @@ export class CreationGuard {
       this.#refused.forget(name);
       return result;
     } catch (error) {
-      if (isDomainError(error) && refusalCodes.has(error.code) && isTopicName(name))
+      const hasSettings = Object.keys(config).length > 0;
+      if (hasSettings && isDomainError(error) && refusalCodes.has(error.code) && isTopicName(name))
         this.#refused.add(name, error.message);
       throw error;
     }

@@ -1,9 +1,9 @@
 /**
  * Decides which of the missing topics in a Metadata request are created automatically, and creates them.
  *
- * Invariant: a topic whose creation was refused is not, because many applications log the refusal and continue, and their
- * records would get the default retention. The controllers' leader remembers refusals for all gateways, and each gateway
- * keeps those that it has seen, which outlast a change of that leader.
+ * Invariant: a topic that was requested with settings and refused is not, because many applications log the refusal and
+ * continue, and their records would get the default retention. The controllers' leader remembers such refusals for all
+ * gateways, and each gateway keeps those that it has seen, which outlast a change of that leader.
  */
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import { type ErrorTable, failureOf, KafkaError, partitionErrors } from '@fleetmq/kafka';
@@ -75,10 +75,18 @@ async function createTopic(session: KafkaSession, name: string): Promise<void> {
 }
 
 /** Call this only for a client that may create the topic, or anyone could keep it from being created. */
-export async function noteRefusal(session: KafkaSession, name: string, error: Error): Promise<void> {
+export async function noteRefusal(
+  session: KafkaSession,
+  { name, configs }: { readonly name: string; readonly configs: readonly unknown[] },
+  error: Error,
+): Promise<void> {
   const exists = isDomainError(error) && error.code === 'TOPIC_ALREADY_EXISTS';
   if (exists || !isTopicName(name) || session.image.topicByName(name) !== undefined) return;
   const reason = boundText(error.message);
+  if (configs.length === 0) {
+    session.warn({ topic: name, reason }, 'topic creation refused');
+    return;
+  }
   const { refusedTopics, ports } = session.node;
   // `session.warn` would log only the first of the topics that an application declares together.
   if (refusedTopics.reasonFor(name) === undefined) ports.logger.warn({ topic: name, reason }, 'topic creation refused');

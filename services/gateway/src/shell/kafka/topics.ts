@@ -52,7 +52,7 @@ export const createTopics: Handler<CreateTopicsRequest, CreateTopicsResponse> = 
         assertListedOnce();
         return await createTopic(session, topic, validateOnly);
       } catch (error) {
-        if (!validateOnly) await noteRefusal(session, name, error as Error);
+        if (!validateOnly) await noteRefusal(session, topic, error as Error);
         throw error;
       }
     });
