@@ -91,6 +91,21 @@ const records = fc.array(
   { minLength: 1, maxLength: 6 },
 );
 
+test('with the options of 0.3.0, the result is both its whole batches and the records that fit', async () => {
+  const record = { key: null, value: Buffer.alloc(100), headers: [], timestampMs: appendTimeMs };
+  const frames = await Promise.all([0, 2].map((offset) => store(kafkaBatch([record, record]), offset)));
+  const count = (bytes) => readKafkaRecords(bytes).records.length;
+  for (const [bytesMax, ...expected] of [
+    [0, 2, 0, false],
+    [200, 2, 1, false],
+    [400, 4, 3, false],
+    [1_000, 4, 4, true],
+  ]) {
+    const result = await toKafkaRecords(frames.map(batchOfFrame), { fetchOffset: 0, bytesMax }, ports);
+    assert.deepEqual([count(result), count(result.records), result.isComplete], expected);
+  }
+});
+
 test('records come back as they were produced, from any offset and with any compression', async () => {
   const batches = fc.array(fc.tuple(records, fc.constantFrom(...Object.keys(compressions))), {
     minLength: 1,

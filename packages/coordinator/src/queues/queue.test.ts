@@ -222,6 +222,13 @@ test('a record with an invalid header is a dead job that names the header', () =
   assert.deepEqual(here.counts, { waiting: 0, delayed: 1, running: 0, dead: 10 });
 });
 
+test('`workers` has the running jobs of each worker', () => {
+  const here = new Harness();
+  for (let count = 0; count < 3; count++) here.add();
+  here.lease(2, 'w');
+  assert.equal(here.queue.workers.get('w').size, 2);
+});
+
 describe('limits', () => {
   const cases = [
     [{ parkedMax: 3 }, () => ({ delay: '1000' }), 3, /3 jobs are delayed or dead/],

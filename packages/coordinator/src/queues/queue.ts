@@ -91,6 +91,11 @@ export class Queue {
     this.cancelledIds = new CancelledIds(table);
   }
 
+  /** @deprecated Use `index.workers`. */
+  get workers(): Map<string, Set<Job>> {
+    return this.index.workers;
+  }
+
   /** Describes the limit that stops the queue from reading or leasing more jobs, if it has reached one. */
   get limitReached(): string | undefined {
     const { runningMax } = this.#limits;

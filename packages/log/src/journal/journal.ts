@@ -189,6 +189,16 @@ export class Journal {
     return this.#hasRoom() && this.backlogs.get(path)?.accepts(position) !== false;
   }
 
+  /** Like `enqueue`, but resolves with whether the entry is in the journal. If not, the caller must write the file itself. */
+  append(entry: Entry): Promise<boolean> {
+    return new Promise((resolve, reject) => {
+      this.enqueue({
+        takeEntry: () => entry,
+        onJournaled: (outcome) => (typeof outcome === 'boolean' ? resolve(outcome) : reject(outcome)),
+      });
+    });
+  }
+
   /** A block collects the entries of its writers in one pass, and completes them in another. */
   enqueue(writer: JournalWriter): void {
     this.#queue.push(writer);

@@ -7,7 +7,6 @@
 import { concatBytes, type Disk, type DiskFile, forwardingTo, isDomainError } from '@fleetmq/shared';
 import { isOutOfRoom } from '../files.ts';
 import { type Backlog, type Extent, folderOf, writeDurably } from './backlog.ts';
-import type { Entry } from './format.ts';
 import type { Journal, JournalWriter } from './journal.ts';
 
 /** `writeBytesMax` returns the size of the largest write that the journal takes now. Larger ones are not written twice. */
@@ -77,7 +76,7 @@ export class JournaledFile implements DiskFile {
     const { path } = this;
     let length = 0;
     for (const buffer of buffers) length += buffer.length;
-    if (this.isJournaled(position, length) && (await this.#append({ path, position, buffers, length }))) return;
+    if (this.isJournaled(position, length) && (await this.#journal.append({ path, position, buffers, length }))) return;
     const backlog = this.#journal.backlogs.get(path);
     if (backlog?.end === position && backlog.length > 0) await backlog.writeThrough(this.#file, buffers);
     else if (backlog !== undefined && position < backlog.end) await this.#rewrite(backlog, buffers, position);
@@ -117,16 +116,6 @@ export class JournaledFile implements DiskFile {
 
   close(): Promise<void> {
     return this.#file.close();
-  }
-
-  /** Resolves with whether the entry is in the journal. */
-  #append(entry: Entry): Promise<boolean> {
-    return new Promise((resolve, reject) => {
-      this.enqueue({
-        takeEntry: () => entry,
-        onJournaled: (outcome) => (typeof outcome === 'boolean' ? resolve(outcome) : reject(outcome)),
-      });
-    });
   }
 
   /**

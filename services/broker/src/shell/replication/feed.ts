@@ -55,7 +55,13 @@ export class Feed {
 
   constructor(
     replica: Replica,
-    place: { followerId: number; leaderEpoch: number; sinceEpoch: number; endOffset: number; isDemoted: () => boolean },
+    place: {
+      followerId: number;
+      leaderEpoch: number;
+      sinceEpoch: number;
+      endOffset: number;
+      isDemoted?: () => boolean;
+    },
     limits: ProgressLimits,
   ) {
     this.replica = replica;
@@ -63,16 +69,21 @@ export class Feed {
     this.leaderEpoch = place.leaderEpoch;
     this.sinceEpoch = place.sinceEpoch;
     this.#followerId = place.followerId;
-    this.#isDemoted = place.isDemoted;
+    this.#isDemoted = place.isDemoted ?? (() => false);
   }
 
   get isCurrent(): boolean {
     return !this.isRemoved && this.replica.state.leader?.leaderEpoch === this.leaderEpoch;
   }
 
-  /** Whether the high watermark waits for the follower, or soon will. A demoted one must stay close enough to stand in. */
+  /** Whether the high watermark waits for the follower, or soon will. */
+  get isInSync(): boolean {
+    return this.replica.state.leader?.isr.maximal.includes(this.#followerId) === true;
+  }
+
+  /** A demoted follower has priority too, because it must stay close enough to stand in. */
   get hasPriority(): boolean {
-    return this.replica.state.leader?.isr.maximal.includes(this.#followerId) === true || this.#isDemoted();
+    return this.isInSync || this.#isDemoted();
   }
 
   /** The bytes of the log that the follower has. Its initial share is estimated, and the rest is counted. */
