@@ -83,6 +83,10 @@ for (const [format, first, second] of [
     await schemas.set(topic, second);
     const ignored = { unchanged: true, earlierVersion: 1, findings: [], warnings: [] };
     assert.deepEqual(await schemas.check(topic, first), { ...ignored, compatible: true, newestVersion: 2 });
+    const strictly = (source) => schemas.check(topic, source, { rejectSuperseded: true });
+    const findings = [{ rule: 'SUPERSEDED', version: 2 }];
+    assert.partialDeepStrictEqual(await strictly(first), { compatible: false, unchanged: false, findings });
+    assert.partialDeepStrictEqual(await strictly(second), { compatible: true, unchanged: true });
     assert.partialDeepStrictEqual(await schemas.set(topic, first), { ...ignored, version: 2 });
     assert.partialDeepStrictEqual(await schemas.set(topic, first, { force: true }), { version: 3, earlierVersion: 0 });
 

@@ -96,11 +96,15 @@ export async function retryJobs(
   });
 }
 
+interface DiscardOptions extends SelectOptions {
+  readonly skipRunning?: boolean;
+}
+
 export async function discardJobs(
   terminal: Terminal,
   name: string,
   jobs: readonly JobPosition[],
-  options: SelectOptions,
+  options: DiscardOptions,
 ): Promise<void> {
   if (options.id !== undefined) {
     if (jobs.length > 0 || options.dead) throw new UsageError('give only one of jobs, --id and --dead');
@@ -116,19 +120,28 @@ export async function discardJobs(
         : `job${jobs.length > 1 ? 's' : ''} ${listOf(jobs.map(formatJob))}`;
     const plain = { queue: name, ...(selection === 'dead' ? { dead } : { jobs }) };
     if (!(await confirm(terminal, options, { action: `permanently discard ${what} of queue ${name}`, plain }))) return;
-    const changed = await admin.queues.discard(name, selection);
-    const rule = 'only unfinished jobs can be discarded, and running or unread ones only from feature level 17';
+    const changed = await admin.queues.discard(name, selection, { skipRunning: options.skipRunning });
+    const rule = options.skipRunning
+      ? 'only unfinished jobs that are not running are discarded with --skip-running'
+      : 'only unfinished jobs can be discarded, and running or unread ones only from feature level 17';
     await report(terminal, options, name, changed, { verb: 'discarded', rule });
   });
 }
 
-async function discardById(terminal: Terminal, name: string, id: string, options: DestructiveOptions): Promise<void> {
+async function discardById(terminal: Terminal, name: string, id: string, options: DiscardOptions): Promise<void> {
   requireConfirmable(terminal, options, `discard a job of queue ${name}`);
   await withQueue(terminal, options, name, async (client) => {
     const { partition, offset, state } = await findJob(client, name, id);
     const job = { partition, offset };
     const action = `permanently discard job ${formatJob(job)} (${state}) of queue ${name}`;
     if (!(await confirm(terminal, options, { action, plain: { queue: name, jobs: [job] } }))) return;
+    if (options.skipRunning) {
+      const changed = await client.admin.queues.discard(name, [job], { skipRunning: true });
+      return await report(terminal, options, name, changed, {
+        verb: 'discarded',
+        rule: 'it is running or has finished',
+      });
+    }
     const changed = (await client.queue(name).cancel(id)) ? { count: 1, skipped: [] } : { count: 0, skipped: [job] };
     await report(terminal, options, name, changed, { verb: 'discarded', rule: 'it has already finished' });
   });

@@ -52,6 +52,26 @@ test('a queue is created, configured, paused, purged and deleted', async () => {
   await assertFails(['add', 'emails', 'x'], 1, /there is no queue emails\n.*fleetmq queue create emails/);
 });
 
+test('--skip-running discards the other jobs, and lets a running one finish', async (t) => {
+  await queue('create', 'busy');
+  t.after(() => queue('delete', 'busy', '--yes'));
+  for (const id of ['a', 'b', 'c']) await queue('add', 'busy', id, '--id', id);
+  const [started, released] = [Promise.withResolvers(), Promise.withResolvers()];
+  await using _worker = fleet.client.queue('busy').work(() => {
+    started.resolve();
+    return released.promise;
+  });
+  using _release = { [Symbol.dispose]: released.resolve };
+  await started.promise;
+  const discard = ['discard', 'busy', '--skip-running', '--yes'];
+  await assertFails([...discard, '0', '1'], 1, /^discarded 1 job\n.*skipped 0:0: .*not running/);
+  await assertFails([...discard, '--id', 'a'], 1, /skipped 0:0: it is running/);
+  assert.equal((await json(...discard, '--id', 'c')).count, 1);
+  assert.equal((await json(...discard, '--dead')).count, 0);
+  assert.deepEqual(await states('busy'), ['0 running']);
+  assert.equal((await json('discard', 'busy', '0', '--yes')).count, 1);
+});
+
 test('jobs are paged, retried and discarded, and a skipped one fails the command', async () => {
   await queue('create', 'work');
   for (const value of ['first', 'duplicate']) await queue('add', 'work', value, '--id', 'order-1');

@@ -57,6 +57,13 @@ test('versions are set, checked, shown, listed and deleted', async () => {
       /earlier version 1, and version 2 stays/,
     );
   }
+  const superseded = await fails(
+    ['schema', 'check', 'versions', '-', '--reject-superseded'],
+    v1.protobuf,
+    1,
+    /INCOMPATIBLE/,
+  );
+  assert.match(superseded.out, /superseded version 1/);
 
   const broken = buildOrder('string id = 1; string zip = 2; int32 quantity = 3; bool paid = 4;').protobuf;
   const { out } = await fails(['schema', 'check', 'versions', '-'], broken, 1, /SCHEMA_INCOMPATIBLE/);

@@ -69,10 +69,10 @@ export async function checkSchema(
   terminal: Terminal,
   topic: string,
   path: string,
-  options: FileOptions,
+  options: FileOptions & { readonly rejectSuperseded?: boolean },
 ): Promise<void> {
   const result = await withSource(terminal, topic, path, options, (admin, source) =>
-    admin.schemas.check(topic, source),
+    admin.schemas.check(topic, source, { rejectSuperseded: options.rejectSuperseded }),
   );
   const { compatible, unchanged, newestVersion, earlierVersion, findings, warnings } = result;
   await warn(terminal, options, warnings);

@@ -98,6 +98,7 @@ function addJobCommands(queue: Command, terminal: Terminal): void {
     .argument('[job...]', job, repeatable(collectJobs))
     .option(...byId)
     .option('--dead', 'discard every dead job')
+    .option('--skip-running', 'leave running jobs alone instead of aborting them')
     .addHelpText('after', examples('fleetmq queue discard emails 42', 'fleetmq queue discard emails --dead --yes'))
     .action(action((m) => m.discardJobs));
 }

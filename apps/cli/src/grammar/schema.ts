@@ -22,6 +22,7 @@ export function addSchema(program: Command, terminal: Terminal): void {
     )
     .action(action((m) => m.setSchema));
   withFile(clusterCommand(schema, 'check <topic> <file>', 'list what a new version would break, and fail if anything'))
+    .option('--reject-superseded', 'also fail for an earlier version that breaks a later one')
     .addHelpText('after', examples('buf build -o - | fleetmq schema check orders -'))
     .action(action((m) => m.checkSchema));
   clusterCommand(schema, 'get <topic>', "show a topic's schema")

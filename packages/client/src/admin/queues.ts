@@ -5,7 +5,7 @@
  */
 import { type ListJobsResponse, QueueService } from '@fleetmq/gen/client/queue';
 import type { TopicMetadata } from '@fleetmq/gen/common/metadata';
-import { DomainError, isDomainError, jobsPerCallMax } from '@fleetmq/shared';
+import { DomainError, isDomainError, isTopicName, jobsPerCallMax } from '@fleetmq/shared';
 import { checkArgument, checkBounds, checkCall, checkReadBounds, readSettings } from '../call-bounds.ts';
 import { type CheckMode, checkIfStrict, is, show } from '../check-options.ts';
 import type { CallBounds, Metadata } from '../metadata.ts';
@@ -296,9 +296,19 @@ export class Queues {
     return await this.#change('retryJobs', name, jobs, checkBounds(this.#calls, 'queues.retry()', options));
   }
 
-  /** Permanently removes jobs, and aborts the signals of running ones. Finished jobs are skipped. */
-  async discard(name: string, jobs: readonly JobPosition[] | 'dead', options: CallBounds = {}): Promise<ChangedJobs> {
-    return await this.#change('discardJobs', name, jobs, checkBounds(this.#calls, 'queues.discard()', options));
+  /**
+   * Permanently removes jobs, and aborts the signals of running ones. Finished jobs are skipped, and with `skipRunning`
+   * so are running ones.
+   *
+   * @throws UNSUPPORTED_VERSION if a server is too old for `skipRunning`. No running job is cancelled then.
+   */
+  async discard(
+    name: string,
+    jobs: readonly JobPosition[] | 'dead',
+    options: CallBounds & { readonly skipRunning?: boolean | undefined } = {},
+  ): Promise<ChangedJobs> {
+    const { skipRunning, ...bounds } = checkCall(this.#calls, 'queues.discard()', options, { skipRunning: is.boolean });
+    return await this.#change('discardJobs', name, jobs, bounds, skipRunning ? 'jobsUnlessRunning' : 'jobs');
   }
 
   async #change(
@@ -306,6 +316,7 @@ export class Queues {
     name: string,
     jobs: readonly JobPosition[] | 'dead',
     options: CallBounds,
+    field: 'jobs' | 'jobsUnlessRunning' = 'jobs',
   ): Promise<ChangedJobs> {
     checkArgument('name', name, is.string);
     checkArgument('jobs', jobs, selectionRule);
@@ -313,12 +324,14 @@ export class Queues {
       jobs === 'dead'
         ? [{ allDead: true }]
         : Array.from({ length: Math.ceil(jobs.length / jobsPerCallMax) }, (_, index) => ({
-            jobs: jobs.slice(index * jobsPerCallMax, (index + 1) * jobsPerCallMax).map(toWirePosition),
+            [field]: jobs.slice(index * jobsPerCallMax, (index + 1) * jobsPerCallMax).map(toWirePosition),
           }));
     const call = this.#callsTo(name);
     const changed = { count: 0, skipped: [] as JobPosition[] };
     for (const selection of selections) {
-      const response = await call(method, selection, this.#calls.bounds(options));
+      const response = await call(method, selection, this.#calls.bounds(options)).catch((error) => {
+        throw 'jobsUnlessRunning' in selection && isTopicName(name) ? explainOlderServer(error) : error;
+      });
       changed.count += response.count;
       changed.skipped.push(...response.skipped.map(positionOf));
     }
@@ -349,6 +362,13 @@ export class Queues {
   #callsTo(name: string): QueueCall {
     return queueCalls(this.#metadata, this.#calls.clientId, name);
   }
+}
+
+/** A server that does not know `jobsUnlessRunning` refuses an otherwise valid request, because it sees no jobs in it. */
+function explainOlderServer(error: unknown): unknown {
+  if (!isDomainError(error) || error.code !== 'INVALID_REQUEST') return error;
+  const text = 'skipping running jobs needs release 0.5.0 or later: upgrade the brokers and gateways';
+  return new DomainError('UNSUPPORTED_VERSION', text, { cause: error });
 }
 
 /** The topic settings that the options stand for. */

@@ -56,17 +56,17 @@ export interface SchemaFinding {
   readonly version: number;
   /** What changed, such as `shop.Order.quantity` or `items[].price`. It is empty for the schema as a whole. */
   readonly field: string;
-  /** The ID of Buf's rule, or the JSON Schema keyword. */
+  /** The ID of Buf's rule, the JSON Schema keyword, or `SUPERSEDED`. */
   readonly rule: string;
   readonly message: string;
 }
 
 export interface SchemaCheck {
-  /** Whether `set` would accept the schema without `force`. */
+  /** Whether `set` would accept the schema without `force`. If `rejectSuperseded` applies, this and `unchanged` are false. */
   readonly compatible: boolean;
   /** Whether `set` would add no version, because the schema equals the newest one or `earlierVersion`. */
   readonly unchanged: boolean;
-  /** The superseded version that the schema equals, if that is why it is unchanged. Otherwise 0. */
+  /** The superseded version that the schema equals, if that is why it is unchanged or rejected. Otherwise 0. */
   readonly earlierVersion: number;
   /** Describes what enforcement ignores or may judge wrongly. A warning never prevents a version. */
   readonly warnings: readonly string[];
@@ -132,22 +132,30 @@ export class Schemas {
     return { ...toSummary(topic, schema), unchanged, earlierVersion, warnings, findings: findings.map(toFinding) };
   }
 
-  /** Compares a schema with the topic's versions, and changes nothing. It throws as `set` does, except for findings. */
-  async check(topic: string, source: SchemaSource, given: CallBounds = {}): Promise<SchemaCheck> {
-    const options = checkReadBounds(this.#calls, 'schemas.check()', given);
+  /**
+   * Compares a schema with the topic's versions, and changes nothing. It throws as `set` does, except for findings.
+   * With `rejectSuperseded`, an earlier version that `set` would accept without putting it into effect is incompatible.
+   */
+  async check(
+    topic: string,
+    source: SchemaSource,
+    given: CallBounds & { readonly rejectSuperseded?: boolean | undefined } = {},
+  ): Promise<SchemaCheck> {
+    const options = checkCall(this.#calls, 'schemas.check()', given, { rejectSuperseded: is.boolean }, readSettings);
     const request = { ...this.#head(topic), definition: toDefinition(source) };
     const { findings, unchanged, earlierVersion, warnings, newestVersion } = await this.#calls.idempotent(
       options,
       async (channel, call) =>
         checkBody(await channel.unary(AdminService.method.checkSchema, request, call), `check a schema of ${topic}`),
     );
+    const isRejected = options.rejectSuperseded === true && earlierVersion > 0;
     return {
-      compatible: findings.length === 0,
-      unchanged,
+      compatible: findings.length === 0 && !isRejected,
+      unchanged: unchanged && !isRejected,
       earlierVersion,
       warnings,
       newestVersion,
-      findings: findings.map(toFinding),
+      findings: isRejected ? [supersededFinding(earlierVersion, newestVersion)] : findings.map(toFinding),
     };
   }
 
@@ -238,6 +246,11 @@ function toSummary(topic: string, schema: WireVersion | undefined): SchemaSummar
   const { version = 0, definition, createdAtMs = 0n, forced = false } = schema ?? {};
   const format = definition?.format === SchemaFormat.PROTOBUF ? 'protobuf' : 'json-schema';
   return { topic, version, format, message: definition?.message ?? '', createdAtMs: Number(createdAtMs), forced };
+}
+
+function supersededFinding(earlier: number, newest: number): SchemaFinding {
+  const message = `the schema is the same as the superseded version ${earlier}, which breaks a later one`;
+  return { kind: 'breaking', version: newest, field: '', rule: 'SUPERSEDED', message };
 }
 
 function toFinding({ undecided, version, field, rule, message }: WireFinding): SchemaFinding {

@@ -57,8 +57,9 @@ export function queueRoutes(context: RpcContext): ServiceRoutes {
     };
   };
   const change = async (action: 'retry' | 'discard' | 'cancel', request: RetryJobsRequest | DiscardJobsRequest) => {
-    const selection = selectionFromProto(request);
-    const { count, skipped } = await changeJobs(await queues.runnerOf(request.queue, listener), action, selection);
+    const { selection, skipsRunning } = selectionFromProto(request);
+    const runner = await queues.runnerOf(request.queue, listener);
+    const { count, skipped } = await changeJobs(runner, action, selection, skipsRunning);
     return { count, skipped: skipped.map(({ partition, offset }) => ({ partition, offset: BigInt(offset) })) };
   };
   return serviceRoutes(

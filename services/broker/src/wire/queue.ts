@@ -134,10 +134,18 @@ export function assertPerCall(count: number, name: string): void {
   if (count > jobsPerCallMax) refuse(`${name} is ${count}; the limit is ${jobsPerCallMax}`);
 }
 
-export function selectionFromProto({ jobs, allDead }: RetryJobsRequest | DiscardJobsRequest): JobPosition[] | 'dead' {
+export function selectionFromProto(request: RetryJobsRequest | DiscardJobsRequest): {
+  readonly selection: JobPosition[] | 'dead';
+  readonly skipsRunning: boolean;
+} {
+  const { allDead } = request;
+  const skipsRunning = 'jobsUnlessRunning' in request && request.jobsUnlessRunning.length > 0;
+  if (skipsRunning && (allDead || request.jobs.length > 0))
+    refuse('set only one of jobs, jobs_unless_running and all_dead');
+  const jobs = skipsRunning ? request.jobsUnlessRunning : request.jobs;
   if (allDead !== (jobs.length === 0)) refuse('set either jobs or all_dead');
   assertPerCall(jobs.length, 'the number of jobs');
-  return allDead ? 'dead' : jobs.map(positionFromProto);
+  return { selection: allDead ? 'dead' : jobs.map(positionFromProto), skipsRunning };
 }
 
 export function descriptionToProto(description: QueueDescription): DescribeQueueResponse {

@@ -83,6 +83,7 @@ export async function changeJobs(
   runner: QueueRunner,
   action: 'retry' | 'discard' | 'cancel',
   selection: readonly JobPosition[] | 'dead',
+  skipsRunning = false,
 ): Promise<{ readonly count: number; readonly skipped: readonly JobPosition[] }> {
   await runner.catchUp();
   const { queue, readers } = runner;
@@ -97,7 +98,7 @@ export async function changeJobs(
   const jobs = selection === 'dead' ? [...jobsFrom(queue, start, readers.length, 'dead')] : selection;
   const skipped = jobs.filter((job) => {
     if (action === 'retry') return !queue.retry(job, moment);
-    if (action === 'discard' && queue.table.get(job)?.lease !== undefined) return true;
+    if ((skipsRunning || action === 'discard') && queue.table.get(job)?.lease !== undefined) return true;
     const fields = cancels ? (unread.get(keyOf(job)) ?? queue.table.get(job)) : undefined;
     return !(fields === undefined ? queue.discard(job, false) : queue.cancel(fields, endOffsets));
   });
