@@ -5,7 +5,7 @@ import { connect } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 
-const fleet = await startFleet({ controllers: 1, brokers: 2 });
+const fleet = await startFleet({ controllers: 1, brokers: 2, settings: { broker: { 'queues.memory-bytes': '1MiB' } } });
 after(() => fleet[Symbol.asyncDispose]());
 const { client } = fleet;
 const { queues } = client.admin;
@@ -53,6 +53,18 @@ test('a client of the brokers finds the coordinator of each queue', async () => 
     ['a', 'b', 'c', 'd', 'large', 'many'],
   );
   assert.equal(new Set(listed.map(({ coordinatorId }) => coordinatorId)).size, 2);
+});
+
+test('a queue that has filled its memory names the setting', async () => {
+  await queues.create('full');
+  const jobs = Array.from({ length: 2_500 }, (_, index) => ({
+    value: 'x',
+    jobId: `${index}`.padEnd(200),
+    delayMs: 3_600_000,
+  }));
+  await client.queue('full').addMany(jobs);
+  assert.match((await queues.describe('full')).problem, /1048576 bytes of memory \(see queues.memory-bytes\)/);
+  await queues.delete('full');
 });
 
 test('mistakes are refused, and change nothing', async () => {

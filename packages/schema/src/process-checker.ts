@@ -1,11 +1,12 @@
 /** Runs the jobs of a SchemaChecker in a child process, which exists only while schemas are being checked. */
 import { DomainError, type Logger, type Timers } from '@fleetmq/shared';
 import { JobProcess } from '@fleetmq/shared/runtime/job-process';
-import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import type { SchemaJobs } from './jobs.ts';
 
 export interface ProcessCheckerOptions {
   readonly owner: 'broker' | 'controller' | 'gateway';
+  /** Default: 512 MiB. */
+  readonly heapBytes?: number;
   readonly timers: Timers;
   readonly logger: Logger;
 }
@@ -21,10 +22,10 @@ const limits = {
   gateway: recordLimits,
   controller: { deadlineMs: 20_000, code: 'INVALID_REQUEST', subject: 'checking the schema' },
 } as const;
-const heapBytes = scaleToMemory(512, 64) * 1024 * 1024;
 
 export function processChecker(options: ProcessCheckerOptions): JobProcess<SchemaJobs> {
   const { deadlineMs, code, subject } = limits[options.owner];
+  const { heapBytes = 512 * 2 ** 20 } = options;
   return new JobProcess({
     ...options,
     name: 'schema checker',
@@ -34,7 +35,7 @@ export function processChecker(options: ProcessCheckerOptions): JobProcess<Schem
     // The record or schema may well be valid.
     isKillRetriable: true,
     onAborted(excess) {
-      const amount = excess === 'time' ? `${deadlineMs} ms` : `${heapBytes} bytes of memory`;
+      const amount = excess === 'time' ? `${deadlineMs} ms` : `${heapBytes} bytes of memory (see schemas.heap-bytes)`;
       return new DomainError(code, `${subject} took more than ${amount}`);
     },
   });

@@ -136,7 +136,9 @@ export async function createBroker(given: BrokerConfig, overrides: Partial<Broke
       checksum: nodeChecksum,
       transportAt: (url) => pool.get(url),
       inflater,
-      schemaChecker: opened.use(processChecker({ owner: 'broker', timers: nodeTimers, logger })),
+      schemaChecker: opened.use(
+        processChecker({ owner: 'broker', heapBytes: config.schemas['heap-bytes'], timers: nodeTimers, logger }),
+      ),
       ...openStores(config, opened),
       later: setImmediate,
       metrics: watching.registry,

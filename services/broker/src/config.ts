@@ -152,6 +152,18 @@ export const brokerSchema = z.strictObject({
     /** How long an unused transactional ID is kept. */
     'idle-max-ms': duration({ default: '7d', min: '1min', max: '365d' }),
   }),
+  queues: z
+    .strictObject({
+      /** Heap for the jobs of one queue. It must fit in Node's heap, which is half of a memory limit. */
+      'memory-bytes': size({ default: '720 MiB', shrinksTo: '24 MiB', fullFrom: '1536 MiB', min: '1 MiB' }),
+    })
+    .prefault({}),
+  schemas: z
+    .strictObject({
+      /** Heap size of the process that checks records. */
+      'heap-bytes': size({ default: '512 MiB', shrinksTo: '64 MiB', fullFrom: '768 MiB', min: '64 MiB', max: '4 GiB' }),
+    })
+    .prefault({}),
   limits: z.strictObject({
     /** Replicas on this broker. */
     partitions: count({ default: 10_000, min: 1, max: 100_000 }),

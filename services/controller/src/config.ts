@@ -58,6 +58,12 @@ export const controllerSchema = z.strictObject({
     /** A broker is rebalanced only if it is missing more than this share of its preferred partitions. */
     'imbalance-percent': count({ default: 10, min: 0, max: 100 }),
   }),
+  schemas: z
+    .strictObject({
+      /** Heap size of the process that checks schemas. */
+      'heap-bytes': size({ default: '512 MiB', shrinksTo: '64 MiB', fullFrom: '768 MiB', min: '64 MiB', max: '4 GiB' }),
+    })
+    .prefault({}),
   limits: z.strictObject({
     'partitions-per-topic': count({ default: 10_000, min: 1, max: 100_000 }),
     /** Partitions across all topics. */

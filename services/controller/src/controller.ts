@@ -98,7 +98,8 @@ export async function createController(
   const security = opened.use(await openTransportSecurity({ settings: config.security, node: self, logger }));
   const transportAt = openPool(config, security, opened);
   const folder = await openFolder(config, ports, opened);
-  const schemaChecker = opened.use(processChecker({ owner: 'controller', timers: nodeTimers, logger }));
+  const heapBytes = config.schemas['heap-bytes'];
+  const schemaChecker = opened.use(processChecker({ owner: 'controller', heapBytes, timers: nodeTimers, logger }));
   const allPorts = { ...ports, checksum: nodeChecksum, transportAt, schemaChecker };
   const node = opened.use(await createNode(config, folder, peers, allPorts));
 

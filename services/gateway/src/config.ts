@@ -48,9 +48,15 @@ export const gatewaySchema = z.strictObject({
       /** The partitions of a topic that a Kafka client creates without giving their number. Kafka: `num.partitions`. */
       'num-partitions': count({ default: 1, min: 1, max: 10_000 }),
       /** Size of one request. A larger one closes its connection. */
-      'request-bytes': size({ default: '100 MiB', shrinksTo: '8 MiB', fullFrom: '1 GiB', min: '1 MiB', max: '1 GiB' }),
+      'request-bytes': size({
+        default: '100 MiB',
+        shrinksTo: '8 MiB',
+        fullFrom: '576 MiB',
+        min: '1 MiB',
+        max: '1 GiB',
+      }),
       /** Memory for one decoded request and its response, apart from records. A request that needs more closes its connection. */
-      'decoded-bytes': size({ default: '64 MiB', shrinksTo: '4 MiB', fullFrom: '1 GiB', min: '1 MiB', max: '1 GiB' }),
+      'decoded-bytes': size({ default: '64 MiB', shrinksTo: '4 MiB', fullFrom: '256 MiB', min: '1 MiB', max: '1 GiB' }),
       /** Total memory for requests. While it is full, only small ones are read. */
       'buffer-bytes': size({ default: '64 MiB', shrinksTo: '8 MiB', min: '1 MiB', max: '16 GiB' }),
     })
@@ -77,6 +83,12 @@ export const gatewaySchema = z.strictObject({
     /** Serves gRPC reflection for tools such as grpcurl. */
     enabled: z.boolean().default(true),
   }),
+  schemas: z
+    .strictObject({
+      /** Heap size of the process that checks records. */
+      'heap-bytes': size({ default: '512 MiB', shrinksTo: '64 MiB', fullFrom: '768 MiB', min: '64 MiB', max: '4 GiB' }),
+    })
+    .prefault({}),
   limits: z.strictObject({
     /** Size of one message, in either direction. */
     'message-bytes': size({ default: '4 MiB', min: '1 MiB', max: '64 MiB' }),
@@ -115,23 +127,29 @@ export const gatewaySchema = z.strictObject({
   query: z
     .strictObject({
       /** Open queries and StreamingService subscriptions. */
-      concurrent: count({ default: 128, shrinksTo: 32, fullFrom: '512 MiB', min: 1, max: 10_000 }),
+      concurrent: count({ default: 128, min: 1, max: 10_000 }),
       /** Open queries and subscriptions per principal, in secured mode. */
       'per-user': count({ default: 64, min: 1, max: 10_000 }),
       /** The default and maximum of `scan_bytes_max`. */
       'scan-bytes': size({ default: '64 GiB', min: '1 MiB', max: '1024 TiB' }),
       /** Total memory for the unsent matches and aggregate groups of all queries. */
-      'buffer-bytes': size({ default: '256 MiB', shrinksTo: '32 MiB', fullFrom: '1 GiB', min: '1 MiB', max: '16 GiB' }),
+      'buffer-bytes': size({
+        default: '256 MiB',
+        shrinksTo: '32 MiB',
+        fullFrom: '512 MiB',
+        min: '1 MiB',
+        max: '16 GiB',
+      }),
       /** How long an expression may run on one record. Other queries wait meanwhile. */
       'evaluation-ms': duration({ default: '3s', min: '500ms', max: '1min' }),
       /** Heap size of the process that evaluates expressions. */
-      'heap-bytes': size({ default: '256 MiB', shrinksTo: '64 MiB', fullFrom: '1 GiB', min: '64 MiB', max: '4 GiB' }),
+      'heap-bytes': size({ default: '256 MiB', shrinksTo: '64 MiB', fullFrom: '512 MiB', min: '64 MiB', max: '4 GiB' }),
     })
     .prefault({}),
   load: z
     .strictObject({
       /** Bulk loads in progress. Each needs up to about 20 MiB. */
-      concurrent: count({ default: 16, shrinksTo: 2, fullFrom: '1 GiB', min: 1, max: 1_000 }),
+      concurrent: count({ default: 16, shrinksTo: 2, fullFrom: '256 MiB', min: 1, max: 1_000 }),
       /** Size of one row or batch of a load's input, and of the record that it becomes. */
       'row-bytes': size({ default: '2 MiB', min: '1 KiB', max: '3 MiB' }),
       /** How long a load may be silent before the gateway drops its unfinished row and ends its stream. */

@@ -119,7 +119,9 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
     createGatewayNode(config, {
       ...ports,
       evaluator,
-      schemaChecker: stack.use(processChecker({ owner: 'gateway', timers: nodeTimers, logger })),
+      schemaChecker: stack.use(
+        processChecker({ owner: 'gateway', heapBytes: config.schemas['heap-bytes'], timers: nodeTimers, logger }),
+      ),
       onWrite: countWrites(metrics, 'fleetmq_gateway'),
       transportAt: preferLocal(pool, ports.localLanes, local),
       subscriptionTransportAt: preferLocal(subscriptionPool, ports.localLanes, local),

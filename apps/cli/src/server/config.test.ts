@@ -8,7 +8,7 @@ const load = (limit, ...flags) => loadConfig({ schema: serverSchema, flags, memo
 
 test('defaults shrink under a memory limit below 2 GiB, and stay valid', () => {
   assert.deepEqual(load(2048).config, load(undefined).config);
-  assert.match(formatConfig(load(512)), /query.buffer-bytes = 67108864 +# default for a memory limit of 512 MiB/);
+  assert.match(formatConfig(load(512)), /kafka.buffer-bytes = 16777216 +# default for a memory limit of 512 MiB/);
   for (const limit of [16, 244.1, 700, 2047]) {
     const { limits } = serverSchema.parse(load(limit).config);
     assert.ok(limits['pending-bytes'] < 64 * mib && limits['pending-bytes-per-log'] <= limits['pending-bytes']);
@@ -18,9 +18,11 @@ test('defaults shrink under a memory limit below 2 GiB, and stay valid', () => {
 test('a limit that refuses requests keeps its default where that fits', () => {
   const refusing = ({ config }) => [config.query, config.load, config.kafka['request-bytes']];
   assert.deepEqual(refusing(load(1024)), refusing(load(undefined)));
+  const { query, load: loads, kafka } = load(256).config;
+  assert.deepEqual([query.concurrent, loads.concurrent, Math.floor(kafka['request-bytes'] / mib)], [128, 16, 33]);
   assert.deepEqual(
-    [512, 256].map((limit) => load(limit).config.query.concurrent),
-    [128, 32],
+    [64, 256, 512, 1536].map((limit) => load(limit).config.queues['memory-bytes'] / mib),
+    [24, 80, 208, 720],
   );
 });
 

@@ -3,6 +3,7 @@
  * changes, and `update` afterwards.
  */
 import type { JobTable } from './job-table.ts';
+import { bytesOfJob } from './memory.ts';
 import { isOlder, Schedule } from './schedule.ts';
 import { isTombstone, type Job } from './values.ts';
 
@@ -17,6 +18,9 @@ export class JobIndex {
   /** The characters of the errors and IDs of unfinished jobs. */
   textLength = 0;
   stackLength = 0;
+  /** The estimated heap of unfinished jobs, and of the completed ones that are kept for their IDs. */
+  unfinishedBytes = 0;
+  rememberedBytes = 0;
   readonly #table: JobTable;
 
   /** The stored leases last until `expiresAtMs`. */
@@ -66,8 +70,12 @@ export class JobIndex {
     if (job.isCancelled) this.stopping.add(job);
   }
 
-  #count({ state, id, error, stack = '' }: Job, sign: number): void {
-    if (state !== 'acknowledged') this.textLength += sign * (id.length + error.length);
+  #count(job: Job, sign: number): void {
+    const { state, id, error, stack = '' } = job;
+    if (state !== 'acknowledged') {
+      this.textLength += sign * (id.length + error.length);
+      this.unfinishedBytes += sign * bytesOfJob(job);
+    } else if (!isTombstone(job)) this.rememberedBytes += sign * bytesOfJob(job);
     this.stackLength += sign * stack.length;
   }
 }

@@ -198,6 +198,20 @@ describe('job IDs', () => {
     assert.equal(here.add({ id: 'x' }).offset, 4);
   });
 
+  test('the IDs of completed jobs give their memory to unfinished jobs, except for the newest', () => {
+    const here = new Harness({}, { memoryBytes: 10_000 });
+    for (let count = 10; count < 50; count++) {
+      assert.ok(here.queue.wantsJobs(0, 1));
+      here.add({ id: `${count}` });
+      here.report(here.lease()[0], 'completed');
+      here.pass(1);
+    }
+    assert.deepEqual([here.queue.index.ids.size, here.queue.evictedIdCount], [36, 4]);
+    while (here.queue.wantsJobs(0, 1)) here.add({ delay: '1000' });
+    here.pass(1);
+    assert.deepEqual([...here.queue.index.ids.keys()], ['48', '49']);
+  });
+
   test('beyond the limit, the oldest IDs are forgotten', () => {
     const here = new Harness({}, { rememberedMax: 2 });
     for (const id of ['a', 'b', 'c']) {
@@ -234,6 +248,8 @@ describe('limits', () => {
     [{ parkedMax: 3 }, () => ({ delay: '1000' }), 3, /3 jobs are delayed or dead/],
     [{ blockedMax: 3 }, () => ({ key: 'hot' }), 4, /3 jobs wait for their keys/],
     [{ textMax: 10 }, (count) => ({ id: `job-${count}` }), 2, /10 characters/],
+    [{ memoryBytes: 1_000 }, () => ({ delay: '1000' }), 6, /queues.memory-bytes/],
+    [{ memoryBytes: 1_000 }, (count) => ({ id: `${count}`.repeat(200) }), 2, /queues.memory-bytes/],
     [{ runnableMax: 5 }, () => ({}), 5, /^none$/],
   ];
   for (const [limits, jobOf, expected, reason] of cases) {
@@ -494,7 +510,7 @@ describe('results', () => {
   };
 
   test('the oldest are dropped at either limit, and all leave the log when they expire', () => {
-    for (const limits of [{ resultsMax: 2 }, { textMax: 200 }]) {
+    for (const limits of [{ resultsMax: 2 }, { textMax: 200 }, { memoryBytes: 10_000 }]) {
       const here = new Harness({ keepResultsMs: 1_000 }, limits);
       for (const text of 'abc') run(here, text);
       assert.equal(here.queue.results.evictedCount, 1);

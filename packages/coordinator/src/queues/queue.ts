@@ -9,6 +9,7 @@ import { CancelledIds } from './cancelled-ids.ts';
 import type { Heap } from './heap.ts';
 import { JobIndex } from './job-index.ts';
 import type { JobTable } from './job-table.ts';
+import { keptShare, rememberedBytesMax } from './memory.ts';
 import { RateWindow } from './rate-window.ts';
 import { type JobResult, Results } from './results.ts';
 import { isSuspect, type Schedule } from './schedule.ts';
@@ -16,6 +17,7 @@ import { Timetable } from './timetable.ts';
 import {
   attemptsOf,
   createJob,
+  defaultQueueLimits,
   isFinished,
   type Job,
   type JobPosition,
@@ -71,6 +73,8 @@ export class Queue {
   readonly results: Results;
   readonly timetable: Timetable;
   readonly cancelledIds: CancelledIds;
+  /** The IDs that were forgotten early, at a limit. The caller resets it. */
+  evictedIdCount = 0;
   readonly #limits: QueueLimits;
   readonly #onEvent: OnEvent;
   /** From the last `advance`. */
@@ -78,15 +82,15 @@ export class Queue {
   /** The partition whose turn it is. */
   #turn = 0;
 
-  constructor(table: JobTable, limits: QueueLimits, moment: QueueMoment, onEvent: OnEvent) {
+  constructor(table: JobTable, limits: Partial<QueueLimits>, moment: QueueMoment, onEvent: OnEvent) {
     this.table = table;
-    this.#limits = limits;
+    this.#limits = { ...defaultQueueLimits, ...limits };
     this.#onEvent = onEvent;
     this.#moment = moment;
     this.index = new JobIndex(table, moment.wallMs, moment.nowMs + moment.settings.leaseMs + queueLeaderLeaseMs);
     this.schedule = this.index.schedule;
     this.rate = new RateWindow(table);
-    this.results = new Results(table, limits);
+    this.results = new Results(table, this.#limits);
     this.timetable = new Timetable(table);
     this.cancelledIds = new CancelledIds(table);
   }
@@ -111,9 +115,11 @@ export class Queue {
 
   #readLimit(): string | undefined {
     const { delayed, dead, blockedCount } = this.schedule;
-    const { parkedMax, blockedMax, textMax } = this.#limits;
+    const { parkedMax, blockedMax, textMax, memoryBytes = Number.POSITIVE_INFINITY } = this.#limits;
     const advice = 'new jobs are kept but not read until some have run or are discarded';
     if (delayed.size + dead.size >= parkedMax) return `${parkedMax} jobs are delayed or dead: ${advice}`;
+    if (this.index.unfinishedBytes >= memoryBytes)
+      return `the jobs take ${memoryBytes} bytes of memory (see queues.memory-bytes): ${advice}`;
     if (blockedCount >= blockedMax) return `${blockedMax} jobs wait for their keys: ${advice}`;
     return this.index.textLength >= textMax
       ? `the jobs' errors and IDs have ${textMax} characters: ${advice}`
@@ -177,7 +183,10 @@ export class Queue {
     this.results.advance(moment);
     // An ID must outlast its duplicates that are still in the backlog.
     const forgottenMs = Math.min(moment.wallMs, moment.readUpToMs ?? moment.wallMs) - moment.settings.deduplicationMs;
-    while (remembered.size > this.#limits.rememberedMax || (remembered.first?.dueMs ?? Number.NaN) <= forgottenMs) {
+    while ((remembered.first?.dueMs ?? Number.NaN) <= forgottenMs) this.index.delete(remembered.first as Job);
+    const bytesMax = rememberedBytesMax(this.#limits, this.index.unfinishedBytes);
+    while (remembered.size > this.#limits.rememberedMax || this.index.rememberedBytes > bytesMax) {
+      this.evictedIdCount++;
       this.index.delete(remembered.first as Job);
     }
   }
@@ -408,7 +417,7 @@ export class Queue {
   }
 
   #archive(job: Job, wallMs: number, stack = ''): void {
-    if (this.index.stackLength < this.#limits.textMax / 4) job.stack = stack;
+    if (this.index.stackLength < (keptShare(this.#limits) * this.#limits.textMax) / 4) job.stack = stack;
     this.#onEvent('dead', job);
     job.state = 'archived';
     job.dueMs = wallMs;

@@ -8,6 +8,7 @@
 import type { WireReader } from '@fleetmq/shared';
 import { Heap, type HeapItem } from './heap.ts';
 import type { JobTable } from './job-table.ts';
+import { keptShare } from './memory.ts';
 import { attachmentKind, attachmentWriter } from './record-codec.ts';
 import { isFinished, type JobPosition, type QueueLimits, type QueueMoment } from './values.ts';
 
@@ -85,9 +86,10 @@ export class Results {
   advance(moment: QueueMoment): void {
     const { wallMs, settings } = moment;
     const { resultsMax, textMax } = this.#limits;
+    const share = keptShare(this.#limits);
     for (let block = this.#blocks.first; block !== undefined; block = this.#blocks.first) {
       const ageMs = wallMs - (block.results.at(-1)?.finishedMs ?? 0);
-      const isWithinLimits = this.#count <= resultsMax && this.#size <= textMax / 2;
+      const isWithinLimits = this.#count <= share * resultsMax && this.#size <= (share * textMax) / 2;
       if (isWithinLimits && ageMs < Math.max(settings.keepResultsMs, cancellationMs)) return;
       if (ageMs < settings.keepResultsMs) this.evictedCount += block.results.length;
       this.#remove(block);

@@ -131,6 +131,8 @@ export interface QueueLimits {
   readonly resultsMax: number;
   /** Cancelled jobs that have not been read, and likewise cancelled IDs that the backlog may repeat. */
   readonly tombstonesMax: number;
+  /** The estimated heap of all jobs (memory.ts). Default: no limit. */
+  readonly memoryBytes?: number;
 }
 
 export const defaultQueueLimits: QueueLimits = {

@@ -79,6 +79,9 @@ export function configJsonSchema(schema: ConfigSchema): unknown {
   });
 }
 
+/** What an idle single node takes of a memory limit, including its code. */
+const idleBytes = 96 * 2 ** 20;
+
 /** Lowers the defaults in `config` to fit the limit, and records that in `origins`. */
 function shrinkDefaults(
   config: Record<string, unknown>,
@@ -89,9 +92,12 @@ function shrinkDefaults(
   const isSet = (key: string): boolean => (origins.get(key)?.kind ?? 'default') !== 'default';
   for (const { key, path, shrinks } of settings) {
     if (shrinks === undefined || isSet(key) || limitBytes >= shrinks.fullFromBytes) continue;
-    const { full, floor, holds } = shrinks;
+    const { full, floor, holds, fullFromBytes } = shrinks;
     const held = holds !== undefined && isSet(holds) ? Number(valueAt(config, holds.split('.'))) : 0;
-    const value = scaleToMemory(full, Math.max(floor, 2 * held), limitBytes);
+    const scaled = Number.isFinite(fullFromBytes)
+      ? Math.floor((full * (limitBytes - idleBytes)) / (fullFromBytes - idleBytes))
+      : scaleToMemory(full, floor, limitBytes);
+    const value = Math.max(scaled, floor, 2 * held);
     if (value >= full) continue;
     put(config, path, value);
     origins.set(key, { kind: 'default', place: `for a ${formatMemoryLimit(limitBytes)}` });

@@ -38,7 +38,10 @@ interface Default {
   readonly default: string | number;
   /** Makes the default shrink under a memory limit, at most to this value. */
   readonly shrinksTo?: string | number;
-  /** Keeps the full default from this memory limit upward, for a setting that refuses requests instead of slowing them. */
+  /**
+   * The memory limit that the full default needs, for a setting that refuses requests instead of slowing them. Below it, the
+   * default is proportional to the memory that an idle service leaves free.
+   */
   readonly fullFrom?: string;
   /** The key of a setting that must fit in this one. If that is set, this default shrinks at most to twice its value. */
   readonly holds?: string;

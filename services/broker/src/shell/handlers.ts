@@ -167,7 +167,13 @@ function createCoordinators(
     transactions,
     matcher,
     participants,
-    queues: new Queues({ ...likeGroups, peers: queuePeers, latest: options.latest, isDeletionPaused }),
+    queues: new Queues({
+      ...likeGroups,
+      memoryBytes: config.queues['memory-bytes'],
+      peers: queuePeers,
+      latest: options.latest,
+      isDeletionPaused,
+    }),
     newMemberId: () => randomId(random),
   };
 }

@@ -180,20 +180,29 @@ export class QueueRunner implements Disposable {
     for (const { poll, end } of this.#waiters) if (workerIds.has(poll.workerId)) end([]);
   }
 
+  #logLimits(): void {
+    const { logger } = this.#options;
+    const { results, evictedIdCount: ids, limitReached: reason } = this.queue;
+    const queue = this.#topic.name;
+    const advice = 'under a memory limit, see queues.memory-bytes';
+    if (results.evictedCount > 0)
+      logger.warn({ queue, results: results.evictedCount, advice }, 'dropped results early, at their limit');
+    if (ids > 0) logger.warn({ queue, ids, advice }, 'forgot job IDs early, at their limit');
+    if (reason !== undefined) logger.warn({ queue, reason }, 'a queue has reached a limit');
+    results.evictedCount = 0;
+    this.queue.evictedIdCount = 0;
+  }
+
   /** Call this about once a second. It stores the changes that no response has needed yet. */
   async tick(): Promise<void> {
-    const { clock, peers, logger } = this.#options;
-    const { results } = this.queue;
+    const { clock, peers } = this.#options;
     this.#expirePresumedDead();
     this.wake();
     this.scheduler.wake();
     this.queue.sweep();
     const isTrimDue = clock.monotonicMs() >= this.#trimAtMs;
     if (isTrimDue) this.#trimAtMs = clock.monotonicMs() + trimMs;
-    if (isTrimDue && results.evictedCount > 0) {
-      logger.warn({ queue: this.#topic.name, results: results.evictedCount }, 'dropped results early, at their limit');
-      results.evictedCount = 0;
-    }
+    if (isTrimDue) this.#logLimits();
     const trims = (isTrimDue ? this.readers : []).flatMap(({ logStartOffset }, partition) => {
       const offset = firstUnfinishedOffset(this.queue, partition);
       return offset > logStartOffset ? { partition, offset } : [];

@@ -6,6 +6,7 @@
 
 import {
   decodeQueueRecord,
+  defaultQueueLimits,
   encodeQueueRecord,
   QueueCoordinator,
   type QueueRecord,
@@ -22,16 +23,16 @@ import {
 } from '@fleetmq/metadata';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
 import { DomainError, isDomainError, queuesTopic, type TopicId } from '@fleetmq/shared';
-import { memoryLimitBytes } from '@fleetmq/shared/runtime/memory-limit';
 import { LRUCache } from 'lru-cache';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
 import { locateTopic } from '../../domain/topics.ts';
 import { Coordinators, type CoordinatorsOptions } from '../coordinators/coordinators.ts';
-import { queueLimitsWithin } from './queue-limits.ts';
 import type { QueuePeers } from './queue-peers.ts';
 import { type QueueHost, QueueRunner, type QueueRunnerOptions } from './queue-runner.ts';
 
 export interface QueuesOptions extends CoordinatorsOptions {
+  /** The limit for each queue. */
+  readonly memoryBytes: number;
   readonly peers: QueuePeers;
   readonly latest: Pick<LatestMetadata, 'reach'>;
   /** True while the controllers' metadata may have lost topics. */
@@ -57,7 +58,7 @@ export class Queues implements Disposable {
     this.peers = options.peers;
     this.#runnerOptions = {
       ...options,
-      limits: queueLimitsWithin(memoryLimitBytes()),
+      limits: { ...defaultQueueLimits, memoryBytes: options.memoryBytes },
       wall: new BoundedWall(options.clock),
       cache: new LRUCache({ maxSize: cacheBytes, sizeCalculation: (record) => record.length + entryBytes }),
     };

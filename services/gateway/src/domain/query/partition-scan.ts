@@ -35,18 +35,24 @@ export class PartitionScan implements OffsetRange {
   lastTimestampMs: number | undefined;
   bufferedBytes = 0;
   readonly #isBackward: boolean;
+  readonly #bytesMax: number;
   /** The next match is the last element. */
   #matches: Match[] = [];
   #targetBytes = readBytes.first;
   #backward = { span: firstBackwardSpan, maxBytes: readBytes.first };
 
-  constructor({ topic, topicId, partition, low, high }: OffsetRange, isBackward: boolean) {
+  constructor(
+    { topic, topicId, partition, low, high }: OffsetRange,
+    isBackward: boolean,
+    bytesMax: number = readBytes.max,
+  ) {
     this.topic = topic;
     this.topicId = topicId;
     this.partition = partition;
     this.low = low;
     this.high = Math.max(low, high);
     this.#isBackward = isBackward;
+    this.#bytesMax = bytesMax;
   }
 
   get hasMatches(): boolean {
@@ -119,7 +125,7 @@ export class PartitionScan implements OffsetRange {
     this.lastTimestampMs = lastTimestampMs ?? this.lastTimestampMs;
     const isUsedUp = position === (this.#isBackward ? chunk.low : chunk.high);
     const targetBytes = isUsedUp ? 2 * this.#targetBytes : this.#targetBytes / 2;
-    this.#targetBytes = Math.min(readBytes.max, Math.max(readBytes.first, targetBytes));
+    this.#targetBytes = Math.min(this.#bytesMax, Math.max(readBytes.first, targetBytes));
   }
 
   /** Skips the offsets before the log start offset, and returns how many it skipped. */

@@ -8,6 +8,7 @@
 import { newestSchema } from '@fleetmq/metadata';
 import type { Chunk, Evaluator, Match, QueryPlan, QueryText, ScanResult } from '@fleetmq/query';
 import { DomainError, isDomainError, whenAborted } from '@fleetmq/shared';
+import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import { firstInOrder, PartitionScan } from '../../domain/query/partition-scan.ts';
 import type { FetchContext } from '../fetch/fetch-calls.ts';
 import { fetchRanges } from './fetch-ranges.ts';
@@ -37,7 +38,8 @@ export interface ReadOptions {
 
 /** The approximate limits on buffered matches, per partition and in total. */
 const matchBytes = { partition: 4 * 1024 * 1024, total: 16 * 1024 * 1024 };
-const liveFetchBytes = 1024 * 1024;
+/** Every open query and subscription can be fetching at once, for example after a burst of records. */
+const fetchBytesMax = scaleToMemory(1024, 128) * 1024;
 /** A scanner that is keeping up waits this long between fetches, so that frequent small writes are read together. */
 const lingerMs = 20;
 /** How long a fetch of the history waits for records that the leader is loading from tiered storage. */
@@ -99,7 +101,7 @@ export class Scanner {
   static async open(deps: ScannerDeps, call: ScannerCall, query: QueryText, params: SelectionParams): Promise<Scanner> {
     const selection = await Selection.of(deps, params, call.context);
     const isBackward = params.mode === 'backward';
-    const scans = (await selection.initialRanges()).map((range) => new PartitionScan(range, isBackward));
+    const scans = (await selection.initialRanges()).map((range) => new PartitionScan(range, isBackward, fetchBytesMax));
     // Equal timestamps are ordered by partition, and a backward scan reverses that too.
     return new Scanner(deps, call, query, selection, isBackward ? scans.reverse() : scans);
   }
@@ -171,7 +173,7 @@ export class Scanner {
     const { context, clientId, charge } = this.#call;
     const { isolationLevel } = this.#selection.params;
     const ranges = scans.map((scan) => scan.nextFetch());
-    const maxBytes = this.isLive ? liveFetchBytes : (ranges[0]?.maxBytes ?? 0);
+    const maxBytes = this.isLive ? fetchBytesMax : (ranges[0]?.maxBytes ?? 0);
     const request = {
       ranges,
       maxBytes,
@@ -190,7 +192,7 @@ export class Scanner {
       bytes += frames?.length ?? 0;
     }
     this.totals.scannedBytes += bytes;
-    if (this.isLive && bytes < liveFetchBytes / 16) this.#delayMs ||= lingerMs;
+    if (this.isLive && bytes < fetchBytesMax / 16) this.#delayMs ||= lingerMs;
     const result = chunks.size === 0 ? undefined : await this.#evaluate(chunks, options);
     if (this.#selection.times.untilMs === undefined || (result?.scannedRecords ?? 0) > 0) this.budgetedBytes += bytes;
     charge(Math.max(0, bytes - scans.reduce((sum, scan) => sum + scan.bufferedBytes, 0)));

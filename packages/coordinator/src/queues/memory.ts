@@ -1,0 +1,32 @@
+/**
+ * Estimates a queue's heap, and divides its `memoryBytes`. A coordinator loads every job that it has read again after a restart,
+ * so reading more than fits would keep the broker down.
+ *
+ * Invariant: only unfinished jobs stop the reading. The IDs of completed ones give way, because they expire only as it advances.
+ */
+import type { Job, QueueLimits } from './values.ts';
+
+/** Measured on Node 24: a delayed job takes 180 bytes, and with a key and an ID 265 plus the ID's length. */
+const jobBytes = 192;
+const idBytes = 80;
+/** Under load, a broker with long IDs takes more memory than their heap alone. */
+const idCharacterBytes = 1.5;
+/** From this `memoryBytes` upward, results and stack traces have their full limits. */
+const ampleBytes = 368 * 2 ** 20;
+
+export function bytesOfJob({ id, error, stack = '' }: Job): number {
+  return jobBytes + (id === '' ? 0 : idBytes + idCharacterBytes * id.length) + error.length + stack.length;
+}
+
+/** The IDs of completed jobs get what unfinished jobs leave, and the newest are always kept. */
+export function rememberedBytesMax(
+  { memoryBytes = Number.POSITIVE_INFINITY }: QueueLimits,
+  unfinishedBytes: number,
+): number {
+  return Math.max(memoryBytes - unfinishedBytes, memoryBytes / 16);
+}
+
+/** The fraction of their limits that results and stack traces may use. */
+export function keptShare({ memoryBytes = ampleBytes }: QueueLimits): number {
+  return Math.min(1, memoryBytes / ampleBytes);
+}
