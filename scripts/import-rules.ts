@@ -82,7 +82,7 @@ const productRules: Readonly<Record<string, readonly Ban[]>> = {
   ],
   'services/*/src/shell/**': [
     ban(`${services} @fleetmq/testkit @fleetmq/cli`, 'A service never imports a service, the test kit or the CLI.'),
-    ban('**/rpc/**', 'rpc/ calls the shell, and never the reverse.'),
+    ban('**/rpc/** !@fleetmq/rpc/internal', 'rpc/ calls the shell, and never the reverse.'),
     ban('**/stores/** @aws-sdk/**', 'The shell reaches a backup store only through the ObjectStore port.'),
   ],
   'services/*/src/*.ts services/broker/src/stores/** apps/**': [

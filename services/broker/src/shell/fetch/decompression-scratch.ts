@@ -1,6 +1,5 @@
 /** Frees decompressed bytes as soon as a job is done with them, instead of at the next garbage collection. */
 import { type Codecs, codecsOf } from '@fleetmq/record';
-// biome-ignore lint/style/noRestrictedImports: this is the package, not the service's rpc/ layer.
 import { isTestedNode } from '@fleetmq/rpc/internal';
 
 export class DecompressionScratch {
