@@ -60,7 +60,9 @@ async function prepare({ start, copy }, retention, names) {
 /** Backs up for three times the retention of a second, after which a cluster without copies has deleted what it dropped. */
 async function outlastRetention({ client: { admin } }) {
   const sinceMs = await waitFor('the backup', () => admin.backup.resume(), patiently);
-  await waitFor('the retention', async () => (await admin.backup.status()).backupTimeMs > sinceMs + 3_000, patiently);
+  // Expiry follows the points, so a slow machine needs enough of those too.
+  let points = 0;
+  await waitFor('the retention', async () => (await admin.backup.sync()) > sinceMs + 3_000 && ++points > 5, patiently);
 }
 
 const expiryProblemOf = ({ client }) =>
@@ -103,14 +105,19 @@ test('a first tiered topic that is created after the cloning is not taken for an
   await using clone = await site.start('clone');
   await assert.rejects(clone.client.admin.backup.sync(), /does not write to it/);
   await overtake(clone);
+  await production.broker(1).stop();
   await outlastRetention(clone);
+  await production.broker(1).start();
   assert.deepEqual(await valuesOf(production.client, topic), values);
-  await assert.rejects(clone.client.admin.backup.resume({ reclaim: true }), /may still be running/);
+  await expiryProblemOf(production);
+  await assert.rejects(production.client.admin.backup.resume({ reclaim: true }), /may still be running/);
 });
 
 /** Raises the metadata version above that in the names of the original's objects. */
 async function overtake({ client: { admin } }) {
-  for (let index = 0; index < 30; index++) await admin.createTopic(`scratch-${index}`, { partitions: 1 });
+  await admin.createTopic('scratch', { partitions: 1 });
+  for (let index = 0; index < 30; index++)
+    await admin.alterTopicConfig('scratch', { set: { 'retention.ms': String(60_000 + index) } });
 }
 
 test('resume protects an original that stopped before its next heartbeat', async () => {

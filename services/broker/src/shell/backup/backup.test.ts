@@ -39,8 +39,8 @@ test('Backup works with the arguments of 0.3.0, which had no tiering, disk or ba
 
   const restoreId = `${Date.now()}-0123abcd`;
   const plan = create(RestorePlanSchema, { summary: { restoreId } });
-  await backup.plans.savePlan(plan, signal);
-  assert.deepEqual(await backup.plans.readPlan(restoreId, signal), { plan, isInStore: true });
+  await backup.restores.savePlan(plan, signal);
+  assert.deepEqual(await backup.restores.readPlan(restoreId, signal), plan);
 
   backup.start();
   await backup.coordinator.sync(signal);

@@ -60,6 +60,16 @@ export class Restores {
     this.#options = options;
   }
 
+  /** @deprecated Use `Backup.plans`. */
+  savePlan(plan: RestorePlan, signal: AbortSignal): Promise<void> {
+    return this.#options.plans.savePlan(plan, signal);
+  }
+
+  /** @deprecated Use `Backup.plans`. */
+  async readPlan(restoreId: string, signal: AbortSignal): Promise<RestorePlan> {
+    return (await this.#options.plans.readPlan(restoreId, signal)).plan;
+  }
+
   /** The restores that have topics in the metadata. */
   get unfinished(): string[] {
     return [...new Set(this.#options.watch.image.topics().flatMap(({ restoreId }) => restoreId ?? []))];
