@@ -910,6 +910,9 @@ importers:
       fastify:
         specifier: 'catalog:'
         version: 5.12.8
+      lru-cache:
+        specifier: 'catalog:'
+        version: 11.6.6
       zod:
         specifier: 'catalog:'
         version: 4.6.7

@@ -135,7 +135,7 @@ export class GroupCoordinator {
       topicPattern,
       topics: subscriptionOf(request.topics, this.#limits),
       assignor: assignorOf(request.assignor),
-      rebalanceTimeoutMs: this.#rebalanceTimeoutMs(request.rebalanceTimeoutMs),
+      ...this.#timeoutsOf(request),
       epoch: 0,
       knownEpoch: 0,
       target: before?.target ?? new Map(),
@@ -144,7 +144,7 @@ export class GroupCoordinator {
     change.assign(moment);
     change.restart(change.member(memberId) as Member);
     // A new member's session starts when `expire` first sees it stored, so a join that is never stored leaks nothing.
-    if (group.members.has(memberId)) this.#sessions.touch(groupId, memberId, moment.nowMs);
+    if (group.members.has(memberId)) this.#sessions.touch(groupId, memberId, moment.nowMs, request.sessionTimeoutMs);
     const member = change.member(memberId) as Member;
     const answer = { memberId, ...this.#memberStatus(member, moment), assignment: readableBy(member) };
     return { answer, records: change.records() };
@@ -176,7 +176,7 @@ export class GroupCoordinator {
       (held) => held.sinceEpoch <= memberEpoch && !owned.has(formatTopicPartition(held.topic, held.partition)),
       memberEpoch,
     );
-    this.#sessions.touch(groupId, memberId, moment.nowMs);
+    this.#sessions.touch(groupId, memberId, moment.nowMs, member.sessionTimeoutMs);
     const after = change.member(memberId) as Member;
     const readable = readableBy(after);
     const isKnown = after.epoch === memberEpoch && isSameSet(readable, owned);
@@ -209,7 +209,7 @@ export class GroupCoordinator {
     if (member === undefined && (memberId !== '' || group.members.size > 0)) throw unknownMember(groupId, memberId);
     if (member !== undefined) {
       if (memberEpoch > member.epoch) throw staleEpoch(member, memberEpoch);
-      this.#sessions.touch(groupId, memberId, moment.nowMs);
+      this.#sessions.touch(groupId, memberId, moment.nowMs, member.sessionTimeoutMs);
     }
     return decideCommit(group, member, request, moment, this.#roomOf(group));
   }
@@ -388,9 +388,18 @@ export class GroupCoordinator {
     return { group, member };
   }
 
-  #rebalanceTimeoutMs(askedMs: number | undefined): number {
+  #timeoutsOf({
+    rebalanceTimeoutMs: askedMs,
+    sessionTimeoutMs,
+  }: JoinRequest): Pick<Member, 'rebalanceTimeoutMs' | 'sessionTimeoutMs'> {
+    if (sessionTimeoutMs !== undefined) return { sessionTimeoutMs, rebalanceTimeoutMs: sessionTimeoutMs };
     const { rebalanceTimeoutMs, rebalanceTimeoutMinMs, rebalanceTimeoutMaxMs } = this.#limits;
-    return Math.min(rebalanceTimeoutMaxMs, Math.max(rebalanceTimeoutMinMs, askedMs || rebalanceTimeoutMs));
+    return {
+      rebalanceTimeoutMs: Math.min(
+        rebalanceTimeoutMaxMs,
+        Math.max(rebalanceTimeoutMinMs, askedMs || rebalanceTimeoutMs),
+      ),
+    };
   }
 
   /** A member that is waiting for partitions, or must release some, gets the shorter heartbeat interval. */

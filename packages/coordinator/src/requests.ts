@@ -53,6 +53,8 @@ export interface JoinRequest {
   /** Empty selects `uniform`. */
   readonly assignor: string;
   readonly rebalanceTimeoutMs: number | undefined;
+  /** See `Member`. */
+  readonly sessionTimeoutMs?: number | undefined;
 }
 
 export interface Membership {

@@ -27,7 +27,7 @@ export class Sessions {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** Extends a member's session. Classic members choose their own timeout. */
+  /** Extends a member's session. Some members choose their own timeout. */
   touch(groupId: string, memberId: string, nowMs: number, timeoutMs: number = this.#timeoutMs): void {
     const session = this.#sessionOf(groupId, memberId, nowMs);
     session.aliveUntilMs = nowMs + timeoutMs;
@@ -68,7 +68,9 @@ export class Sessions {
   overdue({ groupId, members }: Group, nowMs: number): string[] {
     const overdue: string[] = [];
     for (const [memberId, member] of members) {
-      const session = this.#sessionOf(groupId, memberId, nowMs + (member.classic?.sessionTimeoutMs ?? this.#timeoutMs));
+      // A deposed coordinator may respond for the default timeout, so a shorter one counts only from the member's next call.
+      const timeoutMs = member.classic?.sessionTimeoutMs ?? Math.max(this.#timeoutMs, member.sessionTimeoutMs ?? 0);
+      const session = this.#sessionOf(groupId, memberId, nowMs + timeoutMs);
       if (session.member !== member) {
         session.member = member;
         session.releases = releasesOf(member, session.releases, nowMs);

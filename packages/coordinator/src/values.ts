@@ -50,6 +50,8 @@ export interface Member {
    * `topics`, `target` and `held` only describe it.
    */
   readonly classic?: ClassicState;
+  /** Present if a native member chose its own session timeout, which is then also its rebalance timeout. */
+  readonly sessionTimeoutMs?: number;
   /** Present if the member is a Kafka client with `group.protocol=consumer`. */
   readonly consumer?: ConsumerState;
 }

@@ -38,7 +38,7 @@ export const features = {
       'queues have rate limits, schedules and results, and schemas can use draft-04',
       'brokers replicate many partitions in one message',
       'tiered storage',
-      'the topic setting retention.granularity',
+      'Pull in consumer groups, and the topic setting retention.granularity',
     ],
   },
 } as const satisfies Record<string, Feature>;
@@ -83,6 +83,13 @@ export const groupedReplicationLevel = { name: 'metadata.version', level: 18 } a
 
 /** The level at which old records may leave the disks. An older broker would take them for deleted. */
 export const tieringLevel = { name: 'metadata.version', level: 19, what: 'tiered storage' } as const;
+
+/** The level at which a group member can have its own session timeout. An older coordinator would ignore it. */
+export const sessionTimeoutLevel = {
+  name: 'metadata.version',
+  level: 20,
+  what: "Pull in a group, or a member's session_timeout,",
+} as const;
 
 /** The highest supported level of each feature, sorted by name. A node advertises these to the controllers. */
 export const supportedFeatures: FeatureLevels = new Map(

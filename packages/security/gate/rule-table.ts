@@ -24,6 +24,7 @@ import { QueueService } from '@fleetmq/gen/client/queue';
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
 import { ControllerRaftService, type RaftEnvelope } from '@fleetmq/gen/controller/raft';
+import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { Health } from '@fleetmq/gen/grpc/health/v1/health';
 import { ServerReflection } from '@fleetmq/gen/grpc/reflection/v1/reflection';
 import { ServerReflection as AlphaReflection } from '@fleetmq/gen/grpc/reflection/v1alpha/reflection';
@@ -122,6 +123,17 @@ const clientRules = [
       filters: [['DESCRIBE', 'group'], ...describeTopics],
       nodes: ['broker'],
       isForwardedByBrokers: true,
+    },
+  }),
+  ...rulesOf(MessageService, {
+    publish: { ...produce, each: [['WRITE', 'topic']] },
+    pull: {
+      ...authenticated,
+      needs: [
+        ['READ', 'topic', (r) => r.topic],
+        ['READ', 'group', (r) => ifSet(r.group)],
+      ],
+      traffic: 'consume',
     },
   }),
   ...rulesOf(QueueService, {

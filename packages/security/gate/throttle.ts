@@ -10,9 +10,19 @@ import { create, type DescMethod, fromBinary, type Message, toBinary } from '@bu
 import { type Duration, DurationSchema, durationMs } from '@bufbuild/protobuf/wkt';
 import { createContextKey } from '@connectrpc/connect';
 import { QueueService } from '@fleetmq/gen/client/queue';
+import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { messageLength, type RawMessage } from '@fleetmq/rpc';
 import type { QuotaClient, QuotaLimit } from '@fleetmq/security';
-import { concatBytes, DomainError, pause, readBytes, visitFields, WireReader, whenAborted } from '@fleetmq/shared';
+import {
+  concatBytes,
+  DomainError,
+  pause,
+  readBytes,
+  type Timer,
+  visitFields,
+  WireReader,
+  whenAborted,
+} from '@fleetmq/shared';
 import type { AccessGate } from './access-gate.ts';
 import { type CallValues, callerOf, userOf } from './admission.ts';
 import { type Context, type Handler, isRaw, streamsRequests, streamsResponses } from './handlers.ts';
@@ -23,12 +33,14 @@ const byteLimits = { produce: 'produceBytesPerSecond', consume: 'consumeBytesPer
 const delayMaxMs = { produce: 5_000, other: 30_000 };
 /** The longest that a throttled response stream is silent. A subscription can request less. */
 const heartbeatMs = { max: 5_000, min: 100 };
+/** Longer than any Pull waits, and within a timer's range. */
+const pullHoldMaxMs = 3_600_000;
 const utf8 = new TextDecoder();
 const throttledKey = createContextKey(false, { description: 'throttled' });
 
 /**
- * Whether a quota is holding up this stream. If the handler is asked for a response meanwhile, it must send a heartbeat
- * at once instead of reading more records.
+ * Whether a quota is holding up this stream or Pull. Its handler must not read more records meanwhile. If a stream's handler
+ * is asked for a response, it must send a heartbeat at once.
  */
 export function isThrottled({ values }: CallValues): boolean {
   return values?.get(throttledKey) === true;
@@ -64,7 +76,9 @@ class Meter {
     const reportsOnly = this.#reportsOnly(request);
     const { traffic } = ruleOf(this.#method);
     const { clock } = this.#gate.options;
-    await this.#wait(this.#unaryDelayMs(request, reportsOnly !== undefined));
+    const isPull = this.#method === MessageService.method.pull;
+    await this.#wait(this.#unaryDelayMs(request, isPull || reportsOnly !== undefined));
+    const hold = isPull ? this.#holdReads() : undefined;
     const startedAtMs = clock.monotonicMs();
     const chargeTime = () => this.#charge('requestMsPerSecond', clock.monotonicMs() - startedAtMs);
     try {
@@ -75,8 +89,18 @@ class Meter {
       if (traffic === 'consume') this.#charge(byteLimits.consume, this.#sizeOf(response, 'output'));
       return response;
     } finally {
+      hold?.cancel();
       if (traffic === undefined) chargeTime();
     }
+  }
+
+  /** A Pull that is over its quota still commits and keeps its member alive, or its messages would be delivered again. */
+  #holdReads(): Timer | undefined {
+    const { values } = this.#context;
+    const debtMs = this.#charge(byteLimits.consume, 0);
+    if (debtMs === 0) return undefined;
+    values.set(throttledKey, true);
+    return this.#gate.options.timers.after(Math.min(debtMs, pullHoldMaxMs), () => values.set(throttledKey, false));
   }
 
   stream(handler: Handler, input: unknown): unknown {

@@ -246,6 +246,12 @@ export const errorCatalogue = {
     false,
     'correct or shorten the topic pattern, which must use RE2 syntax',
   ),
+  PROCESSING_TIMEOUT: entry(
+    62,
+    'failed_precondition',
+    false,
+    'raise processing_timeout or lower max_messages; the last messages were not committed',
+  ),
 } as const satisfies Record<string, ErrorEntry>;
 
 export type ErrorName = keyof typeof errorCatalogue;

@@ -146,6 +146,12 @@ export const gatewaySchema = z.strictObject({
       'heap-bytes': size({ default: '256 MiB', shrinksTo: '64 MiB', fullFrom: '512 MiB', min: '64 MiB', max: '4 GiB' }),
     })
     .prefault({}),
+  pull: z
+    .strictObject({
+      /** Messages that were read ahead for the next calls of Pull. */
+      'cache-bytes': size({ default: '64 MiB', shrinksTo: '8 MiB', min: '8 MiB', max: '16 GiB' }),
+    })
+    .prefault({}),
   load: z
     .strictObject({
       /** Bulk loads in progress. Each needs up to about 20 MiB. */

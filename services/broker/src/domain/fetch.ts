@@ -50,7 +50,8 @@ export function assertPartitionCount(count: number, max: number): void {
 
 /** Throws UNAUTHORIZED (gRPC PERMISSION_DENIED) for a replica, because replicas use ReplicateStream. */
 export function assertConsumer(replicaId: number): void {
-  if (replicaId === 0) return;
+  // Consumers that follow Kafka's convention send -1.
+  if (replicaId === 0 || replicaId === 0xffff_ffff) return;
   throw new DomainError(
     'UNAUTHORIZED',
     `replica_id ${replicaId} is not allowed: Fetch serves only consumers, which must leave it 0`,

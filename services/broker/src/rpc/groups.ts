@@ -15,6 +15,8 @@ import {
   ListGroupsResponseSchema,
   ResetOffsetsResponseSchema,
 } from '@fleetmq/gen/client/consumer';
+import { requireLevel } from '@fleetmq/metadata';
+import { sessionTimeoutLevel } from '@fleetmq/metadata/internal';
 import { durationToProto } from '@fleetmq/metadata/wire';
 import { gateCallOf, rightsOf } from '@fleetmq/security/gate';
 import {
@@ -72,6 +74,7 @@ export function groupCalls(context: RpcContext): GroupCalls {
       await matcher.prepareNative(request.topicPattern);
       const topicPattern = patternFor(rightsOf(call), request.topicPattern);
       const join = { ...joinFromProto(request, newMemberId()), topicPattern };
+      if (join.sessionTimeoutMs !== undefined) requireLevel(watch.image.cluster.features, sessionTimeoutLevel);
       const host = await assigningHostOf(request.groupId);
       const answer = await host.call((coordinator, moment) => coordinator.join(join, moment));
       const { memberId, memberEpoch, heartbeatMs } = answer;

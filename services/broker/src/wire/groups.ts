@@ -37,7 +37,11 @@ export function joinFromProto(request: JoinGroupRequest, newMemberId: string): J
   const { groupId, memberId, instanceId, clientId, rackId, topics, topicPattern, assignor } = request;
   const names = { groupId, memberId, newMemberId, instanceId, clientId, rackId };
   const rebalanceTimeoutMs = durationFromProto(request.rebalanceTimeout, 'rebalance_timeout');
-  return { ...names, topics, topicPattern, assignor, rebalanceTimeoutMs };
+  const join = { ...names, topics, topicPattern, assignor, rebalanceTimeoutMs };
+  const sessionMs = durationFromProto(request.sessionTimeout, 'session_timeout');
+  if (!sessionMs) return join;
+  if (sessionMs >= 1_000 && sessionMs <= 7_200_000) return { ...join, sessionTimeoutMs: Math.ceil(sessionMs) };
+  throw new DomainError('INVALID_REQUEST', `session_timeout is ${sessionMs} ms, expected 1 s to 2 hours`);
 }
 
 export function heartbeatFromProto(request: GroupHeartbeatRequest): HeartbeatRequest {

@@ -10,6 +10,7 @@ import { fetchBounds } from '../wire/fetch.ts';
 import { adminRoutes } from './admin.ts';
 import { backupRoutes } from './backup.ts';
 import { consumerRoutes } from './consumer.ts';
+import { messageRoutes } from './messages.ts';
 import { monitoringRoutes } from './monitoring.ts';
 import { producerRoutes } from './producer.ts';
 import { queueRoutes } from './queue.ts';
@@ -33,6 +34,7 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
   return protectClientRoutes(node.gate, node.logins, [
     producerRoutes({ ...ports, ...node, partitionsMax, window }),
     consumerRoutes({ ...ports, ...node, bounds, http1MemberMs: limits['http1-member-ms'] }),
+    messageRoutes(node, bounds),
     typedRoutes(MetadataService, metadataRoutes(metadata)),
     queueRoutes({ ...ports, ...node, bounds }),
     monitoringRoutes(node.upstreams),

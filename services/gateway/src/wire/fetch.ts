@@ -65,7 +65,8 @@ export function readFetch(request: Uint8Array, bounds: FetchBounds): FetchParams
       else if (field === 6) budget.maxBytes = readUint32(reader, 'max_bytes');
     },
   });
-  if (replicaId !== 0) {
+  // Consumers that follow Kafka's convention send -1.
+  if (replicaId !== 0 && replicaId !== 0xffff_ffff) {
     throw new DomainError('UNAUTHORIZED', `replica_id must be 0, not ${replicaId}: Fetch is only for consumers`);
   }
   return { ...split, ...clampBudget(budget, bounds) };

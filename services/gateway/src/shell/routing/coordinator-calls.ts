@@ -2,7 +2,16 @@
  * Forwards group, transaction and queue calls as bytes to the coordinator, which is the leader of the partition that
  * the ID maps to. The gateway assigns a new member's ID, so a retried JoinGroup cannot create a second member.
  */
-import type { DescMethod } from '@bufbuild/protobuf';
+import {
+  create,
+  type DescMessage,
+  type DescMethod,
+  type DescMethodUnary,
+  fromBinary,
+  type MessageInitShape,
+  type MessageShape,
+  toBinary,
+} from '@bufbuild/protobuf';
 import { ConsumerService, JoinGroupRequestSchema } from '@fleetmq/gen/client/consumer';
 import { groupsTopic, partitionOfId, transactionsTopic } from '@fleetmq/metadata';
 import { readRequestField, traitsOf } from '@fleetmq/rpc';
@@ -42,6 +51,17 @@ export async function callCoordinator(
     noBrokerText: 'the coordinator partition has no leader',
   };
   return await callBroker(upstreams, call, context);
+}
+
+/** Like `callCoordinator`, for a request that the gateway builds itself. */
+export async function askCoordinator<Input extends DescMessage, Output extends DescMessage>(
+  { upstreams, random }: { readonly upstreams: Upstreams; readonly random: Random },
+  method: DescMethodUnary<Input, Output>,
+  request: MessageInitShape<Input>,
+  context: CallContext,
+): Promise<MessageShape<Output>> {
+  const bytes = toBinary(method.input, create(method.input, request));
+  return fromBinary(method.output, await callCoordinator(upstreams, method, bytes, context, random));
 }
 
 /** Returns the group or queue of a request, and the member or worker that has sent it. */

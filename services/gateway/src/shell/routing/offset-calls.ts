@@ -7,6 +7,7 @@ import {
   ListOffsetsPartitionResponseSchema,
   ListOffsetsRequestSchema,
   type StartPosition,
+  StartPositionSchema,
 } from '@fleetmq/gen/client/consumer';
 import type { RawContext } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
@@ -82,6 +83,11 @@ function askOffsets(
 export interface Question extends TopicPartitionName {
   /** Undefined means the earliest offset. */
   readonly start: StartPosition | undefined;
+}
+
+/** Returns the position of an offset, which a lookup moves into the log's range. */
+export function atOffset(offset: number): StartPosition {
+  return create(StartPositionSchema, { position: { case: 'offset', value: BigInt(offset) } });
 }
 
 /** Resolves positions to offsets at the given isolation level. Returns an offset or an error for each, in order. */

@@ -1,42 +1,21 @@
 /**
  * The group membership behind a subscription. While the stream is open and within its maximum age, it sends the
- * member's heartbeats and applies each new assignment to the subscription. It never commits offsets, because only the
- * caller knows which records it has processed.
+ * member's heartbeats and applies each new assignment to the subscription. It commits only a partition's start, because
+ * only the caller knows which records it has processed.
  */
 
-import {
-  create,
-  type DescMessage,
-  type DescMethodUnary,
-  fromBinary,
-  type MessageInitShape,
-  type MessageShape,
-  toBinary,
-} from '@bufbuild/protobuf';
-import {
-  ConsumerService,
-  OffsetBoundary,
-  type StartPosition,
-  StartPositionSchema,
-  type SubscribeRequest,
-} from '@fleetmq/gen/client/consumer';
+import { ConsumerService, type SubscribeRequest } from '@fleetmq/gen/client/consumer';
 import { durationFromProto } from '@fleetmq/metadata/wire';
 import type { RawContext } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
-import {
-  chunksOf,
-  DomainError,
-  formatTopicPartition,
-  isDomainError,
-  type Random,
-  type TopicPartitionName,
-} from '@fleetmq/shared';
+import { DomainError, isDomainError, type Random, type TopicPartitionName } from '@fleetmq/shared';
 import { MemberPartitions } from '../../domain/member-partitions.ts';
 import { stepAfter } from '../../domain/retry.ts';
 import { type Reader, readerAt } from '../../domain/subscription.ts';
 import type { CallContext } from '../routing/broker-calls.ts';
-import { callCoordinator } from '../routing/coordinator-calls.ts';
-import { findOffsets } from '../routing/offset-calls.ts';
+import { askCoordinator } from '../routing/coordinator-calls.ts';
+import { findStarts } from '../routing/group-offsets.ts';
+import { atOffset, findOffsets } from '../routing/offset-calls.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
 import type { Subscription } from './subscription.ts';
 
@@ -53,10 +32,7 @@ const releaseDelay = { defaultMs: 1_000, maxMs: 30_000 };
 /** The timeout of each call. A call that fails is retried with the next heartbeat. */
 const callMs = 5_000;
 const retryMs = 200;
-/** The maximum number of partitions that a coordinator accepts in one FetchOffsets. */
-const partitionsMax = 10_000;
 const { method } = ConsumerService;
-const earliest = create(StartPositionSchema, { position: { case: 'boundary', value: OffsetBoundary.EARLIEST } });
 
 export class Membership {
   readonly #options: MembershipOptions;
@@ -89,7 +65,12 @@ export class Membership {
     await this.#running;
     if (isStaying || this.#isFenced) return;
     try {
-      await this.#call(method.leaveGroup, this.#caller, new AbortController().signal);
+      await askCoordinator(
+        this.#options,
+        method.leaveGroup,
+        this.#caller,
+        this.#callContext(new AbortController().signal),
+      );
     } catch (error) {
       // The coordinator removes the member anyway when its session expires.
       if (!isDomainError(error)) throw error;
@@ -134,7 +115,12 @@ export class Membership {
     // notified, and they restart from the group's position once they are assigned again.
     partitions.end(subscription.takeEnded());
     const owned = partitions.ownedAt(upstreams.clock.monotonicMs());
-    const answer = await this.#call(method.groupHeartbeat, { ...this.#caller, owned }, signal);
+    const answer = await askCoordinator(
+      this.#options,
+      method.groupHeartbeat,
+      { ...this.#caller, owned },
+      this.#callContext(signal),
+    );
     this.#memberEpoch = answer.memberEpoch;
     const nextMs = durationFromProto(answer.heartbeatInterval, 'heartbeat_interval') ?? retryMs;
     if (answer.assignment === undefined && this.#isAnnounced) return nextMs;
@@ -163,54 +149,21 @@ export class Membership {
    */
   async #open(targets: readonly TopicPartitionName[], signal: AbortSignal): Promise<Reader[]> {
     if (targets.length === 0) return [];
-    const { upstreams, request, context } = this.#options;
+    const { upstreams, random, request, context } = this.#options;
     for (const { topic } of targets) rightsOf(context).require('READ', 'topic', topic);
-    const starts = await this.#committed(targets, signal);
-    const questions = targets.map(({ topic, partition }) => {
-      return { topic, partition, start: starts.get(formatTopicPartition(topic, partition)) ?? request.start };
+    const member = { upstreams, random, caller: this.#caller, context: () => this.#callContext(signal) };
+    const starts = await findStarts(member, targets, request);
+    const questions = targets.flatMap(({ topic, partition }, index) => {
+      const offset = starts[index];
+      return typeof offset === 'number' ? { topic, partition, start: atOffset(offset) } : [];
     });
     // Committed offsets are resolved too, so that one that is no longer in the log moves to the log start offset.
     const found = await findOffsets(upstreams, questions, request.isolationLevel, this.#callContext(signal));
-    return targets.flatMap((target, index) => {
+    return questions.flatMap(({ start: _, ...target }, index) => {
       const topicId = upstreams.image.topicByName(target.topic)?.topicId;
       const offset = found[index];
       return topicId !== undefined && typeof offset === 'number' ? [readerAt(target, topicId, offset)] : [];
     });
-  }
-
-  /**
-   * Returns the committed offset of each `topic-partition`, or the earliest position if the coordinator reports the
-   * partition as new.
-   */
-  async #committed(
-    targets: readonly TopicPartitionName[],
-    signal: AbortSignal,
-  ): Promise<ReadonlyMap<string, StartPosition>> {
-    const { groupId, clientId } = this.#options.request;
-    const starts = new Map<string, StartPosition>();
-    for (const partitions of chunksOf(targets, partitionsMax)) {
-      // The previous owner may still have an open transaction. The records that it consumed must not be read again, so
-      // stable offsets are required at any isolation level.
-      const question = { groupId, clientId, partitions, requireStable: true };
-      const { offsets } = await this.#call(method.fetchOffsets, question, signal);
-      for (const { topicPartition, offset: value, newPartition } of offsets) {
-        if (topicPartition === undefined || (value === undefined && !newPartition)) continue;
-        const start =
-          value === undefined ? earliest : create(StartPositionSchema, { position: { case: 'offset', value } });
-        starts.set(formatTopicPartition(topicPartition.topic, topicPartition.partition), start);
-      }
-    }
-    return starts;
-  }
-
-  async #call<Input extends DescMessage, Output extends DescMessage>(
-    call: DescMethodUnary<Input, Output>,
-    request: MessageInitShape<Input>,
-    signal: AbortSignal,
-  ): Promise<MessageShape<Output>> {
-    const { upstreams, random } = this.#options;
-    const bytes = toBinary(call.input, create(call.input, request));
-    return fromBinary(call.output, await callCoordinator(upstreams, call, bytes, this.#callContext(signal), random));
   }
 
   #callContext(signal: AbortSignal): CallContext {

@@ -1,0 +1,51 @@
+/** Fills the response of one Pull from runs of encoded messages, within its limits. */
+import { type KnownPosition, moveTo } from './cursor.ts';
+
+/** All messages of a partition from offset `from` up to `to`, as entries of `PullResponse.messages`. There may be none. */
+export interface MessageRun {
+  readonly from: number;
+  readonly to: number;
+  readonly bytes: Uint8Array;
+  /** Each message's offset, and where it ends in `bytes`. */
+  readonly offsets: readonly number[];
+  readonly ends: readonly number[];
+}
+
+export class Page {
+  readonly pieces: Uint8Array[] = [];
+  /** The partition of the first message. */
+  firstPartition: number | undefined;
+  #spareMessages: number;
+  #spareBytes: number;
+
+  constructor({ messagesMax, bytesMax }: { readonly messagesMax: number; readonly bytesMax: number }) {
+    this.#spareMessages = messagesMax;
+    this.#spareBytes = bytesMax;
+  }
+
+  get isEmpty(): boolean {
+    return this.pieces.length === 0;
+  }
+
+  get isFull(): boolean {
+    return this.#spareMessages === 0;
+  }
+
+  /** Adds the messages that fit, and moves the position past them. The first message of a page always fits. */
+  take({ to, bytes, offsets, ends }: MessageRun, position: KnownPosition): void {
+    const first = offsets.findLastIndex((offset) => offset < position.offset) + 1;
+    const start = ends[first - 1] ?? 0;
+    let next = first;
+    for (; next < offsets.length && next - first < this.#spareMessages; next++) {
+      const fits = (ends[next] as number) - start <= this.#spareBytes || (this.isEmpty && next === first);
+      if (!fits) break;
+    }
+    this.#spareMessages = next < offsets.length ? 0 : this.#spareMessages - (next - first);
+    moveTo(position, offsets[next] ?? to);
+    if (next === first) return;
+    const piece = bytes.subarray(start, ends[next - 1]);
+    this.pieces.push(piece);
+    this.#spareBytes -= piece.length;
+    this.firstPartition ??= position.partition;
+  }
+}

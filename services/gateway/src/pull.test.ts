@@ -1,0 +1,22 @@
+/** Counts the calls that Pull makes to brokers. test/messages has the end-to-end tests. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { createClient } from '@connectrpc/connect';
+import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
+import { benchWithTopic, first, record, second } from './testing/gateway-bench.ts';
+
+test('small calls within large batches share one fetch', async () => {
+  await using bench = await benchWithTopic();
+  const stub = createClient(MessageService, bench.transport);
+  for (const target of [first, second]) bench.cluster.logs.append(target, Array(100).fill(record('x'.repeat(1000))));
+  let { cursor } = await stub.pull({ topic: 't', maxMessages: 10 });
+  const countCalls = () => [1, 2].map((id) => bench.cluster.broker(id).calls.length);
+  const before = countCalls();
+  for (let call = 1; call < 20; call++) {
+    const response = await stub.pull({ topic: 't', maxMessages: 10, cursor });
+    const [{ partition, offset }] = response.messages;
+    assert.deepEqual([response.messages.length, partition, Number(offset)], [10, call % 2, 10 * Math.floor(call / 2)]);
+    cursor = response.cursor;
+  }
+  assert.deepEqual(countCalls(), before);
+});

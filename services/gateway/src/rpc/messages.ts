@@ -1,0 +1,38 @@
+/** MessageService: Publish and Pull, on top of the gateway's produce, fetch and group calls. */
+import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
+import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
+import { heldAnswer } from '../shell/answers.ts';
+import { MessageReader } from '../shell/messages/message-reader.ts';
+import { publish } from '../shell/messages/publish.ts';
+import { PullCall } from '../shell/messages/pull.ts';
+import type { GatewayNode } from '../shell/node.ts';
+import type { FetchBounds } from '../wire/fetch.ts';
+import { encodeReceipts, readPublish } from '../wire/messages/publish.ts';
+import { encodePulled, readPull } from '../wire/messages/pull.ts';
+
+export function messageRoutes(
+  { config, ports, upstreams, latest, answers }: GatewayNode,
+  bounds: FetchBounds,
+): ServiceRoutes {
+  const reader = new MessageReader(upstreams, ports.logger, {
+    cacheBytes: config.pull['cache-bytes'],
+    pollsMax: Math.floor(config.limits['calls-per-broker'] / 2),
+  });
+  const deps = { ...ports, upstreams, latest, reader };
+  return serviceRoutes(
+    MessageService,
+    {
+      async publish(request: Uint8Array, context: RawContext) {
+        const receipts = await publish(deps, readPublish(request), context);
+        upstreams.leaseOf(request)?.release();
+        return encodeReceipts(receipts);
+      },
+      pull: (request: Uint8Array, context: RawContext) =>
+        heldAnswer(answers, context, bounds, async (trusted) => {
+          const call = new PullCall(deps, readPull(request, trusted, ports.checksum), context);
+          return encodePulled(await call.run(), ports.checksum);
+        }),
+    },
+    {},
+  );
+}

@@ -1,0 +1,189 @@
+/**
+ * Serves one Pull: commits its cursor, and then waits for messages while it keeps the member alive. A partition that cannot be
+ * read is a warning as long as others can, and otherwise the call's error.
+ */
+import { IsolationLevel } from '@fleetmq/gen/client/consumer';
+import { isQueue, requireLevel } from '@fleetmq/metadata';
+import { sessionTimeoutLevel } from '@fleetmq/metadata/internal';
+import type { LatestMetadata } from '@fleetmq/metadata/link';
+import { isThrottled } from '@fleetmq/security/gate';
+import { DomainError, isDomainError, type Logger, type Random, randomId } from '@fleetmq/shared';
+import { assertSameReader, inTurn, moveTo, newCursor, type PullCursor } from '../../domain/messages/cursor.ts';
+import { Page } from '../../domain/messages/page.ts';
+import type { Pulled, PullParams } from '../../wire/messages/pull.ts';
+import { atOffset, findOffsets, type Question } from '../routing/offset-calls.ts';
+import type { Upstreams } from '../routing/upstreams.ts';
+import { findTopic, idle, type MessageContext, within } from './calls.ts';
+import type { MessageReader } from './message-reader.ts';
+import { PullMember } from './pull-member.ts';
+
+interface PullDeps {
+  readonly upstreams: Upstreams;
+  readonly latest: Pick<LatestMetadata, 'reach'>;
+  readonly reader: MessageReader;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+const lookupMs = 3_000;
+const quotaCheckMs = 100;
+/** The part of a deadline that may be spent waiting, so that an idle call succeeds. */
+const waitShare = 0.8;
+
+export class PullCall {
+  readonly #deps: PullDeps;
+  readonly #params: PullParams;
+  readonly #context: MessageContext;
+  readonly #page: Page;
+  readonly #endMs: number;
+  readonly #failures = new Map<number, DomainError>();
+  readonly #warnings: string[] = [];
+
+  constructor(deps: PullDeps, params: PullParams, context: MessageContext) {
+    this.#deps = deps;
+    this.#params = params;
+    this.#context = context;
+    this.#page = new Page(params);
+    this.#endMs = this.#nowMs + Math.min(params.waitMs, waitShare * (context.deadlineMs ?? Number.POSITIVE_INFINITY));
+  }
+
+  async run(): Promise<Pulled> {
+    const params = this.#params;
+    const cursor = await this.#openCursor();
+    if (params.group === '') {
+      await this.#addPartitions(cursor);
+      if (!params.leave) await this.#fill(cursor);
+      return this.#response(cursor, false);
+    }
+    requireLevel(this.#deps.upstreams.image.cluster.features, sessionTimeoutLevel);
+    const member = new PullMember(this.#deps, params, cursor, this.#context);
+    if (params.leave) {
+      if (params.cursor !== undefined) await member.leave();
+      return this.#response(undefined, false);
+    }
+    try {
+      await member.resume();
+      if (member.hasRejoined)
+        this.#warn(
+          'the member had left or exceeded its processing_timeout, and has joined again: its uncommitted messages are delivered again',
+        );
+      await this.#fill(cursor, member);
+      return this.#response(cursor, member.hasRejoined);
+    } catch (error) {
+      if (params.cursor === undefined) void member.abandon();
+      throw error;
+    }
+  }
+
+  async #openCursor(): Promise<PullCursor> {
+    const { upstreams, latest, random } = this.#deps;
+    const { topic: name, group, cursor } = this.#params;
+    if (cursor !== undefined) assertSameReader(cursor, this.#params);
+    // The cursor may come from a gateway with newer metadata.
+    if (cursor !== undefined && cursor.topicId !== upstreams.image.topicByName(name)?.topicId) await latest.reach();
+    const topic = await findTopic(upstreams, name);
+    if (isQueue(topic))
+      throw new DomainError('INVALID_REQUEST', `${name} is a queue: lease its jobs with QueueService.PollJobs`);
+    if (cursor === undefined)
+      return newCursor({ topic: name, topicId: topic.topicId, group, memberId: randomId(random) });
+    if (cursor.topicId === topic.topicId) return cursor;
+    const text = `the cursor belongs to another topic named ${name}, which was deleted or is in another cluster: start again without a cursor`;
+    throw new DomainError('TOPIC_NOT_FOUND', text);
+  }
+
+  /** Without a group, the first call resolves `start`, and partitions that are added later are read in full. */
+  async #addPartitions({ topic, positions }: PullCursor): Promise<void> {
+    const { cursor: given, start } = this.#params;
+    const first = (positions.at(-1)?.partition ?? -1) + 1;
+    const length = (this.#deps.upstreams.image.topicByName(topic)?.partitionCount ?? 0) - first;
+    const added = Array.from({ length }, (_, index) => ({ topic, partition: first + index, start }));
+    const found = given === undefined ? await this.#lookUp(added) : [];
+    for (const { partition } of added) {
+      const offset = found[partition] ?? 0;
+      // Unlike any other start, the earliest offset can be found later without skipping a message.
+      if (isDomainError(offset) && start !== undefined) throw offset;
+      positions.push({ partition, offset: isDomainError(offset) ? 0 : offset, hasMoved: false });
+    }
+  }
+
+  async #fill(cursor: PullCursor, member?: PullMember): Promise<void> {
+    const [page, failures, context] = [this.#page, this.#failures, this.#context];
+    const { asText, clientId } = this.#params;
+    for (;;) {
+      failures.clear();
+      await member?.resolve(failures);
+      const waitMs = Math.max(0, Math.min(this.#endMs, member?.nextBeatMs ?? this.#endMs) - this.#nowMs);
+      if (isThrottled(context)) await idle(this.#deps.upstreams, Math.min(waitMs, quotaCheckMs), context);
+      else await this.#deps.reader.read({ cursor, page, failures, asText, clientId, context }, waitMs);
+      const hasSkipped = await this.#skipDeleted(cursor);
+      context.signal.throwIfAborted();
+      if (!page.isEmpty) break;
+      const isOver = (this.#nowMs >= this.#endMs && !hasSkipped) || context.draining.aborted;
+      this.#throwIfStuck(cursor, isOver);
+      if (isOver) break;
+      if (member !== undefined && this.#nowMs >= member.nextBeatMs && !(await member.beat())) break;
+    }
+    if (page.firstPartition !== undefined) cursor.turn = page.firstPartition + 1;
+  }
+
+  /** Moves each position that is outside its log to the nearest offset, and says so. */
+  async #skipDeleted(cursor: PullCursor): Promise<boolean> {
+    if (this.#failures.size === 0) return false;
+    const outside = inTurn(cursor).filter(
+      ({ partition }) => this.#failures.get(partition)?.code === 'OFFSET_OUT_OF_RANGE',
+    );
+    const found = await this.#lookUp(
+      outside.map(({ partition, offset }) => ({ topic: cursor.topic, partition, start: atOffset(offset) })),
+    );
+    let hasSkipped = false;
+    for (const [index, position] of outside.entries()) {
+      const { partition, offset } = position;
+      const next = found[index] as number | DomainError;
+      if (isDomainError(next)) this.#failures.set(partition, next);
+      if (isDomainError(next) || next === offset) continue;
+      const why =
+        next > offset
+          ? `offsets ${offset} to ${next - 1} were deleted before they were read`
+          : `its log ends before offset ${offset}`;
+      this.#warn(`partition ${partition} continues at offset ${next}, because ${why}`);
+      moveTo(position, next);
+      this.#failures.delete(partition);
+      hasSkipped = true;
+    }
+    return hasSkipped;
+  }
+
+  /** A call without messages fails for a permanent error, or if no partition has recovered by the end of its wait. */
+  #throwIfStuck({ positions }: PullCursor, isOver: boolean): void {
+    for (const [partition, error] of this.#failures) {
+      if (error.retriable && !(isOver && this.#failures.size === positions.length)) continue;
+      throw new DomainError(error.code, describeFailure([partition, error]));
+    }
+  }
+
+  #lookUp(questions: readonly Question[]): Promise<readonly (number | DomainError)[]> {
+    return findOffsets(this.#deps.upstreams, questions, IsolationLevel.READ_COMMITTED, within(this.#context, lookupMs));
+  }
+
+  /** For messages that are skipped or repeated, of which the operator should learn too. */
+  #warn(warning: string): void {
+    const { topic, group, clientId } = this.#params;
+    this.#warnings.push(warning);
+    if (group !== '')
+      this.#deps.logger.warn({ topic, group, clientId, warning }, 'a Pull member skips or repeats messages');
+  }
+
+  #response(cursor: PullCursor | undefined, hasRejoined: boolean): Pulled {
+    const warnings = [...this.#warnings, ...Array.from(this.#failures, describeFailure)];
+    if (isThrottled(this.#context)) warnings.push('the user is over its consume quota');
+    return { pieces: this.#page.pieces, cursor, hasRejoined, warnings };
+  }
+
+  get #nowMs(): number {
+    return this.#deps.upstreams.clock.monotonicMs();
+  }
+}
+
+function describeFailure([partition, error]: readonly [number, DomainError]): string {
+  return `partition ${partition} cannot be read: ${error.message}`;
+}

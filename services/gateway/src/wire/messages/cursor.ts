@@ -1,0 +1,59 @@
+/**
+ * The text form of a Pull cursor. Callers may store it, so every later release must read it. It is base64url of:
+ *
+ *   version (1) | topic | topic ID | group | member ID | member epoch | timeout | late count | turn | positions | CRC-32
+ *   position: twice the partition, plus 1 if it has moved | the offset plus 1, or 0 if it is unknown
+ *
+ * Numbers are varints, texts are protobuf fields with number 1, and the checksum is little-endian.
+ */
+import { base64Decode, base64Encode } from '@bufbuild/protobuf/wire';
+import { cursorEntriesMax } from '@fleetmq/metadata';
+import { type Checksum, DomainError, readText, viewOf, WireReader, WireWriter } from '@fleetmq/shared';
+import type { Position, PullCursor } from '../../domain/messages/cursor.ts';
+
+const version = 1;
+
+export function encodePullCursor(cursor: PullCursor, checksum: Checksum): string {
+  const writer = WireWriter.transient(256 + 8 * cursor.positions.length).varint(version);
+  for (const text of [cursor.topic, cursor.topicId, cursor.group, cursor.memberId]) writer.textField(1, text);
+  for (const number of [cursor.memberEpoch, cursor.timeoutMs, cursor.lateCount, cursor.turn]) writer.varint(number);
+  for (const { partition, offset = -1, hasMoved } of cursor.positions)
+    writer.varint(2 * partition + Number(hasMoved)).varint(offset + 1);
+  return base64Encode(writer.fixed32(checksum.crc32(writer.finish())).finish(), 'url');
+}
+
+/** Throws INVALID_REQUEST. */
+export function decodePullCursor(text: string, checksum: Checksum): PullCursor {
+  try {
+    const bytes = base64Decode(text);
+    const end = bytes.length - 4;
+    if (viewOf(bytes).getUint32(end, true) !== checksum.crc32(bytes.subarray(0, end)))
+      throw new RangeError('wrong checksum');
+    return readCursor(new WireReader(bytes, 0, end));
+  } catch (cause) {
+    const advice = 'send it exactly as Pull returned it, or start without one';
+    throw new DomainError('INVALID_REQUEST', `the cursor is corrupt: ${advice}`, { cause });
+  }
+}
+
+function readCursor(reader: WireReader): PullCursor {
+  const number = (min = 0, max = 2 ** 32 - 1): number => {
+    const value = reader.varint();
+    if (value < min || value > max) throw new RangeError(`${value} is out of range`);
+    return value;
+  };
+  const text = (): string => {
+    reader.next();
+    return readText(reader, 'a name', 1024);
+  };
+  number(version, version);
+  const names = { topic: text(), topicId: text(), group: text(), memberId: text() };
+  const numbers = { memberEpoch: number(), timeoutMs: number(), lateCount: number(), turn: number() };
+  const positions: Position[] = [];
+  while (!reader.done) {
+    const doubled = number(2 * ((positions.at(-1)?.partition ?? -1) + 1), 2 * cursorEntriesMax);
+    const offset = number(doubled % 2, Number.MAX_SAFE_INTEGER) - 1;
+    positions.push({ partition: doubled >> 1, offset: offset < 0 ? undefined : offset, hasMoved: doubled % 2 === 1 });
+  }
+  return { ...names, ...numbers, positions };
+}

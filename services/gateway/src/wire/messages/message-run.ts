@@ -1,0 +1,84 @@
+/** Encodes stored records as PulledMessages. Stubs reject a string that is not UTF-8, so such bytes get another field. */
+import {
+  type OpenBatch,
+  type RecordHeader,
+  type RecordView,
+  timestampBytesMax,
+  viewRecords,
+  writeTimestamp,
+} from '@fleetmq/record';
+import { isDomainError, WireWriter } from '@fleetmq/shared';
+import type { MessageRun } from '../../domain/messages/page.ts';
+
+export interface RunRequest {
+  readonly partition: number;
+  readonly from: number;
+  readonly asText: boolean;
+  /** The run ends with the message that reaches this size. */
+  readonly bytesMax: number;
+  /** Decompresses a batch. */
+  readonly open: (batch: Uint8Array) => OpenBatch;
+}
+
+const utf8 = new TextDecoder('utf-8', { fatal: true });
+const time = new Uint8Array(timestampBytesMax);
+/** About what a message adds to its record. */
+const messageOverhead = 32;
+
+/** The result shares no memory with the batches. It ends before a batch that cannot be read, or throws if that is the first. */
+export function encodeRun(
+  { batches, nextOffset }: { readonly batches: readonly Uint8Array[]; readonly nextOffset: number },
+  request: RunRequest,
+): MessageRun {
+  const records: RecordView[] = [];
+  let size = 0;
+  let to = nextOffset;
+  try {
+    for (const record of recordsOf(batches, request)) {
+      if (size >= request.bytesMax) {
+        to = record.offset;
+        break;
+      }
+      records.push(record);
+      size += record.bytes.length + messageOverhead;
+    }
+  } catch (error) {
+    if (records.length === 0 || !isDomainError(error)) throw error;
+    to = (records.at(-1) as RecordView).offset + 1;
+  }
+  const writer = new WireWriter(size);
+  const ends = records.map((record) => writeMessage(writer, record, request).length);
+  return { from: request.from, to, bytes: writer.finish(), offsets: records.map(({ offset }) => offset), ends };
+}
+
+function* recordsOf(batches: readonly Uint8Array[], { open, from }: RunRequest): Generator<RecordView> {
+  for (const batch of batches) { for (const record of viewRecords(open(batch))) if (record.offset >= from) yield record; }
+}
+
+function writeMessage(writer: WireWriter, record: RecordView, { partition, asText }: RunRequest): WireWriter {
+  const { key, value, headers } = record;
+  const start = writer.beginMessage(1);
+  if (key !== undefined) writer.bytesField(key.length > 0 && isText(key) ? 1 : 5, key);
+  if (value === undefined) writer.varintField(6, 1);
+  else writer.bytesField(asText && isText(value) ? 2 : 3, value);
+  if (headers.length > 0) writeHeaders(writer, headers);
+  writer.varintField(7, partition).varintField(8, record.offset);
+  return writer.bytesField(10, time.subarray(0, writeTimestamp(time, 0, record.timestampMs))).endMessage(start);
+}
+
+function writeHeaders(writer: WireWriter, headers: readonly RecordHeader[]): void {
+  const last = new Map(headers.map((header) => [header.key, header]));
+  for (const header of headers) {
+    const start = writer.beginMessage(last.get(header.key) === header && isText(header.value) ? 4 : 9);
+    writer.textField(1, header.key).bytesField(2, header.value).endMessage(start);
+  }
+}
+
+function isText(bytes: Uint8Array): boolean {
+  try {
+    utf8.decode(bytes);
+    return true;
+  } catch {
+    return false;
+  }
+}

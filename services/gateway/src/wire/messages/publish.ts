@@ -1,0 +1,146 @@
+/** Reads a PublishRequest without copying or decoding its keys and values, and encodes the messages that follow from it. */
+import { DurationSchema } from '@bufbuild/protobuf/wkt';
+import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
+import { compareText } from '@fleetmq/metadata';
+import { durationFromProto } from '@fleetmq/metadata/wire';
+import type { RecordHeader } from '@fleetmq/record';
+import {
+  encodeTopicPartition,
+  type FieldTable,
+  jobIdBytesMax,
+  property,
+  readBool,
+  readBytes,
+  readFields,
+  readMessage,
+  text,
+  WireReader,
+  WireWriter,
+  writeText,
+} from '@fleetmq/shared';
+import {
+  atMessage,
+  invalid,
+  type NewMessage,
+  type PlannedBatch,
+  type Publication,
+  type Receipt,
+} from '../../domain/messages/publish.ts';
+import { decodeRequest } from '../decode-request.ts';
+
+const messagesMax = 10_000;
+const empty: Uint8Array = new Uint8Array(0);
+
+const requestFields: FieldTable<Publication & { messages: NewMessage[] }> = {
+  1: property('topic', 'topic', text(249)),
+  2(reader, { messages }) {
+    if (messages.length === messagesMax) throw invalid(`a request may have at most ${messagesMax} messages`);
+    messages.push(atMessage(messages.length, () => readNewMessage(readMessage(reader, 'messages'))));
+  },
+  3: property('idempotencyKey', 'idempotency_key', text(200)),
+  4: property('clientId', 'client_id', text(249)),
+};
+
+/** Throws INVALID_REQUEST. */
+export function readPublish(request: Uint8Array): Publication {
+  const publication = readFields(new WireReader(request), requestFields, {
+    topic: '',
+    messages: [],
+    idempotencyKey: '',
+    clientId: '',
+  });
+  if (publication.messages.length === 0) throw invalid('messages is empty');
+  return publication;
+}
+
+interface MessageFields {
+  key: Uint8Array;
+  keyBytes: Uint8Array | undefined;
+  text: Uint8Array;
+  data: Uint8Array;
+  tombstone: boolean;
+  headers: RecordHeader[];
+  rawHeaders: RecordHeader[];
+  jobId: string;
+  delayMs: number;
+}
+
+/** An entry of a map has the same fields as a RawHeader. */
+const headerFields: FieldTable<RecordHeader> = {
+  1: property('key', "a header's name", text(32_767)),
+  2: property('value', "a header's value", readBytes),
+};
+
+const readHeader = (reader: WireReader): RecordHeader =>
+  readFields(readMessage(reader, 'headers'), headerFields, { key: '', value: empty });
+
+const messageFields: FieldTable<MessageFields> = {
+  1: property('key', 'key', readBytes),
+  2: property('text', 'text', readBytes),
+  3: property('data', 'data', readBytes),
+  4: (reader, { headers }) => headers.push(readHeader(reader)),
+  5: property('keyBytes', 'key_bytes', readBytes),
+  6: property('tombstone', 'tombstone', readBool),
+  7: property('jobId', 'job_id', text(jobIdBytesMax)),
+  8: property('delayMs', 'delay', (reader, name) =>
+    Math.ceil(durationFromProto(decodeRequest(DurationSchema, readBytes(reader, name)), name) ?? 0),
+  ),
+  9: (reader, { rawHeaders }) => rawHeaders.push(readHeader(reader)),
+};
+
+function readNewMessage(reader: WireReader): NewMessage {
+  const { key, keyBytes, text, data, tombstone, headers, rawHeaders, jobId, delayMs } = readFields<MessageFields>(
+    reader,
+    messageFields,
+    {
+      key: empty,
+      keyBytes: undefined,
+      text: empty,
+      data: empty,
+      tombstone: false,
+      headers: [],
+      rawHeaders: [],
+      jobId: '',
+      delayMs: 0,
+    },
+  );
+  if (key.length > 0 && keyBytes?.length) throw invalid('set only one of key and key_bytes');
+  if (Number(text.length > 0) + Number(data.length > 0) + Number(tombstone) > 1)
+    throw invalid('set only one of text, data and tombstone');
+  const value = text.length > 0 ? text : data;
+  return {
+    key: key.length > 0 ? key : keyBytes,
+    value: tombstone ? undefined : value,
+    // A retry may encode its map in another order, and must still give the same record.
+    headers: headers.length === 0 ? rawHeaders : rawHeaders.concat(headers.sort((a, b) => compareText(a.key, b.key))),
+    jobId,
+    delayMs,
+  };
+}
+
+/** Encodes a ProduceBatchRequest. */
+export function encodeProduceBatch({ topic, clientId }: Publication, batches: readonly PlannedBatch[]): Uint8Array {
+  const size = batches.reduce((sum, { bytes }) => sum + bytes.length + topic.length + 32, 512);
+  const writer = writeText(WireWriter.transient(size), 2, clientId).varintField(4, AcknowledgmentLevel.ACK_ALL);
+  for (const { partition, bytes } of batches) {
+    const head = WireWriter.transient(topic.length + 48)
+      .bytesField(1, encodeTopicPartition({ topic, partition }))
+      .bytesHeader(2, bytes.length)
+      .finish();
+    writer
+      .bytesHeader(3, head.length + bytes.length)
+      .raw(head)
+      .raw(bytes);
+  }
+  return writer.finish();
+}
+
+/** Encodes a PublishResponse. */
+export function encodeReceipts(receipts: readonly Receipt[]): Uint8Array {
+  const writer = WireWriter.transient(16 * receipts.length + 16);
+  for (const { partition, offset } of receipts) {
+    const start = writer.beginMessage(1);
+    writer.varintField(1, partition).varintField(2, offset).endMessage(start);
+  }
+  return writer.finish();
+}
