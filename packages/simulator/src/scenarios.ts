@@ -1,6 +1,7 @@
 /** The scenarios that the simulator can run, each with its mutants. */
 import { catchMutant } from './controllers/catch-mutant.ts';
 import { runControllers } from './controllers/run.ts';
+import { backends } from './fleet/backends/seed.ts';
 import { catchFleetMutant } from './fleet/catch-mutant.ts';
 import { illness } from './fleet/illness/seed.ts';
 import { queues } from './fleet/queues/seed.ts';
@@ -9,6 +10,7 @@ import { backup, kafka, secured } from './fleet/seed.ts';
 import { tables } from './fleet/tables/seed.ts';
 import { tiering } from './fleet/tiering/seed.ts';
 import { accessMutants } from './mutants/access.ts';
+import { backendMutants } from './mutants/backends.ts';
 import { backupMutants } from './mutants/backup.ts';
 import type { CatchOptions, CatchResult } from './mutants/catch.ts';
 import { fleetMutants } from './mutants/fleet.ts';
@@ -80,6 +82,12 @@ export const scenarios: readonly Scenario[] = [
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...tables(seed), ...lasting(faultsMs) }, print }),
     mutants: tableMutants,
     catchMutant: (name, options) => catchFleetMutant(named(tableMutants, name), options),
+  },
+  {
+    name: 'backends',
+    run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...backends(seed), ...lasting(faultsMs) }, print }),
+    mutants: backendMutants,
+    catchMutant: (name, options) => catchFleetMutant(named(backendMutants, name), options),
   },
   {
     name: 'tiering',

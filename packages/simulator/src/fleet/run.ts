@@ -12,6 +12,8 @@ import type { RunResult } from '../run-result.ts';
 import { newWorld, resultOf, watchingRejections } from '../run-world.ts';
 import { simulatedConnections } from './access/identities.ts';
 import { SecuredWorkload } from './access/workload.ts';
+import type { BackendsSeedPart } from './backends/seed.ts';
+import { BackendWorkload } from './backends/workload.ts';
 import { restoreDisasters } from './backup/disasters.ts';
 import { playHistoryTrial } from './backup/histories.ts';
 import { SimStore } from './backup/store.ts';
@@ -64,7 +66,9 @@ export interface FleetRunOptions {
   /** What a mutant changes. */
   readonly twists?: FleetTwists;
   /** Overrides the values drawn from the seed. */
-  readonly fixed?: Partial<QueuesSeedPart & TablesSeedPart & IllnessSeedPart & TieringSeedPart> | undefined;
+  readonly fixed?:
+    | Partial<QueuesSeedPart & TablesSeedPart & IllnessSeedPart & TieringSeedPart & BackendsSeedPart>
+    | undefined;
   /** Replaces the seed's random faults. */
   readonly script?: FleetScript | undefined;
 }
@@ -128,6 +132,7 @@ class FleetRun {
   readonly #kafka: KafkaWorkload | undefined;
   readonly #queue: QueueWorkload | undefined;
   readonly #table: TableWorkload | undefined;
+  readonly #backend: BackendWorkload | undefined;
   readonly #store: SimStore | undefined;
   readonly #backup: BackupWatch | undefined;
   readonly #tiering: TieringWorkload | undefined;
@@ -172,9 +177,8 @@ class FleetRun {
     this.#faults = new FleetFaults(world, { ...targets, invariants: this.#invariants });
     this.#illness = new IllnessFaults(world, { ...seed, seats, reference });
     this.#changes = new LiveChanges(world, { brokers: this.#brokers, invariants: this.#invariants });
-    const controllers = { cluster: this.#cluster, invariants, history: memberHistory };
-    this.#controllerChanges =
-      seed.operators === 'none' ? undefined : new ControllerChanges(world, { ...controllers, ...watchers });
+    const controllers = { cluster: this.#cluster, invariants, history: memberHistory, ...watchers };
+    this.#controllerChanges = seed.operators === 'none' ? undefined : new ControllerChanges(world, controllers);
     this.#throttledMoves = seed.throttlesMoves ? new ThrottledMoves(world, this.#invariants) : undefined;
     this.#remade = seed.remakesTopic ? new RemadeTopic(world) : undefined;
     this.#producers = seed.producers.map((kind, index) => new SimProducer(world, this.#history, index + 1, kind));
@@ -210,6 +214,7 @@ class FleetRun {
       seed.kafkaClients && new KafkaWorkload(world, seed.kafkaClients, { ...watchers, ...checks, reference });
     this.#queue = seed.queue && new QueueWorkload(world, seed.queue, { ...targets, ...checks, deletions });
     this.#table = seed.table && new TableWorkload(world, seed.table, { ...targets, ...checks });
+    this.#backend = seed.backend && new BackendWorkload(world, seed.backend, this.#invariants, reference);
   }
 
   get #hasGroup(): boolean {
@@ -221,7 +226,7 @@ class FleetRun {
     const watchers = this.#programs.length > 0 ? [this.#programWatcher] : [];
     const clients = [...this.#producers, ...this.#consumers, ...this.#transactors, ...this.#members, ...this.#programs];
     const others = [this.#remade, this.#keyedCaller, this.#lateTopic, this.#resets];
-    const scenarios = [this.#secured, this.#kafka, this.#queue, this.#table, this.#tiering];
+    const scenarios = [this.#secured, this.#kafka, this.#queue, this.#table, this.#tiering, this.#backend];
     return [...clients, ...auditors, ...watchers, ...others, ...scenarios].filter((each) => each !== undefined);
   }
 
@@ -253,8 +258,7 @@ class FleetRun {
     }
     Object.assign(seed.network, { lossRate, straggleRate });
     if (this.#script === undefined) {
-      this.#faults.start();
-      for (const each of this.#operators) each.start();
+      if (!options.fixed?.backend?.isOrderly) for (const each of [this.#faults, ...this.#operators]) each.start();
       await this.#until(scheduler.time.nowMs + seed.faultsMs, () => false);
     } else {
       await this.#play(this.#script);
@@ -297,6 +301,7 @@ class FleetRun {
     await this.#operator.createTopic();
     await this.#queue?.prepare();
     await this.#table?.prepare();
+    await this.#backend?.prepare();
     if (this.#hasGroup) await this.#operator.createGroup();
     for (const each of this.#load) each.start();
     this.#operator.scheduleUpgrade();
@@ -378,6 +383,7 @@ class FleetRun {
     if (this.#tiering !== undefined) yield* this.#tiering.settlePhases(healedMs);
     if (this.#queue !== undefined) yield this.#queue.drainPhase(elapsedMs);
     if (this.#table !== undefined) yield this.#table.settlePhase(elapsedMs);
+    if (this.#backend !== undefined) yield this.#backend.settlePhase(elapsedMs);
   }
 
   #newMoveTrial(): MoveTrial {
@@ -400,6 +406,7 @@ class FleetRun {
     if (this.#backup !== undefined) needed.push('backup: points');
     if (this.#queue !== undefined) needed.push('jobs: confirmed');
     if (this.#table !== undefined) needed.push('updates: confirmed');
+    if (this.#backend !== undefined) needed.push('messages: handled');
     return resultOf(this.world, needed);
   }
 }

@@ -12,7 +12,7 @@ export interface FleetWorld extends World {
 export const clientListener = 100;
 export const internalListener = 120;
 export const gatewayAddress = 150;
-/** Only Kafka clients use it. */
+/** Only Kafka clients and backends use it. */
 export const secondGatewayAddress = 151;
 export const clientAddress = 200;
 
@@ -105,6 +105,8 @@ const others = [
   'scheduler',
   'tiering operator',
   'old reader',
+  'backends',
+  'node backend',
 ] as const;
 const firstOther = 60;
 

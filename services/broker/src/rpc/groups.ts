@@ -74,8 +74,9 @@ export function groupCalls(context: RpcContext): GroupCalls {
       await matcher.prepareNative(request.topicPattern);
       const topicPattern = patternFor(rightsOf(call), request.topicPattern);
       const join = { ...joinFromProto(request, newMemberId()), topicPattern };
-      if (join.sessionTimeoutMs !== undefined) requireLevel(watch.image.cluster.features, sessionTimeoutLevel);
       const host = await assigningHostOf(request.groupId);
+      // A broker that has just started knows the level only once it can be the coordinator.
+      if (join.sessionTimeoutMs !== undefined) requireLevel(watch.image.cluster.features, sessionTimeoutLevel);
       const answer = await host.call((coordinator, moment) => coordinator.join(join, moment));
       const { memberId, memberEpoch, heartbeatMs } = answer;
       return create(JoinGroupResponseSchema, {

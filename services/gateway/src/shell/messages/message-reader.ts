@@ -4,6 +4,7 @@
  */
 import { create, toBinary } from '@bufbuild/protobuf';
 import { FetchRequestSchema, IsolationLevel } from '@fleetmq/gen/client/consumer';
+import type { CompressionType } from '@fleetmq/gen/common/types';
 import { durationToProto } from '@fleetmq/metadata/wire';
 import { type OpenBatch, openBatch } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
@@ -123,7 +124,7 @@ export class MessageReader {
       })),
       maxWait: durationToProto(Math.ceil(waitMs)),
       isolationLevel: IsolationLevel.READ_COMMITTED,
-      acceptedCodecs: [...nodeCodecs.keys()],
+      acceptedCodecs: [...nodeCodecs.keys()] as CompressionType[],
     });
     const params = readFetch(toBinary(FetchRequestSchema, request), {
       ...fetchBounds,

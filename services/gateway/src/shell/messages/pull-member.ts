@@ -31,19 +31,19 @@ export class PullMember {
   nextBeatMs = 0;
   readonly #deps: MemberDeps;
   readonly #params: PullParams;
-  readonly #cursor: PullCursor;
+  readonly cursor: PullCursor;
   #context: MessageContext;
 
   constructor(deps: MemberDeps, params: PullParams, cursor: PullCursor, context: MessageContext) {
     this.#deps = deps;
     this.#params = params;
-    this.#cursor = cursor;
+    this.cursor = cursor;
     this.#context = context;
   }
 
   /** Commits the cursor, and joins the group if necessary. Throws PROCESSING_TIMEOUT. */
   async resume(): Promise<void> {
-    const cursor = this.#cursor;
+    const cursor = this.cursor;
     const { timeoutMs } = this.#params;
     if (cursor.memberEpoch > 0) {
       // This heartbeat names every partition of the cursor, so it releases none before the commit.
@@ -64,9 +64,9 @@ export class PullMember {
 
   /** Finds the offsets of the partitions that have none yet, and notes those for which that fails. */
   async resolve(failures: Map<number, DomainError>): Promise<void> {
-    const open = this.#cursor.positions.filter(({ partition, offset }) => {
+    const open = this.cursor.positions.filter(({ partition, offset }) => {
       if (offset !== undefined) return false;
-      const failure = leaderFailure(this.#deps.upstreams, this.#cursor.topic, partition);
+      const failure = leaderFailure(this.#deps.upstreams, this.cursor.topic, partition);
       if (failure !== undefined) failures.set(partition, failure);
       return failure === undefined;
     });
@@ -88,7 +88,7 @@ export class PullMember {
       await this.#join();
       await this.#leave();
     }
-    if (!isCommitted) throw tooLate(this.#cursor, 'before it left');
+    if (!isCommitted) throw tooLate(this.cursor, 'before it left');
   }
 
   /** Removes a new member whose cursor will never reach the caller. If that fails, its session expires instead. */
@@ -103,7 +103,7 @@ export class PullMember {
   async commit(): Promise<boolean> {
     const moved = this.#moved;
     if (moved.length === 0) return true;
-    const { topic, topicId } = this.#cursor;
+    const { topic, topicId } = this.cursor;
     const refusals = await unlessFenced(
       commitOffsets(
         this.#calls,
@@ -116,7 +116,7 @@ export class PullMember {
     // An earlier attempt of this call may have committed and released them.
     if (!(await this.#isGroupPast(moved.filter((_, index) => refusals[index] !== undefined)))) return false;
     for (const position of moved) position.hasMoved = false;
-    this.#cursor.lateCount = 0;
+    this.cursor.lateCount = 0;
     return true;
   }
 
@@ -137,7 +137,7 @@ export class PullMember {
       { ...caller, topics: [topic], sessionTimeout },
       context(),
     );
-    this.#cursor.timeoutMs = timeoutMs;
+    this.cursor.timeoutMs = timeoutMs;
     this.#assign(joined.memberEpoch, joined.assignment);
   }
 
@@ -147,23 +147,23 @@ export class PullMember {
     const intervalMs = durationFromProto(response.heartbeatInterval, 'heartbeat_interval') || this.#beatMaxMs;
     this.nextBeatMs = this.#deps.upstreams.clock.monotonicMs() + Math.min(intervalMs, this.#beatMaxMs);
     if (response.assignment === undefined) return true;
-    const before = this.#cursor.positions;
+    const before = this.cursor.positions;
     this.#assign(response.memberEpoch, response.assignment.partitions);
-    const kept = new Set(this.#cursor.positions.map(({ partition }) => partition));
+    const kept = new Set(this.cursor.positions.map(({ partition }) => partition));
     return before.every(({ partition }) => kept.has(partition)) || (await this.beat());
   }
 
   #assign(memberEpoch: number, assignment: readonly TopicPartitionName[]): void {
-    this.#cursor.memberEpoch = memberEpoch;
-    this.#cursor.positions = assignment
-      .filter(({ topic }) => topic === this.#cursor.topic)
+    this.cursor.memberEpoch = memberEpoch;
+    this.cursor.positions = assignment
+      .filter(({ topic }) => topic === this.cursor.topic)
       .map(({ partition }) => ({ partition, offset: undefined, hasMoved: false }))
       .sort((a, b) => a.partition - b.partition);
   }
 
   #heartbeat(): Promise<GroupHeartbeatResponse | Fencing> {
     const { caller, context } = this.#calls;
-    const owned = this.#targetsOf(this.#cursor.positions);
+    const owned = this.#targetsOf(this.cursor.positions);
     return unlessFenced(askCoordinator(this.#deps, method.groupHeartbeat, { ...caller, owned }, context()));
   }
 
@@ -173,7 +173,7 @@ export class PullMember {
   }
 
   get #moved(): KnownPosition[] {
-    return inTurn(this.#cursor).filter(({ hasMoved }) => hasMoved);
+    return inTurn(this.cursor).filter(({ hasMoved }) => hasMoved);
   }
 
   get #beatMaxMs(): number {
@@ -182,13 +182,13 @@ export class PullMember {
 
   get #calls(): MemberCalls {
     const { upstreams, random } = this.#deps;
-    const { group: groupId, memberId, memberEpoch } = this.#cursor;
+    const { group: groupId, memberId, memberEpoch } = this.cursor;
     const caller = { groupId, memberId, memberEpoch, clientId: this.#params.clientId };
     return { upstreams, random, caller, context: () => within(this.#context, callMs) };
   }
 
   #targetsOf(positions: readonly Position[]): TopicPartitionName[] {
-    return positions.map(({ partition }) => ({ topic: this.#cursor.topic, partition }));
+    return positions.map(({ partition }) => ({ topic: this.cursor.topic, partition }));
   }
 }
 

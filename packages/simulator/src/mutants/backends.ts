@@ -1,0 +1,39 @@
+/** Mutants of Pull. */
+import { PullCall, PullMember } from '@fleetmq/gateway/internal';
+import { backends } from '../fleet/backends/seed.ts';
+import type { FleetMutant } from './fleet-mutant.ts';
+import { method, together } from './mutant.ts';
+
+/** Makes each Pull take a further step once it has read its messages. */
+function afterReading(step: (member: PullMember) => Promise<unknown>): () => void {
+  const members = new WeakMap<object, PullMember>();
+  return together(
+    method(PullMember.prototype, 'resume').withArguments((args, member) => {
+      members.set(member.cursor, member);
+      return args;
+    }),
+    method(PullCall.prototype, 'run').withAnswer(async (running) => {
+      const pulled = await running;
+      const member = pulled.cursor && members.get(pulled.cursor);
+      if (member !== undefined) await step(member);
+      return pulled;
+    }),
+  );
+}
+
+export const backendMutants: readonly FleetMutant[] = [
+  {
+    name: 'pull-commits-on-delivery',
+    about: 'Pull commits the messages that it returns, instead of waiting for their cursor',
+    caughtBy: 'a group skips no message',
+    fixed: backends(1),
+    apply: () => afterReading((member) => member.commit()),
+  },
+  {
+    name: 'pull-releases-during-handling',
+    about: 'Pull releases a revoked partition while its messages are with the caller',
+    caughtBy: 'joining and leaving repeat no message',
+    fixed: backends(3),
+    apply: () => afterReading((member) => member.beat()),
+  },
+];

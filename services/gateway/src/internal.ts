@@ -1,0 +1,3 @@
+/** Internal to FleetMQ's own packages. Any release may change or remove these names. */
+export { PullCall } from './shell/messages/pull.ts';
+export { PullMember } from './shell/messages/pull-member.ts';
