@@ -78,6 +78,8 @@ export interface LogConfig {
    * LIMIT_EXCEEDED until an old key can be evicted. Default 100,000.
    */
   readonly idempotencyKeysMax: number;
+  /** More keys than that are accepted while all of them fit in this many bytes of a snapshot. Default 0. */
+  readonly idempotencyBytesMax?: number;
   /**
    * The maximum number of open and aborted transactions remembered. At the limit, a new one is rejected with
    * LIMIT_EXCEEDED until retention deletes old ones. Default 100,000.
@@ -106,6 +108,7 @@ export const defaultLogConfig: LogConfig = {
   idempotencyWindowMs: 10 * minuteMs,
   idempotencyWindowMinMs: 2 * minuteMs,
   idempotencyKeysMax: 100_000,
+  idempotencyBytesMax: 0,
   transactionsMax: 100_000,
 };
 
@@ -133,6 +136,7 @@ const ranges: Record<NumericSetting, readonly [number, number]> = {
   idempotencyWindowMs: [0, yearsMs],
   idempotencyWindowMinMs: [0, yearsMs],
   idempotencyKeysMax: [1, 10_000_000],
+  idempotencyBytesMax: [0, 1024 * mebibyte],
   transactionsMax: [1, 1_000_000],
 };
 
@@ -140,7 +144,7 @@ const ranges: Record<NumericSetting, readonly [number, number]> = {
 export function logConfig(settings: Partial<LogConfig>): LogConfig {
   const config = { ...defaultLogConfig, ...settings };
   for (const [name, [least, most]] of Object.entries(ranges)) {
-    const value = config[name as NumericSetting];
+    const value = config[name as NumericSetting] as number;
     if (Number.isInteger(value) && value >= least && value <= most) continue;
     throw new DomainError('INVALID_CONFIG', `${name} is ${value}, expected a whole number from ${least} to ${most}`);
   }

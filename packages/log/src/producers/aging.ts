@@ -30,22 +30,28 @@ export function isExpired<Entry>(entry: Entry, now: LeaderTime, aging: Aging<Ent
 }
 
 /** Evicts old entries. Call this after adding each new entry to the table. */
-export function forgetOld<Key, Entry>(entries: Map<Key, Entry>, now: LeaderTime, aging: Aging<Entry>): void {
+export function forgetOld<Key, Entry>(
+  entries: Map<Key, Entry>,
+  now: LeaderTime,
+  aging: Aging<Entry>,
+  onEvict?: (key: Key) => void,
+): void {
   for (const [key, entry] of entries) {
     const makesRoom = entries.size > aging.max && untilEvictable(entry, now.appendTimeMs, aging) <= 0;
     if (!makesRoom && !isExpired(entry, now, aging)) return;
     entries.delete(key);
+    onEvict?.(key);
   }
 }
 
-/** Throws LIMIT_EXCEEDED if the table is full and no entry can be evicted yet. `what` names the entries. */
+/** Throws LIMIT_EXCEEDED if the table is full and `oldest` cannot be evicted yet. `what` names the entries. */
 export function assertRoom<Entry>(
   entries: ReadonlyMap<unknown, Entry>,
   nowMs: number,
   aging: Aging<Entry>,
   what: string,
+  oldest: Entry | undefined = entries.values().next().value,
 ): void {
-  const [oldest] = entries.values();
   if (entries.size < aging.max || oldest === undefined) return;
   const retryAfterMs = untilEvictable(oldest, nowMs, aging);
   if (retryAfterMs <= 0) return;

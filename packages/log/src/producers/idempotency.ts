@@ -22,12 +22,16 @@ export interface WindowBounds {
   /** A key is remembered for at least this long, however many keys there are. */
   readonly idempotencyWindowMinMs: number;
   readonly idempotencyKeysMax: number;
+  readonly idempotencyBytesMax?: number;
 }
+
+type WindowAging = Aging<KeyedBatch> & { readonly bytesMax: number };
 
 export class IdempotencyWindow {
   /** The batches by key, oldest first. */
   readonly #batches = new Map<string, KeyedBatch>();
-  #aging: Aging<KeyedBatch>;
+  #aging: WindowAging;
+  #bytes = 0;
 
   constructor(bounds: WindowBounds) {
     this.#aging = agingOf(bounds);
@@ -50,7 +54,8 @@ export class IdempotencyWindow {
     if (key === '') return undefined;
     const first = this.#batches.get(key);
     if (first === undefined || isExpired(first, now, this.#aging)) {
-      assertRoom(this.#batches, now.appendTimeMs, this.#aging, 'idempotency keys');
+      const fits = this.#bytes + sizeOf(key) <= this.#aging.bytesMax;
+      if (!fits) assertRoom(this.#batches, now.appendTimeMs, this.#aging, 'idempotency keys', this.#toEvict(key));
       return undefined;
     }
     if (first.crc === content.crc && first.recordCount === content.recordCount) return first;
@@ -63,17 +68,31 @@ export class IdempotencyWindow {
   /** Records a batch in the log that has a key. `ledMs` is its `LeaderTime.ledMs` at the time of the append. */
   record(key: string, batch: KeyedBatch, ledMs = Number.POSITIVE_INFINITY): void {
     if (key === '') return;
-    this.#batches.delete(key);
+    if (!this.#batches.delete(key)) this.#bytes += sizeOf(key);
     this.#batches.set(key, batch);
-    forgetOld(this.#batches, { appendTimeMs: batch.appendTimeMs, ledMs }, this.#aging);
+    forgetOld(this.#batches, { appendTimeMs: batch.appendTimeMs, ledMs }, this.#aging, (old) => {
+      this.#bytes -= sizeOf(old);
+    });
   }
 
   restore(key: string, batch: KeyedBatch): void {
+    this.#bytes += sizeOf(key);
     this.#batches.set(key, batch);
+  }
+
+  /** Returns the newest entry that must be evicted before this key fits, by either limit. */
+  #toEvict(key: string): KeyedBatch | undefined {
+    let [count, bytes] = [this.#batches.size, this.#bytes + sizeOf(key)];
+    for (const [old, batch] of this.#batches) {
+      bytes -= sizeOf(old);
+      if (--count < this.#aging.max || bytes <= this.#aging.bytesMax) return batch;
+    }
+    return undefined;
   }
 
   clear(): void {
     this.#batches.clear();
+    this.#bytes = 0;
   }
 
   configure(bounds: WindowBounds): void {
@@ -81,7 +100,19 @@ export class IdempotencyWindow {
   }
 }
 
-function agingOf(bounds: WindowBounds): Aging<KeyedBatch> {
+/** An upper bound of a key's size in a snapshot. */
+function sizeOf(key: string): number {
+  return 30 + (/^[ -~]*$/.test(key) ? 1 : 3) * key.length;
+}
+
+function agingOf(bounds: WindowBounds): WindowAging {
   const { idempotencyKeysMax: max, idempotencyWindowMs: longMs, idempotencyWindowMinMs: shortMs } = bounds;
-  return { max, longMs, shortMs, graceMs: longMs, timeOf: ({ appendTimeMs }) => appendTimeMs };
+  return {
+    max,
+    bytesMax: bounds.idempotencyBytesMax ?? 0,
+    longMs,
+    shortMs,
+    graceMs: longMs,
+    timeOf: ({ appendTimeMs }) => appendTimeMs,
+  };
 }

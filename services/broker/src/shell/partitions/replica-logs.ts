@@ -164,6 +164,8 @@ export class ReplicaLogs {
       checkpointBytes: limits.recoveryBytesPerLog,
       producerIdsMax: limits.producerIdsPerLog,
       idempotencyKeysMax: limits.idempotencyKeysPerLog,
+      // Shorter keys may use the space of that many keys of the maximum length.
+      idempotencyBytesMax: limits.idempotencyKeysPerLog * (30 + 256),
     };
   }
 }
