@@ -1,5 +1,5 @@
 /**
- * Identifies the caller of every call from its bearer token or client certificate. It decides from the local metadata,
+ * Identifies the caller of every call from its token, password or certificate. It decides from the local metadata,
  * so existing tokens keep working without the controllers. Only a token that refers to a key or a user newer than that
  * metadata waits for them. A call with an invalid token is refused, even if it also has a valid certificate.
  */
@@ -7,6 +7,7 @@
 import { type Caller, checkPrincipal } from '@fleetmq/security';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
+import type { BasicLogins } from './basic-logins.ts';
 import type { Connection, LoginDeps } from './deps.ts';
 import { OidcVerifier } from './oidc.ts';
 import { hostOf, refuse, unauthenticated } from './refusals.ts';
@@ -25,14 +26,16 @@ const cacheMs = 60_000;
 export class Authenticator {
   readonly #deps: LoginDeps;
   readonly #keys: TokenKeys;
+  readonly #basic: BasicLogins;
   readonly #oidc: OidcVerifier | undefined;
   /** By the value of the authorization header. */
   readonly #verified = new LRUCache<string, { readonly caller: Caller; readonly untilMs: number }>({ max: 5_000 });
   readonly #byCertificate = new WeakMap<Connection, Caller>();
 
-  constructor(deps: LoginDeps, keys: TokenKeys) {
+  constructor(deps: LoginDeps, keys: TokenKeys, basic: BasicLogins) {
     this.#deps = deps;
     this.#keys = keys;
+    this.#basic = basic;
     const { issuer } = deps.settings.oidc;
     this.#oidc = issuer === undefined ? undefined : new OidcVerifier(issuer, deps);
   }
@@ -40,6 +43,12 @@ export class Authenticator {
   authenticate({ header, connection }: Credentials): Caller | Promise<Caller> {
     const authorization = header('authorization');
     if (authorization === undefined) return this.#fromCertificate(connection);
+    const basic = /^Basic +(.*)$/i.exec(authorization)?.[1];
+    if (basic !== undefined) {
+      const caller = this.#basic.authenticate(basic, connection);
+      // The password may have changed while it was being derived.
+      return caller instanceof Promise ? caller.then((verified) => this.#requireValid(verified)) : caller;
+    }
     const host = hostOf(connection);
     const { clock } = this.#deps;
     const cached = this.#verified.get(authorization);

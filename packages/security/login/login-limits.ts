@@ -43,7 +43,7 @@ export class LoginThrottle {
   }
 }
 
-function keyOf({ host, principal }: Attempt): string {
+export function keyOf({ host, principal }: Attempt): string {
   return `${host} ${principal}`;
 }
 
@@ -56,9 +56,13 @@ export class HashQueue {
   readonly #hosts: string[] = [];
   #last: Promise<unknown> = Promise.resolve();
 
+  isFull(host: string): boolean {
+    return this.#hosts.length >= queuedMax || this.#hosts.filter((each) => each === host).length >= queuedPerHostMax;
+  }
+
   /** Rejects with LIMIT_EXCEEDED if the queue, or this address's share of it, is full. */
   async run<Result>(host: string, task: () => Promise<Result>): Promise<Result> {
-    if (this.#hosts.length >= queuedMax || this.#hosts.filter((each) => each === host).length >= queuedPerHostMax) {
+    if (this.isFull(host)) {
       const text = 'too many PLAIN logins are waiting: retry, or log in with SCRAM-SHA-256';
       throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 1_000 });
     }

@@ -3,7 +3,9 @@
 import type { ServiceRoutes } from '@fleetmq/rpc';
 import type { Caller } from '@fleetmq/security';
 import { Authenticator, type Credentials } from './authenticator.ts';
+import { BasicLogins } from './basic-logins.ts';
 import type { Connection, LoginDeps } from './deps.ts';
+import { LoginThrottle } from './login-limits.ts';
 import { PasswordLogins, type SaslMessage } from './password-logins.ts';
 import { hostOf } from './refusals.ts';
 import { authRoutes } from './routes.ts';
@@ -11,10 +13,10 @@ import { TokenKeys } from './token-keys.ts';
 
 export interface Logins {
   /**
-   * Identifies the caller by its bearer token, or by its client certificate if it sends no token. The result is a
-   * promise only for an OIDC token that is not cached, or a token that is newer than this node's metadata.
+   * Identifies the caller by its authorization header, or by its client certificate if it sends none. The result is a
+   * promise only for a password or OIDC token that is not cached, or a token that is newer than this node's metadata.
    *
-   * @throws UNAUTHENTICATED, or NOT_AVAILABLE if the key that signed the token cannot be obtained.
+   * @throws UNAUTHENTICATED, LIMIT_EXCEEDED after wrong passwords, or NOT_AVAILABLE if a token's key cannot be obtained.
    */
   authenticate(call: Credentials): Caller | Promise<Caller>;
   /** False once the caller's credentials have expired or were revoked by Logout, a new password or deleting the user. */
@@ -32,8 +34,9 @@ export interface Logins {
 /** Throws INVALID_CONFIG if a file of `security.oidc` cannot be read. */
 export function createLogins(deps: LoginDeps): Logins {
   const keys = new TokenKeys(() => deps.watch.image.security);
-  const authenticator = new Authenticator(deps, keys);
-  const passwords = new PasswordLogins(deps, keys);
+  const throttle = new LoginThrottle(deps.clock);
+  const passwords = new PasswordLogins(deps, keys, throttle);
+  const authenticator = new Authenticator(deps, keys, new BasicLogins(deps, passwords, throttle));
   return {
     authenticate: (call) => authenticator.authenticate(call),
     isValid: (caller) => authenticator.isValid(caller),

@@ -17,11 +17,11 @@ import { durationToProto } from '@fleetmq/metadata/wire';
 import { deriveCredential, type ScramCredential, scramIterations, scramMechanism } from '@fleetmq/security/scram';
 import { DomainError, isDomainError, pause, randomId } from '@fleetmq/shared';
 import type { LoginDeps } from './deps.ts';
-import { HashQueue, LoginThrottle } from './login-limits.ts';
+import { HashQueue, type LoginThrottle } from './login-limits.ts';
 import { type Attempt, refuse } from './refusals.ts';
 import { decodeMessage, parseClientFinal, parseClientFirst, parsePlain, verifyProof } from './sasl.ts';
 import type { TokenKeys } from './token-keys.ts';
-import { issueToken } from './tokens.ts';
+import { issueToken, passwordIdentity } from './tokens.ts';
 import { resolveUserName } from './user-names.ts';
 
 export type SaslMessage = Pick<AuthenticationRequest, 'mechanism' | 'authData' | 'conversationId'>;
@@ -53,10 +53,10 @@ export class PasswordLogins {
   readonly #proven = new WeakMap<UserEntry, Uint8Array>();
   readonly #usualIterations = new WeakMap<readonly UserEntry[], number>();
 
-  constructor(deps: LoginDeps, keys: TokenKeys) {
+  constructor(deps: LoginDeps, keys: TokenKeys, throttle: LoginThrottle) {
     this.#deps = deps;
     this.#keys = keys;
-    this.#throttle = new LoginThrottle(deps.clock);
+    this.#throttle = throttle;
   }
 
   async step(request: SaslMessage, host: string, signal: AbortSignal): Promise<AuthenticationResponse> {
@@ -73,19 +73,39 @@ export class PasswordLogins {
     return await this.#plain(step);
   }
 
+  /** Returns the user if the password is correct. Other calls wait for the result, so it cannot be cancelled. */
+  async verifyBasic(name: string, password: string, host: string): Promise<UserEntry> {
+    const { signal } = new AbortController();
+    await this.#catchUp(signal);
+    // The queue's refusal reveals that this is not the cached password, so it counts as a guess.
+    if (this.#hashes.isFull(host)) this.#throttle.failed(this.#attempt('Basic', host, name));
+    return await this.#derive('Basic', name, password, { host, signal });
+  }
+
   async #plain({ message, host, signal }: Step): Promise<AuthenticationResponse> {
     const { name, password } = parsePlain(message);
     this.#throttle.check(this.#attempt('PLAIN', host, name));
     await this.#catchUp(signal);
-    const fastHash = ({ salt }: ScramCredential): Uint8Array => createHmac('sha256', salt).update(password).digest();
     const known = this.#lookUp(name);
-    const given = fastHash(known.credential);
+    const given = fastHash(password, known.credential);
     const proven = known.user && this.#proven.get(known.user);
-    if (proven !== undefined && timingSafeEqual(proven, given))
-      return this.#conclude(this.#attempt('PLAIN', host, name), known.user, '');
-    return await this.#hashes.run(host, async () => {
+    const attempt = this.#attempt('PLAIN', host, name);
+    if (proven !== undefined && timingSafeEqual(proven, given)) return this.#conclude(attempt, known.user, '');
+    const user = await this.#derive('PLAIN', name, password, { host, signal });
+    this.#proven.set(user, fastHash(password, user));
+    return this.#conclude(attempt, user, '');
+  }
+
+  /** Checks a password that no fast hash has recognized, and returns its user. */
+  #derive(
+    method: Attempt['method'],
+    name: string,
+    password: string,
+    { host, signal }: Omit<Step, 'message'>,
+  ): Promise<UserEntry> {
+    const attempt = this.#attempt(method, host, name);
+    return this.#hashes.run(host, async () => {
       signal.throwIfAborted();
-      const attempt = this.#attempt('PLAIN', host, name);
       // Guesses that were queued earlier may have failed in the meantime.
       this.#throttle.check(attempt);
       const { user, credential } = this.#lookUp(name);
@@ -94,8 +114,8 @@ export class PasswordLogins {
         if (!isDomainError(error)) throw error;
       });
       const isCorrect = derived !== undefined && timingSafeEqual(derived.storedKey, credential.storedKey);
-      if (isCorrect && user !== undefined) this.#proven.set(user, fastHash(user));
-      return this.#conclude(attempt, user, isCorrect ? '' : undefined);
+      if (isCorrect && user !== undefined) return user;
+      throw this.#fail(attempt, user);
     });
   }
 
@@ -159,27 +179,21 @@ export class PasswordLogins {
     user: UserEntry | undefined,
     serverFinal: string | undefined,
   ): AuthenticationResponse {
-    const { settings, clock, random } = this.#deps;
-    if (user === undefined || serverFinal === undefined) {
-      this.#throttle.failed(attempt);
-      throw refuse(this.#deps, attempt, user === undefined ? 'the user does not exist' : 'the password is wrong');
-    }
+    const { settings, random } = this.#deps;
+    if (user === undefined || serverFinal === undefined) throw this.#fail(attempt, user);
     this.#throttle.succeeded(attempt);
-    const expiresAtMs = clock.wallMs() + settings['session-ms'];
-    const childrenExpireByMs = expiresAtMs + settings['token-max-ms'];
-    const sessionToken = issueToken(this.#keys, {
-      principal: attempt.principal,
-      groups: [],
-      method: 'password',
-      expiresAtMs,
-      session: { id: randomId(random), userVersion: user.version, childrenExpireByMs },
-    });
+    const sessionToken = issueToken(this.#keys, passwordIdentity(this.#deps, user, randomId(random)));
     return create(AuthenticationResponseSchema, {
       authenticated: true,
       sessionToken,
       expiresIn: durationToProto(settings['session-ms']),
       authData: Buffer.from(serverFinal),
     });
+  }
+
+  #fail(attempt: PasswordAttempt, user: UserEntry | undefined): DomainError {
+    this.#throttle.failed(attempt);
+    return refuse(this.#deps, attempt, user === undefined ? 'the user does not exist' : 'the password is wrong');
   }
 
   /** Throws NOT_AVAILABLE until the token keys exist. */
@@ -214,6 +228,10 @@ export class PasswordLogins {
     const text = `this node has served ${finishedMax} SCRAM logins within ${conversationMs / 1_000} s`;
     throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 1_000 });
   }
+}
+
+export function fastHash(password: string, { salt }: ScramCredential): Uint8Array {
+  return createHmac('sha256', salt).update(password).digest();
 }
 
 function mostCommonIterations(users: readonly UserEntry[]): number {

@@ -102,6 +102,10 @@ async function revoke({ calls, watch }: LoginDeps, caller: Caller, signal: Abort
     const text = 'Logout revokes only tokens that this cluster issued, not certificates or OIDC tokens';
     throw new DomainError('INVALID_REQUEST', text);
   }
+  if (session.id === '') {
+    const text = 'a call with a Basic header has no session to log out: change the password to revoke it';
+    throw new DomainError('INVALID_REQUEST', text);
+  }
   // The revocation is stored until this time, so it has to cover the session's scoped tokens.
   const expiresAtMs = BigInt(lastExpiryOf(caller));
   const request = { version: apiVersion, sessionId: session.id, principal, expiresAtMs };

@@ -1,12 +1,22 @@
 /** Converts between an identity and the token that this cluster issues for it. */
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { TokenClaimsSchema } from '@fleetmq/gen/controller/tokens';
+import type { UserEntry } from '@fleetmq/metadata';
 import { type Caller, checkGrant, type Session, toWireGrant } from '@fleetmq/security';
+import type { LoginDeps } from './deps.ts';
 import type { TokenKeys } from './token-keys.ts';
 
 /** A caller without its address, because a token is valid from anywhere. */
 export type Identity = Omit<Caller, 'host'>;
 export type TokenIdentity = Identity & { readonly session: Session };
+
+/** The identity of a user who has just proved the password. */
+export function passwordIdentity({ settings, clock }: LoginDeps, user: UserEntry, sessionId: string): TokenIdentity {
+  const expiresAtMs = clock.wallMs() + settings['session-ms'];
+  const childrenExpireByMs = expiresAtMs + settings['token-max-ms'];
+  const session = { id: sessionId, userVersion: user.version, childrenExpireByMs };
+  return { principal: `User:${user.name}`, groups: [], method: 'password', expiresAtMs, session };
+}
 
 export function issueToken(keys: TokenKeys, identity: TokenIdentity): Buffer {
   const claims = create(TokenClaimsSchema, {

@@ -8,13 +8,13 @@ export interface Caller extends AclSubject {
   readonly expiresAtMs: number;
   /** Present for a scoped token, which allows only what both its scope and the principal's ACLs allow. */
   readonly scope?: readonly Grant[];
-  /** Present for a token that this cluster issued. */
+  /** Present for a token that this cluster issued, and for a Basic header. */
   readonly session?: Session;
 }
 
 /** What can revoke a token before it expires. */
 export interface Session {
-  /** Logout revokes this ID. */
+  /** Logout revokes this ID. It is empty for a Basic header, which cannot be logged out. */
   readonly id: string;
   /** The `version` of the user's credential at login, so that a new password revokes the token. 0 without a password. */
   readonly userVersion: number;

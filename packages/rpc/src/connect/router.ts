@@ -38,6 +38,7 @@ import { bridged } from './bridge.ts';
 import { admitRequest, callInterceptor, callKey, innerCallKey, withCallDeadline } from './connect-call.ts';
 import { withEarlyHeaders } from './early-headers.ts';
 import { withGrpcWebText } from './grpc-web-text.ts';
+import { defaultOptions, ownOptionsOf } from './method-options.ts';
 import { rawContextOf, withDeadline } from './standalone.ts';
 import { type UnaryHandler, unaryHandler } from './unary.ts';
 
@@ -58,9 +59,6 @@ export interface ConnectParts {
   readonly serveUnary?: UnaryHandler | undefined;
 }
 
-/** People write JSON by hand, and a misspelled "acks" must not silently mean ACK_NONE. */
-const jsonOptions = { ignoreUnknownFields: false };
-
 /** Requests may be compressed, as on the lane. */
 const gzip: typeof compressionGzip = {
   ...compressionGzip,
@@ -74,10 +72,7 @@ const gzip: typeof compressionGzip = {
 export function connectParts({ services, environment, interceptors }: ConnectPartsOptions): ConnectParts {
   const { limits } = environment;
   const routerOptions: ConnectRouterOptions = {
-    readMaxBytes: limits.readMaxBytes,
-    writeMaxBytes: limits.writeMaxBytes,
-    requireConnectProtocolHeader: true,
-    jsonOptions,
+    ...defaultOptions(limits),
     acceptCompression: [gzip],
     // Never compress responses. The large ones hold record batches, which are already compressed.
     compressMinBytes: Number.POSITIVE_INFINITY,
@@ -86,7 +81,7 @@ export function connectParts({ services, environment, interceptors }: ConnectPar
   };
   return {
     routerOptions,
-    serveUnary: interceptors.length === 0 ? unaryHandler(services, environment, jsonOptions) : undefined,
+    serveUnary: interceptors.length === 0 ? unaryHandler(services, environment) : undefined,
     contextValues: (request) => createContextValues().set(connectionKey, connectionOf(request)),
     routes(router) {
       for (const service of services) mountService(router, service, environment);
@@ -102,7 +97,8 @@ function mountService(router: ConnectRouter, mounted: ServiceRoutes, { limits, d
   };
   for (const method of mounted.service.methods) {
     const route = mounted.raw.find((candidate) => candidate.method === method);
-    router.rpc(method, route === undefined ? typedMethod(mounted, method, typedContext) : bridged(route, rawContext));
+    const serve = route === undefined ? typedMethod(mounted, method, typedContext) : bridged(route, rawContext);
+    router.rpc(method, serve, ownOptionsOf(method, limits));
     const handler = withEarlyHeaders(router.handlers.pop() as UniversalHandler);
     router.handlers.push(withCallDeadline(withGrpcWebText(handler)));
   }

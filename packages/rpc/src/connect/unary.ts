@@ -18,6 +18,7 @@ import { connectionKey, connectionOf } from '../server/connection.ts';
 import type { NodeHandler } from '../server/rpc-server-limits.ts';
 import { toMessage } from './bridge.ts';
 import { connectErrorOf, failureOf } from './connect-call.ts';
+import { defaultOptions, type MethodOptions, ownOptionsOf } from './method-options.ts';
 
 type Request = Parameters<NodeHandler>[0];
 type Response = Parameters<NodeHandler>[1];
@@ -27,6 +28,7 @@ export type UnaryHandler = (request: Request, response: Response) => boolean;
 
 interface Route {
   readonly raw: RawRoute & { readonly kind: 'unary' };
+  readonly options: MethodOptions;
   readonly serialization: MethodSerializationLookup<DescMessage, DescMessage>;
 }
 
@@ -34,21 +36,18 @@ interface Route {
 const bodyBytesMax = 64 * 1024;
 const [jsonType, protoType] = ['application/json', 'application/proto'];
 
-export function unaryHandler(
-  services: readonly ServiceRoutes[],
-  environment: CallEnvironment,
-  jsonOptions: { ignoreUnknownFields: boolean },
-): UnaryHandler {
+export function unaryHandler(services: readonly ServiceRoutes[], environment: CallEnvironment): UnaryHandler {
   const { limits, logger } = environment;
   const routes = new Map<string | undefined, Route>();
   for (const raw of services.flatMap((service) => service.raw)) {
     if (raw.kind !== 'unary') continue;
-    const serialization = createMethodSerializationLookup(raw.method, undefined, jsonOptions, limits);
-    routes.set(methodPath(raw.method), { raw, serialization });
+    const options = ownOptionsOf(raw.method, limits) ?? defaultOptions(limits);
+    const serialization = createMethodSerializationLookup(raw.method, undefined, options.jsonOptions, options);
+    routes.set(methodPath(raw.method), { raw, options, serialization });
   }
   return (request, response) => {
     const route = routes.get(request.url);
-    if (route === undefined || !isSimple(request, Math.min(bodyBytesMax, limits.readMaxBytes))) return false;
+    if (route === undefined || !isSimple(request, route.options)) return false;
     serve(route, request, response, environment).catch((error: unknown) => {
       logger.debug({ err: error, path: request.url }, 'a response was not delivered');
     });
@@ -56,17 +55,17 @@ export function unaryHandler(
   };
 }
 
-function isSimple({ method, headers }: Request, bytesMax: number): boolean {
+function isSimple({ method, headers }: Request, options: MethodOptions): boolean {
   const type = headers['content-type'];
   return (
     method === 'POST' &&
     (type === jsonType || type === protoType) &&
-    headers['connect-protocol-version'] === '1' &&
+    (headers['connect-protocol-version'] === '1' || !options.requireConnectProtocolHeader) &&
     headers['content-encoding'] === undefined &&
     headers['grpc-timeout'] === undefined &&
     /^[1-9]\d{0,9}$/.test(String(headers['connect-timeout-ms'] ?? 1)) &&
     /^[\w.-]+(:\d{1,5})?$/.test(String(headers[':authority'] ?? headers.host ?? '')) &&
-    Number(headers['content-length']) <= bytesMax
+    Number(headers['content-length']) <= Math.min(bodyBytesMax, options.readMaxBytes)
   );
 }
 

@@ -6,6 +6,7 @@ import type { DescMethod } from '@bufbuild/protobuf';
 import { errorToJson } from '@connectrpc/connect/protocol-connect';
 import { DomainError } from '@fleetmq/shared';
 import { toConnectError } from '../call/errors.ts';
+import { isForPlainHttp } from '../connect/method-options.ts';
 import type { NodeHandler } from './rpc-server-limits.ts';
 
 type Request = Parameters<NodeHandler>[0];
@@ -37,6 +38,7 @@ export function refuse(status: number, error: DomainError, request: Request, res
 
 function wrongType(method: DescMethod, type = 'none'): string {
   const what = `${method.name} does not accept the content-type "${type}"`;
+  if (isForPlainHttp(method)) return `${what}: for JSON send content-type: application/json (curl --json)`;
   if (method.methodKind === 'unary') {
     return `${what}: for JSON send content-type: application/json and connect-protocol-version: 1`;
   }

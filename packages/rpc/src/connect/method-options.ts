@@ -1,0 +1,37 @@
+/** Decides how Connect reads and writes a method's messages, for the library and for the fast path alike. */
+import type { DescMethod, JsonReadOptions, JsonWriteOptions } from '@bufbuild/protobuf';
+import type { LaneLimits } from '../call/environment.ts';
+
+export interface MethodOptions extends Pick<LaneLimits, 'readMaxBytes' | 'writeMaxBytes'> {
+  readonly requireConnectProtocolHeader: boolean;
+  readonly jsonOptions: Partial<JsonReadOptions & JsonWriteOptions>;
+}
+
+/** In JSON, a control character takes 6 times its size in protobuf, and an empty header 12 times. */
+const jsonGrowthMax = 12;
+/** The library refuses a higher limit. */
+const connectBytesMax = 0xffff_ffff;
+
+/** Whether the method is meant to be called with any HTTP client, without generated code. */
+export function isForPlainHttp(method: DescMethod): boolean {
+  return method.parent.typeName === 'fleetmq.v1.MessageService';
+}
+
+export function defaultOptions({ readMaxBytes, writeMaxBytes }: LaneLimits): MethodOptions {
+  // People write JSON by hand, and a misspelled "acks" must not silently mean ACK_NONE.
+  const jsonOptions = { ignoreUnknownFields: false };
+  return { readMaxBytes, writeMaxBytes, requireConnectProtocolHeader: true, jsonOptions };
+}
+
+/** Returns undefined for a method that has the default options. */
+export function ownOptionsOf(method: DescMethod, limits: LaneLimits): MethodOptions | undefined {
+  if (!isForPlainHttp(method)) return undefined;
+  return {
+    readMaxBytes: limits.readMaxBytes,
+    // A record that is too large only as JSON would block its consumer forever.
+    writeMaxBytes: Math.min(jsonGrowthMax * limits.writeMaxBytes, connectBytesMax),
+    // A browser still needs a preflight, for every content type that Connect accepts.
+    requireConnectProtocolHeader: false,
+    jsonOptions: { ignoreUnknownFields: false, alwaysEmitImplicit: true },
+  };
+}
