@@ -6,9 +6,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { create, toBinary } from '@bufbuild/protobuf';
 import { CallService } from '@fleetmq/gen/client/calls';
+import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { createLaneTransport } from '@fleetmq/rpc';
 import { startTestFleet } from '@fleetmq/testkit';
 import { listenersOf, methods } from './testing/contract.ts';
+
+/** MessageService has its version in its package name. */
+const versioned = methods.filter(({ parent }) => parent !== MessageService);
 
 /** Returns the error code of the call's status, or OK. */
 async function callWithNewerVersion(transport, method) {
@@ -34,7 +38,7 @@ test('every RPC refuses a newer major version', async () => {
   for (const [listener, baseUrl] of Object.entries(listenersOf(fleet))) {
     await using transport = createLaneTransport({ baseUrl });
     // StreamCalls only wraps other requests, whose handlers check their versions.
-    for (const method of methods.filter(({ parent }) => parent !== CallService)) {
+    for (const method of versioned.filter(({ parent }) => parent !== CallService)) {
       const code = await callWithNewerVersion(transport, method);
       if (code === 'UNSUPPORTED_VERSION') refused.add(method);
       else if (code !== 'UNIMPLEMENTED') unchecked.push(`${method} on ${listener}: ${code}`);
@@ -42,7 +46,7 @@ test('every RPC refuses a newer major version', async () => {
   }
   assert.deepEqual(unchecked, []);
   // An unimplemented handler of a request stream reads no message, so only unary calls must be refused somewhere.
-  const unary = methods.filter(({ methodKind }) => methodKind === 'unary');
+  const unary = versioned.filter(({ methodKind }) => methodKind === 'unary');
   assert.ok(unary.length > 0);
   assert.deepEqual(unary.filter((method) => !refused.has(method)).map(String), []);
 });

@@ -1,6 +1,7 @@
 /** Subscribe as a member of a group: the stream keeps the membership and follows the assignment; the reader commits. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { type Client, createClient } from '@connectrpc/connect';
 import { createGrpcWebTransport } from '@connectrpc/connect-web';
 import { ConsumerService, OffsetBoundary } from '@fleetmq/gen/client/consumer';
@@ -201,6 +202,47 @@ describe('Subscribe as a member of a group', () => {
       if (fetched === undefined) continue;
       assert.deepEqual([fetched.batches.length, fetched.nextOffset], [1, 1n]);
       break;
+    }
+  });
+
+  test('a group that starts at LATEST gets what was written while it had no member', async () => {
+    const groupId = 'restarted';
+    await fleet.client.admin.createTopic(groupId, { partitions: 1 });
+    await using producer = fleet.client.producer();
+    const start = { position: { case: 'boundary', value: OffsetBoundary.LATEST } } as const;
+    const readUntil = async (isWanted) => {
+      const { memberId, memberEpoch } = await consumer.joinGroup({ groupId, topics: [groupId] });
+      for await (const response of consumer.subscribe(
+        { groupId, memberId, memberEpoch, start },
+        { timeoutMs: 20_000 },
+      )) {
+        if (!isWanted(response)) continue;
+        await consumer.leaveGroup({ groupId, memberId, memberEpoch: response.memberEpoch || memberEpoch });
+        return response;
+      }
+    };
+    await producer.send(groupId, 'before');
+    await readUntil(({ assignment }) => assignment?.partitions.length === 1);
+    await producer.send(groupId, 'between');
+    const [fetched] = (await readUntil(({ partitions }) => partitions.length > 0)).partitions;
+    assert.deepEqual([fetched.batches.length, fetched.nextOffset], [1, 2n]);
+  });
+
+  test('gateways and brokers accept the replica_id -1 as a varint of 5 or 10 bytes', async () => {
+    const { fetch } = ConsumerService.method;
+    await fleet.client.admin.createTopic('fetched', { assignments: [[1]] });
+    await using producer = fleet.client.producer();
+    await producer.send('fetched', 'x');
+    await using direct = createLaneTransport({ baseUrl: `http://${fleet.brokers[0]}` });
+    const request = toBinary(
+      fetch.input,
+      create(fetch.input, { partitions: [{ topicPartition: { topic: 'fetched' } }] }),
+    );
+    for (const server of [transport, direct]) {
+      for (const field of ['18ffffffff0f', '18ffffffffffffffffff01']) {
+        const response = await server.rawUnary(fetch, Buffer.concat([request, Buffer.from(field, 'hex')]));
+        assert.equal(fromBinary(fetch.output, response).partitions[0].batches.length, 1);
+      }
     }
   });
 

@@ -172,20 +172,15 @@ test("another user's cursor neither reads cached messages nor commits", async ()
   }
 });
 
-test('a grant on some partitions is not enough, and a denial does not reveal whether the topic exists', async () => {
-  await fleet.client.admin.createTopic('split', { partitions: 2 });
-  const grants = ['READ', 'WRITE'].flatMap((operation) => [
-    `${operation} topic split 0`,
-    `${operation} topic absent 0`,
-  ]);
-  for (const user of [await cluster.user('partial', ...grants), await cluster.user('nobody')]) {
-    for (const [name, body] of Object.entries({ Publish: { messages }, Pull: {} })) {
-      const present = await post(user, name, { topic: 'split', ...body });
-      const absent = await post(user, name, { topic: 'absent', ...body });
-      assert.deepEqual([present.status, absent.status], [403, 403]);
-      assert.equal(absent.message.replace('absent', 'split'), present.message);
-    }
-  }
+test('a grant on one partition allows publishing only to it, and no Pull', async () => {
+  const topic = 'split';
+  await fleet.client.admin.createTopic(topic, { partitions: 2 });
+  const user = await cluster.user('partial', 'READ topic split 0', 'WRITE topic split 0', 'READ group');
+  const keyed = numbered(10, (n) => ({ key: `k${n}` }));
+  assert.equal((await post(user, 'Publish', { topic, messages: keyed })).status, 403);
+  assert.deepEqual((await post(app, 'Pull', { topic, wait: '0s' })).messages, []);
+  for (let n = 0; n < 8; n++) assert.equal((await post(user, 'Publish', { topic, messages })).receipts[0].partition, 0);
+  for (const group of ['', topic]) assert.equal((await post(user, 'Pull', { topic, group })).status, 403);
 });
 
 test('Publish counts against the produce quota of its user and client ID', async () => {

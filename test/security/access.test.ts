@@ -8,6 +8,7 @@ import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { AdminService } from '@fleetmq/gen/controller/admin';
+import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { Health } from '@fleetmq/gen/grpc/health/v1/health';
 import { ServerReflection } from '@fleetmq/gen/grpc/reflection/v1/reflection';
 import { StreamingService } from '@fleetmq/gen/streaming/stream';
@@ -50,6 +51,9 @@ function requestFor(method, name: string) {
     header,
     validateOnly: true,
     groupId: method === ConsumerService.method.subscribe ? '' : name,
+    group: name,
+    messages: [{}],
+    wait: {},
     transactionalId: name,
     topics: [name],
     partitions: method.input.field.partitions?.listKind === 'scalar' ? [] : [entry],
@@ -68,7 +72,10 @@ describe('every RPC on a client listener', () => {
   const atBrokers = [AuthService, ProducerService, ConsumerService, MetadataService, StreamingService];
   const calls = clientListeners.flatMap((listener) =>
     methods
-      .filter(({ parent }) => atBrokers.includes(parent) || (parent === AdminService && listener === 'gateway'))
+      .filter(
+        ({ parent }) =>
+          atBrokers.includes(parent) || ([AdminService, MessageService].includes(parent) && listener === 'gateway'),
+      )
       .map((method) => ({ listener, method, label: `${method.parent.name}.${method.name} at the ${listener}` })),
   );
   const grantsOf = (method, name: string): string[] => {

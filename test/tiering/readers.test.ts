@@ -9,6 +9,7 @@ import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { errorName } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { storeDirectory } from '../backup/cluster.ts';
+import { readerOf, stubOf } from '../messages/testing/calls.ts';
 import { breakStore, brokerMetrics, corrupt, createOld, startCluster } from './testing/old-records.ts';
 
 const stack = new AsyncDisposableStack();
@@ -24,6 +25,16 @@ const whole = { from: 'earliest', until: 'end', value: codec.string };
 const brief = ({ offset, value }) => `${offset} ${value.slice(0, 30)}`;
 const assertReads = async (reader, records) =>
   assert.deepEqual(await Array.fromAsync(reader, brief), records.map(brief));
+
+test('Pull reads the committed old records', async () => {
+  const { committed } = await createOld(fleet, 'pulled');
+  await using stub = stubOf(fleet.url);
+  const reader = readerOf(stub, { topic: 'pulled', group: 'pulled' });
+  assert.deepEqual(
+    await reader.until(committed.length),
+    committed.map(({ value }) => value),
+  );
+});
 
 for (const [via, client] of Object.entries(clients)) {
   test(`consumers at a ${via} read old records by offset, time and isolation`, async () => {

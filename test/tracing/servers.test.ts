@@ -5,6 +5,8 @@ import { test } from 'node:test';
 import { connect } from '@fleetmq/client/node';
 import { createLogger } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
+import { stubOf } from '../messages/testing/calls.ts';
+import { scrape } from '../metrics/testing/scrape.ts';
 import { startOtlpReceiver } from './testing/otlp-receiver.ts';
 
 const loaded = [];
@@ -82,6 +84,22 @@ test('in a secured cluster, an audit line has the IDs of its span, and each node
   assert.equal(spans.find(({ service }) => service === 'fleetmq-controller').spanId, line.span_id);
   await waitFor('the write has no span', () => receiver.spans.some(({ events }) => events.length === 3));
   assert.equal(receiver.state.headers['x-api-key'], 'secret');
+});
+
+test("Publish and Pull are counted, and continue their caller's trace at the gateway and the broker", async (t) => {
+  await using cluster = await start(t, (url) => ({ OTEL_EXPORTER_OTLP_ENDPOINT: url }));
+  const { fleet, receiver } = cluster;
+  await using stub = stubOf(fleet.url);
+  for (const [index, method] of ['Publish', 'Pull'].entries()) {
+    const traceId = traceIdOf(index + 1);
+    const headers = { traceparent: `00-${traceId}-${'1'.repeat(16)}-01` };
+    await stub[method.toLowerCase()]({ topic: 't', messages: [{ text: 'x' }] }, { headers });
+    const spanAt = (service) => receiver.spans.find((span) => span.traceId === traceId && span.service === service);
+    await waitFor('both spans', () => spanAt('fleetmq-gateway') && spanAt('fleetmq-broker'));
+    assert.equal(spanAt('fleetmq-gateway').name, `fleetmq.v1.MessageService/${method}`);
+    const metrics = await scrape(...cluster.lines.flatMap(({ ops }) => ops ?? []));
+    assert.equal(metrics.sum('fleetmq_request_duration_seconds_count', { method }), 1);
+  }
 });
 
 test('spans are limited per second, and requests without a parent get a tenth of the limit', async (t) => {

@@ -48,7 +48,7 @@ describe("a subscription's group membership", () => {
           isUnstable = false;
           throw new DomainError('NOT_AVAILABLE', 'a transaction is open');
         }
-        const offsets = [{ topicPartition: first, offset: 1n }, { topicPartition: second }];
+        const offsets = fromBinary(FetchOffsetsRequestSchema, request).partitions.map((topicPartition) => ({ topicPartition, ...(topicPartition.topic === 't' && topicPartition.partition === 0 && { offset: 1n }) }));
         return toBinary(FetchOffsetsResponseSchema, create(FetchOffsetsResponseSchema, { offsets }));
       }
       if (method !== 'GroupHeartbeat') return new Uint8Array(0);
@@ -203,7 +203,7 @@ describe("a subscription's group membership", () => {
       if (method !== 'FetchOffsets') return answer(method, request);
       const { partitions } = fromBinary(FetchOffsetsRequestSchema, request);
       if (partitions.length > 10_000) throw new DomainError('INVALID_REQUEST', `${partitions.length} partitions`);
-      return new Uint8Array(0);
+      return answer(method, request);
     };
     const answers = await read({}, (all) => all.flatMap(({ partitions }) => partitions).length === ends.length);
     const found = answers.flatMap(({ partitions }) =>

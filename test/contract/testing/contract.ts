@@ -5,10 +5,10 @@ import type { TestFleet } from '@fleetmq/testkit';
 
 const files = globSync(`${import.meta.dirname}/../../../gen/es/**/*_pb.ts`).sort();
 
-/** Every method of every `rustmq.*` service. */
+/** Every method of every `rustmq.*` and `fleetmq.*` service. */
 export const methods: readonly DescMethod[] = (await Promise.all(files.map((file) => import(file))))
   .flatMap((module) => Object.values(module))
-  .filter((value) => value.kind === 'service' && value.typeName.startsWith('rustmq.'))
+  .filter((value) => value.kind === 'service' && /^(rustmq|fleetmq)\./.test(value.typeName))
   .flatMap((service) => service.methods);
 
 /** Returns the base URL of each kind of listener, under its name in docs/reference/rpcs.md. */

@@ -101,7 +101,15 @@ export async function runInCall(call: Call, request: Request, next: Next): Retur
 
 async function* streamInCall<Message>(call: Call, messages: AsyncIterable<Message>): AsyncIterable<Message> {
   try {
-    for await (const message of call.stream(() => messages)) yield message;
+    for await (const message of call.stream(() => messages)) {
+      try {
+        yield message;
+      } catch (error) {
+        // Leaving the loop would report the server's own limit as a cancellation by the client.
+        if (error instanceof ConnectError && error.code === Code.ResourceExhausted) call.fail(error);
+        throw error;
+      }
+    }
   } catch (error) {
     // The library throws its own errors into the stream, such as that for a response which is too large.
     throw isDomainError(error) ? connectErrorOf(call, error) : error;

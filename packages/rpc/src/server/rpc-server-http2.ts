@@ -13,8 +13,9 @@ import { type Logger, TokenBucket } from '@fleetmq/shared';
 import { headerBytes } from '../lane/client-headers.ts';
 import { letGoOfStream } from '../lane/closed-stream.ts';
 import type { Lane } from '../lane/server.ts';
-import { describeConnection, type PeerConnection, rememberSession } from './connection.ts';
+import { connectionOfSession, describeConnection, type PeerConnection, rememberSession } from './connection.ts';
 import type { ListenerLimits, NodeHandler } from './rpc-server-limits.ts';
+import { markAbandoned } from './server-ends.ts';
 
 export interface Http2HalfOptions {
   readonly limits: ListenerLimits;
@@ -170,7 +171,7 @@ export class Http2Half {
     if (session.destroyed) return;
     this.#options.logger.warn({ peer: record.socket.remoteAddress }, `connection closed: ${reason}`);
     session.goaway(http2.constants.NGHTTP2_ENHANCE_YOUR_CALM);
-    session.destroy();
+    abandon(session);
   }
 
   #serveNode(stream: http2.ServerHttp2Stream, headers: http2.IncomingHttpHeaders, rawHeaders: string[]): void {
@@ -212,13 +213,18 @@ export class Http2Half {
       if (session.closed && silentMs >= pingMs) session.destroy();
       else if (silentMs >= idleMs) session.close();
     } else if (record.pingedAtMs !== undefined) {
-      if (nowMs - record.pingedAtMs >= pingTimeoutMs) session.destroy();
+      if (nowMs - record.pingedAtMs >= pingTimeoutMs) abandon(session);
     } else if (silentMs >= pingMs) {
       record.pingedAtMs = nowMs;
       // The acknowledgment shows up in `bytesRead`. After GOAWAY, no PING is sent and only the deadline applies.
       session.ping(() => undefined);
     }
   }
+}
+
+function abandon(session: http2.ServerHttp2Session): void {
+  markAbandoned(connectionOfSession(session));
+  session.destroy();
 }
 
 /**

@@ -14,10 +14,11 @@ import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import * as tls from 'node:tls';
 import { DomainError, type Logger, silentLogger } from '@fleetmq/shared';
 import type { Lane } from '../lane/server.ts';
-import { describeConnection } from './connection.ts';
+import { connectionOf, describeConnection } from './connection.ts';
 import { type KafkaHandler, kafkaSocketOf } from './kafka-socket.ts';
 import { Http2Half } from './rpc-server-http2.ts';
 import { defaultListenerLimits, type ListenerLimits, type NodeHandler } from './rpc-server-limits.ts';
+import { markAbandoned } from './server-ends.ts';
 import { type Protocol, sniffProtocol } from './sniff.ts';
 import { type ServerTls, tlsServerOptions } from './tls.ts';
 import { watchHandshakes } from './tls-handshakes.ts';
@@ -253,7 +254,9 @@ class Listener {
     const { socket } = request;
     // This inactivity timeout also fires when there is nothing to write.
     response.setTimeout(this.#limits.stallMs, () => {
-      if (socket.writableLength > 0) socket.destroy();
+      if (socket.writableLength === 0) return;
+      markAbandoned(connectionOf(request));
+      socket.destroy();
     });
     const isGrpc = isPlainGrpc(request.headers['content-type']);
     if (this.#isDraining || isGrpc) response.setHeader('connection', 'close');

@@ -21,6 +21,7 @@ import {
   readTopicPartition,
   readUint32,
   readUint53,
+  readUint64,
   type TopicPartitionName,
   text,
   visitFields,
@@ -69,7 +70,8 @@ export const earliest: Position = { kind: 'earliest' };
 
 const fetchFields: FieldTable<FetchRequest> = {
   ...headFields,
-  3: property('replicaId', 'replica_id', readUint32),
+  // An encoder may sign-extend -1 to 64 bits, which protobuf truncates.
+  3: property('replicaId', 'replica_id', (reader, name) => Number(BigInt.asUintN(32, readUint64(reader, name)))),
   4: property('maxWaitMs', 'max_wait', readDurationMs),
   5: property('minBytes', 'min_bytes', readUint32),
   6: property('maxBytes', 'max_bytes', readUint32),

@@ -231,9 +231,10 @@ export class FakeBroker {
         deleteOffsets: groupCall,
         groupHeartbeat: groupCall,
         fetchOffsets: groupCall,
+        commitOffsets: groupCall,
       },
       Object.fromEntries(
-        ['fetchBatch', 'commitOffsets', 'listGroups', 'describeGroup', 'resetOffsets'].map((name) => [name, notThere]),
+        ['fetchBatch', 'listGroups', 'describeGroup', 'resetOffsets'].map((name) => [name, notThere]),
       ) as never,
     );
   }

@@ -16,6 +16,7 @@ import {
   readErrorMessage,
   readUint32,
   readUint53,
+  readUint64,
   visitFields,
   WireReader,
   WireWriter,
@@ -59,7 +60,8 @@ export function readFetch(request: Uint8Array, bounds: FetchBounds): FetchParams
   const split = splitRequest(request, fetchLayout, {
     entriesMax: bounds.partitionsMax,
     take(field, reader) {
-      if (field === 3) replicaId = readUint32(reader, 'replica_id');
+      // An encoder may sign-extend -1 to 64 bits, which protobuf truncates.
+      if (field === 3) replicaId = Number(BigInt.asUintN(32, readUint64(reader, 'replica_id')));
       else if (field === 4) budget.maxWaitMs = readDurationMs(reader, 'max_wait');
       else if (field === 5) budget.minBytes = readUint32(reader, 'min_bytes');
       else if (field === 6) budget.maxBytes = readUint32(reader, 'max_bytes');

@@ -7,6 +7,7 @@
 import { type StartPosition, type SubscribeRequest, SubscribeRequestSchema } from '@fleetmq/gen/client/consumer';
 import type { TopicImage } from '@fleetmq/metadata';
 import type { RawContext, RawMessage } from '@fleetmq/rpc';
+import { isEndedByServer } from '@fleetmq/rpc/internal';
 import { rightsOf } from '@fleetmq/security/gate';
 import { type Checksum, DomainError, toSafeInteger } from '@fleetmq/shared';
 import { deniedLocation } from '../../domain/locate.ts';
@@ -56,17 +57,13 @@ async function* subscribeAsMember(
   const subscription = new Subscription(upstreams, request, [], [], context, options);
   const membership = new Membership({ upstreams, subscription, request, context, random: options.random });
   membership.start();
-  /**
-   * If the gateway ends the stream, the member stays in the group, because the caller has had no chance to commit the
-   * last records or to leave.
-   */
-  let isEndedHere = false;
   try {
     for (let answer = await subscription.next(); answer !== undefined; answer = await subscription.next()) yield answer;
-    isEndedHere = true;
   } finally {
     subscription.close();
-    await membership.end(isEndedHere || request.stayMember);
+    // If the gateway ends the stream, the caller may still be processing and committing what it has received. A dead
+    // member is removed when its session expires.
+    await membership.end(isEndedByServer(context) || request.stayMember);
   }
 }
 
