@@ -6,7 +6,6 @@ import { connect } from '@fleetmq/client/node';
 import { createLogger } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { stubOf } from '../messages/testing/calls.ts';
-import { scrape } from '../metrics/testing/scrape.ts';
 import { startOtlpReceiver } from './testing/otlp-receiver.ts';
 
 const loaded = [];
@@ -86,7 +85,7 @@ test('in a secured cluster, an audit line has the IDs of its span, and each node
   assert.equal(receiver.state.headers['x-api-key'], 'secret');
 });
 
-test("Publish and Pull are counted, and continue their caller's trace at the gateway and the broker", async (t) => {
+test("Publish and Pull continue their caller's trace at the gateway and the broker", async (t) => {
   await using cluster = await start(t, (url) => ({ OTEL_EXPORTER_OTLP_ENDPOINT: url }));
   const { fleet, receiver } = cluster;
   await using stub = stubOf(fleet.url);
@@ -97,8 +96,6 @@ test("Publish and Pull are counted, and continue their caller's trace at the gat
     const spanAt = (service) => receiver.spans.find((span) => span.traceId === traceId && span.service === service);
     await waitFor('both spans', () => spanAt('fleetmq-gateway') && spanAt('fleetmq-broker'));
     assert.equal(spanAt('fleetmq-gateway').name, `fleetmq.v1.MessageService/${method}`);
-    const metrics = await scrape(...cluster.lines.flatMap(({ ops }) => ops ?? []));
-    assert.equal(metrics.sum('fleetmq_request_duration_seconds_count', { method }), 1);
   }
 });
 

@@ -48,7 +48,10 @@ describe("a subscription's group membership", () => {
           isUnstable = false;
           throw new DomainError('NOT_AVAILABLE', 'a transaction is open');
         }
-        const offsets = fromBinary(FetchOffsetsRequestSchema, request).partitions.map((topicPartition) => ({ topicPartition, ...(topicPartition.topic === 't' && topicPartition.partition === 0 && { offset: 1n }) }));
+        const offsets = fromBinary(FetchOffsetsRequestSchema, request).partitions.map((topicPartition) => ({
+          topicPartition,
+          ...(topicPartition.topic === 't' && topicPartition.partition === 0 && { offset: 1n }),
+        }));
         return toBinary(FetchOffsetsResponseSchema, create(FetchOffsetsResponseSchema, { offsets }));
       }
       if (method !== 'GroupHeartbeat') return new Uint8Array(0);

@@ -6,7 +6,11 @@ import { connect } from 'node:http2';
 import { test } from 'node:test';
 import { create, toBinary } from '@bufbuild/protobuf';
 import { encodeEnvelope } from '@connectrpc/connect/protocol';
-import { FetchOffsetsResponseSchema, GroupHeartbeatResponseSchema, SubscribeRequestSchema } from '@fleetmq/gen/client/consumer';
+import {
+  FetchOffsetsResponseSchema,
+  GroupHeartbeatResponseSchema,
+  SubscribeRequestSchema,
+} from '@fleetmq/gen/client/consumer';
 import { groupsTopic } from '@fleetmq/metadata';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { benchWithTopic, first, record } from './testing/gateway-bench.ts';
