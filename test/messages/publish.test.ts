@@ -57,7 +57,7 @@ test('an invalid message fails the call, and no other is stored', async () => {
   for (const [message, why] of [
     [{ text: '1', data: bytes }, 'only one of text'],
     [{ key: 'a', text: '1', tombstone: true }, 'only one of text'],
-    [{ key: 'a', keyBytes: bytes }, 'only one of key'],
+    [{ key: 'a', rawKey: bytes }, 'only one of key'],
     [{ tombstone: true }, 'needs a key'],
     [{ jobId: 'a' }, 'need a queue'],
     [{ delay: { seconds: -1n } }, 'negative'],

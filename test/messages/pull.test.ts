@@ -48,8 +48,8 @@ test('every record arrives whole, whether or not it is text', async () => {
   const rawHeaders = headers.slice(0, 2).map(({ key, value }) => ({ name: key, value }));
   assert.partialDeepStrictEqual((await stub.pull({ topic, asText: true })).messages, [
     { offset: 0n, key: 'é', text: 'ü', time: { seconds: 5n } },
-    { offset: 1n, keyBytes: binary, data: binary, headers: { a: '2' }, rawHeaders },
-    { offset: 2n, keyBytes: new Uint8Array(0), tombstone: true },
+    { offset: 1n, rawKey: binary, data: binary, headers: { a: '2' }, rawHeaders },
+    { offset: 2n, rawKey: new Uint8Array(0), tombstone: true },
   ]);
   assert.equal(Buffer.from((await stub.pull({ topic })).messages[0].data).toString(), 'ü');
 });

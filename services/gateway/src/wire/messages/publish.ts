@@ -55,7 +55,7 @@ export function readPublish(request: Uint8Array): Publication {
 
 interface MessageFields {
   key: Uint8Array;
-  keyBytes: Uint8Array | undefined;
+  rawKey: Uint8Array | undefined;
   text: Uint8Array;
   data: Uint8Array;
   tombstone: boolean;
@@ -79,7 +79,7 @@ const messageFields: FieldTable<MessageFields> = {
   2: property('text', 'text', readBytes),
   3: property('data', 'data', readBytes),
   4: (reader, { headers }) => headers.push(readHeader(reader)),
-  5: property('keyBytes', 'key_bytes', readBytes),
+  5: property('rawKey', 'raw_key', readBytes),
   6: property('tombstone', 'tombstone', readBool),
   7: property('jobId', 'job_id', text(jobIdBytesMax)),
   8: property('delayMs', 'delay', (reader, name) =>
@@ -89,12 +89,12 @@ const messageFields: FieldTable<MessageFields> = {
 };
 
 function readNewMessage(reader: WireReader): NewMessage {
-  const { key, keyBytes, text, data, tombstone, headers, rawHeaders, jobId, delayMs } = readFields<MessageFields>(
+  const { key, rawKey, text, data, tombstone, headers, rawHeaders, jobId, delayMs } = readFields<MessageFields>(
     reader,
     messageFields,
     {
       key: empty,
-      keyBytes: undefined,
+      rawKey: undefined,
       text: empty,
       data: empty,
       tombstone: false,
@@ -104,12 +104,12 @@ function readNewMessage(reader: WireReader): NewMessage {
       delayMs: 0,
     },
   );
-  if (key.length > 0 && keyBytes?.length) throw invalid('set only one of key and key_bytes');
+  if (key.length > 0 && rawKey?.length) throw invalid('set only one of key and raw_key');
   if (Number(text.length > 0) + Number(data.length > 0) + Number(tombstone) > 1)
     throw invalid('set only one of text, data and tombstone');
   const value = text.length > 0 ? text : data;
   return {
-    key: key.length > 0 ? key : keyBytes,
+    key: key.length > 0 ? key : rawKey,
     value: tombstone ? undefined : value,
     // A retry may encode its map in another order, and must still give the same record.
     headers: headers.length === 0 ? rawHeaders : rawHeaders.concat(headers.sort((a, b) => compareText(a.key, b.key))),
