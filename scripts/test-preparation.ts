@@ -12,8 +12,13 @@ export interface Preparation {
 export const preparations: readonly Preparation[] = [
   {
     name: 'Go and Python clients',
-    neededBy: /^test\/(foreign\/|examples\/languages\.)/,
+    neededBy: /^test\/foreign\//,
     program: 'test/foreign/prepare.ts',
+  },
+  {
+    name: 'Python, Go and Java examples',
+    neededBy: /^test\/examples\/(backlog|languages)\./,
+    program: 'test/examples/testing/prepare.ts',
   },
   {
     name: 'Java client',

@@ -12,7 +12,7 @@ const unitPath = /^(packages\/(coordinator|log|metadata|raft|record|shared)\/src
  */
 export const extendedTests: readonly string[] = [
   // Installs and other languages, which download packages.
-  'test/examples/languages',
+  'test/examples/{backlog,languages}',
   'test/foreign',
   'test/install',
   // Runbooks and upgrades.

@@ -1,13 +1,7 @@
 version: v2
 inputs:
   - directory: ../../proto
-    paths: [../../proto/client, ../../proto/common]
-  - directory: ../proto
-managed:
-  enabled: true
-  override:
-    - file_option: go_package_prefix
-      value: example.com/greetings/stubs
+    paths: [../../proto/fleetmq/v1/fleetmq.proto]
 plugins:
   - local: [go, run, google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12]
     out: stubs

@@ -1,4 +1,4 @@
-module example.com/greetings
+module example.com/orders
 
 go 1.24
 

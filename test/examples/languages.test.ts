@@ -1,61 +1,94 @@
-/** Runs the Go and Python programs in examples/, which write protobuf to a topic that enforces its schema. */
+/** Runs the Python, Go, Java and curl programs in examples/ on a secured cluster, and the README's Python program. */
 import assert from 'node:assert/strict';
-import { execFile, execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { promisify } from 'node:util';
-import { valueCodecOf } from '@fleetmq/client/formats';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { startFleet } from '@fleetmq/testkit';
-import { launchChromium, needsChromium } from '../browser/testing/chromium.ts';
-import { ConsoleTab } from '../console/testing/console-tab.ts';
-import { readPage } from '../docs/testing/markdown.ts';
-import { buf, needsGo, needsPython, pythonClient } from '../foreign/toolchains.ts';
+import { startBalancer } from '../conformance/balancer.ts';
+import { readPage, root } from '../docs/testing/markdown.ts';
+import { needsPython } from '../foreign/toolchains.ts';
+import { settings } from '../messages/testing/calls.ts';
+import { group, languages, loginOf, python, startProgram, topic } from './testing/programs.ts';
 
-const examples = join(import.meta.dirname, '../../examples');
-const topics = { postcards: { partitions: 3, config: { 'schema.enforce': 'true' } } };
-const fleet = await startFleet({ controllers: 1, brokers: 1, topics });
+const options = { controllers: 1, brokers: 1, settings, topics: { [topic]: { partitions: 1 } } };
+const fleet = await startFleet({ ...options, secure: true });
 after(() => fleet[Symbol.asyncDispose]());
-const { schemas } = fleet.client.admin;
-await schemas.set('postcards', {
-  protobuf: execFileSync(buf, ['build', join(examples, 'proto'), '-o', '-']),
-  message: 'example.Postcard',
-});
-const postcard = valueCodecOf(await schemas.get('postcards')).encode('{"id": 1, "text": "hello from Node"}');
-await fleet.client.producer().send('postcards', postcard, { partition: 2 });
+const { admin } = fleet.client;
+const producer = fleet.client.producer();
 
-async function run(directory, command, ...args) {
-  const env = { ...process.env, FLEETMQ_URL: fleet.url, GOFLAGS: '-buildvcs=false' };
-  return (await promisify(execFile)(command, args, { cwd: join(examples, directory), env, timeout: 240_000 })).stdout;
+/** Leaves the group's position before the start of the log, which Pull warns of. */
+async function deleteUnreadRecord() {
+  await admin.groups.reset(group, 'latest', { partitions: [{ topic, partition: 0 }] });
+  const { offset } = await producer.send(topic, 'deleted');
+  await admin.deleteRecords([{ topic, partition: 0, beforeOffset: Number(offset) + 1 }]);
 }
 
-/** The program reads every partition, and the console shows its record with the exact ID. */
-async function assertGreets(language, output) {
-  assert.match(output, /^wrote offset \d+$/m);
-  const { decode } = valueCodecOf(await schemas.get('postcards'));
-  const records = fleet.client.consumer({ topic: 'postcards', from: 'earliest', until: 'end' });
-  const stored = await Array.fromAsync(records, ({ valueBytes }) => JSON.parse(decode(valueBytes).json));
-  assert.deepEqual(output.match(/^read .*/gm).sort(), stored.map(({ id, text }) => `read ${id} ${text}`).sort());
-  const [, id] = new RegExp(`^read (\\d+) hello from ${language}$`, 'm').exec(output);
-  if (needsChromium.skip) return;
-  await using browser = await launchChromium();
-  const tab = await ConsoleTab.open(browser, fleet.url);
-  await tab.go('topics/postcards');
-  await tab.sees(`{"id":"${id}","text":"hello from ${language}","sent_at":"`);
+for (const [name, { skip, command }] of Object.entries(languages)) {
+  test(`${name} outlasts an outage, publishes, consumes, logs warnings and leaves`, { skip }, async () => {
+    await deleteUnreadRecord();
+    const ports: number[] = [];
+    using balancer = await startBalancer(ports);
+    const login = loginOf({ url: `https://127.0.0.1:${balancer.port}`, security: fleet.security });
+    using program = startProgram([...command(), 'one "coffee"', name], login);
+    await program.until('six retries', () => program.log.match(/retrying/g)?.length >= 6);
+    ports.push(Number(new URL(fleet.url).port));
+    await program.until('both messages', () => program.lines.length >= 2);
+
+    // A JVM reports the signal even after a clean shutdown.
+    assert.equal(await program.stop(), name === 'Java' ? 143 : 0, program.log);
+    assert.deepEqual(program.lines, ['table-7: one "coffee"', `table-7: ${name}`]);
+    assert.match(program.log, /were deleted before they were read/);
+    assert.deepEqual((await admin.groups.describe(group)).members, []);
+    assert.deepEqual(
+      await Array.fromAsync(fleet.client.consumer({ topic, group, from: 'earliest', until: 'end' })),
+      [],
+    );
+  });
+
+  test(`${name} does not retry a wrong password`, { skip }, async () => {
+    using program = startProgram(command(), { ...loginOf(fleet), FLEETMQ_PASSWORD: 'a wrong password' });
+    assert.equal(await program.exitCode, 1);
+    assert.match(program.log, /unauthenticated/i);
+    assert.doesNotMatch(program.log, /retrying.*password/);
+  });
 }
 
-test('Python', needsPython, async () => {
-  await assertGreets('Python', await run('python', pythonClient().command, 'main.py'));
-});
+test(
+  'the Python worker reports failures, extends a lease, and finishes its job when stopped',
+  needsPython,
+  async () => {
+    const leaseMs = 3_000;
+    await admin.queues.create('emails', { attempts: 1, leaseMs });
+    const counts = () => admin.queues.describe('emails');
+    using worker = startProgram(python('python/worker.py'), loginOf(fleet));
+    await producer.send('emails', Uint8Array.of(0xff));
+    await worker.until('a dead job', async () => (await counts()).dead === 1);
 
-test("the README's Python program", needsPython, async () => {
-  await fleet.client.admin.createTopic('orders');
+    // The handler blocks until its output is read.
+    const address = 'a'.repeat(900_000);
+    worker.child.stdout.pause();
+    await producer.send('emails', address);
+    await worker.until('a running job', async () => (await counts()).running === 1);
+    const exitCode = worker.stop();
+    await sleep(1.5 * leaseMs);
+    assert.equal((await counts()).running, 1);
+    worker.child.stdout.resume();
+
+    assert.equal(await exitCode, 0, worker.log);
+    assert.deepEqual(worker.lines, [`sent to ${address}`]);
+    const errors = await Array.fromAsync(admin.queues.jobs('emails'), ({ error }) => error?.split('(')[0]);
+    assert.deepEqual(errors, ['UnicodeDecodeError']);
+  },
+);
+
+test("the README's Python program needs only one proto file", needsPython, async () => {
+  await using open = await startFleet(options);
   const source = /```python\n(.*?)```/s
     .exec(readPage('README.md'))[1]
-    .replace('127.0.0.1:7600', new URL(fleet.url).host);
-  assert.equal(await run('../proto', pythonClient().command, '-c', source), 'stored at offset 0\n');
-});
-
-test('Go', needsGo, async () => {
-  await run('go', buf, 'generate');
-  await assertGreets('Go', await run('go', 'go', 'run', '.'));
+    .replace('127.0.0.1:7600', new URL(open.url).host);
+  using program = startProgram(python('-u', '-c', source), { PYTHONPATH: join(root, 'proto/fleetmq/v1') });
+  await program.until('its own message', () => program.lines.length > 0);
+  await open.client.producer().send(topic, 'the bill');
+  await program.until('the next message', () => program.lines.length > 1);
+  assert.deepEqual(program.lines, ['two teas', 'the bill']);
 });

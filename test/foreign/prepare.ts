@@ -1,13 +1,5 @@
 /** Fills the caches of every toolchain that is installed. The test runner runs this before the tests that use them. */
-import {
-  buildGoExample,
-  goClient,
-  goScramClient,
-  needsGo,
-  needsPython,
-  pythonClient,
-  pythonScramClient,
-} from './toolchains.ts';
+import { goClient, goScramClient, needsGo, needsPython, pythonClient, pythonScramClient } from './toolchains.ts';
 
 if (!needsPython.skip) {
   pythonClient();
@@ -16,5 +8,4 @@ if (!needsPython.skip) {
 if (!needsGo.skip) {
   goClient();
   goScramClient();
-  buildGoExample();
 }

@@ -4,7 +4,6 @@
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { devNull } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -17,7 +16,7 @@ export const designImage: string = join(root, 'proto/baseline/design.binpb');
 export const buf: string = join(root, 'node_modules/.bin/buf');
 
 /** Whether a command can be run at all. */
-function hasCommand(command: string, ...args: string[]): boolean {
+export function hasCommand(command: string, ...args: string[]): boolean {
   return spawnSync(command, args, { stdio: 'ignore' }).status === 0;
 }
 
@@ -107,12 +106,4 @@ export function goScramClient(): Program {
     run('go', ['build', '-o', 'login', '.'], target, { GOFLAGS: '-buildvcs=false' });
   });
   return { command: join(folder, 'login'), args: [], env: {} };
-}
-
-/** Compiles examples/go and its code generators, so that the example's own commands find everything in Go's caches. */
-export function buildGoExample(): void {
-  const directory = join(root, 'examples/go');
-  const env = { GOFLAGS: '-buildvcs=false' };
-  run(buf, ['generate'], directory, env);
-  run('go', ['build', '-o', devNull, '.'], directory, env);
 }

@@ -1,0 +1,27 @@
+"""Connects and logs in over TLS, and retries calls."""
+import base64
+import logging
+import os
+import time
+from pathlib import Path
+
+import grpc
+
+RETRIABLE = (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.DEADLINE_EXCEEDED, grpc.StatusCode.RESOURCE_EXHAUSTED)
+
+tls = grpc.ssl_channel_credentials(Path(os.environ["FLEETMQ_TLS_CA"]).read_bytes())
+channel = grpc.secure_channel(os.environ["FLEETMQ_URL"].removeprefix("https://"), tls)
+login = base64.b64encode(f"{os.environ['FLEETMQ_USER']}:{os.environ['FLEETMQ_PASSWORD']}".encode()).decode()
+
+
+def call(method, request):
+    """Sends the same request for 90 s. gRPC's own retry policy stops at 5 attempts, which a failover can outlast."""
+    deadline = time.monotonic() + 90
+    while True:
+        try:
+            return method(request, timeout=20, metadata=[("authorization", f"Basic {login}")])
+        except grpc.RpcError as error:
+            if error.code() not in RETRIABLE or time.monotonic() > deadline:
+                raise
+            logging.warning("retrying: %s", error.details())
+            time.sleep(1)
