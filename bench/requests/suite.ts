@@ -9,6 +9,7 @@ import { startSingleNode } from '../targets/single-node.ts';
 import { commitEach } from './commit-each.ts';
 import { keyed, keyedKafka, keyedReplicated, manyClients, oneCaller } from './keyed.ts';
 import { liveConsumer } from './live-consumer.ts';
+import { publishPull } from './publish-pull.ts';
 
 export const requestsSuite: Suite = {
   name: 'requests',
@@ -19,6 +20,6 @@ export const requestsSuite: Suite = {
   ],
   extraCases: [
     onCluster(fleetOf(3), keyedKafka),
-    ...[oneCaller, commitEach].map((each) => onCluster(startSingleNode, each)),
+    ...[oneCaller, commitEach, publishPull].map((each) => onCluster(startSingleNode, each)),
   ],
 };
