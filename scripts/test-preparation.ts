@@ -11,14 +11,9 @@ export interface Preparation {
 
 export const preparations: readonly Preparation[] = [
   {
-    name: 'Go and Python clients',
-    neededBy: /^test\/foreign\//,
+    name: 'clients in other languages',
+    neededBy: /^test\/(foreign\/|examples\/(backlog|languages)\.)/,
     program: 'test/foreign/prepare.ts',
-  },
-  {
-    name: 'Python, Go and Java examples',
-    neededBy: /^test\/examples\/(backlog|languages)\./,
-    program: 'test/examples/testing/prepare.ts',
   },
   {
     name: 'Java client',

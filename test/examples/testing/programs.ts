@@ -1,4 +1,4 @@
-/** Starts the examples in other languages, which prepare.ts has built. */
+/** Starts the examples in other languages, which build.ts has built. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
