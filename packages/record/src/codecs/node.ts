@@ -21,7 +21,7 @@ import { corruptBatch } from '../limits.ts';
 import { lz4SizeBound, readLz4Frame } from './lz4-frame.ts';
 import { readSnappyLength } from './snappy-block.ts';
 import * as web from './web.ts';
-import { readZstdFrame, zstdSizeBound } from './zstd-frame.ts';
+import { readZstdFrame, withFullWindow, zstdSizeBound } from './zstd-frame.ts';
 import { checkZstdLiterals } from './zstd-literals.ts';
 
 /**
@@ -122,9 +122,9 @@ export const zstdByZlib: Codec = {
   sizeBound: zstdSizeBound,
   checkPortable: checkZstdLiterals,
   decompress(bytes, maxOutputBytes) {
-    const { contentBytes, options } = readZstdClaim(bytes, maxOutputBytes);
+    const { frame, contentBytes, options } = readZstdClaim(bytes, maxOutputBytes);
     try {
-      return expectZstdSize(zlib.zstdDecompressSync(bytes, options), contentBytes, maxOutputBytes);
+      return expectZstdSize(zlib.zstdDecompressSync(frame, options), contentBytes, maxOutputBytes);
     } catch (error) {
       throw asZstdError(error, maxOutputBytes);
     }
@@ -137,10 +137,10 @@ export const zstdByZlib: Codec = {
         await promisify<Uint8Array, ZstdOptions, Buffer>(zlib.zstdCompress)(bytes, zstdOptionsFor(bytes.length)),
       ),
     async decompress(bytes, maxOutputBytes) {
-      const { contentBytes, options } = readZstdClaim(bytes, maxOutputBytes);
+      const { frame, contentBytes, options } = readZstdClaim(bytes, maxOutputBytes);
       try {
         return expectZstdSize(
-          await promisify<Uint8Array, ZstdOptions, Buffer>(zlib.zstdDecompress)(bytes, options),
+          await promisify<Uint8Array, ZstdOptions, Buffer>(zlib.zstdDecompress)(frame, options),
           contentBytes,
           maxOutputBytes,
         );
@@ -154,14 +154,16 @@ export const zstdByZlib: Codec = {
 function readZstdClaim(
   bytes: Uint8Array,
   maxOutputBytes: number,
-): { readonly contentBytes: number | undefined; readonly options: ZstdOptions } {
+): { readonly frame: Uint8Array; readonly contentBytes: number | undefined; readonly options: ZstdOptions } {
   const { contentBytes, contentBytesMax } = readZstdFrame(bytes, maxOutputBytes);
   // One byte more than expected distinguishes excess output from corruption. node:zlib also refuses a limit of 0.
   const maxOutputLength = Math.min(contentBytesMax, maxOutputBytes) + 1;
   // With room for the whole content, libzstd decodes in a single pass, and so accepts the same frames as zstd-napi.
   const chunk = contentBytes === undefined ? {} : { chunkSize: contentBytes + 64 };
   const params = { [zlib.constants.ZSTD_d_windowLogMax]: windowLogMax };
-  return { contentBytes, options: { ...chunk, maxOutputLength, params } };
+  // Node 26 enforces the declared window even then.
+  const frame = contentBytes === undefined ? bytes : withFullWindow(bytes, contentBytes);
+  return { frame, contentBytes, options: { ...chunk, maxOutputLength, params } };
 }
 
 function expectZstdSize(inflated: Buffer, contentBytes: number | undefined, maxOutputBytes: number): Uint8Array {
