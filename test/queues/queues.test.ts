@@ -258,8 +258,7 @@ test('invalid jobs are refused before anything is sent', async () => {
     await assert.rejects(queue.add('x', options), { code: 'INVALID_REQUEST', message });
     await assert.rejects(queue.addMany([{ value: 'fine' }, { value: 'x', ...options }]), { message });
   }
-  // In a listed job, these ordinary words only get a warning.
-  await assert.rejects(queue.add('x', { timeout: 5 }), /queue.work/);
+  // In a listed job, this ordinary word only gets a warning.
   await assert.rejects(queue.add('x', { ttl: 5 }), /do not expire/);
   await assert.rejects(queue.add(null), /value is null/);
   await assert.rejects(queue.addMany([{ to: 'a' }]), /jobs\[0\]: value is undefined/);

@@ -77,15 +77,17 @@ for (const [levels, advice, change] of paths) {
   });
 }
 
-test('a topic keeps its rule when its backup is restored into a new cluster', async () => {
-  using data = storeDirectory();
-  using store = storeDirectory();
-  {
-    await using old = await startOld(data, store);
-    await old.client.producer().send('profiles', 'old', { key: 'old' });
-    await old.client.admin.backup.sync();
-  }
-  await using fleet = await startBackedUp(store.path);
-  await restore(fleet.client, { topic: 'profiles' });
-  assert.equal(await granularityOf(fleet.client, 'profiles'), 'segment');
-});
+for (const level of [12, 16])
+  test(`a topic keeps its rule when its backup of level ${level} is restored into a new cluster`, async () => {
+    using data = storeDirectory();
+    using store = storeDirectory();
+    {
+      await using old = await startOld(data, store);
+      await old.client.admin.features.update({ levels: { 'metadata.version': level } });
+      await old.client.producer().send('profiles', 'old', { key: 'old' });
+      await old.client.admin.backup.sync();
+    }
+    await using fleet = await startBackedUp(store.path);
+    await restore(fleet.client, { topic: 'profiles' });
+    assert.equal(await granularityOf(fleet.client, 'profiles'), 'segment');
+  });

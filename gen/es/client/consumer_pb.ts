@@ -620,8 +620,7 @@ export type SubscribeRequest = Message<"rustmq.client.SubscribeRequest"> & {
 
   /**
    * With group_id: if the caller cancels or loses the stream, it remains a member until its session expires and can
-   * subscribe again. By default it leaves the group. It always remains a member when the server ends the stream with
-   * status OK.
+   * subscribe again. By default it leaves the group. It always remains a member when the server ends the stream.
    *
    * @generated from field: bool stay_member = 15;
    */

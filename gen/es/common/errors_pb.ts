@@ -509,8 +509,7 @@ export const ErrorCode = {
   INVALID_PATTERN: 61,
 
   /**
-   * Status failed_precondition, not retriable. Raise processing_timeout or lower max_messages; the last messages were
-   * not committed.
+   * Status failed_precondition, not retriable. Raise processing_timeout or lower max_messages; the last messages were not committed.
    *
    * @generated from enum value: PROCESSING_TIMEOUT = 62;
    */

@@ -134,6 +134,11 @@ export function checkIfStrict<Options extends object>(
   if (mode.isStrict) checkOptions(mode, call, options, rules, { code: 'INVALID_REQUEST' });
 }
 
+/** For a call without options. */
+export function checkNoOptions(mode: CheckMode, call: string, given: unknown): void {
+  checkIfStrict(mode, call, given ?? {}, {});
+}
+
 function refuseUnknownKeys(call: string, options: object, names: readonly string[], settings: CheckSettings): void {
   const key = Object.keys(options).find((each) => !names.includes(each));
   if (key === undefined) return;

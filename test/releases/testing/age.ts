@@ -2,8 +2,8 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { readAll } from '../../backup/cluster.ts';
 
 const canaries = {
-  'retention-canary': { 'retention.ms': '1h' },
-  'compaction-canary': { 'cleanup.policy': 'compact', 'segment.bytes': '4096', 'min.compaction.lag.ms': '1h' },
+  'retention-canary': { 'retention.ms': '1min' },
+  'compaction-canary': { 'cleanup.policy': 'compact', 'segment.bytes': '4096', 'min.compaction.lag.ms': '1min' },
 };
 
 /**

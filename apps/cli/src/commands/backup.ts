@@ -149,7 +149,7 @@ export async function resumeBackup(
   if (status === undefined) throw backupIsOff();
   const { isHeld, problem, unrestored, expiryProblem, retentionMs } = status;
   const { reclaim = false } = options;
-  if (expiryProblem !== undefined)
+  if (expiryProblem !== undefined && !reclaim)
     await say(terminal, options, `expired objects are not being deleted: ${expiryProblem}`);
   const isWaiting = isHeld || unrestored !== undefined;
   if (!isWaiting && !reclaim) {

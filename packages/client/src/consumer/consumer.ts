@@ -9,7 +9,7 @@
  */
 import { type DomainError, formatTopicPartition, type Offset, type Timers } from '@fleetmq/shared';
 import { checkCloseBounds, checkReadBounds } from '../call-bounds.ts';
-import { type CheckMode, is } from '../check-options.ts';
+import { type CheckMode, checkNoOptions, is } from '../check-options.ts';
 import type { CallBounds } from '../metadata.ts';
 import type { PartitionRef, Position } from '../offsets.ts';
 import { cancelled } from '../rpc/errors.ts';
@@ -104,7 +104,8 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
    * records that a consumer starting at `'latest'` must see. A loop or `run` does not wait for unavailable partitions, but
    * this call does.
    */
-  start(): Promise<void> {
+  start(none?: undefined): Promise<void> {
+    checkNoOptions(this.#mode, 'start()', none);
     this.#starting ??= this.#source.start();
     return this.#starting;
   }
@@ -181,7 +182,8 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
    * @example
    * for await (const { records } of consumer.batches()) await insertRows(records);
    */
-  async *batches(): AsyncGenerator<ConsumedBatch<Key, Value>, void, undefined> {
+  async *batches(none?: undefined): AsyncGenerator<ConsumedBatch<Key, Value>, void, undefined> {
+    checkNoOptions(this.#mode, 'batches()', none);
     this.#reader.claim();
     try {
       for (let batch = await this.#next(); batch !== undefined; batch = await this.#next()) {
@@ -204,7 +206,8 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
    * Waits for a batch, then yields every batch that has arrived from any partition, in order of arrival. Use it for
    * work that should cover many partitions at once, such as a transaction. Kafka: `poll()`.
    */
-  async *polls(): AsyncGenerator<readonly ConsumedBatch<Key, Value>[], void, undefined> {
+  async *polls(none?: undefined): AsyncGenerator<readonly ConsumedBatch<Key, Value>[], void, undefined> {
+    checkNoOptions(this.#mode, 'polls()', none);
     this.#reader.claim();
     try {
       for (let first = await this.#next(); first !== undefined; first = await this.#next()) {

@@ -1,5 +1,7 @@
 /** A query as the application sees it. `query-run.ts` holds its rules, and `reconnecting-stream.ts` its connection. */
+
 import { DomainError } from '@fleetmq/shared';
+import { checkNoOptions } from '../check-options.ts';
 import { queryPart } from '../parts/query.ts';
 import { checkQueryOptions, type QueryOptions, topicsOf } from './options.ts';
 import { noProgress, type QueryProgress } from './progress.ts';
@@ -82,7 +84,8 @@ export class Query<Result> implements AsyncIterable<Result>, AsyncDisposable {
    *
    * @throws INVALID_REQUEST with `follow`, unless `limit` or `timeMaxMs` ends the query.
    */
-  async toArray(): Promise<Result[]> {
+  async toArray(none?: undefined): Promise<Result[]> {
+    checkNoOptions(this.#deps, 'toArray()', none);
     const { follow, limit, timeMaxMs } = this.#options;
     if (follow === true && (limit ?? timeMaxMs) === undefined) {
       throw new DomainError('INVALID_REQUEST', 'toArray() would never return: with follow, give limit or timeMaxMs');

@@ -106,13 +106,13 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
     return transacted;
   }
 
-  override batches(): AsyncGenerator<ConsumedBatch<Key, Value>, void, undefined> {
-    const batches = super.batches();
+  override batches(none?: undefined): AsyncGenerator<ConsumedBatch<Key, Value>, void, undefined> {
+    const batches = super.batches(none);
     return this.#commitsEach ? this.#committing(batches) : batches;
   }
 
-  override polls(): AsyncGenerator<readonly ConsumedBatch<Key, Value>[], void, undefined> {
-    const polls = super.polls();
+  override polls(none?: undefined): AsyncGenerator<readonly ConsumedBatch<Key, Value>[], void, undefined> {
+    const polls = super.polls(none);
     return this.#commitsEach ? this.#committing(polls) : polls;
   }
 

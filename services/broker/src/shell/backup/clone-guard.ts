@@ -39,6 +39,8 @@ export class CloneGuard extends PeriodicTask {
   #rival: Heartbeat | undefined;
   /** Whether the store is known to have had remote logs, which may be those of deleted topics. */
   #hasRemoteLogs = false;
+  /** Since when every listing has shown another copy. Its silence before that may be due to an outage of the store. */
+  #watchedSinceMs: number | undefined;
   #isFailing = false;
   #dueAtMs = 0;
 
@@ -101,12 +103,14 @@ export class CloneGuard extends PeriodicTask {
   async reclaim(): Promise<void> {
     const { clock, logger } = this.#options;
     const { foreign } = await this.#list();
-    const running = foreign.find((each) => mayBeRunning(each, clock.wallMs()));
+    const running = foreign
+      .map((each) => ({ ...each, timeMs: Math.max(each.timeMs, this.#watchedSinceMs ?? 0) }))
+      .find((each) => mayBeRunning(each, clock.wallMs()));
     if (running !== undefined) {
       const { timeMs } = running;
       throw new DomainError(
         'INVALID_REQUEST',
-        `another copy of this cluster used the store at ${formatTime(timeMs)}, and may still be running. If this cluster is the clone, give it a backup.url of its own. Otherwise stop the clone, and try again after ${formatTime(timeMs + silenceMs(running))}`,
+        `another copy of this cluster was seen in the store at ${formatTime(timeMs)}, and may still be running. If this cluster is the clone, give it a backup.url of its own. Otherwise stop the clone, and try again after ${formatTime(timeMs + silenceMs(running))}`,
       );
     }
     await this.#heartbeats.delete(foreign);
@@ -139,9 +143,13 @@ export class CloneGuard extends PeriodicTask {
   }
 
   async #list(): ReturnType<Heartbeats['list']> {
-    const listing = await this.#heartbeats.list();
+    const listing = await this.#heartbeats.list().catch((error: unknown) => {
+      this.#watchedSinceMs = undefined;
+      throw error;
+    });
     const wasAlone = this.#rival === undefined;
     [this.#rival] = listing.foreign;
+    this.#watchedSinceMs = this.#rival && (this.#watchedSinceMs ?? this.#options.clock.wallMs());
     if (wasAlone && this.#rival !== undefined)
       this.#options.logger.error({ reason: this.problem }, 'expired backup objects are no longer deleted');
     return listing;

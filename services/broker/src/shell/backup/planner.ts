@@ -312,10 +312,14 @@ function settingsOf(
   return { config, replicationFactor };
 }
 
-/** A backup does not record its cluster's level, but one without an identity was made below level 14. */
-function predatesRecordExpiry(config: TopicImage['config'], { identity, clusterConfig }: ArchiveMetadata): boolean {
+/** An older release's backup does not record its rule, but one without an identity was made below level 14. */
+function predatesRecordExpiry(
+  config: TopicImage['config'],
+  { identity, clusterConfig, segmentRetention }: ArchiveMetadata,
+): boolean {
   return (
-    identity === undefined && (config.get('cleanup.policy') ?? clusterConfig['cleanup.policy']) === 'compact,delete'
+    (segmentRetention || identity === undefined) &&
+    (config.get('cleanup.policy') ?? clusterConfig['cleanup.policy']) === 'compact,delete'
   );
 }
 

@@ -1,7 +1,8 @@
 /** Converts the cluster's metadata to the form in which a backup stores it. */
 import { create, equals } from '@bufbuild/protobuf';
 import { type ArchiveDeletion, type ArchiveMetadata, ArchiveMetadataSchema } from '@fleetmq/gen/broker/archive';
-import { type MetadataSnapshotImage, replicationFactorOf, type SecurityKind } from '@fleetmq/metadata';
+import { hasLevel, type MetadataSnapshotImage, replicationFactorOf, type SecurityKind } from '@fleetmq/metadata';
+import { recordExpiryLevel } from '@fleetmq/metadata/internal';
 import { securityEntryToProto, topicStateMessage } from '@fleetmq/metadata/wire';
 
 /** A token key would let a reader of the store forge tokens, and revocations mean nothing without the keys. */
@@ -18,6 +19,7 @@ export function archiveMetadata(metadata: MetadataSnapshotImage, deletions: Arch
     security: (metadata.security ?? []).filter(({ kind }) => archivedKinds.has(kind)).map(securityEntryToProto),
     brokerCount: metadata.brokers.length,
     deletions,
+    segmentRetention: !hasLevel(metadata.cluster.features, recordExpiryLevel),
   });
 }
 

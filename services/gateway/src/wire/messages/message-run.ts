@@ -52,7 +52,9 @@ export function encodeRun(
 }
 
 function* recordsOf(batches: readonly Uint8Array[], { open, from }: RunRequest): Generator<RecordView> {
-  for (const batch of batches) { for (const record of viewRecords(open(batch))) if (record.offset >= from) yield record; }
+  for (const batch of batches) {
+    for (const record of viewRecords(open(batch))) if (record.offset >= from) yield record;
+  }
 }
 
 function writeMessage(writer: WireWriter, record: RecordView, { partition, asText }: RunRequest): WireWriter {
