@@ -20,7 +20,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file client/auth.proto.
  */
 export const file_client_auth: GenFile = /*@__PURE__*/
-  fileDesc("ChFjbGllbnQvYXV0aC5wcm90bxINcnVzdG1xLmNsaWVudCI7Cg1Mb2dvdXRSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24iVQoOTG9nb3V0UmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkibgoFR3JhbnQSEQoJb3BlcmF0aW9uGAEgASgJEhUKDXJlc291cmNlX3R5cGUYAiABKAkSFQoNcmVzb3VyY2VfbmFtZRgDIAEoCRIQCghwcmVmaXhlZBgEIAEoCBISCgpwYXJ0aXRpb25zGAUgAygNIqUBChJDcmVhdGVUb2tlblJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSIwoFc2NvcGUYAyADKAsyFC5ydXN0bXEuY2xpZW50LkdyYW50EisKCGxpZmV0aW1lGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIpgBChNDcmVhdGVUb2tlblJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEg0KBXRva2VuGAMgASgJEi0KCmV4cGlyZXNfaW4YBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iawoNV2hvQW1JUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEi4KBmNoZWNrcxgCIAMoCzIeLnJ1c3RtcS5jbGllbnQuUGVybWlzc2lvbkNoZWNrIo8BCg9QZXJtaXNzaW9uQ2hlY2sSEQoJb3BlcmF0aW9uGAEgASgJEhUKDXJlc291cmNlX3R5cGUYAiABKAkSFQoNcmVzb3VyY2VfbmFtZRgDIAEoCRIWCglwYXJ0aXRpb24YBCABKA1IAIgBARIVCg1hbnlfcGFydGl0aW9uGAUgASgIQgwKCl9wYXJ0aXRpb24i7gEKDldob0FtSVJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEhEKCXByaW5jaXBhbBgDIAEoCRIOCgZncm91cHMYBCADKAkSDgoGbWV0aG9kGAUgASgJEi4KCmV4cGlyZXNfYXQYBiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiMKBXNjb3BlGAcgAygLMhQucnVzdG1xLmNsaWVudC5HcmFudBIPCgdhbGxvd2VkGAggAygIIkUKF0xpc3RMb2dpbk1ldGhvZHNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24isgEKGExpc3RMb2dpbk1ldGhvZHNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIVCg1zZWN1cml0eV9tb2RlGAMgASgJEg8KB21ldGhvZHMYBCADKAkSKQoEb2lkYxgFIAEoCzIbLnJ1c3RtcS5jbGllbnQuT2lkY1Byb3ZpZGVyIlMKDE9pZGNQcm92aWRlchIOCgZpc3N1ZXIYASABKAkSEAoIYXVkaWVuY2UYAiABKAkSEQoJY2xpZW50X2lkGAMgASgJEg4KBnNjb3BlcxgEIAMoCTKzAwoLQXV0aFNlcnZpY2USWwoMQXV0aGVudGljYXRlEiQucnVzdG1xLmNvbW1vbi5BdXRoZW50aWNhdGlvblJlcXVlc3QaJS5ydXN0bXEuY29tbW9uLkF1dGhlbnRpY2F0aW9uUmVzcG9uc2USRQoGTG9nb3V0EhwucnVzdG1xLmNsaWVudC5Mb2dvdXRSZXF1ZXN0Gh0ucnVzdG1xLmNsaWVudC5Mb2dvdXRSZXNwb25zZRJUCgtDcmVhdGVUb2tlbhIhLnJ1c3RtcS5jbGllbnQuQ3JlYXRlVG9rZW5SZXF1ZXN0GiIucnVzdG1xLmNsaWVudC5DcmVhdGVUb2tlblJlc3BvbnNlEkUKBldob0FtSRIcLnJ1c3RtcS5jbGllbnQuV2hvQW1JUmVxdWVzdBodLnJ1c3RtcS5jbGllbnQuV2hvQW1JUmVzcG9uc2USYwoQTGlzdExvZ2luTWV0aG9kcxImLnJ1c3RtcS5jbGllbnQuTGlzdExvZ2luTWV0aG9kc1JlcXVlc3QaJy5ydXN0bXEuY2xpZW50Lkxpc3RMb2dpbk1ldGhvZHNSZXNwb25zZWIGcHJvdG8z", [file_common_errors, file_common_metadata, file_common_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
+  fileDesc("ChFjbGllbnQvYXV0aC5wcm90bxINcnVzdG1xLmNsaWVudCI7Cg1Mb2dvdXRSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24iVQoOTG9nb3V0UmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkisAEKBUdyYW50EhEKCW9wZXJhdGlvbhgBIAEoCRIVCg1yZXNvdXJjZV90eXBlGAIgASgJEhUKDXJlc291cmNlX25hbWUYAyABKAkSEAoIcHJlZml4ZWQYBCABKAgSEgoKcGFydGl0aW9ucxgFIAMoDRIQCgNrZXkYBiABKAlIAIgBARIXCgprZXlfcHJlZml4GAcgASgJSAGIAQFCBgoEX2tleUINCgtfa2V5X3ByZWZpeCLHAQoSQ3JlYXRlVG9rZW5SZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEiMKBXNjb3BlGAMgAygLMhQucnVzdG1xLmNsaWVudC5HcmFudBIrCghsaWZldGltZRgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIUCgdzdWJqZWN0GAUgASgJSACIAQFCCgoIX3N1YmplY3QiqQEKE0NyZWF0ZVRva2VuUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSDQoFdG9rZW4YAyABKAkSLQoKZXhwaXJlc19pbhgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIPCgdzdWJqZWN0GAUgASgJImsKDVdob0FtSVJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIuCgZjaGVja3MYAiADKAsyHi5ydXN0bXEuY2xpZW50LlBlcm1pc3Npb25DaGVjayKPAQoPUGVybWlzc2lvbkNoZWNrEhEKCW9wZXJhdGlvbhgBIAEoCRIVCg1yZXNvdXJjZV90eXBlGAIgASgJEhUKDXJlc291cmNlX25hbWUYAyABKAkSFgoJcGFydGl0aW9uGAQgASgNSACIAQESFQoNYW55X3BhcnRpdGlvbhgFIAEoCEIMCgpfcGFydGl0aW9uIq4CCg5XaG9BbUlSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIRCglwcmluY2lwYWwYAyABKAkSDgoGZ3JvdXBzGAQgAygJEg4KBm1ldGhvZBgFIAEoCRIuCgpleHBpcmVzX2F0GAYgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIjCgVzY29wZRgHIAMoCzIULnJ1c3RtcS5jbGllbnQuR3JhbnQSDwoHYWxsb3dlZBgIIAMoCBIPCgdzdWJqZWN0GAkgASgJEi0KCmV4cGlyZXNfaW4YCiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iRQoXTGlzdExvZ2luTWV0aG9kc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbiKyAQoYTGlzdExvZ2luTWV0aG9kc1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEhUKDXNlY3VyaXR5X21vZGUYAyABKAkSDwoHbWV0aG9kcxgEIAMoCRIpCgRvaWRjGAUgASgLMhsucnVzdG1xLmNsaWVudC5PaWRjUHJvdmlkZXIiUwoMT2lkY1Byb3ZpZGVyEg4KBmlzc3VlchgBIAEoCRIQCghhdWRpZW5jZRgCIAEoCRIRCgljbGllbnRfaWQYAyABKAkSDgoGc2NvcGVzGAQgAygJMrMDCgtBdXRoU2VydmljZRJbCgxBdXRoZW50aWNhdGUSJC5ydXN0bXEuY29tbW9uLkF1dGhlbnRpY2F0aW9uUmVxdWVzdBolLnJ1c3RtcS5jb21tb24uQXV0aGVudGljYXRpb25SZXNwb25zZRJFCgZMb2dvdXQSHC5ydXN0bXEuY2xpZW50LkxvZ291dFJlcXVlc3QaHS5ydXN0bXEuY2xpZW50LkxvZ291dFJlc3BvbnNlElQKC0NyZWF0ZVRva2VuEiEucnVzdG1xLmNsaWVudC5DcmVhdGVUb2tlblJlcXVlc3QaIi5ydXN0bXEuY2xpZW50LkNyZWF0ZVRva2VuUmVzcG9uc2USRQoGV2hvQW1JEhwucnVzdG1xLmNsaWVudC5XaG9BbUlSZXF1ZXN0Gh0ucnVzdG1xLmNsaWVudC5XaG9BbUlSZXNwb25zZRJjChBMaXN0TG9naW5NZXRob2RzEiYucnVzdG1xLmNsaWVudC5MaXN0TG9naW5NZXRob2RzUmVxdWVzdBonLnJ1c3RtcS5jbGllbnQuTGlzdExvZ2luTWV0aG9kc1Jlc3BvbnNlYgZwcm90bzM", [file_common_errors, file_common_metadata, file_common_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
  * Ends a session.
@@ -85,7 +85,8 @@ export type Grant = Message<"rustmq.client.Grant"> & {
   operation: string;
 
   /**
-   * As in an ACL: "topic", "partition", "group", "transactional_id", "cluster", "user" or "token".
+   * As in an ACL: "topic", "partition", "group", "transactional_id", "cluster", "user" or "token". A token can also have
+   * "key", which grants READ, WRITE or DELETE for some keys of the topic or queue in resource_name.
    *
    * @generated from field: string resource_type = 2;
    */
@@ -111,6 +112,20 @@ export type Grant = Message<"rustmq.client.Grant"> & {
    * @generated from field: repeated uint32 partitions = 5;
    */
   partitions: number[];
+
+  /**
+   * With the resource type "key": one key, of 1 to 256 printable characters. Set exactly one of key and key_prefix.
+   *
+   * @generated from field: optional string key = 6;
+   */
+  key?: string | undefined;
+
+  /**
+   * With the resource type "key": every key that begins with this.
+   *
+   * @generated from field: optional string key_prefix = 7;
+   */
+  keyPrefix?: string | undefined;
 };
 
 /**
@@ -154,6 +169,14 @@ export type CreateTokenRequest = Message<"rustmq.client.CreateTokenRequest"> & {
    * @generated from field: google.protobuf.Duration lifetime = 4;
    */
   lifetime?: Duration | undefined;
+
+  /**
+   * The end user that the token is for, in 1 to 256 printable characters. Quotas and limits count by it, and its writes
+   * record it. A token with a subject or a key grant works only at gateways, and needs metadata.version 20.
+   *
+   * @generated from field: optional string subject = 5;
+   */
+  subject?: string | undefined;
 };
 
 /**
@@ -196,6 +219,13 @@ export type CreateTokenResponse = Message<"rustmq.client.CreateTokenResponse"> &
    * @generated from field: google.protobuf.Duration expires_in = 4;
    */
   expiresIn?: Duration | undefined;
+
+  /**
+   * The token's subject. Check it, because a server before release 0.5.0 ignores the request's.
+   *
+   * @generated from field: string subject = 5;
+   */
+  subject: string;
 };
 
 /**
@@ -343,6 +373,20 @@ export type WhoAmIResponse = Message<"rustmq.client.WhoAmIResponse"> & {
    * @generated from field: repeated bool allowed = 8;
    */
   allowed: boolean[];
+
+  /**
+   * The subject of an end user's token. Empty for all other credentials.
+   *
+   * @generated from field: string subject = 9;
+   */
+  subject: string;
+
+  /**
+   * How long the credentials remain valid, for a caller whose clock may be wrong. Absent before release 0.5.0.
+   *
+   * @generated from field: google.protobuf.Duration expires_in = 10;
+   */
+  expiresIn?: Duration | undefined;
 };
 
 /**

@@ -15,7 +15,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file controller/tokens.proto.
  */
 export const file_controller_tokens: GenFile = /*@__PURE__*/
-  fileDesc("Chdjb250cm9sbGVyL3Rva2Vucy5wcm90bxIRcnVzdG1xLmNvbnRyb2xsZXIi4AEKC1Rva2VuQ2xhaW1zEhIKCnNlc3Npb25faWQYASABKAkSEQoJcHJpbmNpcGFsGAIgASgJEg4KBmdyb3VwcxgDIAMoCRIOCgZtZXRob2QYBCABKAkSFAoMdXNlcl92ZXJzaW9uGAUgASgEEhUKDWV4cGlyZXNfYXRfbXMYBiABKAQSIwoFc2NvcGUYByADKAsyFC5ydXN0bXEuY2xpZW50LkdyYW50EhkKEXBhcmVudF9zZXNzaW9uX2lkGAggASgJEh0KFWNoaWxkcmVuX2V4cGlyZV9ieV9tcxgJIAEoBCKGAQoRU2NyYW1Db252ZXJzYXRpb24SFAoMY2xpZW50X2ZpcnN0GAEgASgJEhQKDHNlcnZlcl9maXJzdBgCIAEoCRIUCgxzZXJ2ZXJfbm9uY2UYAyABKAkSFQoNZXhwaXJlc19hdF9tcxgEIAEoBBIYChBtZXRhZGF0YV92ZXJzaW9uGAUgASgEYgZwcm90bzM", [file_client_auth]);
+  fileDesc("Chdjb250cm9sbGVyL3Rva2Vucy5wcm90bxIRcnVzdG1xLmNvbnRyb2xsZXIiggIKC1Rva2VuQ2xhaW1zEhIKCnNlc3Npb25faWQYASABKAkSEQoJcHJpbmNpcGFsGAIgASgJEg4KBmdyb3VwcxgDIAMoCRIOCgZtZXRob2QYBCABKAkSFAoMdXNlcl92ZXJzaW9uGAUgASgEEhUKDWV4cGlyZXNfYXRfbXMYBiABKAQSIwoFc2NvcGUYByADKAsyFC5ydXN0bXEuY2xpZW50LkdyYW50EhkKEXBhcmVudF9zZXNzaW9uX2lkGAggASgJEh0KFWNoaWxkcmVuX2V4cGlyZV9ieV9tcxgJIAEoBBIUCgdzdWJqZWN0GAogASgJSACIAQFCCgoIX3N1YmplY3QihgEKEVNjcmFtQ29udmVyc2F0aW9uEhQKDGNsaWVudF9maXJzdBgBIAEoCRIUCgxzZXJ2ZXJfZmlyc3QYAiABKAkSFAoMc2VydmVyX25vbmNlGAMgASgJEhUKDWV4cGlyZXNfYXRfbXMYBCABKAQSGAoQbWV0YWRhdGFfdmVyc2lvbhgFIAEoBGIGcHJvdG8z", [file_client_auth]);
 
 /**
  * The claims of a session token or a scoped token.
@@ -86,6 +86,13 @@ export type TokenClaims = Message<"rustmq.controller.TokenClaims"> & {
    * @generated from field: uint64 children_expire_by_ms = 9;
    */
   childrenExpireByMs: bigint;
+
+  /**
+   * The end user that a scoped token is for.
+   *
+   * @generated from field: optional string subject = 10;
+   */
+  subject?: string | undefined;
 };
 
 /**

@@ -38,7 +38,7 @@ export const features = {
       'queues have rate limits, schedules and results, and schemas can use draft-04',
       'brokers replicate many partitions in one message',
       'tiered storage',
-      'Pull in consumer groups, and the topic setting retention.granularity',
+      'Pull in consumer groups, tokens for end users, and the topic setting retention.granularity',
     ],
   },
 } as const satisfies Record<string, Feature>;
@@ -89,6 +89,13 @@ export const sessionTimeoutLevel = {
   name: 'metadata.version',
   level: 20,
   what: "Pull in a group, or a member's session_timeout,",
+} as const;
+
+/** The level at which every node knows the subjects and key grants of tokens. */
+export const endUsersLevel = {
+  name: 'metadata.version',
+  level: 20,
+  what: 'a token with a subject or a key grant',
 } as const;
 
 /** The highest supported level of each feature, sorted by name. A node advertises these to the controllers. */

@@ -21,6 +21,7 @@ import {
   type Subject,
   unknownGroups,
 } from '@fleetmq/security';
+import { grantedKeys, hasKeys } from '@fleetmq/security/internal';
 import { type Clock, DomainError, isDomainError, type Logger, type Timers, withoutStack } from '@fleetmq/shared';
 import type { MetricsRegistry } from '@fleetmq/shared/node';
 import { LRUCache } from 'lru-cache';
@@ -34,6 +35,8 @@ export interface AccessGateOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
+  /** Whether clients may use tokens with a subject or key grants, which only a gateway can apply. Default false. */
+  readonly servesEndUsers?: boolean | undefined;
 }
 
 /** Authenticates the callers on a client listener. */
@@ -75,7 +78,9 @@ export class AccessGate implements Disposable {
     const admit = (caller: Caller): void => {
       const source = sourceOf(call, caller);
       if (rule.clients === undefined) throw this.#refuse(source, `may not call ${source.rpc} on this listener`);
-      this.#admit(call, rule, { caller, source, rights: this.rightsFor(caller, source) });
+      if (caller.endUser !== undefined) this.#checkEndUser(rule, source);
+      const subject = rule.endUsers === 'describe' ? withKeyedTopics(caller) : caller;
+      this.#admit(call, rule, { caller, source, rights: this.rightsFor(subject, source) });
     };
     const fail = (error: unknown): never => {
       if (isDomainError(error) && error.code === 'UNAUTHENTICATED') this.counts.authenticationFailures++;
@@ -140,9 +145,9 @@ export class AccessGate implements Disposable {
   }
 
   /** `aclVersion` is that of the node that forwarded the subject. */
-  rightsFor(subject: Subject, source: AuditSource, aclVersion = 0): Rights {
+  rightsFor(caller: Subject, source: AuditSource, aclVersion = 0): Rights {
     const { authorizer } = this;
-    const deny = (access: Access): DomainError => {
+    const deny = (access: Access, subject: Subject = caller): DomainError => {
       // The ACLs that have not arrived here yet may allow it, so the gateway should retry.
       if (this.options.metadata().version < aclVersion)
         return notCurrent('this node does not have the latest ACLs yet');
@@ -150,13 +155,11 @@ export class AccessGate implements Disposable {
       const resourceName = access.resourceName.slice(0, shownNameLengthMax);
       const resource = resourceType === 'cluster' ? 'the cluster' : `${resourceType} ${JSON.stringify(resourceName)}`;
       const ruleHint = authorizer.isDeniedByRule(subject, access) ? ': a deny rule applies' : '';
-      const hint = authorizer.isInScope(subject, access)
-        ? ruleHint + groupsHint(subject)
-        : ": it is outside the token's scope";
+      const hint = authorizer.isInScope(subject, access) ? ruleHint + groupsHint(subject) : scopeHint(subject, access);
       const extent = authorizer.dependsOnPartition(subject, access) ? extentOf(access) : '';
       return this.#refuse(source, `may not ${operation} ${resource}${extent}${hint}`, { ...access, resourceName });
     };
-    return new Rights({ subject, authorizer, deny });
+    return new Rights({ subject: caller, authorizer, deny });
   }
 
   /** Calls `listener` whenever rights may have changed: after any change of an ACL, a user or a session. Returns its removal. */
@@ -190,6 +193,15 @@ export class AccessGate implements Disposable {
     this.audit[Symbol.dispose]();
   }
 
+  #checkEndUser({ endUsers, traffic }: Rule, source: AuditSource): void {
+    if (!this.options.servesEndUsers)
+      throw this.#refuse(source, "may not use an end user's token at a broker: connect to a gateway");
+    if (endUsers === 'refuse' || (traffic === 'produce' && endUsers !== 'filter')) {
+      const advice = 'write with Publish, as a client of release 0.5.0 or later does outside transactions';
+      throw this.#refuse(source, `may not call ${source.rpc} with an end user's token: ${advice}`);
+    }
+  }
+
   #admit(call: GateCall, rule: Rule, admission: Admission): void {
     for (const [operation, resourceType, names] of rule.needs ?? []) {
       if (names === undefined) admission.rights.require(operation, resourceType, '*');
@@ -213,6 +225,21 @@ export class AccessGate implements Disposable {
   }
 }
 
+/** Adds DESCRIBE on the topics of the caller's key grants to its scope. */
+function withKeyedTopics(caller: Subject): Subject {
+  const { scope = [], endUser } = caller;
+  if (endUser === undefined) return caller;
+  const topics = endUser.keyGrants.map(({ grant }) => ({ ...grant, operation: 'DESCRIBE' as const }));
+  return { ...caller, scope: [...scope, ...topics] };
+}
+
+function scopeHint({ endUser }: Subject, { operation, resourceType, resourceName }: Access): string {
+  if (resourceType !== 'topic' || !hasKeys(grantedKeys(endUser, operation, resourceName)))
+    return ": it is outside the token's scope";
+  const advice = operation === 'READ' ? ' (a consumer or a table names them in onlyKeys)' : '';
+  return `: the token has only some of its keys, and this call is not limited to them${advice}`;
+}
+
 function extentOf({ partition }: Access): string {
   if (partition !== undefined) return ` partition ${partition}`;
   return ' as a whole (groups, queues and calls that name no partition need the whole topic)';
@@ -223,8 +250,9 @@ function groupsHint({ groups }: Subject): string {
   return "; the OIDC provider left the groups out of the token (overage), so all groups' deny rules apply and no group's allow rules";
 }
 
-function sourceOf({ method }: GateCall, { principal, host }: Subject): AuditSource {
-  return { principal, host, rpc: method.name };
+function sourceOf({ method }: GateCall, { principal, host, endUser }: Subject): AuditSource {
+  const source = { principal, host, rpc: method.name };
+  return endUser?.subject ? { ...source, subject: endUser.subject } : source;
 }
 
 /** Such as `Node:broker/2`. No ACL can name a node. */

@@ -8,6 +8,8 @@ import { callerOf } from './admission.ts';
 export interface ClientAccessDeps
   extends Omit<LoginDeps, 'connectionOf' | 'callerOf' | 'authorizer' | 'onFailedLogin'> {
   readonly watch: LoginDeps['watch'] & Pick<MetadataWatch, 'onChange'>;
+  /** See `AccessGateOptions`. */
+  readonly servesEndUsers?: boolean;
 }
 
 export interface ClientAccess {
@@ -18,8 +20,15 @@ export interface ClientAccess {
 
 /** Throws INVALID_CONFIG for invalid OIDC settings. */
 export function createClientAccess(deps: ClientAccessDeps): ClientAccess {
-  const { settings, watch, clock, timers, logger } = deps;
-  const gate = new AccessGate({ mode: settings.mode, metadata: () => watch.image, clock, timers, logger });
+  const { settings, watch, clock, timers, logger, servesEndUsers } = deps;
+  const gate = new AccessGate({
+    mode: settings.mode,
+    metadata: () => watch.image,
+    clock,
+    timers,
+    logger,
+    servesEndUsers,
+  });
   watch.onChange(() => gate.metadataChanged());
   const logins = createLogins({
     ...deps,

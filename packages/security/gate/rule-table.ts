@@ -17,6 +17,7 @@ import { AuthService } from '@fleetmq/gen/client/auth';
 import { BackupService } from '@fleetmq/gen/client/backup';
 import { CallService } from '@fleetmq/gen/client/calls';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
+import { KeyService } from '@fleetmq/gen/client/keys';
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { MonitoringService } from '@fleetmq/gen/client/monitoring';
 import { ProducerService } from '@fleetmq/gen/client/producer';
@@ -59,6 +60,8 @@ const produce: Rule = {
 const fetch: Rule = { ...authenticated, each: readTopics, nodes: ['gateway'], traffic: 'consume' };
 /** Gateways keep the checkpoints of bulk loads in groups, so that a load needs only WRITE on its topic. */
 const forCheckpoints = { nodes: ['gateway'] } as const;
+const byKeyGrant = { endUsers: 'describe' } as const;
+const readKeys: Rule = { ...authenticated, each: readTopics, endUsers: 'filter', traffic: 'consume' };
 const metadata: Rule = { ...authenticated, nodes: allNodes };
 const commitOffsets: Rule<{ groupId: string; transactionalId: string }> = {
   ...authenticated,
@@ -88,7 +91,11 @@ const clientRules = [
     produceBatch: produce,
     produceStream: produce,
     append: { ...produce, each: [['WRITE', 'topic']] },
-    initTransaction: needs(['WRITE', 'transactional_id', (r) => ifSet(r.transactionalId)]),
+    initTransaction: {
+      ...authenticated,
+      needs: [['WRITE', 'transactional_id', (r) => ifSet(r.transactionalId)]],
+      endUsers: 'refuse',
+    },
     commitTransaction: onTransaction('WRITE'),
     abortTransaction: onTransaction('WRITE'),
     forceAbortTransaction: onTransaction('WRITE'),
@@ -99,7 +106,7 @@ const clientRules = [
     fetch,
     fetchBatch: fetch,
     subscribe: { ...fetch, needs: [['READ', 'group', (r) => ifSet(r.groupId)]] },
-    listOffsets: { ...authenticated, each: describeTopics, nodes: ['broker', 'gateway'] },
+    listOffsets: { ...authenticated, each: describeTopics, nodes: ['broker', 'gateway'], ...byKeyGrant },
     deleteRecords: { ...authenticated, each: [['DELETE', 'topic']] },
     joinGroup: {
       ...authenticated,
@@ -125,6 +132,7 @@ const clientRules = [
       isForwardedByBrokers: true,
     },
   }),
+  ...rulesOf(KeyService, { subscribeKeys: readKeys, findLast: readKeys }),
   ...rulesOf(MessageService, {
     publish: { ...produce, each: [['WRITE', 'topic']] },
     pull: {
@@ -145,7 +153,7 @@ const clientRules = [
     discardJobs: onQueue('DELETE'),
     getJob: { ...onQueue('READ'), traffic: 'consume' },
     awaitJobs: { ...onQueue('READ'), traffic: 'consume' },
-    setSchedule: onQueue('WRITE'),
+    setSchedule: { ...onQueue('WRITE'), endUsers: 'refuse' },
     listSchedules: { ...onQueue('READ'), traffic: 'consume' },
     deleteSchedule: onQueue('WRITE'),
   }),
@@ -181,10 +189,10 @@ const clientRules = [
     ]),
   }),
   ...rulesOf(MetadataService, {
-    getTopicMetadata: { ...metadata, each: describeTopics, filters: describeTopics },
+    getTopicMetadata: { ...metadata, ...byKeyGrant, each: describeTopics, filters: describeTopics },
     getPartitionLeader: { ...metadata, each: describeTopics },
     listTopics: { ...metadata, filters: describeTopics },
-    getSchema: needs<{ name: string }>(['DESCRIBE', 'topic', (r) => r.name]),
+    getSchema: { ...needs<{ name: string }>(['DESCRIBE', 'topic', (r) => r.name]), ...byKeyGrant },
     getBrokerList: metadata,
     getClusterMetadata: metadata,
   }),

@@ -24,6 +24,12 @@ export interface Rule<Request = unknown> {
   readonly each?: readonly Permission[];
   /** The handler leaves out resources that the request does not name, unless the caller has these. */
   readonly filters?: readonly Permission[];
+  /**
+   * What differs for a token with a subject or key grants. With `describe`, a key grant allows DESCRIBE on its topic. With `filter`,
+   * the handler applies key grants and records the subject. `refuse` is for a write that could forge its author, and is the default
+   * for produce traffic. Otherwise, only the token's other grants count.
+   */
+  readonly endUsers?: 'describe' | 'filter' | 'refuse';
   /** The nodes that may call an internal listener on their own behalf. ACLs do not apply to them. */
   readonly nodes?: readonly NodeIdentity['role'][];
   /** The node ID that a request claims as its sender's, which must match the certificate. */

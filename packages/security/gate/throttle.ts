@@ -155,7 +155,8 @@ class Meter {
 
   #requireWithin(limitMs: number, debtMs: number, quota: string | undefined): void {
     if (debtMs <= limitMs) return;
-    const text = `user ${this.#client?.user} is over its ${quota} quota`;
+    const { user, subject } = this.#client ?? {};
+    const text = `${subject ? `subject ${JSON.stringify(subject)}` : `user ${user}`} is over its ${quota} quota`;
     throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: Math.ceil(debtMs - limitMs) });
   }
 
@@ -240,6 +241,7 @@ class Meter {
   #charge(limit: QuotaLimit, amount: number): number {
     this.#client ??= {
       user: userOf(callerOf(this.#context) ?? { principal: 'User:ANONYMOUS' }),
+      subject: callerOf(this.#context)?.endUser?.subject,
       clientId: clientIdOf(this.#method, this.#request),
     };
     return this.#gate.quotas.charge(this.#client, limit, amount);

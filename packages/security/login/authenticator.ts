@@ -6,6 +6,7 @@
 
 import { type Caller, checkPrincipal } from '@fleetmq/security';
 import { DomainError, isDomainError } from '@fleetmq/shared';
+import { endUserTokenPrefix } from '@fleetmq/shared/internal';
 import { LRUCache } from 'lru-cache';
 import type { BasicLogins } from './basic-logins.ts';
 import type { Connection, LoginDeps } from './deps.ts';
@@ -71,7 +72,8 @@ export class Authenticator {
   #verify(authorization: string, host: string): Identity | Promise<Identity> {
     const text = /^Bearer +(\S+)$/i.exec(authorization)?.[1];
     if (text?.includes('.')) return this.#verifyOidc(text, host);
-    const token = text === undefined ? undefined : decodeBase64(text);
+    const encoded = text?.startsWith(endUserTokenPrefix) ? text.slice(endUserTokenPrefix.length) : text;
+    const token = encoded === undefined ? undefined : decodeBase64(encoded);
     if (token === undefined) {
       throw refuse(this.#deps, { method: 'token', host }, 'the authorization header is not "Bearer" and a token');
     }

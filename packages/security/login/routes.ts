@@ -6,7 +6,8 @@ import { AuthService, type PermissionCheck } from '@fleetmq/gen/client/auth';
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
-import { type Access, type Caller, checkGrant, toWireGrant } from '@fleetmq/security';
+import { type Access, type Caller, checkGrant } from '@fleetmq/security';
+import { toWireScope } from '@fleetmq/security/internal';
 import { scramMechanism } from '@fleetmq/security/scram';
 import { apiVersion, DomainError } from '@fleetmq/shared';
 import type { LoginDeps } from './deps.ts';
@@ -32,21 +33,29 @@ export function authRoutes(deps: LoginDeps, keys: TokenKeys, passwords: Password
       await revoke(deps, callerOf(context), context.signal);
       return {};
     },
-    createToken({ scope, lifetime }, context) {
-      const request = { scope, lifetimeMs: durationFromProto(lifetime, 'a lifetime') };
+    createToken({ scope, subject, lifetime }, context) {
+      const request = { scope, subject, lifetimeMs: durationFromProto(lifetime, 'a lifetime') };
       const { token, lifetimeMs } = createScopedToken(deps, keys, callerOf(context), request);
-      return { token, expiresIn: durationToProto(lifetimeMs) };
+      return { token, subject: subject ?? '', expiresIn: durationToProto(lifetimeMs) };
     },
     whoAmI({ checks }, context) {
       const caller = callerOf(context);
-      const { principal, groups, method, expiresAtMs, scope = [] } = caller;
+      const { principal, groups, method, expiresAtMs, endUser } = caller;
       const allowed = accessesOf(checks).map(({ anyPartition, ...access }) =>
         anyPartition
           ? deps.authorizer.allowsAnyPartition(caller, access)
           : deps.authorizer.allowsPattern(caller, access),
       );
-      const expiresAt = timestampFromMs(expiresAtMs);
-      return { principal, groups: [...groups], method, expiresAt, scope: scope.map(toWireGrant), allowed };
+      return {
+        principal,
+        groups: [...groups],
+        method,
+        expiresAt: timestampFromMs(expiresAtMs),
+        expiresIn: durationToProto(Math.max(0, Math.floor(expiresAtMs - deps.clock.wallMs()))),
+        scope: toWireScope(caller),
+        subject: endUser?.subject ?? '',
+        allowed,
+      };
     },
     listLoginMethods(_request, context) {
       const methods = [scramMechanism, 'PLAIN', ...(connectionOf(context).encrypted ? ['certificate'] : [])];
@@ -97,7 +106,9 @@ function accessesOf(checks: readonly PermissionCheck[]): (Access & Pick<Permissi
 
 /** Resolves once this node refuses the token. The other nodes do so as soon as they receive the metadata. */
 async function revoke({ calls, watch }: LoginDeps, caller: Caller, signal: AbortSignal): Promise<void> {
-  const { session, principal } = caller;
+  const { session } = caller;
+  // Revocations are limited by this name, and visitors must not use up those of their backend.
+  const principal = caller.endUser ? `${caller.principal} (end users)` : caller.principal;
   if (session === undefined) {
     const text = 'Logout revokes only tokens that this cluster issued, not certificates or OIDC tokens';
     throw new DomainError('INVALID_REQUEST', text);

@@ -4,9 +4,12 @@
  * certificate or the OIDC token), and with a Logout of the creator's session. It survives the mere expiry of that session,
  * because a backend replaces its session regularly while its browsers still use their tokens.
  */
-import { type Grant, partitionAclsLevel, requireLevel } from '@fleetmq/metadata';
-import { type Caller, checkGrant, type GrantInput } from '@fleetmq/security';
+import { partitionAclsLevel, requireLevel } from '@fleetmq/metadata';
+import { endUsersLevel } from '@fleetmq/metadata/internal';
+import type { Caller } from '@fleetmq/security';
+import { checkTokenScope, type ScopeGrant, type TokenScope } from '@fleetmq/security/internal';
 import { DomainError, randomId } from '@fleetmq/shared';
+import { endUserTokenPrefix } from '@fleetmq/shared/internal';
 import type { LoginDeps } from './deps.ts';
 import type { TokenKeys } from './token-keys.ts';
 import { issueToken, lastExpiryOf } from './tokens.ts';
@@ -18,12 +21,18 @@ const partitionsMax = 256;
 /** Common proxies limit a header to 8 KiB. */
 const tokenLengthMax = 6_000;
 
+interface TokenRequest {
+  readonly scope: readonly ScopeGrant[];
+  readonly subject: string | undefined;
+  readonly lifetimeMs: number | undefined;
+}
+
 /** The gate has already checked that the creator may create tokens. */
 export function createScopedToken(
   { settings, clock, random, logger, watch }: LoginDeps,
   keys: TokenKeys,
   creator: Caller,
-  request: { readonly scope: readonly GrantInput[]; readonly lifetimeMs: number | undefined },
+  request: TokenRequest,
 ): { readonly token: string; readonly lifetimeMs: number } {
   const { principal, host, session: parent } = creator;
   if (creator.scope !== undefined) {
@@ -31,7 +40,9 @@ export function createScopedToken(
     logger.warn({ audit: true, principal, host }, 'a scoped token tried to create a token');
     throw new DomainError('UNAUTHORIZED', `a scoped token of ${principal} cannot create tokens`);
   }
-  const scope = checkScope(request.scope);
+  const limits = checkScope(request);
+  const { scope, endUser } = limits;
+  if (endUser !== undefined) requireLevel(watch.image.cluster.features, endUsersLevel);
   if (scope.some(({ partitions }) => partitions)) requireLevel(watch.image.cluster.features, partitionAclsLevel);
   const requestedMs = checkLifetime(request.lifetimeMs, settings['token-max-ms']);
 
@@ -42,28 +53,30 @@ export function createScopedToken(
     userVersion: parent?.userVersion ?? 0,
     ...(parent && { parentId: parent.id }),
   };
-  const token = issueToken(keys, { ...creator, scope, session, expiresAtMs: nowMs + lifetimeMs }).toString('base64url');
+  const sealed = issueToken(keys, { ...creator, ...limits, session, expiresAtMs: nowMs + lifetimeMs });
+  const token = (endUser ? endUserTokenPrefix : '') + sealed.toString('base64url');
   if (token.length > tokenLengthMax) {
     const text = `the token would have ${token.length} characters (limit ${tokenLengthMax}): use fewer grants, or prefixes`;
     throw new DomainError('INVALID_REQUEST', text);
   }
-  logger.info({ audit: true, principal, host, scope, lifetimeMs }, 'token created');
+  logger.info({ audit: true, principal, host, scope, ...endUser, lifetimeMs }, 'token created');
   return { token, lifetimeMs };
 }
 
-function checkScope(grants: readonly GrantInput[]): Grant[] {
+function checkScope({ scope: grants, subject }: TokenRequest): TokenScope {
   if (grants.length < 1 || grants.length > grantsMax) {
     throw new DomainError(
       'INVALID_REQUEST',
       `a token's scope must have 1 to ${grantsMax} grants, not ${grants.length}`,
     );
   }
-  const scope = grants.map(checkGrant);
+  const checked = checkTokenScope(grants, subject);
+  const { scope } = checked;
   const { length } = scope.flatMap(({ partitions = [] }) => partitions);
   if (length > partitionsMax) {
     throw new DomainError('INVALID_REQUEST', `a token's scope can name ${partitionsMax} partitions, not ${length}`);
   }
-  if (scope.every(({ resourceType }) => resourceType !== 'token')) return scope;
+  if (scope.every(({ resourceType }) => resourceType !== 'token')) return checked;
   throw new DomainError('INVALID_REQUEST', 'a scoped token cannot create tokens: remove the grant on "token"');
 }
 

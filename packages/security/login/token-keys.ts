@@ -10,7 +10,7 @@ import { DomainError } from '@fleetmq/shared';
 /** This key never signs and is never rotated, so that the salt of an unknown user never changes. */
 export const saltKeyId = 0;
 
-type Purpose = 'token' | 'scram' | 'salt';
+type Purpose = 'token' | 'end-user-token' | 'scram' | 'salt';
 
 const idBytes = 4;
 const macBytes = 32;

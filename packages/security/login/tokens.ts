@@ -2,7 +2,8 @@
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { TokenClaimsSchema } from '@fleetmq/gen/controller/tokens';
 import type { UserEntry } from '@fleetmq/metadata';
-import { type Caller, checkGrant, type Session, toWireGrant } from '@fleetmq/security';
+import type { Caller, Session } from '@fleetmq/security';
+import { checkTokenScope, toWireScope } from '@fleetmq/security/internal';
 import type { LoginDeps } from './deps.ts';
 import type { TokenKeys } from './token-keys.ts';
 
@@ -26,16 +27,18 @@ export function issueToken(keys: TokenKeys, identity: TokenIdentity): Buffer {
     method: identity.method,
     userVersion: BigInt(identity.session.userVersion),
     expiresAtMs: BigInt(Math.floor(identity.expiresAtMs)),
-    scope: identity.scope?.map(toWireGrant) ?? [],
+    scope: toWireScope(identity),
+    subject: identity.endUser?.subject || undefined,
     parentSessionId: identity.session.parentId ?? '',
     childrenExpireByMs: BigInt(Math.floor(identity.session.childrenExpireByMs ?? 0)),
   });
-  return keys.seal('token', toBinary(TokenClaimsSchema, claims));
+  // An older node would ignore the subject, so it must not be able to verify the token.
+  return keys.seal(identity.endUser ? 'end-user-token' : 'token', toBinary(TokenClaimsSchema, claims));
 }
 
 /** Verifies only the signature. The token may have expired or been revoked. */
 export function readToken(keys: TokenKeys, token: Uint8Array): TokenIdentity | undefined {
-  const payload = keys.open('token', token);
+  const payload = keys.open('token', token) ?? keys.open('end-user-token', token);
   if (payload === undefined) return undefined;
   const claims = fromBinary(TokenClaimsSchema, payload);
   return {
@@ -49,7 +52,7 @@ export function readToken(keys: TokenKeys, token: Uint8Array): TokenIdentity | u
       ...(claims.parentSessionId !== '' && { parentId: claims.parentSessionId }),
       ...(claims.childrenExpireByMs > 0n && { childrenExpireByMs: Number(claims.childrenExpireByMs) }),
     },
-    ...(claims.scope.length > 0 && { scope: claims.scope.map(checkGrant) }),
+    ...(claims.scope.length > 0 && checkTokenScope(claims.scope, claims.subject)),
   };
 }
 

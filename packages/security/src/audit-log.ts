@@ -1,12 +1,14 @@
 /**
  * Writes the audit lines, which are log lines with `audit: true`. Anyone can cause refusals, so their lines are limited
- * per client address and in total, and a summary reports how many were dropped. Changes are always written.
+ * per subject or client address, and in total, and a summary reports how many were dropped. Changes are always written.
  */
 import type { Logger, Timer, Timers } from '@fleetmq/shared';
 
 /** Who made a call, and from where. */
 export interface AuditSource {
   readonly principal: string;
+  /** The end user that the principal's token is for. */
+  readonly subject?: string;
   /** The client's IP address, also behind a gateway. */
   readonly host: string;
   /** The address of the node that forwarded the call. */
@@ -15,13 +17,13 @@ export interface AuditSource {
 }
 
 const windowMs = 10_000;
-const linesPerHostMax = 200;
+const linesPerSenderMax = 200;
 const linesMax = 1_000;
 
 export class AuditLog implements Disposable {
   readonly #logger: Logger;
   readonly #timers: Timers;
-  readonly #linesByHost = new Map<unknown, number>();
+  readonly #linesBySender = new Map<unknown, number>();
   #lines = 0;
   #dropped = 0;
   #window: Timer | undefined;
@@ -34,12 +36,13 @@ export class AuditLog implements Disposable {
 
   refusal(fields: Record<string, unknown>, message: string): void {
     if (!this.#isClosed) this.#window ??= this.#timers.after(windowMs, () => this.#endWindow());
-    const lines = this.#linesByHost.get(fields['host']) ?? 0;
-    if (lines >= linesPerHostMax || this.#lines >= linesMax) {
+    const sender = fields['subject'] === undefined ? fields['host'] : `subject ${fields['subject']}`;
+    const lines = this.#linesBySender.get(sender) ?? 0;
+    if (lines >= linesPerSenderMax || this.#lines >= linesMax) {
       this.#dropped++;
       return;
     }
-    this.#linesByHost.set(fields['host'], lines + 1);
+    this.#linesBySender.set(sender, lines + 1);
     this.#lines++;
     this.#logger.warn({ audit: true, ...fields }, message);
   }
@@ -67,7 +70,7 @@ export class AuditLog implements Disposable {
 
   #endWindow(): void {
     if (this.#dropped > 0) this.#logger.warn({ audit: true, dropped: this.#dropped }, 'too many refusals to log');
-    this.#linesByHost.clear();
+    this.#linesBySender.clear();
     this.#lines = 0;
     this.#dropped = 0;
     this.#window = undefined;

@@ -1,6 +1,7 @@
 /** An authenticated client. Authentication produces it, gateways forward it, and every node authorizes by it. */
 import type { Grant } from '@fleetmq/metadata';
 import type { AclSubject } from './acl-index.ts';
+import type { EndUser } from './end-user.ts';
 
 export interface Caller extends AclSubject {
   readonly method: 'password' | 'certificate' | 'oidc';
@@ -8,6 +9,8 @@ export interface Caller extends AclSubject {
   readonly expiresAtMs: number;
   /** Present for a scoped token, which allows only what both its scope and the principal's ACLs allow. */
   readonly scope?: readonly Grant[];
+  /** Present for a scoped token with a subject or key grants. */
+  readonly endUser?: EndUser;
   /** Present for a token that this cluster issued, and for a Basic header. */
   readonly session?: Session;
 }

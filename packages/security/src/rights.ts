@@ -4,16 +4,18 @@
  */
 import type { AclOperation, ResourceType } from '@fleetmq/metadata';
 import type { DomainError } from '@fleetmq/shared';
+import type { KeySelection } from '@fleetmq/shared/internal';
 import type { Access } from './acl-index.ts';
 import type { Authorizer } from './authorizer.ts';
+import { grantedKeys, isWithin } from './end-user.ts';
 import type { Subject } from './subject.ts';
 import { UsedAccesses } from './used-accesses.ts';
 
 export interface Restriction {
   readonly subject: Subject;
   readonly authorizer: Authorizer;
-  /** Audits a denial and returns its error. */
-  readonly deny: (access: Access) => DomainError;
+  /** Audits a denial and returns its error. `subject` may have gained a topic from `forKeys`. */
+  readonly deny: (access: Access, subject?: Subject) => DomainError;
 }
 
 export class Rights {
@@ -22,6 +24,7 @@ export class Rights {
 
   readonly restriction: Restriction | undefined;
   #tracked: UsedAccesses | undefined;
+  #widened: Rights[] | undefined;
   #lastDenial: { readonly key: string; readonly error: DomainError } | undefined;
 
   constructor(restriction: Restriction | undefined) {
@@ -54,7 +57,7 @@ export class Rights {
     // The partitions of a topic share one error and one audit line, unless the rules tell them apart.
     const denied = authorizer.dependsOnPartition(subject, access) ? access : { operation, resourceType, resourceName };
     const key = keyOf(denied);
-    if (this.#lastDenial?.key !== key) this.#lastDenial = { key, error: restriction.deny(denied) };
+    if (this.#lastDenial?.key !== key) this.#lastDenial = { key, error: restriction.deny(denied, subject) };
     return this.#lastDenial.error;
   }
 
@@ -75,6 +78,24 @@ export class Rights {
     if (error !== undefined) throw error;
   }
 
+  /**
+   * Returns the rights for a handler that touches only these keys. If key grants cover them all, the scope gains the topic. The
+   * handler must still `require` its access of the result, which also applies the ACLs of the token's creator.
+   */
+  forKeys(operation: AclOperation, topic: string, keys: KeySelection): Rights {
+    const { restriction } = this;
+    if (restriction === undefined) return this;
+    const { subject } = restriction;
+    if (!isWithin(keys, grantedKeys(subject.endUser, operation, topic))) return this;
+    const scope = [{ operation, resourceType: 'topic', resourceName: topic, prefixed: false } as const];
+    const rights = new Rights({ ...restriction, subject: { ...subject, scope } });
+    if (this.#tracked !== undefined) {
+      rights.track();
+      this.#widened = [...(this.#widened ?? []), rights];
+    }
+    return rights;
+  }
+
   /** Starts to remember what `denial` and `require` have allowed, for `revoked`. */
   track(): void {
     this.#tracked ??= new UsedAccesses();
@@ -86,7 +107,7 @@ export class Rights {
       const error = this.denial(operation, resourceType, resourceName, partition);
       if (error !== undefined) return error;
     }
-    return undefined;
+    return this.#widened?.map((rights) => rights.revoked()).find((error) => error !== undefined);
   }
 }
 

@@ -4,7 +4,7 @@ import { DomainError } from '@fleetmq/shared';
 import type { Caller } from './caller.ts';
 import { partitionType, toWireGrant } from './wire-grant.ts';
 
-export type Subject = Pick<Caller, 'principal' | 'groups' | 'host' | 'scope'>;
+export type Subject = Pick<Caller, 'principal' | 'groups' | 'host' | 'scope' | 'endUser'>;
 
 type EncodedGrant = [
   Grant['operation'],
@@ -13,25 +13,32 @@ type EncodedGrant = [
   prefixed: 0 | 1,
   ...partitions: number[],
 ];
-type Encoded = [principal: string, host: string, groups: readonly string[], scope: readonly EncodedGrant[] | null];
+type Encoded = [
+  principal: string,
+  host: string,
+  groups: readonly string[],
+  scope: readonly EncodedGrant[] | null,
+  endUser?: Subject['endUser'],
+];
 
 /**
  * Returns JSON in printable ASCII, which is valid in a header. Group members store it with their topic patterns, so the
  * format can only gain elements.
  */
-export function encodeSubject({ principal, host, groups, scope }: Subject): string {
+export function encodeSubject({ principal, host, groups, scope, endUser }: Subject): string {
   const grants = scope?.map((grant): EncodedGrant => {
     const { operation, resourceType, resourceName, prefixed, partitions } = toWireGrant(grant);
     return [operation, resourceType, resourceName, prefixed ? 1 : 0, ...partitions];
   });
   const encoded: Encoded = [principal, host, groups, grants ?? null];
+  if (endUser !== undefined) encoded.push(endUser);
   return JSON.stringify(encoded).replace(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
 
 /** Only nodes write this text, so its values are not validated again. Throws INVALID_REQUEST if it is malformed. */
 export function decodeSubject(text: string): Subject {
   try {
-    const [principal, host, groups, grants] = JSON.parse(text) as Encoded;
+    const [principal, host, groups, grants, endUser] = JSON.parse(text) as Encoded;
     if (![principal, host, ...groups].every((name) => typeof name === 'string')) throw new TypeError('expected text');
     if (grants === null) return { principal, host, groups };
     const scope = grants.map(([operation, resourceType, resourceName, prefixed, ...partitions]): Grant => {
@@ -40,7 +47,7 @@ export function decodeSubject(text: string): Subject {
         ? { ...grant, resourceType: 'topic', partitions }
         : { ...grant, resourceType };
     });
-    return { principal, host, groups, scope };
+    return { principal, host, groups, scope, ...(endUser && { endUser }) };
   } catch (cause) {
     throw new DomainError('INVALID_REQUEST', 'the forwarded caller is malformed', { cause });
   }

@@ -152,6 +152,14 @@ export const gatewaySchema = z.strictObject({
       'cache-bytes': size({ default: '64 MiB', shrinksTo: '8 MiB', min: '8 MiB', max: '16 GiB' }),
     })
     .prefault({}),
+  keys: z
+    .strictObject({
+      /** The index from which readers of some keys get their older records. */
+      'cache-bytes': size({ default: '256 MiB', shrinksTo: '8 MiB', min: '1 MiB', max: '16 GiB' }),
+      /** How many of a topic's newest records are searched for a reader's last ones. */
+      'search-records': count({ default: 2_000_000, shrinksTo: 60_000, min: 1, max: 1_000_000_000 }),
+    })
+    .prefault({}),
   load: z
     .strictObject({
       /** Bulk loads in progress. Each needs up to about 20 MiB. */

@@ -43,6 +43,7 @@ import { openTelemetry } from '@fleetmq/telemetry';
 import type { GatewayConfig } from './config.ts';
 import { clientListenerOf, openListeners } from './listeners.ts';
 import { gatewayRoutes } from './rpc/routes.ts';
+import type { KeyFeeds } from './shell/keys/key-feeds.ts';
 import { createGatewayNode } from './shell/node.ts';
 import type { Queries } from './shell/query/queries.ts';
 
@@ -133,6 +134,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
   node.gate.addMetrics(metrics);
   security.addMetrics(metrics);
   addQueryMetrics(metrics, node.queries, evaluator);
+  addKeyMetrics(metrics, node.keys);
   node.watch.onSupportChange((error) => {
     if (error === undefined) readiness.pass(metadataSupported);
     else readiness.fail(metadataSupported, error.message);
@@ -186,6 +188,21 @@ function addQueryMetrics(metrics: MetricsRegistry, queries: Queries, evaluator: 
   metrics.observedCounter(
     { name: 'fleetmq_gateway_aborted_expressions', help: 'Expressions that exceeded their time or memory limit.' },
     () => evaluator.abortedJobs,
+  );
+}
+
+function addKeyMetrics(metrics: MetricsRegistry, keys: KeyFeeds): void {
+  metrics.observed(
+    { name: 'fleetmq_gateway_key_subscriptions', help: 'Open subscriptions to some keys of a topic.' },
+    () => keys.subscriberCount,
+  );
+  metrics.observed(
+    { name: 'fleetmq_gateway_key_index_bytes', help: 'Memory of the key index.' },
+    () => keys.index.bytes,
+  );
+  metrics.observedCounter(
+    { name: 'fleetmq_gateway_key_loaded_bytes', help: 'Bytes fetched because the key index did not have them.' },
+    () => keys.index.loadedBytes,
   );
 }
 

@@ -10,6 +10,7 @@ import { fetchBounds } from '../wire/fetch.ts';
 import { adminRoutes } from './admin.ts';
 import { backupRoutes } from './backup.ts';
 import { consumerRoutes } from './consumer.ts';
+import { keyRoutes } from './keys.ts';
 import { messageRoutes } from './messages.ts';
 import { monitoringRoutes } from './monitoring.ts';
 import { producerRoutes } from './producer.ts';
@@ -34,6 +35,7 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
   return protectClientRoutes(node.gate, node.logins, [
     producerRoutes({ ...ports, ...node, partitionsMax, window }),
     consumerRoutes({ ...ports, ...node, bounds, http1MemberMs: limits['http1-member-ms'] }),
+    keyRoutes(node),
     messageRoutes(node, bounds),
     typedRoutes(MetadataService, metadataRoutes(metadata)),
     queueRoutes({ ...ports, ...node, bounds }),

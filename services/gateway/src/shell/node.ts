@@ -28,6 +28,7 @@ import {
 } from '@fleetmq/shared';
 import type { OnWrite } from '@fleetmq/shared/node';
 import type { GatewayConfig } from '../config.ts';
+import { KeyFeeds } from './keys/key-feeds.ts';
 import { Loads } from './load/loads.ts';
 import { ProduceMultiplexer } from './produce/produce-multiplexer.ts';
 import { Queries } from './query/queries.ts';
@@ -74,6 +75,7 @@ export interface GatewayNode extends ClientAccess, AsyncDisposable {
   readonly multiplexer: ProduceMultiplexer;
   readonly answers: AnswerMemory;
   readonly queries: Queries;
+  readonly keys: KeyFeeds;
   readonly loads: Loads;
   readonly refusedTopics: RefusedTopics;
   /** Starts watching the metadata. Call it once. */
@@ -96,14 +98,23 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     foreignError: (address) => watch.foreignError(address),
   });
   const latest = new LatestMetadata({ watch, calls, clock, timers, logger });
-  const { gate, logins } = createClientAccess({ ...ports, settings: config.security, watch, calls, latest });
+  const { gate, logins } = createClientAccess({
+    ...ports,
+    settings: config.security,
+    watch,
+    calls,
+    latest,
+    servesEndUsers: true,
+  });
   const answers = new AnswerMemory({
     bytesMax: config.limits['answer-bytes'],
     patienceMs: config.limits['answer-patience-ms'],
     clock,
   });
   const upstreams = new Upstreams({ ...ports, watch, latest });
-  const loads = new Loads({ later: (run) => timers.after(0, run), ...ports, upstreams, settings: config.load });
+  const { later = (run) => timers.after(0, run) } = ports;
+  const keys = new KeyFeeds({ upstreams, logger, config, later });
+  const loads = new Loads({ ...ports, later, upstreams, settings: config.load });
   const multiplexer = new ProduceMultiplexer(upstreams);
   const refusedTopics = new RefusedTopics();
   watch.onChange((events) => {
@@ -122,11 +133,13 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     queries: new Queries({ ...ports, settings: config.query, upstreams, watch, gate }),
     multiplexer,
     sharedUpstreams: new SharedUpstreams(upstreams, config.limits['subscription-buffer-bytes']),
+    keys,
     loads,
     refusedTopics,
     start: () => watch.start(),
     whenReady: (signal) => watch.waitForVersion(1, signal),
     [Symbol.asyncDispose]() {
+      keys[Symbol.dispose]();
       loads[Symbol.dispose]();
       multiplexer[Symbol.dispose]();
       gate[Symbol.dispose]();

@@ -125,6 +125,8 @@ export class KafkaLogin {
   }
 
   #accept(caller: Caller): void {
+    if (caller.endUser !== undefined)
+      throw new DomainError('UNAUTHENTICATED', "a token with a subject or key grants cannot use Kafka's protocol");
     if (this.caller !== undefined && this.caller.principal !== caller.principal) {
       throw new DomainError('UNAUTHENTICATED', `the connection belongs to ${this.caller.principal}`);
     }

@@ -5,6 +5,7 @@
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import type { RawContext } from '@fleetmq/rpc';
 import { type AccessGate, callerOf } from '@fleetmq/security/gate';
+import { ownerOf } from '@fleetmq/security/internal';
 import { DomainError, type Random } from '@fleetmq/shared';
 import type { GatewayConfig } from '../../config.ts';
 import { MetadataChanges } from './metadata-changes.ts';
@@ -26,11 +27,15 @@ export interface OpenCall extends ScannerCall, Disposable {
 
 interface Entry {
   /** Undefined in open mode. */
-  readonly principal: string | undefined;
+  readonly owner: string | undefined;
+  readonly isEndUser: boolean;
   /** Undefined for a subscription. */
   readonly control: QueryControl | undefined;
   bytes: number;
 }
+
+/** End users leave an eighth of `query.concurrent` to other callers, and each has an eighth of `query.per-user`. */
+const endUserShare = { together: 7 / 8, each: 1 / 8 };
 
 export class Queries {
   readonly deps: QueriesDeps;
@@ -60,12 +65,14 @@ export class Queries {
 
   /** Throws LIMIT_EXCEEDED. */
   open(context: RawContext, clientId: string, control?: QueryControl): OpenCall {
-    const entry = { principal: callerOf(context)?.principal, control, bytes: 0 };
+    const caller = callerOf(context);
+    const entry = { owner: caller && ownerOf(caller), isEndUser: caller?.endUser !== undefined, control, bytes: 0 };
     this.#admit(entry);
     const { header, values, draining } = context;
     const ending = new AbortController();
     const signal = AbortSignal.any([context.signal, ending.signal, ...(control ? [control.closing] : [])]);
-    const quotaClient = { user: entry.principal?.slice('User:'.length) ?? 'ANONYMOUS', clientId };
+    const user = caller?.principal.slice('User:'.length) ?? 'ANONYMOUS';
+    const quotaClient = { user, subject: caller?.endUser?.subject, clientId };
     return {
       context: { signal, header, values, draining, deadlineMs: undefined },
       clientId,
@@ -79,11 +86,12 @@ export class Queries {
     };
   }
 
-  /** Throws the same INVALID_REQUEST whether the query does not exist or belongs to another principal. */
+  /** Throws the same INVALID_REQUEST whether the query does not exist or belongs to another user. */
   find(queryId: string, context: Pick<RawContext, 'values'>): QueryControl {
-    const principal = callerOf(context)?.principal;
+    const caller = callerOf(context);
+    const owner = caller && ownerOf(caller);
     for (const entry of this.#entries) {
-      if (entry.control?.id === queryId && entry.principal === principal) return entry.control;
+      if (entry.control?.id === queryId && entry.owner === owner) return entry.control;
     }
     const causes = 'it has ended, or it was opened at another gateway or by another user; a page token works anywhere';
     const id = JSON.stringify(queryId.slice(0, 64));
@@ -91,16 +99,15 @@ export class Queries {
   }
 
   #admit(entry: Entry): void {
-    const { concurrent, 'per-user': perUser } = this.deps.settings;
-    const { principal } = entry;
+    const { settings } = this.deps;
+    const { owner, isEndUser } = entry;
+    const concurrent = Math.ceil(settings.concurrent * (isEndUser ? endUserShare.together : 1));
+    const perUser = Math.ceil(settings['per-user'] * (isEndUser ? endUserShare.each : 1));
     if (this.count >= concurrent) {
-      throw busy(`the gateway already has ${concurrent} open queries and subscriptions (see query.concurrent)`);
+      throw busy(`the gateway already has ${this.count} open queries and subscriptions (see query.concurrent)`);
     }
-    if (
-      principal !== undefined &&
-      [...this.#entries].filter((each) => each.principal === principal).length >= perUser
-    ) {
-      throw busy(`${principal} already has ${perUser} open queries and subscriptions here (see query.per-user)`);
+    if (owner !== undefined && [...this.#entries].filter((each) => each.owner === owner).length >= perUser) {
+      throw busy(`${owner} already has ${perUser} open queries and subscriptions here (see query.per-user)`);
     }
     this.#entries.add(entry);
   }

@@ -1,0 +1,3 @@
+/** Internal to FleetMQ's own packages. Any release may change or remove these names. */
+export * from './end-user.ts';
+export * from './token-scope.ts';

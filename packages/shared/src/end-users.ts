@@ -1,0 +1,26 @@
+/** What clients and servers agree on about end users, whose tokens have a subject or key grants. */
+
+/** Begins an end user's token, so that a client knows without a call that it must write with Publish. */
+export const endUserTokenPrefix = 'usr_';
+
+/** The header in which a gateway records the subject that wrote a record. */
+export const subjectHeader = 'fleetmq-subject';
+
+/** Returns a string with one character per byte, in which keys can be compared, sorted and looked up in a map. */
+export function keyText(key: Uint8Array): string {
+  let text = '';
+  for (let at = 0; at < key.length; at += 4_096) {
+    text += Reflect.apply(String.fromCharCode, undefined, key.length > 4_096 ? key.subarray(at, at + 4_096) : key);
+  }
+  return text;
+}
+
+/** Whole keys and key prefixes, each in the form of `keyText`. */
+export interface KeySelection {
+  readonly keys: ReadonlySet<string>;
+  readonly prefixes: readonly string[];
+}
+
+export function selectsKey({ keys, prefixes }: KeySelection, key: string): boolean {
+  return keys.has(key) || prefixes.some((prefix) => key.startsWith(prefix));
+}

@@ -1,0 +1,26 @@
+/** KeyService: reads of some keys, from the feeds and the index that all callers share. */
+import { KeyService } from '@fleetmq/gen/client/keys';
+import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
+import { heldAnswers } from '../shell/answers.ts';
+import { findLast } from '../shell/keys/find-last.ts';
+import { admitKeyRead, subscribeKeys } from '../shell/keys/key-calls.ts';
+import type { GatewayNode } from '../shell/node.ts';
+import { encodeLast, readFindLast, readSubscribeKeys } from '../wire/keys.ts';
+
+export function keyRoutes(node: GatewayNode): ServiceRoutes {
+  const { answers, upstreams, keys, config } = node;
+  return serviceRoutes(
+    KeyService,
+    {
+      subscribeKeys: (request: Uint8Array, context: RawContext) =>
+        heldAnswers(answers, context, subscribeKeys(node, readSubscribeKeys(request), context), (ms, signal) =>
+          upstreams.pause(ms, signal),
+        ),
+      async findLast(request: Uint8Array, context: RawContext) {
+        const call = await admitKeyRead(node, readFindLast(request), context);
+        return encodeLast(await findLast(keys, call, config.keys['search-records']));
+      },
+    },
+    {},
+  );
+}

@@ -1,0 +1,82 @@
+/**
+ * FindLast: searches each partition backward in growing steps. A new user has no records at all, so the search has a limit, or
+ * each of that user's page loads would read the whole topic.
+ */
+import type { KeySelection } from '@fleetmq/shared/internal';
+import type { Match } from '../../domain/keys/block.ts';
+import type { LastRequest } from '../../wire/keys.ts';
+import type { KeyFeeds } from './key-feeds.ts';
+import { type Borrower, blocksPerTurn } from './key-index.ts';
+import type { KeyCall } from './key-subscription.ts';
+import { findRanges, type Log, type LogRange } from './log-reads.ts';
+
+interface Search extends Borrower {
+  readonly feeds: KeyFeeds;
+  readonly selection: KeySelection;
+  readonly count: number;
+  blocksLeft: number;
+}
+
+type Found = Pick<Match, 'offset' | 'appendTimeMs'>;
+
+/** `recordsMax` is shared among the partitions by their lengths, so that it reaches about equally far back in each. */
+export async function findLast(
+  feeds: KeyFeeds,
+  { request, topic, context: { signal }, charge }: KeyCall<LastRequest>,
+  recordsMax: number,
+): Promise<{ offsets: number[]; isPartial: boolean }> {
+  const { selection, count } = request;
+  const logs = request.partitions.map(({ partition }) => ({ topic: topic.name, topicId: topic.topicId, partition }));
+  const ranges = await findRanges(feeds.index.deps.upstreams, logs, signal);
+  const total = ranges.reduce((sum, { start, end }) => sum + end - start, 0);
+  const share = Math.min(1, recordsMax / total);
+  const search = { feeds, selection, count, signal, charge, blocksLeft: blocksPerTurn(selection) };
+  let newest: (Found & { readonly index: number })[] = [];
+  for (const [index, { start, end }] of ranges.entries()) {
+    const length = Math.max(count, Math.ceil((end - start) * share));
+    const found = await lastIn(search, logs[index] as Log, { start: Math.max(start, end - length), end });
+    // A new leader's clock may be behind, but a partition's records count in their order.
+    let appendTimeMs = Number.POSITIVE_INFINITY;
+    for (const each of found.reverse()) {
+      appendTimeMs = Math.min(appendTimeMs, each.appendTimeMs);
+      newest.push({ index, offset: each.offset, appendTimeMs });
+    }
+    newest = newest.sort((a, b) => b.appendTimeMs - a.appendTimeMs).slice(0, count);
+  }
+  const offsets = ranges.map(({ end }) => end);
+  for (const { index, offset } of newest) offsets[index] = offset;
+  return { offsets, isPartial: newest.length < count && share < 1 };
+}
+
+async function lastIn(search: Search, log: Log, { start, end }: LogRange): Promise<Found[]> {
+  let found: Found[] = [];
+  for (let to = end, step = search.count; to > start && found.length < search.count; to -= step, step *= 8) {
+    const older = await scan(search, log, { start: Math.max(start, to - step), end: to });
+    found = [...older, ...found].slice(-search.count);
+  }
+  return found;
+}
+
+/** Returns the last `count` matches in the range. */
+async function scan(search: Search, log: Log, { start, end }: LogRange): Promise<Found[]> {
+  const { feeds, selection, count, signal } = search;
+  const { index } = feeds;
+  let found: Found[] = [];
+  let find = index.finderOf(log);
+  for (let next = start; next < end; ) {
+    const tail = feeds.feedOf(log)?.tail;
+    let block = tail !== undefined && tail.from <= next && next < tail.to ? tail : find(next);
+    if (block === undefined || search.blocksLeft-- <= 0) {
+      await index.deps.nextTurn();
+      signal.throwIfAborted();
+      block ??= await index.load(log, next, end, search);
+      search.blocksLeft = blocksPerTurn(selection);
+      find = index.finderOf(log);
+    }
+    const matches = block.select(selection, next).filter(({ offset }) => offset < end);
+    if (matches.length > 0)
+      found = [...found, ...matches].slice(-count).map(({ offset, appendTimeMs }) => ({ offset, appendTimeMs }));
+    next = block.to;
+  }
+  return found;
+}

@@ -1,0 +1,120 @@
+/** A gateway's state for reads by key: the index, and the feeds and subscribers of each topic in use. */
+import type { TopicImage } from '@fleetmq/metadata';
+import { DomainError, type Logger, type Timer, type TopicId } from '@fleetmq/shared';
+import type { GatewayConfig } from '../../config.ts';
+import { SubscriberMap } from '../../domain/keys/subscriber-map.ts';
+import type { Upstreams } from '../routing/upstreams.ts';
+import { KeyIndex } from './key-index.ts';
+import type { Log } from './log-reads.ts';
+import { PartitionFeed, type Subscriber } from './partition-feed.ts';
+
+interface KeyFeedsDeps {
+  readonly upstreams: Upstreams;
+  readonly logger: Logger;
+  readonly config: GatewayConfig;
+  readonly later: (run: () => void) => void;
+}
+
+interface FollowedTopic {
+  image: TopicImage;
+  readonly subscribers: SubscriberMap<Subscriber>;
+  readonly feeds: Map<number, PartitionFeed>;
+}
+
+/** A topic is followed for up to this long after its last subscriber, which often comes back. */
+const sweepMs = 30_000;
+/** The share of `keys.cache-bytes` for the feeds' open blocks. */
+const tailShare = 1 / 8;
+
+export class KeyFeeds implements Disposable {
+  readonly index: KeyIndex;
+  readonly #deps: KeyFeedsDeps;
+  readonly #topics = new Map<TopicId, FollowedTopic>();
+  readonly #stopping = new AbortController();
+  #sweeper: Timer | undefined;
+  #feedCount = 0;
+  #hasWarned = false;
+
+  constructor(deps: KeyFeedsDeps) {
+    const { upstreams, logger, config, later } = deps;
+    this.#deps = deps;
+    this.index = new KeyIndex({
+      upstreams,
+      logger,
+      cacheBytes: config.keys['cache-bytes'] * (1 - tailShare),
+      nextTurn: () => new Promise((resolve) => later(resolve)),
+      stopped: this.#stopping.signal,
+    });
+    upstreams.onChange(() => this.#followMetadata());
+  }
+
+  get subscriberCount(): number {
+    return [...this.#topics.values()].reduce((sum, { subscribers }) => sum + subscribers.all.size, 0);
+  }
+
+  feedOf({ topicId, partition }: Pick<Log, 'topicId' | 'partition'>): PartitionFeed | undefined {
+    return this.#topics.get(topicId)?.feeds.get(partition);
+  }
+
+  /** Starts any missing feeds, and returns the subscriber's removal. Throws LIMIT_EXCEEDED. */
+  subscribe(image: TopicImage, partitions: readonly number[], subscriber: Subscriber): () => void {
+    const { upstreams, config } = this.#deps;
+    const { name: topic, topicId } = image;
+    this.#stopping.signal.throwIfAborted();
+    this.#sweeper ??= upstreams.timers.every(sweepMs, () => this.#sweep());
+    const followed = this.#topics.get(topicId) ?? { image, subscribers: new SubscriberMap(), feeds: new Map() };
+    const { subscribers, feeds } = followed;
+    const missing = partitions.filter((partition) => !feeds.has(partition));
+    this.#reserve(missing.length);
+    this.#topics.set(topicId, followed);
+    const tailBytesMax = (): number => (config.keys['cache-bytes'] * tailShare) / this.#feedCount;
+    const deps = { index: this.index, subscribers, tailBytesMax };
+    for (const partition of missing) feeds.set(partition, new PartitionFeed({ topic, topicId, partition }, deps));
+    subscribers.add(subscriber);
+    return () => subscribers.delete(subscriber);
+  }
+
+  [Symbol.dispose](): void {
+    this.#stopping.abort(new DomainError('SHUTTING_DOWN', 'the gateway is shutting down'));
+    this.#sweeper?.cancel();
+    for (const topic of this.#topics.values()) this.#drop(topic);
+  }
+
+  /** Each feed holds a call to a broker. */
+  #reserve(count: number): void {
+    const feedsMax = Math.ceil(this.#deps.config.limits['calls-per-broker'] / 4);
+    if (this.#feedCount + count > feedsMax) {
+      const text = `this gateway can follow the keys of ${feedsMax} partitions, a quarter of limits.calls-per-broker`;
+      if (!this.#hasWarned) this.#deps.logger.warn({ partitions: this.#feedCount }, text);
+      this.#hasWarned = true;
+      throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 5_000 });
+    }
+    this.#feedCount += count;
+  }
+
+  #followMetadata(): void {
+    const { upstreams } = this.#deps;
+    for (const topic of this.#topics.values()) {
+      const { name, topicId, partitionCount } = topic.image;
+      const location = upstreams.locate({ topic: name, partition: 0 }, topicId);
+      const error = location.kind === 'missing' ? location.error : undefined;
+      if (error === undefined) topic.image = upstreams.image.topicByName(name) as TopicImage;
+      else this.#drop(topic);
+      for (const feed of topic.feeds.values()) feed.checkLeader();
+      if (error === undefined && topic.image.partitionCount === partitionCount) continue;
+      for (const subscriber of topic.subscribers.all) subscriber.onTopicChange(error);
+    }
+  }
+
+  #sweep(): void {
+    this.#hasWarned = false;
+    this.index.prune((topicId, partition) => this.feedOf({ topicId, partition })?.start ?? 0);
+    for (const topic of this.#topics.values()) if (topic.subscribers.all.size === 0) this.#drop(topic);
+  }
+
+  #drop({ image, feeds }: FollowedTopic): void {
+    for (const feed of feeds.values()) feed.stop();
+    this.#feedCount -= feeds.size;
+    this.#topics.delete(image.topicId);
+  }
+}

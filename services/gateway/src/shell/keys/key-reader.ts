@@ -1,0 +1,137 @@
+/**
+ * One subscription's position in one partition. A reader that is behind searches the blocks from its position on. One that has
+ * caught up is *live*: its position is the feed's end, and costs nothing to move, until the feed reports one of its records.
+ */
+import { DomainError, isDomainError } from '@fleetmq/shared';
+import type { KeySelection } from '@fleetmq/shared/internal';
+import type { Block, OpenBlock } from '../../domain/keys/block.ts';
+import type { Borrower, KeyIndex } from './key-index.ts';
+import type { PartitionFeed } from './partition-feed.ts';
+
+export interface ReaderOwner extends Borrower {
+  readonly index: KeyIndex;
+  readonly selection: KeySelection;
+  /** Makes the subscription call `read` again. */
+  schedule(reader: KeyReader): void;
+}
+
+/** What is left for one response. */
+export interface Allowance {
+  bytes: number;
+  blocks: number;
+}
+
+const retryMs = 1_000;
+
+export class KeyReader {
+  readonly feed: PartitionFeed;
+  /** The position that the caller was last sent. */
+  reported: number;
+  /** Why the last load failed. Unless that is retriable, the reader has ended. */
+  failure: DomainError | undefined;
+  readonly #owner: ReaderOwner;
+  readonly #awaited: number;
+  #next: number;
+  #state: 'behind' | 'loading' | 'live' = 'behind';
+  /** Whether the log is known to reach the start offset. */
+  #isInLog = false;
+  #loaded: Block | undefined;
+  #waiter: (() => void) | undefined;
+
+  constructor(owner: ReaderOwner, feed: PartitionFeed, offset: number, awaited: number) {
+    this.#owner = owner;
+    this.feed = feed;
+    this.#next = offset;
+    this.reported = offset;
+    this.#awaited = awaited;
+  }
+
+  /** Every selected record before this offset has been read. */
+  get position(): number {
+    return this.#state === 'live' ? Math.max(this.#next, this.feed.tail?.to ?? 0) : this.#next;
+  }
+
+  /** Whether the caller is waiting to learn of this position. */
+  get isAwaited(): boolean {
+    return this.reported < this.#awaited && this.position >= this.#awaited;
+  }
+
+  /** Stops following the feed's end at this offset, if it does. */
+  holdAt(offset: number): void {
+    if (this.#state === 'live' && offset >= this.#next) {
+      this.#next = offset;
+      this.#state = 'behind';
+    }
+    this.#owner.schedule(this);
+  }
+
+  /** Returns the next encoded records. It schedules itself when it may have more. */
+  read(allowance: Allowance): Uint8Array[] {
+    const records: Uint8Array[] = [];
+    const { tail } = this.feed;
+    if (this.#state === 'behind' && tail !== undefined && this.failure?.retriable !== false)
+      this.#catchUp(tail, allowance, records);
+    if (this.#state === 'live' && this.position < this.#awaited) {
+      this.#waiter ??= () => this.#owner.schedule(this);
+      this.feed.waiters.add(this.#waiter);
+    }
+    return records;
+  }
+
+  close(): void {
+    if (this.#waiter !== undefined) this.feed.waiters.delete(this.#waiter);
+  }
+
+  #catchUp(tail: OpenBlock, allowance: Allowance, records: Uint8Array[]): void {
+    const owner = this.#owner;
+    const { log, start } = this.feed;
+    this.#isInLog ||= this.#next <= tail.to;
+    // The leader decides whether an offset is out of range, because the feed may be behind.
+    if (this.#loaded === undefined && (!this.#isInLog || this.#next < start)) {
+      void this.#await(owner.index.lookUp(log, this.#next, owner));
+      return;
+    }
+    const find = this.#next < tail.from ? owner.index.finderOf(log) : undefined;
+    while (this.#state === 'behind' && this.#next < tail.to && allowance.bytes > 0 && allowance.blocks-- > 0) {
+      const block = this.#loaded ?? (this.#next >= tail.from ? tail : find?.(this.#next));
+      if (block === undefined) void this.#await(owner.index.load(log, this.#next, tail.from, owner));
+      else this.#take(block, allowance, records);
+    }
+    if (this.#state === 'loading') return;
+    if (this.#next < tail.to) owner.schedule(this);
+    else [this.#state, this.#loaded] = ['live', undefined];
+  }
+
+  #take(block: Block, allowance: Allowance, records: Uint8Array[]): void {
+    const owner = this.#owner;
+    this.#loaded = undefined;
+    for (const { offset, encoded } of block.select(owner.selection, this.#next)) {
+      this.#next = offset;
+      if (encoded === undefined) void this.#await(owner.index.lookUp(this.feed.log, offset, owner));
+      if (encoded === undefined || allowance.bytes <= 0) return;
+      records.push(encoded);
+      allowance.bytes -= encoded.length;
+    }
+    this.#next = block.to;
+  }
+
+  async #await(load: Promise<Block>): Promise<void> {
+    const { index, signal } = this.#owner;
+    const { upstreams, logger } = index.deps;
+    this.#state = 'loading';
+    try {
+      this.#loaded = await load;
+      this.failure = undefined;
+      // A new leader returns nothing until it has caught up.
+      if (this.#isInLog && this.#loaded.to === this.#next) await upstreams.pause(retryMs, signal);
+      this.#isInLog = true;
+    } catch (error) {
+      if (!isDomainError(error)) logger.error({ err: error, ...this.feed.log }, 'reading keys failed');
+      const cause = isDomainError(error) ? error : new DomainError('UNKNOWN_ERROR', 'internal error');
+      this.failure = cause.retriable ? new DomainError('NOT_AVAILABLE', cause.message) : cause;
+      if (cause.retriable) await upstreams.pause(retryMs, signal);
+    }
+    this.#state = 'behind';
+    this.#owner.schedule(this);
+  }
+}

@@ -1,0 +1,159 @@
+/**
+ * One SubscribeKeys stream. A response is built only when the caller takes it, and only from the readers that have something, so
+ * neither other users' records nor other partitions cost it anything.
+ */
+import type { TopicImage } from '@fleetmq/metadata';
+import type { RawContext, RawMessage } from '@fleetmq/rpc';
+import { isThrottled } from '@fleetmq/security/gate';
+import { DomainError, whenAborted } from '@fleetmq/shared';
+import type { KeySelection } from '@fleetmq/shared/internal';
+import { errorResult, fetchLayout, joinAnswer } from '../../wire/entries.ts';
+import { encodePartitionCount, encodeResultHead, type KeySubscriptionRequest } from '../../wire/keys.ts';
+import type { KeyFeeds } from './key-feeds.ts';
+import { type Borrower, blocksPerTurn, type KeyIndex } from './key-index.ts';
+import { KeyReader, type ReaderOwner } from './key-reader.ts';
+import type { PartitionFeed, Subscriber } from './partition-feed.ts';
+
+export interface KeyCall<Request> extends Pick<Borrower, 'charge'> {
+  readonly request: Request;
+  readonly topic: TopicImage;
+  readonly context: RawContext;
+}
+
+/** With the record that exceeds it, a response still fits in a message. */
+const responseBytes = 48 * 1024;
+const ended = new DomainError('CANCELLED', 'the subscription has ended');
+
+export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
+  readonly index: KeyIndex;
+  readonly selection: KeySelection;
+  readonly charge: Borrower['charge'];
+  readonly #topic: string;
+  readonly #context: RawContext;
+  readonly #readers = new Map<number, KeyReader>();
+  readonly #ready = new Set<KeyReader>();
+  readonly #stops: (() => void)[];
+  #closing: AbortController | undefined;
+  #isHeartbeatDue = true;
+  #isOver = false;
+  #failure: DomainError | undefined;
+  #wake: (() => void) | undefined;
+
+  constructor(feeds: KeyFeeds, { request, topic, context, charge }: KeyCall<KeySubscriptionRequest>) {
+    this.index = feeds.index;
+    this.selection = request.selection;
+    this.charge = charge;
+    this.#topic = topic.name;
+    this.#context = context;
+    const numbers = request.partitions.map(({ partition }) => partition);
+    const unsubscribe = feeds.subscribe(topic, numbers, this);
+    for (const { partition, offset, awaitedOffset } of request.partitions) {
+      const feed = feeds.feedOf({ topicId: topic.topicId, partition }) as PartitionFeed;
+      const reader = new KeyReader(this, feed, offset, awaitedOffset);
+      this.#readers.set(partition, reader);
+      this.#ready.add(reader);
+    }
+    const end = (): void => {
+      this.#isOver = true;
+      this.#wake?.();
+    };
+    const { timers } = this.index.deps.upstreams;
+    const heartbeats = timers.every(request.heartbeatMs, () => this.onTopicChange(undefined));
+    const expiry = timers.after(request.maxAgeMs, end);
+    const signals = [context.signal, context.draining];
+    this.#isOver = signals.some(({ aborted }) => aborted);
+    const listeners = signals.map((signal) => whenAborted(signal, end));
+    this.#stops = [unsubscribe, () => heartbeats.cancel(), () => expiry.cancel(), ...listeners];
+  }
+
+  /** Aborts when the subscription ends. Most never load a block, and need none. */
+  get signal(): AbortSignal {
+    this.#closing ??= new AbortController();
+    return this.#closing.signal;
+  }
+
+  /** Returns the next response, or undefined if the subscription has ended. */
+  async next(): Promise<RawMessage | undefined> {
+    while (!this.#isOver && this.#readers.size > 0) {
+      if (this.#failure !== undefined) throw this.#failure;
+      if (isThrottled(this.#context)) return [];
+      const pieces = this.#ready.size > 0 ? this.#readReady() : [];
+      if (pieces.length > 0) return pieces;
+      if (this.#isHeartbeatDue) return this.#heartbeat();
+      if (this.#ready.size > 0) await this.index.deps.nextTurn();
+      else await this.#woken();
+    }
+    return undefined;
+  }
+
+  schedule(reader: KeyReader): void {
+    this.#ready.add(reader);
+    this.#wake?.();
+  }
+
+  onRecord(partition: number, offset: number): void {
+    this.#readers.get(partition)?.holdAt(offset);
+  }
+
+  onRestart(partition: number): void {
+    const reader = this.#readers.get(partition);
+    reader?.holdAt(reader.position);
+  }
+
+  onTopicChange(error: DomainError | undefined): void {
+    this.#failure ??= error;
+    this.#isHeartbeatDue = true;
+    this.#wake?.();
+  }
+
+  [Symbol.dispose](): void {
+    this.#closing?.abort(ended);
+    for (const stop of this.#stops) stop();
+    for (const reader of this.#readers.values()) reader.close();
+  }
+
+  #woken(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#wake = resolve;
+    });
+  }
+
+  /** A reader that has more schedules itself after the others. */
+  #readReady(): Uint8Array[] {
+    const pieces: Uint8Array[] = [];
+    const allowance = { bytes: responseBytes, blocks: blocksPerTurn(this.selection) };
+    for (const reader of this.#ready) {
+      if (allowance.bytes <= 0 || allowance.blocks <= 0) break;
+      this.#ready.delete(reader);
+      const before = allowance.bytes;
+      const records = reader.read(allowance);
+      if (records.length > 0 || reader.isAwaited) pieces.push(...report(reader, before - allowance.bytes), ...records);
+      if (reader.failure === undefined || reader.failure.retriable) continue;
+      pieces.push(...failureOf(reader));
+      reader.close();
+      this.#readers.delete(reader.feed.log.partition);
+    }
+    return pieces;
+  }
+
+  #heartbeat(): Uint8Array[] {
+    this.#isHeartbeatDue = false;
+    const pieces = [
+      encodePartitionCount(this.index.deps.upstreams.image.topicByName(this.#topic)?.partitionCount ?? 0),
+    ];
+    for (const reader of this.#readers.values()) {
+      pieces.push(...(reader.position > reader.reported ? report(reader, 0) : failureOf(reader)));
+    }
+    return pieces;
+  }
+}
+
+function report(reader: KeyReader, recordBytes: number): Uint8Array[] {
+  const { feed, position } = reader;
+  reader.reported = position;
+  return encodeResultHead(feed.place, position, Math.max(position, feed.tail?.to ?? 0), recordBytes);
+}
+
+function failureOf({ feed, failure = feed.failure }: KeyReader): readonly Uint8Array[] {
+  return failure === undefined ? [] : joinAnswer([errorResult(feed.log, failure, fetchLayout)], fetchLayout);
+}
