@@ -2,7 +2,7 @@
  * Which code may import what. `npm run generate` turns this table into the `noRestrictedImports` overrides of biome.json,
  * and leaves the rest of that file as it is. Biome does not merge the rows that match a file, so they must not overlap.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from './tools.ts';
 
@@ -31,6 +31,41 @@ const noProtobuf = ban(
 );
 const server = 'shared shared/node rpc gen/**';
 const metadata = 'metadata metadata/wire metadata/link';
+
+const client = 'packages/client/src';
+const portableClient = only(
+  'shared shared/connect-errors gen/** record record/rows record/codecs/web schema security/scram',
+);
+const nodeClient = only('shared shared/runtime/checksum rpc/client gen/** record record/codecs/node');
+const noFormats = ban('**/formats/**', 'formats/ uses the client, and never the reverse.');
+
+/** The client's directories, lowest first. Each may import only those of earlier rows. The entry points are above all. */
+const clientLayers = [
+  ['options'],
+  ['values'],
+  ['rpc'],
+  ['auth'],
+  ['producer'],
+  ['consumer'],
+  ['admin', 'transaction'],
+  ['load', 'query', 'queue', 'table', 'tracing'],
+];
+const clientDirectories = clientLayers.flat();
+
+/** Bans the client's top-level files, and all of its other directories but these. */
+function onlyClientDirectories(names: readonly string[]): Ban {
+  // These are listed by name, because `../*.ts` is also how a subdirectory imports from its parent.
+  const topLevel = readdirSync(join(root, client)).filter((name) => /^[\w-]+\.ts$/.test(name));
+  return {
+    group: ['../*/**', ...topLevel.sort().map((name) => `../${name}`), ...names.map((name) => `!**/${name}/**`)],
+    message: 'A directory of the client imports only lower layers. See scripts/import-rules.ts.',
+  };
+}
+
+function clientLayerRules(names: readonly string[], index: number): [string, Ban[]] {
+  const files = names.map((name) => `${client}/${name}/**`).join(' ');
+  return [files, [portableClient, onlyClientDirectories(clientLayers.slice(0, index).flat())]];
+}
 
 /** The keys are globs of files. Tests and their helpers are exempt. */
 const productRules: Readonly<Record<string, readonly Ban[]>> = {
@@ -61,12 +96,14 @@ const productRules: Readonly<Record<string, readonly Ban[]>> = {
   ],
   'packages/telemetry/src/**': [only(`${server} security/gate`)],
   'packages/certificates/src/**': [only('shared shared/runtime/fleet shared/runtime/identity shared/runtime/rename')],
-  'packages/client/src/** !packages/client/src/node.ts !packages/client/src/node/**': [
-    only('shared shared/connect-errors gen/** record record/rows record/codecs/web schema security/scram'),
+  ...Object.fromEntries(clientLayers.map(clientLayerRules)),
+  [`${client}/** !${client}/{${clientDirectories.join()},node}/** !${client}/node.ts`]: [
+    portableClient,
+    noFormats,
+    ban('**/node/** **/node.ts', 'This code also runs in browsers.'),
   ],
-  'packages/client/src/node.ts packages/client/src/node/**': [
-    only('shared shared/runtime/checksum rpc/client gen/** record record/codecs/node'),
-  ],
+  [`${client}/node.ts`]: [nodeClient, noFormats],
+  [`${client}/node/**`]: [nodeClient, onlyClientDirectories(clientDirectories)],
   'services/*/src/domain/**': [
     only('shared query schema/jobs record record/rows log raft metadata security'),
     noProtobuf,

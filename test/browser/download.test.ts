@@ -31,7 +31,7 @@ for (const name of firstFiles) {
 
 test('the first download has at most 135 KB gzipped', () => {
   const bytes = [...firstFiles].reduce((sum, name) => sum + gzipSync(files.get(name)).length, 0);
-  assert.ok(bytes <= 135_000, `${bytes} bytes in ${firstFiles.size} files: see packages/client/src/parts`);
+  assert.ok(bytes <= 135_000, `${bytes} bytes in ${firstFiles.size} files: see packages/client/src/rpc/parts.ts`);
 });
 
 test('consumers need nothing more, and other calls fetch their code or say why not', needsChromium, async () => {

@@ -1,6 +1,6 @@
 /** Tracks the consumers, workers and producers that a client has created, and closes them in order. */
 import { type Clock, DomainError } from '@fleetmq/shared';
-import type { CallBounds } from './metadata.ts';
+import type { CallBounds } from './options/call-bounds.ts';
 
 export interface Child {
   close(bounds?: CallBounds): Promise<void>;

@@ -1,9 +1,9 @@
 /** The options of `connect` that all platforms share, and their validation. */
 import type { Clock, Timers } from '@fleetmq/shared';
 import { type Auth, authRule } from './auth/options.ts';
-import { type CheckMode, checkOptions, is, type Rules } from './check-options.ts';
+import { type CheckMode, checkOptions, is, type Rules } from './options/check-options.ts';
+import type { TracingHooks } from './producer/tracing-hooks.ts';
 import { cancelled } from './rpc/errors.ts';
-import type { TracingHooks } from './tracing/hooks.ts';
 
 /** The options that every `connect` accepts. */
 export interface ClientOptions {

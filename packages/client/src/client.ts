@@ -4,7 +4,7 @@
  */
 import type { Codecs } from '@fleetmq/record';
 import { type Checksum, type Clock, DomainError, type Timers } from '@fleetmq/shared';
-import { Admin } from './admin.ts';
+import { Admin } from './admin/admin.ts';
 import { authenticatedChannel } from './auth/authenticated-channel.ts';
 import {
   type AccessToken,
@@ -16,31 +16,25 @@ import {
 } from './auth/calls.ts';
 import { assertEncrypted, checkAuth, type PasswordAuth } from './auth/options.ts';
 import { Session } from './auth/session.ts';
-import { checkCloseBounds, checkReadBounds } from './call-bounds.ts';
-import { type CheckMode, checkOptions, is, lenient, show } from './check-options.ts';
 import { type Child, type ChildKind, Children } from './children.ts';
 import { type ClientOptions, clientRules, modeOf } from './client-options.ts';
 import { type Consumer, createConsumer } from './consumer/consumer.ts';
 import { GroupConsumer } from './consumer/group/group-consumer.ts';
 import type { GroupConsumerOptions } from './consumer/group/options.ts';
 import type { ConsumerOptions } from './consumer/options.ts';
+import { loadPart } from './load/on-demand.ts';
 import type { LoadOptions, LoadProgress } from './load/options.ts';
 import type { LoadSource } from './load/source.ts';
-import { type CallBounds, type Entrance, Metadata } from './metadata.ts';
-import { loadPart } from './parts/load.ts';
-import { type LoadedParts, Parts } from './parts/loader.ts';
-import { queryPart } from './parts/query.ts';
-import { tablePart } from './parts/table.ts';
-import { ambientPorts, type ClientPorts } from './ports.ts';
+import { type CallBounds, checkCloseBounds, checkReadBounds } from './options/call-bounds.ts';
+import { type CheckMode, checkOptions, is, lenient, show } from './options/check-options.ts';
 import { type AppendOptions, type AppendRecord, checkAppend } from './producer/append.ts';
 import { Appender, type AppendReceipt } from './producer/appender.ts';
 import type { Later } from './producer/budget.ts';
-import type { ProducerDeps } from './producer/deps.ts';
+import type { ProducerDeps, ProducerPorts } from './producer/deps.ts';
 import type { ProducerOptions } from './producer/options.ts';
 import { Producer } from './producer/producer.ts';
-import type { TransactionalOptions } from './producer/transaction-options.ts';
-import { TransactionalProducer } from './producer/transactional.ts';
 import { EventFeed } from './query/events.ts';
+import { queryPart } from './query/on-demand.ts';
 import type { EventsOptions, NoRowOptions, QueryOptions, RowOptions } from './query/options.ts';
 import { Query } from './query/query.ts';
 import type { QueryRecord } from './query/record.ts';
@@ -48,9 +42,15 @@ import type { QueryRow } from './query/row.ts';
 import type { QueryValidation } from './query/validate.ts';
 import { Queue, type QueueOptions } from './queue/queue.ts';
 import { type ChannelPool, createChannelPool } from './rpc/channel.ts';
-import type { Plain, Serde } from './serde.ts';
+import { type Entrance, Metadata } from './rpc/metadata.ts';
+import { type LoadedParts, Parts } from './rpc/parts.ts';
+import { ambientPorts } from './rpc/ports.ts';
+import { tablePart } from './table/on-demand.ts';
 import type { TableOptions } from './table/options.ts';
 import type { Table } from './table/table.ts';
+import type { TransactionalOptions } from './transaction/options.ts';
+import { TransactionalProducer } from './transaction/transactional.ts';
+import type { Plain, Serde } from './values/serde.ts';
 
 /** The platform's parts of a client, which `connect` supplies. */
 export interface ClientDeps {
@@ -63,7 +63,7 @@ export interface ClientDeps {
   /** The code that the client would otherwise load on demand. */
   readonly parts?: LoadedParts | undefined;
   /** Each port defaults to the platform's. */
-  readonly ports?: Partial<ClientPorts> | undefined;
+  readonly ports?: Partial<ProducerPorts> | undefined;
 }
 
 /** A connection to a cluster. Create one with `connect`, share it within the process, and close it before exiting. */
@@ -75,7 +75,7 @@ export class Client implements AsyncDisposable {
   readonly #metadata: Metadata;
   readonly #session: Session;
   readonly #auth: AuthCalls;
-  readonly #ports: ClientPorts;
+  readonly #ports: ProducerPorts;
   readonly #parts: Parts;
   readonly #childDeps: ProducerDeps;
   readonly #timeoutMs: number;

@@ -11,8 +11,8 @@ export {
   partitionOfKey,
   toOffset,
 } from '@fleetmq/shared';
-export type { Addresses } from './addresses.ts';
 export type { Access, Acl, AclDecision, AclListing, Acls, ListAclsOptions } from './admin/acls.ts';
+export { Admin } from './admin/admin.ts';
 export type { Backup } from './admin/backup.ts';
 export type {
   BackupProblem,
@@ -93,7 +93,6 @@ export type {
   TopicDescription,
 } from './admin/types.ts';
 export type { SetUserOptions, UserListing, Users } from './admin/users.ts';
-export { Admin } from './admin.ts';
 export type {
   AccessToken,
   CreateTokenOptions,
@@ -113,11 +112,11 @@ export { GroupConsumer } from './consumer/group/group-consumer.ts';
 export type { GroupConsumerOptions } from './consumer/group/options.ts';
 export type { RecordContext, RecordFailure, RetryPolicy, RunOptions } from './consumer/group/run.ts';
 export type { TransactedPosition } from './consumer/group/transacted.ts';
+export { NonRetriableError } from './consumer/non-retriable-error.ts';
 export type { ConsumerOptions } from './consumer/options.ts';
 export type { Until } from './consumer/progress.ts';
 export { type ConsumedBatch, ConsumedRecord } from './consumer/record.ts';
 export { type OnUnreadable, UnreadableBatchError } from './consumer/unreadable.ts';
-export { headerBytes, headerText } from './headers.ts';
 export type { LoadRemedy } from './load/fault.ts';
 export { LoadError } from './load/load-error.ts';
 export type {
@@ -133,9 +132,7 @@ export type {
 } from './load/options.ts';
 export { previewLoad } from './load/preview.ts';
 export type { LoadSource } from './load/source.ts';
-export type { CallBounds, Entrance } from './metadata.ts';
-export { NonRetriableError } from './non-retriable-error.ts';
-export type { Isolation, PartitionListing, PartitionRef, Position } from './offsets.ts';
+export type { CallBounds } from './options/call-bounds.ts';
 export type { Acks } from './producer/acks.ts';
 export type { AppendOptions, AppendRecord } from './producer/append.ts';
 export type { AppendReceipt } from './producer/appender.ts';
@@ -144,8 +141,6 @@ export type { Partitioner } from './producer/partitioner.ts';
 export { Producer } from './producer/producer.ts';
 export type { Receipt } from './producer/receipts.ts';
 export type { ForwardedRecord, HeaderInput, ProducerRecord, SendOptions } from './producer/record.ts';
-export type { TransactionalOptions, TransactionOptions } from './producer/transaction-options.ts';
-export { type Transaction, TransactionalProducer } from './producer/transactional.ts';
 export { EventFeed, type FeedEvent } from './query/events.ts';
 export type { ClusterEventCategory, EventsOptions, QueryOptions } from './query/options.ts';
 export type { QueryProgress } from './query/progress.ts';
@@ -162,11 +157,17 @@ export type { Queue, QueueOptions } from './queue/queue.ts';
 export type { WorkerEvents } from './queue/run-job.ts';
 export type { ScheduleDescription, ScheduleOptions, ScheduleTiming } from './queue/schedules.ts';
 export type { Worker, WorkOptions } from './queue/worker.ts';
+export type { Addresses } from './rpc/addresses.ts';
 export { type Channel, type ChannelPool, createChannelPool, type RawMessage, type UnaryCall } from './rpc/channel.ts';
 export { createConnectChannel } from './rpc/connect-channel.ts';
-export { codec, type Plain, type Serde } from './serde.ts';
+export type { Entrance } from './rpc/metadata.ts';
+export type { Isolation, PartitionListing, PartitionRef, Position } from './rpc/offsets.ts';
 export type { TableChange } from './table/entries.ts';
 export { InvalidRecordError } from './table/invalid-record.ts';
 export type { TableOptions } from './table/options.ts';
 export type { Table, TableEvents } from './table/table.ts';
 export type { Updater } from './table/write-plan.ts';
+export type { TransactionalOptions, TransactionOptions } from './transaction/options.ts';
+export { type Transaction, TransactionalProducer } from './transaction/transactional.ts';
+export { headerBytes, headerText } from './values/headers.ts';
+export { codec, type Plain, type Serde } from './values/serde.ts';

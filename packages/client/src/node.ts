@@ -8,14 +8,14 @@ import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { createRpcPool } from '@fleetmq/rpc/client';
 import { DomainError } from '@fleetmq/shared';
 import { nodeChecksum } from '@fleetmq/shared/runtime/checksum';
-import { type Addresses, parseAddresses } from './addresses.ts';
-import { is } from './check-options.ts';
 import { Client, whenReached } from './client.ts';
 import { type ClientOptions, checkConnectOptions, modeOf } from './client-options.ts';
+import { allParts } from './node/all-parts.ts';
 import { laneChannel } from './node/lane-channel.ts';
 import { TlsFailures } from './node/tls-failures.ts';
 import { checkTls, type TlsOptions, tlsRule } from './node/tls-options.ts';
-import { allParts } from './parts/all.ts';
+import { is } from './options/check-options.ts';
+import { type Addresses, parseAddresses } from './rpc/addresses.ts';
 import { createChannelPool } from './rpc/channel.ts';
 
 /** Give exactly one of `url` and `brokers`. */

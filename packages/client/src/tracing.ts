@@ -4,9 +4,10 @@
  */
 import { isSampled } from '@fleetmq/shared';
 import { type Context, context, ROOT_CONTEXT, SpanKind, type TracerProvider, trace } from '@opentelemetry/api';
-import { checkArgument } from './call-bounds.ts';
-import { checkOptions, is, lenient } from './check-options.ts';
-import type { TracedRecord, TracingHooks } from './tracing/hooks.ts';
+import { checkArgument } from './options/call-bounds.ts';
+import { checkOptions, is, lenient } from './options/check-options.ts';
+import type { TracingHooks } from './producer/tracing-hooks.ts';
+import type { TracedRecord } from './rpc/tracing-hooks.ts';
 import { ProcessSpans, runInSpan } from './tracing/process-span.ts';
 import { SendSpan, sendsByBatch } from './tracing/send-span.ts';
 import { startCall } from './tracing/spans.ts';

@@ -5,13 +5,13 @@
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { webCodecs } from '@fleetmq/record/codecs/web';
 import { tableChecksum } from '@fleetmq/shared';
-import { type Addresses, parseAddresses } from './addresses.ts';
-import { is } from './check-options.ts';
 import { Client, whenReached } from './client.ts';
 import { type ClientOptions, checkConnectOptions } from './client-options.ts';
-import { ambientPorts } from './ports.ts';
+import { is } from './options/check-options.ts';
+import { type Addresses, parseAddresses } from './rpc/addresses.ts';
 import { createChannelPool } from './rpc/channel.ts';
 import { createFetchChannel } from './rpc/fetch-channel.ts';
+import { ambientPorts } from './rpc/ports.ts';
 import { StreamSlots } from './rpc/stream-slots.ts';
 import { webProtocols } from './rpc/web-protocols.ts';
 

@@ -12,9 +12,9 @@ import {
   grantToProto,
   type ResourceType,
 } from '../auth/grants.ts';
-import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../call-bounds.ts';
-import { type CheckMode, is, type Rules } from '../check-options.ts';
-import type { CallBounds } from '../metadata.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../options/call-bounds.ts';
+import { type CheckMode, is, type Rules } from '../options/check-options.ts';
 import { checkBody } from '../rpc/errors.ts';
 import type { AdminCalls } from './calls.ts';
 

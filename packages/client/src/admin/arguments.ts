@@ -2,10 +2,10 @@
  * Validation rules for the arguments of admin calls. The client checks types, and the cluster checks limits and state.
  */
 import { DomainError } from '@fleetmq/shared';
-import { checkArgument } from '../call-bounds.ts';
-import { type CheckMode, checkOptions, is, type Rules, show } from '../check-options.ts';
-import type { CallBounds } from '../metadata.ts';
-import type { PartitionRef } from '../offsets.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { checkArgument } from '../options/call-bounds.ts';
+import { type CheckMode, checkOptions, is, type Rules, show } from '../options/check-options.ts';
+import type { PartitionRef } from '../rpc/offsets.ts';
 import type { ConfigChanges, CreateTopicOptions } from './types.ts';
 
 const uint32Max = 2 ** 32 - 1;

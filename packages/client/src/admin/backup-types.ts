@@ -1,5 +1,5 @@
 /** The options and results of `admin.backup`. All times are milliseconds since the Unix epoch. */
-import type { CallBounds } from '../metadata.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
 
 /** Something that is missing from a backup, or cannot be read. */
 export interface BackupProblem {

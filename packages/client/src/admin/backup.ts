@@ -10,9 +10,9 @@ import {
   type BackupProblem as WireProblem,
 } from '@fleetmq/gen/client/backup';
 import { DomainError } from '@fleetmq/shared';
-import { checkArgument, checkCall, checkReadBounds, readSettings } from '../call-bounds.ts';
-import { is } from '../check-options.ts';
-import type { CallBounds } from '../metadata.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { checkArgument, checkCall, checkReadBounds, readSettings } from '../options/call-bounds.ts';
+import { is } from '../options/check-options.ts';
 import { checkBody, durationMs } from '../rpc/errors.ts';
 import { sleep } from '../rpc/retry.ts';
 import { countRule, objectRule, toSettings } from './arguments.ts';

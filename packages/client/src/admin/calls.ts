@@ -6,12 +6,12 @@
  */
 
 import { DomainError, type ErrorName } from '@fleetmq/shared';
-import type { CheckMode } from '../check-options.ts';
-import type { CallBounds, Metadata } from '../metadata.ts';
-import type { Parts } from '../parts/loader.ts';
-import type { ClientPorts } from '../ports.ts';
-import type { Channel, UnaryCall } from '../rpc/channel.ts';
-import { toClientError } from '../rpc/errors.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import type { CheckMode } from '../options/check-options.ts';
+import type { Metadata } from '../rpc/metadata.ts';
+import { orDone, type Run } from '../rpc/or-done.ts';
+import type { Parts } from '../rpc/parts.ts';
+import type { ClientPorts } from '../rpc/ports.ts';
 
 export interface AdminDeps extends CheckMode {
   readonly metadata: Metadata;
@@ -19,8 +19,6 @@ export interface AdminDeps extends CheckMode {
   readonly clientId: string;
   readonly timeoutMs: number;
 }
-
-export type Run<Result> = (channel: Channel, call: UnaryCall) => Promise<Result>;
 
 export class AdminCalls implements CheckMode {
   readonly #metadata: Metadata;
@@ -69,25 +67,6 @@ export class AdminCalls implements CheckMode {
     if (this.#metadata.viaGateway) return;
     throw new DomainError('UNIMPLEMENTED', 'brokers do not serve admin calls: connect to a gateway with { url }');
   }
-}
-
-/**
- * Wraps the attempts of one change. The result is undefined if an earlier attempt, whose response was lost, made the
- * change: a retry then fails with `doneCode`. If that code has other causes too, `isDone` must confirm the state.
- */
-export function orDone<Result>(doneCode: ErrorName, run: Run<Result>, isDone?: Run<boolean>): Run<Result | undefined> {
-  let mayBeDone = false;
-  return async (channel, call) => {
-    try {
-      return await run(channel, call);
-    } catch (thrown) {
-      const error = toClientError(thrown);
-      if (mayBeDone && error.code === doneCode && (await isDone?.(channel, call)) !== false) return undefined;
-      // A server that is shutting down may already have forwarded the call.
-      mayBeDone ||= error.outcomeUnknown || error.code === 'SHUTTING_DOWN';
-      throw error;
-    }
-  };
 }
 
 /** Fetches every page of a list in order, following the page tokens. */

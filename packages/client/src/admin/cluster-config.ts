@@ -1,8 +1,8 @@
 /** The cluster-wide defaults for topic settings. */
 import { AdminService, type DescribeClusterConfigResponse } from '@fleetmq/gen/controller/admin';
-import { checkCall, checkReadBounds } from '../call-bounds.ts';
-import { is } from '../check-options.ts';
-import type { CallBounds } from '../metadata.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { checkCall, checkReadBounds } from '../options/call-bounds.ts';
+import { is } from '../options/check-options.ts';
 import { checkBody } from '../rpc/errors.ts';
 import { checkChanges } from './arguments.ts';
 import type { AdminCalls } from './calls.ts';

@@ -1,7 +1,7 @@
 /** Stands in for the sections of `client.admin` on a platform that loads their code when one is first called. */
 
-import { adminPart } from '../parts/admin.ts';
 import type { AdminDeps } from './calls.ts';
+import { adminPart } from './on-demand.ts';
 import type { Sections, TopicAdmin } from './sections.ts';
 
 /** A synchronous member cannot be deferred, so it has no kind, and the table would not compile. */

@@ -1,8 +1,8 @@
 /** Feature levels, which enable new formats and behavior once every node supports them. */
 import { AdminService, type FeatureLevel } from '@fleetmq/gen/controller/admin';
-import { checkArgument, checkCall, checkReadBounds } from '../call-bounds.ts';
-import { is } from '../check-options.ts';
-import type { CallBounds } from '../metadata.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { checkArgument, checkCall, checkReadBounds } from '../options/call-bounds.ts';
+import { is } from '../options/check-options.ts';
 import { checkBody } from '../rpc/errors.ts';
 import { idRule, objectRule } from './arguments.ts';
 import type { AdminCalls } from './calls.ts';

@@ -1,14 +1,16 @@
 /** Consumer group administration, which works through a gateway or directly with brokers. */
 import { ConsumerService, type GroupLag, type GroupMember, type GroupSummary } from '@fleetmq/gen/client/consumer';
-import { boundsRules, checkArgument, checkCall } from '../call-bounds.ts';
-import { checkIfStrict, is } from '../check-options.ts';
 import { type CommitResult, resultOf } from '../consumer/group/calls.ts';
-import type { CallBounds, Metadata } from '../metadata.ts';
-import { type PartitionRef, type Position, toStartPosition } from '../offsets.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { boundsRules, checkArgument, checkCall } from '../options/call-bounds.ts';
+import { checkIfStrict, is } from '../options/check-options.ts';
 import { CoordinatorCalls } from '../rpc/coordinator.ts';
 import { checkBody } from '../rpc/errors.ts';
+import type { Metadata } from '../rpc/metadata.ts';
+import { type PartitionRef, type Position, toStartPosition } from '../rpc/offsets.ts';
+import { orDone } from '../rpc/or-done.ts';
 import { objectRule } from './arguments.ts';
-import { type AdminCalls, allPages, orDone } from './calls.ts';
+import { type AdminCalls, allPages } from './calls.ts';
 
 export interface GroupDescription {
   /** The group's state, and its total `lag` and `lagTime`. */

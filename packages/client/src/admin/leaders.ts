@@ -1,10 +1,10 @@
 /** Transfers the leadership of partitions to their preferred replicas, or to other in-sync replicas. */
 import { AdminService, type ElectedLeader } from '@fleetmq/gen/controller/admin';
-import { checkBounds } from '../call-bounds.ts';
-import { is } from '../check-options.ts';
-import type { CallBounds } from '../metadata.ts';
-import type { PartitionRef } from '../offsets.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { checkBounds } from '../options/call-bounds.ts';
+import { is } from '../options/check-options.ts';
 import { checkBody } from '../rpc/errors.ts';
+import type { PartitionRef } from '../rpc/offsets.ts';
 import { checkPartitions, idRule } from './arguments.ts';
 import type { AdminCalls } from './calls.ts';
 

@@ -1,8 +1,8 @@
 /** Recent throughput and the usage of topics, which a gateway collects from the brokers. */
 import { MonitoringService, type Rates as WireRates } from '@fleetmq/gen/client/monitoring';
-import { checkCall } from '../call-bounds.ts';
-import { is } from '../check-options.ts';
-import type { CallBounds } from '../metadata.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { checkCall } from '../options/call-bounds.ts';
+import { is } from '../options/check-options.ts';
 import { checkBody, toDuration } from '../rpc/errors.ts';
 import { type AdminCalls, allPages } from './calls.ts';
 

@@ -1,12 +1,14 @@
 /** Administration of the cluster's nodes. */
 import type { BrokerMetadata } from '@fleetmq/gen/common/metadata';
 import { AdminService, type ControllerStatus } from '@fleetmq/gen/controller/admin';
-import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../call-bounds.ts';
-import { is } from '../check-options.ts';
-import type { CallBounds, Metadata } from '../metadata.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../options/call-bounds.ts';
+import { is } from '../options/check-options.ts';
 import { checkBody } from '../rpc/errors.ts';
+import type { Metadata } from '../rpc/metadata.ts';
+import type { Run } from '../rpc/or-done.ts';
 import { idRule, throttleRule } from './arguments.ts';
-import type { AdminCalls, Run } from './calls.ts';
+import type { AdminCalls } from './calls.ts';
 import type {
   AddControllerOptions,
   ClusterDescription,

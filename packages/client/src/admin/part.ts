@@ -1,4 +1,3 @@
-/** The admin code that is loaded on demand: see `parts/loader.ts`. */
+/** The admin code that is loaded on demand: see `rpc/parts.ts`. */
 
-export { common } from '../parts/common.ts';
 export { createSections } from './sections.ts';

@@ -1,7 +1,7 @@
 /** The options and results of the calls in `queues.ts`. */
 import type { RecordHeader } from '@fleetmq/record';
 import type { DomainError, Offset } from '@fleetmq/shared';
-import type { CallBounds } from '../metadata.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
 import type { CreateTopicOptions } from './types.ts';
 
 /** How a queue retries and leases its jobs. Each of these is a topic setting whose name starts with `queue.`. */

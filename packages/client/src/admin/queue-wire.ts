@@ -1,7 +1,7 @@
 /** Converts between the messages of QueueService and the types of `queue-types.ts`. */
 import { type DescribeQueueResponse, type Job, JobState as WireState } from '@fleetmq/gen/client/queue';
 import { toOffset } from '@fleetmq/shared';
-import { is, type Rule } from '../check-options.ts';
+import { is, type Rule } from '../options/check-options.ts';
 import { durationMs } from '../rpc/errors.ts';
 import { idRule } from './arguments.ts';
 import type { JobDescription, JobPosition, JobState, QueueDescription } from './queue-types.ts';
@@ -16,6 +16,11 @@ export const wireStates: Readonly<Record<JobState, WireState>> = {
   delayed: WireState.DELAYED,
   running: WireState.RUNNING,
   dead: WireState.DEAD,
+};
+
+export const finishedStates: Readonly<Partial<Record<WireState, 'completed' | 'cancelled'>>> = {
+  [WireState.COMPLETED]: 'completed',
+  [WireState.CANCELLED]: 'cancelled',
 };
 
 export const wholeRule: Rule = is.integer(0, Number.MAX_SAFE_INTEGER);

@@ -6,15 +6,15 @@
 import { type ListJobsResponse, QueueService } from '@fleetmq/gen/client/queue';
 import type { TopicMetadata } from '@fleetmq/gen/common/metadata';
 import { DomainError, isDomainError, isTopicName, jobsPerCallMax } from '@fleetmq/shared';
-import { checkArgument, checkBounds, checkCall, checkReadBounds, readSettings } from '../call-bounds.ts';
-import { type CheckMode, checkIfStrict, is, show } from '../check-options.ts';
-import type { CallBounds, Metadata } from '../metadata.ts';
-import type { PartitionListing, PartitionRef } from '../offsets.ts';
-import { finishedStates } from '../queue/job-status.ts';
-import { type QueueCall, queueCalls } from '../queue/queue-calls.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { checkArgument, checkBounds, checkCall, checkReadBounds, readSettings } from '../options/call-bounds.ts';
+import { type CheckMode, checkIfStrict, is, show } from '../options/check-options.ts';
 import { checkBody, toClientError } from '../rpc/errors.ts';
+import type { Metadata } from '../rpc/metadata.ts';
+import type { PartitionListing, PartitionRef } from '../rpc/offsets.ts';
 import { createTopicRules, objectRule, toSettings } from './arguments.ts';
 import type { AdminCalls } from './calls.ts';
+import { type QueueCall, queueCalls } from './queue-calls.ts';
 import type {
   ChangedJobs,
   ConfigureQueueOptions,
@@ -26,7 +26,16 @@ import type {
   QueueListing,
   RateLimit,
 } from './queue-types.ts';
-import { jobOf, positionOf, positionRule, queueOf, toWirePosition, wholeRule, wireStates } from './queue-wire.ts';
+import {
+  finishedStates,
+  jobOf,
+  positionOf,
+  positionRule,
+  queueOf,
+  toWirePosition,
+  wholeRule,
+  wireStates,
+} from './queue-wire.ts';
 import type { ConfigChanges, CreateTopicOptions, TopicDescription } from './types.ts';
 
 /** The calls of `Admin` on which queues are built. */

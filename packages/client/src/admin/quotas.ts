@@ -5,9 +5,9 @@
 import { AdminService, type Quota as WireQuota } from '@fleetmq/gen/controller/admin';
 import { DomainError } from '@fleetmq/shared';
 import { checkEach } from '../auth/grants.ts';
-import { checkBounds, checkReadBounds } from '../call-bounds.ts';
-import { is, type Rules } from '../check-options.ts';
-import type { CallBounds } from '../metadata.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { checkBounds, checkReadBounds } from '../options/call-bounds.ts';
+import { is, type Rules } from '../options/check-options.ts';
 import { checkBody, durationMs, toDuration } from '../rpc/errors.ts';
 import type { AdminCalls } from './calls.ts';
 

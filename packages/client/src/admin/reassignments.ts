@@ -9,11 +9,11 @@ import {
 } from '@fleetmq/gen/controller/admin';
 import type { PlannedMove } from '@fleetmq/gen/controller/cluster';
 import { DomainError } from '@fleetmq/shared';
-import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../call-bounds.ts';
-import { is } from '../check-options.ts';
-import type { CallBounds } from '../metadata.ts';
-import type { PartitionRef } from '../offsets.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../options/call-bounds.ts';
+import { is } from '../options/check-options.ts';
 import { checkBody } from '../rpc/errors.ts';
+import type { PartitionRef } from '../rpc/offsets.ts';
 import { sleep } from '../rpc/retry.ts';
 import { checkPartitions, countRule, idRule, throttleRule } from './arguments.ts';
 import type { AdminCalls } from './calls.ts';

@@ -8,11 +8,12 @@ import {
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import { pruneProtobuf } from '@fleetmq/schema';
 import { DomainError } from '@fleetmq/shared';
-import { checkArgument, checkCall, checkReadBounds, readSettings, upsertSettings } from '../call-bounds.ts';
-import { is } from '../check-options.ts';
-import type { CallBounds, Metadata } from '../metadata.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { checkArgument, checkCall, checkReadBounds, readSettings, upsertSettings } from '../options/call-bounds.ts';
+import { is } from '../options/check-options.ts';
 import { checkBody } from '../rpc/errors.ts';
-import { codec, encodeText, isBytes } from '../serde.ts';
+import type { Metadata } from '../rpc/metadata.ts';
+import { codec, encodeText, isBytes } from '../values/serde.ts';
 import { idRule } from './arguments.ts';
 import type { AdminCalls } from './calls.ts';
 

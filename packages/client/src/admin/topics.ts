@@ -3,19 +3,21 @@ import { MetadataService, type TopicSummary } from '@fleetmq/gen/client/metadata
 import type { ConfigEntry, TopicMetadata } from '@fleetmq/gen/common/metadata';
 import { AdminService, type DescribeTopicResponse } from '@fleetmq/gen/controller/admin';
 import { isDomainError, type Offset, randomId, toOffset } from '@fleetmq/shared';
-import { checkArgument, checkBounds, checkCall, checkReadBounds, readSettings } from '../call-bounds.ts';
-import { is, lenient } from '../check-options.ts';
-import type { CallBounds, Metadata } from '../metadata.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { checkArgument, checkBounds, checkCall, checkReadBounds, readSettings } from '../options/call-bounds.ts';
+import { is, lenient } from '../options/check-options.ts';
+import { checkBody } from '../rpc/errors.ts';
+import type { Metadata } from '../rpc/metadata.ts';
 import {
   deleteRecordsBefore,
   listOffsets,
   type PartitionListing,
   type PartitionRef,
   type Position,
-} from '../offsets.ts';
-import { checkBody } from '../rpc/errors.ts';
+} from '../rpc/offsets.ts';
+import type { Run } from '../rpc/or-done.ts';
 import { checkChanges, checkPartitions, createTopicRules, idRule, offsetRule, toSettings } from './arguments.ts';
-import { type AdminCalls, allPages, type Run } from './calls.ts';
+import { type AdminCalls, allPages } from './calls.ts';
 import type {
   ConfigChanges,
   CreateTopicOptions,

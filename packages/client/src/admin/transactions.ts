@@ -4,11 +4,12 @@ import {
   ProducerService,
   type TransactionSummary,
 } from '@fleetmq/gen/client/producer';
-import { checkArgument, checkBounds, checkCall, checkReadBounds, readSettings } from '../call-bounds.ts';
-import { is } from '../check-options.ts';
-import type { CallBounds, Metadata } from '../metadata.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { checkArgument, checkBounds, checkCall, checkReadBounds, readSettings } from '../options/call-bounds.ts';
+import { is } from '../options/check-options.ts';
 import { CoordinatorCalls } from '../rpc/coordinator.ts';
 import { checkBody } from '../rpc/errors.ts';
+import type { Metadata } from '../rpc/metadata.ts';
 import { type AdminCalls, allPages } from './calls.ts';
 
 export interface ListTransactionsOptions extends CallBounds {

@@ -4,8 +4,8 @@ import type { GetClusterMetadataResponseSchema } from '@fleetmq/gen/client/metad
 import type { ConfigEntry, TopicMetadata } from '@fleetmq/gen/common/metadata';
 import type { DescribeClusterResponseSchema, FailedReplica } from '@fleetmq/gen/controller/admin';
 import type { Offset } from '@fleetmq/shared';
-import type { CallBounds } from '../metadata.ts';
-import type { PartitionRef } from '../offsets.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import type { PartitionRef } from '../rpc/offsets.ts';
 
 export interface CreateTopicOptions extends CallBounds {
   /** Default 1. The controllers' `limits.partitions-per-topic` caps it, by default at 10,000. */

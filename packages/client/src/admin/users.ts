@@ -2,9 +2,9 @@
 import { AuthService } from '@fleetmq/gen/client/auth';
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import { deriveCredential, fetchSalt, scramMechanism } from '@fleetmq/security/scram';
-import { checkArgument, checkBounds, checkCall, checkReadBounds, upsertSettings } from '../call-bounds.ts';
-import { is } from '../check-options.ts';
-import type { CallBounds } from '../metadata.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { checkArgument, checkBounds, checkCall, checkReadBounds, upsertSettings } from '../options/call-bounds.ts';
+import { is } from '../options/check-options.ts';
 import { checkBody, toClientError } from '../rpc/errors.ts';
 import { countRule } from './arguments.ts';
 import type { AdminCalls } from './calls.ts';

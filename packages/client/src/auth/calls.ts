@@ -1,11 +1,12 @@
 /** The calls of AuthService that applications make, with their results as plain values. `Client` documents them. */
 import { AuthService } from '@fleetmq/gen/client/auth';
 import { chunksOf, DomainError } from '@fleetmq/shared';
-import { orDone } from '../admin/calls.ts';
-import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../call-bounds.ts';
-import { type CheckMode, is } from '../check-options.ts';
-import type { CallBounds, Metadata } from '../metadata.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../options/call-bounds.ts';
+import { type CheckMode, is } from '../options/check-options.ts';
 import { checkBody, durationMs, toDuration } from '../rpc/errors.ts';
+import type { Metadata } from '../rpc/metadata.ts';
+import { orDone } from '../rpc/or-done.ts';
 import { type Complete, checkEach, completeGrant, type Grant, grantRules, grantToProto } from './grants.ts';
 import { checkPasswordAuth, type PasswordAuth } from './options.ts';
 import type { Session } from './session.ts';

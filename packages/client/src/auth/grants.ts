@@ -1,8 +1,8 @@
 /** The vocabulary that ACLs and the scopes of tokens share. */
 import { DomainError } from '@fleetmq/shared';
-import { checkArgument } from '../call-bounds.ts';
-import { type CheckMode, type CheckSettings, checkOptions, is, type Rules } from '../check-options.ts';
-import { warnOfIgnored } from '../ignored-keys.ts';
+import { checkArgument } from '../options/call-bounds.ts';
+import { type CheckMode, type CheckSettings, checkOptions, is, type Rules } from '../options/check-options.ts';
+import { warnOfIgnored } from '../options/ignored-keys.ts';
 
 /** Allowing READ, WRITE, ALTER or DELETE also allows DESCRIBE. */
 export type Operation = 'READ' | 'WRITE' | 'CREATE' | 'DELETE' | 'ALTER' | 'DESCRIBE' | 'ALL';

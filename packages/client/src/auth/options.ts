@@ -1,6 +1,6 @@
 /** The credentials that a client can be given, and their validation. No message ever quotes a password or a token. */
 import { ConnectionError, DomainError } from '@fleetmq/shared';
-import { type CheckMode, checkOptions, checkValue, is } from '../check-options.ts';
+import { type CheckMode, checkOptions, checkValue, is } from '../options/check-options.ts';
 
 /** A user's name and password. The client logs in with SCRAM-SHA-256, so the password itself is never sent. */
 export interface PasswordAuth {

@@ -4,11 +4,11 @@
  * rotation in progress, and is retriable for a grace period.
  */
 import { DomainError, type ErrorName, isDomainError } from '@fleetmq/shared';
-import { checkValue, show } from '../check-options.ts';
-import type { ClientPorts } from '../ports.ts';
+import { checkValue, show } from '../options/check-options.ts';
 import { asRetriable } from '../rpc/errors.ts';
+import type { ClientPorts } from '../rpc/ports.ts';
 import { withDeadline } from '../rpc/retry.ts';
-import { propertyOf } from '../thrown.ts';
+import { propertyOf } from '../values/thrown.ts';
 import { passwordRule, type TokenProvider, tokenRule } from './options.ts';
 
 export interface SecretContext {

@@ -9,9 +9,10 @@
  * makes the error retriable. The caller's own retry, which knows how to keep records in order, then gets a new token.
  */
 import { DomainError } from '@fleetmq/shared';
-import type { CallBounds, Metadata } from '../metadata.ts';
-import type { ClientPorts } from '../ports.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
 import { asRetriable, toClientError } from '../rpc/errors.ts';
+import type { Metadata } from '../rpc/metadata.ts';
+import type { ClientPorts } from '../rpc/ports.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import type { Auth, PasswordAuth } from './options.ts';
 import { type IssuedToken, PasswordSource, ProviderSource, type TokenSource } from './token-sources.ts';

@@ -3,14 +3,10 @@
  * wrong. A partition may carry other properties, because records and batches are passed as partitions.
  */
 import { DomainError, isDomainError } from '@fleetmq/shared';
-import { checkValue, is, type Rule } from '../check-options.ts';
-import { type PartitionRef, type Position, toStartPosition } from '../offsets.ts';
+import { checkValue, is, type Rule, wholeNumber } from '../options/check-options.ts';
+import { type PartitionRef, type Position, toStartPosition } from '../rpc/offsets.ts';
 
 export const nonEmptyString: Rule = is.rule('a non-empty string', (value) => is.string.accepts(value) && value !== '');
-export const wholeNumber: Rule = is.rule(
-  'a whole number, 0 or more',
-  (value) => Number.isSafeInteger(value) && (value as number) >= 0,
-);
 
 const partitionObject = is.rule('{ topic, partition }', (value) => typeof value === 'object' && value !== null);
 const partitionList = is.rule('a list of { topic, partition }', Array.isArray);

@@ -8,20 +8,14 @@
  * order.
  */
 import { type DomainError, formatTopicPartition, type Offset, type Timers } from '@fleetmq/shared';
-import { checkCloseBounds, checkReadBounds } from '../call-bounds.ts';
-import { type CheckMode, checkNoOptions, is } from '../check-options.ts';
-import type { CallBounds } from '../metadata.ts';
-import type { PartitionRef, Position } from '../offsets.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { checkCloseBounds, checkReadBounds } from '../options/call-bounds.ts';
+import { type CheckMode, checkNoOptions, is, wholeNumber } from '../options/check-options.ts';
 import { cancelled } from '../rpc/errors.ts';
+import type { PartitionRef, Position } from '../rpc/offsets.ts';
 import { withDeadline } from '../rpc/retry.ts';
-import {
-  checkArgument,
-  checkPartition,
-  checkPartitions,
-  checkPosition,
-  notAssigned,
-  wholeNumber,
-} from './arguments.ts';
+import { allowManyListeners } from '../rpc/signals.ts';
+import { checkArgument, checkPartition, checkPartitions, checkPosition, notAssigned } from './arguments.ts';
 import { NamedPartitions } from './named-partitions.ts';
 import { type ConsumerDeps, type ConsumerOptions, checkConsumerOptions, type ReaderOptions } from './options.ts';
 import { originOf } from './plan.ts';
@@ -29,7 +23,6 @@ import type { PartitionProgress } from './progress.ts';
 import { type OpenedBatch, type PartitionSource, RecordReader } from './reader.ts';
 import type { ConsumedBatch, ConsumedRecord } from './record.ts';
 import { recordIterator } from './record-iterator.ts';
-import { allowManyListeners } from './signals.ts';
 
 /**
  * Reads records from one or more partitions. Create it with `client.consumer()`, and read it with one `for await` loop

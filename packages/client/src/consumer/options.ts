@@ -9,13 +9,14 @@ import {
   is,
   type Rule,
   type Rules,
-} from '../check-options.ts';
-import type { Metadata } from '../metadata.ts';
-import type { Isolation, PartitionRef, Position } from '../offsets.ts';
-import type { ClientPorts } from '../ports.ts';
+  wholeNumber,
+} from '../options/check-options.ts';
 import type { Later } from '../producer/budget.ts';
-import type { Serde } from '../serde.ts';
-import { checkArgument, checkPartitions, checkPosition, nonEmptyString, wholeNumber } from './arguments.ts';
+import type { Metadata } from '../rpc/metadata.ts';
+import type { Isolation, PartitionRef, Position } from '../rpc/offsets.ts';
+import type { ClientPorts } from '../rpc/ports.ts';
+import type { Serde } from '../values/serde.ts';
+import { checkArgument, checkPartitions, checkPosition, nonEmptyString } from './arguments.ts';
 import type { FetcherOptions } from './fetcher.ts';
 import type { Until } from './progress.ts';
 import type { OnUnreadable } from './unreadable.ts';

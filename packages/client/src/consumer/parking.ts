@@ -8,8 +8,8 @@
  * about `parkMs`.
  */
 import { formatTopicPartition, type Timer } from '@fleetmq/shared';
-import type { PartitionRef } from '../offsets.ts';
-import type { ClientPorts } from '../ports.ts';
+import type { PartitionRef } from '../rpc/offsets.ts';
+import type { ClientPorts } from '../rpc/ports.ts';
 import { notAssigned } from './arguments.ts';
 import type { ReceiveBuffer } from './buffer.ts';
 import type { PartitionProgress } from './progress.ts';

@@ -1,7 +1,7 @@
 /** Resolves the topics and positions that the caller named into partitions and offsets. */
 import type { Offset } from '@fleetmq/shared';
-import type { Metadata } from '../metadata.ts';
-import { findOffsets, type Isolation, type PartitionRef, type Position } from '../offsets.ts';
+import type { Metadata } from '../rpc/metadata.ts';
+import { findOffsets, type Isolation, type PartitionRef, type Position } from '../rpc/offsets.ts';
 import type { ConsumerDeps, ConsumerOptions } from './options.ts';
 
 interface Bounds {

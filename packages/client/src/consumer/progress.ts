@@ -10,7 +10,7 @@
  * finished when delivered >= end.
  */
 import { assert, type DomainError, type Offset, toOffset } from '@fleetmq/shared';
-import { LazyAbortController } from './signals.ts';
+import { LazyAbortController } from '../rpc/signals.ts';
 
 export class PartitionProgress {
   readonly topic: string;

@@ -5,10 +5,11 @@
  * Reading ends when every partition has reached its end, after a record count, or with an error that `next` throws.
  */
 import { DomainError, formatTopicPartition, type Offset } from '@fleetmq/shared';
-import type { CallBounds } from '../metadata.ts';
-import { findOffsets, type Isolation, type PartitionRef } from '../offsets.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
 import { cancelled } from '../rpc/errors.ts';
-import { codec, type Serde } from '../serde.ts';
+import { findOffsets, type Isolation, type PartitionRef } from '../rpc/offsets.ts';
+import { sharedAbortController } from '../rpc/signals.ts';
+import { codec, type Serde } from '../values/serde.ts';
 import { ReceiveBuffer } from './buffer.ts';
 import { EventLoopYield } from './event-loop-yield.ts';
 import { Fetcher, type GroupHooks } from './fetcher.ts';
@@ -18,7 +19,6 @@ import { Parking } from './parking.ts';
 import { type Placed, resolvePositions } from './plan.ts';
 import { countOf, type PartitionProgress } from './progress.ts';
 import { type BufferedBatch, type ConsumedRecord, isVoidAt, recordsOf, type Serdes } from './record.ts';
-import { sharedAbortController } from './signals.ts';
 import { UnreadableBatches } from './unreadable.ts';
 
 export interface OpenedBatch<Key, Value> {

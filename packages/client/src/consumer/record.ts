@@ -14,7 +14,7 @@ import {
 } from '@fleetmq/record';
 import type { DomainError, Offset } from '@fleetmq/shared';
 import { original } from '../producer/forwarding.ts';
-import type { Serde } from '../serde.ts';
+import type { Serde } from '../values/serde.ts';
 import type { PartitionProgress } from './progress.ts';
 
 export interface Serdes<Key, Value> {

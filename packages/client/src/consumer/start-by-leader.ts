@@ -4,9 +4,9 @@
  * joint lookup reports errors.
  */
 import { pause } from '@fleetmq/shared';
-import { lateMs, type Metadata } from '../metadata.ts';
-import type { PartitionRef } from '../offsets.ts';
 import { toClientError } from '../rpc/errors.ts';
+import { lateMs, type Metadata } from '../rpc/metadata.ts';
+import type { PartitionRef } from '../rpc/offsets.ts';
 import { withSignal } from '../rpc/with-signal.ts';
 
 export interface StartSteps<Target, Found> {

@@ -1,6 +1,6 @@
 /** Aborts a stream that receives no bytes for too long. It is suspended while the consumer itself is not reading. */
 import { DomainError, type Timer } from '@fleetmq/shared';
-import type { ClientPorts } from '../ports.ts';
+import type { ClientPorts } from '../rpc/ports.ts';
 
 export class Watchdog {
   readonly #silenceMs: number;

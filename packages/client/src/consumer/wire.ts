@@ -6,8 +6,8 @@ import { create, toBinary } from '@bufbuild/protobuf';
 import { SubscribeRequestSchema } from '@fleetmq/gen/client/consumer';
 import type { CompressionType } from '@fleetmq/gen/common/types';
 import { WireReader, wireBytes } from '@fleetmq/shared';
-import { type Isolation, isolationLevelOf, toStartPosition } from '../offsets.ts';
 import { toDuration } from '../rpc/errors.ts';
+import { type Isolation, isolationLevelOf, toStartPosition } from '../rpc/offsets.ts';
 import type { PartitionProgress } from './progress.ts';
 
 export interface SubscribeHead {

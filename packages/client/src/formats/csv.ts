@@ -1,5 +1,5 @@
 /** Writes CSV. Cells are given as JSON text, so no number is rounded on its way to the file. */
-import { type ExportedRecord, recordToObject } from './record-json.ts';
+import { type ExportedRecord, recordToObject } from '../values/record-json.ts';
 
 export interface CsvStyle {
   /**

@@ -1,15 +1,8 @@
 /** The text formats and views that the command line and the web console share. */
 export { binaryFormatOf, headOf, markedEncodingOf } from '@fleetmq/record/rows';
 export { formatPartitionRanges, parseDuration, parsePartitionRange } from '@fleetmq/shared';
-export { backupHealthOf, describeTopicBackup } from './backup.ts';
-export { type CsvStyle, csvField, recordCells, recordColumns } from './csv.ts';
-export { type CurrentValues, readCurrentValues } from './current-values.ts';
-export { escapeBytes, escapeJson, escapeLines, escapeText, toText } from './escape.ts';
-export { jobAt } from './job-at.ts';
-export { describeReading } from './load-report.ts';
-export { countOf, formatBytes, formatDuration } from './quantities.ts';
-export { type AnyJob, formatJob, formatRateLimit, formatTiming, isFinished, queueStateOf, undecoded } from './queue.ts';
-export { DecodeTally, findSchema, RecordDecoder } from './record-decoder.ts';
+export { type DecodedValue, decodePrefixedJson, type ValueCodec, valueCodecOf } from '../admin/value-codec.ts';
+export { escapeBytes, escapeJson, escapeLines, escapeText, toText } from '../values/escape.ts';
 export {
   bytesToJson,
   checkDecoded,
@@ -18,8 +11,15 @@ export {
   readExportedRecord,
   recordToJson,
   toBase64,
-} from './record-json.ts';
-export { type DecodedValue, decodePrefixedJson, type ValueCodec, valueCodecOf } from './schema.ts';
+} from '../values/record-json.ts';
+export { backupHealthOf, describeTopicBackup } from './backup.ts';
+export { type CsvStyle, csvField, recordCells, recordColumns } from './csv.ts';
+export { type CurrentValues, readCurrentValues } from './current-values.ts';
+export { jobAt } from './job-at.ts';
+export { describeReading } from './load-report.ts';
+export { countOf, formatBytes, formatDuration } from './quantities.ts';
+export { type AnyJob, formatJob, formatRateLimit, formatTiming, isFinished, queueStateOf, undecoded } from './queue.ts';
+export { DecodeTally, findSchema, RecordDecoder } from './record-decoder.ts';
 export {
   enforcementWarnings,
   type FieldOutline,

@@ -2,7 +2,7 @@
 import type { JobDescription, JobPosition, QueueListing, RateLimit } from '../admin/queue-types.ts';
 import type { JobStatus } from '../queue/job-status.ts';
 import type { ScheduleTiming } from '../queue/schedules.ts';
-import { codec, type Serde } from '../serde.ts';
+import { codec, type Serde } from '../values/serde.ts';
 import { formatDuration } from './quantities.ts';
 
 /** The options of `client.queue` for a tool that does not know the application's codecs. */

@@ -3,11 +3,11 @@
  * runs for long picks up new versions: soon after a record that does not fit, and otherwise from time to time.
  */
 import { isDomainError } from '@fleetmq/shared';
+import type { Admin } from '../admin/admin.ts';
 import type { TopicSchema } from '../admin/schemas.ts';
-import type { Admin } from '../admin.ts';
+import { type DecodedValue, decodePrefixedJson, type ValueCodec, valueCodecOf } from '../admin/value-codec.ts';
+import type { ExportedRecord } from '../values/record-json.ts';
 import { countOf } from './quantities.ts';
-import type { ExportedRecord } from './record-json.ts';
-import { type DecodedValue, decodePrefixedJson, type ValueCodec, valueCodecOf } from './schema.ts';
 
 type SchemaReader = Pick<Admin, 'listTopics' | 'schemas'>;
 type Decodable = Pick<ExportedRecord, 'topic' | 'partition' | 'offset' | 'valueBytes'>;

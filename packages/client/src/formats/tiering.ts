@@ -1,5 +1,5 @@
 /** Describes the problems of tiered storage for the command line and the console. */
-import type { PartitionListing } from '../offsets.ts';
+import type { PartitionListing } from '../rpc/offsets.ts';
 import { countOf } from './quantities.ts';
 
 const problemsShown = 5;

@@ -3,7 +3,7 @@
  * up its highest keys, so it is always exact for the range of keys that it still covers.
  */
 import type { ConsumedRecord } from '../consumer/record.ts';
-import { toLatin1 } from './escape.ts';
+import { toLatin1 } from '../values/escape.ts';
 
 export type RawRecord = Pick<
   ConsumedRecord<unknown, unknown>,

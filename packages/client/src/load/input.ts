@@ -4,10 +4,10 @@
  * over a sample. Nothing is yielded before the first pass has succeeded.
  */
 import { type Checksum, concatBytes, pause, type Timers } from '@fleetmq/shared';
-import { withTriedRemedies } from './csv/advice.ts';
-import { Converter, type CsvPlan } from './csv/converter.ts';
-import { findLayout } from './csv/layout.ts';
-import { Survey } from './csv/survey.ts';
+import { withTriedRemedies } from './csv-advice.ts';
+import { Converter, type CsvPlan } from './csv-converter.ts';
+import { findLayout } from './csv-layout.ts';
+import { Survey } from './csv-survey.ts';
 import { ReadFault } from './fault.ts';
 import type { CsvColumn, CsvLayout, ReadOptions } from './options.ts';
 import type { FieldReadings } from './schema.ts';

@@ -1,10 +1,10 @@
 /** The options, results and errors of `client.load()` and `previewLoad()`. */
 import { DomainError } from '@fleetmq/shared';
 import type { TopicSchema } from '../admin/schemas.ts';
-import { checkCall } from '../call-bounds.ts';
-import { type CheckMode, checkOptions, checkValue, is, lenient } from '../check-options.ts';
-import type { CallBounds } from '../metadata.ts';
-import { isBytes } from '../serde.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { checkCall } from '../options/call-bounds.ts';
+import { type CheckMode, checkOptions, checkValue, is, lenient } from '../options/check-options.ts';
+import { isBytes } from '../values/serde.ts';
 import type { LoadRemedy } from './fault.ts';
 
 /** The options that decide which records an input holds. */

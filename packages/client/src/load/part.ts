@@ -1,4 +1,3 @@
-/** The load code that is loaded on demand: see `parts/loader.ts`. */
+/** The load code that is loaded on demand: see `rpc/parts.ts`. */
 
-export { common } from '../parts/common.ts';
 export { Load } from './load.ts';

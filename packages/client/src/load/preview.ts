@@ -2,9 +2,9 @@
 import { readNdjsonRow } from '@fleetmq/record/rows';
 import { Mismatch } from '@fleetmq/schema';
 import { gather, whenAborted } from '@fleetmq/shared';
-import { valueCodecOf } from '../formats/schema.ts';
-import { ambientPorts } from '../ports.ts';
+import { valueCodecOf } from '../admin/value-codec.ts';
 import { cancelled } from '../rpc/errors.ts';
+import { ambientPorts } from '../rpc/ports.ts';
 import { ReadFault, syntaxFault } from './fault.ts';
 import { LoadInput } from './input.ts';
 import { LoadError } from './load-error.ts';

@@ -5,13 +5,13 @@
 import { BatchBuilder } from '@fleetmq/record';
 import { readLine } from '@fleetmq/record/rows';
 import { type Checksum, concatBytes, isDomainError, WireWriter } from '@fleetmq/shared';
+import { toTimestampMs } from '../producer/record-fields.ts';
 import {
   type ExportedRecord,
   exportedLineBytesMax,
   readExportedRecord,
   resultsOpening,
-} from '../formats/record-json.ts';
-import { toTimestampMs } from '../producer/record-fields.ts';
+} from '../values/record-json.ts';
 import { ReadFault } from './fault.ts';
 import { RowBuffer } from './rows.ts';
 

@@ -7,7 +7,7 @@ import { isWrapperDesc } from '@bufbuild/protobuf/wkt';
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { SchemaFormat } from '@fleetmq/gen/common/schema';
 import { loadMessageType, parseJsonSchema, resolvePointer, type SchemaDefinition } from '@fleetmq/schema';
-import type { CallBounds } from '../metadata.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
 import type { ProducerDeps } from '../producer/deps.ts';
 import { checkBody } from '../rpc/errors.ts';
 

@@ -1,6 +1,6 @@
 /** Reads the kinds of input that `client.load()` accepts as pieces of bytes. */
 import { DomainError } from '@fleetmq/shared';
-import { show } from '../check-options.ts';
+import { show } from '../options/check-options.ts';
 
 /** The part of `ReadableStream` that every browser has. Safari cannot iterate one. */
 interface WebStream {

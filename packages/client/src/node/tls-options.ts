@@ -1,7 +1,7 @@
 /** The `tls` option of the Node client, and its validation. No message ever quotes a key. */
 import { createSecureContext } from 'node:tls';
 import { DomainError } from '@fleetmq/shared';
-import { type CheckMode, checkOptions, is, type Rules } from '../check-options.ts';
+import { type CheckMode, checkOptions, is, type Rules } from '../options/check-options.ts';
 
 /** The contents of a PEM file, not its path. */
 export type Pem = string | Uint8Array;

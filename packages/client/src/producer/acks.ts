@@ -1,7 +1,7 @@
 /** The acknowledgment levels of a write, and their validation. */
 import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
 import { DomainError } from '@fleetmq/shared';
-import { show } from '../check-options.ts';
+import { show } from '../options/check-options.ts';
 
 /** When a write is acknowledged. A number means durable on that many replicas, including the leader. */
 export type Acks = 'none' | 'leader' | 'majority' | 'all' | number;

@@ -1,11 +1,10 @@
 /** Validates and encodes the arguments of `client.append`. Mistakes are INVALID_REQUEST, and nothing is sent. */
 import { isTopicName } from '@fleetmq/shared';
-import { checkArgument, checkCall } from '../call-bounds.ts';
-import { type CheckMode, is, type Rule } from '../check-options.ts';
-import { wholeNumber } from '../consumer/arguments.ts';
-import type { CallBounds } from '../metadata.ts';
-import type { PartitionRef } from '../offsets.ts';
-import { type Plain, plainSerde, type Serde } from '../serde.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { checkArgument, checkCall } from '../options/call-bounds.ts';
+import { type CheckMode, is, type Rule, wholeNumber } from '../options/check-options.ts';
+import type { PartitionRef } from '../rpc/offsets.ts';
+import { type Plain, plainSerde, type Serde } from '../values/serde.ts';
 import type { OutgoingRecord } from './batch.ts';
 import { completeSpread } from './forwarding.ts';
 import { producerRules } from './options.ts';

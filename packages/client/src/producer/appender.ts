@@ -18,17 +18,17 @@ import {
   toOffset,
   topicReplaced,
 } from '@fleetmq/shared';
-import { sharedAbortController } from '../consumer/signals.ts';
-import type { CallBounds } from '../metadata.ts';
-import { unroutable } from '../offsets.ts';
-import { type ProducerCode, producerPart } from '../parts/producer.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
 import type { UnaryCall } from '../rpc/channel.ts';
 import { asRetriable, errorOfResult, isOutcomeUnknown, toClientError, toDuration, withOutcome } from '../rpc/errors.ts';
+import { unroutable } from '../rpc/offsets.ts';
 import { withDeadline, withRetries } from '../rpc/retry.ts';
+import { sharedAbortController } from '../rpc/signals.ts';
 import { withSignal } from '../rpc/with-signal.ts';
 import type { Append } from './append.ts';
 import type { ProducerDeps } from './deps.ts';
 import type { IdentitySource } from './identity.ts';
+import { type ProducerCode, producerPart } from './on-demand.ts';
 import type { Receipt } from './receipts.ts';
 
 /** Where an append was written. `offset` is that of its first record. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ambientPorts } from '../ports.ts';
+import { ambientPorts } from '../rpc/ports.ts';
 import { Budget } from './budget.ts';
 
 const { timers } = ambientPorts;

@@ -2,12 +2,17 @@
 
 import type { Codecs } from '@fleetmq/record';
 import type { Checksum } from '@fleetmq/shared';
-import type { CheckMode } from '../check-options.ts';
-import type { Metadata } from '../metadata.ts';
-import type { Parts } from '../parts/loader.ts';
-import type { ClientPorts } from '../ports.ts';
+import type { CheckMode } from '../options/check-options.ts';
+import type { Metadata } from '../rpc/metadata.ts';
+import type { Parts } from '../rpc/parts.ts';
+import type { ClientPorts } from '../rpc/ports.ts';
 import type { Later } from './budget.ts';
 import type { Identities } from './identity.ts';
+import type { TracingHooks } from './tracing-hooks.ts';
+
+export interface ProducerPorts extends ClientPorts {
+  readonly tracing?: TracingHooks | undefined;
+}
 
 export interface ProducerDeps extends CheckMode {
   readonly metadata: Metadata;
@@ -15,7 +20,7 @@ export interface ProducerDeps extends CheckMode {
   readonly codecs: Codecs;
   readonly checksum: Checksum;
   readonly later: Later;
-  readonly ports: ClientPorts;
+  readonly ports: ProducerPorts;
   readonly parts: Parts;
   /** Present if the producer belongs to a single transaction. */
   readonly transaction?: (Identities & { readonly transactionalId: string }) | undefined;

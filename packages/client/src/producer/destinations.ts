@@ -7,9 +7,9 @@
  * producer always keeps leaders apart.
  */
 import { DomainError, type Timer } from '@fleetmq/shared';
-import { lateMs, type Metadata } from '../metadata.ts';
-import type { PartitionRef } from '../offsets.ts';
 import type { Channel } from '../rpc/channel.ts';
+import { lateMs, type Metadata } from '../rpc/metadata.ts';
+import type { PartitionRef } from '../rpc/offsets.ts';
 import type { CarriedRequest } from './request-dispatcher.ts';
 
 export interface Destination {

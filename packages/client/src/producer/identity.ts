@@ -7,8 +7,8 @@
  */
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import type { DomainError } from '@fleetmq/shared';
-import type { Metadata } from '../metadata.ts';
 import { checkBody, toClientError } from '../rpc/errors.ts';
+import type { Metadata } from '../rpc/metadata.ts';
 import type { ProducerIdentity } from './window.ts';
 
 /** Supplies producer IDs to partitions. */

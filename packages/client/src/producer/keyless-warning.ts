@@ -1,5 +1,5 @@
 /** Warns of records without a key in a compacted topic. Brokers accept them, but compaction can never delete them. */
-import type { Metadata, TopicView } from '../metadata.ts';
+import type { Metadata, TopicView } from '../rpc/metadata.ts';
 
 /** Kept per client rather than per producer, because every transaction has a producer of its own. */
 const warnedTopics = new WeakMap<Metadata, Set<string>>();

@@ -1,8 +1,8 @@
 /** The options of a producer, with their defaults and limits. They are checked once, when the producer is created. */
 import { type BuildOptions, type Codecs, codecId, requireCodec } from '@fleetmq/record';
 import { DomainError, type Random } from '@fleetmq/shared';
-import { type CheckMode, type CheckSettings, checkOptions, is, type Rules, show } from '../check-options.ts';
-import type { Serde } from '../serde.ts';
+import { type CheckMode, type CheckSettings, checkOptions, is, type Rules, show } from '../options/check-options.ts';
+import type { Serde } from '../values/serde.ts';
 import { type Acks, checkAcks } from './acks.ts';
 import type { Partitioner } from './partitioner.ts';
 

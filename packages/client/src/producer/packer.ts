@@ -19,7 +19,7 @@ import {
   viewRecords,
 } from '@fleetmq/record';
 import { type Checksum, DomainError, isDomainError, Ring } from '@fleetmq/shared';
-import { describeThrown } from '../thrown.ts';
+import { describeThrown } from '../values/thrown.ts';
 import type { Halves, PackedHalf, ProducerBatch } from './batch.ts';
 
 export interface PackerOptions {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seededRandom } from '@fleetmq/shared';
-import type { TopicView } from '../metadata.ts';
+import type { TopicView } from '../rpc/metadata.ts';
 import { fixedPartition, StickyChoice } from './partitioner.ts';
 
 function topic(...leaders: number[]): TopicView {

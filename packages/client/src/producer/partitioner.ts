@@ -4,8 +4,8 @@
  * batches. That choice avoids partitions that have no leader or are stalled; the keyed choice never does.
  */
 import { DomainError, partitionOfKey, type Random } from '@fleetmq/shared';
-import { show } from '../check-options.ts';
-import type { PartitionView, TopicView } from '../metadata.ts';
+import { show } from '../options/check-options.ts';
+import type { PartitionView, TopicView } from '../rpc/metadata.ts';
 
 /**
  * Chooses the partition of a record that names none, or returns undefined for the default choice. If it throws, that

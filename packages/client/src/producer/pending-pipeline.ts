@@ -3,8 +3,8 @@
  * budget. If the code does not load, they fail as unsent, and the next record tries again.
  */
 import { DomainError } from '@fleetmq/shared';
-import { producerPart } from '../parts/producer.ts';
 import { toClientError } from '../rpc/errors.ts';
+import { producerPart } from './on-demand.ts';
 import type { Pipeline, PipelineSetup } from './pipeline.ts';
 import type { TellPlaced } from './receipts.ts';
 import { type Accepted, keepRecord } from './record.ts';

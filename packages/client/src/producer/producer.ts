@@ -8,18 +8,17 @@
  * everything that is accepted but not settled.
  */
 import { DomainError, isTopicName, whenAborted } from '@fleetmq/shared';
-import { checkArgument, checkCall, checkCloseBounds, checkReadBounds } from '../call-bounds.ts';
-import { is, show } from '../check-options.ts';
-import type { CallBounds } from '../metadata.ts';
-import { producerPart } from '../parts/producer.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { checkArgument, checkCall, checkCloseBounds, checkReadBounds } from '../options/call-bounds.ts';
+import { is, show } from '../options/check-options.ts';
 import { cancelled, toClientError, withOutcome } from '../rpc/errors.ts';
 import { withDeadline } from '../rpc/retry.ts';
-import { type Plain, plainSerde, type Serde } from '../serde.ts';
-import type { SendTrace } from '../tracing/hooks.ts';
+import { type Plain, plainSerde, type Serde } from '../values/serde.ts';
 import { Budget, type Share } from './budget.ts';
 import { DeliveryReports } from './delivery-reports.ts';
 import type { ProducerDeps } from './deps.ts';
 import { completeSpread } from './forwarding.ts';
+import { producerPart } from './on-demand.ts';
 import { type CheckedOptions, checkProducerOptions, type ProducerOptions, withDefaults } from './options.ts';
 import { PendingPipeline } from './pending-pipeline.ts';
 import type { Pipeline } from './pipeline.ts';
@@ -34,6 +33,7 @@ import {
   withContext,
 } from './record.ts';
 import { boundsOf, checkListOptions, type SendChecks, sendChecksOf } from './send-checks.ts';
+import type { SendTrace } from './tracing-hooks.ts';
 
 /** This many more records reuse one clock reading, which would otherwise be a tenth of a small record's cost. */
 const recordsPerTime = 63;

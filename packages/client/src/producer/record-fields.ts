@@ -4,8 +4,8 @@
  */
 import { defaultBatchLimits, type RecordHeader } from '@fleetmq/record';
 import { DomainError } from '@fleetmq/shared';
-import { show } from '../check-options.ts';
-import { encodeText, isBytes } from '../serde.ts';
+import { show } from '../options/check-options.ts';
+import { encodeText, isBytes } from '../values/serde.ts';
 
 /** Brokers do not inspect compressed batches, and a reader rejects a whole batch if one record has more headers. */
 const { headersMax } = defaultBatchLimits;

@@ -3,12 +3,12 @@
  */
 import type { RecordHeader } from '@fleetmq/record';
 import { DomainError, isDomainError } from '@fleetmq/shared';
-import { show } from '../check-options.ts';
-import { isBytes, type Plain, preferReceived, type Serde } from '../serde.ts';
-import type { SendTrace } from '../tracing/hooks.ts';
+import { show } from '../options/check-options.ts';
+import { isBytes, type Plain, preferReceived, type Serde } from '../values/serde.ts';
 import type { OutgoingRecord } from './batch.ts';
 import { type Forwarded, original } from './forwarding.ts';
 import { toHeaders, toPartition, toTimestampMs } from './record-fields.ts';
+import type { SendTrace } from './tracing-hooks.ts';
 
 /** An object, `[name, value]` pairs (a list, a Map or `Headers`), or the `headers` of a consumed record. */
 export type HeaderInput =

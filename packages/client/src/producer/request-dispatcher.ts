@@ -5,14 +5,14 @@
  */
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { DomainError, formatTopicPartition } from '@fleetmq/shared';
-import type { ClientPorts } from '../ports.ts';
 import type { Channel, RawMessage, StreamingChannel } from '../rpc/channel.ts';
 import { checkBody, errorOfResult, toClientError } from '../rpc/errors.ts';
-import type { CallTrace } from '../tracing/hooks.ts';
 import type { Acks } from './acks.ts';
 import type { BatchPosition, ProducerBatch } from './batch.ts';
+import type { ProducerPorts } from './deps.ts';
 import type { PartitionQueue } from './partition-queue.ts';
 import { ProduceStream } from './stream.ts';
+import type { CallTrace } from './tracing-hooks.ts';
 import type { WindowEntry } from './window.ts';
 import {
   type BatchResult,
@@ -38,7 +38,7 @@ export interface CarriedRequest {
 }
 
 export interface RequestDispatcherOptions {
-  readonly ports: Pick<ClientPorts, 'clock' | 'timers' | 'tracing'>;
+  readonly ports: Pick<ProducerPorts, 'clock' | 'timers' | 'tracing'>;
   readonly clientId: string;
   readonly transactionalId: string | undefined;
   readonly acks: Acks;

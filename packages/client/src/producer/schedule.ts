@@ -7,7 +7,7 @@
  * share one timer, which compares one number per queue when it fires.
  */
 import type { Timer } from '@fleetmq/shared';
-import type { ClientPorts } from '../ports.ts';
+import type { ClientPorts } from '../rpc/ports.ts';
 
 export class SendSchedule<Queue, Server> {
   readonly #ports: Pick<ClientPorts, 'clock' | 'timers'>;

@@ -3,7 +3,8 @@
  * and an application's own key one lookup. Mistakes are INVALID_REQUEST.
  */
 import { DomainError } from '@fleetmq/shared';
-import { dryRunNames } from '../call-bounds.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { dryRunNames } from '../options/call-bounds.ts';
 import {
   type CheckMode,
   type CheckSettings,
@@ -13,11 +14,10 @@ import {
   lenient,
   type Rule,
   timerMsMax,
-} from '../check-options.ts';
-import { type DemandSettings, mayDemand, type RefusalTest, refusalTestOf } from '../demands.ts';
-import { hasWarnedOf, warnOfIgnored } from '../ignored-keys.ts';
-import type { CallBounds } from '../metadata.ts';
-import { resemblanceOf } from '../mistaken-keys.ts';
+} from '../options/check-options.ts';
+import { type DemandSettings, mayDemand, type RefusalTest, refusalTestOf } from '../options/demands.ts';
+import { hasWarnedOf, warnOfIgnored } from '../options/ignored-keys.ts';
+import { resemblanceOf } from '../options/mistaken-keys.ts';
 import { isForwardedField } from './forwarding.ts';
 
 /** `topic` and `value` are known, so that a whole record can serve as options. */

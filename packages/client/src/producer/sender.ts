@@ -10,13 +10,13 @@
  * partition, because the server treats its entries as independent.
  */
 import { DomainError, type ErrorName, formatTopicPartition, isGone } from '@fleetmq/shared';
-import type { Metadata } from '../metadata.ts';
-import { unroutable } from '../offsets.ts';
-import type { ClientPorts } from '../ports.ts';
 import { isOutcomeUnknown } from '../rpc/errors.ts';
+import type { Metadata } from '../rpc/metadata.ts';
+import { unroutable } from '../rpc/offsets.ts';
 import { retryDelayMs } from '../rpc/retry.ts';
 import type { Acks } from './acks.ts';
 import type { BatchPosition, ProducerBatch } from './batch.ts';
+import type { ProducerPorts } from './deps.ts';
 import { type Destination, Destinations } from './destinations.ts';
 import type { Identities } from './identity.ts';
 import type { RetryReport } from './options.ts';
@@ -39,7 +39,7 @@ export interface SenderOptions {
 }
 
 export interface SenderDeps {
-  readonly ports: ClientPorts;
+  readonly ports: ProducerPorts;
   readonly metadata: Metadata;
   readonly identities: Identities;
   /** Whether callers are waiting for buffer space, in which case batches skip their linger time. */

@@ -13,9 +13,9 @@
  */
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { DomainError, type Timer } from '@fleetmq/shared';
-import type { ClientPorts } from '../ports.ts';
 import type { BidiCall, RawMessage, StreamingChannel } from '../rpc/channel.ts';
 import { asRetriable, toClientError } from '../rpc/errors.ts';
+import type { ClientPorts } from '../rpc/ports.ts';
 import { decodeProduceResponse, type StreamedResult } from './wire.ts';
 
 /** How often the stream checks for expired requests and idleness. */

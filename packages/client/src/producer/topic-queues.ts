@@ -8,11 +8,12 @@
  * Every refused record is reported. Every record that arrives here already has its space in the producer's budget.
  */
 import { BufferPool, DomainError, formatTopicPartition, isDomainError, type Random } from '@fleetmq/shared';
-import { type CallBounds, lateMs, type Metadata, type TopicView } from '../metadata.ts';
-import type { ClientPorts } from '../ports.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
 import { toClientError } from '../rpc/errors.ts';
+import { lateMs, type Metadata, type TopicView } from '../rpc/metadata.ts';
+import type { ClientPorts } from '../rpc/ports.ts';
 import { withRetries } from '../rpc/retry.ts';
-import { describeThrown } from '../thrown.ts';
+import { describeThrown } from '../values/thrown.ts';
 import type { ProducerBatch } from './batch.ts';
 import type { Budget, Share, Space } from './budget.ts';
 import type { DeliveryReports } from './delivery-reports.ts';

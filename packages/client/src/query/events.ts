@@ -1,7 +1,7 @@
 /** A feed of matching records and cluster events, over `StreamingService.Subscribe`. */
 import type { Event } from '@fleetmq/gen/streaming/stream';
-import { queryPart } from '../parts/query.ts';
 import { durationMs } from '../rpc/errors.ts';
+import { queryPart } from './on-demand.ts';
 import { checkEventsOptions, type EventsOptions } from './options.ts';
 import { ReconnectingStream, type StreamDeps } from './reconnecting-stream.ts';
 import { QueryRecord } from './record.ts';

@@ -1,10 +1,10 @@
 /** The options of `query()` and `events()`. Their types are checked here, and their expressions by the gateway. */
 import { DomainError } from '@fleetmq/shared';
-import { type CheckMode, checkOptions, is, type Rule, type Rules } from '../check-options.ts';
 import { checkPosition, nonEmptyString } from '../consumer/arguments.ts';
 import { readingRules } from '../consumer/options.ts';
-import type { Isolation, Position } from '../offsets.ts';
-import type { Serde } from '../serde.ts';
+import { type CheckMode, checkOptions, is, type Rule, type Rules } from '../options/check-options.ts';
+import type { Isolation, Position } from '../rpc/offsets.ts';
+import type { Serde } from '../values/serde.ts';
 import type { QueryProgress } from './progress.ts';
 
 /** How a query or event feed stays connected, and how it is cancelled. */

@@ -1,6 +1,5 @@
-/** The query code that is loaded on demand: see `parts/loader.ts`. */
+/** The query code that is loaded on demand: see `rpc/parts.ts`. */
 export { StreamingService } from '@fleetmq/gen/streaming/stream';
-export { common } from '../parts/common.ts';
 export { QueryRun } from './query-run.ts';
 export { validateQuery } from './validate.ts';
 export { decodeEvent, decodeQueryPart, encodeOpenQuery, encodeSubscription } from './wire.ts';

@@ -1,8 +1,8 @@
 /** A query as the application sees it. `query-run.ts` holds its rules, and `reconnecting-stream.ts` its connection. */
 
 import { DomainError } from '@fleetmq/shared';
-import { checkNoOptions } from '../check-options.ts';
-import { queryPart } from '../parts/query.ts';
+import { checkNoOptions } from '../options/check-options.ts';
+import { queryPart } from './on-demand.ts';
 import { checkQueryOptions, type QueryOptions, topicsOf } from './options.ts';
 import { noProgress, type QueryProgress } from './progress.ts';
 import type { QueryResult, QueryRun, StopReason } from './query-run.ts';

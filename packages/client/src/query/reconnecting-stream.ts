@@ -6,13 +6,13 @@
 
 import type { DescMethodServerStreaming } from '@bufbuild/protobuf';
 import { DomainError } from '@fleetmq/shared';
-import type { CheckMode } from '../check-options.ts';
-import { allowManyListeners } from '../consumer/signals.ts';
-import type { Metadata } from '../metadata.ts';
-import type { Part, Parts } from '../parts/loader.ts';
-import type { ClientPorts } from '../ports.ts';
+import type { CheckMode } from '../options/check-options.ts';
 import { cancelled, toClientError } from '../rpc/errors.ts';
+import type { Metadata } from '../rpc/metadata.ts';
+import type { Part, Parts } from '../rpc/parts.ts';
+import type { ClientPorts } from '../rpc/ports.ts';
 import { retryDelayMs, sleep } from '../rpc/retry.ts';
+import { allowManyListeners } from '../rpc/signals.ts';
 import type { StreamOptions } from './options.ts';
 
 export interface StreamDeps extends CheckMode {

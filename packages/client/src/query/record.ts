@@ -7,7 +7,7 @@ import type { RecordHeader } from '@fleetmq/record';
 import { type Offset, toOffset } from '@fleetmq/shared';
 import { original } from '../producer/forwarding.ts';
 import { durationMs } from '../rpc/errors.ts';
-import { codec, type Serde } from '../serde.ts';
+import { codec, type Serde } from '../values/serde.ts';
 import type { RecordSelection } from './options.ts';
 
 /**

@@ -10,8 +10,8 @@ import {
   SubscriptionRequestSchema,
 } from '@fleetmq/gen/streaming/stream';
 import { DomainError, fromErrorResponse } from '@fleetmq/shared';
-import { isolationLevelOf, toStartPosition } from '../offsets.ts';
 import { toDuration } from '../rpc/errors.ts';
+import { isolationLevelOf, toStartPosition } from '../rpc/offsets.ts';
 import { type EventsOptions, type QueryOptions, topicsOf } from './options.ts';
 import { InvalidExpressionError } from './shape.ts';
 

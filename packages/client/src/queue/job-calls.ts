@@ -1,14 +1,14 @@
 /** Looks up, cancels and awaits the jobs of one queue. `Queue` documents these calls. */
 import { type Job as JobMessage, JobState } from '@fleetmq/gen/client/queue';
+import { type QueueCall, queueCalls } from '../admin/queue-calls.ts';
 import type { JobPosition } from '../admin/queue-types.ts';
-import { positionOf, positionRule, toWirePosition } from '../admin/queue-wire.ts';
-import { checkArgument, checkBounds, checkReadBounds } from '../call-bounds.ts';
-import { show } from '../check-options.ts';
-import type { CallBounds } from '../metadata.ts';
+import { finishedStates, positionOf, positionRule, toWirePosition } from '../admin/queue-wire.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { checkArgument, checkBounds, checkReadBounds } from '../options/call-bounds.ts';
+import { show } from '../options/check-options.ts';
 import { JobError } from './job.ts';
 import { jobRules } from './job-options.ts';
-import { errorOf, finishedStates, hasReplaced, type JobStatus, type QueueSerdes, statusOf } from './job-status.ts';
-import { type QueueCall, queueCalls } from './queue-calls.ts';
+import { errorOf, hasReplaced, type JobStatus, type QueueSerdes, statusOf } from './job-status.ts';
 import { awaitJob, type ResultDeps } from './result-waiter.ts';
 
 const resultTimeoutMs = 300_000;

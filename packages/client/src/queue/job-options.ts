@@ -1,10 +1,10 @@
 /** The options of new jobs, and their validation. */
 import { DomainError, jobIdBytesMax } from '@fleetmq/shared';
-import { type CheckMode, type CheckSettings, checkOptions, is, type Rules, show } from '../check-options.ts';
-import { warnOfIgnored } from '../ignored-keys.ts';
+import { type CheckMode, type CheckSettings, checkOptions, is, type Rules, show } from '../options/check-options.ts';
+import { warnOfIgnored } from '../options/ignored-keys.ts';
 import type { HeaderInput } from '../producer/record.ts';
-import type { Transaction } from '../producer/transactional.ts';
-import { encodeText } from '../serde.ts';
+import type { Transaction } from '../transaction/transactional.ts';
+import { encodeText } from '../values/serde.ts';
 import { delayRules, type JobDelay } from './job.ts';
 
 export interface JobOptions<Key = string> extends JobDelay {

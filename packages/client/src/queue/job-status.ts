@@ -2,10 +2,10 @@
 import { type Job as JobMessage, JobState as WireState } from '@fleetmq/gen/client/queue';
 import { jobIdHeader } from '@fleetmq/shared';
 import type { JobDescription, JobPosition, JobState } from '../admin/queue-types.ts';
-import { jobOf } from '../admin/queue-wire.ts';
+import { finishedStates, jobOf } from '../admin/queue-wire.ts';
 import type { Serdes } from '../consumer/record.ts';
-import { headerText } from '../headers.ts';
-import type { Serde } from '../serde.ts';
+import { headerText } from '../values/headers.ts';
+import type { Serde } from '../values/serde.ts';
 import { JobError } from './job.ts';
 
 /** A completed or cancelled job has no key, value, headers or ID, and `dueAtMs` is when it ended. */
@@ -23,11 +23,6 @@ export interface JobStatus<Key = string, Value = Uint8Array, Result = unknown>
 export interface QueueSerdes<Key, Value, Result> extends Serdes<Key, Value> {
   readonly result: Serde<Result>;
 }
-
-export const finishedStates: Readonly<Partial<Record<WireState, 'completed' | 'cancelled'>>> = {
-  [WireState.COMPLETED]: 'completed',
-  [WireState.CANCELLED]: 'cancelled',
-};
 
 /** Throws what the codecs throw. */
 export function statusOf<Key, Value, Result>(

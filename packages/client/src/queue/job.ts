@@ -1,8 +1,8 @@
 /** Jobs as a handler sees them, and the errors that a handler throws to control a job's outcome. */
 import type { RecordHeader } from '@fleetmq/record';
 import { DomainError, jobDelayMaxMs, type Occurrence, type Offset } from '@fleetmq/shared';
-import { checkArgument } from '../call-bounds.ts';
-import { is, type Rules } from '../check-options.ts';
+import { checkArgument } from '../options/call-bounds.ts';
+import { is, type Rules } from '../options/check-options.ts';
 
 /** A job that a worker has leased. */
 export interface Job<Key = string, Value = Uint8Array> {

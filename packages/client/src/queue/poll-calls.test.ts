@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DomainError } from '@fleetmq/shared';
-import { Metadata } from '../metadata.ts';
 import { createChannelPool } from '../rpc/channel.ts';
+import { Metadata } from '../rpc/metadata.ts';
 import { TestTime } from '../testing/test-time.ts';
 import { PollCalls } from './poll-calls.ts';
 

@@ -6,11 +6,11 @@ import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { JobOutcome, PollJobsRequestSchema, PollJobsResponseSchema, QueueService } from '@fleetmq/gen/client/queue';
 import type { RecordHeader } from '@fleetmq/record';
 import { DomainError, randomId, toOffset } from '@fleetmq/shared';
-import type { Metadata } from '../metadata.ts';
+import { longPoll } from '../admin/queue-calls.ts';
 import { CoordinatorCalls } from '../rpc/coordinator.ts';
 import { checkBody, durationMs, toClientError, toDuration } from '../rpc/errors.ts';
+import type { Metadata } from '../rpc/metadata.ts';
 import { retryDelayMs, sleep } from '../rpc/retry.ts';
-import { longPoll } from './queue-calls.ts';
 import type { JobPlace, Poll, Polled } from './worker-loop.ts';
 
 /** A job whose key and value are not decoded yet. */

@@ -5,21 +5,21 @@
 import type { JobSchedule } from '@fleetmq/gen/client/queue';
 import type { RecordHeader } from '@fleetmq/record';
 import { DomainError, isTopicName, jobDelayHeader, jobIdHeader } from '@fleetmq/shared';
+import type { QueueCall } from '../admin/queue-calls.ts';
 import type { JobPosition } from '../admin/queue-types.ts';
-import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../call-bounds.ts';
-import { type CheckSettings, checkOptions, is } from '../check-options.ts';
-import type { CallBounds } from '../metadata.ts';
-import type { Parts } from '../parts/loader.ts';
-import { type QueueCode, queuePart } from '../parts/queue.ts';
-import type { ClientPorts } from '../ports.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../options/call-bounds.ts';
+import { type CheckSettings, checkOptions, is } from '../options/check-options.ts';
 import { producerRules } from '../producer/options.ts';
 import type { Producer } from '../producer/producer.ts';
 import type { Receipt } from '../producer/receipts.ts';
 import { jobSerdes, type ProducerRecord, withContext } from '../producer/record.ts';
 import { toHeaders } from '../producer/record-fields.ts';
 import { cancelled } from '../rpc/errors.ts';
+import type { Parts } from '../rpc/parts.ts';
+import type { ClientPorts } from '../rpc/ports.ts';
 import { withDeadline } from '../rpc/retry.ts';
-import { codec, encodeText, plainSerde, type Serde } from '../serde.ts';
+import { codec, encodeText, plainSerde, type Serde } from '../values/serde.ts';
 import { delayOf, type Job } from './job.ts';
 import type { JobCalls } from './job-calls.ts';
 import {
@@ -35,7 +35,7 @@ import {
   queueSetting,
 } from './job-options.ts';
 import type { JobStatus, QueueSerdes } from './job-status.ts';
-import type { QueueCall } from './queue-calls.ts';
+import { type QueueCode, queuePart } from './on-demand.ts';
 import type { ResultDeps } from './result-waiter.ts';
 import {
   type ScheduleDescription,

@@ -4,13 +4,13 @@
  */
 import type { Job as JobMessage } from '@fleetmq/gen/client/queue';
 import { DomainError, jobsPerCallMax, pause, randomId } from '@fleetmq/shared';
+import { longPoll, type QueueCall, queueCalls } from '../admin/queue-calls.ts';
 import type { JobPosition } from '../admin/queue-types.ts';
 import { toWirePosition } from '../admin/queue-wire.ts';
-import type { CallBounds } from '../metadata.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
 import type { ProducerDeps } from '../producer/deps.ts';
 import { toClientError, toDuration } from '../rpc/errors.ts';
 import { sleep, withDeadline } from '../rpc/retry.ts';
-import { longPoll, type QueueCall, queueCalls } from './queue-calls.ts';
 
 export type ResultDeps = Pick<ProducerDeps, 'metadata' | 'clientId' | 'later' | 'isStrict'>;
 

@@ -9,14 +9,14 @@ import {
   occurrenceOf,
   type Timers,
 } from '@fleetmq/shared';
+import type { Emitter } from '../consumer/emitter.ts';
+import { NonRetriableError } from '../consumer/non-retriable-error.ts';
 import type { Serdes } from '../consumer/record.ts';
-import type { LazyAbortController } from '../consumer/signals.ts';
-import type { Emitter } from '../emitter.ts';
-import { headerText } from '../headers.ts';
-import { NonRetriableError } from '../non-retriable-error.ts';
-import type { ClientPorts } from '../ports.ts';
-import { isBytes, type Serde } from '../serde.ts';
-import { describeThrown, propertyOf } from '../thrown.ts';
+import type { ClientPorts } from '../rpc/ports.ts';
+import type { LazyAbortController } from '../rpc/signals.ts';
+import { headerText } from '../values/headers.ts';
+import { isBytes, type Serde } from '../values/serde.ts';
+import { describeThrown, propertyOf } from '../values/thrown.ts';
 import { delayOf, type Job, PostponeError, RetryLaterError } from './job.ts';
 import type { LeasedJob } from './poll-calls.ts';
 import type { Outcome, WorkerPorts } from './worker-loop.ts';

@@ -1,9 +1,9 @@
 /** The options and descriptions of a queue's schedules. The coordinator validates their timing. */
 import type { JobSchedule } from '@fleetmq/gen/client/queue';
 import type { RecordHeader } from '@fleetmq/record';
-import { type CheckMode, type CheckSettings, checkOptions, is } from '../check-options.ts';
 import type { Serdes } from '../consumer/record.ts';
-import type { CallBounds } from '../metadata.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { type CheckMode, type CheckSettings, checkOptions, is } from '../options/check-options.ts';
 import type { HeaderInput } from '../producer/record.ts';
 import { durationMs, toDuration } from '../rpc/errors.ts';
 import { hints as jobHints } from './job-options.ts';

@@ -8,8 +8,8 @@
  * running one is signalled.
  */
 import { type Clock, type DomainError, jobsPerCallMax, type Offset, type Timer, type Timers } from '@fleetmq/shared';
-import { LazyAbortController } from '../consumer/signals.ts';
 import type { Later } from '../producer/budget.ts';
+import { LazyAbortController } from '../rpc/signals.ts';
 
 export interface JobPlace {
   readonly partition: number;

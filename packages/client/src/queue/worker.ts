@@ -2,16 +2,16 @@
  * A worker's public API. It starts a `WorkerLoop`, and limits how long closing takes.
  */
 import { DomainError, whenAborted } from '@fleetmq/shared';
-import { checkCloseBounds } from '../call-bounds.ts';
-import { type CheckSettings, checkOptions, is, type Rules, timerMsMax } from '../check-options.ts';
-import { sharedAbortController } from '../consumer/signals.ts';
-import { Emitter } from '../emitter.ts';
-import type { CallBounds } from '../metadata.ts';
-import { type QueueCode, queuePart } from '../parts/queue.ts';
+import { Emitter } from '../consumer/emitter.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { checkCloseBounds } from '../options/call-bounds.ts';
+import { type CheckSettings, checkOptions, is, type Rules, timerMsMax } from '../options/check-options.ts';
 import type { ProducerDeps } from '../producer/deps.ts';
 import { cancelled } from '../rpc/errors.ts';
 import { withDeadline } from '../rpc/retry.ts';
+import { sharedAbortController } from '../rpc/signals.ts';
 import { queueSetting } from './job-options.ts';
+import { type QueueCode, queuePart } from './on-demand.ts';
 import type { LeasedJob } from './poll-calls.ts';
 import type { Task, WorkerEvents } from './run-job.ts';
 import type { WorkerLoop } from './worker-loop.ts';

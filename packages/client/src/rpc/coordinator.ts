@@ -3,9 +3,10 @@
  * names the coordinator for the later ones. All these calls are safe to retry.
  */
 import { MetadataService } from '@fleetmq/gen/client/metadata';
-import { type CallBounds, lateMs, type Metadata } from '../metadata.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
 import type { Channel, UnaryCall } from './channel.ts';
 import { toClientError } from './errors.ts';
+import { lateMs, type Metadata } from './metadata.ts';
 import { withSignal } from './with-signal.ts';
 
 type Run<Result> = (channel: Channel, call: UnaryCall) => Promise<Result>;

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Code, ConnectError } from '@connectrpc/connect';
 import { DomainError } from '@fleetmq/shared';
-import { orDone } from '../admin/calls.ts';
 import { toClientError } from './errors.ts';
+import { orDone } from './or-done.ts';
 
 test('a status without an ErrorResponse has an unknown outcome unless it is a refusal', () => {
   for (const [status, code, outcomeUnknown] of [

@@ -7,7 +7,7 @@
 import { Code, ConnectError } from '@connectrpc/connect';
 import { DomainError, type DomainErrorOptions, type ErrorName, errorName, isDomainError } from '@fleetmq/shared';
 import { fromConnectError } from '@fleetmq/shared/connect-errors';
-import { describeThrown, propertyOf } from '../thrown.ts';
+import { describeThrown, propertyOf } from '../values/thrown.ts';
 
 interface WireDuration {
   readonly seconds: bigint;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DomainError } from '@fleetmq/shared';
-import { ambientPorts } from '../ports.ts';
+import { ambientPorts } from './ports.ts';
 import { withRetries } from './retry.ts';
 
 test('a timeout of the last attempt does not hide why the earlier ones failed', async () => {

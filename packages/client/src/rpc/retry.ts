@@ -12,8 +12,8 @@ import {
   type Random,
   type Timers,
 } from '@fleetmq/shared';
-import type { ClientPorts } from '../ports.ts';
 import { cancelled, toClientError } from './errors.ts';
+import type { ClientPorts } from './ports.ts';
 
 export interface RetryOptions {
   /** The total timeout for all attempts, in milliseconds. */

@@ -1,6 +1,6 @@
 /** Combines AbortSignals for one operation. `AbortSignal.any` would leak memory on a long-lived source in Node 20. */
 import { whenAborted } from '@fleetmq/shared';
-import { sharedAbortController } from '../consumer/signals.ts';
+import { sharedAbortController } from './signals.ts';
 
 /**
  * Runs `work` with a signal that aborts as soon as one of `sources` does, and at the latest when `work` has settled.

@@ -8,9 +8,9 @@
  */
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import type { ConsumedRecord } from '../consumer/record.ts';
-import { escapeText, toLatin1 } from '../formats/escape.ts';
-import { codec, type Serde } from '../serde.ts';
-import { describeThrown } from '../thrown.ts';
+import { escapeText, toLatin1 } from '../values/escape.ts';
+import { codec, type Serde } from '../values/serde.ts';
+import { describeThrown } from '../values/thrown.ts';
 import { InvalidRecordError } from './invalid-record.ts';
 import type { TableSettings } from './options.ts';
 

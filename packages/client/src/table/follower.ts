@@ -6,9 +6,9 @@
  */
 import { DomainError, isGone, whenAborted } from '@fleetmq/shared';
 import type { ConsumerDeps } from '../consumer/options.ts';
-import { sharedAbortController } from '../consumer/signals.ts';
 import { toClientError } from '../rpc/errors.ts';
 import { retryDelayMs, sleep } from '../rpc/retry.ts';
+import { sharedAbortController } from '../rpc/signals.ts';
 import { withSignal } from '../rpc/with-signal.ts';
 import type { TableChange } from './entries.ts';
 import type { TableSettings } from './options.ts';

@@ -1,6 +1,6 @@
 /** The error for a record that a table cannot apply. */
 import { DomainError, excerpt, formatTopicPartition } from '@fleetmq/shared';
-import { escapeBytes } from '../formats/escape.ts';
+import { escapeBytes } from '../values/escape.ts';
 
 /**
  * A record has no key, cannot be decoded, or has a key that is also in another partition. `code` is `INVALID_REQUEST`.

@@ -1,10 +1,11 @@
 /** A table's options, with their defaults and limits. They are validated once, when the table is opened. */
-import { checkArgument, checkCall } from '../call-bounds.ts';
-import { type CheckMode, checkOptions, is, type Rules } from '../check-options.ts';
-import type { CallBounds } from '../metadata.ts';
+
+import type { CallBounds } from '../options/call-bounds.ts';
+import { checkArgument, checkCall } from '../options/call-bounds.ts';
+import { type CheckMode, checkOptions, is, type Rules } from '../options/check-options.ts';
 import { topicName } from '../producer/append.ts';
 import type { Partitioner } from '../producer/partitioner.ts';
-import { codec, plainSerde, type Serde } from '../serde.ts';
+import { codec, plainSerde, type Serde } from '../values/serde.ts';
 import type { InvalidRecordError } from './invalid-record.ts';
 
 /** The options of `client.table`. */

@@ -1,5 +1,4 @@
-/** The table code that is loaded on demand: see `parts/loader.ts`. */
+/** The table code that is loaded on demand: see `rpc/parts.ts`. */
 
-export { common } from '../parts/common.ts';
 export { checkTableOptions } from './options.ts';
 export { Table } from './table.ts';

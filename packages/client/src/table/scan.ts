@@ -6,14 +6,14 @@
  * or was at the end of the log within that time has therefore missed none, and neither has one that skipped no offset.
  */
 import { DomainError, isGone, type Offset, topicReplaced } from '@fleetmq/shared';
-import { timerMsMax } from '../check-options.ts';
 import type { ConsumerDeps } from '../consumer/options.ts';
 import { PartitionProgress } from '../consumer/progress.ts';
 import { type OpenedBatch, RecordReader } from '../consumer/reader.ts';
-import { sharedAbortController } from '../consumer/signals.ts';
-import type { TopicView } from '../metadata.ts';
-import { findOffsets, type Isolation } from '../offsets.ts';
+import { timerMsMax } from '../options/check-options.ts';
 import { toClientError } from '../rpc/errors.ts';
+import type { TopicView } from '../rpc/metadata.ts';
+import { findOffsets, type Isolation } from '../rpc/offsets.ts';
+import { sharedAbortController } from '../rpc/signals.ts';
 import { Entries, type TableChange } from './entries.ts';
 import type { TableSettings } from './options.ts';
 import { Waiters } from './waiters.ts';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { toLatin1 } from '../formats/escape.ts';
-import { codec } from '../serde.ts';
+import { toLatin1 } from '../values/escape.ts';
+import { codec } from '../values/serde.ts';
 import { Entries } from './entries.ts';
 import { planBatch, recordOf } from './write-plan.ts';
 

@@ -5,7 +5,7 @@
 import { DomainError } from '@fleetmq/shared';
 import type { OutgoingRecord } from '../producer/batch.ts';
 import { acceptRecord, keepRecord } from '../producer/record.ts';
-import { codec } from '../serde.ts';
+import { codec } from '../values/serde.ts';
 import { copyingDecoder, type Entries, partitionerAdvice, sizeOf } from './entries.ts';
 import type { TableSettings } from './options.ts';
 

@@ -6,11 +6,12 @@
  * An append with an unknown outcome is never planned again, because that could apply an update twice.
  */
 import { backoffMs, DomainError, isDomainError, isGone, OffsetConflictError } from '@fleetmq/shared';
-import type { CallBounds, TopicView } from '../metadata.ts';
+import type { CallBounds } from '../options/call-bounds.ts';
 import { Appender } from '../producer/appender.ts';
 import type { ProducerDeps } from '../producer/deps.ts';
 import { fixedPartition } from '../producer/partitioner.ts';
 import { toClientError, withOutcome } from '../rpc/errors.ts';
+import type { TopicView } from '../rpc/metadata.ts';
 import { sleep, withDeadline } from '../rpc/retry.ts';
 import type { Follower } from './follower.ts';
 import type { TableSettings } from './options.ts';

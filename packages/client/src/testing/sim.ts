@@ -9,19 +9,19 @@ import type { LaneTransport } from '@fleetmq/rpc/client';
 import type { Checksum } from '@fleetmq/shared';
 import { Client } from '../client.ts';
 import type { ClientOptions } from '../client-options.ts';
-import { type Entrance, Metadata } from '../metadata.ts';
+import { allParts } from '../node/all-parts.ts';
 import { laneChannel } from '../node/lane-channel.ts';
-import { allParts } from '../parts/all.ts';
-import type { ClientPorts } from '../ports.ts';
+import type { ProducerPorts } from '../producer/deps.ts';
 import { type ChannelPool, createChannelPool } from '../rpc/channel.ts';
 import { CoordinatorCalls } from '../rpc/coordinator.ts';
+import { type Entrance, Metadata } from '../rpc/metadata.ts';
 
 export interface SimClientParts {
   readonly entrance: Entrance;
   /** Returns the transport to the server at `http://host:port`. It is called for every RPC. */
   readonly transportAt: (url: string) => LaneTransport;
   readonly checksum: Checksum;
-  readonly ports: ClientPorts;
+  readonly ports: ProducerPorts;
 }
 
 const codecs: Codecs = new Map([...nodeCodecs].map(([id, { background: _, ...codec }]) => [id, codec]));
@@ -46,12 +46,12 @@ function poolOf({ transportAt }: Pick<SimClientParts, 'transportAt'>): ChannelPo
 
 export { ReceiveBuffer } from '../consumer/buffer.ts';
 export { PartitionProgress } from '../consumer/progress.ts';
-export { LazyAbortController } from '../consumer/signals.ts';
-export { Metadata } from '../metadata.ts';
-export type { ClientPorts } from '../ports.ts';
+export type { ProducerPorts as ClientPorts } from '../producer/deps.ts';
 export { PartitionQueue } from '../producer/partition-queue.ts';
 export { RequestDispatcher, RequestDispatcher as Carrier } from '../producer/request-dispatcher.ts';
 export { Sender } from '../producer/sender.ts';
 export { InFlightWindow } from '../producer/window.ts';
 export type { CoordinatorCalls } from '../rpc/coordinator.ts';
 export { checkBody } from '../rpc/errors.ts';
+export { Metadata } from '../rpc/metadata.ts';
+export { LazyAbortController } from '../rpc/signals.ts';

@@ -1,7 +1,7 @@
 /** A fake clock and timers that advance only when a test calls `pass`. */
 import { setImmediate as turn } from 'node:timers/promises';
 import { seededRandom, type Timer } from '@fleetmq/shared';
-import type { ClientPorts } from '../ports.ts';
+import type { ClientPorts } from '../rpc/ports.ts';
 
 interface Due {
   atMs: number;

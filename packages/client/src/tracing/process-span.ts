@@ -13,8 +13,8 @@ import {
   type Tracer,
   trace,
 } from '@opentelemetry/api';
-import { headerText } from '../headers.ts';
-import type { TracedRecord } from './hooks.ts';
+import type { TracedRecord } from '../rpc/tracing-hooks.ts';
+import { headerText } from '../values/headers.ts';
 import { markFailed, messagingAttributes, positionAttributes } from './spans.ts';
 
 const consumerKind = { kind: SpanKind.CONSUMER };

@@ -9,7 +9,7 @@ import type { OutgoingRecord, Placed, ProducerBatch } from '../producer/batch.ts
 import { allReceipts, type Receipt, receiptOf } from '../producer/receipts.ts';
 import { sizeOfHeaders } from '../producer/record.ts';
 import { toHeaders } from '../producer/record-fields.ts';
-import type { SendTrace } from './hooks.ts';
+import type { SendTrace } from '../producer/tracing-hooks.ts';
 import { markFailed, messagingAttributes, positionAttributes } from './spans.ts';
 
 /** The sampled sends that have records in a batch. */

@@ -10,9 +10,9 @@ import {
   SpanStatusCode,
   type Tracer,
 } from '@opentelemetry/api';
+import type { CallTrace } from '../producer/tracing-hooks.ts';
 import type { Channel } from '../rpc/channel.ts';
-import { propertyOf } from '../thrown.ts';
-import type { CallTrace } from './hooks.ts';
+import { propertyOf } from '../values/thrown.ts';
 
 export function messagingAttributes(operation: 'send' | 'process'): Attributes {
   return {

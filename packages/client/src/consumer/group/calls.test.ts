@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Metadata } from '../../metadata.ts';
-import type { PartitionRef } from '../../offsets.ts';
+import type { Metadata } from '../../rpc/metadata.ts';
+import type { PartitionRef } from '../../rpc/offsets.ts';
 import { GroupCalls } from './calls.ts';
 
 test('splits an offset fetch that exceeds the partition limit of one call', async () => {

@@ -2,12 +2,13 @@
 import { ConsumerService, type GroupMember } from '@fleetmq/gen/client/consumer';
 import type { TopicPartition } from '@fleetmq/gen/common/types';
 import { chunksOf, DomainError, formatTopicPartition, type Offset, toOffset } from '@fleetmq/shared';
-import { is } from '../../check-options.ts';
-import type { CallBounds, Metadata } from '../../metadata.ts';
-import type { Isolation, PartitionRef } from '../../offsets.ts';
+import type { CallBounds } from '../../options/call-bounds.ts';
+import { is, wholeNumber } from '../../options/check-options.ts';
 import { CoordinatorCalls } from '../../rpc/coordinator.ts';
 import { checkBody, durationMs, errorOfResult, toClientError, toDuration } from '../../rpc/errors.ts';
-import { checkArgument, checkPartitions, wholeNumber } from '../arguments.ts';
+import type { Metadata } from '../../rpc/metadata.ts';
+import type { Isolation, PartitionRef } from '../../rpc/offsets.ts';
+import { checkArgument, checkPartitions } from '../arguments.ts';
 import { ConsumedRecord } from '../record.ts';
 
 /** Identifies a group member in its commits. Kafka: `ConsumerGroupMetadata`. */

@@ -4,9 +4,9 @@
  * the error.
  */
 import { DomainError, formatTopicPartition, isGone, isReplaced } from '@fleetmq/shared';
-import type { CallBounds } from '../../metadata.ts';
-import type { PartitionRef } from '../../offsets.ts';
+import type { CallBounds } from '../../options/call-bounds.ts';
 import { toClientError } from '../../rpc/errors.ts';
+import type { PartitionRef } from '../../rpc/offsets.ts';
 import type { PartitionProgress } from '../progress.ts';
 import type { RecordReader } from '../reader.ts';
 import type { GroupCalls, PartitionOffset } from './calls.ts';

@@ -7,14 +7,14 @@
  */
 import { defaultBatchLimits, type RecordHeader } from '@fleetmq/record';
 import { DomainError, isDomainError } from '@fleetmq/shared';
-import { headerText } from '../../headers.ts';
 import type { ProducerDeps } from '../../producer/deps.ts';
 import type { CompressionName } from '../../producer/options.ts';
 import { Producer } from '../../producer/producer.ts';
 import { sizeOfHeaders } from '../../producer/record.ts';
 import { toHeaders } from '../../producer/record-fields.ts';
 import { toClientError } from '../../rpc/errors.ts';
-import { describeThrown } from '../../thrown.ts';
+import { headerText } from '../../values/headers.ts';
+import { describeThrown } from '../../values/thrown.ts';
 import type { ConsumedRecord } from '../record.ts';
 
 type FailedRecord = ConsumedRecord<unknown, unknown>;

@@ -1,6 +1,6 @@
 /** A group consumer's events. */
 import type { DomainError } from '@fleetmq/shared';
-import type { PartitionRef } from '../../offsets.ts';
+import type { PartitionRef } from '../../rpc/offsets.ts';
 
 export interface PartitionLag extends PartitionRef {
   /** The distance from the consumer's position to the partition's high watermark. */

@@ -7,8 +7,8 @@
  */
 
 import { DomainError, whenAborted } from '@fleetmq/shared';
-import type { PartitionRef } from '../../offsets.ts';
 import type { ProducerDeps } from '../../producer/deps.ts';
+import type { PartitionRef } from '../../rpc/offsets.ts';
 import { Consumer, endOfRecords } from '../consumer.ts';
 import { RecordReader } from '../reader.ts';
 import type { ConsumedBatch, ConsumedRecord } from '../record.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DomainError } from '@fleetmq/shared';
-import type { PartitionRef } from '../../offsets.ts';
+import type { PartitionRef } from '../../rpc/offsets.ts';
 import { TestTime } from '../../testing/test-time.ts';
 import type { Membership } from './calls.ts';
 import { GroupMember } from './group-member.ts';

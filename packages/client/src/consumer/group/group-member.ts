@@ -8,10 +8,10 @@
  * the membership.
  */
 import { DomainError, formatTopicPartition, randomId } from '@fleetmq/shared';
-import type { CallBounds } from '../../metadata.ts';
-import type { PartitionRef } from '../../offsets.ts';
-import type { ClientPorts } from '../../ports.ts';
+import type { CallBounds } from '../../options/call-bounds.ts';
 import { toClientError } from '../../rpc/errors.ts';
+import type { PartitionRef } from '../../rpc/offsets.ts';
+import type { ClientPorts } from '../../rpc/ports.ts';
 import type { GroupCalls, GroupMemberRef, JoinOptions, Membership } from './calls.ts';
 
 export interface GroupMemberOptions extends Omit<JoinOptions, 'memberId'> {

@@ -6,16 +6,16 @@
  * new partition, but it keeps committing and releasing partitions until its work in progress has finished.
  */
 import { DomainError, isGone, type Offset, pause, type Timer } from '@fleetmq/shared';
-import { Emitter } from '../../emitter.ts';
-import type { CallBounds } from '../../metadata.ts';
-import type { PartitionRef } from '../../offsets.ts';
+import type { CallBounds } from '../../options/call-bounds.ts';
 import { cancelled, toClientError } from '../../rpc/errors.ts';
+import type { PartitionRef } from '../../rpc/offsets.ts';
 import { retryDelayMs, sleep } from '../../rpc/retry.ts';
+import { sharedAbortController } from '../../rpc/signals.ts';
+import { Emitter } from '../emitter.ts';
 import type { ConsumerDeps } from '../options.ts';
 import { originOf, type Placed } from '../plan.ts';
 import { PartitionProgress, type Until } from '../progress.ts';
 import type { PartitionSource, RecordReader } from '../reader.ts';
-import { sharedAbortController } from '../signals.ts';
 import { startByLeader } from '../start-by-leader.ts';
 import { GroupCalls, type GroupMemberRef, type PartitionOffset } from './calls.ts';
 import { GroupCommits, type HeldPartition, nameOf } from './commits.ts';

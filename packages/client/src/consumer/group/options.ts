@@ -1,7 +1,7 @@
 /** A group consumer's options, with their defaults and limits. */
 import { DomainError } from '@fleetmq/shared';
-import { type CheckMode, checkOptions, is, type Rules } from '../../check-options.ts';
-import type { Position } from '../../offsets.ts';
+import { type CheckMode, checkOptions, is, type Rules } from '../../options/check-options.ts';
+import type { Position } from '../../rpc/offsets.ts';
 import { checkArgument, nonEmptyString } from '../arguments.ts';
 import { checkReading, type ReaderOptions, readingRules } from '../options.ts';
 

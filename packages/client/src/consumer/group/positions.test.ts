@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DomainError, type Offset, toOffset } from '@fleetmq/shared';
-import type { Isolation, PartitionRef } from '../../offsets.ts';
+import type { Isolation, PartitionRef } from '../../rpc/offsets.ts';
 import type { CommitResult } from './calls.ts';
 import { GroupPositions } from './positions.ts';
 

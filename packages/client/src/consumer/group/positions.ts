@@ -6,9 +6,9 @@
  * The coordinator reports which partitions are new. Below metadata.version 7 it does not know all of them, so the
  * member adds what it can infer from the group's offsets and what it has seen itself.
  */
-import type { CallBounds } from '../../metadata.ts';
-import type { PartitionRef } from '../../offsets.ts';
+import type { CallBounds } from '../../options/call-bounds.ts';
 import { toClientError } from '../../rpc/errors.ts';
+import type { PartitionRef } from '../../rpc/offsets.ts';
 import type { Placed } from '../plan.ts';
 import type { FetchedOffset, GroupCalls } from './calls.ts';
 import type { GroupSettings } from './options.ts';

@@ -8,7 +8,7 @@
  * next slow member.
  */
 import { DomainError, type Timer, type Timers } from '@fleetmq/shared';
-import type { PartitionRef } from '../../offsets.ts';
+import type { PartitionRef } from '../../rpc/offsets.ts';
 import type { RecordReader } from '../reader.ts';
 import { type GroupCommits, type HeldPartition, nameOf } from './commits.ts';
 import type { GroupPositions } from './positions.ts';

@@ -7,8 +7,8 @@
  * assignment, or rejected.
  */
 import { DomainError } from '@fleetmq/shared';
-import type { CallBounds } from '../../metadata.ts';
-import type { ClientPorts } from '../../ports.ts';
+import type { CallBounds } from '../../options/call-bounds.ts';
+import type { ClientPorts } from '../../rpc/ports.ts';
 import { withDeadline } from '../../rpc/retry.ts';
 import type { PartitionProgress } from '../progress.ts';
 import type { RecordReader } from '../reader.ts';

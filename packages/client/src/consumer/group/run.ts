@@ -3,13 +3,13 @@
  * topic.
  */
 import { DomainError, murmur2 } from '@fleetmq/shared';
-import { type CheckMode, checkOptions, checkValue, is, type Rules } from '../../check-options.ts';
-import { NonRetriableError } from '../../non-retriable-error.ts';
-import type { ClientPorts } from '../../ports.ts';
+import { type CheckMode, checkOptions, checkValue, is, type Rules } from '../../options/check-options.ts';
 import { toClientError } from '../../rpc/errors.ts';
+import type { ClientPorts } from '../../rpc/ports.ts';
 import { retryDelayMs, sleep } from '../../rpc/retry.ts';
-import { describeThrown } from '../../thrown.ts';
+import { describeThrown } from '../../values/thrown.ts';
 import { checkArgument, nonEmptyString } from '../arguments.ts';
+import { NonRetriableError } from '../non-retriable-error.ts';
 import type { PartitionProgress } from '../progress.ts';
 import { ConsumedRecord } from '../record.ts';
 import type { DeadLetters } from './dead-letters.ts';

@@ -6,7 +6,7 @@
  * during an open transaction only after `rebalanceTimeoutMs`, and never once that transaction has sent its offsets.
  */
 import { DomainError, isGone } from '@fleetmq/shared';
-import type { CallBounds } from '../../metadata.ts';
+import type { CallBounds } from '../../options/call-bounds.ts';
 import type { RecordReader } from '../reader.ts';
 import type { GroupCalls, TransactionRef } from './calls.ts';
 import { type HeldPartition, refusalOf, staleError } from './commits.ts';

@@ -1,0 +1,274 @@
+/**
+ * The public face of administration, which the files in `admin/` implement. Most calls go to a gateway, which forwards
+ * them to the controller leader; a client connected only to brokers gets UNIMPLEMENTED for those.
+ */
+import { MetadataService, type TopicSummary } from '@fleetmq/gen/client/metadata';
+import type { BrokerMetadata, ConfigEntry, TopicMetadata } from '@fleetmq/gen/common/metadata';
+import type { ControllerStatus } from '@fleetmq/gen/controller/admin';
+import type { CallBounds } from '../options/call-bounds.ts';
+import { checkReadBounds } from '../options/call-bounds.ts';
+import { checkBody } from '../rpc/errors.ts';
+import type { PartitionListing, PartitionRef, Position } from '../rpc/offsets.ts';
+import type { Acls } from './acls.ts';
+import type { Backup } from './backup.ts';
+import type { AdminDeps } from './calls.ts';
+import type { ClusterConfig } from './cluster-config.ts';
+import { deferredSections } from './deferred-sections.ts';
+import type { Features } from './features.ts';
+import type { Groups } from './groups.ts';
+import type { Leaders } from './leaders.ts';
+import type { Metrics } from './metrics.ts';
+import type { Nodes } from './nodes.ts';
+import { adminPart } from './on-demand.ts';
+import type { Queues } from './queues.ts';
+import type { Quotas } from './quotas.ts';
+import type { Reassignments } from './reassignments.ts';
+import type { Schemas } from './schemas.ts';
+import type { Topics } from './topics.ts';
+import type { Transactions } from './transactions.ts';
+import type {
+  AddControllerOptions,
+  ClusterDescription,
+  ClusterMetadata,
+  ConfigChanges,
+  ControllerAddress,
+  CreateTopicOptions,
+  DrainedBroker,
+  DrainOptions,
+  ListOffsetsOptions,
+  ListTopicsOptions,
+  OffsetListing,
+  TopicDescription,
+} from './types.ts';
+import type { Users } from './users.ts';
+
+/**
+ * Manages a cluster; use it as `client.admin`. Every call throws INVALID_REQUEST for an invalid or unknown argument,
+ * and UNAUTHORIZED if the ACLs do not allow it. It retries retriable errors until its `timeoutMs` expires. Kafka:
+ * `AdminClient`.
+ */
+export class Admin {
+  readonly #deps: AdminDeps;
+  readonly #topics: Topics;
+  readonly #nodes: Nodes;
+  /** Moves replicas between brokers. */
+  readonly reassignments: Reassignments;
+  /** Elects partition leaders. */
+  readonly leaders: Leaders;
+  /** The cluster-wide defaults for topic settings. */
+  readonly clusterConfig: ClusterConfig;
+  /** The cluster's feature levels, such as `metadata.version`. */
+  readonly features: Features;
+  /** Lists, describes and aborts transactions. */
+  readonly transactions: Transactions;
+  /** Lists, describes, resets and deletes consumer groups. */
+  readonly groups: Groups;
+  /** Creates and describes job queues, and lists, retries and discards their jobs. */
+  readonly queues: Queues;
+  /** Sets, checks, reads and deletes the schemas of topics. */
+  readonly schemas: Schemas;
+  /** Creates, lists and deletes the users who log in with a password. */
+  readonly users: Users;
+  /** Creates, lists, tests and deletes access rules. */
+  readonly acls: Acls;
+  /** Limits the throughput of users and clients. */
+  readonly quotas: Quotas;
+  /** Reports recent throughput, and the size and rates of topics. */
+  readonly metrics: Metrics;
+  /** Reports on the backup, verifies it and restores from it. */
+  readonly backup: Backup;
+
+  constructor(deps: AdminDeps) {
+    const sections = (deps.parts.loaded(adminPart)?.createSections ?? deferredSections)(deps, this);
+    this.#deps = deps;
+    this.#topics = sections.topics;
+    this.#nodes = sections.nodes;
+    this.reassignments = sections.reassignments;
+    this.leaders = sections.leaders;
+    this.clusterConfig = sections.clusterConfig;
+    this.features = sections.features;
+    this.transactions = sections.transactions;
+    this.groups = sections.groups;
+    this.queues = sections.queues;
+    this.schemas = sections.schemas;
+    this.users = sections.users;
+    this.acls = sections.acls;
+    this.quotas = sections.quotas;
+    this.metrics = sections.metrics;
+    this.backup = sections.backup;
+  }
+
+  /**
+   * Creates a topic, which this client can use as soon as the call resolves.
+   *
+   * @throws TOPIC_ALREADY_EXISTS, INVALID_CONFIG or INVALID_REPLICATION_FACTOR.
+   * @example
+   * await client.admin.createTopic('orders', { partitions: 6, config: { 'retention.ms': '86400000' } });
+   */
+  createTopic(name: string, options: CreateTopicOptions = {}): Promise<TopicMetadata> {
+    return this.#topics.createTopic(name, options);
+  }
+
+  /**
+   * Deletes a topic and its records. A retry never deletes a newer topic of the same name.
+   *
+   * @throws TOPIC_NOT_FOUND.
+   */
+  deleteTopic(name: string, options: CallBounds = {}): Promise<void> {
+    return this.#topics.deleteTopic(name, options);
+  }
+
+  /**
+   * Returns a topic's partitions, settings and failed replicas. The read is linearizable.
+   *
+   * @throws TOPIC_NOT_FOUND.
+   */
+  describeTopic(name: string, options: CallBounds = {}): Promise<TopicDescription> {
+    return this.#topics.describeTopic(name, options);
+  }
+
+  /**
+   * Sets or removes individual settings of a topic, and returns all its settings. With `validateOnly`, nothing changes.
+   * Kafka: `incrementalAlterConfigs`.
+   *
+   * @throws INVALID_CONFIG or TOPIC_NOT_FOUND.
+   */
+  alterTopicConfig(
+    name: string,
+    changes: ConfigChanges,
+    options: CallBounds & { readonly validateOnly?: boolean } = {},
+  ): Promise<readonly ConfigEntry[]> {
+    return this.#topics.alterTopicConfig(name, changes, options);
+  }
+
+  /**
+   * Grows a topic to `total` partitions, which changes the partition of most keys. With `validateOnly`, nothing
+   * changes. Kafka: `createPartitions`.
+   *
+   * @throws INVALID_REQUEST unless `total` exceeds the current count; TOPIC_NOT_FOUND.
+   */
+  addPartitions(
+    name: string,
+    total: number,
+    options: CallBounds & { readonly validateOnly?: boolean } = {},
+  ): Promise<TopicMetadata> {
+    return this.#topics.addPartitions(name, total, options);
+  }
+
+  /** Returns the controllers, the brokers and the cluster's health. The read is linearizable. */
+  describeCluster(options: CallBounds = {}): Promise<ClusterDescription> {
+    return this.#nodes.describeCluster(options);
+  }
+
+  /** Returns the controllers and their replication progress, ordered by ID. The read is linearizable. */
+  listControllers(options: CallBounds = {}): Promise<readonly ControllerStatus[]> {
+    return this.#nodes.listControllers(options);
+  }
+
+  /**
+   * Adds the controller that runs at an address, and returns its ID. It joins as a learner and is promoted to voter
+   * once it has caught up, unless `learnerOnly` is set. The call is idempotent.
+   */
+  addController(address: ControllerAddress, options: AddControllerOptions = {}): Promise<number> {
+    return this.#nodes.addController(address, options);
+  }
+
+  /**
+   * Replaces a voter with the controller that runs at an address, in one step once that has caught up, and returns the
+   * new controller's ID. The call is idempotent.
+   */
+  replaceController(
+    replacedId: number,
+    address: ControllerAddress,
+    options: Omit<AddControllerOptions, 'learnerOnly'> = {},
+  ): Promise<number> {
+    return this.#nodes.replaceController(replacedId, address, options);
+  }
+
+  /**
+   * Removes a controller from the quorum.
+   *
+   * @throws INVALID_REQUEST if it is not a member, or is the only voter.
+   * @throws NOT_ENOUGH_REPLICAS if the others would have no active majority, unless `force` is set.
+   */
+  removeController(id: number, options: CallBounds & { readonly force?: boolean } = {}): Promise<void> {
+    return this.#nodes.removeController(id, options);
+  }
+
+  /**
+   * Transfers controller leadership to `target`, by default the most up-to-date voter, and returns the new leader's ID.
+   */
+  transferController(target = 0, options: CallBounds = {}): Promise<number> {
+    return this.#nodes.transferController(target, options);
+  }
+
+  /**
+   * Moves a broker's leaderships to other brokers, and keeps it from leading until the drain is cancelled. Calling it
+   * again moves the partitions that have become ready since.
+   *
+   * @throws INVALID_REPLICATION_FACTOR if `moveReplicas` is set and the other brokers cannot take the replicas.
+   */
+  drainBroker(id: number, options: DrainOptions = {}): Promise<DrainedBroker> {
+    return this.#nodes.drainBroker(id, options);
+  }
+
+  /**
+   * Removes a broker that will not return from the cluster's metadata.
+   *
+   * @throws INVALID_REQUEST if it is in service, is a partition's last in-sync replica or, without `force`, holds
+   * replicas.
+   * @throws BROKER_NOT_FOUND.
+   */
+  unregisterBroker(id: number, options: CallBounds & { readonly force?: boolean } = {}): Promise<void> {
+    return this.#nodes.unregisterBroker(id, options);
+  }
+
+  /** Returns the cluster's ID, nodes, security mode and versions, as the responding server knows them. */
+  async clusterMetadata(given: CallBounds = {}): Promise<ClusterMetadata> {
+    const options = checkReadBounds(this.#deps, 'clusterMetadata()', given);
+    // `connect` makes this call, so it must not need the admin part.
+    const { metadata, clientId, timeoutMs } = this.#deps;
+    const response = await metadata.call({ timeoutMs, ...options }, async (channel, call) =>
+      checkBody(await channel.unary(MetadataService.method.getClusterMetadata, { clientId }, call), 'cluster metadata'),
+    );
+    metadata.noteCluster(response.clusterId);
+    return response;
+  }
+
+  /** Returns all topics, ordered by name. */
+  listTopics(options: ListTopicsOptions = {}): Promise<readonly TopicSummary[]> {
+    return this.#topics.listTopics(options);
+  }
+
+  /** Returns every registered broker, including fenced ones. */
+  brokers(options: CallBounds = {}): Promise<readonly BrokerMetadata[]> {
+    return this.#nodes.brokers(options);
+  }
+
+  /**
+   * Resolves a position to an offset, in every partition of a topic or in the given partitions.
+   *
+   * @throws TOPIC_NOT_FOUND or PARTITION_NOT_FOUND.
+   * @example
+   * const ends = await client.admin.listOffsets('orders', 'latest');
+   */
+  listOffsets(
+    target: string | readonly PartitionRef[],
+    position: Position,
+    options: ListOffsetsOptions = {},
+  ): Promise<readonly PartitionListing[]> {
+    return this.#topics.listOffsets(target, position, options);
+  }
+
+  /**
+   * Permanently deletes the records before the given offsets, and returns each partition's new start offset.
+   *
+   * @throws OFFSET_OUT_OF_RANGE for an offset past the end of its partition.
+   */
+  deleteRecords(
+    requests: readonly (PartitionRef & { readonly beforeOffset: number })[],
+    options: CallBounds = {},
+  ): Promise<readonly OffsetListing[]> {
+    return this.#topics.deleteRecords(requests, options);
+  }
+}
