@@ -6,16 +6,10 @@ import type { Codecs } from '@fleetmq/record';
 import { type Checksum, type Clock, DomainError, type Timers } from '@fleetmq/shared';
 import { Admin } from './admin/admin.ts';
 import { authenticatedChannel } from './auth/authenticated-channel.ts';
-import {
-  type AccessToken,
-  AuthCalls,
-  type CreateTokenOptions,
-  type Identity,
-  type LoginMethods,
-  type PermissionCheck,
-} from './auth/calls.ts';
+import { type AccessToken, AuthCalls, type Identity, type LoginMethods, type PermissionCheck } from './auth/calls.ts';
 import { assertEncrypted, checkAuth, type PasswordAuth } from './auth/options.ts';
 import { Session } from './auth/session.ts';
+import type { CreateTokenOptions } from './auth/token-scope.ts';
 import { type Child, type ChildKind, Children } from './children.ts';
 import { type ClientOptions, clientRules, modeOf } from './client-options.ts';
 import { type Consumer, createConsumer } from './consumer/consumer.ts';
@@ -112,6 +106,7 @@ export class Client implements AsyncDisposable {
       ports: this.#ports,
       clientId,
       timeoutMs,
+      isEndUser: () => this.#session.isEndUser,
     });
     this.#auth = new AuthCalls(this.#metadata, this.#session, clientId, this.#mode);
     this.#parts = new Parts(this.#ports, timeoutMs, deps.parts, (bounds) => this.admin.clusterMetadata(bounds));

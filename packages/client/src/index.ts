@@ -95,7 +95,6 @@ export type {
 export type { SetUserOptions, UserListing, Users } from './admin/users.ts';
 export type {
   AccessToken,
-  CreateTokenOptions,
   Identity,
   LoginMethods,
   OidcProvider,
@@ -103,6 +102,7 @@ export type {
 } from './auth/calls.ts';
 export type { Grant, Operation, ResourceType } from './auth/grants.ts';
 export type { Auth, PasswordAuth, PasswordProvider, TokenAuth, TokenProvider } from './auth/options.ts';
+export type { CreateTokenOptions, KeyGrant } from './auth/token-scope.ts';
 export { Client, type ClientDeps } from './client.ts';
 export type { ClientOptions } from './client-options.ts';
 export { Consumer } from './consumer/consumer.ts';
@@ -112,6 +112,7 @@ export { GroupConsumer } from './consumer/group/group-consumer.ts';
 export type { GroupConsumerOptions } from './consumer/group/options.ts';
 export type { RecordContext, RecordFailure, RetryPolicy, RunOptions } from './consumer/group/run.ts';
 export type { TransactedPosition } from './consumer/group/transacted.ts';
+export type { Last, OnlyKeys } from './consumer/keys.ts';
 export { NonRetriableError } from './consumer/non-retriable-error.ts';
 export type { ConsumerOptions } from './consumer/options.ts';
 export type { Until } from './consumer/progress.ts';

@@ -2,14 +2,15 @@
 import { AuthService } from '@fleetmq/gen/client/auth';
 import { chunksOf, DomainError } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../options/call-bounds.ts';
+import { checkBounds, checkReadBounds } from '../options/call-bounds.ts';
 import { type CheckMode, is } from '../options/check-options.ts';
 import { checkBody, durationMs, toDuration } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
 import { orDone } from '../rpc/or-done.ts';
-import { type Complete, checkEach, completeGrant, type Grant, grantRules, grantToProto } from './grants.ts';
+import { type Complete, checkEach, completeGrant, type Grant, grantRules } from './grants.ts';
 import { checkPasswordAuth, type PasswordAuth } from './options.ts';
 import type { Session } from './session.ts';
+import { type CreateTokenOptions, checkTokenOptions, type KeyGrant, scopeGrantOf } from './token-scope.ts';
 
 /** The identity that the cluster has authenticated a client as. */
 export interface Identity {
@@ -22,20 +23,15 @@ export interface Identity {
   /** When the current token or the certificate expires. Undefined in open mode. */
   readonly expiresAt: Date | undefined;
   /** The limits of a token from `createToken()`. Empty for other credentials. */
-  readonly scope: readonly Complete<Grant>[];
+  readonly scope: readonly (Complete<Grant> & Pick<KeyGrant, 'key' | 'keyPrefix'>)[];
+  /** The end user that the token was created for, if any. */
+  readonly subject?: string;
 }
 
 /** A permission to check. With `partitions`, the client must have it for all of them. */
 export interface PermissionCheck extends Omit<Grant, 'prefixed'> {
   /** Whether the permission for any one partition of the named topic is enough. Default false. */
   readonly anyPartition?: boolean | undefined;
-}
-
-export interface CreateTokenOptions extends CallBounds {
-  /** What the token may do, as 1 to 32 grants. The caller's ACLs limit it further. */
-  readonly scope: readonly Grant[];
-  /** Default 15 minutes. The gateway's `security.token-max-ms` is the maximum, by default 24 hours. */
-  readonly lifetimeMs?: number | undefined;
 }
 
 export interface AccessToken {
@@ -65,7 +61,6 @@ export interface OidcProvider {
 }
 
 const checksPerCall = 100;
-const scopeRule = is.rule('a list of { operation, resourceType, resourceName }', Array.isArray);
 
 export class AuthCalls {
   readonly #mode: CheckMode;
@@ -81,7 +76,7 @@ export class AuthCalls {
   }
 
   async whoAmI(bounds: CallBounds): Promise<Identity> {
-    const { principal, groups, method, expiresAt, scope } = await this.#metadata.call(
+    const { principal, groups, method, expiresAt, scope, subject } = await this.#metadata.call(
       checkReadBounds(this.#mode, 'whoAmI()', bounds),
       async (channel, call) => checkBody(await channel.unary(AuthService.method.whoAmI, {}, call), 'identity'),
     );
@@ -90,7 +85,8 @@ export class AuthCalls {
       groups,
       method: method as Identity['method'],
       expiresAt: expiresAt && new Date(durationMs(expiresAt)),
-      scope: scope.map(completeGrant),
+      scope: scope.map(scopeGrantOf),
+      ...(subject !== '' && { subject }),
     };
   }
 
@@ -134,17 +130,18 @@ export class AuthCalls {
   }
 
   async createToken(options: CreateTokenOptions): Promise<AccessToken> {
-    const rules = { scope: is.anything, lifetimeMs: is.number(1) };
-    const { scope, lifetimeMs, ...bounds } = checkCall(this.#mode, 'createToken()', options, rules);
-    checkArgument('scope', scope, scopeRule);
+    const { scope, subject, lifetimeMs, ...bounds } = checkTokenOptions(this.#mode, options);
     const request = {
       clientId: this.#clientId,
-      scope: checkEach<Grant>(this.#mode, 'a grant in scope', scope, grantRules).map(completeGrant).map(grantToProto),
+      scope,
+      subject,
       ...(lifetimeMs !== undefined && { lifetime: toDuration(lifetimeMs) }),
     };
     return await this.#metadata.call(bounds, async (channel, call) => {
       const sentAtMs = this.#metadata.ports.clock.wallMs();
       const response = checkBody(await channel.unary(AuthService.method.createToken, request, call), 'create token');
+      if (response.subject !== (subject ?? ''))
+        throw new DomainError('UNSUPPORTED_VERSION', 'this server ignores the subject of a token: upgrade it to 0.5.0');
       const expiresInMs = response.expiresIn === undefined ? 0 : durationMs(response.expiresIn);
       return { token: response.token, expiresAt: new Date(sentAtMs + expiresInMs) };
     });

@@ -37,11 +37,18 @@ const partitionList = is.listOf(is.integer(0, 2 ** 31 - 1));
 
 const noPartitions = is.rule('none, because only topics have them', (value) => (value ?? null) === null);
 const wholeTopic = 'the whole topic is meant unless partitions is a list such as [0]';
+const everyKey = "every key is meant, unless a token's grant has resourceType: 'key'";
 
 const grantSettings: CheckSettings = {
   code: 'INVALID_REQUEST',
   added: ['partitions', 'anyPartition'],
-  warnings: { partition: wholeTopic, partitionId: wholeTopic, partitionIds: wholeTopic },
+  warnings: {
+    partition: wholeTopic,
+    partitionId: wholeTopic,
+    partitionIds: wholeTopic,
+    key: everyKey,
+    keyPrefix: everyKey,
+  },
 };
 
 /** The cluster checks the values, and names the valid ones in its error. */

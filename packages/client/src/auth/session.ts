@@ -9,6 +9,7 @@
  * makes the error retriable. The caller's own retry, which knows how to keep records in order, then gets a new token.
  */
 import { DomainError } from '@fleetmq/shared';
+import { endUserTokenPrefix } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { asRetriable, toClientError } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
@@ -39,6 +40,8 @@ const retryPauseMs = 250;
 const marginMaxMs = 30_000;
 
 export class Session {
+  /** Whether the latest token has a subject or key grants. */
+  isEndUser = false;
   readonly #deps: SessionDeps;
   readonly #closing = new AbortController();
   /** Undefined if the token cannot be renewed. */
@@ -164,6 +167,7 @@ export class Session {
       onTrialUntilMs,
     };
     this.#wasRefused = false;
+    this.isEndUser = issued.value.startsWith(endUserTokenPrefix);
     return this.#token;
   }
 

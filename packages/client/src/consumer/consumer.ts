@@ -16,6 +16,7 @@ import type { PartitionRef, Position } from '../rpc/offsets.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import { allowManyListeners } from '../rpc/signals.ts';
 import { checkArgument, checkPartition, checkPartitions, checkPosition, notAssigned } from './arguments.ts';
+import { selectionOf } from './keys.ts';
 import { NamedPartitions } from './named-partitions.ts';
 import { type ConsumerDeps, type ConsumerOptions, checkConsumerOptions, type ReaderOptions } from './options.ts';
 import { originOf } from './plan.ts';
@@ -77,6 +78,14 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   /** The partitions that this consumer reads, including paused ones. It is empty until the consumer has started. */
   get assignment(): readonly PartitionRef[] {
     return [...this.#reader.partitions].map(({ topic, partition }) => ({ topic, partition }));
+  }
+
+  /**
+   * Whether `from: { last }` may have missed older records, because a partition was offline or the search reached the gateway's
+   * `keys.search-records`. It is known once the consumer has started.
+   */
+  get isHistoryPartial(): boolean {
+    return this.#source.isHistoryPartial ?? false;
   }
 
   /** The offset of the next record to deliver, or undefined if the partition is not assigned, or not yet. */
@@ -324,6 +333,6 @@ export function createConsumer<Key, Value>(
   deps: ConsumerDeps,
 ): Consumer<Key, Value> {
   const options = checkConsumerOptions(deps, given);
-  const reader = new RecordReader(options, deps);
+  const reader = new RecordReader(options, deps, selectionOf(options.onlyKeys, options.key));
   return new Consumer(reader, new NamedPartitions(options, deps, reader), { ...options, ...deps });
 }

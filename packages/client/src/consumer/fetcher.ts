@@ -14,6 +14,7 @@
  * Limits: one stream per server and 1,000 partitions, the buffer's bytes, and the delay between attempts.
  */
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
+import { KeyService } from '@fleetmq/gen/client/keys';
 import { readOffsets } from '@fleetmq/record';
 import { DomainError, formatTopicPartition, isGone, type Random, type Timer } from '@fleetmq/shared';
 import type { Channel } from '../rpc/channel.ts';
@@ -24,6 +25,7 @@ import type { ClientPorts } from '../rpc/ports.ts';
 import { retryDelayMs } from '../rpc/retry.ts';
 import { sharedAbortController } from '../rpc/signals.ts';
 import type { ReceiveBuffer } from './buffer.ts';
+import { encodeSubscribeKeys, explainKeyError, type Selection } from './keys.ts';
 import type { PartitionProgress } from './progress.ts';
 import { reportedUnreadable } from './unreadable.ts';
 import { Watchdog } from './watchdog.ts';
@@ -39,6 +41,9 @@ export interface FetcherOptions {
   readonly outOfRange: 'earliest' | 'latest' | 'error';
   readonly unavailableTimeoutMs: number;
   readonly requestTimeoutMs: number;
+  /** Reads only these keys. The partitions must then be of one topic, whose number of partitions the gateway reports. */
+  readonly selection?: Selection | undefined;
+  readonly onPartitionCount?: (count: number) => void;
 }
 
 /**
@@ -206,10 +211,12 @@ export class Fetcher {
   async #run(stream: Stream): Promise<void> {
     const { channel, members, abort } = stream;
     const watchdog = new Watchdog(3 * this.#options.heartbeatMs + 1000, abort, channel.address, this.#ports);
+    const { selection, onPartitionCount } = this.#options;
     let answers = 0;
     try {
-      const request = encodeSubscribe(this.#options, [...members.keys()]);
-      const method = ConsumerService.method.subscribe;
+      const [method, request] = selection
+        ? [KeyService.method.subscribeKeys, encodeSubscribeKeys(this.#options, selection, [...members.keys()])]
+        : [ConsumerService.method.subscribe, encodeSubscribe(this.#options, [...members.keys()])];
       const call = { signal: abort.signal, onData: () => watchdog.hear() };
       for await (const bytes of channel.rawServerStream(method, request, call)) {
         if (abort.signal.aborted) return;
@@ -217,6 +224,7 @@ export class Fetcher {
         watchdog.rest();
         const answer = checkBody(decodeFetchResponse(bytes), `subscription at ${channel.address}`);
         for (const fetched of answer.partitions) this.#receive(stream, fetched);
+        if (answer.partitionCount !== undefined) onPartitionCount?.(answer.partitionCount);
         if (answers === 1) this.#noteAlive(stream);
         if (members.size === 0 || stream.discardedBytes > discardedBytesMax) return this.#stop(stream);
         await this.#buffer.room(abort.signal);
@@ -225,7 +233,8 @@ export class Fetcher {
       if (answers === 0)
         throw new DomainError('NOT_AVAILABLE', `${channel.address} closed the subscription without a response`);
     } catch (thrown) {
-      if (!abort.signal.aborted || watchdog.hasFired) this.#streamFailed(stream, toClientError(thrown));
+      if (!abort.signal.aborted || watchdog.hasFired)
+        this.#streamFailed(stream, selection ? explainKeyError(thrown) : toClientError(thrown));
     } finally {
       watchdog.stop();
       abort.abort();

@@ -4,6 +4,7 @@
  */
 import { formatTopicPartition, type Offset, type Timer } from '@fleetmq/shared';
 import { cancelled, toClientError } from '../rpc/errors.ts';
+import { findLast, isLast } from './keys.ts';
 import type { ConsumerDeps, ConsumerOptions } from './options.ts';
 import { type Assignment, originOf, resolveAssignment } from './plan.ts';
 import { PartitionProgress, type Until } from './progress.ts';
@@ -11,6 +12,7 @@ import type { PartitionSource, RecordReader } from './reader.ts';
 import { startByLeader } from './start-by-leader.ts';
 
 export class NamedPartitions<Key, Value> implements PartitionSource {
+  isHistoryPartial = false;
   readonly #options: ConsumerOptions<Key, Value>;
   readonly #deps: ConsumerDeps;
   readonly #reader: RecordReader<Key, Value>;
@@ -27,7 +29,7 @@ export class NamedPartitions<Key, Value> implements PartitionSource {
   }
 
   async start(): Promise<void> {
-    const assignment = await this.#assign();
+    const assignment = await this.#withLast(await this.#assign());
     const { until } = this.#options;
     const reader = this.#reader;
     const { signal } = reader;
@@ -53,9 +55,12 @@ export class NamedPartitions<Key, Value> implements PartitionSource {
       throw error;
     });
     if (signal.aborted) throw cancelled(signal.reason);
-    if (this.#options.assignment === undefined && isOpenEnded) {
+    if (this.#options.assignment !== undefined || !isOpenEnded) return;
+    reader.onPartitionCount = (count) => {
+      if (count > [...reader.partitions].length) void this.#discover();
+    };
+    if (reader.selection === undefined)
       this.#discovery = this.#deps.ports.timers.every(this.#discoverMs, () => void this.#discover());
-    }
   }
 
   close(): Promise<void> {
@@ -68,8 +73,18 @@ export class NamedPartitions<Key, Value> implements PartitionSource {
     return resolveAssignment(this.#deps.metadata, this.#options, this.#reader.bounds());
   }
 
+  async #withLast(entries: Assignment[]): Promise<Assignment[]> {
+    const { from, assignment } = this.#options;
+    const open = entries.filter((_, index) => (assignment?.[index]?.from ?? undefined) === undefined);
+    if (!isLast(from) || open.length === 0) return entries;
+    const wanted = { count: from.last, selection: this.#reader.selection };
+    const { starts, isPartial } = await findLast(this.#deps, open, wanted, this.#reader.bounds());
+    this.isHistoryPartial = isPartial;
+    return entries.map((entry) => ({ ...entry, start: starts.get(entry) }));
+  }
+
   async #lookUp(entries: readonly Assignment[], signal: AbortSignal): Promise<PartitionProgress[]> {
-    const places = entries.map((entry) => ({ ...entry, position: entry.from }));
+    const places = entries.map((entry) => ({ ...entry, position: entry.start ?? entry.from }));
     const starts = await this.#reader.resolve(places, { signal });
     const made = entries.map(
       ({ topic, topicId, partition, from }, index) =>
@@ -107,6 +122,7 @@ export class NamedPartitions<Key, Value> implements PartitionSource {
   async #setEndsLater(made: readonly PartitionProgress[], until: Until): Promise<void> {
     try {
       await this.#setEnds(made, until);
+      for (const progress of made) this.#reader.hurryTo(progress, progress.end ?? 0);
       this.#reader.noteEnds(made);
     } catch (error) {
       this.#reader.fail(toClientError(error));

@@ -18,6 +18,7 @@ import type { ClientPorts } from '../rpc/ports.ts';
 import type { Serde } from '../values/serde.ts';
 import { checkArgument, checkPartitions, checkPosition, nonEmptyString } from './arguments.ts';
 import type { FetcherOptions } from './fetcher.ts';
+import { isLast, type Last, type OnlyKeys, onlyKeysRule, type Selection } from './keys.ts';
 import type { Until } from './progress.ts';
 import type { OnUnreadable } from './unreadable.ts';
 
@@ -61,7 +62,7 @@ export interface ReaderOptions<Key, Value> {
   readonly onUnreadable?: OnUnreadable;
   /**
    * How often a server sends a heartbeat on an idle stream. The consumer reconnects after missing three. Default 2,000
-   * ms, from 100 to 30,000. This is not the group heartbeat, whose interval the brokers set.
+   * ms, or 10,000 with `onlyKeys`, from 100 to 30,000. This is not the group heartbeat, whose interval the brokers set.
    */
   readonly heartbeatMs?: number;
   /**
@@ -91,8 +92,13 @@ export interface ConsumerOptions<Key, Value> extends ReaderOptions<Key, Value> {
   readonly topics?: readonly string[];
   /** Reads only these partitions, each from its own `from` if it has one. Kafka: `assign()`. */
   readonly assignment?: readonly (PartitionRef & { readonly from?: Position })[];
-  /** Where to start: `'earliest'`, `'latest'` (default), an offset, or the first record at or after a `Date`. */
-  readonly from?: Position;
+  /**
+   * Where to start: `'earliest'`, `'latest'` (default), an offset, the first record at or after a `Date`, or `{ last: 50 }`
+   * for the newest records of one topic, counted across its partitions.
+   */
+  readonly from?: Position | Last;
+  /** Reads only the committed records with these keys, of one topic. A gateway filters them, and a key grant requires this. */
+  readonly onlyKeys?: OnlyKeys<NoInfer<Key>>;
   /** How often to check the topics for new partitions. Default 30,000 ms. Kafka: `metadata.max.age.ms`. */
   readonly discoverMs?: number;
 }
@@ -118,7 +124,7 @@ const unreadablePolicy = is.rule(
 );
 
 /** The options marked `is.anything` fail with INVALID_REQUEST instead of INVALID_CONFIG: see `checkReading`. */
-export const readingRules: Rules<Omit<ConsumerOptions<never, never>, 'assignment' | 'discoverMs'>> = {
+export const readingRules: Rules<Omit<ConsumerOptions<never, never>, 'assignment' | 'discoverMs' | 'onlyKeys'>> = {
   topic: is.anything,
   topics: is.anything,
   from: is.anything,
@@ -149,15 +155,35 @@ export function checkConsumerOptions<Key, Value>(
   given: ConsumerOptions<Key, Value>,
 ): ConsumerOptions<Key, Value> {
   // `group` is absent here. It has a rule so that a mistake for it is recognized.
-  const rules = { ...readingRules, group: is.string, assignment: is.anything, discoverMs: is.number(1) };
-  const options = checkOptions(mode, 'consumer()', given, rules, selectionSettings(given));
-  checkReading(mode, options, 'a list of topic names (use topic for one; a pattern needs a group)');
+  const rules = {
+    ...readingRules,
+    group: is.string,
+    assignment: is.anything,
+    discoverMs: is.number(1),
+    onlyKeys: onlyKeysRule,
+  };
+  const options = checkOptions(mode, 'consumer()', given, rules, { ...selectionSettings(given), added: ['onlyKeys'] });
+  checkReading(
+    mode,
+    isLast(options.from) ? { ...options, from: 'latest' } : options,
+    'a list of topic names (use topic for one; a pattern needs a group)',
+  );
   const { topic, topics, assignment } = options;
   if (assignment !== undefined) checkAssignment(mode, assignment, options.from !== undefined);
+  if (options.onlyKeys !== undefined || isLast(options.from)) checkKeyRead(options);
   const targets = [topic, topics, assignment].filter((target) => target !== undefined);
   if (targets.length === 1 && topics?.length !== 0 && assignment?.length !== 0) return options;
   const text = 'a consumer needs exactly one of topic, topics and assignment, and it must not be empty';
   throw new DomainError('INVALID_REQUEST', text);
+}
+
+function checkKeyRead({ topics, assignment, isolation, from }: ConsumerOptions<unknown, unknown>): void {
+  if (isLast(from)) {
+    checkIfStrict({ isStrict: true }, 'from', from, { last: is.anything });
+    checkArgument('from.last', from.last, is.integer(1, 10_000));
+  }
+  if (new Set(topics ?? assignment?.map(({ topic }) => topic)).size > 1 || isolation === 'uncommitted')
+    throw new DomainError('INVALID_REQUEST', 'onlyKeys and from: { last } read the committed records of one topic');
 }
 
 /** Throws INVALID_REQUEST for the options that say what to read. `expectedTopics` describes a valid `topics`. */
@@ -176,7 +202,7 @@ export function checkReading(
     const value = options[name as keyof typeof options];
     if (value !== undefined) checkArgument(name, value, rule);
   }
-  if (options.from !== undefined) checkPosition('from', options.from);
+  if (options.from !== undefined) checkPosition('from', options.from as Position);
   if (options.until !== undefined) checkUntil(mode, options.until);
 }
 
@@ -217,11 +243,13 @@ function checkAssignment(
 export function fetcherOptionsOf(
   options: ReaderOptions<unknown, unknown>,
   deps: Pick<ConsumerDeps, 'clientId' | 'codecs'>,
+  selection?: Selection,
 ): FetcherOptions {
   return {
     clientId: deps.clientId,
     maxBytes: options.maxBytes ?? 1024 * 1024,
-    heartbeatMs: options.heartbeatMs ?? 2000,
+    heartbeatMs: options.heartbeatMs ?? (selection ? 10_000 : 2000),
+    selection,
     maxAgeMs,
     acceptedCodecs: [...deps.codecs.keys()],
     isolation: options.isolation ?? 'committed',

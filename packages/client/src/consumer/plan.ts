@@ -2,6 +2,7 @@
 import type { Offset } from '@fleetmq/shared';
 import type { Metadata } from '../rpc/metadata.ts';
 import { findOffsets, type Isolation, type PartitionRef, type Position } from '../rpc/offsets.ts';
+import { isLast } from './keys.ts';
 import type { ConsumerDeps, ConsumerOptions } from './options.ts';
 
 interface Bounds {
@@ -13,6 +14,8 @@ interface Bounds {
 export interface Assignment extends PartitionRef {
   readonly from: Position;
   readonly topicId: string;
+  /** What `from: { last }` has resolved to, in which case `from` applies only if this offset is deleted. */
+  readonly start?: number | undefined;
 }
 
 export interface Placed extends PartitionRef {
@@ -27,7 +30,8 @@ export async function resolveAssignment(
   options: Pick<ConsumerOptions<never, never>, 'topic' | 'topics' | 'assignment' | 'from'>,
   bounds: Bounds,
 ): Promise<Assignment[]> {
-  const { topic, topics = topic === undefined ? [] : [topic], assignment, from = 'latest' } = options;
+  const { topic, topics = topic === undefined ? [] : [topic], assignment } = options;
+  const from = options.from === undefined || isLast(options.from) ? 'latest' : options.from;
   const names = new Set(assignment?.map((entry) => entry.topic) ?? topics);
   const views = await Promise.all([...names].map((name) => metadata.refresh(name, bounds)));
   if (assignment !== undefined) {

@@ -26,6 +26,8 @@ export class PartitionProgress {
   #waiting: (() => void)[] = [];
   /** The exclusive end offset, or undefined to read indefinitely. */
   end: number | undefined;
+  /** With `onlyKeys`, the server reports at once that it has passed this offset, instead of with a heartbeat. */
+  awaited = 0;
   isPaused = false;
   /** Whether the partition was paused recently and is still being fetched. */
   isParked = false;

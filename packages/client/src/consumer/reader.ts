@@ -13,6 +13,7 @@ import { codec, type Serde } from '../values/serde.ts';
 import { ReceiveBuffer } from './buffer.ts';
 import { EventLoopYield } from './event-loop-yield.ts';
 import { Fetcher, type GroupHooks } from './fetcher.ts';
+import type { Selection } from './keys.ts';
 import { BatchOpener } from './opener.ts';
 import { type ConsumerDeps, fetcherOptionsOf, type ReaderOptions } from './options.ts';
 import { Parking } from './parking.ts';
@@ -56,15 +57,19 @@ export class RecordReader<Key, Value> {
   /** Resolves if some partitions can be read before the source has started all of them. */
   readonly partlyStarted: PromiseWithResolvers<void> = Promise.withResolvers();
   readonly unavailableTimeoutMs: number;
+  readonly selection: Selection | undefined;
+  /** Called with each heartbeat, if there is a selection. */
+  onPartitionCount: (count: number) => void = () => undefined;
 
-  constructor(options: ReaderOptions<Key, Value>, deps: ConsumerDeps) {
+  constructor(options: ReaderOptions<Key, Value>, deps: ConsumerDeps, selection?: Selection) {
+    this.selection = selection;
     this.#deps = deps;
     this.#serdes = {
       key: options.key ?? (codec.bytes as unknown as Serde<Key>),
       value: options.value ?? (codec.bytes as unknown as Serde<Value>),
     };
     this.#countLeft = countOf(options.until);
-    const fetching = fetcherOptionsOf(options, deps);
+    const fetching = fetcherOptionsOf(options, deps, selection);
     this.#buffer = new ReceiveBuffer(options.maxBytesInFlight ?? 16 * 1024 * 1024);
     this.#requestTimeoutMs = fetching.requestTimeoutMs;
     this.unavailableTimeoutMs = fetching.unavailableTimeoutMs;
@@ -72,7 +77,8 @@ export class RecordReader<Key, Value> {
     this.#unreadable = new UnreadableBatches(options.onUnreadable ?? 'fail');
     const { codecs, checksum } = deps;
     this.#opener = new BatchOpener(options.verify === false ? { codecs } : { codecs, checksum }, this.#buffer);
-    this.#fetcher = new Fetcher(fetching, deps.metadata, this.#buffer);
+    const onPartitionCount = (count: number): void => this.onPartitionCount(count);
+    this.#fetcher = new Fetcher({ ...fetching, onPartitionCount }, deps.metadata, this.#buffer);
     this.#parking = new Parking(this.#buffer, deps.ports, () => this.#fetcher.reconcile());
   }
 
@@ -166,6 +172,16 @@ export class RecordReader<Key, Value> {
   letOn(progress: PartitionProgress): void {
     progress.isHeldBack = false;
     this.#fetcher.reconcile();
+  }
+
+  /** Other keys' records move a position only with a heartbeat. This subscribes again, to learn at once when it reaches `offset`. */
+  hurryTo(progress: PartitionProgress, offset: number): void {
+    if (this.selection === undefined) return;
+    if (offset > Math.max(progress.fetched, progress.awaited)) {
+      progress.awaited = offset;
+      progress.subscription++;
+    }
+    this.letOn(progress);
   }
 
   /** Makes the reader check for completion, because these partitions may have reached their ends without a batch. */
@@ -372,6 +388,8 @@ export class RecordReader<Key, Value> {
 export interface PartitionSource {
   /** How long `close` waits for `idle` by default. */
   readonly closeTimeoutMs?: number;
+  /** See `Consumer.isHistoryPartial`. */
+  readonly isHistoryPartial?: boolean;
   /** Resolves when the reader has the partitions and their positions. Called once. */
   start(): Promise<void>;
   /** Throws if the application must not move to this offset. */

@@ -60,6 +60,8 @@ export interface FetchedAnswer {
   errorCode: number;
   errorMessage: string;
   readonly partitions: FetchedPartition[];
+  /** Only in the heartbeats of a subscription to keys. */
+  partitionCount?: number;
 }
 
 const decoder = new TextDecoder();
@@ -73,6 +75,7 @@ export function decodeFetchResponse(bytes: Uint8Array): FetchedAnswer {
     if (tag === 8) answer.errorCode = reader.varint();
     else if (tag === 18) answer.errorMessage = decoder.decode(reader.view());
     else if (tag === 26) answer.partitions.push(decodePartition(reader.view()));
+    else if (tag === 56) answer.partitionCount = reader.varint();
     else reader.skip(tag & 7);
   }
   return answer;

@@ -37,6 +37,7 @@ export interface MetadataOptions {
   readonly refreshPauseMs?: number;
   /** Default 10,000. */
   readonly topicsMax?: number;
+  readonly isEndUser?: () => boolean;
 }
 
 export interface PartitionView {
@@ -87,6 +88,11 @@ export class Metadata {
 
   get ports(): ClientPorts {
     return this.#options.ports;
+  }
+
+  /** Whether the client's token has a subject or key grants. It is known once any call has been made. */
+  get isEndUser(): boolean {
+    return this.#options.isEndUser?.() ?? false;
   }
 
   get viaGateway(): boolean {

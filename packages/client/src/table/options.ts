@@ -1,5 +1,6 @@
 /** A table's options, with their defaults and limits. They are validated once, when the table is opened. */
 
+import { type OnlyKeys, onlyKeysRule, type Selection, selectionOf } from '../consumer/keys.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkCall } from '../options/call-bounds.ts';
 import { type CheckMode, checkOptions, is, type Rules } from '../options/check-options.ts';
@@ -14,6 +15,8 @@ export interface TableOptions<Key, Value> {
   readonly key?: Serde<Key> | undefined;
   /** Encodes and decodes values. By default, values are bytes. */
   readonly value?: Serde<Value> | undefined;
+  /** Limits the table to these keys. A gateway filters them, and a key grant requires this. */
+  readonly onlyKeys?: OnlyKeys<NoInfer<Key>> | undefined;
   /**
    * Chooses the partition that a key is written to. It must agree with the topic's other writers. Default: the
    * producer's.
@@ -41,6 +44,7 @@ export interface TableSettings<Key, Value> extends TableOptions<Key, Value> {
   readonly topic: string;
   readonly key: Serde<Key>;
   readonly value: Serde<Value>;
+  readonly selection?: Selection | undefined;
   readonly maxBytes: number;
   readonly timeoutMs: number;
   /** The client's timeout, which applies to each request and is the default of each call. */
@@ -52,6 +56,7 @@ const serde = is.objectWith('a codec, such as codec.string or codec.json()', 'en
 const rules: Rules<TableOptions<never, never>> = {
   key: serde,
   value: serde,
+  onlyKeys: onlyKeysRule,
   partitioner: is.function,
   // At 128 bytes per entry, the maximum keeps a table within the 2^24 entries that a Map can hold.
   maxBytes: is.integer(1, 2 ** 31),
@@ -84,8 +89,20 @@ export function checkTableOptions<Key, Value>(
   callTimeoutMs: number,
 ): TableSettings<Key, Value> {
   checkArgument('topic', topic, topicName);
-  const options = checkOptions(mode, 'table()', given, rules, { demands: { role: 'settings', advice } });
+  const options = checkOptions(mode, 'table()', given, rules, {
+    added: ['onlyKeys'],
+    demands: { role: 'settings', advice },
+  });
   const { key = codec.string as Serde<never>, value = plainSerde as Serde<never> } = options;
   const { maxBytes = 256 * 1024 * 1024, timeoutMs = 120_000 } = options;
-  return { ...options, topic, key, value, maxBytes, timeoutMs, callTimeoutMs };
+  return {
+    ...options,
+    topic,
+    key,
+    value,
+    selection: selectionOf(options.onlyKeys, key),
+    maxBytes,
+    timeoutMs,
+    callTimeoutMs,
+  };
 }

@@ -4,6 +4,7 @@
  *
  * Compaction keeps a tombstone for `delete.retention.ms` after the records that it deletes are gone. A scan that began
  * or was at the end of the log within that time has therefore missed none, and neither has one that skipped no offset.
+ * With `onlyKeys`, the gateway's index takes half of that time.
  */
 import { DomainError, isGone, type Offset, topicReplaced } from '@fleetmq/shared';
 import type { ConsumerDeps } from '../consumer/options.ts';
@@ -21,6 +22,9 @@ import { Waiters } from './waiters.ts';
 /** A load gets a warning if it reads at least this much, and this many times what it keeps. */
 const wastefulBytes = 4 * 1024 * 1024;
 const wastefulRatio = 10;
+
+/** With `onlyKeys`, how long `reach` waits for a record, which usually is the table's own write, before it asks the gateway. */
+const recordWaitMs = 200;
 
 interface Instant {
   readonly monotonicMs: number;
@@ -49,7 +53,10 @@ export class Scan<Key, Value> {
     this.entries = new Entries(settings);
     this.#settings = settings;
     this.#deps = deps;
-    this.#reader = new RecordReader({ unavailableTimeoutMs: timerMsMax }, deps);
+    this.#reader = new RecordReader({ unavailableTimeoutMs: timerMsMax }, deps, settings.selection);
+    this.#reader.onPartitionCount = (count) => {
+      if (count > view.partitions.length) this.end(outdated(`partitions were added to ${view.name}`));
+    };
     this.#waiters = new Waiters(deps.ports.timers);
     this.#deleteRetentionMs = view.deleteRetentionMs;
     this.#freshAt = this.#now();
@@ -62,9 +69,14 @@ export class Scan<Key, Value> {
 
   /** How often to call `refresh`, so that an idle scan is not taken for one that has fallen behind. */
   get refreshEveryMs(): number {
-    // A refresh is also what finds expired keys.
-    const longestMs = this.view.cleanupPolicy.includes('delete') ? 5_000 : 30_000;
-    return Math.min(longestMs, Math.max(100, this.#deleteRetentionMs / 4));
+    // A refresh is also what finds expired keys. Tables with `onlyKeys` are open by the thousand.
+    const [expiringMs, otherMs] = this.#settings.selection ? [60_000, 600_000] : [5_000, 30_000];
+    const longestMs = this.view.cleanupPolicy.includes('delete') ? expiringMs : otherMs;
+    return Math.min(longestMs, Math.max(100, this.#ageMaxMs / 4));
+  }
+
+  get #ageMaxMs(): number {
+    return this.#deleteRetentionMs / (this.#settings.selection ? 2 : 1);
   }
 
   /** The offset before which the entries reflect every record of the partition. */
@@ -79,7 +91,11 @@ export class Scan<Key, Value> {
     this.#partitions = this.#startOffsets.map(
       (start, partition) => new PartitionProgress(name, partition, start, 'earliest', topicId),
     );
-    for (const progress of this.#partitions) this.#reader.add(progress);
+    for (const progress of this.#partitions) {
+      // A subscription to keys names the offsets that it waits for.
+      progress.isHeldBack = this.#settings.selection !== undefined;
+      this.#reader.add(progress);
+    }
     void this.#read();
     await this.#catchUp('committed', this.ended);
     // During a long load, compaction may have removed a key's record in favor of one past those end offsets.
@@ -106,6 +122,7 @@ export class Scan<Key, Value> {
         this.#list('earliest', 'uncommitted', signal, [{ partition }]),
         this.#list('latest', 'uncommitted', signal, [{ partition }]),
       ]);
+      this.#hurryTo(partition, end);
       await this.reach(partition, end, signal);
       this.#dropDeleted(this.#startOffsets.with(partition, start));
     });
@@ -113,7 +130,13 @@ export class Scan<Key, Value> {
 
   /** Resolves when the partition has been read up to `offset`. */
   async reach(partition: number, offset: number, signal: AbortSignal): Promise<void> {
-    await this.#waiters.until(() => this.position(partition) >= offset, signal);
+    const { timers } = this.#deps.ports;
+    const timer = this.#settings.selection && timers.after(recordWaitMs, () => this.#hurryTo(partition, offset));
+    try {
+      await this.#waiters.until(() => this.position(partition) >= offset, signal);
+    } finally {
+      timer?.cancel();
+    }
   }
 
   /** Call it after the first load. */
@@ -150,8 +173,13 @@ export class Scan<Key, Value> {
   async #catchUp(isolation: Isolation, signal: AbortSignal): Promise<void> {
     const askedAt = this.#now();
     const ends = await this.#list('latest', isolation, signal);
+    for (const [partition, end] of ends.entries()) this.#hurryTo(partition, end);
     for (const [partition, end] of ends.entries()) await this.reach(partition, end, signal);
     if (askedAt.monotonicMs >= this.#freshAt.monotonicMs) this.#freshAt = askedAt;
+  }
+
+  #hurryTo(partition: number, offset: number): void {
+    this.#reader.hurryTo(this.#partitions[partition] as PartitionProgress, offset);
   }
 
   #list(
@@ -179,7 +207,7 @@ export class Scan<Key, Value> {
   #apply({ buffered: { progress, endOffset, size }, records }: OpenedBatch<unknown, unknown>): void {
     this.#receivedBytes += size;
     const skipsOffsets = records.length < endOffset - progress.position;
-    if (skipsOffsets && this.#ageMs() > this.#deleteRetentionMs) {
+    if (skipsOffsets && this.#ageMs() > this.#ageMaxMs) {
       const text = `reading ${this.view.name} took longer than its delete.retention.ms (${this.#deleteRetentionMs}), so deletions may have been missed: raise that setting`;
       throw outdated(text);
     }

@@ -1,8 +1,10 @@
 /** A group consumer's options, with their defaults and limits. */
+
 import { DomainError } from '@fleetmq/shared';
 import { type CheckMode, checkOptions, is, type Rules } from '../../options/check-options.ts';
 import type { Position } from '../../rpc/offsets.ts';
 import { checkArgument, nonEmptyString } from '../arguments.ts';
+import { onlyKeysRule } from '../keys.ts';
 import { checkReading, type ReaderOptions, readingRules } from '../options.ts';
 
 /** The options of a group consumer. Pass exactly one of `topic` and `topics`. */
@@ -114,7 +116,9 @@ export function checkGroupOptions<Key, Value>(
   mode: CheckMode,
   given: GroupConsumerOptions<Key, Value>,
 ): GroupConsumerOptions<Key, Value> {
-  const options = checkOptions(mode, 'consumer()', given, rules);
+  const selectsKeys = onlyKeysRule.accepts(Object(given).onlyKeys);
+  const hints = selectsKeys ? { onlyKeys: 'a group reads whole partitions, so leave out the group' } : {};
+  const options = checkOptions(mode, 'consumer()', given, rules, { hints });
   const { group, topic, topics = [], until } = options;
   checkArgument('group', group, nonEmptyString);
   const names = topics instanceof RegExp ? [] : topics;

@@ -1,0 +1,101 @@
+/** The options `onlyKeys` and `from: { last }`, and the calls of a gateway's KeyService that serve them. */
+import { create, toBinary } from '@bufbuild/protobuf';
+import { KeyService, SubscribeKeysRequestSchema } from '@fleetmq/gen/client/keys';
+import { DomainError, toOffset } from '@fleetmq/shared';
+import { type CallBounds, checkArgument } from '../options/call-bounds.ts';
+import { checkIfStrict, is, type Rule } from '../options/check-options.ts';
+import { checkBody, toClientError, toDuration } from '../rpc/errors.ts';
+import type { Metadata } from '../rpc/metadata.ts';
+import type { PartitionRef } from '../rpc/offsets.ts';
+import { type Plain, plainSerde, type Serde } from '../values/serde.ts';
+import type { PartitionProgress } from './progress.ts';
+import type { SubscribeHead } from './wire.ts';
+
+/** 1 to 1,000 keys, or the text or bytes that the encoded keys begin with. */
+export type OnlyKeys<Key> = readonly (Key extends Uint8Array ? Plain : Key)[] | { readonly prefix: Plain };
+
+/** The newest 1 to 10,000 records. */
+export interface Last {
+  readonly last: number;
+}
+
+export interface Selection {
+  readonly keys: Uint8Array[];
+  readonly prefixes: Uint8Array[];
+}
+
+const expected = 'a list of 1 to 1,000 keys, or { prefix }';
+const isPlain = (value: unknown): value is Plain => typeof value === 'string' || value instanceof Uint8Array;
+
+/** Accepts every evident attempt to select keys, which `selectionOf` then checks, because ignoring it would read them all. */
+export const onlyKeysRule: Rule = is.rule(expected, (value) => typeof value === 'object' || typeof value === 'string');
+
+export const isLast = (from: unknown): from is Last => 'last' in Object(from);
+
+/** Throws INVALID_REQUEST, or whatever the codec throws. */
+export function selectionOf(onlyKeys: unknown, serde: Partial<Serde<unknown>> = plainSerde): Selection | undefined {
+  if (onlyKeys === undefined) return undefined;
+  const { prefix } = Object(onlyKeys);
+  if ('prefix' in Object(onlyKeys)) {
+    checkIfStrict({ isStrict: true }, 'onlyKeys', onlyKeys as object, { prefix: is.anything });
+    const nonEmpty = is.rule('text or bytes, and not empty', (value) => isPlain(value) && value.length > 0);
+    checkArgument('onlyKeys.prefix', prefix, nonEmpty);
+    return { keys: [], prefixes: [Uint8Array.from(plainSerde.encode(prefix))] };
+  }
+  const keys = Array.isArray(onlyKeys) ? [...onlyKeys] : [];
+  const isValid = keys.length > 0 && keys.length <= 1_000 && keys.every((key) => (key ?? '') !== '');
+  checkArgument(
+    'onlyKeys',
+    onlyKeys,
+    is.rule(expected, () => isValid),
+  );
+  return { keys: keys.map((key) => Uint8Array.from(serde.encode?.(key) ?? plainSerde.encode(key))), prefixes: [] };
+}
+
+/** The partitions must be of one topic. */
+export function encodeSubscribeKeys(
+  { clientId, heartbeatMs, maxAgeMs }: SubscribeHead,
+  selection: Selection,
+  partitions: readonly PartitionProgress[],
+): Uint8Array {
+  const { topic, topicId } = partitions[0] as PartitionProgress;
+  const request = create(SubscribeKeysRequestSchema, {
+    clientId,
+    topic,
+    topicId,
+    selection,
+    heartbeatInterval: toDuration(heartbeatMs),
+    maxAge: toDuration(maxAgeMs),
+    partitions: partitions.map(({ partition, fetched, end, awaited }) => {
+      return { partition, offset: BigInt(fetched), awaitedOffset: BigInt(end ?? awaited) };
+    }),
+  });
+  return toBinary(SubscribeKeysRequestSchema, request);
+}
+
+/** Returns where the last records begin in partitions of one topic. It leaves out those that are offline, unless all are. */
+export async function findLast<Target extends PartitionRef>(
+  { metadata, clientId }: { readonly metadata: Metadata; readonly clientId: string },
+  targets: readonly Target[],
+  wanted: { readonly count: number; readonly selection: Selection | undefined },
+  bounds: CallBounds,
+): Promise<{ readonly starts: ReadonlyMap<Target, number>; readonly isPartial: boolean }> {
+  const online = targets.filter((target) => metadata.leaderOf(target) !== 0);
+  const searched = online.length > 0 ? online : targets;
+  const { topic } = targets[0] as Target;
+  const request = { ...wanted, clientId, topic, partitions: searched.map(({ partition }) => partition) };
+  const { offsets, partial } = await metadata
+    .call(bounds, async (channel, call) =>
+      checkBody(await channel.unary(KeyService.method.findLast, request, call), topic),
+    )
+    .catch((thrown: unknown) => Promise.reject(explainKeyError(thrown)));
+  const starts = new Map(searched.map((target, index) => [target, toOffset(offsets[index] as bigint)]));
+  return { starts, isPartial: partial || searched.length < targets.length };
+}
+
+export function explainKeyError(thrown: unknown): DomainError {
+  const cause = toClientError(thrown);
+  if (cause.code !== 'UNIMPLEMENTED') return cause;
+  const text = 'onlyKeys and from: { last } need the url of a gateway of release 0.5.0 or later';
+  return new DomainError(cause.code, text, { cause });
+}
