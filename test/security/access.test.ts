@@ -23,6 +23,7 @@ import {
   outcomeOf,
   partitionOf,
   recordFor,
+  requestFor,
   startAccessCluster,
   type User,
 } from './testing/access-cluster.ts';
@@ -40,33 +41,6 @@ const isRefusal = (outcome: string) => /UNAUTHORIZED|UNAUTHENTICATED/.test(outco
 /** The requests of a stream are checked as its handler reads them, which an unimplemented one never does. */
 const readsNoRequest = ({ methodKind }, outcome: string) =>
   ['client_streaming', 'bidi_streaming'].includes(methodKind) && outcome.startsWith('UNIMPLEMENTED');
-
-/** Sets every field that can name a resource. A method takes those that its request has. */
-function requestFor(method, name: string) {
-  const entry = { ...partitionOf(name), topicPartition: partitionOf(name) };
-  const header = { topic: name };
-  return {
-    ...entry,
-    name,
-    header,
-    validateOnly: true,
-    groupId: method === ConsumerService.method.subscribe ? '' : name,
-    group: name,
-    messages: [{}],
-    wait: {},
-    transactionalId: name,
-    topics: [name],
-    partitions: method.input.field.partitions?.listKind === 'scalar' ? [] : [entry],
-    offsets: [entry],
-    back: { seconds: 1n },
-    clusterEvents: ['topic'],
-    heartbeatInterval: { nanos: 1e8 },
-    query: { topics: [name] },
-    action: { case: 'start', value: { topics: [name] } },
-    part: { case: 'header', value: header },
-    condition: { case: 'anyOffset', value: true },
-  };
-}
 
 describe('every RPC on a client listener', () => {
   const atBrokers = [AuthService, ProducerService, ConsumerService, MetadataService, StreamingService];

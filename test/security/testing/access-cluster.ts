@@ -162,3 +162,31 @@ export const recordFor = (topic: string, value = 'x') => ({
   records: [{ value: Buffer.from(value) }],
   acks: AcknowledgmentLevel.ACK_ALL,
 });
+
+/** Sets every field that can name a resource. A method takes those that its request has. */
+export function requestFor(method, name: string) {
+  const entry = { ...partitionOf(name), topicPartition: partitionOf(name) };
+  const header = { topic: name };
+  return {
+    ...entry,
+    name,
+    header,
+    validateOnly: true,
+    groupId: method === ConsumerService.method.subscribe ? '' : name,
+    group: name,
+    queue: name,
+    messages: [{}],
+    wait: {},
+    transactionalId: name,
+    topics: [name],
+    partitions: method.input.field.partitions?.listKind === 'scalar' ? [] : [entry],
+    offsets: [entry],
+    back: { seconds: 1n },
+    clusterEvents: ['topic'],
+    heartbeatInterval: { nanos: 1e8 },
+    query: { topics: [name] },
+    action: { case: 'start', value: { topics: [name] } },
+    part: { case: 'header', value: header },
+    condition: { case: 'anyOffset', value: true },
+  };
+}

@@ -58,6 +58,7 @@ export function seatGateway({ plan, settings, logger, clock }: MembersOptions): 
     const ports = { ...nodePorts(logger.child({ gateway: 1 })), clock, timers: clock };
     const gateway = opened.use(await createGateway(config, ports));
     await gateway.whenReady(ending);
+    ports.logger.info(gateway.listeners, 'the gateway is ready');
     opened.move();
     return gateway;
   });

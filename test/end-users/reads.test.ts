@@ -1,0 +1,206 @@
+/** Visitors of one topic read only their own keys, as feeds and as tables. */
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import { codec, connect, headerText } from '@fleetmq/client/node';
+import { createLogger } from '@fleetmq/shared/node';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { startFleet } from '@fleetmq/testkit';
+
+const log = [];
+const logger = createLogger({ level: 'info', destination: { write: (line) => void log.push(JSON.parse(line)) } });
+const settings = {
+  gateway: { 'keys.cache-bytes': '2 MiB', 'keys.search-records': 5_000 },
+  broker: { 'transactions.partitions': 1 },
+};
+const fleet = await startFleet({ secure: true, settings, logger });
+const pages = new AsyncDisposableStack();
+after(() => pages.disposeAsync().then(() => fleet[Symbol.asyncDispose]()));
+const { admin } = fleet.client;
+const producer = fleet.client.producer();
+const text = { key: codec.string, value: codec.string };
+const compact = { 'cleanup.policy': 'compact' };
+
+let count = 0;
+async function newTopic(partitions = 3, config = {}) {
+  const topic = `topic-${count++}`;
+  await admin.createTopic(topic, { partitions, config });
+  return topic;
+}
+
+async function pageOf(subject) {
+  const scope = [{ key: subject }, { key: 'everyone' }, { keyPrefix: `${subject}/` }].map((keys) => {
+    return { operation: 'READ', resourceType: 'key', resourceName: 'topic-', prefixed: true, ...keys };
+  });
+  const token = async () => (await fleet.client.createToken({ subject, scope })).token;
+  return pages.use(await connect({ url: fleet.url, tls: { ca: fleet.security.ca }, auth: { token } }));
+}
+const [ann, bob] = await Promise.all(['ann', 'bob'].map(pageOf));
+
+const numbered = (topic, length, keyOf, padding = 0) =>
+  Array.from({ length }, (_, index) => ({ topic, key: keyOf(index), value: String(index).padEnd(padding) }));
+
+// No test can pass by waiting for a heartbeat.
+const consumerOf = (page, options) => page.consumer({ ...text, heartbeatMs: 30_000, ...options });
+const read = (page, options) =>
+  Array.fromAsync(
+    consumerOf(page, { from: 'earliest', until: 'end', signal: AbortSignal.timeout(25_000), ...options }),
+  );
+const numbersOf = async (page, options) => (await read(page, options)).map(({ value }) => Number(value));
+
+async function follow(page, options) {
+  const consumer = consumerOf(page, options);
+  await consumer.start();
+  const values = [];
+  const ended = Array.fromAsync(consumer, ({ value }) => values.push(value)).catch((error) => error);
+  const has = (length) => waitFor(`${length} records`, () => values.length >= length && values);
+  return { consumer, has, ended, [Symbol.asyncDispose]: () => consumer.close() };
+}
+
+async function loadedBytes() {
+  const { ops } = log.findLast((line) => line.gateway === 1 && line.ops);
+  const metrics = await (await fetch(`http://127.0.0.1:${ops.port}/metrics`)).text();
+  return Number(/^fleetmq_gateway_key_loaded_bytes_total (\d+)/m.exec(metrics)[1]);
+}
+
+test('each visitor gets its own and the shared records, once and in order across restarts', async () => {
+  const topic = await newTopic(1);
+  await using first = await follow(ann, { topic, onlyKeys: ['ann', 'everyone'] });
+  await using second = await follow(bob, { topic, onlyKeys: { prefix: 'bob/' } });
+  const keys = ['ann', 'anna', undefined, 'bob/1', 'bob', 'everyone'];
+  const send = (round) => producer.send(keys.map((key) => ({ topic, key, value: `${key} ${round}` })));
+  await send(0);
+  for (const [round, how] of ['stop', 'kill'].entries()) {
+    await fleet.broker(1)[how]();
+    await fleet.broker(1).start();
+    await send(round + 1);
+  }
+  assert.deepEqual(
+    await first.has(6),
+    [0, 1, 2].flatMap((round) => [`ann ${round}`, `everyone ${round}`]),
+  );
+  assert.deepEqual(await second.has(3), ['bob/1 0', 'bob/1 1', 'bob/1 2']);
+});
+
+test('a filtered record is the stored one, also from a compressed batch or with the append time', async () => {
+  await using compressing = fleet.client.producer({ compression: 'zstd' });
+  for (const config of [{}, { 'message.timestamp.type': 'LogAppendTime' }]) {
+    const topic = await newTopic(1, config);
+    const records = numbered(topic, 40, (index) => (index % 3 ? 'bob' : `ann/é${index}`), 500);
+    await compressing.send([
+      ...records.map((record) => ({ ...record, headers: { a: 'b' }, timestamp: new Date(Date.now() - 5_000) })),
+      { topic, key: 'ann/gone', value: null },
+    ]);
+    const stored = (await read(fleet.client, { topic })).filter(({ key }) => key !== 'bob');
+    assert.equal(stored.length, 15);
+    const fieldsOf = (record) => ({ ...record.toJSON(), headers: headerText(record, 'a') });
+    assert.deepEqual((await read(ann, { topic, onlyKeys: { prefix: 'ann/' } })).map(fieldsOf), stored.map(fieldsOf));
+  }
+});
+
+test('the last records are counted by key and without aborted ones, and live ones follow', async () => {
+  const topic = await newTopic();
+  await producer.send(numbered(topic, 900, (index) => (index % 100 ? `other ${index}` : 'ann')));
+  await using transactional = fleet.client.transactionalProducer({ transactionalId: topic });
+  const abort = async (transaction) => {
+    await transaction.send(topic, '-1', { key: 'ann' });
+    throw new Error('abort');
+  };
+  await assert.rejects(transactional.transaction(abort), /abort/);
+  await using feed = await follow(ann, { topic, onlyKeys: ['ann'], from: { last: 3 } });
+  await producer.send(topic, '1000', { key: 'ann' });
+  assert.deepEqual(await feed.has(4), ['600', '700', '800', '1000']);
+  assert.equal(feed.consumer.isHistoryPartial, false);
+  assert.equal((await read(ann, { topic, onlyKeys: ['ann'], from: { last: 50 } })).length, 10);
+  assert.deepEqual(await read(bob, { topic, onlyKeys: ['bob'], from: { last: 50 } }), []);
+  assert.deepEqual(await numbersOf(fleet.client, { topic, from: { last: 1 } }), [1000]);
+  assert.equal((await read(fleet.client, { topic, from: { last: 500 } })).length, 500);
+});
+
+test('a table has its own keys, and follows changes and new partitions', async () => {
+  const topic = await newTopic(2, compact);
+  await producer.send(numbered(topic, 6, (index) => `${index % 2 ? 'bob' : 'ann'}/${index}`));
+  await using table = await ann.table(topic, { ...text, onlyKeys: { prefix: 'ann/' } });
+  await using feed = await follow(bob, { topic, onlyKeys: ['bob'] });
+  assert.deepEqual([...table.keys()].sort(), ['ann/0', 'ann/2', 'ann/4']);
+  await producer.send([{ topic, key: 'ann/2', value: null }, ...numbered(topic, 9, (index) => `bob/${index}`)]);
+  await table.sync();
+  assert.deepEqual([...table.keys()].sort(), ['ann/0', 'ann/4']);
+
+  await admin.addPartitions(topic, 3);
+  await producer.send(['ann/new', 'bob'].map((key) => ({ topic, key, value: 'new', partition: 2 })));
+  await waitFor('the new partition', () => table.has('ann/new'));
+  assert.deepEqual(await feed.has(1), ['new']);
+});
+
+test('pages share one read of a table that fits in the index', async () => {
+  const topic = await newTopic(3, compact);
+  await producer.send(numbered(topic, 5_000, (index) => `ann/${index % 500}/${index}`, 100));
+  const before = await loadedBytes();
+  const open = async (_, page) => {
+    await using table = await ann.table(topic, { onlyKeys: { prefix: `ann/${page}/` } });
+    return table.size;
+  };
+  for (const _ of ['cold', 'warm'])
+    assert.deepEqual(await Promise.all(Array.from({ length: 15 }, open)), Array(15).fill(10));
+  const loaded = (await loadedBytes()) - before;
+  assert.ok(loaded > 500_000 && loaded < 750_000, `${loaded} bytes`);
+});
+
+for (const [what, keyLength, valueLength] of [
+  ['values', 0, 600],
+  ['keys', 400, 0],
+]) {
+  test(`a read is complete when the ${what} do not fit in the index, and a limited search says so`, async () => {
+    const topic = await newTopic(1);
+    const keyOf = (index) => (index % 1_000 === 7 ? 'ann' : `bob/${index}`.padEnd(keyLength));
+    await producer.send(numbered(topic, 8_000, keyOf, valueLength));
+    const own = Array.from({ length: 8 }, (_, index) => index * 1_000 + 7);
+    for (const _ of ['cold', 'warm']) assert.deepEqual(await numbersOf(ann, { topic, onlyKeys: ['ann'] }), own);
+    const others = [...Array(8_000).keys()].filter((index) => !own.includes(index));
+    assert.deepEqual(await numbersOf(bob, { topic, onlyKeys: { prefix: 'bob/' } }), others);
+    await using feed = await follow(ann, { topic, onlyKeys: ['ann'], from: { last: 50 } });
+    assert.deepEqual((await feed.has(5)).map(Number), own.slice(3));
+    assert.equal(feed.consumer.isHistoryPartial, true);
+  });
+}
+
+test('deleted records and topics are reported, and never served from the index', async () => {
+  const topic = await newTopic(1);
+  const onlyKeys = ['ann'];
+  await producer.send(numbered(topic, 4, () => 'ann'));
+  await using feed = await follow(ann, { topic, onlyKeys, from: 'earliest' });
+  await feed.has(4);
+  await admin.deleteRecords([{ topic, partition: 0, beforeOffset: 3 }]);
+  assert.deepEqual(await numbersOf(ann, { topic, onlyKeys }), [3]);
+  await producer.send(topic, '4', { key: 'ann' });
+  await feed.has(5);
+  for (const from of [1, 99])
+    await assert.rejects(read(ann, { topic, onlyKeys, from, until: { count: 1 } }), { code: 'OFFSET_OUT_OF_RANGE' });
+  await admin.deleteTopic(topic);
+  await admin.createTopic(topic, { partitions: 1 });
+  await producer.send(topic, '7', { key: 'ann' });
+  assert.deepEqual(await numbersOf(ann, { topic, onlyKeys }), [7]);
+  assert.equal((await feed.ended).code, 'TOPIC_NOT_FOUND');
+});
+
+test('an invalid selection is refused instead of reading everything', () => {
+  const selections = [
+    [],
+    [undefined],
+    [''],
+    'ann',
+    {},
+    { prefix: '' },
+    { prefix: undefined },
+    { prefix: 'a', to: 'b' },
+  ];
+  for (const options of [
+    ...selections.map((onlyKeys) => ({ onlyKeys })),
+    { onlyKeys: ['a'], group: 'g' },
+    { onlyKeys: ['a'], isolation: 'uncommitted' },
+    { onlyKeys: ['a'], topic: undefined, topics: ['a', 'b'] },
+    { from: { last: 0 } },
+    { from: { last: 5 }, group: 'g' },
+  ])
+    assert.throws(() => fleet.client.consumer({ topic: 'a', ...options }), /onlyKeys|from/, JSON.stringify(options));
+});
