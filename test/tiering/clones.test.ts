@@ -97,6 +97,35 @@ test('no deletion on a clone reaches the original, across restarts and resumes o
   }
 });
 
+test("the original's backup regains the records that a clone deleted before they were in a chunk", async () => {
+  using site = setUp();
+  const names = [topic, 'untiered'];
+  const all = [...values, 'only in a tail'];
+  {
+    await using production = await site.start('production');
+    await production.client.admin.createTopic('untiered', { partitions: 1, config: { 'segment.bytes': '4096' } });
+    await write(production.client, 'untiered', values);
+    await fill(production);
+    for (const name of names) await write(production.client, name, all.slice(-1));
+    await production.client.admin.backup.sync();
+  }
+  site.copy();
+  {
+    await using clone = await site.start('clone');
+    const { admin } = clone.client;
+    await admin.deleteRecords(names.map((name) => ({ topic: name, partition: 0, beforeOffset: all.length })));
+    // This ends the tail, although nothing is left to put into its chunk.
+    await admin.alterTopicConfig(topic, { set: { 'retention.ms': '1' } });
+    await waitFor('the backup', () => admin.backup.resume(), patiently);
+  }
+  await using production = await site.start('production');
+  await waitFor('the backup', () => production.client.admin.backup.resume(), patiently);
+  for (const name of names) {
+    await restore(production.client, { topic: name, as: `${name}-restored` });
+    assert.deepEqual(await valuesOf(production.client, `${name}-restored`), all, name);
+  }
+});
+
 test('a first tiered topic that is created after the cloning is not taken for an orphan', async () => {
   using site = setUp();
   await prepare(site, '1s', []);

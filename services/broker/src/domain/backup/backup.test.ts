@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { noRemoteLog } from '@fleetmq/metadata';
 import {
   BatchBuilder,
   FrameCursor,
@@ -15,7 +16,7 @@ import { isNeeded, spansOf } from './coverage.ts';
 import { Cut } from './cut.ts';
 import { History } from './history.ts';
 import { formatChunk, formatPoint, parseChunk, parsePoint } from './names.ts';
-import { emptyPosition, rangeOf } from './position.ts';
+import { emptyPosition, lacksRecordsOf, rangeOf } from './position.ts';
 import { gapFrames, restamp } from './restamp.ts';
 import { planRound } from './round.ts';
 import { sourceOf } from './window.ts';
@@ -200,4 +201,21 @@ test('a restore to a time takes the earlier start and base, and the earlier poin
   assert.deepEqual(shapeOf(before, 1, true), [15, 15, 20, 21, 9, false]);
   assert.deepEqual(shapeOf(before, 2, false), [0, 10, 10, 11, 0, true]);
   assert.deepEqual(shapeOf({ round: 1, position: emptyPosition(ref, 1) }, 2, false), [15, 15, 20, 21, 9, false]);
+});
+
+test('a series lacks records if it has deleted or compacted what the log still has', () => {
+  const lacks = ({ startOffset = 10, compactedOffset = 0, remoteEnd = 0, baseSeries = 0, compacts = false }) =>
+    lacksRecordsOf(
+      { ...emptyPosition({ topicId: 't', partition: 0 }, 1, 10), baseSeries },
+      { startOffset, compactedOffset },
+      { remote: { ...noRemoteLog, endOffset: remoteEnd }, compacts },
+    );
+  const lacking = [{ startOffset: 9 }, { startOffset: 5, remoteEnd: 9 }, { baseSeries: 2 }];
+  const whole = [
+    {},
+    { startOffset: 5, remoteEnd: 10 },
+    { baseSeries: 2, compacts: true },
+    { baseSeries: 2, compactedOffset: 12 },
+  ];
+  assert.deepEqual([...lacking, ...whole].filter(lacks), lacking);
 });

@@ -123,6 +123,19 @@ export function afterChunk(position: Position, { endOffset, bytes, lastChecksum 
   };
 }
 
+/**
+ * Whether a series has given up records that this log still has. That happens when the last upload came from a copy of
+ * the cluster that deleted or compacted them, or from a leader that failed before its followers had deleted them too.
+ */
+export function lacksRecordsOf(
+  { startOffset, baseSeries }: Position,
+  log: { readonly startOffset: number; readonly compactedOffset: number },
+  { remote, compacts }: { readonly remote: RemoteLog | undefined; readonly compacts: boolean },
+): boolean {
+  if (startOffset > Math.max(log.startOffset, remote?.endOffset ?? 0)) return true;
+  return baseSeries !== 0 && !compacts && log.compactedOffset === 0;
+}
+
 /** Whether the chunks of a compacted partition have grown to twice the size of its log. */
 export function needsBase({ chunkBytes }: Position, logBytes: number, limits: ChunkLimits): boolean {
   return chunkBytes >= Math.max(2 * logBytes, limits.bytes);

@@ -13,6 +13,7 @@ import {
   type ChunkLimits,
   chunkLimitsOf,
   emptyPosition,
+  lacksRecordsOf,
   needsBase,
   neverComplete,
   noNextBase,
@@ -145,11 +146,12 @@ export class Uploader {
         log.compactedOffset > position.chunkEndOffset ||
         (replica.config.compacts && position.behindSinceMs === neverComplete);
       result.diverged = !(await endsWith(log, position, leader.highWatermark));
-      continues = !isMixed && !result.diverged;
+      const lacksRecords = lacksRecordsOf(position, log, { remote: replica.remote, compacts: replica.config.compacts });
+      continues = !isMixed && !lacksRecords && !result.diverged;
     }
     result.diverged ||= position.uncleanEpoch > uncleanEpoch;
     if (result.diverged && stamp.keepDiverged) throw new DomainError('STALE_EPOCH', 'its log differs from its backup');
-    // A new leader's log may start earlier than the old one's, and the store may not have those records.
+    // A new leader's log may start earlier than the old one's, with records that the remote log has too.
     const startOffset = Math.max(position.startOffset, log.startOffset);
     if (continues) result.position = { ...position, ...(isFirst && noNextBase), startOffset };
     else result.position = { ...emptyPosition(position, this.#newSeries(), log.startOffset), uncleanEpoch };
