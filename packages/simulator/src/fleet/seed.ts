@@ -156,6 +156,8 @@ export interface BackupSeed {
   readonly hasOutages: boolean;
   /** The fraction of the writes to a remote log that are acknowledged, but dropped or damaged. */
   readonly damageRate?: number;
+  /** Whether the first such write is damaged whatever the rate, for a run that must not depend on luck. */
+  readonly damagesFirst?: boolean;
   readonly restoreFrom: RestoreSource;
   readonly trial?: HistoryTrial | undefined;
 }

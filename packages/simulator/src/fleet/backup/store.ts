@@ -36,6 +36,7 @@ export class SimStore {
   readonly #lastWriters = new Map<string, SimProcess>();
   #isFaulty = false;
   #isDown = false;
+  #hasDamaged = false;
 
   constructor(world: FleetWorld, seed: BackupSeed, objects: Map<string, Uint8Array> = new Map()) {
     this.objects = objects;
@@ -91,7 +92,10 @@ export class SimStore {
     if (this.alterRemote !== undefined) return this.alterRemote(key, bytes);
     // A former leader's damaged object would hide its successor's intact one until an operator deleted it.
     if (!writer.isAlive || this.#lastWriters.get(directoryOf(key)) !== writer) return bytes;
-    if (!this.#isFaulty || this.#random.next() >= (this.#seed.damageRate ?? 0)) return bytes;
+    const { damageRate = 0, damagesFirst } = this.#seed;
+    const isForced = damagesFirst && !this.#hasDamaged;
+    if (!isForced && (!this.#isFaulty || this.#random.next() >= damageRate)) return bytes;
+    this.#hasDamaged = true;
     this.#world.counts.add('store: writes dropped or damaged');
     const at = Math.floor(this.#random.next() * bytes.length);
     return oneOf(this.#random, [undefined, bytes.subarray(0, at), bytes.with(at, (bytes[at] as number) ^ 1)]);

@@ -9,7 +9,15 @@ test('a tiering seed offloads, reads, expires and restores, and is deterministic
   const fixed = {
     ...drawn,
     ...unchanged,
-    backup: { ...drawn.backup, intervalMs: 500, latencyMs: 30, errorRate: 0, hasOutages: false, damageRate: 0.2 },
+    backup: {
+      ...drawn.backup,
+      intervalMs: 500,
+      latencyMs: 30,
+      errorRate: 0,
+      hasOutages: false,
+      damageRate: 0,
+      damagesFirst: true,
+    },
     tiering: { enableAfterMs: 2_000, localRetention: { bytes: 1 } },
     faultsMs: 20_000,
     fleetFaults: ['transfer'],
