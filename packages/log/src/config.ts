@@ -59,6 +59,8 @@ export interface LogConfig {
    * one can be evicted. Default 10,000.
    */
   readonly producerIdsMax: number;
+  /** While none can be evicted, more IDs than that are accepted, up to this total. Default 0. */
+  readonly producerIdsBurstMax?: number;
   /** A producer ID expires this long after its last batch, measured by append times. Default 24 h. */
   readonly producerExpiryMs: number;
   /**
@@ -103,6 +105,7 @@ export const defaultLogConfig: LogConfig = {
   checkpointMs: 10_000,
   maxWaiters: 100_000,
   producerIdsMax: 10_000,
+  producerIdsBurstMax: 0,
   producerExpiryMs: 24 * hourMs,
   producerIdleMs: 15 * minuteMs,
   idempotencyWindowMs: 10 * minuteMs,
@@ -131,6 +134,7 @@ const ranges: Record<NumericSetting, readonly [number, number]> = {
   checkpointMs: [1, yearsMs],
   maxWaiters: [1, 10_000_000],
   producerIdsMax: [1, 1_000_000],
+  producerIdsBurstMax: [0, 10_000_000],
   producerExpiryMs: [1, yearsMs],
   producerIdleMs: [1, yearsMs],
   idempotencyWindowMs: [0, yearsMs],

@@ -38,7 +38,7 @@ import type {
   RetentionReport,
   TimeAnswer,
 } from './partition-log.ts';
-import type { EarlierAppend } from './producers/producer-snapshot.ts';
+import { type EarlierAppend, exportProducers } from './producers/producer-snapshot.ts';
 import type { ProducedBatch, ProducerState } from './producers/producers.ts';
 import type { EndedTransaction, OpenTransaction, TransactionIndex } from './producers/transactions.ts';
 import { emptyAnswer, type ReadAnswer, type ReadRequest, readSegment } from './reader.ts';
@@ -256,7 +256,12 @@ export class Log implements PartitionLog {
   }
 
   producerStates(): Iterable<[bigint, ProducerState]> {
-    return this.#state.parts.producers.table.entries();
+    const { table } = this.#state.parts.producers;
+    const older = [...this.openTransactions()].flatMap(({ producerId }): [bigint, ProducerState][] => {
+      const state = table.recent.has(producerId) ? undefined : table.get(producerId);
+      return state === undefined ? [] : [[producerId, state]];
+    });
+    return [...older, ...table.recent];
   }
 
   openTransactions(): Iterable<OpenTransaction> {
@@ -283,7 +288,7 @@ export class Log implements PartitionLog {
 
   exportProducers(): ProducerExport {
     const { start: offset, parts } = this.#state;
-    return { offset, bytes: parts.books.encodeProducers(parts.producers.copyBelow(offset), offset) };
+    return { offset, ...exportProducers(parts.producers, offset, parts.segments.folder.checksum) };
   }
 
   resetTo(offset: Offset, producers?: Uint8Array): Promise<void> {

@@ -177,7 +177,10 @@ export interface PartitionLog {
   /** Finds the first record below `upTo` whose timestamp is `timestampMs` or later. */
   offsetForTime(timestampMs: number, upTo: Offset): Promise<TimeAnswer | undefined>;
   producerState(producerId: bigint): ProducerState | undefined;
-  /** Returns the producers by ID, starting with the one that has been idle longest. */
+  /**
+   * Returns the producers by ID, starting with the one that has been idle longest. Beyond the 10,000 most recent, it may
+   * list only those with an open transaction.
+   */
   producerStates(): Iterable<[bigint, ProducerState]>;
 
   /**
@@ -289,6 +292,8 @@ export interface ProducerExport {
    * 30 per open transaction.
    */
   readonly bytes: Uint8Array;
+  /** How many of the oldest producer IDs and keys were left out to stay within 7 MiB. */
+  readonly omitted?: number;
 }
 
 export interface RetentionReport {

@@ -38,7 +38,7 @@ export const features = {
       'queues have rate limits, schedules and results, and schemas can use draft-04',
       'brokers replicate many partitions in one message',
       'tiered storage',
-      'Pull in consumer groups, tokens for end users, and the topic setting retention.granularity',
+      'Pull in groups, tokens for end users, the setting retention.granularity, and millions of producers per partition',
     ],
   },
 } as const satisfies Record<string, Feature>;
@@ -97,6 +97,9 @@ export const endUsersLevel = {
   level: 20,
   what: 'a token with a subject or a key grant',
 } as const;
+
+/** The level at which a log may track millions of producers and keys. An older broker would keep them all on its heap. */
+export const manyProducersLevel = { name: 'metadata.version', level: 20 } as const;
 
 /** The highest supported level of each feature, sorted by name. A node advertises these to the controllers. */
 export const supportedFeatures: FeatureLevels = new Map(

@@ -4,11 +4,12 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { create, toBinary } from '@bufbuild/protobuf';
 import { ErrorCode } from '@fleetmq/gen/common/errors';
-import { AcknowledgmentLevel } from '@fleetmq/gen/common/types';
-import { defaultBatchLimits } from '@fleetmq/record';
+import { AcknowledgmentLevel, RecordBatchSchema } from '@fleetmq/gen/common/types';
+import { defaultBatchLimits, validateProduced } from '@fleetmq/record';
 import { internalLimits } from '@fleetmq/rpc';
-import type { BrokerId } from '@fleetmq/shared';
+import { type BrokerId, tableChecksum } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { defaultPartitionLimits } from './shell/partitions/partition-limits.ts';
 import { TestFleet } from './testing/fleet.ts';
@@ -48,7 +49,34 @@ test('P15: a retried batch is still deduplicated after a reset and a leader chan
   assert.equal(await send(3, { records: [record('f')], producerId: 7n, producerEpoch: 3, baseSequence: 3 }), 5);
 });
 
-test("a log's entire producer state fits in one message together with the largest batches", () => {
+test('throwaway producers lock nobody out, and their retries are recognized after a failover', async () => {
+  await using fleet = await TestFleet.start([1, 2]);
+  const { topicId } = fleet.controller.createTopic('trimmed', [1, 2]);
+  const replicaOf = (id: number) => fleet.broker(id).partitions.byName('trimmed', 0);
+  const untilLed = (id: number) => waitFor(`broker ${id} leads`, () => replicaOf(id)?.state.leader?.servable === true);
+  const send = async (id: number, producerId: bigint, baseSequence = 0) => {
+    const request = { topicPartition, acks, records: [record('a')], producerId, baseSequence };
+    const answer = await fleet.clients(id).producer.produce(request);
+    assert.equal(answer.errorCode, ErrorCode.OK, answer.errorMessage);
+    return Number(answer.offset);
+  };
+  await untilLed(1);
+  await send(1, 1n);
+  const { log, state } = replicaOf(1);
+  const stamp = { leaderEpoch: state.leader.leaderEpoch, appendTimeMs: Date.now() };
+  for (let producerId = 2n; producerId <= 12_000n; producerId++) {
+    const bytes = toBinary(RecordBatchSchema, create(RecordBatchSchema, { records: [record('a')], producerId }));
+    log.appendAsLeader(validateProduced(bytes, defaultBatchLimits, tableChecksum), stamp);
+  }
+  assert.equal(await send(1, 20_000n), 12_000);
+  fleet.controller.elect(topicId, 2);
+  await untilLed(2);
+  assert.deepEqual([await send(2, 1n), await send(2, 1n, 1), await send(2, 20_001n)], [0, 12_001, 12_002]);
+  fleet.controller.setLevel(20);
+  await waitFor('the limit of level 20', () => replicaOf(2).log.config.producerIdsBurstMax > 1_000_000);
+});
+
+test('the producer state of a log without a burst fits in one message together with the largest batches', () => {
   const { producerIdsPerLog, idempotencyKeysPerLog } = defaultPartitionLimits;
   const stateBytes = producerIdsPerLog * 140 + idempotencyKeysPerLog * (defaultBatchLimits.idempotencyKeyBytesMax + 30);
   const mebibyte = 1024 * 1024;

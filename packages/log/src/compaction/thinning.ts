@@ -30,7 +30,7 @@ export interface ThinningRules {
   readonly nowMs: number;
   readonly idempotencyWindowMs: number;
   readonly maxFrameBytes: number;
-  /** The base offsets of the batches that the producer table remembers for deduplication. */
+  /** The base offsets of the recent producers' remembered batches when the pass began. */
   readonly identities: ReadonlySet<number>;
   readonly producers: Pick<ProducerMemory, 'table' | 'transactions'>;
   /** Below this offset, tombstones are removed, as are markers whose transaction has no batches left. */
@@ -78,7 +78,7 @@ export class Thinning {
 
   async #leftOfBatch(cursor: FrameCursor, header: BatchHeader): Promise<Left> {
     const { trailer } = cursor;
-    const isIdentity = header.producerId !== noProducer && this.#rules.identities.has(trailer.baseOffset);
+    const isIdentity = header.producerId !== noProducer && this.#isRemembered(header, trailer);
     if (trailer.recordCount === 0) return isIdentity ? 'all' : 'nothing';
     if (this.#isAborted(header, trailer)) {
       this.droppedRecords += trailer.recordCount;
@@ -92,6 +92,12 @@ export class Thinning {
     if (kept > 0) return this.#thinned(cursor, header, batch, kept);
     this.droppedRecords += batch.recordCount;
     return isIdentity ? 'identity' : 'nothing';
+  }
+
+  #isRemembered({ producerId }: BatchHeader, { baseOffset }: Trailer): boolean {
+    const { identities, producers } = this.#rules;
+    if (identities.has(baseOffset)) return true;
+    return producers.table.get(producerId)?.batches.some((batch) => batch.baseOffset === baseOffset) === true;
   }
 
   #isAborted({ attributes, producerId }: BatchHeader, { baseOffset }: Trailer): boolean {

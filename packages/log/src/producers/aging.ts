@@ -6,6 +6,10 @@
  * nothing expires until the leader's clock has run without interruption for `graceMs` (P23).
  */
 import { DomainError } from '@fleetmq/shared';
+import type { RecencyMap } from './recency-map.ts';
+
+/** Limits how long one append can take after a burst has aged. The following appends evict the rest. */
+const evictionsMax = 20_000;
 
 export interface Aging<Entry> {
   readonly max: number;
@@ -31,26 +35,28 @@ export function isExpired<Entry>(entry: Entry, now: LeaderTime, aging: Aging<Ent
 
 /** Evicts old entries. Call this after adding each new entry to the table. */
 export function forgetOld<Key, Entry>(
-  entries: Map<Key, Entry>,
+  entries: RecencyMap<Key, Entry>,
   now: LeaderTime,
   aging: Aging<Entry>,
-  onEvict?: (key: Key) => void,
+  onEvict?: (key: Key, entry: Entry) => void,
 ): void {
-  for (const [key, entry] of entries) {
+  let evictions = 0;
+  for (const [key, entry] of entries.entries()) {
     const makesRoom = entries.size > aging.max && untilEvictable(entry, now.appendTimeMs, aging) <= 0;
     if (!makesRoom && !isExpired(entry, now, aging)) return;
     entries.delete(key);
-    onEvict?.(key);
+    onEvict?.(key, entry);
+    if (++evictions === evictionsMax) return;
   }
 }
 
 /** Throws LIMIT_EXCEEDED if the table is full and `oldest` cannot be evicted yet. `what` names the entries. */
-export function assertRoom<Entry>(
-  entries: ReadonlyMap<unknown, Entry>,
+export function assertRoom<Key, Entry>(
+  entries: RecencyMap<Key, Entry>,
   nowMs: number,
   aging: Aging<Entry>,
   what: string,
-  oldest: Entry | undefined = entries.values().next().value,
+  oldest: Entry | undefined = entries.entries().next().value?.[1],
 ): void {
   if (entries.size < aging.max || oldest === undefined) return;
   const retryAfterMs = untilEvictable(oldest, nowMs, aging);

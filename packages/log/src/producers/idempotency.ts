@@ -4,10 +4,13 @@
  * and CRC-32.
  *
  * Like the producer table, the window is derived from the frames and their append times. When it is full, it shrinks
- * down to a minimum duration. After that, new keys are rejected, because forgetting one early could admit a duplicate.
+ * down to a minimum duration. After that it grows, because forgetting a key early could admit a duplicate, and it rejects
+ * new keys only at `idempotencyBytesMax`.
  */
-import { DomainError } from '@fleetmq/shared';
+import { DomainError, type WireReader, type WireWriter } from '@fleetmq/shared';
 import { type Aging, assertRoom, forgetOld, isExpired, type LeaderTime } from './aging.ts';
+import type { EntryCodec } from './packed-entries.ts';
+import { RecencyMap } from './recency-map.ts';
 
 /** The content and location of the batch that was appended with a key. */
 export interface KeyedBatch {
@@ -27,9 +30,32 @@ export interface WindowBounds {
 
 type WindowAging = Aging<KeyedBatch> & { readonly bytesMax: number };
 
+const encoder = new TextEncoder();
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
+const keyCodec: EntryCodec<string, KeyedBatch> = {
+  // This is FNV-1a.
+  hash(key) {
+    let hash = 0x811c9dc5;
+    for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), 0x01000193);
+    return hash;
+  },
+  write(writer, key, batch) {
+    const bytes = encoder.encode(key);
+    writer.varint(bytes.length).raw(bytes);
+    writer.varint(batch.crc).varint(batch.recordCount).varint(batch.baseOffset).varint(batch.appendTimeMs);
+  },
+  read(reader) {
+    const key = decoder.decode(reader.view());
+    const crc = reader.varint();
+    const recordCount = reader.varint();
+    return [key, { crc, recordCount, baseOffset: reader.varint(), appendTimeMs: reader.varint() }];
+  },
+};
+
 export class IdempotencyWindow {
   /** The batches by key, oldest first. */
-  readonly #batches = new Map<string, KeyedBatch>();
+  readonly #batches = new RecencyMap(keyCodec);
   #aging: WindowAging;
   #bytes = 0;
 
@@ -43,6 +69,13 @@ export class IdempotencyWindow {
 
   entries(): IterableIterator<[string, KeyedBatch]> {
     return this.#batches.entries();
+  }
+
+  *entriesBelow(offset: number): Generator<[string, KeyedBatch]> {
+    for (const entry of this.entries()) {
+      if (entry[1].baseOffset >= offset) return;
+      yield entry;
+    }
   }
 
   /** Returns the batch previously appended with this key, or undefined if the key is new. It changes nothing. */
@@ -83,7 +116,7 @@ export class IdempotencyWindow {
   /** Returns the newest entry that must be evicted before this key fits, by either limit. */
   #toEvict(key: string): KeyedBatch | undefined {
     let [count, bytes] = [this.#batches.size, this.#bytes + sizeOf(key)];
-    for (const [old, batch] of this.#batches) {
+    for (const [old, batch] of this.entries()) {
       bytes -= sizeOf(old);
       if (--count < this.#aging.max || bytes <= this.#aging.bytesMax) return batch;
     }
@@ -93,6 +126,21 @@ export class IdempotencyWindow {
   clear(): void {
     this.#batches.clear();
     this.#bytes = 0;
+  }
+
+  replaceWith(other: IdempotencyWindow): void {
+    this.#batches.replaceWith(other.#batches);
+    this.#bytes = other.#bytes;
+  }
+
+  write(writer: WireWriter): void {
+    this.#batches.write(writer);
+  }
+
+  read(reader: WireReader): void {
+    this.#batches.read(reader, (key) => {
+      this.#bytes += sizeOf(key);
+    });
   }
 
   configure(bounds: WindowBounds): void {

@@ -10,16 +10,19 @@
  * - The transactions, if there are any (transactions.ts).
  */
 import { type BatchHeader, readBatchHeader, recordsChecksum, type Trailer } from '@fleetmq/record';
-import { type Checksum, DomainError, type Offset, toOffset, type WireReader, type WireWriter } from '@fleetmq/shared';
+import { type Checksum, DomainError, type Offset, toOffset } from '@fleetmq/shared';
 import type { LogConfig } from '../config.ts';
 import { newEnvelope, openEnvelope, sealEnvelope } from '../files.ts';
 import { UninterruptedTime } from './aging.ts';
 import { IdempotencyWindow } from './idempotency.ts';
-import { noProducer, type ProducedBatch, ProducerTable, type SequenceCheck, type StoredBatch } from './producers.ts';
+import { noProducer, type ProducedBatch, ProducerTable, type SequenceCheck } from './producers.ts';
 import { TransactionIndex } from './transactions.ts';
 
 const magic = 'FMQP';
-const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+/** See `producer_state` in `proto/broker/replication.proto`. */
+const exportBytesMax = 7 * 1024 * 1024;
+/** This applies to each table. */
+const exportedEntriesMax = 200_000;
 
 /** The fields that determine whether a batch is a duplicate. */
 export interface IdentifiedBatch extends ProducedBatch {
@@ -48,7 +51,7 @@ export class ProducerMemory {
 
   constructor(config: LogConfig) {
     this.#config = config;
-    this.table = new ProducerTable(config);
+    this.table = new ProducerTable(config, (producerId) => this.transactions.openOf(producerId) !== undefined);
     this.keys = new IdempotencyWindow(config);
   }
 
@@ -104,11 +107,14 @@ export class ProducerMemory {
     return new ProducerMemory(this.#config);
   }
 
-  /** Returns the state of the batches that start below `offset`, except those that later batches have evicted. */
-  copyBelow(offset: Offset): ProducerMemory {
+  /** Returns the state of the batches that start below `offset`, except the evicted and the `skipped` oldest entries. */
+  copyBelow(offset: Offset, skipped = { producers: 0, keys: 0 }): ProducerMemory {
     const copy = this.emptyCopy();
-    for (const [producerId, state] of this.table.entriesBelow(offset)) copy.table.restore(producerId, state);
-    for (const [key, keyed] of this.keys.entries()) if (keyed.baseOffset < offset) copy.keys.restore(key, keyed);
+    for (const [producerId, state] of this.table.entriesBelow(offset, skipped.producers))
+      copy.table.restore(producerId, state);
+    let index = 0;
+    for (const [key, keyed] of this.keys.entriesBelow(offset))
+      if (index++ >= skipped.keys) copy.keys.restore(key, keyed);
     copy.transactions.copyBelow(this.transactions, offset);
     return copy;
   }
@@ -116,8 +122,8 @@ export class ProducerMemory {
   /** Replaces this state with a copy of `other`. */
   replaceWith(other: ProducerMemory): void {
     this.clear();
-    for (const [producerId, state] of other.table.entries()) this.table.restore(producerId, state);
-    for (const [key, keyed] of other.keys.entries()) this.keys.restore(key, keyed);
+    this.table.replaceWith(other.table);
+    this.keys.replaceWith(other.keys);
     this.transactions.copyBelow(other.transactions, Number.POSITIVE_INFINITY);
   }
 
@@ -156,23 +162,28 @@ export function noteFrame(
 }
 
 export function encodeProducers(memory: ProducerMemory, offset: Offset, checksum: Checksum): Uint8Array {
-  const writer = newEnvelope(magic).varint(offset).varint(memory.table.size);
-  for (const [producerId, state] of memory.table.entries()) {
-    writer.varint64(producerId).varint(state.producerEpoch).varint(state.lastAppendTimeMs).varint(state.batches.length);
-    for (const { baseSequence, recordCount, baseOffset, appendTimeMs } of state.batches) {
-      writer.varint(baseSequence).varint(recordCount).varint(baseOffset).varint(appendTimeMs);
-    }
-  }
-  writer.varint(memory.keys.size);
-  for (const [key, batch] of memory.keys.entries()) writeKey(writer, key, batch);
+  const writer = newEnvelope(magic).varint(offset);
+  memory.table.write(writer);
+  memory.keys.write(writer);
   if (!memory.transactions.isEmpty) memory.transactions.write(writer);
   return sealEnvelope(writer, checksum);
 }
 
-function writeKey(writer: WireWriter, key: string, batch: EarlierAppend & { readonly crc: number }): void {
-  const bytes = new TextEncoder().encode(key);
-  writer.varint(bytes.length).raw(bytes);
-  writer.varint(batch.crc).varint(batch.recordCount).varint(batch.baseOffset).varint(batch.appendTimeMs);
+/** Encodes the state below `offset` for another replica. The oldest entries are omitted if it would exceed one message. */
+export function exportProducers(
+  memory: ProducerMemory,
+  offset: Offset,
+  checksum: Checksum,
+): { readonly bytes: Uint8Array; readonly omitted: number } {
+  const producers = memory.table.countBelow(offset);
+  let keys = 0;
+  for (const _ of memory.keys.entriesBelow(offset)) keys++;
+  for (let kept = Math.min(Math.max(producers, keys), exportedEntriesMax); ; ) {
+    const skipped = { producers: Math.max(0, producers - kept), keys: Math.max(0, keys - kept) };
+    const bytes = encodeProducers(memory.copyBelow(offset, skipped), offset, checksum);
+    if (bytes.length <= exportBytesMax || kept === 0) return { bytes, omitted: skipped.producers + skipped.keys };
+    kept = Math.floor((0.9 * kept * exportBytesMax) / bytes.length);
+  }
 }
 
 /**
@@ -189,34 +200,11 @@ export function decodeProducers(
     const found = toOffset(reader.varint());
     if (offset !== undefined && found !== offset)
       throw new DomainError('CORRUPT_LOG', 'the snapshot does not match its file name');
-    const producers = reader.varint();
-    for (let i = 0; i < producers; i++) readProducer(reader, memory);
-    const keys = reader.varint();
-    for (let i = 0; i < keys; i++) readKey(reader, memory);
+    memory.table.read(reader);
+    memory.keys.read(reader);
     if (!reader.done) memory.transactions.read(reader);
     return true;
   });
   if (filled === undefined) memory.clear();
   return filled === true;
-}
-
-function readProducer(reader: WireReader, memory: ProducerMemory): void {
-  const producerId = reader.varint64();
-  const producerEpoch = reader.varint();
-  const lastAppendTimeMs = reader.varint();
-  const count = reader.varint();
-  const batches: StoredBatch[] = [];
-  for (let i = 0; i < count; i++) {
-    const baseSequence = reader.varint();
-    const recordCount = reader.varint();
-    batches.push({ baseSequence, recordCount, baseOffset: reader.varint(), appendTimeMs: reader.varint() });
-  }
-  memory.table.restore(producerId, { producerEpoch, batches, lastAppendTimeMs });
-}
-
-function readKey(reader: WireReader, memory: ProducerMemory): void {
-  const key = utf8.decode(reader.view());
-  const crc = reader.varint();
-  const recordCount = reader.varint();
-  memory.keys.restore(key, { crc, recordCount, baseOffset: reader.varint(), appendTimeMs: reader.varint() });
 }

@@ -10,12 +10,15 @@
  *   That is for Kafka clients that do not know that each of their transactions has its own epoch.
  * - An unknown ID must start at sequence 0, or it is UNKNOWN_PRODUCER, unless the caller sets `resumesSequence`.
  *
- * Ages come from append times, never from a clock (aging.ts). A full table evicts the longest-idle ID if it has been
- * idle long enough. Otherwise it rejects the new ID, because forgetting an active one could admit a duplicate.
+ * Ages come from append times, never from a clock (aging.ts). Beyond `producerIdsMax`, the table evicts the
+ * longest-idle ID if it has been idle long enough. Otherwise it grows, because forgetting an active one could admit a
+ * duplicate, and it rejects a new ID only at `producerIdsBurstMax`.
  */
 import { attribute, sequenceModulus } from '@fleetmq/record';
-import { DomainError } from '@fleetmq/shared';
+import { DomainError, type WireReader, type WireWriter } from '@fleetmq/shared';
 import { type Aging, assertRoom, forgetOld, isExpired, type LeaderTime } from './aging.ts';
+import type { EntryCodec } from './packed-entries.ts';
+import { RecencyMap } from './recency-map.ts';
 
 /** Where a batch was first appended. */
 export interface StoredBatch {
@@ -45,6 +48,7 @@ export interface ProducerState {
 
 export interface ProducerBounds {
   readonly producerIdsMax: number;
+  readonly producerIdsBurstMax?: number;
   readonly producerExpiryMs: number;
   /**
    * An ID can be evicted from a full table after this long without a batch. A new leader also lets no ID expire for
@@ -62,12 +66,47 @@ const batchesKept = 5;
 const finishedKeptMs = 60_000;
 export const noProducer = 0n;
 
+type TableAging = Aging<ProducerState> & { readonly burstMax: number };
+
+const stateCodec: EntryCodec<bigint, ProducerState> = {
+  hash: (producerId) => Number(BigInt.asIntN(32, producerId)),
+  write(writer, producerId, state) {
+    writer.varint64(producerId).varint(state.producerEpoch).varint(state.lastAppendTimeMs).varint(state.batches.length);
+    for (const { baseSequence, recordCount, baseOffset, appendTimeMs } of state.batches) {
+      writer.varint(baseSequence).varint(recordCount).varint(baseOffset).varint(appendTimeMs);
+    }
+  },
+  read(reader) {
+    const producerId = reader.varint64();
+    const producerEpoch = reader.varint();
+    const lastAppendTimeMs = reader.varint();
+    const batches: StoredBatch[] = [];
+    for (let left = reader.varint(); left > 0; left--) {
+      const baseSequence = reader.varint();
+      const recordCount = reader.varint();
+      batches.push({ baseSequence, recordCount, baseOffset: reader.varint(), appendTimeMs: reader.varint() });
+    }
+    return [producerId, { producerEpoch, batches, lastAppendTimeMs }];
+  },
+};
+
+const timeCodec: EntryCodec<bigint, number> = {
+  hash: stateCodec.hash,
+  write: (writer, producerId, timeMs) => writer.varint64(producerId).varint(timeMs),
+  read: (reader) => [reader.varint64(), reader.varint()],
+};
+
 export class ProducerTable {
   /** The producers, least recently used first. */
-  readonly #states = new Map<bigint, ProducerState>();
-  #aging: Aging<ProducerState>;
+  readonly #states = new RecencyMap(stateCodec);
+  /** The last append times of those that have no batches, in the same order. */
+  readonly #finished = new RecencyMap(timeCodec);
+  readonly #isInTransaction: (producerId: bigint) => boolean;
+  #aging: TableAging;
 
-  constructor(bounds: ProducerBounds) {
+  /** A producer is not evicted while `isInTransaction` holds, because its transaction could not continue. */
+  constructor(bounds: ProducerBounds, isInTransaction: (producerId: bigint) => boolean = () => false) {
+    this.#isInTransaction = isInTransaction;
     this.#aging = agingOf(bounds);
   }
 
@@ -79,25 +118,38 @@ export class ProducerTable {
     return this.#states.entries();
   }
 
-  /** Returns the base offsets of all the remembered batches. */
+  /** The most recently used producers, which are at most 11,000. */
+  get recent(): ReadonlyMap<bigint, ProducerState> {
+    return this.#states.recent;
+  }
+
+  /** Returns the base offsets of the recent producers' batches. */
   baseOffsets(): Set<number> {
     const offsets = new Set<number>();
-    for (const { batches } of this.#states.values()) for (const { baseOffset } of batches) offsets.add(baseOffset);
+    for (const { batches } of this.recent.values()) for (const { baseOffset } of batches) offsets.add(baseOffset);
     return offsets;
   }
 
   /**
    * Returns each producer's state as of `offset`, as far as the remembered batches show it, least recently used first.
+   * It leaves out the `skipped` oldest, except those with an open transaction.
    */
-  entriesBelow(offset: number): [bigint, ProducerState][] {
+  entriesBelow(offset: number, skipped = 0): [bigint, ProducerState][] {
     const entries: [bigint, ProducerState][] = [];
-    for (const [producerId, state] of this.#states) {
+    let index = 0;
+    for (const [producerId, state] of this.entries()) {
+      if (!startsBelow(state, offset) || (index++ < skipped && !this.#isInTransaction(producerId))) continue;
       const batches = state.batches.filter(({ baseOffset }) => baseOffset < offset);
-      const last = batches.at(-1);
-      if (last !== undefined) entries.push([producerId, { ...state, batches, lastAppendTimeMs: last.appendTimeMs }]);
-      else if (state.batches.length === 0) entries.push([producerId, state]);
+      const lastAppendTimeMs = batches.at(-1)?.appendTimeMs ?? state.lastAppendTimeMs;
+      entries.push([producerId, { ...state, batches, lastAppendTimeMs }]);
     }
     return entries.sort(([, a], [, b]) => lastOffset(a) - lastOffset(b));
+  }
+
+  countBelow(offset: number): number {
+    let count = 0;
+    for (const [, state] of this.entries()) if (startsBelow(state, offset)) count++;
+    return count;
   }
 
   get(producerId: bigint): ProducerState | undefined {
@@ -127,7 +179,11 @@ export class ProducerTable {
 
   /** Throws LIMIT_EXCEEDED if the ID is new, the table is full and no other ID can be evicted yet. */
   assertRoom(producerId: bigint, nowMs: number): void {
-    if (this.#states.has(producerId) || this.size < this.#aging.max || this.#oldestFinished(nowMs) !== undefined)
+    if (
+      this.size < this.#aging.burstMax ||
+      this.get(producerId) !== undefined ||
+      this.#oldestFinished(nowMs) !== undefined
+    )
       return;
     assertRoom(this.#states, nowMs, this.#aging, 'producer IDs');
   }
@@ -137,10 +193,8 @@ export class ProducerTable {
    * therefore be evicted sooner, which matters for programs that take a new ID for each transaction.
    */
   #oldestFinished(nowMs: number): bigint | undefined {
-    for (const [producerId, { batches, lastAppendTimeMs }] of this.#states) {
-      if (nowMs - lastAppendTimeMs < finishedKeptMs) break;
-      if (batches.length === 0) return producerId;
-    }
+    for (const [producerId, timeMs] of this.#finished.entries())
+      return nowMs - timeMs < finishedKeptMs ? undefined : producerId;
     return undefined;
   }
 
@@ -152,28 +206,59 @@ export class ProducerTable {
     const batches = this.#batchesBefore(batch, appendTimeMs);
     const { baseSequence, recordCount } = batch;
     const stored: StoredBatch = { baseSequence, recordCount, baseOffset, appendTimeMs };
-    // This moves the producer to the end. Deleting a map's only entry would make V8 reallocate its table.
-    if (this.size > 1) this.#states.delete(batch.producerId);
-    this.#states.set(batch.producerId, {
+    this.restore(batch.producerId, {
       producerEpoch: batch.producerEpoch,
       batches: isControl ? batches : [...batches.slice(1 - batchesKept), stored],
       lastAppendTimeMs: appendTimeMs,
     });
-    if (this.size > this.#aging.max) this.#states.delete(this.#oldestFinished(appendTimeMs) ?? noProducer);
-    forgetOld(this.#states, at, this.#aging);
+    this.#evict(at);
   }
 
-  /** Restores an entry from a snapshot, after the existing entries. */
+  /** Sets an entry, after the existing entries. */
   restore(producerId: bigint, state: ProducerState): void {
     this.#states.set(producerId, state);
+    this.#noteFinished(producerId, state);
   }
 
   clear(): void {
     this.#states.clear();
+    this.#finished.clear();
+  }
+
+  replaceWith(other: ProducerTable): void {
+    this.#states.replaceWith(other.#states);
+    this.#finished.replaceWith(other.#finished);
+  }
+
+  write(writer: WireWriter): void {
+    this.#states.write(writer);
+  }
+
+  read(reader: WireReader): void {
+    this.#states.read(reader, (producerId, state) => this.#noteFinished(producerId, state));
   }
 
   configure(bounds: ProducerBounds): void {
     this.#aging = agingOf(bounds);
+  }
+
+  #noteFinished(producerId: bigint, { batches, lastAppendTimeMs }: ProducerState): void {
+    if (batches.length === 0) this.#finished.set(producerId, lastAppendTimeMs);
+    else if (this.#finished.size > 0) this.#finished.delete(producerId);
+  }
+
+  #evict(at: LeaderTime): void {
+    const finished = this.size > this.#aging.max ? this.#oldestFinished(at.appendTimeMs) : undefined;
+    if (finished !== undefined) {
+      this.#states.delete(finished);
+      this.#finished.delete(finished);
+    }
+    const kept: [bigint, ProducerState][] = [];
+    forgetOld(this.#states, at, this.#aging, (producerId, state) => {
+      this.#finished.delete(producerId);
+      if (this.#isInTransaction(producerId) && !isExpired(state, at, this.#aging)) kept.push([producerId, state]);
+    });
+    for (const [producerId, state] of kept) this.restore(producerId, state);
   }
 
   /**
@@ -198,10 +283,15 @@ function continues({ producerEpoch, continuedEpochs = 0 }: ProducedBatch, state:
     : state.producerEpoch >= producerEpoch - continuedEpochs;
 }
 
-function agingOf(bounds: ProducerBounds): Aging<ProducerState> {
+function startsBelow({ batches }: ProducerState, offset: number): boolean {
+  return (batches[0]?.baseOffset ?? -1) < offset;
+}
+
+function agingOf(bounds: ProducerBounds): TableAging {
   const { producerIdsMax: max, producerExpiryMs: longMs, producerIdleMs: shortMs } = bounds;
   const graceMs = Math.min(longMs, shortMs);
-  return { max, longMs, shortMs, graceMs, timeOf: ({ lastAppendTimeMs }) => lastAppendTimeMs };
+  const burstMax = Math.max(max, bounds.producerIdsBurstMax ?? 0);
+  return { max, burstMax, longMs, shortMs, graceMs, timeOf: ({ lastAppendTimeMs }) => lastAppendTimeMs };
 }
 
 function nextSequence({ batches }: ProducerState): number {

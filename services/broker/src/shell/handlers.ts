@@ -46,6 +46,8 @@ export interface HandlerDependencies {
   readonly isDeletionPaused: () => boolean;
 }
 
+const limitLogIntervalMs = 60_000;
+
 export function createHandlers(options: CoreOptions, parts: HandlerDependencies): Handlers {
   const { config, clock, timers, logger, checksum, metrics, calls, watch } = options;
   const { partitions, budgets, serving, brokerEpoch, clusterId } = parts;
@@ -53,6 +55,7 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
   const brokers = new BrokerCalls(watch.image, options.transportAt, parts.stopping);
   const peers = new TransactionPeers({ localId, brokers, local: () => handlers });
   const enlister = new Enlister(brokers, peers, options.latest);
+  let limitLoggedAtMs = Number.NEGATIVE_INFINITY;
   const producer = new Producer({
     conditions: new AppendConditions({ image: watch.image, partitions, latest: options.latest }),
     enlister,
@@ -73,7 +76,12 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
       metrics.batchesIn.add();
     },
     onWrite: metrics.onWrite,
-    onRefused: (error) => metrics.refused.series(error.code).add(),
+    onRefused({ code, message: reason }) {
+      metrics.refused.series(code).add();
+      if (code !== 'LIMIT_EXCEEDED' || clock.monotonicMs() - limitLoggedAtMs < limitLogIntervalMs) return;
+      limitLoggedAtMs = clock.monotonicMs();
+      logger.warn({ reason }, 'a write was refused at a limit');
+    },
   });
   const fetcher = new Fetcher({
     remoteReader: parts.remoteReader,

@@ -1,4 +1,8 @@
 /** The limits on a broker's partitions, with their defaults. */
+import type { LogConfig } from '@fleetmq/log';
+import { type FeatureLevels, hasLevel } from '@fleetmq/metadata';
+import { manyProducersLevel } from '@fleetmq/metadata/internal';
+
 export interface PartitionLimits {
   /** The maximum number of replicas. Any more are reported as failed instead of being opened. Default 4,000. */
   readonly partitionsMax: number;
@@ -17,12 +21,9 @@ export interface PartitionLimits {
    * Default 16 MiB.
    */
   readonly tailBytesMax: number;
-  /**
-   * The number of producer IDs that one log remembers. Default 10,000. A reset sends their state and that of the
-   * idempotency keys in a single message.
-   */
+  /** The unit of a log's limits on producer IDs (see `deduplicationLimits`). Default 10,000. */
   readonly producerIdsPerLog: number;
-  /** The number of idempotency keys that one log remembers. Default 20,000. */
+  /** The same for idempotency keys. Default 20,000. */
   readonly idempotencyKeysPerLog: number;
   /** How long a directory that belongs to no partition is kept. Default 1 h. */
   readonly strayRetentionMs: number;
@@ -46,3 +47,18 @@ export const defaultPartitionLimits: PartitionLimits = {
   rebuildPauseMs: 1_000,
   rebuildPauseMaxMs: 60_000,
 };
+
+/** Below `manyProducersLevel`, the tables stay small enough for an older broker, which may follow or reopen the log. */
+export function deduplicationLimits(
+  { producerIdsPerLog: producers, idempotencyKeysPerLog: keys }: PartitionLimits,
+  features: FeatureLevels,
+): Partial<LogConfig> {
+  const isLarge = hasLevel(features, manyProducersLevel);
+  return {
+    producerIdsMax: producers * (isLarge ? 10 : 1),
+    producerIdsBurstMax: producers * (isLarge ? 200 : 4),
+    idempotencyKeysMax: keys * (isLarge ? 5 : 1),
+    // This is the space of that many keys of the maximum length, so more of the shorter ones fit.
+    idempotencyBytesMax: keys * (isLarge ? 16 : 1) * (30 + 256),
+  };
+}

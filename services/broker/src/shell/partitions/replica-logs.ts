@@ -20,7 +20,7 @@ import {
 } from '@fleetmq/shared';
 import { mayLead } from '../../domain/topics.ts';
 import { folderOf, type LogFolders } from './log-folders.ts';
-import type { PartitionLimits } from './partition-limits.ts';
+import { deduplicationLimits, type PartitionLimits } from './partition-limits.ts';
 import type { Replica } from './replica.ts';
 import { joinHistory } from './unclean-election.ts';
 
@@ -152,7 +152,7 @@ export class ReplicaLogs {
   }
 
   #logConfig(config: TopicConfig): Partial<LogConfig> {
-    const { limits } = this.#options;
+    const { limits, image } = this.#options;
     return {
       segmentBytes: config.segmentBytes,
       segmentMs: Math.min(config.segmentMs, logAgeMaxMs),
@@ -162,10 +162,7 @@ export class ReplicaLogs {
       flushIntervalMs: config.flushIntervalMs,
       maxPendingBytes: limits.pendingBytesPerLog,
       checkpointBytes: limits.recoveryBytesPerLog,
-      producerIdsMax: limits.producerIdsPerLog,
-      idempotencyKeysMax: limits.idempotencyKeysPerLog,
-      // Shorter keys may use the space of that many keys of the maximum length.
-      idempotencyBytesMax: limits.idempotencyKeysPerLog * (30 + 256),
+      ...deduplicationLimits(limits, image.cluster.features),
     };
   }
 }

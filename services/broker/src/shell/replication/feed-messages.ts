@@ -5,7 +5,7 @@
  * The feed can change during the disk read, and batches that no longer match its position are not sent. A failed read
  * pauses the feed and is left to the replica to handle.
  */
-import type { ReadAnswer } from '@fleetmq/log';
+import type { PartitionLog, ReadAnswer } from '@fleetmq/log';
 import type { RawMessage } from '@fleetmq/rpc';
 import { isDomainError } from '@fleetmq/shared';
 import { encodeReplicate, type ReplicateMessage } from '../../wire/replicate.ts';
@@ -97,10 +97,21 @@ export class FeedMessages {
     }
     const { bytes, baseOffset, nextOffset, lease } = read;
     const { reset } = next;
-    const producerState = reset ? log.exportProducers().bytes : nothing;
+    const producerState = reset ? this.#exportProducers(feed, log) : nothing;
     const part = { bytes, baseOffset, nextOffset, reset, producerState };
     const message = this.#build(feed, part, this.#options.clock.monotonicMs());
     return message && { pieces: encodeReplicate(message), release: () => lease?.release() };
+  }
+
+  #exportProducers({ replica }: Feed, log: PartitionLog): Uint8Array {
+    const { bytes, omitted } = log.exportProducers();
+    if (omitted) {
+      this.#options.logger.warn(
+        { partition: replica.name, followerId: this.#followerId, omitted },
+        'a rebuilt replica will not recognize retries of the oldest deleted batches, whose state exceeds one message',
+      );
+    }
+    return bytes;
   }
 
   /** Builds a message and counts it as sent. */
