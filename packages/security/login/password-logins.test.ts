@@ -230,3 +230,11 @@ test('an unknown mechanism is refused with the list of known ones', async () => 
     message: 'unknown mechanism "GSSAPI": expected SCRAM-SHA-256 or PLAIN',
   });
 });
+
+test('parallel PLAIN guesses do not outrun the throttle once the password is cached', async () => {
+  const node = (await TestCluster.start()).addNode();
+  await node.plain();
+  const guesses = [...Array.from({ length: 30 }, (_, index) => `guess ${index}`), 'secret'];
+  const results = await Promise.allSettled(guesses.map((password) => node.plain('alice', password)));
+  assert.match(String(results.at(-1).reason), /too many failed logins/);
+});

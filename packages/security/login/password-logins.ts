@@ -75,11 +75,14 @@ export class PasswordLogins {
 
   /** Returns the user if the password is correct. Other calls wait for the result, so it cannot be cancelled. */
   async verifyBasic(name: string, password: string, host: string): Promise<UserEntry> {
-    const { signal } = new AbortController();
-    await this.#catchUp(signal);
-    // The queue's refusal reveals that this is not the cached password, so it counts as a guess.
-    if (this.#hashes.isFull(host)) this.#throttle.failed(this.#attempt('Basic', host, name));
-    return await this.#derive('Basic', name, password, { host, signal });
+    await this.#catchUp(new AbortController().signal);
+    return await this.#deriveGuess('Basic', name, password, host);
+  }
+
+  /** A wait or a refusal reveals that this is not the cached password, so neither a full queue nor cancelling may save the guess. */
+  #deriveGuess(method: Attempt['method'], name: string, password: string, host: string): Promise<UserEntry> {
+    if (this.#hashes.isFull(host)) this.#throttle.failed(this.#attempt(method, host, name));
+    return this.#derive(method, name, password, { host, signal: new AbortController().signal });
   }
 
   async #plain({ message, host, signal }: Step): Promise<AuthenticationResponse> {
@@ -90,8 +93,11 @@ export class PasswordLogins {
     const given = fastHash(password, known.credential);
     const proven = known.user && this.#proven.get(known.user);
     const attempt = this.#attempt('PLAIN', host, name);
+    this.#throttle.check(attempt);
     if (proven !== undefined && timingSafeEqual(proven, given)) return this.#conclude(attempt, known.user, '');
-    const user = await this.#derive('PLAIN', name, password, { host, signal });
+    const user = await (proven === undefined
+      ? this.#derive('PLAIN', name, password, { host, signal })
+      : this.#deriveGuess('PLAIN', name, password, host));
     this.#proven.set(user, fastHash(password, user));
     return this.#conclude(attempt, user, '');
   }
