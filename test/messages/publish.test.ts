@@ -103,3 +103,12 @@ test('a retry completes a call that failed halfway, and unkeyed messages avoid a
   await stub.publish(request);
   assert.equal((await valuesOf(client, topic)).sort().join(''), '0123456789xxxxxxxx');
 });
+
+test('JSON in another encoding than UTF-8 is refused, whatever its size', async () => {
+  for (const length of [0, 100_000]) {
+    const body = Buffer.from(JSON.stringify({ topic: 'any', messages: [{ text: 'café'.padEnd(length) }] }), 'latin1');
+    const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
+    const response = await fetch(`${fleet.url}/fleetmq.v1.MessageService/Publish`, request);
+    assert.match(`${response.status} ${await response.text()}`, /^400 .*utf-8/);
+  }
+});

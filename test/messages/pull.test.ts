@@ -87,6 +87,30 @@ test('a group that starts at the latest offset gets what is written while it is 
   assert.deepEqual(sorted(await reader.until(4)), range(4));
 });
 
+test('a group whose offsets are gone continues at its cursor, or else says that it skips', async () => {
+  const request = { ...(await newTopic(1)), start: Start.LATEST };
+  const { cursor, warnings } = await stub.pull({ ...request, wait: {} });
+  assert.match(warnings.join(), /offsets-retention-ms, so it skips/);
+  await stub.pull({ ...request, cursor, leave: true });
+  await admin.groups.delete(request.group);
+  await fill(request.topic, 3);
+  assert.deepEqual(textsOf(await stub.pull({ ...request, cursor, asText: true })), range(3));
+});
+
+test('members that wait in a crowd keep their sessions and get their messages', async () => {
+  const { topic } = await newTopic(0, 2);
+  const join = async (_, n) => {
+    const request = { topic, group: `${topic}-${n}`, asText: true };
+    return { ...request, cursor: (await stub.pull({ ...request, wait: { seconds: 1n } })).cursor };
+  };
+  const members = await Promise.all(Array.from({ length: 30 }, join));
+  const pulls = members.map((request) => stub.pull({ ...request, wait: { seconds: 30n } }));
+  await stub.pull({ topic, wait: { seconds: 1n } });
+  await fill(topic, 1);
+  for (const response of await Promise.all(pulls))
+    assert.deepEqual([textsOf(response), response.rejoined], [['0'], false]);
+});
+
 test('a waiting call returns a committed transaction, and no aborted one', async () => {
   const request = await newTopic(0);
   const waiting = readerOf(stub, request).pull({ wait: { seconds: 30n } });

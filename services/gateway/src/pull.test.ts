@@ -20,3 +20,16 @@ test('small calls within large batches share one fetch', async () => {
   }
   assert.deepEqual(countCalls(), before);
 });
+
+test('many waiting calls share their polls, and each gets the message', async () => {
+  await using bench = await benchWithTopic();
+  const stub = createClient(MessageService, bench.transport);
+  const { cursor } = await stub.pull({ topic: 't', wait: {} });
+  const pulls = Array.from({ length: 120 }, () => stub.pull({ topic: 't', cursor, wait: { seconds: 30n } }));
+  // This call is behind the others on the connection.
+  await stub.pull({ topic: 't', cursor, wait: { nanos: 1e8 } });
+  bench.cluster.logs.append(first, [record('x')]);
+  for (const { messages } of await Promise.all(pulls)) assert.equal(messages.length, 1);
+  const { length } = bench.cluster.broker(1).calls;
+  assert.ok(length < 60, `${length} calls`);
+});

@@ -237,7 +237,8 @@ export type PullRequest = Message$1<"fleetmq.v1.PullRequest"> & {
 
   /**
    * The cursor of the previous response. In a group, sending it commits the messages that came with it, and an empty
-   * cursor adds a new member. Repeating a call with the same cursor repeats its messages. Send one call at a time.
+   * cursor adds a new member. Repeating a call with the same cursor repeats its messages, possibly after newer ones of
+   * other partitions. Send one call at a time.
    *
    * @generated from field: string cursor = 3;
    */
@@ -287,7 +288,7 @@ export type PullRequest = Message$1<"fleetmq.v1.PullRequest"> & {
   asText: boolean;
 
   /**
-   * Starts at the first message at or after this time. Set at most one of start and start_time.
+   * Starts at the first message at or after this time, or else at the next one. Set at most one of start and start_time.
    *
    * @generated from field: google.protobuf.Timestamp start_time = 10;
    */

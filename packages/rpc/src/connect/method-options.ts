@@ -4,9 +4,11 @@ import type { LaneLimits } from '../call/environment.ts';
 
 export interface MethodOptions extends Pick<LaneLimits, 'readMaxBytes' | 'writeMaxBytes'> {
   readonly requireConnectProtocolHeader: boolean;
-  readonly jsonOptions: Partial<JsonReadOptions & JsonWriteOptions>;
+  readonly jsonOptions: Partial<JsonReadOptions & JsonWriteOptions & { textDecoder: typeof strictUtf8 }>;
 }
 
+/** The library's own decoder would silently replace the bytes of another encoding. */
+const strictUtf8: { decode(bytes?: Uint8Array): string } = new TextDecoder('utf-8', { fatal: true });
 /** In JSON, a control character takes 6 times its size in protobuf, and an empty header 12 times. */
 const jsonGrowthMax = 12;
 /** The library refuses a higher limit. */
@@ -32,6 +34,6 @@ export function ownOptionsOf(method: DescMethod, limits: LaneLimits): MethodOpti
     writeMaxBytes: Math.min(jsonGrowthMax * limits.writeMaxBytes, connectBytesMax),
     // A browser still needs a preflight, for every content type that Connect accepts.
     requireConnectProtocolHeader: false,
-    jsonOptions: { ignoreUnknownFields: false, alwaysEmitImplicit: true },
+    jsonOptions: { ignoreUnknownFields: false, alwaysEmitImplicit: true, textDecoder: strictUtf8 },
   };
 }

@@ -100,6 +100,6 @@ export function unansweredError(what: string, waitedMs: number, last: string): D
 
 /** Returns the error for a write that may or may not be in the log. */
 export function unknownError(what: string, last: string): DomainError {
-  const cause = last.replace(/; (its|the) outcome( of the write)? is unknown$/, '');
+  const cause = last.replace(/; (its|the) outcome( of the write)? is unknown$|[:;] nothing was written$/, '');
   return new DomainError('TIMEOUT', `${what}: ${cause}; the outcome is unknown, and the records may have been written`);
 }

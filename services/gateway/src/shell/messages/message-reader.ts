@@ -8,7 +8,8 @@ import type { CompressionType } from '@fleetmq/gen/common/types';
 import { durationToProto } from '@fleetmq/metadata/wire';
 import { type OpenBatch, openBatch } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
-import { DomainError, isDomainError, type Logger, type TopicId, topicReplaced } from '@fleetmq/shared';
+import { ownCallValues } from '@fleetmq/security/gate';
+import { DomainError, isDomainError, type Logger, type TopicId, whenAborted } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
 import { inTurn, type KnownPosition, type PullCursor } from '../../domain/messages/cursor.ts';
 import type { MessageRun, Page } from '../../domain/messages/page.ts';
@@ -18,6 +19,7 @@ import { fetchPartitions } from '../fetch/fetch-calls.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
 import { idle, leaderFailure, type MessageContext, within } from './calls.ts';
 import { RunCache } from './run-cache.ts';
+import { SharedPolls } from './shared-polls.ts';
 
 export interface Read {
   /** Its positions move past the messages that are added to `page`. */
@@ -36,6 +38,11 @@ interface ReaderLimits {
   readonly pollsMax: number;
 }
 
+/** A call's own poll covers all its partitions, which is cheaper while there are few calls. */
+const ownPollsMax = 16;
+const sharedPollMs = 5_000;
+/** How soon a waiting call looks again at a partition that has failed. */
+const recheckMs = 500;
 const restMs = 3_000;
 const fetchMarginMs = 3_000;
 const warningEveryMs = 60_000;
@@ -49,6 +56,7 @@ export class MessageReader {
   readonly #limits: ReaderLimits;
   readonly #cache: RunCache;
   readonly #resting = new LRUCache<string, { readonly error: DomainError; readonly untilMs: number }>({ max: 10_000 });
+  readonly #shared = new SharedPolls();
   #polls = 0;
   #nextWarningMs = Number.NEGATIVE_INFINITY;
 
@@ -59,8 +67,8 @@ export class MessageReader {
     this.#cache = new RunCache(limits.cacheBytes, upstreams.clock);
   }
 
-  /** Fills the page from the partitions in turn. It waits up to `waitMs` if none has anything. */
-  async read(read: Read, waitMs: number): Promise<void> {
+  /** Fills the page from the partitions in turn. It waits up to `waitMs` if none has anything. In a crowd, the cache is enough. */
+  async read(read: Read, waitMs: number, isInCrowd = false): Promise<void> {
     const { page } = read;
     const positions = inTurn(read.cursor);
     let fetched: ReadonlyMap<KnownPosition, MessageRun> | undefined;
@@ -72,11 +80,49 @@ export class MessageReader {
         page.take(run, position);
       }
       if (page.isFull) return;
+      if (isInCrowd && !page.isEmpty && fetched === undefined) continue;
       fetched ??= await this.#fetchMissing(read, positions.slice(index), page.isEmpty ? waitMs : 0);
       const run = fetched.get(position);
       if (run !== undefined && position.offset < run.to) page.take(run, position);
     }
     if (positions.length === 0) await idle(this.#upstreams, waitMs, read.context);
+  }
+
+  /**
+   * If many calls are waiting, this waits on shared polls until there may be something to read. Otherwise it returns false at
+   * once, and the caller waits in `read`.
+   */
+  async waitInCrowd(read: Read, waitMs: number): Promise<boolean> {
+    if (waitMs <= 0 || this.#polls < ownPollsMax || read.context.draining.aborted) return false;
+    const positions = inTurn(read.cursor).filter((position) => this.#knownFailure(read, position) === undefined);
+    if (positions.some((each) => this.#cache.find(this.#keyOf(read, each), each.offset) !== undefined)) return true;
+    const unpolled = positions.filter((position) => !this.#shared.has(this.#pollKeyOf(read, position)));
+    if (this.#polls + this.#shared.size + unpolled.length > this.#limits.pollsMax) return false;
+    const limitMs = positions.length < read.cursor.positions.length ? Math.min(waitMs, recheckMs) : waitMs;
+    await this.#upstreams.pause(limitMs, read.context.signal, (wake) => {
+      const stops = positions.map(({ ...position }) =>
+        this.#shared.join(this.#pollKeyOf(read, position), () => this.#pollForAll(read, position), wake),
+      );
+      stops.push(whenAborted(read.context.draining, wake));
+      return () => {
+        for (const stop of stops) stop();
+      };
+    });
+    return true;
+  }
+
+  /** Fills the cache on the gateway's own behalf, and returns whether there is news. The gate has authorized each caller. */
+  async #pollForAll(read: Read, position: KnownPosition): Promise<boolean> {
+    const { signal } = new AbortController();
+    const { draining } = read.context;
+    const context = { signal, draining, values: ownCallValues(), deadlineMs: undefined, header: () => undefined };
+    const failures = new Map<number, DomainError>();
+    const runs = await this.#fetch({ ...read, failures, context }, [position], sharedPollMs);
+    return runs.size + failures.size > 0;
+  }
+
+  #pollKeyOf(read: Read, position: KnownPosition): string {
+    return `${this.#keyOf(read, position)} ${position.offset}`;
   }
 
   async #fetchMissing(
@@ -88,11 +134,11 @@ export class MessageReader {
     const readable = missing.filter((position) => {
       const error = this.#knownFailure(read, position);
       if (error !== undefined) read.failures.set(position.partition, error);
-      return error === undefined;
+      const isQuiet = wantedMs === 0 && this.#shared.has(this.#pollKeyOf(read, position));
+      return error === undefined && !isQuiet;
     });
     let waitMs = missing.length < positions.length ? 0 : wantedMs;
-    // A failed partition may recover meanwhile.
-    if (readable.length < missing.length) waitMs = Math.min(waitMs, 500);
+    if (readable.length < missing.length) waitMs = Math.min(waitMs, recheckMs);
     const isPoll = waitMs > 0 && readable.length > 0 && this.#admitPoll();
     try {
       const runs = readable.length === 0 ? new Map() : await this.#fetch(read, readable, isPoll ? waitMs : 0);
@@ -132,7 +178,8 @@ export class MessageReader {
     });
     const context = within(read.context, waitMs + fetchMarginMs);
     const { results, release } = await fetchPartitions(this.#upstreams, params, context, 0);
-    if (this.#upstreams.image.topicByName(topic)?.topicId !== cursor.topicId) throw topicReplaced(topic);
+    const location = this.#upstreams.locate({ topic, partition: 0 }, cursor.topicId);
+    if (location.kind === 'missing') throw location.error;
     const runs = new Map<KnownPosition, MessageRun>();
     let openedBytes = 0;
     const open = (bytes: Uint8Array): OpenBatch => {
@@ -173,7 +220,7 @@ export class MessageReader {
   }
 
   #admitPoll(): boolean {
-    if (this.#polls < this.#limits.pollsMax) {
+    if (this.#polls + this.#shared.size < this.#limits.pollsMax) {
       this.#polls++;
       return true;
     }

@@ -5,13 +5,19 @@
  * before this call reads a message, so its next owner repeats nothing. After any change of the assignment, the positions are
  * the group's committed offsets, because a repeated cursor may be older than those.
  */
-import { ConsumerService, type GroupHeartbeatResponse, IsolationLevel } from '@fleetmq/gen/client/consumer';
+import {
+  ConsumerService,
+  type GroupHeartbeatResponse,
+  IsolationLevel,
+  type StartPosition,
+} from '@fleetmq/gen/client/consumer';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import { DomainError, isDomainError, type Random, type TopicPartitionName } from '@fleetmq/shared';
 import { inTurn, type KnownPosition, type Position, type PullCursor } from '../../domain/messages/cursor.ts';
 import type { PullParams } from '../../wire/messages/pull.ts';
 import { askCoordinator } from '../routing/coordinator-calls.ts';
 import { commitOffsets, fetchCommitted, findStarts, type MemberCalls } from '../routing/group-offsets.ts';
+import { atOffset } from '../routing/offset-calls.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
 import { leaderFailure, type MessageContext, within } from './calls.ts';
 
@@ -23,12 +29,19 @@ interface MemberDeps {
 const { method } = ConsumerService;
 const callMs = 20_000;
 const lateMax = 3;
+const idleBeats = 5;
 
 export class PullMember {
   /** Whether the member had lost its partitions before this call. */
   hasRejoined = false;
   /** When the next heartbeat is due. */
   nextBeatMs = 0;
+  /** The same for a member that waits among many, whose heartbeats would otherwise keep the servers busy. */
+  nextIdleBeatMs = 0;
+  /** Whether a partition without a position has begun at a `start` other than the earliest. */
+  hasUsedStart = false;
+  /** The positions that the caller has sent back. */
+  readonly #given: readonly Position[];
   readonly #deps: MemberDeps;
   readonly #params: PullParams;
   readonly cursor: PullCursor;
@@ -38,6 +51,7 @@ export class PullMember {
     this.#deps = deps;
     this.#params = params;
     this.cursor = cursor;
+    this.#given = cursor.positions;
     this.#context = context;
   }
 
@@ -62,6 +76,10 @@ export class PullMember {
     return await this.#follow(await this.#heartbeat());
   }
 
+  async beatIfDue(): Promise<boolean> {
+    return this.#deps.upstreams.clock.monotonicMs() < this.nextBeatMs || (await this.beat());
+  }
+
   /** Finds the offsets of the partitions that have none yet, and notes those for which that fails. */
   async resolve(failures: Map<number, DomainError>): Promise<void> {
     const open = this.cursor.positions.filter(({ partition, offset }) => {
@@ -71,13 +89,24 @@ export class PullMember {
       return failure === undefined;
     });
     if (open.length === 0) return;
-    const where = { start: this.#params.start, isolationLevel: IsolationLevel.READ_COMMITTED };
+    const where = {
+      start: (partition: number) => this.#startOf(partition),
+      isolationLevel: IsolationLevel.READ_COMMITTED,
+    };
     const starts = await unlessFenced(findStarts(this.#calls, this.#targetsOf(open), where));
     for (const [index, start] of typeof starts === 'string' ? [] : starts.entries()) {
       const position = open[index] as Position;
       if (!isDomainError(start)) position.offset = start;
       else if (start.code !== 'STALE_EPOCH') failures.set(position.partition, start);
     }
+  }
+
+  /** If the group's offsets have expired, the cursor still knows where it was. */
+  #startOf(partition: number): StartPosition | undefined {
+    const offset = this.#given.find((each) => each.partition === partition)?.offset;
+    if (offset !== undefined) return atOffset(offset);
+    this.hasUsedStart = this.#params.start !== undefined;
+    return this.#params.start;
   }
 
   /** Commits the cursor and leaves. Throws PROCESSING_TIMEOUT if its messages have not been committed by anyone. */
@@ -145,7 +174,9 @@ export class PullMember {
   async #follow(response: GroupHeartbeatResponse | Fencing): Promise<boolean> {
     if (typeof response === 'string') return false;
     const intervalMs = durationFromProto(response.heartbeatInterval, 'heartbeat_interval') || this.#beatMaxMs;
-    this.nextBeatMs = this.#deps.upstreams.clock.monotonicMs() + Math.min(intervalMs, this.#beatMaxMs);
+    const nowMs = this.#deps.upstreams.clock.monotonicMs();
+    this.nextBeatMs = nowMs + Math.min(intervalMs, this.#beatMaxMs);
+    this.nextIdleBeatMs = nowMs + Math.min(idleBeats * intervalMs, Math.ceil(this.#params.timeoutMs / 4));
     if (response.assignment === undefined) return true;
     const before = this.cursor.positions;
     this.#assign(response.memberEpoch, response.assignment.partitions);

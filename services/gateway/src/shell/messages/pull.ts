@@ -14,7 +14,7 @@ import type { Pulled, PullParams } from '../../wire/messages/pull.ts';
 import { atOffset, findOffsets, type Question } from '../routing/offset-calls.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
 import { findTopic, idle, type MessageContext, within } from './calls.ts';
-import type { MessageReader } from './message-reader.ts';
+import type { MessageReader, Read } from './message-reader.ts';
 import { PullMember } from './pull-member.ts';
 
 interface PullDeps {
@@ -29,6 +29,10 @@ const lookupMs = 3_000;
 const quotaCheckMs = 100;
 /** The part of a deadline that may be spent waiting, so that an idle call succeeds. */
 const waitShare = 0.8;
+const startWarning =
+  'the group is new, or had no members for groups.offsets-retention-ms, so it skips the messages before its start';
+const idleWarning =
+  'other members have all partitions so far; one that stopped without leaving keeps them for its processing_timeout';
 
 export class PullCall {
   readonly #deps: PullDeps;
@@ -68,6 +72,8 @@ export class PullCall {
           'the member had left or exceeded its processing_timeout, and has joined again: its uncommitted messages are delivered again',
         );
       await this.#fill(cursor, member);
+      if (member.hasUsedStart) this.#warnings.push(startWarning);
+      if (params.cursor === undefined && cursor.positions.length === 0) this.#warnings.push(idleWarning);
       return this.#response(cursor, member.hasRejoined);
     } catch (error) {
       if (params.cursor === undefined) void member.abandon();
@@ -112,18 +118,32 @@ export class PullCall {
     for (;;) {
       failures.clear();
       await member?.resolve(failures);
-      const waitMs = Math.max(0, Math.min(this.#endMs, member?.nextBeatMs ?? this.#endMs) - this.#nowMs);
-      if (isThrottled(context)) await idle(this.#deps.upstreams, Math.min(waitMs, quotaCheckMs), context);
-      else await this.#deps.reader.read({ cursor, page, failures, asText, clientId, context }, waitMs);
+      if (!(await this.#waitAndRead({ cursor, page, failures, asText, clientId, context }, member))) break;
       const hasSkipped = await this.#skipDeleted(cursor);
       context.signal.throwIfAborted();
       if (!page.isEmpty) break;
       const isOver = (this.#nowMs >= this.#endMs && !hasSkipped) || context.draining.aborted;
       this.#throwIfStuck(cursor, isOver);
       if (isOver) break;
-      if (member !== undefined && this.#nowMs >= member.nextBeatMs && !(await member.beat())) break;
+      if ((await member?.beatIfDue()) === false) break;
     }
     if (page.firstPartition !== undefined) cursor.turn = page.firstPartition + 1;
+  }
+
+  /** Returns false if the member was fenced. */
+  async #waitAndRead(read: Read, member: PullMember | undefined): Promise<boolean> {
+    const { reader, upstreams } = this.#deps;
+    const until = (beatMs = this.#endMs): number => Math.max(0, Math.min(this.#endMs, beatMs) - this.#nowMs);
+    if (isThrottled(read.context)) {
+      await idle(upstreams, Math.min(until(member?.nextBeatMs), quotaCheckMs), read.context);
+    } else if (await reader.waitInCrowd(read, until(member?.nextIdleBeatMs))) {
+      // The caller gets its whole processing_timeout only after a recent heartbeat.
+      if ((await member?.beatIfDue()) === false) return false;
+      await reader.read(read, 0, true);
+    } else {
+      await reader.read(read, until(member?.nextBeatMs));
+    }
+    return true;
   }
 
   /** Moves each position that is outside its log to the nearest offset, and says so. */

@@ -29,6 +29,11 @@ interface Commit extends TopicPartitionName {
   readonly offset: number;
 }
 
+interface Starts {
+  readonly start?: StartPosition | ((partition: number) => StartPosition | undefined) | undefined;
+  readonly isolationLevel: IsolationLevel;
+}
+
 /** The most that a coordinator accepts in one call. */
 const partitionsMax = 10_000;
 /** Partitions whose leaders take longer must not hold up the others. */
@@ -80,15 +85,16 @@ export async function commitOffsets(
 export async function findStarts(
   member: MemberCalls,
   targets: readonly TopicPartitionName[],
-  { start, isolationLevel }: { readonly start?: StartPosition | undefined; readonly isolationLevel: IsolationLevel },
+  { start, isolationLevel }: Starts,
 ): Promise<(number | DomainError)[]> {
   const committed = await fetchCommitted(member, targets);
   const starts: (number | DomainError)[] = committed.map(({ offset }) => Number(offset));
-  const open = committed.flatMap(({ offset, newPartition, topicId }, index) =>
-    offset === undefined
-      ? { ...(targets[index] as TopicPartitionName), topicId, index, start: newPartition ? undefined : start }
-      : [],
-  );
+  const startOf = typeof start === 'function' ? start : () => start;
+  const open = committed.flatMap(({ offset, newPartition, topicId }, index) => {
+    if (offset !== undefined) return [];
+    const target = targets[index] as TopicPartitionName;
+    return { ...target, topicId, index, start: newPartition ? undefined : startOf(target.partition) };
+  });
   const found = await findOffsets(member.upstreams, open, isolationLevel, {
     ...member.context(),
     patienceMs: lookupMs,
