@@ -1,4 +1,4 @@
-/** Run once by an administrator: creates the rooms, and the user that the backend logs in as. */
+/** Run once by an administrator: creates the topics, and the user that the backend logs in as. */
 import { readFile } from 'node:fs/promises';
 import { backendPassword, connectAs } from './cluster.ts';
 
@@ -6,13 +6,16 @@ const password = await readFile(process.env.ADMIN_PASSWORD_FILE ?? '.fleetmq/sec
 await using client = await connectAs('admin', password.trimEnd());
 const { admin } = client;
 
-for (const topic of ['room.lobby', 'room.news', 'room.staff']) await admin.createTopic(topic, { ifNotExists: true });
+const table = { 'cleanup.policy': 'compact', 'max.compaction.lag.ms': '10min' };
+await admin.createTopic('app.inbox', { partitions: 1, ifNotExists: true });
+await admin.createTopic('app.todos', { config: table, ifNotExists: true });
+await admin.queues.create('app.reports', { keepResultsMs: 3_600_000, ifNotExists: true });
 await admin.users.set('backend', backendPassword());
-const rooms = { principal: 'User:backend', resourceType: 'topic', resourceName: 'room.', prefixed: true } as const;
+const topics = { principal: 'User:backend', resourceType: 'topic', resourceName: 'app.', prefixed: true } as const;
 await admin.acls.create([
-  { ...rooms, operation: 'READ' },
-  { ...rooms, operation: 'WRITE' },
+  { ...topics, operation: 'READ' },
+  { ...topics, operation: 'WRITE' },
   { principal: 'User:backend', operation: 'CREATE', resourceType: 'token', resourceName: 'backend' },
 ]);
-await client.producer().send('room.news', 'Welcome! Visitors can read this room, but not write to it.');
-console.log('created the rooms and the user "backend"');
+await client.producer().send('app.inbox', 'Welcome! Every visitor gets this message.', { key: 'everyone' });
+console.log('created the topics and the user "backend"');

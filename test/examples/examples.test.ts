@@ -114,7 +114,7 @@ test('a chat message reaches another tab as text, over gRPC-Web', needsChromium,
   assert.match(await reader.getByRole('listitem').textContent(), /^Ada .* offset 0<i>hello<\/i>$/);
 });
 
-test('a web app produces and subscribes with scoped tokens, across renewals and denials', needsChromium, async (t) => {
+test('each visitor of the React app has its own feed, table and job, across renewals', needsChromium, async (t) => {
   await using secured = await startFleet({ controllers: 1, brokers: 1, secure: true });
   const settings = {
     FLEETMQ_URL: secured.url,
@@ -132,27 +132,29 @@ test('a web app produces and subscribes with scoped tokens, across renewals and 
   const subscribeTokens = new Set();
   page.on(
     'request',
-    (request) => request.url().endsWith('/Subscribe') && subscribeTokens.add(request.headers().authorization),
+    (request) => request.url().endsWith('/SubscribeKeys') && subscribeTokens.add(request.headers().authorization),
   );
   await page.goto(url);
-  const send = async (room, message) => {
-    await page.getByLabel('Room').selectOption(room);
-    await page.getByLabel('Message', { exact: true }).fill(message);
-    await page.getByText('Send').click();
+  const other = await browser.newPage({ ignoreHTTPSErrors: true });
+  await other.goto(url);
+  const add = async (tab, title) => {
+    await tab.getByLabel('New to-do').fill(title);
+    await tab.getByRole('button', { name: 'Add' }).click();
+    await tab.getByLabel(title).waitFor();
   };
-  await page.getByText('Welcome!').waitFor();
-  await send('Lobby', 'first');
-  await page.getByText('first').waitFor();
-  await send('News', 'read-only');
-  await page.getByText(/may not WRITE topic "room.news"/).waitFor();
-  await send('Staff', 'outside the scope');
-  await page.getByText(/may not DESCRIBE topic "room.staff"/).waitFor();
+  await add(page, 'buy milk');
   const tokensBefore = subscribeTokens.size;
-  await waitFor('the subscription has outlived two tokens', () => subscribeTokens.size >= tokensBefore + 2, {
+  await waitFor('the subscriptions have outlived two tokens', () => subscribeTokens.size >= tokensBefore + 2, {
     timeoutMs: 60_000,
   });
-  await send('Lobby', 'second');
-  await page.getByText('second').waitFor();
-  assert.deepEqual((await page.locator('li p').allTextContents()).slice(1), ['first', 'second']);
-  assert.equal(await page.getByRole('status').textContent(), 'Live');
+  await page.getByLabel('buy milk').click();
+  await page.getByRole('checkbox', { checked: true }).waitFor();
+  await page.getByText('Create a report').click();
+  for (const text of ['1 of 1 done', 'Your report is ready.']) await page.getByText(text).waitFor();
+  await add(other, 'call home');
+  const welcome = 'Welcome! Every visitor gets this message.';
+  const shown = (tab) => tab.locator('label, li, [role=alert]').allTextContents();
+  assert.deepEqual(await shown(page), ['buy milk', 'Your report is ready.', welcome]);
+  assert.deepEqual(await shown(other), ['call home', welcome]);
+  await page.getByText('connected', { exact: true }).waitFor();
 });

@@ -1,0 +1,193 @@
+/** A token with a subject or key grants is an access boundary: every call either filters by it or refuses it. */
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import { connect } from '@fleetmq/client/node';
+import { AuthService } from '@fleetmq/gen/client/auth';
+import { KeyService } from '@fleetmq/gen/client/keys';
+import { rules } from '@fleetmq/security/gate';
+import { Kafka, logLevel } from 'kafkajs';
+import { methods } from '../contract/testing/contract.ts';
+import { grantOf, outcomeOf, requestFor, startAccessCluster } from '../security/testing/access-cluster.ts';
+
+const cluster = await startAccessCluster();
+after(() => cluster[Symbol.asyncDispose]());
+const { client: backend, url, security } = cluster.fleet;
+const tls = { ca: security.ca };
+await cluster.createTopics('inbox');
+await backend.admin.queues.create('work', { partitions: 1, keepResultsMs: 60_000 });
+await backend.producer().send([
+  { topic: 'inbox', key: 'secret', value: 'secret' },
+  { topic: 'inbox', key: 'ann', value: 'hello' },
+]);
+await backend.queue('work').add('secret', { key: 'secret', jobId: 'secret' });
+
+const keyGrant = (keys, operation = 'READ') => ({ operation, resourceType: 'key', resourceName: '*', ...keys });
+const tokenOf = async (subject, ...scope) => (await backend.createToken({ subject, scope })).token;
+const pageOf = (token) => connect({ url, tls, auth: { token } });
+const ends = async () =>
+  JSON.stringify(await Promise.all(['inbox', 'work'].map((name) => backend.admin.listOffsets(name, 'latest'))));
+
+/** Aims a call at the other user's record or job. */
+function trespassOf(method, name) {
+  if (rules.get(method).clients === undefined) return {};
+  const record = { key: Buffer.from('secret'), value: Buffer.from('forged') };
+  const request = requestFor(method, name);
+  return {
+    ...request,
+    validateOnly: false,
+    group: '',
+    records: [record],
+    messages: [{ key: 'secret', text: 'forged' }],
+    selection: { keys: [Buffer.from('ann'), record.key] },
+    partitions: method === KeyService.method.findLast ? [0] : request.partitions,
+    count: 5,
+    job: {},
+    jobs: [{}],
+  };
+}
+
+/** What the calls that do not refuse may return. */
+const harmless = {
+  WhoAmI: /"subject":"ann"/,
+  GetBrokerList: /"brokers"/,
+  GetClusterMetadata: /"clusterId"/,
+  GetTopicMetadata: /"topicId"/,
+  GetSchema: /no schema|^\{\}$/,
+  ListOffsets: /"topicPartition"/,
+  ListTopics: /^(?!.*(inbox|work))\{/,
+  ListTopicUsage: /^(?!.*(inbox|work))\{/,
+  ListQueues: /^\{\}$/,
+  ListGroups: /^\{\}$/,
+  ListTransactions: /^\{\}$/,
+  UpdateQuery: /^INVALID_REQUEST/,
+  CloseQuery: /^INVALID_REQUEST/,
+  GetJob: /^\{\}$|not a queue/,
+  AwaitJobs: /^\{"jobs":\[\{\}\]\}$|not a queue/,
+  DiscardJobs: /^\{"skipped":\[\{\}\]\}$|not a queue/,
+};
+const walked = methods.filter(
+  (method) =>
+    rules.get(method).clients !== 'anyone' &&
+    !method.parent.typeName.startsWith('grpc.') &&
+    method !== AuthService.method.logout,
+);
+
+test("no RPC on any listener shows or changes another user's records or jobs", async () => {
+  const token = await tokenOf('ann', keyGrant({ key: 'ann' }, 'ALL'), keyGrant({ keyPrefix: 'ann/' }, 'ALL'));
+  const before = await ends();
+  const wrong = [];
+  for (const listener of ['gateway', 'broker']) {
+    const { transport } = cluster.dial(listener, { token });
+    for (const method of walked) {
+      for (const name of ['inbox', 'work']) {
+        const outcome = await outcomeOf(transport, method, trespassOf(method, name));
+        const expected = (listener === 'gateway' && harmless[method.name]) || /UNAUTHORIZED|^UNIMPLEMENTED/;
+        if (!expected.test(outcome) || /secret|c2VjcmV0/.test(outcome))
+          wrong.push(`${method.name} at ${listener}: ${outcome}`);
+      }
+    }
+  }
+  assert.deepEqual(wrong, []);
+  assert.ok(walked.length > 100);
+  assert.equal(await ends(), before);
+  assert.equal((await backend.queue('work').job('secret')).state, 'waiting');
+  assert.ok(cluster.audit({ subject: 'ann', rpc: 'Fetch' }).length > 0);
+});
+
+test('a subject with every permission still cannot write without being recorded', async () => {
+  const token = await tokenOf('ann', grantOf('ALL topic *'), grantOf('ALL transactional_id *'));
+  const { transport } = cluster.dial('gateway', { token });
+  const writes = walked.filter((method) => rules.get(method).traffic === 'produce' || method.name === 'SetSchedule');
+  for (const method of writes.filter(({ name }) => !['Publish', 'Append'].includes(name)))
+    assert.match(
+      await outcomeOf(transport, method, trespassOf(method, 'work')),
+      /^UNAUTHORIZED.*end user/,
+      method.name,
+    );
+
+  const sasl = { mechanism: 'oauthbearer', oauthBearerProvider: async () => ({ value: token }) };
+  const kafka = new Kafka({ brokers: [new URL(url).host], ssl: tls, sasl, logLevel: logLevel.NOTHING }).admin();
+  await assert.rejects(kafka.connect(), /cannot use Kafka's protocol/);
+  await kafka.disconnect();
+});
+
+test('a selection must be within the READ grants for its topic', async () => {
+  const elsewhere = { ...keyGrant({ key: 'other' }), resourceName: 'work' };
+  const grants = [
+    keyGrant({ key: 'ann' }),
+    keyGrant({ keyPrefix: 'ann/' }),
+    keyGrant({ key: 'out' }, 'WRITE'),
+    elsewhere,
+  ];
+  await using page = await pageOf(await tokenOf('ann', ...grants));
+  const read = (onlyKeys, from) => Array.fromAsync(page.consumer({ topic: 'inbox', onlyKeys, from, until: 'end' }));
+  for (const from of ['earliest', { last: 5 }]) {
+    assert.equal((await read(['ann', 'ann/x'], from)).length, 1);
+    for (const onlyKeys of [undefined, ['anna'], ['an'], ['ann', 'secret'], ['out'], ['other'], { prefix: 'ann' }])
+      await assert.rejects(
+        read(onlyKeys, from),
+        { code: 'UNAUTHORIZED', message: /onlyKeys/ },
+        JSON.stringify(onlyKeys),
+      );
+  }
+});
+
+test("a feed never exceeds the ACLs of the token's creator, and ends with them or with a logout", async () => {
+  const creator = await cluster.user('shop', 'CREATE token shop', 'DESCRIBE topic inbox');
+  const { token } = await creator.gateway.auth.createToken({ subject: 'ann', scope: [keyGrant({ key: 'ann' })] });
+  await using page = await pageOf(token);
+  const open = () => page.consumer({ topic: 'inbox', onlyKeys: ['ann'], from: 'earliest' })[Symbol.asyncIterator]();
+  await assert.rejects(open().next(), { code: 'UNAUTHORIZED' });
+  for (const [code, end] of [
+    ['UNAUTHORIZED', () => cluster.revoke('shop', 'READ topic inbox')],
+    ['UNAUTHENTICATED', () => cluster.dial('gateway', { token }).auth.logout({})],
+  ]) {
+    await cluster.grant('shop', 'READ topic inbox');
+    const feed = open();
+    assert.equal((await feed.next()).value.offset, 1);
+    await end();
+    await assert.rejects(feed.next(), { code });
+  }
+});
+
+test('a mistake in a subject or a key grant creates no token', async () => {
+  const good = keyGrant({ key: 'ann' });
+  const grants = [
+    {},
+    { key: '' },
+    { keyPrefix: '' },
+    { key: 'a', keyPrefix: 'a' },
+    { key: 'a\ud800' },
+    { key: 'a', partitions: [0] },
+    { key: 'a', operation: 'ALTER' },
+    { key: 'a', resourceType: 'topic' },
+  ];
+  const requests = [
+    ...grants.map((keys) => ({ subject: 'ann', scope: [keyGrant(keys)] })),
+    ...['', 'a\nb', 'a'.repeat(257)].map((subject) => ({ subject, scope: [good] })),
+  ];
+  for (const request of requests)
+    assert.match(await outcomeOf(cluster.root.transport, AuthService.method.createToken, request), /^INVALID_REQUEST/);
+  for (const options of [
+    ...requests,
+    { subject: undefined, scope: [good] },
+    { subject: 7, scope: [good] },
+    { user: 'ann', scope: [good] },
+    { scope: [{ ...good, readOnly: true }] },
+    { subject: 'ann', scope: [{ ...grantOf('READ topic inbox'), onlyKeys: ['ann'] }] },
+  ])
+    await assert.rejects(backend.createToken(options), { code: 'INVALID_REQUEST' }, JSON.stringify(options));
+  await assert.rejects(backend.admin.acls.create({ principal: 'User:ann', ...good }), { code: 'INVALID_REQUEST' });
+});
+
+test("each subject has a quota of its own, and none uses its creator's", async () => {
+  const creator = await cluster.user('metered', 'CREATE token metered', 'READ topic inbox');
+  await backend.admin.quotas.set({ user: 'metered', consumeBytesPerSecond: 1 });
+  const fetch = methods.find(({ name }) => name === 'Fetch');
+  const read = ({ transport }) => outcomeOf(transport, fetch, requestFor(fetch, 'inbox'));
+  const visitor = async (subject) =>
+    cluster.dial('gateway', await creator.gateway.auth.createToken({ subject, scope: [grantOf('READ topic inbox')] }));
+  assert.match(await read(await visitor('ann')), /"batches"/);
+  assert.match(await read(await visitor('ann')), /^LIMIT_EXCEEDED: subject "ann"/);
+  for (const other of [await visitor('bob'), creator.gateway]) assert.match(await read(other), /"batches"/);
+});
