@@ -153,7 +153,7 @@ export { InvalidExpressionError, type QueryShape } from './query/shape.ts';
 export type { QueryValidation } from './query/validate.ts';
 export { type Job, type JobDelay, JobError, LeaseLostError, PostponeError, RetryLaterError } from './queue/job.ts';
 export type { AddOptions, JobOptions, NewJob } from './queue/job-options.ts';
-export type { JobStatus } from './queue/job-status.ts';
+export type { JobRef, JobStatus } from './queue/job-status.ts';
 export type { Queue, QueueOptions } from './queue/queue.ts';
 export type { WorkerEvents } from './queue/run-job.ts';
 export type { ScheduleDescription, ScheduleOptions, ScheduleTiming } from './queue/schedules.ts';

@@ -101,6 +101,12 @@ export const endUsersLevel = {
 /** The level at which a log may track millions of producers and keys. An older broker would keep them all on its heap. */
 export const manyProducersLevel = { name: 'metadata.version', level: 20 } as const;
 
+export const unchangedKeysLevel = {
+  name: 'metadata.version',
+  level: 20,
+  what: 'unchanged_keys, with which a table with onlyKeys updates a key,',
+} as const;
+
 /** The highest supported level of each feature, sorted by name. A node advertises these to the controllers. */
 export const supportedFeatures: FeatureLevels = new Map(
   Object.entries(features)

@@ -128,6 +128,7 @@ export class AccessGate implements Disposable {
   /** Checks the resources and the sender that a decoded request names. Throws UNAUTHORIZED. */
   checkRequest({ method, connection }: GateCall, { rights, source }: Admission, request: unknown): void {
     const rule = ruleOf(method);
+    if (rule.endUsers === 'filter' && rights.restriction?.subject.endUser !== undefined) return;
     for (const [operation, resourceType, namesOf, partitionsOf] of rule.needs ?? []) {
       const names = [namesOf?.(request, userOf(source)) ?? []].flat();
       const partitions = partitionsOf === undefined ? [] : [partitionsOf(request) ?? []].flat();

@@ -90,7 +90,7 @@ const clientRules = [
     produce,
     produceBatch: produce,
     produceStream: produce,
-    append: { ...produce, each: [['WRITE', 'topic']] },
+    append: { ...produce, each: [['WRITE', 'topic']], endUsers: 'filter' },
     initTransaction: {
       ...authenticated,
       needs: [['WRITE', 'transactional_id', (r) => ifSet(r.transactionalId)]],
@@ -134,7 +134,7 @@ const clientRules = [
   }),
   ...rulesOf(KeyService, { subscribeKeys: readKeys, findLast: readKeys }),
   ...rulesOf(MessageService, {
-    publish: { ...produce, each: [['WRITE', 'topic']] },
+    publish: { ...produce, each: [['WRITE', 'topic']], endUsers: 'filter' },
     pull: {
       ...authenticated,
       needs: [
@@ -150,9 +150,10 @@ const clientRules = [
     describeQueue: onQueue('DESCRIBE'),
     listJobs: { ...onQueue('READ'), traffic: 'consume' },
     retryJobs: onQueue('WRITE'),
-    discardJobs: onQueue('DELETE'),
-    getJob: { ...onQueue('READ'), traffic: 'consume' },
-    awaitJobs: { ...onQueue('READ'), traffic: 'consume' },
+    discardJobs: { ...onQueue('DELETE'), endUsers: 'filter' },
+    getJob: { ...onQueue('READ'), endUsers: 'filter', traffic: 'consume' },
+    // A gateway waits for the jobs of all its end users in a few calls of its own.
+    awaitJobs: { ...onQueue('READ'), endUsers: 'filter', nodes: ['gateway'], traffic: 'consume' },
     setSchedule: { ...onQueue('WRITE'), endUsers: 'refuse' },
     listSchedules: { ...onQueue('READ'), traffic: 'consume' },
     deleteSchedule: onQueue('WRITE'),

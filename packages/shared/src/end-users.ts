@@ -6,6 +6,9 @@ export const endUserTokenPrefix = 'usr_';
 /** The header in which a gateway records the subject that wrote a record. */
 export const subjectHeader = 'fleetmq-subject';
 
+/** The header with the ID by which a queue knows an end user's job, which differs from everyone else's IDs. */
+export const scopedIdHeader = 'fleetmq-scoped-id';
+
 /** Returns a string with one character per byte, in which keys can be compared, sorted and looked up in a map. */
 export function keyText(key: Uint8Array): string {
   let text = '';

@@ -40,7 +40,7 @@ export async function exportedNames(checkout) {
   for (const manifest of globSync('{packages,services}/*/package.json', { cwd: checkout }).sort()) {
     const { name, exports = {} } = JSON.parse(readFileSync(join(checkout, manifest), 'utf8'));
     for (const [entry, path] of Object.entries(exports)) {
-      if (entry === './internal') continue;
+      if (entry.endsWith('/internal')) continue;
       const exported = entry === './main' ? {} : await import(join(checkout, dirname(manifest), path));
       names[name + entry.slice(1)] = Object.entries(exported).flatMap(([key, value]) => [
         key,

@@ -2,6 +2,7 @@
  * Records and batches as the application sees them. A record's fields are decoded when they are first read, and never
  * before. Keys and values without a codec are views of the batch's memory.
  */
+
 import {
   attribute,
   type OpenBatch,
@@ -13,7 +14,9 @@ import {
   recordField,
 } from '@fleetmq/record';
 import type { DomainError, Offset } from '@fleetmq/shared';
+import { subjectHeader } from '@fleetmq/shared/internal';
 import { original } from '../producer/forwarding.ts';
+import { headerText } from '../values/headers.ts';
 import type { Serde } from '../values/serde.ts';
 import type { PartitionProgress } from './progress.ts';
 
@@ -136,6 +139,11 @@ export class ConsumedRecord<Key, Value> {
 
   set headers(headers: readonly RecordHeader[]) {
     this.#changeable().headers = headers;
+  }
+
+  /** The end user that wrote the record, from the header `fleetmq-subject`, which no end user can forge. */
+  get subject(): string | undefined {
+    return headerText(this, subjectHeader);
   }
 
   /** The producer's timestamp, or the broker's append time if there is none, in milliseconds since the Unix epoch. */

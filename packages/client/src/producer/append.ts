@@ -16,6 +16,8 @@ export interface Append extends PartitionRef {
   readonly records: readonly OutgoingRecord[];
   /** Undefined means any offset. */
   readonly expectedOffset: number | undefined;
+  /** If present, only records with these keys conflict with `expectedOffset`. */
+  readonly unchangedKeys?: Uint8Array[] | undefined;
   /** An offset that must not be before the start of the log. */
   readonly retainedOffset?: number | undefined;
   /** Undefined means the topic that has this name now. */

@@ -6,6 +6,7 @@
  * leaves a sequence to repair, and a producer ID that the broker has forgotten does no harm. A partition remembers only
  * the latest epoch, so the appends to one partition run one at a time, in the order of the calls.
  */
+
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import type { AppendRequestSchema } from '@fleetmq/gen/client/producer';
@@ -27,6 +28,7 @@ import { sharedAbortController } from '../rpc/signals.ts';
 import { withSignal } from '../rpc/with-signal.ts';
 import type { Append } from './append.ts';
 import type { ProducerDeps } from './deps.ts';
+import type { IdempotencyKey } from './end-user-writes.ts';
 import type { IdentitySource } from './identity.ts';
 import { type ProducerCode, producerPart } from './on-demand.ts';
 import type { Receipt } from './receipts.ts';
@@ -47,6 +49,8 @@ interface Attempts {
   readonly deadlineMs: number;
   topicId: string | undefined;
   request?: Request;
+  /** Replaces the producer ID for an end user. */
+  key?: IdempotencyKey;
   /** Whether an attempt had an unknown outcome. */
   mayBeWritten: boolean;
 }
@@ -118,7 +122,7 @@ export class Appender {
     const { topic, partition } = attempts.append;
     const view = await metadata.topic(topic, call, partition);
     attempts.topicId ??= view.topicId;
-    attempts.request ??= await this.#requestOf(part, attempts.append, call);
+    attempts.request ??= { ...(await this.#identify(part, attempts, call)), ...this.#requestOf(attempts.append) };
     try {
       return await this.#send(part, attempts, attempts.topicId, call);
     } catch (thrown) {
@@ -130,9 +134,13 @@ export class Appender {
     }
   }
 
-  async #requestOf(part: ProducerCode, append: Append, call: UnaryCall): Promise<Request> {
-    const { topic, partition, records, expectedOffset, retainedOffset, partitionCount = 0 } = append;
+  async #identify(part: ProducerCode, attempts: Attempts, call: UnaryCall): Promise<Request> {
     const { metadata, clientId, ports } = this.#deps;
+    if (metadata.isEndUser) {
+      attempts.append.records.forEach(part.assertServerTime);
+      attempts.key = new part.IdempotencyKey(ports);
+      return {};
+    }
     if (this.#identities === undefined || this.#epoch === epochMax) {
       this.#identities = new part.IdentitySource(metadata, clientId, attemptTimeoutMs);
       this.#epoch = 0;
@@ -141,20 +149,32 @@ export class Appender {
     const identity = this.#identities.acquire(undefined, this.#closing.signal);
     identity.catch(() => undefined); // A call that is already cancelled does not wait for it.
     const { producerId } = await withDeadline(identity, 'getting a producer ID', ports.timers, call);
+    return { producerId, producerEpoch };
+  }
+
+  #requestOf(append: Append): Request {
+    const {
+      topic,
+      partition,
+      records,
+      expectedOffset,
+      unchangedKeys: keys,
+      retainedOffset,
+      partitionCount = 0,
+    } = append;
+    const offset = BigInt(expectedOffset ?? 0);
+    const condition: Request['condition'] = keys
+      ? { case: 'unchangedKeys', value: { offset, keys } }
+      : { case: 'expectedOffset', value: offset };
     return {
-      clientId,
+      clientId: this.#deps.clientId,
       topicPartition: { topic, partition },
       records: records.map(({ key, value, headers = [], timestampMs }) => {
         return { key, value, headers: [...headers], timestamp: timestampFromMs(timestampMs) };
       }),
-      producerId,
-      producerEpoch,
       partitionCount,
       retainedOffset: retainedOffset === undefined ? undefined : BigInt(retainedOffset),
-      condition:
-        expectedOffset === undefined
-          ? { case: 'anyOffset', value: true }
-          : { case: 'expectedOffset', value: BigInt(expectedOffset) },
+      condition: expectedOffset === undefined ? { case: 'anyOffset', value: true } : condition,
     };
   }
 
@@ -164,7 +184,8 @@ export class Appender {
     const channel = metadata.route(topic, partition);
     if (channel === undefined) throw unroutable(metadata, topic, partition);
     const timeoutMs = Math.max(1, Math.min(call.timeoutMs, attempts.deadlineMs - ports.clock.monotonicMs()));
-    const request = { ...attempts.request, topicId, timeout: toDuration(timeoutMs) };
+    const idempotencyKey = attempts.key?.use(attempts.mayBeWritten) ?? '';
+    const request = { ...attempts.request, topicId, idempotencyKey, timeout: toDuration(timeoutMs) };
     try {
       const response = await channel.unary(part.ProducerService.method.append, request, { ...call, timeoutMs });
       const error = errorOfResult(response, formatTopicPartition(topic, partition));

@@ -48,6 +48,8 @@ export interface OutgoingRecord {
   readonly headers: readonly RecordHeader[] | undefined;
   readonly headerBytes: number;
   readonly timestampMs: number;
+  /** Whether the caller chose the timestamp. */
+  readonly hasOwnTime?: boolean;
   /** Present if the caller chose the partition. */
   readonly partition?: number | undefined;
   /** The bytes that the record reserves in the budget. */
@@ -132,6 +134,11 @@ export class ProducerBatch {
   append(record: OutgoingRecord, isAwaited: boolean): void {
     assert(this.#builder !== undefined, 'a record comes to a closed batch');
     this.#builder.append(record.key, record.value, record.headers, record.timestampMs);
+    this.count(record, isAwaited);
+  }
+
+  /** Accounts for a record without encoding it, which is all that the report of a published record needs. */
+  count(record: OutgoingRecord, isAwaited: boolean): void {
     this.#cost += record.cost;
     if (isAwaited) this.#awaited.push(this.#recordCount);
     if (record.partition !== undefined) {

@@ -1,10 +1,12 @@
 /** Builds the queues and the sender that deliver a producer's accepted records. */
+
 import type { Budget } from './budget.ts';
 import type { DeliveryReports } from './delivery-reports.ts';
 import type { ProducerDeps } from './deps.ts';
 import { IdentitySource } from './identity.ts';
 import type { CheckedOptions, ProducerOptions } from './options.ts';
 import { Packer } from './packer.ts';
+import { Publisher } from './publisher.ts';
 import { Sender } from './sender.ts';
 import { TopicQueues } from './topic-queues.ts';
 
@@ -49,6 +51,8 @@ export function createPipeline({ options, hooks, deps, budget, reports }: Pipeli
     budget,
     sender,
     reports,
+    // The gateway refuses an end user's transaction, whose records must not be published instead.
+    publisher: transaction ? undefined : new Publisher({ options, hooks, deps, reports }),
     packer: new Packer({ build, checksum: deps.checksum }),
     random: hooks.random ?? ports.random,
     partitioner: hooks.partitioner,

@@ -105,6 +105,7 @@ export function acceptRecord<Key, Value>(
     headers,
     headerBytes,
     timestampMs,
+    hasOwnTime: timestamp !== undefined && timestamp !== null,
     partition,
     context,
     cost,

@@ -7,6 +7,7 @@
  *
  * Every refused record is reported. Every record that arrives here already has its space in the producer's budget.
  */
+
 import { BufferPool, DomainError, formatTopicPartition, isDomainError, type Random } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { toClientError } from '../rpc/errors.ts';
@@ -22,6 +23,7 @@ import type { CheckedOptions } from './options.ts';
 import type { Packer } from './packer.ts';
 import { PartitionQueue } from './partition-queue.ts';
 import { fixedPartition, type Partitioner, StickyChoice } from './partitioner.ts';
+import type { Publisher } from './publisher.ts';
 import type { TellPlaced } from './receipts.ts';
 import { type Accepted, keepRecord, recordBytesMax, sizeOfHeaders } from './record.ts';
 import type { Sender } from './sender.ts';
@@ -35,6 +37,8 @@ export interface TopicQueuesDeps {
   readonly budget: Budget;
   readonly packer: Packer;
   readonly sender: Sender;
+  /** Takes the records of an end user. Only a call reveals the kind of token, so they too wait for their topic here. */
+  readonly publisher: Publisher | undefined;
   readonly reports: DeliveryReports;
 }
 
@@ -190,7 +194,7 @@ export class TopicQueues {
         for (const batch of queue.batches()) settling.push(batch.ended());
       }
     }
-    await Promise.all(settling);
+    await Promise.all([...settling, this.#deps.publisher?.flush()]);
   }
 
   /** Fails all unsettled records with this error, and closes the sender. */
@@ -199,6 +203,7 @@ export class TopicQueues {
     this.#ended = error;
     this.#ending.abort(error);
     sender.close();
+    this.#deps.publisher?.end(error);
     for (const state of this.#topics.values()) {
       for (const queue of [...state.queues, ...(state.relocation?.queues ?? [])]) queue?.abandon(error, reports.settle);
       this.#endRelocation(state);
@@ -292,8 +297,19 @@ export class TopicQueues {
   }
 
   #place(state: TopicState, record: Accepted, onPlaced: TellPlaced | undefined): void {
-    if (state.relocation === undefined) this.#append(state, record, onPlaced);
+    const { metadata, publisher } = this.#deps;
+    if (metadata.isEndUser && publisher !== undefined) this.#publish(publisher, state.view, record, onPlaced);
+    else if (state.relocation === undefined) this.#append(state, record, onPlaced);
     else state.relocation.held.push({ record: keepRecord(record), onPlaced });
+  }
+
+  #publish(publisher: Publisher, view: TopicView, record: Accepted, onPlaced: TellPlaced | undefined): void {
+    try {
+      if (isMisplacedJob(record, view)) throw notAQueue(record.topic);
+      publisher.enter(view, record, onPlaced);
+    } catch (thrown) {
+      this.#deps.reports.refuse(record, isDomainError(thrown) ? thrown : unplaced(record, thrown), onPlaced);
+    }
   }
 
   /** Returns the batch that the record was appended to, or the error with which it was rejected. */

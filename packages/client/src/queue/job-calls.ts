@@ -1,14 +1,16 @@
 /** Looks up, cancels and awaits the jobs of one queue. `Queue` documents these calls. */
+
 import { type Job as JobMessage, JobState } from '@fleetmq/gen/client/queue';
 import { type QueueCall, queueCalls } from '../admin/queue-calls.ts';
 import type { JobPosition } from '../admin/queue-types.ts';
 import { finishedStates, positionOf, positionRule, toWirePosition } from '../admin/queue-wire.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkBounds, checkReadBounds } from '../options/call-bounds.ts';
-import { show } from '../options/check-options.ts';
+import { is, show } from '../options/check-options.ts';
+import { toClientError } from '../rpc/errors.ts';
 import { JobError } from './job.ts';
 import { jobRules } from './job-options.ts';
-import { errorOf, hasReplaced, type JobStatus, type QueueSerdes, statusOf } from './job-status.ts';
+import { errorOf, hasReplaced, type JobRef, type JobStatus, type QueueSerdes, statusOf } from './job-status.ts';
 import { awaitJob, type ResultDeps } from './result-waiter.ts';
 
 const resultTimeoutMs = 300_000;
@@ -26,14 +28,21 @@ export class JobCalls<Key, Value, Result> {
     this.#deps = deps;
   }
 
-  async job(job: JobPosition | string, options: CallBounds): Promise<JobStatus<Key, Value, Result> | undefined> {
+  async job(job: JobRef, options: CallBounds): Promise<JobStatus<Key, Value, Result> | undefined> {
     const found = await this.#find(job, checkReadBounds(this.#deps, 'job()', options));
     return found && statusOf(found, this.#serdes);
   }
 
-  async cancel(job: JobPosition | string, options: CallBounds): Promise<boolean> {
+  async cancel(job: JobRef, options: CallBounds): Promise<boolean> {
     const bounds = checkBounds(this.#deps, 'cancel()', options);
-    const found = await this.#find(job, bounds);
+    let found: JobMessage | undefined;
+    try {
+      found = await this.#find(job, bounds);
+    } catch (error) {
+      if (hasId(job) || !this.#deps.metadata.isEndUser || toClientError(error).code !== 'UNAUTHORIZED') throw error;
+      // A key grant can allow cancelling a job without reading it.
+      return (await this.call('discardJobs', { jobs: [toWirePosition(job)] }, bounds)).count > 0;
+    }
     if (found === undefined || found.state in finishedStates) return false;
     const position = positionOf(found);
     const { count } = await this.call('discardJobs', { jobs: [toWirePosition(position)] }, bounds);
@@ -41,13 +50,16 @@ export class JobCalls<Key, Value, Result> {
     return count > 0 || (await this.#find(position, bounds))?.state === JobState.CANCELLED;
   }
 
-  async result(job: JobPosition | string, options: CallBounds): Promise<Result> {
+  async result(job: JobRef, options: CallBounds): Promise<Result> {
     const bounds = { timeoutMs: resultTimeoutMs, ...checkReadBounds(this.#deps, 'result()', options) };
     let position = job;
-    if (typeof position === 'string') {
+    if (hasId(position)) {
       const found = await this.#find(position, bounds);
       if (found === undefined)
-        throw new JobError('unknown', `queue ${this.#name} knows no job with the ID ${show(job)}`);
+        throw new JobError(
+          'unknown',
+          `queue ${this.#name} knows no job with the ID ${show(typeof position === 'string' ? position : position.jobId)}`,
+        );
       position = positionOf(found);
     }
     checkArgument('job', position, positionRule);
@@ -58,10 +70,20 @@ export class JobCalls<Key, Value, Result> {
     return this.#serdes.result.decode(ended.result);
   }
 
-  async #find(job: JobPosition | string, bounds: CallBounds): Promise<JobMessage | undefined> {
+  async #find(job: JobRef, bounds: CallBounds): Promise<JobMessage | undefined> {
+    if (hasId(job) && typeof job !== 'string') {
+      const { subject, jobId: id } = job;
+      checkArgument('job.subject', subject, is.string);
+      checkArgument('job.jobId', id, jobRules.jobId);
+      return (await this.call('getJob', { subjectJob: { subject, id } }, bounds)).job;
+    }
     checkArgument('job', job, typeof job === 'string' ? jobRules.jobId : positionRule);
     if (typeof job === 'string') return (await this.call('getJob', { jobId: job }, bounds)).job;
     const { job: found } = await this.call('getJob', { job: toWirePosition(job) }, bounds);
     return found && hasReplaced(found, job) ? undefined : found;
   }
+}
+
+function hasId(job: JobRef): job is Exclude<JobRef, JobPosition> {
+  return typeof job === 'string' || ('subject' in Object(job) && !('offset' in job));
 }

@@ -1,12 +1,17 @@
 /** What the application that has added a job can learn about it. */
+
 import { type Job as JobMessage, JobState as WireState } from '@fleetmq/gen/client/queue';
 import { jobIdHeader } from '@fleetmq/shared';
+import { subjectHeader } from '@fleetmq/shared/internal';
 import type { JobDescription, JobPosition, JobState } from '../admin/queue-types.ts';
 import { finishedStates, jobOf } from '../admin/queue-wire.ts';
 import type { Serdes } from '../consumer/record.ts';
 import { headerText } from '../values/headers.ts';
 import type { Serde } from '../values/serde.ts';
 import { JobError } from './job.ts';
+
+/** A job's receipt or its `jobId`. The user that creates an end user's tokens finds its jobs by `{ subject, jobId }`. */
+export type JobRef = JobPosition | string | { readonly subject: string; readonly jobId: string };
 
 /** A completed or cancelled job has no key, value, headers or ID, and `dueAtMs` is when it ended. */
 export interface JobStatus<Key = string, Value = Uint8Array, Result = unknown>
@@ -15,6 +20,8 @@ export interface JobStatus<Key = string, Value = Uint8Array, Result = unknown>
   readonly key: Key | null;
   readonly value: Value | null;
   readonly id: string | undefined;
+  /** The end user that added the job, if one did. */
+  readonly subject?: string | undefined;
   readonly addedAtMs: number | undefined;
   /** What the handler returned, while the queue keeps it. If that could not be kept, `error` says why. */
   readonly result: Result | undefined;
@@ -30,12 +37,14 @@ export function statusOf<Key, Value, Result>(
   serdes: QueueSerdes<Key, Value, Result>,
 ): JobStatus<Key, Value, Result> {
   const job = jobOf(message);
+  const subject = headerText(job, subjectHeader);
   return {
     ...job,
     state: finishedStates[message.state] ?? job.state,
     key: job.key && serdes.key.decode(job.key),
     value: job.value && serdes.value.decode(job.value),
     id: headerText(job, jobIdHeader),
+    ...(subject !== undefined && { subject }),
     addedAtMs: message.addTime && job.addedAtMs,
     result: message.result && serdes.result.decode(message.result),
   };

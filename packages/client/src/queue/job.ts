@@ -9,10 +9,12 @@ export interface Job<Key = string, Value = Uint8Array> {
   readonly value: Value;
   /** Null if the job has no key. */
   readonly key: Key | null;
-  /** The job's headers, without the two that hold its delay and its ID. `headerText` reads one by name. */
+  /** The job's headers, without those that hold its delay and its ID. `headerText` reads one by name. */
   readonly headers: readonly RecordHeader[];
   /** The `jobId` with which the job was added, if any. */
   readonly id: string | undefined;
+  /** The end user that added the job, if one did. */
+  readonly subject?: string | undefined;
   /** If a schedule added the job, its ID and the time of the occurrence. */
   readonly schedule?: Occurrence | undefined;
   /** With `offset`, identifies the job in its queue. */

@@ -6,7 +6,6 @@ import type { JobSchedule } from '@fleetmq/gen/client/queue';
 import type { RecordHeader } from '@fleetmq/record';
 import { DomainError, isTopicName, jobDelayHeader, jobIdHeader } from '@fleetmq/shared';
 import type { QueueCall } from '../admin/queue-calls.ts';
-import type { JobPosition } from '../admin/queue-types.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../options/call-bounds.ts';
 import { type CheckSettings, checkOptions, is } from '../options/check-options.ts';
@@ -34,7 +33,7 @@ import {
   type NewJob,
   queueSetting,
 } from './job-options.ts';
-import type { JobStatus, QueueSerdes } from './job-status.ts';
+import type { JobRef, JobStatus, QueueSerdes } from './job-status.ts';
 import { type QueueCode, queuePart } from './on-demand.ts';
 import type { ResultDeps } from './result-waiter.ts';
 import {
@@ -177,7 +176,7 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
    * Looks up a job by its receipt or its `jobId`. Returns undefined if it is unknown, which a finished job is unless the
    * queue keeps its result or remembers its ID.
    */
-  job(job: JobPosition | string, options: CallBounds = {}): Promise<JobStatus<Key, Value, Result> | undefined> {
+  job(job: JobRef, options: CallBounds = {}): Promise<JobStatus<Key, Value, Result> | undefined> {
     return this.#deps.parts.call(queuePart, [job, options], (part, args) => this.#callsOf(part).job(...args));
   }
 
@@ -185,7 +184,7 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
    * Removes a job by its receipt or its `jobId`, and aborts its signal if it is running. It is never leased again. Returns
    * false if it had already finished, or is unknown.
    */
-  cancel(job: JobPosition | string, options: CallBounds = {}): Promise<boolean> {
+  cancel(job: JobRef, options: CallBounds = {}): Promise<boolean> {
     return this.#deps.parts.call(queuePart, [job, options], (part, args) => this.#callsOf(part).cancel(...args));
   }
 
@@ -197,7 +196,7 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
    * @example
    * const url = await thumbnails.result(await thumbnails.add({ image }));
    */
-  result(job: JobPosition | string, options: CallBounds = {}): Promise<Result> {
+  result(job: JobRef, options: CallBounds = {}): Promise<Result> {
     return this.#deps.parts.call(queuePart, [job, options], (part, args) => this.#callsOf(part).result(...args));
   }
 

@@ -21,9 +21,8 @@ interface Wanted extends PromiseWithResolvers<JobMessage> {
 }
 
 const wantedMax = 100_000;
-const waitMs = 5_000;
-/** `CoordinatorCalls` gives each attempt a third of it. */
-const callTimeoutMs = 6 * waitMs;
+/** End users wait by the thousand, so they ask less often. `CoordinatorCalls` gives each attempt a third of the timeout. */
+const polls = { backend: { waitMs: 5_000, timeoutMs: 30_000 }, endUser: { waitMs: 25_000, timeoutMs: 90_000 } };
 /** How long each request waits while the jobs need several, and the least time between fruitless requests. */
 const turnMs = 100;
 const waiters = new WeakMap<object, Map<string, ResultWaiter>>();
@@ -101,11 +100,13 @@ class ResultWaiter {
       if (takesTurns && this.#wanted.delete(key)) this.#wanted.set(key, wanted);
       if (batch.push(wanted) === jobsPerCallMax) break;
     }
-    if (batch.some(({ requests }) => requests === 0)) void this.#request(batch, takesTurns ? turnMs : waitMs);
+    if (batch.some(({ requests }) => requests === 0)) void this.#request(batch, takesTurns);
   }
 
-  async #request(batch: readonly Wanted[], maxWaitMs: number): Promise<void> {
+  async #request(batch: readonly Wanted[], takesTurns: boolean): Promise<void> {
     const { metadata } = this.#deps;
+    const { waitMs, timeoutMs } = metadata.isEndUser ? polls.endUser : polls.backend;
+    const maxWaitMs = takesTurns ? turnMs : waitMs;
     const { clock, timers } = metadata.ports;
     const { signal } = this.#abandoned;
     const request = { jobs: batch.map(({ position }) => toWirePosition(position)), waiterId: this.#waiterId };
@@ -114,11 +115,7 @@ class ResultWaiter {
     for (const wanted of batch) wanted.requests++;
     try {
       const { jobs } = await longPoll(metadata, signal, (mayWait) =>
-        this.#call(
-          'awaitJobs',
-          { ...request, maxWait: toDuration(mayWait ? maxWaitMs : 0) },
-          { timeoutMs: callTimeoutMs, signal },
-        ),
+        this.#call('awaitJobs', { ...request, maxWait: toDuration(mayWait ? maxWaitMs : 0) }, { timeoutMs, signal }),
       );
       for (const job of jobs) this.#wanted.get(keyOf(job))?.resolve(job);
       // A draining server responds at once.

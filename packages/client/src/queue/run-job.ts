@@ -1,4 +1,5 @@
 /** Decodes a job, runs its handler, and turns the result into a report. Nothing that the application throws escapes. */
+
 import {
   boundText,
   DomainError,
@@ -9,6 +10,7 @@ import {
   occurrenceOf,
   type Timers,
 } from '@fleetmq/shared';
+import { scopedIdHeader, subjectHeader } from '@fleetmq/shared/internal';
 import type { Emitter } from '../consumer/emitter.ts';
 import { NonRetriableError } from '../consumer/non-retriable-error.ts';
 import type { Serdes } from '../consumer/record.ts';
@@ -131,7 +133,9 @@ class RunningJob implements Job<unknown, unknown> {
     if (job.value === undefined) throw new Error('its record has no value');
     this.value = decode(serdes.value, job.value, 'value');
     this.key = job.key === undefined ? null : decode(serdes.key, job.key, 'key');
-    this.headers = job.headers.filter(({ key }) => key !== jobDelayHeader && key !== jobIdHeader);
+    this.headers = job.headers.filter(
+      ({ key }) => key !== jobDelayHeader && key !== jobIdHeader && key !== scopedIdHeader,
+    );
     this.id = headerText(job, jobIdHeader);
     this.partition = job.partition;
     this.offset = job.offset;
@@ -143,6 +147,10 @@ class RunningJob implements Job<unknown, unknown> {
 
   get schedule(): Job['schedule'] {
     return occurrenceOf(this.id ?? '');
+  }
+
+  get subject(): string | undefined {
+    return headerText(this, subjectHeader);
   }
 
   get signal(): AbortSignal {

@@ -1,8 +1,10 @@
 /** The public table. Reads come from memory, `follower.ts` keeps that up to date, and `writer.ts` makes the writes. */
+
 import { DomainError, whenAborted } from '@fleetmq/shared';
+import { type KeySelection, selectsKey } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkBounds, checkCloseBounds, checkReadBounds } from '../options/call-bounds.ts';
-import { is } from '../options/check-options.ts';
+import { is, show } from '../options/check-options.ts';
 import type { ProducerDeps } from '../producer/deps.ts';
 import { cancelled } from '../rpc/errors.ts';
 import { withDeadline } from '../rpc/retry.ts';
@@ -36,6 +38,7 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
   readonly #settings: TableSettings<Key, Value>;
   readonly #deps: ProducerDeps;
   readonly #follower: Follower<Key, Value>;
+  readonly #selection: KeySelection | undefined;
   readonly #writer: TableWriter<Key, Value>;
   readonly #listeners = { change: new Set<(event: never) => void>(), error: new Set<(event: never) => void>() };
   readonly #closedError = new DomainError('CANCELLED', 'the table is closed');
@@ -57,6 +60,11 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
 
   constructor(settings: TableSettings<Key, Value>, deps: ProducerDeps) {
     this.#settings = settings;
+    const { selection } = settings;
+    this.#selection = selection && {
+      keys: new Set(selection.keys.map(toLatin1)),
+      prefixes: selection.prefixes.map(toLatin1),
+    };
     this.#deps = deps;
     this.#follower = new Follower(settings, deps, (changes) => this.#emit('change', changes));
     this.#writer = new TableWriter(settings, deps, this.#follower);
@@ -172,7 +180,7 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
   /**
    * Changes a key atomically, and resolves with its new value. `updater` gets a copy of the current value, and returns
    * the new one, `null` to delete the key, or `undefined` to write nothing. It runs again whenever someone else has
-   * written to the key's partition first, so it must be synchronous and free of side effects.
+   * written to the key's partition first (with `onlyKeys`, to the key), so it must be synchronous and free of side effects.
    *
    * @throws Whatever `updater` throws for the up-to-date value.
    * @throws OFFSET_CONFLICT if other writers win until the timeout. Nothing was written.
@@ -215,7 +223,12 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
     if (bounds.signal?.aborted) throw cancelled(bounds.signal.reason);
     checkArgument('key', key, keyRule);
     const keyBytes = new Uint8Array(this.#settings.key.encode(key));
-    return { id: toLatin1(keyBytes), keyBytes };
+    const id = toLatin1(keyBytes);
+    if (this.#selection === undefined || selectsKey(this.#selection, id)) return { id, keyBytes };
+    throw new DomainError(
+      'INVALID_REQUEST',
+      `the key ${show(key)} is outside the table's onlyKeys; nothing was written`,
+    );
   }
 
   #recordOf(keyBytes: Uint8Array, value: Value | null): Write<Value>['change'] {

@@ -2,6 +2,7 @@
  * Writes to a table's topic. Each partition has one queue and one batch in flight, so writes take effect in the order
  * of the calls. A batch of updates is appended only if the partition ends where the table has read to and still has
  * the records that they saw, and is otherwise planned again. A write settles once the table has read it back.
+ * With `onlyKeys`, the partition may have grown, as long as the batch's own keys have not changed.
  *
  * An append with an unknown outcome is never planned again, because that could apply an update twice.
  */
@@ -173,14 +174,23 @@ export class TableWriter<Key, Value> {
     const timeoutMs = Math.max(...sent.map(({ deadlineMs }) => deadlineMs)) - clock.monotonicMs();
     for (const write of sent) write.isSent = true;
     const retainedOffset = oldestSeenOffset(steps, context);
-    const condition = { topicId, expectedOffset, retainedOffset, partitionCount: scan.view.partitions.length };
+    const unchangedKeys = this.#settings.selection && steps.map(({ write }) => write.keyBytes);
+    const condition = {
+      topicId,
+      expectedOffset,
+      unchangedKeys,
+      retainedOffset,
+      partitionCount: scan.view.partitions.length,
+    };
     const append = { topic, partition, records, ...condition, timeoutMs, signal: queue.emptied.signal };
     const outcome = await this.#appender.append(append).catch(toClientError);
     if (isDomainError(outcome) && outcome.code === 'OFFSET_OUT_OF_RANGE' && !outcome.outcomeUnknown) {
       for (const write of sent) write.isSent = false;
       await this.#refresh(queue);
+      // The leader searches only the end of its log for the keys.
+      const wasBehind = unchangedKeys !== undefined && scan.position(partition) !== expectedOffset;
       // If the updates would see the same records again, the error has another cause.
-      if (scan.ended.aborted || oldestSeenOffset(steps, context) !== retainedOffset) return;
+      if (scan.ended.aborted || wasBehind || oldestSeenOffset(steps, context) !== retainedOffset) return;
     }
     if (isDomainError(outcome)) return await this.#onFailure(queue, sent, outcome, topicId);
     queue.conflicts = 0;

@@ -28,7 +28,7 @@ export class CancelledIds {
     return this.#entries.size;
   }
 
-  covers({ id, partition, offset }: NewJob): boolean {
+  covers({ id, partition, offset }: Pick<NewJob, 'id' | 'partition' | 'offset'>): boolean {
     return id !== '' && offset < (this.#entries.get(id)?.ends[partition] ?? 0);
   }
 

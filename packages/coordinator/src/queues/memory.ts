@@ -14,8 +14,9 @@ const idCharacterBytes = 1.5;
 /** From this `memoryBytes` upward, results and stack traces have their full limits. */
 const ampleBytes = 368 * 2 ** 20;
 
-export function bytesOfJob({ id, error, stack = '' }: Job): number {
-  return jobBytes + (id === '' ? 0 : idBytes + idCharacterBytes * id.length) + error.length + stack.length;
+export function bytesOfJob({ id, error, stack = '', keyText }: Job): number {
+  const keyBytes = keyText === undefined ? 0 : idBytes + keyText.length;
+  return jobBytes + keyBytes + (id === '' ? 0 : idBytes + idCharacterBytes * id.length) + error.length + stack.length;
 }
 
 /** The IDs of completed jobs get what unfinished jobs leave, and the newest are always kept. */

@@ -2,7 +2,9 @@
  * Turns a record into a job, from its key and headers alone. Any producer can write them, and the write has already
  * been acknowledged, so a record that makes no sense becomes a dead job with the reason as its error.
  */
+
 import { jobDelayHeader, jobDelayMaxMs, jobIdBytesMax, jobIdHeader } from '@fleetmq/shared';
+import { scopedIdHeader } from '@fleetmq/shared/internal';
 import type { NewJob } from './values.ts';
 
 export interface JobRecord {
@@ -25,6 +27,8 @@ export function jobOfRecord(partition: number, record: JobRecord, addedMs: numbe
       if (id === '') error = `invalid header ${jobIdHeader}: expected 1 to ${jobIdBytesMax} bytes of UTF-8`;
     }
   }
+  const scoped = id === '' ? undefined : headers.find((header) => header.key === scopedIdHeader);
+  if (scoped !== undefined) id = textOf(scoped.value, jobIdBytesMax) || id;
   if (delayMs > jobDelayMaxMs) {
     error = `invalid header ${jobDelayHeader}: expected decimal digits, from 0 to ${jobDelayMaxMs} (30 days)`;
   }

@@ -293,10 +293,11 @@ export class Queue {
   }
 
   /**
-   * Like `discard`, for a job that may be unread, together with its duplicates below `endOffsets`. Throws LIMIT_EXCEEDED.
+   * Like `discard`, for a job that may be unread, together with its duplicates below `endOffsets`. Throws LIMIT_EXCEEDED
+   * once `share` of `tombstonesMax` is in use.
    */
-  cancel(fields: NewJob, endOffsets: readonly number[]): boolean {
-    const { tombstonesMax } = this.#limits;
+  cancel(fields: NewJob, endOffsets: readonly number[], share = 1): boolean {
+    const tombstonesMax = share * this.#limits.tombstonesMax;
     const { id } = fields;
     const isUnread = fields.offset >= this.table.cursor(fields.partition) && !this.table.get(fields);
     if (Math.max(isUnread ? this.index.tombstones.size : 0, id === '' ? 0 : this.cancelledIds.size) >= tombstonesMax) {
@@ -359,6 +360,7 @@ export class Queue {
       original,
       id,
       bytes,
+      ...(job.keyText && { keyText: job.keyText }),
     });
   }
 

@@ -11,6 +11,7 @@
  *
  * From metadata.version 17, there are flags above `error`, and a slot may hold an attachment. That begins with a zero byte,
  * which no page does and which an older release refuses, and then its kind. The file of each kind describes the rest.
+ * The flag `keyText` is from metadata.version 20.
  */
 import {
   DomainError,
@@ -38,8 +39,18 @@ export interface Page {
 }
 
 const states: readonly JobState[] = ['available', 'acquired', 'acknowledged', 'archived'];
-const flag = { key: 4, due: 8, attempts: 16, id: 32, error: 64, stack: 128, postponed: 256, cancelled: 512 } as const;
-const wordMax = 1_023;
+const flag = {
+  key: 4,
+  due: 8,
+  attempts: 16,
+  id: 32,
+  error: 64,
+  stack: 128,
+  postponed: 256,
+  cancelled: 512,
+  keyText: 1_024,
+} as const;
+const wordMax = 2_047;
 /** This limit is generous because lengths are checked when a job or a request arrives. */
 const textMax = 65_536;
 
@@ -112,12 +123,13 @@ export function encodePage({ partition, number, jobs }: Page): Uint8Array {
     if (flags & flag.error) run.varint(indexOf(error));
     if (job.stack) run.varint(indexOf(job.stack));
     if (job.postponements) run.varint(job.postponements);
+    if (job.keyText) run.varint(indexOf(job.keyText));
     if (lease !== undefined) run.varint(indexOf(lease.workerId)).varint(lease.requestId);
   }
   return page.bytesField(5, run.finish()).finish();
 }
 
-function flagsOf({ key, dueMs, attempt, id, error, stack = '', postponements = 0, isCancelled }: Job): number {
+function flagsOf({ key, keyText, dueMs, attempt, id, error, stack = '', postponements = 0, isCancelled }: Job): number {
   return (
     (key === 0 ? 0 : flag.key) |
     (dueMs === 0 ? 0 : flag.due) |
@@ -126,7 +138,8 @@ function flagsOf({ key, dueMs, attempt, id, error, stack = '', postponements = 0
     (error === '' ? 0 : flag.error) |
     (stack === '' ? 0 : flag.stack) |
     (postponements === 0 ? 0 : flag.postponed) |
-    (isCancelled ? flag.cancelled : 0)
+    (isCancelled ? flag.cancelled : 0) |
+    (keyText ? flag.keyText : 0)
   );
 }
 
@@ -172,6 +185,7 @@ function readJob(run: WireReader, { partition, baseOffset, baseMs, texts }: Page
   if (word & flag.stack) job.stack = text();
   if (word & flag.postponed) job.postponements = run.varint();
   if (word & flag.cancelled) job.isCancelled = true;
+  if (word & flag.keyText) job.keyText = text();
   if (job.state === 'acquired') job.lease = { workerId: text(), requestId: run.varint(), expiresAtMs: 0 };
   return job;
 }

@@ -3,7 +3,8 @@
  * is written once and expires as a whole. They are not in the pages, because those are rewritten at every change.
  *
  * A block is a run of varints. Each result has its partition, offset, two times, kind and attempt, then for a duplicate the
- * original's partition and offset, and then its ID and its bytes, each after its length.
+ * original's partition and offset, and then its ID and its bytes, each after its length. From metadata.version 20, the
+ * kind may have the flag `hasKey`, and the key then follows in the same way.
  */
 import type { WireReader } from '@fleetmq/shared';
 import { Heap, type HeapItem } from './heap.ts';
@@ -13,6 +14,7 @@ import { attachmentKind, attachmentWriter } from './record-codec.ts';
 import { isFinished, type JobPosition, type QueueLimits, type QueueMoment } from './values.ts';
 
 const kinds = ['returned', 'unreported', 'cancelled', 'duplicate'] as const;
+const hasKey = 4;
 
 export interface JobResult extends JobPosition {
   readonly addedMs: number;
@@ -22,6 +24,8 @@ export interface JobResult extends JobPosition {
   readonly attempt: number;
   /** Empty for a duplicate, and for a job without an ID. */
   readonly id: string;
+  /** See `Job.keyText`. */
+  readonly keyText?: string;
   /** The job that a duplicate was dropped for. */
   readonly original: JobPosition | undefined;
   /** What the handler returned or, if unreported, the reason as UTF-8. */
@@ -141,14 +145,15 @@ export class Results {
   }
 
   #insert(block: Block, result: JobResult): void {
-    const { partition, offset, finishedMs, id, bytes } = result;
+    const { partition, offset, finishedMs, id, bytes, keyText = '' } = result;
     const byOffset = this.#byPosition[partition] ?? new Map<number, JobResult>();
     this.#byPosition[partition] = byOffset;
     byOffset.set(offset, result);
     if (id !== '' && (this.byId.get(id)?.finishedMs ?? 0) <= finishedMs) this.byId.set(id, result);
     block.results.push(result);
-    block.size += id.length + bytes.length + resultBytes;
-    this.#size += id.length + bytes.length + resultBytes;
+    const size = id.length + bytes.length + keyText.length + resultBytes;
+    block.size += size;
+    this.#size += size;
     this.#count++;
   }
 
@@ -166,19 +171,21 @@ export class Results {
 
 function encode({ results, size }: Block): Uint8Array {
   const writer = attachmentWriter(attachmentKind.results, size + resultBytes);
-  for (const { partition, offset, addedMs, finishedMs, kind, attempt, original, id, bytes } of results) {
+  for (const { partition, offset, addedMs, finishedMs, kind, attempt, original, id, bytes, keyText } of results) {
     writer
       .varint(partition)
       .varint(offset)
       .varint(addedMs)
       .varint(finishedMs)
-      .varint(kinds.indexOf(kind))
+      .varint(kinds.indexOf(kind) | (keyText ? hasKey : 0))
       .varint(attempt);
     if (original !== undefined) writer.varint(original.partition).varint(original.offset);
     const idBytes = id === '' ? undefined : encoder.encode(id);
     writer.varint(idBytes?.length ?? 0);
     if (idBytes !== undefined) writer.raw(idBytes);
     writer.varint(bytes.length).raw(bytes);
+    const keyBytes = keyText && encoder.encode(keyText);
+    if (keyBytes) writer.varint(keyBytes.length).raw(keyBytes);
   }
   return writer.finish();
 }
@@ -192,7 +199,8 @@ function decode(reader: WireReader): JobResult[] {
       reader.varint(),
       reader.varint(),
     ];
-    const [kind, attempt] = [kinds[reader.varint()] as JobResult['kind'], reader.varint()];
+    const [word, attempt] = [reader.varint(), reader.varint()];
+    const kind = kinds[word & ~hasKey] as JobResult['kind'];
     const original = kind === 'duplicate' ? { partition: reader.varint(), offset: reader.varint() } : undefined;
     results.push({
       partition,
@@ -204,6 +212,7 @@ function decode(reader: WireReader): JobResult[] {
       original,
       id: decoder.decode(reader.view()),
       bytes: reader.view(),
+      ...((word & hasKey) !== 0 && { keyText: decoder.decode(reader.view()) }),
     });
   }
   return results;

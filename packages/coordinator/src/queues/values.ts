@@ -27,6 +27,8 @@ export type JobState = 'available' | 'acquired' | 'acknowledged' | 'archived';
 export interface Job extends JobPosition, HeapItem<Job> {
   /** A 48-bit hash of the key, or 0 for none. Keys that collide merely run one at a time. */
   readonly key: number;
+  /** The start of the key, if an end user may ask for the job after its record is gone. See `grantedPartOf`. */
+  keyText?: string;
   /** Empty if the job has no ID. */
   id: string;
   /** The append time, in milliseconds since 1970-01-01 UTC. */
@@ -52,11 +54,11 @@ export interface Job extends JobPosition, HeapItem<Job> {
 /** A dead job is not finished, because it can be retried. */
 export const isFinished = (job: Job): boolean => job.state === 'acknowledged' || job.isCancelled === true;
 
-export type NewJob = Pick<Job, 'partition' | 'offset' | 'key' | 'id' | 'addedMs' | 'dueMs' | 'error'>;
+export type NewJob = Pick<Job, 'partition' | 'offset' | 'key' | 'keyText' | 'id' | 'addedMs' | 'dueMs' | 'error'>;
 
 /** All jobs are created here, so that they share one hidden class. A new job that has an error is dead. */
-export function createJob({ partition, offset, key, id, addedMs, dueMs, error }: NewJob): Job {
-  return {
+export function createJob({ partition, offset, key, keyText, id, addedMs, dueMs, error }: NewJob): Job {
+  const job: Job = {
     partition,
     offset,
     key,
@@ -71,6 +73,8 @@ export function createJob({ partition, offset, key, id, addedMs, dueMs, error }:
     heap: undefined,
     heapIndex: 0,
   };
+  if (keyText !== undefined) job.keyText = keyText;
+  return job;
 }
 
 /** The number of attempts that users see. */

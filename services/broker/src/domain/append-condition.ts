@@ -2,11 +2,14 @@
  * Decides what a leader does with a conditional append (P27). Deduplication comes first, because the log has grown past
  * the expected offset of every append that succeeded, and a retry must not conflict with its own first attempt.
  */
+
 import { DomainError } from '@fleetmq/shared';
+import type { UnchangedKeys } from '@fleetmq/shared/internal';
 
 export interface AppendCondition {
   /** The offset that the first record must get. Undefined means any. */
   readonly expectedOffset: number | undefined;
+  readonly unchanged?: UnchangedKeys | undefined;
   /** Empty means any topic with the request's name. */
   readonly topicId: string;
   /** The most partitions that the topic may have. 0 means any number. */

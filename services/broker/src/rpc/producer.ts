@@ -3,6 +3,7 @@
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
+import { endUserOf } from '@fleetmq/security/gate/internal';
 import { multiplexedHeader, transcodedHeader } from '@fleetmq/shared';
 import { spanOf, streamTraceOf } from '@fleetmq/telemetry';
 import { assertEntryCount } from '../domain/produce.ts';
@@ -30,6 +31,9 @@ export function producerRoutes(context: RpcContext): ServiceRoutes {
       },
       append(request: Uint8Array, call: RawContext) {
         const ask = decodeAppend(request);
+        // A conflict reveals that a key exists. An end user's gateway has checked its keys.
+        if (ask.condition?.unchanged !== undefined && endUserOf(call) === undefined)
+          rightsOf(call).require('READ', 'topic', ask.target.topic, ask.target.partition);
         return produceOne(context, ask, call, (outcome) => encodeAppendResponse(outcome, ask.records.entries));
       },
       produceBatch(request: Uint8Array, call: RawContext) {

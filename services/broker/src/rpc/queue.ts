@@ -1,4 +1,5 @@
 /** QueueService, which the queue's coordinator serves, and QueuePeerService, which its partitions' leaders serve. */
+
 import { fromBinary, type MessageShape } from '@bufbuild/protobuf';
 import { QueuePeerService } from '@fleetmq/gen/broker/queue';
 import {
@@ -10,16 +11,21 @@ import {
   PollJobsRequestSchema,
   QueueService,
   type RetryJobsRequest,
+  type SubjectJobId,
 } from '@fleetmq/gen/client/queue';
 import { applicationsLevel, hasLevel, isQueue, requireLevel } from '@fleetmq/metadata';
 import { durationFromProto } from '@fleetmq/metadata/wire';
 import { holdUntilLeft, type RawContext, type ServiceRoutes, serviceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
+import { endUserOf, requireJobKeys } from '@fleetmq/security/gate/internal';
+import { scopedId } from '@fleetmq/security/login/internal';
 import { assertMajor, DomainError, toOffset } from '@fleetmq/shared';
+import type { KeySelection } from '@fleetmq/shared/internal';
 import { gracePeriods, workerHeartbeatMs } from '../shell/configured-limits.ts';
 import { responseBufferFull } from '../shell/fetch/fetcher.ts';
-import { awaitJobs, getJob } from '../shell/queues/following.ts';
+import { awaitJobs, type FoundJob, getJob } from '../shell/queues/following.ts';
 import { changeJobs, describeQueue, listJobs } from '../shell/queues/management.ts';
+import { OwnJobs } from '../shell/queues/own-jobs.ts';
 import {
   assertPerCall,
   descriptionToProto,
@@ -56,10 +62,17 @@ export function queueRoutes(context: RpcContext): ServiceRoutes {
       return response;
     };
   };
-  const change = async (action: 'retry' | 'discard' | 'cancel', request: RetryJobsRequest | DiscardJobsRequest) => {
+  const change = async (
+    action: 'retry' | 'discard' | 'cancel',
+    request: RetryJobsRequest | DiscardJobsRequest,
+    keys: KeySelection | 'all' = 'all',
+  ) => {
     const { selection, skipsRunning } = selectionFromProto(request);
     const runner = await queues.runnerOf(request.queue, listener);
-    const { count, skipped } = await changeJobs(runner, action, selection, skipsRunning);
+    const { count, skipped } =
+      keys === 'all'
+        ? await changeJobs(runner, action, selection, skipsRunning)
+        : await new OwnJobs(runner, keys).cancel(selection === 'dead' ? [] : selection, skipsRunning);
     return { count, skipped: skipped.map(({ partition, offset }) => ({ partition, offset: BigInt(offset) })) };
   };
   return serviceRoutes(
@@ -85,8 +98,11 @@ export function queueRoutes(context: RpcContext): ServiceRoutes {
         return { ...descriptionToProto(description), coordinatorId: localId };
       },
       retryJobs: (request) => change('retry', request),
-      discardJobs: (request) =>
-        change(hasLevel(image.cluster.features, applicationsLevel) ? 'cancel' : 'discard', request),
+      discardJobs(request, call) {
+        if (request.allDead) rightsOf(call).require('DELETE', 'topic', request.queue);
+        const keys = requireJobKeys(call, 'DELETE', request.queue);
+        return change(hasLevel(image.cluster.features, applicationsLevel) ? 'cancel' : 'discard', request, keys);
+      },
     },
   );
 }
@@ -127,29 +143,46 @@ function listCall({ queues, listener }: RpcContext): RawCall {
 }
 
 function getCall({ queues, listener, image }: RpcContext): RawCall {
-  return async (bytes) => {
-    const { queue, job, jobId } = decode(GetJobRequestSchema, bytes);
-    if ((job === undefined) === (jobId === '')) throw new DomainError('INVALID_REQUEST', 'set either job or job_id');
+  return async (bytes, call) => {
+    const { queue, job, jobId, subjectJob } = decode(GetJobRequestSchema, bytes);
+    const keys = requireJobKeys(call, 'READ', queue);
+    if ([job, jobId, subjectJob].filter(Boolean).length !== 1)
+      throw new DomainError('INVALID_REQUEST', 'set either job or job_id, or else subject_job');
     const runner = await queues.runnerOf(queue, listener);
     requireLevel(image.cluster.features, { ...applicationsLevel, what: 'following a job' });
-    const found = await getJob(runner, job === undefined ? jobId : positionFromProto(job));
+    const [endUser, position] = [endUserOf(call), job && positionFromProto(job)];
+    const id = subjectJob === undefined ? jobId : scopedIdOf(subjectJob, call);
+    let found: FoundJob | undefined;
+    if (endUser === undefined) found = await getJob(runner, position ?? id);
+    else if (position !== undefined) found = await new OwnJobs(runner, keys).at(position);
+    // A backend may have added the job for this end user.
+    else found = await new OwnJobs(runner, keys).withId([scopedId(endUser, id), id]);
     return listResponse(found === undefined ? [] : [found]);
   };
 }
 
-function awaitCall({ queues, listener, latest, clock, timers }: RpcContext): RawCall {
+function scopedIdOf({ subject, id }: SubjectJobId, call: RawContext): string {
+  const principal = rightsOf(call).restriction?.subject.principal ?? '';
+  return scopedId({ principal, endUser: { subject, keyGrants: [] } }, id);
+}
+
+function awaitCall({ queues, listener, latest, clock, timers, config }: RpcContext): RawCall {
   return async (bytes, call) => {
     const request = decode(AwaitJobsRequestSchema, bytes);
     const { queue, jobs, waiterId } = request;
+    const keys = requireJobKeys(call, 'READ', queue);
     assertPerCall(jobs.length, 'the number of jobs');
     assertPerCall(waiterId.length, 'the length of waiter_id');
     const runner = await queues.runnerOf(queue, listener);
     // The caller may have just turned results on.
     if (runner.moment().settings.keepResultsMs === 0) await latest.reach();
     const [positions, signals] = [jobs.map(positionFromProto), [call.signal, call.draining]];
+    // An end user waits at its gateway.
+    if (endUserOf(call) !== undefined) return listResponse(await new OwnJobs(runner, keys).ended(positions));
     const ended = await awaitJobs(runner, {
       positions,
       waiterId,
+      isShared: config.security.mode === 'secured' && rightsOf(call).restriction === undefined,
       maxWaitMs: waitMsOf(request, call),
       signals,
       clock,

@@ -1,6 +1,7 @@
 /**
  * Builds the objects that handle requests: the producer, the fetcher, the replication receiver and the coordinators.
  */
+
 import { defaultBatchLimits } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { type BrokerId, randomId } from '@fleetmq/shared';
@@ -27,6 +28,7 @@ import { AppendConditions } from './produce/append-conditions.ts';
 import { Producer } from './produce/producer.ts';
 import { ProducerIds } from './produce/producer-ids.ts';
 import { SchemaEnforcer } from './produce/schema-enforcer.ts';
+import { TailKeys } from './produce/tail-keys.ts';
 import { VerificationQueue } from './produce/verification-queue.ts';
 import { QueuePeers } from './queues/queue-peers.ts';
 import { Queues } from './queues/queues.ts';
@@ -57,7 +59,12 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
   const enlister = new Enlister(brokers, peers, options.latest);
   let limitLoggedAtMs = Number.NEGATIVE_INFINITY;
   const producer = new Producer({
-    conditions: new AppendConditions({ image: watch.image, partitions, latest: options.latest }),
+    conditions: new AppendConditions({
+      image: watch.image,
+      partitions,
+      latest: options.latest,
+      tails: new TailKeys({ codecs: nodeCodecs, checksum, clock, timers, logger }),
+    }),
     enlister,
     verification: new VerificationQueue({ codecs: nodeCodecs, inflater: options.inflater, timers, logger }),
     schemas: new SchemaEnforcer(watch.image, options.schemaChecker),
@@ -178,6 +185,7 @@ function createCoordinators(
     queues: new Queues({
       ...likeGroups,
       memoryBytes: config.queues['memory-bytes'],
+      isSecured: config.security.mode === 'secured',
       peers: queuePeers,
       latest: options.latest,
       isDeletionPaused,

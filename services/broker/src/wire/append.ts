@@ -1,4 +1,5 @@
 /** Decodes AppendRequest and encodes AppendResponse (client/producer.proto), which share their numbers with Produce. */
+
 import {
   DomainError,
   OffsetConflictError,
@@ -10,6 +11,7 @@ import {
   WireWriter,
   writeError,
 } from '@fleetmq/shared';
+import { readUnchangedKeys, type UnchangedKeys } from '@fleetmq/shared/internal';
 import { ackLevel } from '../domain/custom-acks.ts';
 import { decodeProduce, type ProduceOutcome, type ProduceParams } from './produce.ts';
 
@@ -19,7 +21,7 @@ const nextOffsetField = 30;
 /** Throws INVALID_REQUEST for a malformed AppendRequest or one without a condition, or UNSUPPORTED_VERSION. */
 export function decodeAppend(request: Uint8Array): ProduceParams {
   const params = decodeProduce(request);
-  let expected: number | 'any' | undefined;
+  let expected: number | 'any' | UnchangedKeys | undefined;
   let topicId = '';
   let partitionCount = 0;
   let retainedOffset: number | undefined;
@@ -29,10 +31,13 @@ export function decodeAppend(request: Uint8Array): ProduceParams {
     else if (field === 32) topicId = readTopicId(reader, 'topic_id');
     else if (field === 33) partitionCount = readUint53(reader, 'partition_count');
     else if (field === 34) retainedOffset = readUint53(reader, 'retained_offset');
+    else if (field === 35) expected = readUnchangedKeys(reader);
   });
-  if (expected === undefined) throw new DomainError('INVALID_REQUEST', 'Append needs expected_offset or any_offset');
+  if (expected === undefined)
+    throw new DomainError('INVALID_REQUEST', 'Append needs expected_offset or any_offset, or else unchanged_keys');
   const condition = {
-    expectedOffset: expected === 'any' ? undefined : expected,
+    expectedOffset: typeof expected === 'number' ? expected : undefined,
+    unchanged: typeof expected === 'object' ? expected : undefined,
     topicId,
     partitionCount,
     retainedOffset,

@@ -1,7 +1,10 @@
 /** MessageService: Publish and Pull, on top of the gateway's produce, fetch and group calls. */
+
 import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
+import { endUserOf } from '@fleetmq/security/gate/internal';
 import { heldAnswer } from '../shell/answers.ts';
+import { publishAs } from '../shell/end-users/writes.ts';
 import { MessageReader } from '../shell/messages/message-reader.ts';
 import { publish } from '../shell/messages/publish.ts';
 import { PullCall } from '../shell/messages/pull.ts';
@@ -11,21 +14,24 @@ import { encodeReceipts, readPublish } from '../wire/messages/publish.ts';
 import { encodePulled, readPull } from '../wire/messages/pull.ts';
 
 export function messageRoutes(
-  { config, ports, upstreams, latest, answers }: GatewayNode,
+  { config, ports, upstreams, latest, answers, endUserWrites }: GatewayNode,
   bounds: FetchBounds,
 ): ServiceRoutes {
   const reader = new MessageReader(upstreams, ports.logger, {
     cacheBytes: config.pull['cache-bytes'],
     pollsMax: Math.floor(config.limits['calls-per-broker'] / 2),
   });
-  const deps = { ...ports, upstreams, latest, reader };
+  const deps = { ...ports, upstreams, latest, reader, endUserWrites };
   return serviceRoutes(
     MessageService,
     {
       async publish(request: Uint8Array, context: RawContext) {
-        const receipts = await publish(deps, readPublish(request), context);
+        const [publication, endUser] = [readPublish(request), endUserOf(context)];
+        const receipts = await (endUser
+          ? publishAs(deps, endUser, publication, context)
+          : publish(deps, publication, context));
         upstreams.leaseOf(request)?.release();
-        return encodeReceipts(receipts);
+        return encodeReceipts(receipts, endUser !== undefined);
       },
       pull: (request: Uint8Array, context: RawContext) =>
         heldAnswer(answers, context, bounds, async (trusted) => {

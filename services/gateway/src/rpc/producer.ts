@@ -2,10 +2,14 @@
  * ProducerService: routes writes to the partitions' leaders, requests for a producer ID to any broker, and transaction
  * calls to their coordinator.
  */
+
 import type { DescMethod } from '@bufbuild/protobuf';
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
+import { endUserOf } from '@fleetmq/security/gate/internal';
 import type { Random } from '@fleetmq/shared';
+import type { CallShare } from '../shell/end-users/call-share.ts';
+import { appendAs } from '../shell/end-users/writes.ts';
 import { append, produceBatch, produceOne } from '../shell/produce/produce-calls.ts';
 import type { ProduceMultiplexer } from '../shell/produce/produce-multiplexer.ts';
 import { produceStream, type StreamWindow } from '../shell/produce/produce-stream.ts';
@@ -17,12 +21,14 @@ import { readAppend, readProduce } from '../wire/produce.ts';
 export interface ProducerDeps {
   readonly upstreams: Upstreams;
   readonly multiplexer: ProduceMultiplexer;
+  readonly endUserWrites: CallShare;
   readonly partitionsMax: number;
   readonly window: StreamWindow;
   readonly random: Random;
 }
 
-export function producerRoutes({ upstreams, multiplexer, partitionsMax, window, random }: ProducerDeps): ServiceRoutes {
+export function producerRoutes(deps: ProducerDeps): ServiceRoutes {
+  const { upstreams, multiplexer, partitionsMax, window, random } = deps;
   const { method } = ProducerService;
   const toCoordinator = (call: DescMethod) => (request: Uint8Array, context: RawContext) =>
     callCoordinator(upstreams, call, request, context, random);
@@ -35,7 +41,10 @@ export function producerRoutes({ upstreams, multiplexer, partitionsMax, window, 
         produceBatch(upstreams, request, context, partitionsMax),
       produceStream: (requests: AsyncIterable<Uint8Array>, context: RawContext) =>
         produceStream(upstreams, requests, context, window, random),
-      append: async (request: Uint8Array, context: RawContext) => append(upstreams, readAppend(request), context),
+      async append(request: Uint8Array, context: RawContext) {
+        const [head, endUser] = [readAppend(request), endUserOf(context)];
+        return await (endUser ? appendAs(deps, endUser, head, context) : append(upstreams, head, context));
+      },
       initTransaction: toCoordinator(method.initTransaction),
       commitTransaction: toCoordinator(method.commitTransaction),
       abortTransaction: toCoordinator(method.abortTransaction),

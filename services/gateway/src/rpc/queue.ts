@@ -1,11 +1,14 @@
 /** QueueService: forwards each call as bytes to the queue's coordinator. */
+
 import type { DescMethod } from '@bufbuild/protobuf';
 import { QueueService } from '@fleetmq/gen/client/queue';
 import { applicationsLevel, queuesLevel } from '@fleetmq/metadata';
 import { type RawContext, readRequestField, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
+import { endUserOf } from '@fleetmq/security/gate/internal';
 import { readBool, type WireReader } from '@fleetmq/shared';
 import { requireKnownLevel } from '../domain/locate.ts';
 import { heldAnswer } from '../shell/answers.ts';
+import type { GatewayNode } from '../shell/node.ts';
 import { callCoordinator, callerOf } from '../shell/routing/coordinator-calls.ts';
 import { watchWorkers } from '../shell/routing/suspicions.ts';
 import type { ConsumerDeps } from './consumer.ts';
@@ -18,8 +21,11 @@ export function queueRoutes({
   answers,
   bounds,
   random,
-}: Pick<ConsumerDeps, 'upstreams' | 'answers' | 'bounds' | 'random'>): ServiceRoutes {
+  endUserJobs,
+}: Pick<ConsumerDeps, 'upstreams' | 'answers' | 'bounds' | 'random'> &
+  Pick<GatewayNode, 'endUserJobs'>): ServiceRoutes {
   const { method } = QueueService;
+  const byKey: DescMethod[] = [method.getJob, method.awaitJobs, method.discardJobs];
   const drops = watchWorkers({ upstreams, random });
   const forward =
     (call: DescMethod, level: Parameters<typeof requireKnownLevel>[1] = queuesLevel) =>
@@ -27,6 +33,9 @@ export function queueRoutes({
       // Brokers of an earlier release do not have this service.
       requireKnownLevel(upstreams.image, level);
       if (call === method.pollJobs) drops.note(context, ...callerOf(call, request), sendsHeartbeats(request));
+      const endUser = byKey.includes(call) && endUserOf(context);
+      if (endUser)
+        return heldAnswer(answers, context, bounds, () => endUserJobs.serve(endUser, call, request, context));
       return heldAnswer(answers, context, bounds, () => callCoordinator(upstreams, call, request, context, random));
     };
   return serviceRoutes(

@@ -28,6 +28,8 @@ import {
 } from '@fleetmq/shared';
 import type { OnWrite } from '@fleetmq/shared/node';
 import type { GatewayConfig } from '../config.ts';
+import { CallShare } from './end-users/call-share.ts';
+import { EndUserJobs } from './end-users/jobs.ts';
 import { KeyFeeds } from './keys/key-feeds.ts';
 import { Loads } from './load/loads.ts';
 import { ProduceMultiplexer } from './produce/produce-multiplexer.ts';
@@ -76,6 +78,8 @@ export interface GatewayNode extends ClientAccess, AsyncDisposable {
   readonly answers: AnswerMemory;
   readonly queries: Queries;
   readonly keys: KeyFeeds;
+  readonly endUserWrites: CallShare;
+  readonly endUserJobs: EndUserJobs;
   readonly loads: Loads;
   readonly refusedTopics: RefusedTopics;
   /** Starts watching the metadata. Call it once. */
@@ -116,6 +120,7 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
   const keys = new KeyFeeds({ upstreams, logger, config, later });
   const loads = new Loads({ ...ports, later, upstreams, settings: config.load });
   const multiplexer = new ProduceMultiplexer(upstreams);
+  const callsMax = config.limits['calls-per-broker'];
   const refusedTopics = new RefusedTopics();
   watch.onChange((events) => {
     for (const event of events) if (event.kind === 'topic-changed') refusedTopics.forget(event.topic.name);
@@ -134,6 +139,8 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     multiplexer,
     sharedUpstreams: new SharedUpstreams(upstreams, config.limits['subscription-buffer-bytes']),
     keys,
+    endUserWrites: new CallShare(upstreams, logger, callsMax / 16),
+    endUserJobs: new EndUserJobs({ upstreams, random, logger }, callsMax / 16),
     loads,
     refusedTopics,
     start: () => watch.start(),

@@ -2,6 +2,7 @@
  * Reads what a gateway needs from a produce request: its destination, its timeout, and whether it is safe to retry. A
  * retry is safe if the broker can detect a duplicate, by producer ID and sequence number or by idempotency key.
  */
+
 import { readVersion } from '@fleetmq/metadata';
 import {
   type DomainError,
@@ -22,6 +23,7 @@ import {
   wireBytes,
   writeError,
 } from '@fleetmq/shared';
+import { readUnchangedKeys, type UnchangedKeys } from '@fleetmq/shared/internal';
 import type { ProduceHead } from '../domain/produce-pipeline.ts';
 import { type Entry, produceBatchLayout, type SplitRequest, splitRequest } from './entries.ts';
 
@@ -54,15 +56,18 @@ export function readProduce(request: Uint8Array): ProduceHead {
 export interface AppendHead extends ProduceHead {
   /** Empty unless the caller means one particular topic with that name. */
   readonly topicId: string;
+  readonly unchanged: UnchangedKeys | undefined;
 }
 
 /** Reads an AppendRequest, which shares its field numbers with ProduceRequest. Throws like `readProduce`. */
 export function readAppend(request: Uint8Array): AppendHead {
   let topicId = '';
+  let unchanged: UnchangedKeys | undefined;
   visitFields(new WireReader(request), (field, reader) => {
     if (field === 32) topicId = text(64)(reader, 'topic_id');
+    else if (field === 35) unchanged = readUnchangedKeys(reader);
   });
-  return { ...readProduce(request), topicId };
+  return { ...readProduce(request), topicId, unchanged };
 }
 
 export interface ProduceBatchParams extends SplitRequest {

@@ -5,16 +5,21 @@
  * same request. A conflict is therefore reported only after that record is committed. An offset past the end may only
  * mean that this broker was deposed, so the controllers must first confirm its leadership (P9).
  */
+
 import type { AppendOutcome } from '@fleetmq/log';
 import { appendLevel, type MetadataImage, requireLevel } from '@fleetmq/metadata';
-import { DomainError, isReplaced, OffsetConflictError, topicReplaced } from '@fleetmq/shared';
+import { unchangedKeysLevel } from '@fleetmq/metadata/internal';
+import { DomainError, isDomainError, isReplaced, OffsetConflictError, topicReplaced } from '@fleetmq/shared';
+import type { UnchangedKeys } from '@fleetmq/shared/internal';
 import { type AppendCondition, judgeAppend } from '../../domain/append-condition.ts';
 import type { AckRule } from '../../domain/custom-acks.ts';
 import { EndCheck, type EndCheckOptions } from '../fetch/end-check.ts';
 import type { Replica } from '../partitions/replica.ts';
+import type { TailKeys } from './tail-keys.ts';
 
 export interface AppendConditionsOptions extends EndCheckOptions {
   readonly image: Pick<MetadataImage, 'cluster' | 'topicByName'>;
+  readonly tails: TailKeys;
 }
 
 export interface ConditionalAppend {
@@ -26,6 +31,9 @@ export interface ConditionalAppend {
   /** A time on the monotonic clock. */
   readonly deadlineMs: number;
   readonly refuse: (error: DomainError) => void;
+  readonly batchBytes: number;
+  /** Submits the append again, from its deduplication on. */
+  readonly retry: () => void;
 }
 
 export class AppendConditions {
@@ -37,12 +45,12 @@ export class AppendConditions {
 
   /**
    * Returns true if the batch may be given to the log, which must happen before anything else is appended. Otherwise it
-   * calls `refuse`, now or later. Throws UNSUPPORTED_VERSION, TOPIC_NOT_FOUND, PARTITIONS_CHANGED,
+   * calls `refuse` or `retry`, now or later. Throws UNSUPPORTED_VERSION, TOPIC_NOT_FOUND, PARTITIONS_CHANGED,
    * OFFSET_OUT_OF_RANGE or DUPLICATE_REQUEST.
    */
   admit(append: ConditionalAppend): boolean {
     const { condition, replica, duplicate } = append;
-    const { expectedOffset, topicId, partitionCount, retainedOffset } = condition;
+    const { expectedOffset, topicId, partitionCount, retainedOffset, unchanged } = condition;
     const { image } = this.#options;
     requireLevel(image.cluster.features, appendLevel);
     if (isReplaced(topicId, replica.topicId)) throw topicReplaced(replica.topic);
@@ -53,6 +61,7 @@ export class AppendConditions {
     }
     const { endOffset } = replica.openLog();
     const { startOffset } = replica;
+    if (unchanged !== undefined && duplicate === undefined && !this.#admitKeys(append, unchanged)) return false;
     const verdict =
       expectedOffset === undefined ? 'proceed' : judgeAppend(expectedOffset, endOffset, duplicate?.baseOffset);
     if (verdict === 'proceed' && duplicate === undefined && (retainedOffset ?? startOffset) < startOffset) {
@@ -77,9 +86,36 @@ export class AppendConditions {
     replica.acks.wait(rule, { endOffset, deadlineMs, done });
   }
 
+  #admitKeys(append: ConditionalAppend, unchanged: UnchangedKeys): boolean {
+    const { replica, rule, deadlineMs, refuse, retry, batchBytes } = append;
+    const { image, tails } = this.#options;
+    const { offset, keys } = unchanged;
+    const { endOffset } = replica.openLog();
+    requireLevel(image.cluster.features, unchangedKeysLevel);
+    if (offset > endOffset) {
+      void this.#reportPastEnd(append, endOffset);
+      return false;
+    }
+    const window = tails.windowFrom(replica, offset);
+    if (window === undefined) {
+      const heldBytes = keys.reduce((sum, { length }) => sum + length, batchBytes);
+      tails.extend(replica, offset, heldBytes, retry).catch((error) => {
+        if (!isDomainError(error)) throw error;
+        refuse(error);
+      });
+      return false;
+    }
+    const conflict = window.conflictOf(unchanged);
+    if (conflict === undefined) return true;
+    const text = `one of the keys has changed at offset ${conflict}; nothing was written`;
+    const done = (error: DomainError | undefined): void => refuse(error ?? new OffsetConflictError(text, conflict + 1));
+    replica.acks.wait(rule, { endOffset: conflict + 1, deadlineMs, done });
+    return false;
+  }
+
   async #reportPastEnd({ condition, replica, refuse }: ConditionalAppend, endOffset: number): Promise<void> {
     const doubt = await new EndCheck(this.#options).doubt(replica, replica.state.leaderEpoch);
-    const text = `expected offset ${condition.expectedOffset} is past the end of the log, ${endOffset}`;
+    const text = `expected offset ${condition.expectedOffset ?? condition.unchanged?.offset} is past the end of the log, ${endOffset}`;
     refuse(doubt ?? new DomainError('OFFSET_OUT_OF_RANGE', text));
   }
 }

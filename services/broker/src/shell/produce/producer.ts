@@ -47,7 +47,7 @@ import type { Enlister } from '../coordinators/enlister.ts';
 import type { DiskHeadroom } from '../disk-headroom.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
-import type { AppendConditions } from './append-conditions.ts';
+import type { AppendConditions, ConditionalAppend } from './append-conditions.ts';
 import { traceAppend } from './append-events.ts';
 import type { SchemaEnforcer } from './schema-enforcer.ts';
 import type { VerificationQueue } from './verification-queue.ts';
@@ -221,8 +221,13 @@ export class Producer {
   }
 
   /** A closure in `#append` itself would make every call of it allocate a context. */
-  #refuser(tell: TellOutcome): (error: DomainError) => void {
-    return (error) => this.#refuse(error, tell);
+  #continuations(
+    ask: AppendCommand,
+    batch: ValidatedBatch,
+    tell: TellOutcome,
+  ): Pick<ConditionalAppend, 'refuse' | 'retry'> {
+    // An Append's batch is a copy, so it needs no lease.
+    return { refuse: (error) => this.#refuse(error, tell), retry: () => this.#resume(ask, batch, tell, undefined) };
   }
 
   #report(outcome: ProduceOutcome, tell: TellOutcome): void {
@@ -265,7 +270,8 @@ export class Producer {
       const { clock, bounds, conditions } = this.#options;
       const deadlineMs = clock.monotonicMs() + ackTimeoutMs(ask.timeoutMs, ask.callMs, bounds);
       const duplicate = log.findDuplicate(batch, stamp);
-      if (!conditions.admit({ condition, replica, duplicate, rule, deadlineMs, refuse: this.#refuser(tell) })) return;
+      const append = { condition, replica, duplicate, rule, deadlineMs, batchBytes: batch.bytes.length };
+      if (!conditions.admit({ ...append, ...this.#continuations(ask, batch, tell) })) return;
     }
     const appended = log.appendAsLeader(batch, stamp, lease);
     if (appended.kind === 'appended') this.#options.onProduced(replica.topic, batch.recordCount, batch.bytes.length);

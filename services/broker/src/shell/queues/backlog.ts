@@ -9,15 +9,23 @@ export type UnreadJob = Peeked['jobs'][number];
 const searchBytesMax = 256 * 1_048_576;
 
 /** Yields the unread jobs at these positions. */
-export async function* unreadAt(
-  { queue, readers }: QueueRunner,
+export function unreadAt(runner: QueueRunner, positions: readonly JobPosition[]): AsyncGenerator<UnreadJob, undefined> {
+  return peekAt(
+    runner,
+    positions.filter(({ partition, offset }) => offset >= runner.queue.table.cursor(partition)),
+  );
+}
+
+/** Yields the jobs that the log has at these positions. `maxBytes` applies to each read. */
+export async function* peekAt(
+  { readers }: QueueRunner,
   positions: readonly JobPosition[],
+  maxBytes?: number,
 ): AsyncGenerator<UnreadJob, undefined> {
   for (const [partition, own] of Map.groupBy(positions, (each) => each.partition)) {
     let peeked: Peeked | undefined;
     for (const { offset } of own.sort((left, right) => left.offset - right.offset)) {
-      if (offset < queue.table.cursor(partition)) continue;
-      if (offset >= (peeked?.nextOffset ?? 0)) peeked = await readers[partition]?.peek(offset);
+      if (offset >= (peeked?.nextOffset ?? 0)) peeked = await readers[partition]?.peek(offset, maxBytes);
       yield* peeked?.jobs.filter(({ fields }) => fields.offset === offset) ?? [];
     }
   }

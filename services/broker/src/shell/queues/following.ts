@@ -6,11 +6,13 @@ import { type UnreadJob, unreadAt, unreadWithId } from './backlog.ts';
 import type { QueueRunner } from './queue-runner.ts';
 
 /** A job that need not be in the queue's table. */
-type FoundJob = JobView<JobPosition>;
+export type FoundJob = JobView<JobPosition>;
 
 export interface JobsWait {
   readonly positions: readonly JobPosition[];
   readonly waiterId: string;
+  /** Whether a gateway is waiting for its end users. */
+  readonly isShared: boolean;
   readonly maxWaitMs: number;
   readonly signals: readonly AbortSignal[];
   readonly clock: Clock;
@@ -29,13 +31,25 @@ export async function getJob(runner: QueueRunner, wanted: JobPosition | string):
   else if (!queue.index.ids.has(wanted)) unread = await unreadWithId(runner, wanted);
   // The job may have been read in the meantime.
   const position = isId ? (queue.index.ids.get(wanted) ?? unread?.fields ?? queue.results.byId.get(wanted)) : wanted;
+  return await describeJob(runner, position && foreseenFate(runner, position, unread), unread);
+}
+
+/** Like `fateOf`, but an unread job that will be dropped already has that fate. */
+export function foreseenFate(runner: QueueRunner, position: JobPosition, unread: UnreadJob | undefined): Fate {
+  const { queue } = runner;
   const moment = runner.moment();
-  let fate = position && fateOf(queue, position, moment);
-  if (fate?.kind === 'unread' && unread !== undefined) {
-    const isCancelled = queue.cancelledIds.covers(unread.fields);
-    const at = queue.originalOf(unread.fields) ?? fate.at;
-    fate = isCancelled ? { kind: 'cancelled', at: fate.at, result: undefined } : fateOf(queue, at, moment);
-  }
+  const fate = fateOf(queue, position, moment);
+  if (fate.kind !== 'unread' || unread === undefined) return fate;
+  if (queue.cancelledIds.covers(unread.fields)) return { kind: 'cancelled', at: fate.at, result: undefined };
+  return fateOf(queue, queue.originalOf(unread.fields) ?? fate.at, moment);
+}
+
+/** Returns undefined for an unknown job. */
+export async function describeJob(
+  runner: QueueRunner,
+  fate: Fate | undefined,
+  unread: UnreadJob | undefined,
+): Promise<FoundJob | undefined> {
   const found = fate?.kind === 'unread' ? unread && unreadView(runner, unread) : fate && viewOf(runner, fate);
   await runner.commit();
   if (fate?.kind !== 'unfinished' && fate?.kind !== 'dead') return found?.status && found;
@@ -49,7 +63,7 @@ export async function awaitJobs(runner: QueueRunner, wait: JobsWait): Promise<Fo
   let { ended, open } = sortOut(runner, positions);
   runner.watches.release(wait.waiterId);
   // A request that need not wait is not subject to the limits on waiting.
-  using admitted = ended.length > 0 ? undefined : runner.watches.admit(wait.waiterId, positions.length);
+  using admitted = ended.length > 0 ? undefined : runner.watches.admit(wait.waiterId, positions.length, wait.isShared);
   while (admitted !== undefined && ended.length === 0) {
     const leftMs = deadlineMs - clock.monotonicMs();
     if (leftMs < 1 || [admitted.signal, ...signals].some(({ aborted }) => aborted)) break;
@@ -63,7 +77,10 @@ export async function awaitJobs(runner: QueueRunner, wait: JobsWait): Promise<Fo
   return ended;
 }
 
-function sortOut(runner: QueueRunner, positions: readonly JobPosition[]): { ended: FoundJob[]; open: JobPosition[] } {
+export function sortOut(
+  runner: QueueRunner,
+  positions: readonly JobPosition[],
+): { ended: FoundJob[]; open: JobPosition[] } {
   const moment = runner.moment();
   if (moment.settings.keepResultsMs === 0) {
     const text = `the queue ${runner.topic.name} keeps no results: set its keepResultsMs before you add the job`;
@@ -84,7 +101,7 @@ function sortOut(runner: QueueRunner, positions: readonly JobPosition[]): { ende
   return { ended, open };
 }
 
-function viewOf(runner: QueueRunner, fate: Fate): FoundJob {
+export function viewOf(runner: QueueRunner, fate: Fate): FoundJob {
   if (fate.kind === 'unfinished' || fate.kind === 'dead') return runner.view(fate.at);
   const result = 'result' in fate ? fate.result : undefined;
   return {

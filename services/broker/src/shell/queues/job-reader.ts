@@ -2,6 +2,7 @@
  * Feeds one partition's records to its queue: it reads ahead for new jobs, and reads again the records of jobs that
  * have left the cache, such as delayed ones. It looks at keys and headers, and never at values.
  */
+
 import { type Job, jobOfRecord, type NewJob, type Queue } from '@fleetmq/coordinator';
 import {
   attribute,
@@ -22,6 +23,7 @@ import {
   type Timers,
 } from '@fleetmq/shared';
 import type { LRUCache } from 'lru-cache';
+import { type KeptKeys, keptKeyOf } from '../../domain/job-keys.ts';
 import type { QueuePeers, ReadResult } from './queue-peers.ts';
 
 /** The encoded records of jobs that are about to run. All of a broker's queues share it. */
@@ -32,6 +34,8 @@ export interface JobReaderOptions {
   readonly partition: number;
   readonly queue: Queue;
   readonly partitionCount: () => number;
+  /** Default: none. */
+  readonly keptKeys?: () => KeptKeys;
   readonly peers: QueuePeers;
   readonly cache: RecordCache;
   readonly checksum: Checksum;
@@ -155,18 +159,18 @@ export class JobReader {
   }
 
   /** Reads jobs from this offset on, without adding them. Past the start of an open transaction, some may yet abort. */
-  async peek(offset: number): Promise<Peeked> {
+  async peek(offset: number, maxBytes: number = readBytesMax): Promise<Peeked> {
     const { partition, timers, signal } = this.#options;
     await pause(timers, 0, signal);
-    const stable = await this.#read(offset, readBytesMax, 0);
+    const stable = await this.#read(offset, maxBytes, 0);
     const isHeldUp = stable.nextOffset <= offset && offset < stable.highWatermark;
-    const { batches, nextOffset, highWatermark } = isHeldUp ? await this.#read(offset, readBytesMax, 0, true) : stable;
+    const { batches, nextOffset, highWatermark } = isHeldUp ? await this.#read(offset, maxBytes, 0, true) : stable;
     if (nextOffset <= offset && offset < highWatermark)
       throw notReadable(partition, `offset ${offset} is not readable yet`);
     const jobs: Peeked['jobs'][number][] = [];
     this.#eachRecord(batches, (record, addedMs) => {
       if (record.offset >= Math.max(offset, this.logStartOffset))
-        jobs.push({ fields: jobOfRecord(partition, record, addedMs), record });
+        jobs.push({ fields: this.#jobOf(record, addedMs), record });
     });
     const isEnd = Math.max(offset, nextOffset) >= highWatermark;
     return { jobs, bytes: batches.length, nextOffset: isEnd ? Number.POSITIVE_INFINITY : nextOffset };
@@ -182,7 +186,7 @@ export class JobReader {
     if (this.#cursor < from) return;
     this.#eachRecord(batches, (record, addedMs) => {
       if (record.offset < this.#cursor) return;
-      const job = queue.add(jobOfRecord(partition, record, addedMs), wallMs);
+      const job = queue.add(this.#jobOf(record, addedMs), wallMs);
       queue.table.setCursor(partition, record.offset + 1);
       this.readUpToMs = addedMs;
       if (job !== undefined && this.#runsSoon(job)) cache.set(job, record.standaloneBytes.slice());
@@ -191,6 +195,13 @@ export class JobReader {
     onChange();
     // A backlog can be read from memory, which would not let the event loop turn.
     if (this.#cursor < this.#endOffset) await pause(timers, 0, signal);
+  }
+
+  #jobOf(record: RecordView, addedMs: number): NewJob {
+    const { partition, keptKeys } = this.#options;
+    const fields = jobOfRecord(partition, record, addedMs);
+    const keyText = fields.key === 0 ? '' : keptKeyOf(record, keptKeys?.() ?? 'none');
+    return keyText === '' ? fields : { ...fields, keyText };
   }
 
   #runsSoon({ state, dueMs }: Job): boolean {

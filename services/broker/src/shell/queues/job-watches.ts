@@ -10,7 +10,8 @@ export class JobWatches {
   /** By offset alone, because a request that is woken for another partition's job simply waits again. */
   readonly #byOffset = new Map<number, Set<Wake>>();
   readonly #byWaiter = new Map<unknown, AbortController>();
-  #positionCount = 0;
+  /** The gateways' calls for their end users have limits of their own. */
+  readonly #used = { shared: { requests: 0, positions: 0 }, other: { requests: 0, positions: 0 } };
 
   /** Aborts the signal of the request that is waiting with this ID. */
   release(waiterId: string): void {
@@ -18,19 +19,22 @@ export class JobWatches {
   }
 
   /** Counts a request while it waits. Throws LIMIT_EXCEEDED. */
-  admit(waiterId: string, positionCount: number): Disposable & { readonly signal: AbortSignal } {
+  admit(waiterId: string, positionCount: number, isShared: boolean): Disposable & { readonly signal: AbortSignal } {
     const replaced = new AbortController();
     const key = waiterId || replaced;
-    if (this.#byWaiter.size >= requestsMax || this.#positionCount >= positionsMax) {
-      const text = `${this.#byWaiter.size} requests are already waiting for ${this.#positionCount} results of this queue`;
+    const used = this.#used[isShared ? 'shared' : 'other'];
+    if (used.requests >= requestsMax || used.positions >= positionsMax) {
+      const text = `${used.requests} requests are already waiting for ${used.positions} results of this queue`;
       throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 1_000 });
     }
     this.#byWaiter.set(key, replaced);
-    this.#positionCount += positionCount;
+    used.requests++;
+    used.positions += positionCount;
     return {
       signal: replaced.signal,
       [Symbol.dispose]: () => {
-        this.#positionCount -= positionCount;
+        used.requests--;
+        used.positions -= positionCount;
         if (this.#byWaiter.get(key) === replaced) this.#byWaiter.delete(key);
       },
     };

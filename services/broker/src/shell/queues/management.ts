@@ -18,6 +18,11 @@ export interface JobQuery {
   readonly omitsRecords: boolean;
 }
 
+export interface JobChange {
+  readonly count: number;
+  readonly skipped: readonly JobPosition[];
+}
+
 export interface JobPage {
   readonly jobs: readonly JobView[];
   readonly next: JobPosition | undefined;
@@ -84,7 +89,7 @@ export async function changeJobs(
   action: 'retry' | 'discard' | 'cancel',
   selection: readonly JobPosition[] | 'dead',
   skipsRunning = false,
-): Promise<{ readonly count: number; readonly skipped: readonly JobPosition[] }> {
+): Promise<JobChange> {
   await runner.catchUp();
   const { queue, readers } = runner;
   // Discarding all dead jobs must not displace the results.

@@ -4,6 +4,7 @@
  *
  * Invariant: nothing about the queue is revealed, and no record is deleted, before `commit` has stored every change.
  */
+
 import {
   attemptsOf,
   firstUnfinishedOffset,
@@ -26,6 +27,7 @@ import type { BoundedWall } from '../../domain/bounded-wall.ts';
 import type { JobView, Polled } from '../../wire/queue.ts';
 import { Alarm } from '../alarm.ts';
 import type { CoordinatorHost } from '../coordinators/coordinator-host.ts';
+import { BacklogIds } from './backlog-ids.ts';
 import { JobReader, type JobReaderOptions } from './job-reader.ts';
 import { JobWatches } from './job-watches.ts';
 import { Scheduler } from './scheduler.ts';
@@ -36,6 +38,8 @@ export interface QueueRunnerOptions
   extends Pick<JobReaderOptions, 'peers' | 'cache' | 'checksum' | 'clock' | 'timers' | 'logger'> {
   readonly limits: QueueLimits;
   readonly wall: BoundedWall;
+  /** Whether the cluster is secured, and at the level of end users' tokens. */
+  readonly hasEndUsers: () => boolean;
 }
 
 export interface Poll extends Lessee {
@@ -69,6 +73,7 @@ export class QueueRunner implements Disposable {
   /** Counted since this runner started. */
   readonly events = Object.fromEntries(jobEvents.map((event) => [event, 0])) as Record<JobEvent, number>;
   readonly watches: JobWatches = new JobWatches();
+  readonly backlogIds: BacklogIds;
   readonly scheduler: Scheduler;
   readonly #options: QueueRunnerOptions;
   readonly #stopping = new AbortController();
@@ -94,6 +99,7 @@ export class QueueRunner implements Disposable {
       this.events[event]++;
       this.watches.notify(job);
     });
+    this.backlogIds = new BacklogIds(this.queue, this.readers, options.logger.child({ queue: topic.name }));
     this.scheduler = new Scheduler(this, { ...options, signal: this.#stopping.signal });
     this.#alarm = new Alarm({ ...options, onRing: () => this.#dispatch() });
     this.update(topic);
@@ -159,6 +165,8 @@ export class QueueRunner implements Disposable {
         topicId: topic.topicId,
         partition: this.readers.length,
         partitionCount: () => this.#topic.partitionCount,
+        keptKeys: () =>
+          !this.#options.hasEndUsers() ? 'none' : this.#settings.keepResultsMs > 0 ? 'all' : 'of-end-users',
         queue: this.queue,
         signal,
         onChange: () => this.wake(),
@@ -200,6 +208,7 @@ export class QueueRunner implements Disposable {
     this.wake();
     this.scheduler.wake();
     this.queue.sweep();
+    this.backlogIds.sweep();
     const isTrimDue = clock.monotonicMs() >= this.#trimAtMs;
     if (isTrimDue) this.#trimAtMs = clock.monotonicMs() + trimMs;
     if (isTrimDue) this.#logLimits();

@@ -14,6 +14,7 @@ import {
 } from '@fleetmq/coordinator';
 import {
   assertRestored,
+  hasLevel,
   isQueue,
   type ListenerName,
   partitionOfId,
@@ -21,6 +22,7 @@ import {
   requireLevel,
   type TopicImage,
 } from '@fleetmq/metadata';
+import { endUsersLevel } from '@fleetmq/metadata/internal';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
 import { DomainError, isDomainError, queuesTopic, type TopicId } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
@@ -33,6 +35,7 @@ import { type QueueHost, QueueRunner, type QueueRunnerOptions } from './queue-ru
 export interface QueuesOptions extends CoordinatorsOptions {
   /** The limit for each queue. */
   readonly memoryBytes: number;
+  readonly isSecured: boolean;
   readonly peers: QueuePeers;
   readonly latest: Pick<LatestMetadata, 'reach'>;
   /** True while the controllers' metadata may have lost topics. */
@@ -59,6 +62,7 @@ export class Queues implements Disposable {
     this.#runnerOptions = {
       ...options,
       limits: { ...defaultQueueLimits, memoryBytes: options.memoryBytes },
+      hasEndUsers: () => options.isSecured && hasLevel(options.watch.image.cluster.features, endUsersLevel),
       wall: new BoundedWall(options.clock),
       cache: new LRUCache({ maxSize: cacheBytes, sizeCalculation: (record) => record.length + entryBytes }),
     };

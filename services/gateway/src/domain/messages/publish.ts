@@ -47,6 +47,7 @@ export interface PlannedBatch {
 export interface Receipt {
   readonly partition: number;
   readonly offset: number;
+  readonly appendTimeMs: number;
 }
 
 interface Draft extends Omit<PlannedBatch, 'bytes'> {

@@ -16,7 +16,7 @@ import { produceBatch } from '../produce/produce-calls.ts';
 import { leaderEntriesMax, type Upstreams } from '../routing/upstreams.ts';
 import { findTopic, type MessageContext } from './calls.ts';
 
-interface PublishDeps {
+export interface PublishDeps {
   readonly upstreams: Upstreams;
   readonly random: Random;
   readonly schemaChecker?: SchemaChecker | undefined;
@@ -46,7 +46,9 @@ export async function publish(
       const batch = sent[at] as PlannedBatch;
       if (result.errorCode !== 0) throw errorOf(result, batch, batches.length);
       let offset = Number(result.offset);
-      for (const index of batch.indexes) receipts[index] = { partition: batch.partition, offset: offset++ };
+      const appendTimeMs = Number(result.logAppendTimeMs);
+      for (const index of batch.indexes)
+        receipts[index] = { partition: batch.partition, offset: offset++, appendTimeMs };
     }
   }
   return receipts;

@@ -1,10 +1,11 @@
 /** Forwards Produce, ProduceBatch and Append to the leaders. Record bytes pass through unchanged. */
 
 import { ProducerService } from '@fleetmq/gen/client/producer';
+import { unchangedKeysLevel } from '@fleetmq/metadata/internal';
 import type { RawContext } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { DomainError } from '@fleetmq/shared';
-import type { Leader } from '../../domain/locate.ts';
+import { type Leader, requireKnownLevel } from '../../domain/locate.ts';
 import type { ProduceHead } from '../../domain/produce-pipeline.ts';
 import {
   type CallLayout,
@@ -47,6 +48,7 @@ export function produceOne(
 
 /** Forwards one AppendRequest. Failures are returned in the AppendResponse. */
 export function append(upstreams: Upstreams, head: AppendHead, context: CallContext): Promise<Uint8Array> {
+  if (head.unchanged !== undefined) requireKnownLevel(upstreams.image, unchangedKeysLevel);
   const headers = forwardedHeaders(context);
   const send: SendOne = (leader, options) =>
     upstreams.transportTo(leader).rawUnary(ProducerService.method.append, head.request, { ...options, headers });

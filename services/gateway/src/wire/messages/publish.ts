@@ -5,6 +5,7 @@ import { compareText } from '@fleetmq/metadata';
 import { durationFromProto } from '@fleetmq/metadata/wire';
 import type { RecordHeader } from '@fleetmq/record';
 import {
+  encodeMs,
   encodeTopicPartition,
   type FieldTable,
   jobIdBytesMax,
@@ -71,7 +72,7 @@ const headerFields: FieldTable<RecordHeader> = {
   2: property('value', "a header's value", readBytes),
 };
 
-const readHeader = (reader: WireReader): RecordHeader =>
+export const readHeader = (reader: WireReader): RecordHeader =>
   readFields(readMessage(reader, 'headers'), headerFields, { key: '', value: empty });
 
 const messageFields: FieldTable<MessageFields> = {
@@ -136,11 +137,13 @@ export function encodeProduceBatch({ topic, clientId }: Publication, batches: re
 }
 
 /** Encodes a PublishResponse. */
-export function encodeReceipts(receipts: readonly Receipt[]): Uint8Array {
+export function encodeReceipts(receipts: readonly Receipt[], hasTimes = false): Uint8Array {
   const writer = WireWriter.transient(16 * receipts.length + 16);
-  for (const { partition, offset } of receipts) {
+  for (const { partition, offset, appendTimeMs } of receipts) {
     const start = writer.beginMessage(1);
-    writer.varintField(1, partition).varintField(2, offset).endMessage(start);
+    writer.varintField(1, partition).varintField(2, offset);
+    if (hasTimes) writer.bytesField(3, encodeMs(appendTimeMs));
+    writer.endMessage(start);
   }
   return writer.finish();
 }

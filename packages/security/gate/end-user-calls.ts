@@ -1,0 +1,45 @@
+/** What the handlers of end users' writes and job calls share, in gateways and in brokers. */
+import { type ContextValues, createContextValues } from '@connectrpc/connect';
+import { Rights, type Subject } from '@fleetmq/security';
+import { grantedKeys, hasKeys } from '@fleetmq/security/internal';
+import type { KeySelection } from '@fleetmq/shared/internal';
+import { admissionKey, type CallValues, rightsOf } from './admission.ts';
+
+/** Returns the caller, also a forwarded one, if its token has a subject or key grants. */
+export function endUserOf(call: CallValues): Subject | undefined {
+  const subject = rightsOf(call).restriction?.subject;
+  return subject?.endUser && subject;
+}
+
+/** Returns the call's values with the rights of `Rights.forKeys`, for the inner calls that write these keys. */
+export function valuesForWriting(call: CallValues, topic: string, keys: ReadonlySet<string>): ContextValues {
+  const values = call.values ?? createContextValues();
+  const admission = values.get(admissionKey);
+  if (admission === undefined) return values;
+  const widened = { ...admission, rights: admission.rights.forKeys('WRITE', topic, { keys, prefixes: [] }) };
+  return {
+    ...values,
+    get: (key) => (key.id === admissionKey.id ? (widened as typeof key.defaultValue) : values.get(key)),
+  };
+}
+
+/**
+ * Returns the keys of the jobs that the caller may READ or DELETE, or `all`. Throws UNAUTHORIZED if there are none. A key grant
+ * to WRITE also allows cancelling, provided that the token's creator may DELETE.
+ */
+export function requireJobKeys(call: CallValues, operation: 'READ' | 'DELETE', queue: string): KeySelection | 'all' {
+  const rights = rightsOf(call);
+  const { restriction } = rights;
+  const operations = operation === 'READ' ? [operation] : ([operation, 'WRITE'] as const);
+  const grants = operations.map((each) => grantedKeys(restriction?.subject.endUser, each, queue));
+  if (restriction === undefined || !grants.some(hasKeys) || rights.allows(operation, 'topic', queue)) {
+    rights.require(operation, 'topic', queue);
+    return 'all';
+  }
+  const scope = [{ operation, resourceType: 'topic', resourceName: queue, prefixed: false } as const];
+  new Rights({ ...restriction, subject: { ...restriction.subject, scope } }).require(operation, 'topic', queue);
+  return {
+    keys: new Set(grants.flatMap(({ keys }) => [...keys])),
+    prefixes: grants.flatMap(({ prefixes }) => prefixes),
+  };
+}

@@ -1,0 +1,148 @@
+/**
+ * One call of an end user, who sees only the jobs with its keys. Any other job is unknown, and so is one whose key cannot be found.
+ * Keys are checked after the last read, in the same step as the state is used. No call waits for a job.
+ */
+import { type Fate, fateOf, type JobPosition } from '@fleetmq/coordinator';
+import { isDomainError, jobsPerCallMax } from '@fleetmq/shared';
+import { type KeySelection, selectsKey } from '@fleetmq/shared/internal';
+import { grantedPartOf } from '../../domain/job-keys.ts';
+import { peekAt, type UnreadJob } from './backlog.ts';
+import { describeJob, type FoundJob, foreseenFate, sortOut, viewOf } from './following.ts';
+import type { JobChange } from './management.ts';
+import type { QueueRunner } from './queue-runner.ts';
+
+const peekBytes = 4_096;
+/** The rest of the limit on cancellations in the backlog is for backends. */
+const cancellationShare = 1 / 2;
+
+export class OwnJobs {
+  readonly #runner: QueueRunner;
+  readonly #keys: KeySelection | 'all';
+  /** The caller's jobs that were read from the log. */
+  readonly #peeked = new Map<string, UnreadJob>();
+
+  constructor(runner: QueueRunner, keys: KeySelection | 'all') {
+    this.#runner = runner;
+    this.#keys = keys;
+  }
+
+  async at(position: JobPosition): Promise<FoundJob | undefined> {
+    await this.#peek([position]);
+    const found = await describeJob(this.#runner, this.#fateOf(position), this.#peeked.get(nameOf(position)));
+    return found && this.#redact(found);
+  }
+
+  /** Returns the caller's job with the first of these IDs that has one. */
+  async withId(ids: readonly string[]): Promise<FoundJob | undefined> {
+    const { queue, backlogIds } = this.#runner;
+    await this.#runner.catchUp();
+    for (const [index, id] of ids.entries()) {
+      const known = queue.index.ids.get(id);
+      // Whether this fails must not depend on another user's ID.
+      if (known === undefined || index > 0) await backlogIds.update();
+      const unread = await this.#unreadWithId(id);
+      const position = queue.index.ids.get(id) ?? unread ?? queue.results.byId.get(id);
+      const found = position && (await this.at(position));
+      if (found !== undefined) return found;
+    }
+    await this.#runner.commit();
+    return undefined;
+  }
+
+  /** Returns the jobs that have ended or are unknown. */
+  async ended(positions: readonly JobPosition[]): Promise<FoundJob[]> {
+    const runner = this.#runner;
+    await this.#peek(positions);
+    const { own = [], other = [] } = Object.groupBy(positions, (at) => (this.#fateOf(at) ? 'own' : 'other'));
+    const ended = sortOut(runner, own).ended.map((job) => this.#redact(job));
+    await runner.commit();
+    return [...ended, ...other.map((at) => viewOf(runner, { kind: 'unknown', at }))];
+  }
+
+  /** Like `changeJobs`. */
+  async cancel(positions: readonly JobPosition[], skipsRunning: boolean): Promise<JobChange> {
+    const runner = this.#runner;
+    const { queue, readers } = runner;
+    await runner.catchUp();
+    await this.#peek(positions);
+    const sharedIds = await this.#sharedIds();
+    const endOffsets = readers.map(({ highWatermark }) => highWatermark);
+    const skipped = positions.filter((position) => {
+      const job = queue.table.get(position);
+      const fields = job ?? this.#peeked.get(nameOf(position))?.fields;
+      if (fields === undefined || this.#fateOf(position) === undefined || (skipsRunning && job?.lease)) return true;
+      const isAlone = job === undefined && sharedIds.has(fields.id);
+      return !queue.cancel(isAlone ? { ...fields, id: '' } : fields, endOffsets, cancellationShare);
+    });
+    runner.announceCancellations();
+    runner.wake();
+    await runner.commit();
+    return { count: positions.length - skipped.length, skipped };
+  }
+
+  /** A cancellation also drops the unread jobs with the same ID, and a backend may have given that to another user's job. */
+  async #sharedIds(): Promise<Set<string>> {
+    const { backlogIds } = this.#runner;
+    const ids = new Set([...this.#peeked.values()].flatMap(({ fields }) => fields.id || []));
+    try {
+      if (ids.size > 0) await backlogIds.update();
+    } catch (error) {
+      if (!isDomainError(error)) throw error;
+      return ids;
+    }
+    await this.#peek([...ids].flatMap((id) => backlogIds.positionsOf(id)).slice(0, jobsPerCallMax));
+    return new Set([...ids].filter((id) => !backlogIds.positionsOf(id).every((at) => this.#owns(at))));
+  }
+
+  /** Prefers a job that is not cancelled. */
+  async #unreadWithId(id: string): Promise<JobPosition | undefined> {
+    const { queue, backlogIds } = this.#runner;
+    const all = backlogIds.positionsOf(id);
+    const live = all.filter((at) => !queue.cancelledIds.covers({ ...at, id }));
+    for (const at of [...live, ...all].slice(0, jobsPerCallMax)) {
+      await this.#peek([at]);
+      if (this.#peeked.get(nameOf(at))?.fields.id === id) return at;
+    }
+    return undefined;
+  }
+
+  /** Reads the records of the jobs that are unread, or unfinished without a kept key. */
+  async #peek(positions: readonly JobPosition[]): Promise<void> {
+    const { queue } = this.#runner;
+    const moment = this.#runner.moment();
+    const missing = positions.filter((at) => {
+      if (this.#peeked.has(nameOf(at))) return false;
+      const job = queue.table.get(at);
+      return job ? job.key !== 0 && job.keyText === undefined : fateOf(queue, at, moment).kind === 'unread';
+    });
+    for await (const job of peekAt(this.#runner, missing, peekBytes)) {
+      if (this.#covers(grantedPartOf(job.record.key))) this.#peeked.set(nameOf(job.fields), job);
+    }
+  }
+
+  /** Returns undefined unless the job is the caller's, and so is its original if it is a duplicate. */
+  #fateOf(position: JobPosition): Fate | undefined {
+    const fate = foreseenFate(this.#runner, position, this.#peeked.get(nameOf(position)));
+    return this.#owns(position) && this.#owns(fate.at) ? fate : undefined;
+  }
+
+  #owns(position: JobPosition): boolean {
+    const { table, results } = this.#runner.queue;
+    const key = (table.get(position) ?? results.get(position, this.#runner.moment()))?.keyText;
+    return this.#covers(key ?? '') || (key === undefined && this.#peeked.has(nameOf(position)));
+  }
+
+  #covers(key: string): boolean {
+    return this.#keys === 'all' || selectsKey(this.#keys, key);
+  }
+
+  /** Hides what describes the backend instead of the job. */
+  #redact(job: FoundJob): FoundJob {
+    if (this.#keys === 'all') return job;
+    return { ...job, stack: '', workerId: '', error: job.error.replace(/^(the lease expired): .*/s, '$1') };
+  }
+}
+
+function nameOf({ partition, offset }: JobPosition): string {
+  return `${partition}:${offset}`;
+}

@@ -1,0 +1,74 @@
+/**
+ * Serves an end user's Publish and Append. Leaders never look at keys, so the gateway checks them all, and forwards the write
+ * with rights to the whole topic. Nothing about the topic is revealed before that check.
+ */
+
+import type { Subject } from '@fleetmq/security';
+import { rightsOf } from '@fleetmq/security/gate';
+import { valuesForWriting } from '@fleetmq/security/gate/internal';
+import { scopedId } from '@fleetmq/security/login/internal';
+import { partitionOfKey } from '@fleetmq/shared';
+import { type Author, keysOf, stampHeaders, stampPublication } from '../../domain/end-users/authorship.ts';
+import { invalid, type Publication, type Receipt } from '../../domain/messages/publish.ts';
+import { encodeEndUserAppend, readEndUserAppend } from '../../wire/end-user-append.ts';
+import { type AppendHead, readAppend } from '../../wire/produce.ts';
+import { findTopic, type MessageContext } from '../messages/calls.ts';
+import { type PublishDeps, publish } from '../messages/publish.ts';
+import { append } from '../produce/produce-calls.ts';
+import type { CallShare } from './call-share.ts';
+
+interface WriteDeps extends PublishDeps {
+  readonly endUserWrites: CallShare;
+}
+
+export function publishAs(
+  deps: WriteDeps,
+  caller: Subject,
+  publication: Publication,
+  context: MessageContext,
+): Promise<Receipt[]> {
+  const { upstreams, endUserWrites } = deps;
+  const { topic, messages } = publication;
+  const values = valuesForWriting(context, topic, keysOf(messages));
+  const stamped = stampPublication(publication, authorOf(caller));
+  // A request for several partitions counts at the leader of the first.
+  const key = messages[0]?.key;
+  const partition = key ? partitionOfKey(key, upstreams.image.topicByName(topic)?.partitionCount ?? 1) : 0;
+  const location = upstreams.locate({ topic, partition });
+  return endUserWrites.run(caller, location, context, (left) => publish(deps, stamped, { ...left, values }));
+}
+
+export async function appendAs(
+  { upstreams, endUserWrites }: WriteDeps,
+  caller: Subject,
+  head: AppendHead,
+  context: MessageContext,
+): Promise<Uint8Array> {
+  const { topic, partition, unchanged } = head;
+  const given = readEndUserAppend(head.request);
+  const values = valuesForWriting(context, topic, keysOf(given.records));
+  rightsOf({ values }).require('WRITE', 'topic', topic, partition);
+  if (unchanged !== undefined) {
+    const selection = { keys: new Set(unchanged.keys), prefixes: [] };
+    rightsOf(context).forKeys('READ', topic, selection).require('READ', 'topic', topic, partition);
+  }
+
+  await upstreams.lookFor([{ topic, partition: Math.max(partition, given.partitionCount - 1) }]);
+  const { partitionCount: actualCount } = await findTopic(upstreams, topic);
+  const location = upstreams.locate(head, head.topicId);
+  if (location.kind === 'missing') throw location.error;
+  // The leader refuses an outdated count, unless the request is a retry of one that it has written.
+  const partitionCount = Math.min(given.partitionCount || actualCount, actualCount);
+  if (given.records.some(({ key }) => key !== undefined && partitionOfKey(key, partitionCount) !== partition))
+    throw invalid(`an end user can write a key only to its default partition, which is not ${partition}`);
+
+  const author = authorOf(caller);
+  const records = given.records.map((record) => ({ ...record, headers: stampHeaders(record.headers, author) }));
+  const idempotencyKey = given.idempotencyKey && author.scope(given.idempotencyKey);
+  const stamped = readAppend(encodeEndUserAppend(head, { ...given, records, idempotencyKey, partitionCount }));
+  return await endUserWrites.run(caller, location, context, (left) => append(upstreams, stamped, { ...left, values }));
+}
+
+function authorOf(caller: Subject): Author {
+  return { subject: caller.endUser?.subject ?? '', scope: (id) => scopedId(caller, id) };
+}
