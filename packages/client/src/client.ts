@@ -2,11 +2,15 @@
  * The client: one set of connections and one metadata cache, shared by any number of producers and consumers. `connect`
  * in `node.ts` and `web.ts` creates it. Closing it closes everything that it created.
  */
+
+import { AuthService } from '@fleetmq/gen/client/auth';
 import type { Codecs } from '@fleetmq/record';
 import { type Checksum, type Clock, DomainError, type Timers } from '@fleetmq/shared';
 import { Admin } from './admin/admin.ts';
 import { authenticatedChannel } from './auth/authenticated-channel.ts';
-import { type AccessToken, AuthCalls, type Identity, type LoginMethods, type PermissionCheck } from './auth/calls.ts';
+import type { AccessToken, AuthCalls, Identity, LoginMethods, PermissionCheck } from './auth/calls.ts';
+import { withDenialRetries } from './auth/denial-retries.ts';
+import { authPart } from './auth/on-demand.ts';
 import { assertEncrypted, checkAuth, type PasswordAuth } from './auth/options.ts';
 import { Session } from './auth/session.ts';
 import type { CreateTokenOptions } from './auth/token-scope.ts';
@@ -19,7 +23,7 @@ import type { ConsumerOptions } from './consumer/options.ts';
 import { loadPart } from './load/on-demand.ts';
 import type { LoadOptions, LoadProgress } from './load/options.ts';
 import type { LoadSource } from './load/source.ts';
-import { type CallBounds, checkCloseBounds, checkReadBounds } from './options/call-bounds.ts';
+import { type CallBounds, checkArgument, checkCloseBounds, checkReadBounds } from './options/call-bounds.ts';
 import { type CheckMode, checkOptions, is, lenient, show } from './options/check-options.ts';
 import { type AppendOptions, type AppendRecord, checkAppend } from './producer/append.ts';
 import { Appender, type AppendReceipt } from './producer/appender.ts';
@@ -36,7 +40,10 @@ import type { QueryRow } from './query/row.ts';
 import type { QueryValidation } from './query/validate.ts';
 import { Queue, type QueueOptions } from './queue/queue.ts';
 import { type ChannelPool, createChannelPool } from './rpc/channel.ts';
+import { Connection, type ConnectionState } from './rpc/connection.ts';
+import { GatewayClock } from './rpc/gateway-clock.ts';
 import { type Entrance, Metadata } from './rpc/metadata.ts';
+import { Network } from './rpc/network.ts';
 import { type LoadedParts, Parts } from './rpc/parts.ts';
 import { ambientPorts } from './rpc/ports.ts';
 import { tablePart } from './table/on-demand.ts';
@@ -56,9 +63,13 @@ export interface ClientDeps {
   readonly later: Later;
   /** The code that the client would otherwise load on demand. */
   readonly parts?: LoadedParts | undefined;
+  /** Whether an unreachable gateway means that this device is offline. */
+  readonly canGoOffline?: boolean | undefined;
   /** Each port defaults to the platform's. */
   readonly ports?: Partial<ProducerPorts> | undefined;
 }
+
+const probeTimeoutMs = 10_000;
 
 /** A connection to a cluster. Create one with `connect`, share it within the process, and close it before exiting. */
 export class Client implements AsyncDisposable {
@@ -68,11 +79,12 @@ export class Client implements AsyncDisposable {
   readonly #mode: CheckMode;
   readonly #metadata: Metadata;
   readonly #session: Session;
-  readonly #auth: AuthCalls;
   readonly #ports: ProducerPorts;
   readonly #parts: Parts;
   readonly #childDeps: ProducerDeps;
   readonly #timeoutMs: number;
+  readonly #ownTimeoutMs: number | undefined;
+  readonly #connection = new Connection();
   readonly #children = new Children();
   readonly #disconnecting = new AbortController();
   /** Shared by all queues, and created for the first job. */
@@ -86,21 +98,32 @@ export class Client implements AsyncDisposable {
     this.#mode = modeOf(checked);
     const { clientId = 'fleetmq', timeoutMs = 30_000, clock = ambientPorts.clock } = checked;
     this.#timeoutMs = timeoutMs;
+    this.#ownTimeoutMs = checked.timeoutMs;
     this.#deps = deps;
     const timers = hasTimers(clock) ? clock : ambientPorts.timers;
     const tracing = checked.tracing?.hooks;
-    this.#ports = { ...ambientPorts, clock, timers, tracing, ...deps.ports };
+    const platform = { ...ambientPorts, clock, timers, tracing, ...deps.ports };
+    const watched = createChannelPool((url) => this.#connection.watch(deps.pool.channel(url)));
+    const ports = {
+      ...platform,
+      network: deps.canGoOffline ? this.#networkOf(platform, watched) : undefined,
+      gatewayClock: platform.clock === ambientPorts.clock ? new GatewayClock(clock) : undefined,
+    };
     const { auth, allowPlaintextAuth = false } = checked;
     this.#session = new Session(auth && checkAuth(this.#mode, auth), {
-      ports: this.#ports,
+      ports,
       timeoutMs,
+      parts: new Parts(ports, timeoutMs, deps.parts),
       call: (bounds, run) => this.#metadata.call(bounds, run),
     });
+    const { denials } = this.#session;
+    this.#ports = { ...ports, denials };
     if (auth !== undefined && !allowPlaintextAuth) deps.entrance.urls.forEach(assertEncrypted);
     this.#metadata = new Metadata({
       entrance: deps.entrance,
       pool: createChannelPool((url) => {
-        const channel = authenticatedChannel(deps.pool.channel(url), this.#session, allowPlaintextAuth);
+        const signed = authenticatedChannel(watched.channel(url), this.#session, allowPlaintextAuth);
+        const channel = denials ? withDenialRetries(signed, denials, ports.clock) : signed;
         return tracing?.channel(channel) ?? channel;
       }),
       ports: this.#ports,
@@ -108,8 +131,12 @@ export class Client implements AsyncDisposable {
       timeoutMs,
       isEndUser: () => this.#session.isEndUser,
     });
-    this.#auth = new AuthCalls(this.#metadata, this.#session, clientId, this.#mode);
-    this.#parts = new Parts(this.#ports, timeoutMs, deps.parts, (bounds) => this.admin.clusterMetadata(bounds));
+    this.#parts = new Parts(this.#ports, timeoutMs, deps.parts, (bounds) =>
+      this.admin.clusterMetadata(bounds).catch((error: DomainError) => {
+        // A refusal is a response too, and `login` needs its code before there are credentials.
+        if (error.retriable || error.code !== 'UNAUTHENTICATED') throw error;
+      }),
+    );
     this.#childDeps = {
       ...this.#mode,
       metadata: this.#metadata,
@@ -122,6 +149,42 @@ export class Client implements AsyncDisposable {
       disconnecting: this.#disconnecting.signal,
     };
     this.admin = new Admin({ ...this.#childDeps, timeoutMs });
+  }
+
+  /**
+   * `connecting` until a server has responded, and `reconnecting` while none responds any more. The state follows the
+   * client's calls and a browser's `offline` and `online` events, so an idle client does not notice a server's outage.
+   */
+  get connectionState(): ConnectionState {
+    return this.#connection.state;
+  }
+
+  /**
+   * Calls the listener with each new `connectionState`, and returns a function that removes it.
+   *
+   * @example
+   * client.on('connection', (state) => (banner.hidden = state !== 'reconnecting'));
+   */
+  on(name: 'connection', listener: (state: ConnectionState) => unknown): () => void {
+    checkArgument('event', name, is.oneOf('connection'));
+    checkArgument('listener', listener, is.function);
+    return this.#connection.onChange(async (state) => {
+      try {
+        await listener(state);
+      } catch (error) {
+        console.warn('fleetmq: a "connection" listener failed:', error);
+      }
+    });
+  }
+
+  /**
+   * Calls the token function now, or logs in again, and uses the new token for later calls. Open streams keep their token
+   * until they reconnect. If the renewal fails, the old token stays in use.
+   *
+   * @throws INVALID_REQUEST if the client has neither a token function nor a password.
+   */
+  async renewToken(bounds: CallBounds = {}): Promise<void> {
+    await this.#session.renewNow(checkReadBounds(this.#mode, 'renewToken()', bounds));
   }
 
   /**
@@ -142,7 +205,7 @@ export class Client implements AsyncDisposable {
    * @throws UNAUTHENTICATED if the cluster is secured and the credentials are missing or invalid.
    */
   whoAmI(bounds: CallBounds = {}): Promise<Identity> {
-    return this.#auth.whoAmI(bounds);
+    return this.#auth([bounds], (calls, args) => calls.whoAmI(...args));
   }
 
   /**
@@ -153,7 +216,7 @@ export class Client implements AsyncDisposable {
    * const [mayWrite] = await client.checkPermissions([{ operation: 'WRITE', resourceType: 'topic', resourceName: 'orders' }]);
    */
   checkPermissions(permissions: readonly PermissionCheck[], bounds: CallBounds = {}): Promise<boolean[]> {
-    return this.#auth.checkPermissions(permissions, bounds);
+    return this.#auth([permissions, bounds], (calls, args) => calls.checkPermissions(...args));
   }
 
   /**
@@ -170,12 +233,12 @@ export class Client implements AsyncDisposable {
    * });
    */
   createToken(options: CreateTokenOptions): Promise<AccessToken> {
-    return this.#auth.createToken(options);
+    return this.#auth([options], (calls, args) => calls.createToken(...args));
   }
 
   /** Returns whether the cluster is secured and how clients can log in. The call needs no credentials. */
   loginMethods(bounds: CallBounds = {}): Promise<LoginMethods> {
-    return this.#auth.loginMethods(bounds);
+    return this.#auth([bounds], (calls, args) => calls.loginMethods(...args));
   }
 
   /**
@@ -189,7 +252,7 @@ export class Client implements AsyncDisposable {
    * const { token, expiresAt } = await client.login({ username: 'alice', password });
    */
   login(auth: PasswordAuth, bounds: CallBounds = {}): Promise<AccessToken> {
-    return this.#auth.login(auth, bounds);
+    return this.#auth([auth, bounds], (calls, args) => calls.login(...args));
   }
 
   /**
@@ -200,7 +263,7 @@ export class Client implements AsyncDisposable {
    * @throws INVALID_REQUEST for a certificate or an OIDC token, which the cluster cannot revoke.
    */
   logout(bounds: CallBounds = {}): Promise<void> {
-    return this.#auth.logout(bounds);
+    return this.#auth([bounds], (calls, args) => calls.logout(...args));
   }
 
   /**
@@ -279,7 +342,7 @@ export class Client implements AsyncDisposable {
       );
     }
     // Checked here, because the default would hide a misspelling of it.
-    const { requestTimeoutMs = this.#timeoutMs } = checkOptions<{ requestTimeoutMs?: number }>(
+    const { requestTimeoutMs = this.#ownTimeoutMs } = checkOptions<{ requestTimeoutMs?: number | undefined }>(
       lenient,
       'consumer()',
       options,
@@ -441,6 +504,26 @@ export class Client implements AsyncDisposable {
     return this.close();
   }
 
+  #auth<const Args extends readonly unknown[], Result>(
+    args: Args,
+    run: (calls: AuthCalls, args: Args) => Promise<Result>,
+  ): Promise<Result> {
+    return this.#parts.call(authPart, args, (code, given) =>
+      run(new code.AuthCalls(this.#metadata, this.#session, this.#childDeps.clientId, this.#mode), given),
+    );
+  }
+
+  #networkOf(ports: ProducerPorts, pool: ChannelPool): Network {
+    const call = { timeoutMs: probeTimeoutMs, signal: this.#disconnecting.signal };
+    const probeOne = (url: string) => pool.channel(url).unary(AuthService.method.listLoginMethods, {}, call);
+    return new Network({
+      ports,
+      connection: this.#connection,
+      probe: () => Promise.allSettled(this.#deps.entrance.urls.map(probeOne)),
+      hasOwnTimeout: this.#ownTimeoutMs !== undefined,
+    });
+  }
+
   /** Creates something that is closed with the client, unless it is closed earlier. */
   #own<Made extends Child>(kind: ChildKind, make: (deps: ProducerDeps) => Made): Made {
     return this.#children.add(kind, (onClosed) => make({ ...this.#childDeps, onClosed }));
@@ -448,6 +531,7 @@ export class Client implements AsyncDisposable {
 
   async #close(bounds: CallBounds): Promise<void> {
     const results = await this.#children.close(bounds, this.#ports.clock);
+    this.#connection.close();
     this.#disconnecting.abort();
     this.#session.close();
     await this.#deps.pool.close();

@@ -161,6 +161,7 @@ export type { Worker, WorkOptions } from './queue/worker.ts';
 export type { Addresses } from './rpc/addresses.ts';
 export { type Channel, type ChannelPool, createChannelPool, type RawMessage, type UnaryCall } from './rpc/channel.ts';
 export { createConnectChannel } from './rpc/connect-channel.ts';
+export type { ConnectionState } from './rpc/connection.ts';
 export type { Entrance } from './rpc/metadata.ts';
 export type { Isolation, PartitionListing, PartitionRef, Position } from './rpc/offsets.ts';
 export type { TableChange } from './table/entries.ts';

@@ -9,10 +9,9 @@ import { Client, whenReached } from './client.ts';
 import { type ClientOptions, checkConnectOptions } from './client-options.ts';
 import { is } from './options/check-options.ts';
 import { type Addresses, parseAddresses } from './rpc/addresses.ts';
+import { browserChannel, limitsOf, onPageHide } from './rpc/browser-channel.ts';
 import { createChannelPool } from './rpc/channel.ts';
 import { createFetchChannel } from './rpc/fetch-channel.ts';
-import { ambientPorts } from './rpc/ports.ts';
-import { StreamSlots } from './rpc/stream-slots.ts';
 import { webProtocols } from './rpc/web-protocols.ts';
 
 export interface WebConnectOptions extends ClientOptions {
@@ -56,17 +55,7 @@ export async function connect(options: WebConnectOptions): Promise<Client> {
     // With `keepalive`, the request outlives the page.
     return (checked.fetch ?? globalThis.fetch)(input, isLeaveGroup ? { ...init, keepalive: true } : init);
   };
-  const pool = createChannelPool((baseUrl) => {
-    const channel = createFetchChannel(baseUrl, webProtocols[protocol], fetch);
-    const slots = slotsOf(baseUrl);
-    return {
-      ...channel,
-      rawServerStream(method, request, call) {
-        const subscribe = (signal: AbortSignal) => channel.rawServerStream(method, request, { ...call, signal });
-        return slots?.run(call, subscribe) ?? subscribe(call.signal);
-      },
-    };
-  });
+  const pool = createChannelPool((url) => browserChannel(createFetchChannel(url, webProtocols[protocol], fetch)));
   const client = new Client(checked, {
     entrance,
     pool,
@@ -74,32 +63,10 @@ export async function connect(options: WebConnectOptions): Promise<Client> {
     checksum: tableChecksum,
     // A browser sends on another thread, so there is no need to yield to the event loop.
     later: (run) => queueMicrotask(run),
-    ports: { onExit: onPageHide },
+    ports: { onExit: onPageHide, tabsOf: (url) => limitsOf(url)?.tabs },
+    canGoOffline: true,
   });
   return ping ? await whenReached(client, { timeoutMs, signal }) : client;
-}
-
-/**
- * The event also fires for a page that enters the back/forward cache; if it returns, its members rejoin their groups.
- */
-function onPageHide(listener: () => void): () => void {
-  globalThis.addEventListener?.('pagehide', listener);
-  return () => globalThis.removeEventListener?.('pagehide', listener);
-}
-
-/** A browser's connection limit applies to all clients in the page together. */
-const slotsByOrigin = new Map<string, StreamSlots>();
-
-/**
- * Without TLS a browser uses HTTP/1.1, with six connections per host. With TLS it uses one HTTP/2 connection, with 100
- * or so streams. Returns undefined outside browsers, where `fetch` has no such limits.
- */
-function slotsOf(baseUrl: string): StreamSlots | undefined {
-  if (!('document' in globalThis || 'WorkerNavigator' in globalThis)) return undefined;
-  const { origin, protocol } = new URL(baseUrl);
-  const slots = slotsByOrigin.get(origin) ?? new StreamSlots(protocol === 'http:' ? 4 : 64, ambientPorts.timers);
-  slotsByOrigin.set(origin, slots);
-  return slots;
 }
 
 export * from './index.ts';

@@ -17,7 +17,7 @@ import {
   type TopicAccess,
   topicMetadataAnswer,
 } from '@fleetmq/metadata/wire';
-import { DomainError, errorName, isGone, type Timers, toSafeInteger } from '@fleetmq/shared';
+import { type Clock, DomainError, errorName, isGone, type Timers, toSafeInteger } from '@fleetmq/shared';
 import type { LatestMetadata } from './latest-metadata.ts';
 import type { MetadataWatch } from './metadata-watch.ts';
 
@@ -25,6 +25,8 @@ export interface MetadataRoutesOptions {
   readonly watch: Pick<MetadataWatch, 'image' | 'leaderId' | 'controllers' | 'ageMs' | 'waitForVersion'>;
   readonly latest: Pick<LatestMetadata, 'reach'>;
   readonly timers: Timers;
+  /** A gateway's clock, whose time it reports with topic metadata. */
+  readonly gatewayClock?: Clock;
   /** The listener whose broker addresses the responses contain. */
   readonly listener: ListenerName;
   readonly securityMode: string;
@@ -54,10 +56,11 @@ export function metadataRoutes(options: MetadataRoutesOptions): ServiceImpl<type
       await enter(request.version, context);
       const isOurs = request.clusterId === '' || request.clusterId === image.cluster.clusterId;
       if (isOurs) await reachVersion(options, minVersion, context.signal);
-      return ofNewest(
+      const answer = await ofNewest(
         () => topicMetadataAnswer(image, request, listener, accessOf?.(context)),
         ({ topics }) => topics.some(isMissing),
       );
+      return { ...answer, gatewayTimeMs: BigInt(Math.floor(options.gatewayClock?.wallMs() ?? 0)) };
     },
     async listTopics(request, context) {
       await enter(request.version, context);

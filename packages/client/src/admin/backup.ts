@@ -140,7 +140,7 @@ export class Backup {
     return await this.#calls.idempotent(bounds, async (channel) => {
       const signal = bounds.signal ?? new AbortController().signal;
       let progress: VerifyProgress | undefined;
-      for await (const bytes of channel.rawServerStream(method.verifyBackup, request, { signal })) {
+      for await (const bytes of channel.rawServerStream(method.verifyBackup, request, { signal, keepsSlot: true })) {
         const message = fromBinary(output, bytes);
         progress = {
           clusterId: message.clusterId,

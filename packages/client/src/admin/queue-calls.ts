@@ -43,11 +43,17 @@ export async function longPoll<Response extends { readonly jobs: readonly unknow
 ): Promise<Response> {
   const waiting = waitingCalls.get(metadata) ?? { count: 0 };
   waitingCalls.set(metadata, waiting);
-  if (waiting.count < waitingCallsMax) {
-    waiting.count++;
-    return await send(true).finally(() => waiting.count--);
+  const tabs = metadata.ports.tabsOf?.(metadata.anyChannel().address);
+  const release = tabs?.hold();
+  try {
+    if (waiting.count < waitingCallsMax && !tabs?.isCrowded()) {
+      waiting.count++;
+      return await send(true).finally(() => waiting.count--);
+    }
+    const response = await send(false);
+    if (response.jobs.length === 0) await sleep(shortPollMs, metadata.ports.timers, signal);
+    return response;
+  } finally {
+    release?.();
   }
-  const response = await send(false);
-  if (response.jobs.length === 0) await sleep(shortPollMs, metadata.ports.timers, signal);
-  return response;
 }

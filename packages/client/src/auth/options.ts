@@ -18,8 +18,8 @@ export type PasswordProvider = TokenProvider;
 
 /**
  * Returns a token. The client calls it for its first call, again before each token expires, and when the cluster
- * refuses the current one. Calls never overlap, unless one is abandoned after the client's `timeoutMs`, which aborts
- * its `signal`.
+ * refuses the current one or denies a call. Calls never overlap, unless one is abandoned after the client's
+ * `timeoutMs`, which aborts its `signal`.
  *
  * If it throws before it has ever returned a token, the client's call fails at once. Later failures are retried, so
  * that a client outlasts an outage of your backend. To stop the retries, throw `new DomainError('UNAUTHENTICATED',

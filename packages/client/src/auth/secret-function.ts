@@ -1,7 +1,7 @@
 /**
  * Calls the application's `auth.token` or `auth.password` function, and decides which failures are retriable. Before
  * the first login, a bad secret fails at once. After it, a secret that is empty, malformed or refused may be due to a
- * rotation in progress, and is retriable for a grace period.
+ * rotation in progress, and is retriable for a grace period, which starts again after a time offline.
  */
 import { DomainError, type ErrorName, isDomainError } from '@fleetmq/shared';
 import { checkValue, show } from '../options/check-options.ts';
@@ -47,7 +47,7 @@ export class SecretFunction {
 
   /** Gets the current secret, checks it, and passes it to `logIn`. */
   async use<Result>(context: SecretContext, logIn: (secret: string) => Promise<Result>): Promise<Result> {
-    const { clock } = context.ports;
+    const { clock, network } = context.ports;
     const secret = await this.#call(context);
     const last = this.#refusal;
     if (last !== undefined && last.secret === secret && clock.monotonicMs() < last.resendAtMs) {
@@ -63,7 +63,8 @@ export class SecretFunction {
     } catch (error) {
       if (!this.#hasLoggedIn || !isDomainError(error) || !badSecretCodes.includes(error.code)) throw error;
       const nowMs = clock.monotonicMs();
-      const firstAtMs = last?.firstAtMs ?? nowMs;
+      const sinceMs = last?.firstAtMs ?? nowMs;
+      const firstAtMs = Math.max(sinceMs, network?.onlineSinceMs() ?? sinceMs);
       const graceEndMs = firstAtMs + rotationGraceMs;
       if (nowMs >= graceEndMs) throw error;
       const resendAtMs = Math.min(graceEndMs, nowMs + Math.max(resendPauseMs, nowMs - firstAtMs));
@@ -81,7 +82,8 @@ export class SecretFunction {
       // An object's contents are not shown, because they may include the secret.
       const message = propertyOf(cause, 'message') ?? cause;
       const text = `${name} failed: ${typeof message === 'string' ? message : show(cause)}`;
-      throw new DomainError('UNAUTHENTICATED', text, { retriable: this.#hasProvided, cause });
+      const retriable = this.#hasProvided || ports.network?.isOffline === true;
+      throw new DomainError('UNAUTHENTICATED', text, { retriable, cause });
     });
     try {
       return await withDeadline(provided, name, ports.timers, { timeoutMs, signal });

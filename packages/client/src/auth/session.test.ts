@@ -9,7 +9,7 @@ import { createChannelPool } from '../rpc/channel.ts';
 import { TestTime } from '../testing/test-time.ts';
 
 /** Tokens are `t1`, `t2` and so on, and last 10 s. `used` lists the token of every call except WhoAmI. */
-function setUp({ provide = undefined, auth = undefined, skewMs = 0 } = {}) {
+function setUp({ provide = undefined, auth = undefined, skewMs = 0, expiresIn = undefined } = {}) {
   const time = new TestTime();
   const server = { expiries: new Map(), used: [], provided: 0, refusesCalls: false };
   const issue = () => {
@@ -24,7 +24,8 @@ function setUp({ provide = undefined, auth = undefined, skewMs = 0 } = {}) {
     if (expiresAtMs <= time.clock.wallMs() || (server.refusesCalls && !isWhoAmI)) {
       throw new DomainError('UNAUTHENTICATED', 'invalid credentials');
     }
-    return create(method.output, isWhoAmI ? { expiresAt: timestampFromMs(expiresAtMs + skewMs) } : {});
+    if (server.denies?.(token) && !isWhoAmI) throw new DomainError('UNAUTHORIZED', 'denied');
+    return create(method.output, isWhoAmI ? { expiresAt: timestampFromMs(expiresAtMs + skewMs), expiresIn } : {});
   };
   const token = (context) => (provide ?? issue)(++server.provided, issue, context);
   const pool = createChannelPool((address) => ({ address, unary }));
@@ -132,4 +133,45 @@ test('an invalid or refused result of a provider is named, but not quoted', asyn
   const { server, ping } = setUp({ provide: () => 'secret' });
   assert.equal((await ping()).message, 'the cluster refused the token: invalid credentials');
   assert.equal(server.provided, 2);
+});
+
+test('with expires_in, a wrong clock costs no retry', async () => {
+  for (const skewMs of [-3_600_000, 3_600_000]) {
+    const { server, ping } = setUp({ skewMs, expiresIn: { seconds: 10n } });
+    for (let second = 0; second < 35; second++) await ping(1000);
+    assert.equal(server.used.length, 35);
+  }
+});
+
+test('denied calls share one renewal, and only renewals that do not help are limited', async () => {
+  const { time, server, ping } = setUp();
+  await ping();
+  for (let round = 1; round <= 10; round++) {
+    server.denies = (token) => token === `t${round}`;
+    assert.deepEqual([await Promise.all([ping(), ping()]), server.provided], [['ok', 'ok'], round + 1]);
+  }
+  server.denies = () => true;
+  for (let call = 0; call < 50; call++) assert.equal((await ping()).code, 'UNAUTHORIZED');
+  assert.equal(server.provided, 14);
+  await time.pass(5000);
+  server.denies = (token) => token === 't14';
+  assert.equal(await ping(), 'ok');
+});
+
+test('if the token function fails after a denial, the denial is reported and the token stays', async () => {
+  const { server, client, ping } = setUp({ provide: (count, issue) => (count === 1 ? issue() : assert.fail('down')) });
+  await ping();
+  server.denies = () => true;
+  assert.equal((await ping()).code, 'UNAUTHORIZED');
+  await assert.rejects(client.renewToken(), /down/);
+  server.denies = undefined;
+  assert.equal(await ping(), 'ok');
+});
+
+test('renewToken() does not settle for a renewal that began before it', async () => {
+  const { server, client, ping } = setUp();
+  await Promise.all([client.renewToken(), client.renewToken(), client.renewToken()]);
+  await ping();
+  assert.deepEqual(server.used, ['t2']);
+  await assert.rejects(setUp({ auth: { token: 'fixed' } }).client.renewToken(), { code: 'INVALID_REQUEST' });
 });

@@ -8,12 +8,13 @@
  * The session retries no calls. When a server refuses a token that can be replaced, the session drops the token and
  * makes the error retriable. The caller's own retry, which knows how to keep records in order, then gets a new token.
  */
-import { DomainError } from '@fleetmq/shared';
+import { DomainError, TokenBucket } from '@fleetmq/shared';
 import { endUserTokenPrefix } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { asRetriable, toClientError } from '../rpc/errors.ts';
+import { asRetriable, cancelled, toClientError } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
-import type { ClientPorts } from '../rpc/ports.ts';
+import type { Parts } from '../rpc/parts.ts';
+import type { ClientPorts, Denials } from '../rpc/ports.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import type { Auth, PasswordAuth } from './options.ts';
 import { type IssuedToken, PasswordSource, ProviderSource, type TokenSource } from './token-sources.ts';
@@ -29,6 +30,8 @@ export interface Token extends IssuedToken {
 export interface SessionDeps {
   readonly ports: ClientPorts;
   readonly timeoutMs: number;
+  /** Loading must not need a call with credentials. */
+  readonly parts: Parts;
   readonly call: Metadata['call'];
 }
 
@@ -38,8 +41,13 @@ const trialMs = 1000;
 const retryPauseMs = 250;
 /** A token is not used in the last tenth of its lifetime, up to this long, so that it does not expire in flight. */
 const marginMaxMs = 30_000;
+/** A renewal that takes this long may be stuck on a dead network. */
+const renewalLateMs = 5000;
+/** Limits the renewals for denials that a new token does not end. */
+const denialRate = { burst: 3, perSecond: 0.2 };
 
 export class Session {
+  readonly denials: Denials | undefined;
   /** Whether the latest token has a subject or key grants. */
   isEndUser = false;
   readonly #deps: SessionDeps;
@@ -48,6 +56,9 @@ export class Session {
   #source: TokenSource | undefined;
   #token: Token | undefined;
   #wasRefused = false;
+  /** The number of renewals that have started, and the number of the last one that succeeded. */
+  #started = 0;
+  #succeeded = 0;
   #renewal: Promise<Token> | undefined;
   /** Why the last attempt of the renewal in flight failed. */
   #lastError: DomainError | undefined;
@@ -59,6 +70,7 @@ export class Session {
     if (!('token' in auth)) this.#source = new PasswordSource(auth);
     else if (typeof auth.token === 'function') this.#source = new ProviderSource(auth.token);
     else this.#adopt({ value: auth.token, expiresAtMs: Number.POSITIVE_INFINITY });
+    if (this.#source instanceof ProviderSource) this.denials = this.#createDenials();
   }
 
   get hasCredentials(): boolean {
@@ -88,6 +100,14 @@ export class Session {
       const cause = this.#lastError ?? error;
       throw new DomainError('NOT_AVAILABLE', cause.message, { cause });
     }
+  }
+
+  /** Waits for a token that was requested after this call. */
+  async renewNow(bounds: CallBounds): Promise<void> {
+    if (this.#closing.signal.aborted) throw this.#closing.signal.reason;
+    this.#failure = undefined;
+    if (await this.#renewAfter(this.#started, bounds, () => true)) return;
+    throw new DomainError('INVALID_REQUEST', 'renewToken() needs a client with a token function or a password');
   }
 
   /** Takes what a call with this token threw, and returns the error for its caller. */
@@ -122,6 +142,30 @@ export class Session {
     this.#closing.abort(new DomainError('CANCELLED', 'the client is closed'));
   }
 
+  #createDenials(): Denials {
+    const bucket = new TokenBucket(denialRate, this.nowMs);
+    const mayStart = (): boolean => bucket.balance(this.nowMs) >= 1 && bucket.take(this.nowMs);
+    return {
+      mark: () => this.#started,
+      // If the renewal fails, the caller reports the denial.
+      renew: (mark, bounds) => this.#renewAfter(mark, bounds, mayStart).catch(() => false),
+      noteAllowed: () => void bucket.take(this.nowMs, -1),
+    };
+  }
+
+  /** A renewal that was already in flight at `mark` may predate a new grant, so another one follows it. */
+  #renewAfter(mark: number, bounds: CallBounds, mayStart: () => boolean): Promise<boolean> {
+    const renew = async (): Promise<boolean> => {
+      while (this.#source !== undefined && this.#succeeded <= mark) {
+        if (this.#renewal === undefined && !mayStart()) return false;
+        await this.#renew();
+      }
+      return this.#source !== undefined;
+    };
+    if (bounds.signal?.aborted) return Promise.reject(cancelled(bounds.signal.reason));
+    return withDeadline(renew(), 'authentication', this.#deps.ports.timers, bounds);
+  }
+
   #renew(): Promise<Token> {
     if (this.#renewal !== undefined) return this.#renewal;
     if (this.#failure !== undefined && this.nowMs < this.#failure.untilMs) return Promise.reject(this.#failure.error);
@@ -131,11 +175,18 @@ export class Session {
 
   async #runRenewal(source: TokenSource): Promise<Token> {
     const startedAtMs = this.nowMs;
+    this.#started++;
+    const { network, timers } = this.#deps.ports;
+    const late = network && timers.after(renewalLateMs, () => network.check());
     const result = await this.#obtain(source, { signal: this.#closing.signal }).catch(toClientError);
+    late?.cancel();
     if (source !== this.#source) throw new DomainError('UNAUTHENTICATED', 'the client has logged out');
     this.#renewal = undefined;
-    if (!(result instanceof DomainError))
+    if (!(result instanceof DomainError)) {
+      this.#succeeded = this.#started;
       return this.#adopt(result, this.#wasRefused ? startedAtMs + trialMs : undefined);
+    }
+    if (result.retriable) network?.check();
     this.#failure = { error: result, untilMs: this.nowMs + (result.retriable ? retryPauseMs : source.refusalPauseMs) };
     throw result;
   }
@@ -144,6 +195,7 @@ export class Session {
     this.#lastError = undefined;
     return source.obtain({
       ports: this.#deps.ports,
+      parts: this.#deps.parts,
       timeoutMs,
       signal,
       call: (attempt) =>

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DomainError } from '@fleetmq/shared';
+import { Parts } from '../rpc/parts.ts';
 import { TestTime } from '../testing/test-time.ts';
 import { PasswordSource, ProviderSource } from './token-sources.ts';
 
@@ -16,7 +17,7 @@ function setUp(kind) {
     return { sessionToken: Uint8Array.of(1) };
   };
   const outcome = () =>
-    source.obtain({ ports: time, timeoutMs: 1000, signal: undefined, call }).then(
+    source.obtain({ ports: time, parts: new Parts(time, 1000), timeoutMs: 1000, signal: undefined, call }).then(
       () => 'ok',
       ({ code, retriable }) => (retriable ? 'retry' : code),
     );

@@ -2,10 +2,12 @@
  * Obtains bearer tokens, by logging in with a password or by asking the application, and finds out when they expire.
  */
 import { AuthService } from '@fleetmq/gen/client/auth';
-import { ScramClient } from '@fleetmq/security/scram';
+import type { ScramClient } from '@fleetmq/security/scram';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import type { Channel, UnaryCall } from '../rpc/channel.ts';
 import { checkBody, durationMs, toClientError } from '../rpc/errors.ts';
+import type { Parts } from '../rpc/parts.ts';
+import { authPart } from './on-demand.ts';
 import type { PasswordAuth, TokenProvider } from './options.ts';
 import { type SecretContext, SecretFunction } from './secret-function.ts';
 
@@ -16,6 +18,7 @@ export interface IssuedToken {
 }
 
 export interface SourceContext extends SecretContext {
+  readonly parts: Parts;
   /** Runs `attempt` against any server, with retries. */
   readonly call: <Result>(attempt: (channel: Channel, call: UnaryCall) => Promise<Result>) => Promise<Result>;
 }
@@ -44,10 +47,12 @@ export class PasswordSource implements TokenSource {
     return typeof this.#password === 'string' ? logIn(this.#password) : this.#password.use(context, logIn);
   }
 
-  async #logIn(password: string, { ports, call: callAny }: SourceContext): Promise<IssuedToken> {
+  async #logIn(password: string, context: SourceContext): Promise<IssuedToken> {
+    const { ports, parts, call: callAny } = context;
     const username = this.#username;
     if (this.#scram?.password !== password) {
-      this.#scram = { password, client: new ScramClient(username, password) };
+      const code = parts.loaded(authPart) ?? (await parts.load(authPart, context));
+      this.#scram = { password, client: new code.ScramClient(username, password) };
     }
     const scram = this.#scram.client;
     let sentAtMs = 0;
@@ -96,11 +101,15 @@ export class ProviderSource implements TokenSource {
   }
 }
 
-/** Tokens are opaque to the client, so it asks the cluster. The result is only as good as this machine's wall clock. */
+/** Tokens are opaque to the client, so it asks the cluster. Before 0.5.0, servers report only a timestamp. */
 async function expiryOf(token: string, { ports: { clock }, call: callAny }: SourceContext): Promise<number> {
-  const { expiresAt } = await callAny(async (channel, call) =>
-    checkBody(await channel.unary(AuthService.method.whoAmI, {}, { ...call, token }), 'token'),
-  );
+  let sentAtMs = 0;
+  const { expiresAt, expiresIn } = await callAny(async (channel, call) => {
+    sentAtMs = clock.monotonicMs();
+    return checkBody(await channel.unary(AuthService.method.whoAmI, {}, { ...call, token }), 'token');
+  });
+  // An OIDC token is still accepted for a moment after it has expired.
+  if (expiresIn !== undefined) return sentAtMs + (durationMs(expiresIn) || Number.POSITIVE_INFINITY);
   const leftMs = expiresAt === undefined ? 0 : durationMs(expiresAt) - clock.wallMs();
   // The cluster has just accepted the token. If it seems to have expired, this clock is fast.
   return leftMs > 0 ? clock.monotonicMs() + leftMs : Number.POSITIVE_INFINITY;

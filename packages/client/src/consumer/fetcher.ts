@@ -18,9 +18,10 @@ import { KeyService } from '@fleetmq/gen/client/keys';
 import { readOffsets } from '@fleetmq/record';
 import { DomainError, formatTopicPartition, isGone, type Random, type Timer } from '@fleetmq/shared';
 import type { Channel } from '../rpc/channel.ts';
-import { checkBody, errorOfResult, toClientError } from '../rpc/errors.ts';
+import { checkBody, errorOfResult, isDenied, toClientError } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
 import { findOffsets, type Isolation, unroutable } from '../rpc/offsets.ts';
+import { outageLeftMs } from '../rpc/outages.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
 import { retryDelayMs } from '../rpc/retry.ts';
 import { sharedAbortController } from '../rpc/signals.ts';
@@ -39,7 +40,7 @@ export interface FetcherOptions {
   readonly acceptedCodecs: readonly number[];
   readonly isolation: Isolation;
   readonly outOfRange: 'earliest' | 'latest' | 'error';
-  readonly unavailableTimeoutMs: number;
+  readonly unavailableTimeoutMs: number | undefined;
   readonly requestTimeoutMs: number;
   /** Reads only these keys. The partitions must then be of one topic, whose number of partitions the gateway reports. */
   readonly selection?: Selection | undefined;
@@ -72,6 +73,8 @@ const discardedBytesMax = 2 * 1024 * 1024;
 const togetherMs = 10;
 /** A server may not yet know a topic that is in the metadata, so this many not-found errors are tolerated. */
 const goneErrorsMax = 8;
+/** A browser tab keeps its connection until the first response, which for an idle topic is a heartbeat. */
+const turnHeartbeatMs = 100;
 
 export class Fetcher {
   readonly #options: FetcherOptions;
@@ -210,14 +213,18 @@ export class Fetcher {
   /** Reads one subscription to its end. Never rejects. */
   async #run(stream: Stream): Promise<void> {
     const { channel, members, abort } = stream;
+    if (this.#ports.network?.isOffline) await this.#ports.network.nextTry(this.#pauseMaxMs(stream), abort.signal);
+    if (abort.signal.aborted) return;
     const watchdog = new Watchdog(3 * this.#options.heartbeatMs + 1000, abort, channel.address, this.#ports);
     const { selection, onPartitionCount } = this.#options;
+    const takesTurns = this.#ports.tabsOf?.(channel.address)?.isCrowded(1);
+    const head = takesTurns ? { ...this.#options, heartbeatMs: turnHeartbeatMs } : this.#options;
     let answers = 0;
     try {
       const [method, request] = selection
         ? [KeyService.method.subscribeKeys, encodeSubscribeKeys(this.#options, selection, [...members.keys()])]
-        : [ConsumerService.method.subscribe, encodeSubscribe(this.#options, [...members.keys()])];
-      const call = { signal: abort.signal, onData: () => watchdog.hear() };
+        : [ConsumerService.method.subscribe, encodeSubscribe(head, [...members.keys()])];
+      const call = { signal: abort.signal, onData: () => watchdog.hear(), isDenial };
       for await (const bytes of channel.rawServerStream(method, request, call)) {
         if (abort.signal.aborted) return;
         answers++;
@@ -239,6 +246,16 @@ export class Fetcher {
       watchdog.stop();
       abort.abort();
     }
+  }
+
+  /** Only a retry waits for its turn while the client is offline, and not beyond its timeout. */
+  #pauseMaxMs({ members }: Stream): number {
+    const [first] = members.keys();
+    return first?.failures ? this.#leftMs(first) : 0;
+  }
+
+  #leftMs(progress: PartitionProgress): number {
+    return outageLeftMs(this.#ports, this.#failingSinceMs.get(progress) as number, this.#options.unavailableTimeoutMs);
   }
 
   /**
@@ -308,9 +325,9 @@ export class Fetcher {
     this.#countFailure(progress, nowMs);
     if (isGone(error)) this.#group?.onGone(progress);
     const isTolerated = this.#group?.isTopicLost(error) ?? (isGone(error) && progress.failures <= goneErrorsMax);
-    const isPassing = error.retriable || isTolerated;
-    const failingMs = nowMs - (this.#failingSinceMs.get(progress) as number);
-    if (!isPassing || failingMs > this.#options.unavailableTimeoutMs) {
+    // A captive portal or a proxy can end a page's stream without any status.
+    const isCut = error.outcomeUnknown && this.#ports.network?.isOffline;
+    if (!(error.retriable || isTolerated || isCut) || this.#leftMs(progress) < 0) {
       this.finish(error);
       return;
     }
@@ -397,6 +414,11 @@ const outOfRangeAgain = new DomainError(
   'OFFSET_OUT_OF_RANGE',
   'the offset reset returned the offset that was out of range',
 );
+
+function isDenial(response: Uint8Array): boolean {
+  const answer = decodeFetchResponse(response);
+  return isDenied(answer) || answer.partitions.some(isDenied);
+}
 
 /** Failing partitions are retried in a separate stream, so that their retries do not interrupt healthy ones. */
 function hasRoomFor(set: ReadonlyMap<PartitionProgress, number>, { failures }: PartitionProgress): boolean {

@@ -4,6 +4,7 @@
  */
 import { formatTopicPartition, type Offset, type Timer } from '@fleetmq/shared';
 import { cancelled, toClientError } from '../rpc/errors.ts';
+import { keepOpening, unavailableMsDefault } from '../rpc/outages.ts';
 import { findLast, isLast } from './keys.ts';
 import type { ConsumerDeps, ConsumerOptions } from './options.ts';
 import { type Assignment, originOf, resolveAssignment } from './plan.ts';
@@ -29,16 +30,18 @@ export class NamedPartitions<Key, Value> implements PartitionSource {
   }
 
   async start(): Promise<void> {
-    const assignment = await this.#withLast(await this.#assign());
-    const { until } = this.#options;
+    const { until, unavailableTimeoutMs, requestTimeoutMs } = this.#options;
     const reader = this.#reader;
     const { signal } = reader;
     const isOpenEnded = until === undefined || (typeof until === 'object' && 'count' in until);
+    const open = <Result>(wanted: AbortSignal, step: () => Promise<Result>): Promise<Result> =>
+      isOpenEnded ? keepOpening(this.#deps.ports, unavailableTimeoutMs ?? requestTimeoutMs, wanted, step) : step();
+    const assignment = await open(signal, async () => this.#withLast(await this.#assign()));
     reader.expect(assignment);
     await startByLeader(this.#deps.metadata, assignment, {
       signal,
-      retryMs: isOpenEnded ? reader.unavailableTimeoutMs : 0,
-      lookUp: (entries, wanted) => this.#lookUp(entries, wanted),
+      retryMs: isOpenEnded ? (unavailableTimeoutMs ?? unavailableMsDefault) : 0,
+      lookUp: (entries, wanted) => open(wanted, () => this.#lookUp(entries, wanted)),
       start: (made, isPartial) => {
         reader.expectsMore = () => isPartial;
         for (const progress of made) reader.add(progress);

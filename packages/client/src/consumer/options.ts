@@ -14,6 +14,7 @@ import {
 import type { Later } from '../producer/budget.ts';
 import type { Metadata } from '../rpc/metadata.ts';
 import type { Isolation, PartitionRef, Position } from '../rpc/offsets.ts';
+import { unavailableRule } from '../rpc/outages.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
 import type { Serde } from '../values/serde.ts';
 import { checkArgument, checkPartitions, checkPosition, nonEmptyString } from './arguments.ts';
@@ -68,14 +69,14 @@ export interface ReaderOptions<Key, Value> {
   /**
    * How long a partition's leader may be unreachable before the consumer fails. Through a gateway, which waits for
    * leaders itself, this limits how long no gateway is reachable. An outage of tiered storage does not count.
-   * Default 120,000 ms.
+   * It may be Infinity. Default 120,000 ms, which in the web client does not run while the client is offline.
    */
   readonly unavailableTimeoutMs?: number;
   /**
    * The timeout of one offset lookup or commit, including retries, in milliseconds. It defaults to the client's
    * `timeoutMs`. Kafka: `default.api.timeout.ms`.
    */
-  readonly requestTimeoutMs?: number;
+  readonly requestTimeoutMs?: number | undefined;
   /** Whether to verify each batch's checksum. Default true. Kafka: `check.crcs`. */
   readonly verify?: boolean;
   /**
@@ -137,7 +138,7 @@ export const readingRules: Rules<Omit<ConsumerOptions<never, never>, 'assignment
   maxBytesInFlight: is.number(1, 2 ** 40),
   maxBytes: is.integer(1, 3 * 1024 * 1024),
   heartbeatMs: is.number(100, 30_000),
-  unavailableTimeoutMs: is.number(1),
+  unavailableTimeoutMs: unavailableRule,
   requestTimeoutMs: is.number(1),
   verify: is.boolean,
   signal: is.signal,
@@ -254,7 +255,7 @@ export function fetcherOptionsOf(
     acceptedCodecs: [...deps.codecs.keys()],
     isolation: options.isolation ?? 'committed',
     outOfRange: options.outOfRange ?? 'error',
-    unavailableTimeoutMs: options.unavailableTimeoutMs ?? 120_000,
+    unavailableTimeoutMs: options.unavailableTimeoutMs,
     requestTimeoutMs: options.requestTimeoutMs ?? 30_000,
   };
 }

@@ -56,7 +56,6 @@ export class RecordReader<Key, Value> {
   expectsMore: () => boolean = () => false;
   /** Resolves if some partitions can be read before the source has started all of them. */
   readonly partlyStarted: PromiseWithResolvers<void> = Promise.withResolvers();
-  readonly unavailableTimeoutMs: number;
   readonly selection: Selection | undefined;
   /** Called with each heartbeat, if there is a selection. */
   onPartitionCount: (count: number) => void = () => undefined;
@@ -72,7 +71,6 @@ export class RecordReader<Key, Value> {
     const fetching = fetcherOptionsOf(options, deps, selection);
     this.#buffer = new ReceiveBuffer(options.maxBytesInFlight ?? 16 * 1024 * 1024);
     this.#requestTimeoutMs = fetching.requestTimeoutMs;
-    this.unavailableTimeoutMs = fetching.unavailableTimeoutMs;
     this.#isolation = fetching.isolation;
     this.#unreadable = new UnreadableBatches(options.onUnreadable ?? 'fail');
     const { codecs, checksum } = deps;

@@ -120,6 +120,10 @@ export class Appender {
   async #attempt(part: ProducerCode, attempts: Attempts, call: UnaryCall): Promise<AppendReceipt> {
     const { metadata } = this.#deps;
     const { topic, partition } = attempts.append;
+    const needsTime =
+      attempts.request === undefined &&
+      attempts.append.records.some((record) => metadata.ports.gatewayClock?.isStaleFor(record));
+    if (needsTime) await metadata.refresh(topic, call);
     const view = await metadata.topic(topic, call, partition);
     attempts.topicId ??= view.topicId;
     attempts.request ??= { ...(await this.#identify(part, attempts, call)), ...this.#requestOf(attempts.append) };
@@ -169,7 +173,8 @@ export class Appender {
     return {
       clientId: this.#deps.clientId,
       topicPartition: { topic, partition },
-      records: records.map(({ key, value, headers = [], timestampMs }) => {
+      records: records.map((record) => {
+        const { key, value, headers = [], timestampMs } = this.#deps.ports.gatewayClock?.corrected(record) ?? record;
         return { key, value, headers: [...headers], timestamp: timestampFromMs(timestampMs) };
       }),
       partitionCount,

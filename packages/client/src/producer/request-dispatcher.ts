@@ -6,7 +6,7 @@
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { DomainError, formatTopicPartition } from '@fleetmq/shared';
 import type { Channel, RawMessage, StreamingChannel } from '../rpc/channel.ts';
-import { checkBody, errorOfResult, toClientError } from '../rpc/errors.ts';
+import { asRetriable, checkBody, errorOfResult, isDenied, toClientError } from '../rpc/errors.ts';
 import type { Acks } from './acks.ts';
 import type { BatchPosition, ProducerBatch } from './batch.ts';
 import type { ProducerPorts } from './deps.ts';
@@ -38,7 +38,7 @@ export interface CarriedRequest {
 }
 
 export interface RequestDispatcherOptions {
-  readonly ports: Pick<ProducerPorts, 'clock' | 'timers' | 'tracing'>;
+  readonly ports: Pick<ProducerPorts, 'clock' | 'timers' | 'tracing' | 'denials'>;
   readonly clientId: string;
   readonly transactionalId: string | undefined;
   readonly acks: Acks;
@@ -96,6 +96,7 @@ export class RequestDispatcher {
     const stream = this.#streamTo(request.channel as StreamingChannel);
     const head = this.#headOf(request);
     const leftMs = this.#leftMs(request);
+    const mark = this.#options.ports.denials?.mark();
     await Promise.all(
       request.parts.map(async (part, index) => {
         const trace = this.#options.ports.tracing?.startProduce(produceStreamMethod, request.channel, [
@@ -105,10 +106,14 @@ export class RequestDispatcher {
           encodeProduce(head, loose[index] as LoosePart, correlationId, trace?.headers);
         try {
           const answer = await stream.send(encode, head.timeoutMs + answerMarginMs, leftMs + answerMarginMs);
-          this.#settle(request, part, answer, trace);
+          const isRenewed = isDenied(answer) && (await this.#renew(request, [part], mark));
+          this.#settle(request, part, answer, trace, isRenewed);
         } catch (thrown) {
           trace?.fail(thrown);
-          this.#options.onFailed(part, toClientError(thrown), request);
+          const error = toClientError(thrown);
+          const isRenewed =
+            error.code === 'UNAUTHORIZED' && !error.retriable && (await this.#renew(request, [part], mark));
+          this.#options.onFailed(part, isRenewed ? asRetriable(error) : error, request);
         }
         trace?.end();
       }),
@@ -128,6 +133,7 @@ export class RequestDispatcher {
       })),
     );
     this.#countCalls(parts, 1);
+    const mark = this.#options.ports.denials?.mark();
     const trace = this.#options.ports.tracing?.startProduce(
       produceBatchMethod,
       channel,
@@ -137,9 +143,11 @@ export class RequestDispatcher {
       const call = { timeoutMs: head.timeoutMs + answerMarginMs, signal, trace: trace?.headers };
       const response = decodeProduceBatchResponse(await channel.rawUnary(produceBatchMethod, message, call));
       checkBody(response, `produce at ${channel.address}`);
+      const denied = parts.filter((_, index) => isDenied(response.partitions[index] ?? {}));
+      const isRenewed = denied.length > 0 && (await this.#renew(request, denied, mark));
       parts.forEach((part, index) => {
         const result = response.partitions[index];
-        if (result !== undefined) this.#settle(request, part, result, trace);
+        if (result !== undefined) this.#settle(request, part, result, trace, isRenewed);
         else this.#options.onFailed(part, leftOut(part, channel), request);
       });
     } catch (thrown) {
@@ -153,8 +161,23 @@ export class RequestDispatcher {
     this.#options.onEnd(request);
   }
 
-  #settle(request: CarriedRequest, part: Part, result: BatchResult, trace: CallTrace | undefined): void {
-    const error = errorOfResult(result, nameOf(part));
+  /** Resolves with whether there is a new token for those of the denied parts that have not been retried with one. */
+  async #renew(request: CarriedRequest, denied: readonly Part[], mark = 0): Promise<boolean> {
+    const { ports, closing: signal } = this.#options;
+    if (ports.denials === undefined || denied.every(wasDenied)) return false;
+    return await ports.denials.renew(mark, { timeoutMs: this.#leftMs(request), signal });
+  }
+
+  #settle(
+    request: CarriedRequest,
+    part: Part,
+    result: BatchResult,
+    trace: CallTrace | undefined,
+    isRenewed: boolean,
+  ): void {
+    const mayRetry = isRenewed && isDenied(result) && !wasDenied(part);
+    const error = errorOfResult(mayRetry ? { ...result, retriable: true } : result, nameOf(part));
+    if (error === undefined && wasDenied(part)) this.#options.ports.denials?.noteAllowed();
     if (error !== undefined) trace?.fail(error);
     const { onFailed, onWritten } = this.#options;
     if (error !== undefined) onFailed(part, error, request);
@@ -188,6 +211,10 @@ export class RequestDispatcher {
       else this.#openCalls.delete(queue);
     }
   }
+}
+
+function wasDenied({ entry }: Part): boolean {
+  return entry.lastError?.code === 'UNAUTHORIZED';
 }
 
 function nameOf({ queue }: Part): string {

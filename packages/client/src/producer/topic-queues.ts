@@ -108,7 +108,8 @@ export class TopicQueues {
     } else {
       const state = this.#stateOf(view);
       // The topic may have been recreated as a queue.
-      const isStale = this.#isExpired(state) || isMisplacedJob(record, view);
+      const isStale =
+        this.#isExpired(state) || isMisplacedJob(record, view) || this.#deps.ports.gatewayClock?.isStaleFor(record);
       if (isStale) this.#awaitTopic(record.topic, { record: keepRecord(record), onPlaced }, true);
       else this.#place(state, record, onPlaced);
     }
@@ -330,7 +331,7 @@ export class TopicQueues {
       state.lastQueue = queue;
       if (record.key === undefined) warnOfKeylessRecord(metadata, state.view);
       if (queue.isBetweenBatches) metadata.refreshIfOlder(record.topic, refreshAgeMs);
-      const batch = queue.append(record, onPlaced !== undefined);
+      const batch = queue.append(this.#deps.ports.gatewayClock?.corrected(record) ?? record, onPlaced !== undefined);
       record.trace?.placed({ batch, index: batch.recordCount - 1 });
       onPlaced?.({ batch, index: batch.recordCount - 1 });
       const isDue = budget.hasWaiters || batch.byteLength >= this.#options.batchBytes;

@@ -45,7 +45,7 @@ export class EventFeed<Key = Uint8Array, Value = Uint8Array>
     this.#options = checkEventsOptions(deps, options);
     this.#clientId = deps.clientId;
     this.#point = new ResumePoint('cursor', this.#options.cursor);
-    this.#stream = new ReconnectingStream(this.#options, deps);
+    this.#stream = new ReconnectingStream(this.#options, deps, true);
   }
 
   /**
@@ -84,8 +84,10 @@ export class EventFeed<Key = Uint8Array, Value = Uint8Array>
     let connections = 0;
     const events = this.#stream.messages({
       method: code.StreamingService.method.subscribe,
-      nextRequest: () => {
-        isNewStream = true;
+      canResume: () => true,
+      nextRequest: (isNextTurn) => {
+        // Between turns, only cluster events can be missed.
+        isNewStream ||= !isNextTurn || Boolean(this.#options.cluster?.length);
         return code.encodeSubscription(this.#clientId, this.#options, this.#point.rewind());
       },
       decode: code.decodeEvent,

@@ -4,6 +4,7 @@ import { checkPosition, nonEmptyString } from '../consumer/arguments.ts';
 import { readingRules } from '../consumer/options.ts';
 import { type CheckMode, checkOptions, is, type Rule, type Rules } from '../options/check-options.ts';
 import type { Isolation, Position } from '../rpc/offsets.ts';
+import { unavailableRule } from '../rpc/outages.ts';
 import type { Serde } from '../values/serde.ts';
 import type { QueryProgress } from './progress.ts';
 
@@ -11,7 +12,8 @@ import type { QueryProgress } from './progress.ts';
 export interface StreamOptions {
   /**
    * How long the client tries to reconnect after losing its gateway. Default 120,000 ms. The first connection has the
-   * client's `timeoutMs` instead.
+   * client's `timeoutMs` instead, unless this is Infinity. In the web client, neither default runs while an event feed
+   * or a query with `follow` is offline.
    */
   readonly unavailableTimeoutMs?: number | undefined;
   /** Called with the error before each attempt to reconnect. If it throws, the loop fails. */
@@ -130,7 +132,7 @@ const selectionRules: Rules<RecordSelection<unknown, unknown>> = {
   isolation: is.oneOf('committed', 'uncommitted'),
   key: readingRules.key,
   value: readingRules.value,
-  unavailableTimeoutMs: is.number(1),
+  unavailableTimeoutMs: unavailableRule,
   onRetry: is.function,
   signal: is.signal,
 };

@@ -34,6 +34,8 @@ export class QueryRun {
   stopReason: StopReason | undefined;
   /** Whether the current stream has sent its `started` part. */
   hasStarted = false;
+  /** Whether the current stream has read its history, and another one could take its place. */
+  canResume = false;
   readonly #options: QueryOptions<unknown, unknown>;
   readonly #clock: Clock;
   #before = noProgress;
@@ -55,6 +57,7 @@ export class QueryRun {
     const pageToken = this.point.rewind();
     if (this.hasStarted && pageToken.length === 0) this.#startOver();
     this.hasStarted = false;
+    this.canResume = false;
     this.#before = this.shape?.isAggregate ? noProgress : this.progress;
     this.#startedAtMs ??= this.#clock.monotonicMs();
     const elapsedMs = this.#clock.monotonicMs() - this.#startedAtMs;
@@ -85,6 +88,7 @@ export class QueryRun {
       case 'progress':
         this.point.advance(part.value.pageToken);
         this.#report(part.value);
+        this.canResume ||= part.value.live && (part.value.pageToken.length > 0 || this.#options.from !== 'latest');
         return part.value.live ? this.#publish() : [];
       case 'done':
         return this.#finish(part.value);

@@ -35,7 +35,7 @@ export class Query<Result> implements AsyncIterable<Result>, AsyncDisposable {
     if (topicsOf(this.#options).length === 0) throw new DomainError('INVALID_REQUEST', 'query() needs topic or topics');
     this.#deps = deps;
     this.#point = new ResumePoint('pageToken', this.#options.pageToken, this.#options.newestFirst);
-    this.#stream = new ReconnectingStream(this.#options, deps);
+    this.#stream = new ReconnectingStream(this.#options, deps, this.#options.follow);
   }
 
   /**
@@ -155,6 +155,7 @@ export class Query<Result> implements AsyncIterable<Result>, AsyncDisposable {
     const call = {
       method: code.StreamingService.method.openQuery,
       nextRequest: () => code.encodeOpenQuery(this.#deps.clientId, this.#options, run.nextAttempt()),
+      canResume: () => run.canResume,
       decode: (bytes: Uint8Array) => code.decodeQueryPart(bytes, run.hasStarted),
     };
     while (run.stopReason === undefined && !this.#stream.isClosed) {

@@ -9,6 +9,7 @@ import { DomainError } from '@fleetmq/shared';
 import type { CheckMode } from '../options/check-options.ts';
 import { cancelled, toClientError } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
+import { outageLeftMs, unavailableMsDefault, waitsToOpen } from '../rpc/outages.ts';
 import type { Part, Parts } from '../rpc/parts.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
 import { retryDelayMs, sleep } from '../rpc/retry.ts';
@@ -29,7 +30,9 @@ export interface StreamDeps extends CheckMode {
 export interface StreamCall<Message> {
   readonly method: DescMethodServerStreaming;
   /** Runs before each attempt. If it throws, the stream fails. */
-  nextRequest(): Uint8Array;
+  nextRequest(isNextTurn: boolean): Uint8Array;
+  /** Whether the current attempt may end for a moment, so that other tabs can use its connection. */
+  canResume?(): boolean;
   /** What it throws counts as a failure of the attempt, and is retried if it is retriable. */
   decode(bytes: Uint8Array): Message;
   /** True if the first message is all that is needed, so that a browser need not reserve a connection for it. */
@@ -44,10 +47,14 @@ export class ReconnectingStream {
   readonly #options: StreamOptions;
   readonly #deps: StreamDeps;
   readonly #closing = new AbortController();
+  /** Undefined for the default of a live stream, which leaves out the time offline. */
+  readonly #unavailableMs: number | undefined;
+  #isNextTurn = false;
   #hasConnected = false;
   #isTaken = false;
 
-  constructor(options: StreamOptions, deps: StreamDeps) {
+  constructor(options: StreamOptions, deps: StreamDeps, isLive = false) {
+    this.#unavailableMs = options.unavailableTimeoutMs ?? (isLive ? undefined : unavailableMsDefault);
     this.#options = options;
     this.#deps = deps;
   }
@@ -84,7 +91,7 @@ export class ReconnectingStream {
   /** Loads code that the owner needs. Returns undefined if the stream is closed first. */
   async load<Code extends object>(part: Part<Code>): Promise<Code | undefined> {
     try {
-      return await this.#deps.parts.load(part, { signal: this.#closing.signal });
+      return await this.#deps.parts.loadWhenOnline(part, this.#closing.signal, this.#unavailableMs);
     } catch (error) {
       if (this.isClosed) return undefined;
       throw error;
@@ -93,17 +100,20 @@ export class ReconnectingStream {
 
   /** Yields the messages of one attempt after another. It ends only when the stream is closed. */
   async *messages<Message>(call: StreamCall<Message>): AsyncGenerator<Message, void> {
-    const { clock, timers, random } = this.#deps.ports;
+    const { clock, timers, random, network } = this.#deps.ports;
     const { signal } = this.#closing;
     let failingSinceMs = clock.monotonicMs();
     for (let failures = 1; !signal.aborted; failures++) {
       const { error, hasResponded } = yield* this.#attempt(call);
       if (signal.aborted) return;
       if (hasResponded) [failures, failingSinceMs] = [1, clock.monotonicMs()];
+      if (this.#isNextTurn) continue;
       const delayMs = retryDelayMs(failures, error, random, backoff);
-      if (!this.#shouldRetry(error, clock.monotonicMs() + delayMs - failingSinceMs)) throw error;
+      const leftMs = this.#leftMs(failingSinceMs) - delayMs;
+      if (!this.#isPassing(error) || leftMs <= 0) throw error;
       this.#options.onRetry?.(error);
       await sleep(delayMs, timers, signal).catch(() => undefined);
+      await network?.nextTry(leftMs, signal);
     }
   }
 
@@ -116,7 +126,8 @@ export class ReconnectingStream {
   async *#attempt<Message>(
     call: StreamCall<Message>,
   ): AsyncGenerator<Message, { error: DomainError; hasResponded: boolean }> {
-    const request = call.nextRequest();
+    const request = call.nextRequest(this.#isNextTurn);
+    this.#isNextTurn = false;
     const channel = this.#deps.metadata.anyChannel();
     const { address } = channel;
     const attempt = new AbortController();
@@ -136,7 +147,12 @@ export class ReconnectingStream {
     this.#closing.signal.addEventListener('abort', end);
     let hasResponded = false;
     try {
-      const options = { signal: attempt.signal, onData, keepsSlot: call.isShort !== true };
+      let isTurnOver = false;
+      const offerTurnEnd = (): boolean => {
+        isTurnOver = !hasResponded || call.canResume?.() === true;
+        return isTurnOver;
+      };
+      const options = { signal: attempt.signal, onData, offerTurnEnd, keepsSlot: call.isShort !== true };
       for await (const bytes of channel.rawServerStream(call.method, request, options)) {
         if (attempt.signal.aborted) break;
         const message = call.decode(bytes);
@@ -146,6 +162,7 @@ export class ReconnectingStream {
         yield message;
         silentChecks = 0;
       }
+      this.#isNextTurn = isTurnOver;
       return { error: new DomainError('NOT_AVAILABLE', `${address} ended the stream early`), hasResponded };
     } catch (thrown) {
       return { error: toClientError(attempt.signal.aborted ? attempt.signal.reason : thrown), hasResponded };
@@ -155,13 +172,18 @@ export class ReconnectingStream {
     }
   }
 
+  #leftMs(failingSinceMs: number): number {
+    const { ports, timeoutMs } = this.#deps;
+    if (this.#hasConnected || waitsToOpen(ports, failingSinceMs, this.#unavailableMs))
+      return outageLeftMs(ports, failingSinceMs, this.#unavailableMs);
+    return outageLeftMs(ports, failingSinceMs, timeoutMs);
+  }
+
   /** Reads are safe to retry, so a connection that broke without a status from the gateway is retried too. */
-  #shouldRetry(error: DomainError, failingMs: number): boolean {
-    if (this.#hasConnected) {
-      return (error.retriable || error.outcomeUnknown) && failingMs < (this.#options.unavailableTimeoutMs ?? 120_000);
-    }
+  #isPassing(error: DomainError): boolean {
+    if (this.#hasConnected) return error.retriable || error.outcomeUnknown;
     // A busy gateway says when to try again. Any other limit would refuse a new query again.
     const isRefused = error.code === 'LIMIT_EXCEEDED' && error.retryAfterMs === undefined;
-    return error.retriable && !isRefused && failingMs < this.#deps.timeoutMs;
+    return error.retriable && !isRefused;
   }
 }

@@ -118,7 +118,7 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
     // Until its code has loaded, the worker holds no jobs and can end at once.
     this.#loop = { isSettled: true, stop: () => onEnd(), abort: () => undefined, end: onEnd };
     const code = deps.parts.loaded(queuePart);
-    if (code === undefined) deps.parts.load(queuePart, { signal: ending.signal }).then(start, onEnd);
+    if (code === undefined) deps.parts.loadWhenOnline(queuePart, ending.signal).then(start, onEnd);
     else start(code);
     if (signal !== undefined) this.#follow(signal);
   }

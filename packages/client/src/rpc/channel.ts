@@ -28,6 +28,11 @@ export function headersOf({ token, trace }: Pick<UnaryCall, 'token' | 'trace'>):
   return token ? { ...trace, authorization: `Bearer ${token}` } : trace;
 }
 
+/** Judges an RPC by its name, because few of them declare an idempotency level. */
+export function onlyReads(method: string): boolean {
+  return /^(Get|List|Fetch|Find|Describe|WhoAmI)/.test(method);
+}
+
 export interface UnaryCall extends CallCredentials {
   /** The context of the call's span, if it has one. */
   readonly trace?: TraceHeaders | undefined;
@@ -42,6 +47,10 @@ export interface ServerStreamCall extends CallCredentials {
   readonly onData?: (() => void) | undefined;
   /** The stream is costly to resume, so a browser that is short of connections must not make it take turns. */
   readonly keepsSlot?: boolean | undefined;
+  /** Asks such a stream whether it could resume now. If it returns true, the stream is ended. */
+  readonly offerTurnEnd?: (() => boolean) | undefined;
+  /** Whether the first response contains a denial, in which case a new token may reopen the stream. */
+  readonly isDenial?: ((response: Uint8Array) => boolean) | undefined;
 }
 
 export interface Channel {

@@ -5,7 +5,14 @@
  * `isOutcomeUnknown` is the only place that decides whether a failed write may have happened.
  */
 import { Code, ConnectError } from '@connectrpc/connect';
-import { DomainError, type DomainErrorOptions, type ErrorName, errorName, isDomainError } from '@fleetmq/shared';
+import {
+  DomainError,
+  type DomainErrorOptions,
+  type ErrorName,
+  errorName,
+  errorNumber,
+  isDomainError,
+} from '@fleetmq/shared';
 import { fromConnectError } from '@fleetmq/shared/connect-errors';
 import { describeThrown, propertyOf } from '../values/thrown.ts';
 
@@ -30,7 +37,10 @@ export function toClientError(thrown: unknown): DomainError {
   if (isDomainError(thrown)) return thrown;
   if (thrown instanceof ConnectError) {
     // fetch reports every network error as a TypeError, even if the request was sent (https://fetch.spec.whatwg.org).
-    if (thrown.code === Code.Unknown && propertyOf(thrown.cause, 'name') === 'TypeError') {
+    // Cloudflare Workers throw a plain Error that is marked as retryable.
+    const isNetworkError =
+      propertyOf(thrown.cause, 'name') === 'TypeError' || propertyOf(thrown.cause, 'retryable') === true;
+    if (thrown.code === Code.Unknown && isNetworkError) {
       const text = `no response (${thrown.rawMessage}): the gateway is unreachable, its certificate is not trusted, or its cors.origins does not include this origin`;
       return new DomainError('NOT_AVAILABLE', text, { cause: thrown, outcomeUnknown: true });
     }
@@ -75,6 +85,10 @@ export function errorOfResult(result: WireResult, what: string): DomainError | u
   if (result.retriable === true || code === 'UNAUTHENTICATED') options.retriable = true;
   if (result.retryAfter !== undefined) options.retryAfterMs = durationMs(result.retryAfter);
   return new DomainError(code, `${what}: ${result.errorMessage === '' ? code : result.errorMessage}`, options);
+}
+
+export function isDenied({ errorCode }: Partial<WireResult>): boolean {
+  return errorCode === errorNumber('UNAUTHORIZED');
 }
 
 /** Returns a successful response body, and throws the error of a failed one. */

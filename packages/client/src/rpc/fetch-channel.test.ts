@@ -42,7 +42,7 @@ const calls = {
 
 async function outcomeOf(open, call, response) {
   let request: unknown;
-  const channel = open(async (url, { headers, signal, ...init }) => {
+  const channel = open(async (url, { headers, signal, redirect: _, ...init }) => {
     request = { url, ...init, headers: [...headers] };
     return response(signal);
   });
@@ -74,6 +74,20 @@ for (const [name, transport, type, ok, failed] of protocols) {
     for (const [label, response] of Object.entries(responses)) {
       for (const [kind, call] of Object.entries(calls)) await compare(call, response, `${kind} ${label}`);
     }
+  });
+
+  test(`${name}: a redirect is refused, and not followed`, async () => {
+    for (const response of [Response.redirect(baseUrl, 307), { type: 'opaqueredirect', status: 0 }]) {
+      const channel = ours(async (_url, { redirect }) => (redirect === 'manual' ? response : assert.fail(redirect)));
+      for (const call of Object.values(calls)) await assert.rejects(call(channel), /never follows/);
+    }
+  });
+
+  test(`${name}: a network error of Cloudflare Workers is retriable`, async () => {
+    const channel = ours(() =>
+      Promise.reject(Object.assign(new Error('Network connection lost.'), { retryable: true })),
+    );
+    await assert.rejects(calls.unary(channel), { code: 'NOT_AVAILABLE', retriable: true });
   });
 
   test(`${name}: deadlines and signals`, async () => {

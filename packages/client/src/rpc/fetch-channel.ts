@@ -5,7 +5,7 @@
 import { type DescMethodServerStreaming, type DescMethodUnary, fromBinary } from '@bufbuild/protobuf';
 import { Code, ConnectError } from '@connectrpc/connect';
 import { createDeadlineSignal, createLinkedAbortController, createMethodUrl } from '@connectrpc/connect/protocol';
-import { concatBytes, type DomainError } from '@fleetmq/shared';
+import { concatBytes, DomainError } from '@fleetmq/shared';
 import {
   type Channel,
   encodeRequest,
@@ -31,11 +31,16 @@ export function createFetchChannel(address: string, protocol: WebProtocol, fetch
     try {
       const response = await fetch(createMethodUrl(address, method), {
         method: 'POST',
-        redirect: 'error',
+        // Cloudflare Workers do not accept 'error'.
+        redirect: 'manual',
         headers: protocol.headers(kind, timeoutMs, headersOf(call)),
         body: protocol.body(kind, ArrayBuffer.isView(request) ? request : concatBytes(request)) as BodyInit,
         signal,
       });
+      if (response.type === 'opaqueredirect' || (response.status >= 300 && response.status < 400)) {
+        const text = `${address} responded with a redirect, which the client never follows: use the gateway's final URL`;
+        throw new DomainError('NOT_AVAILABLE', text, { outcomeUnknown: true });
+      }
       for await (const message of protocol.read(kind, call.onData ? watched(response, call.onData) : response)) {
         yield message;
         if (signal.aborted) throw signal.reason;

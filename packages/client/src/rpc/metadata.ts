@@ -256,6 +256,7 @@ export class Metadata {
     try {
       // A gateway responds from its own copy of the metadata.
       return await this[this.viaGateway ? 'call' : 'hedgedCall']({}, async (channel, call) => {
+        const sentAtMs = ports.clock.wallMs();
         const seen = { clusterId: this.#clusterId, minMetadataVersion: this.#version };
         const response = await channel.unary(
           MetadataService.method.getTopicMetadata,
@@ -266,6 +267,7 @@ export class Metadata {
         if (response.clusterId === seen.clusterId && response.metadataVersion < seen.minMetadataVersion) {
           throw new DomainError('NOT_AVAILABLE', `${channel.address} has not caught up with the metadata`);
         }
+        ports.gatewayClock?.compare(Number(response.gatewayTimeMs), sentAtMs);
         return this.#learn(name, response);
       });
     } finally {

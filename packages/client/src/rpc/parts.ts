@@ -10,10 +10,11 @@ import type { CallBounds } from '../options/call-bounds.ts';
 import { is, isPlainObject, timerMsMax } from '../options/check-options.ts';
 import { describeThrown } from '../values/thrown.ts';
 import { toClientError, withOutcome } from './errors.ts';
+import { keepOpening } from './outages.ts';
 import type { ClientPorts } from './ports.ts';
 import { withDeadline, withRetries } from './retry.ts';
 
-type PartName = 'admin' | 'load' | 'producer' | 'query' | 'queue' | 'table';
+type PartName = 'admin' | 'auth' | 'load' | 'producer' | 'query' | 'queue' | 'table';
 export type LoadedParts = Record<PartName, object>;
 
 export interface Part<Code extends object> {
@@ -49,7 +50,7 @@ export class Parts {
       const { timeoutMs = this.#timeoutMs, signal } = bounds;
       const attempt = async (left: CallBounds): Promise<void> => {
         // Some browsers never repeat a failed import. An offline one may still reach a local server, so this asks.
-        if (globalThis.navigator?.onLine === false) await this.#ping?.(left);
+        if (globalThis.navigator?.onLine === false || this.#ports.network?.isOffline) await this.#ping?.(left);
         await withDeadline(this.#import(part), `loading the client's ${part.name} code`, this.#ports.timers, left);
       };
       try {
@@ -59,6 +60,21 @@ export class Parts {
       }
     }
     return this.loaded(part) as Code;
+  }
+
+  /** Like `load`, for a feed or a worker, which waits for the network. A dead one shows only when a call fails. */
+  async loadWhenOnline<Code extends object>(
+    part: Part<Code>,
+    signal: AbortSignal,
+    unavailableTimeoutMs?: number,
+  ): Promise<Code> {
+    return (
+      this.loaded(part) ??
+      (await keepOpening(this.#ports, unavailableTimeoutMs, signal, async () => {
+        if (this.#ports.network?.hasOwnTimeout === false) await this.#ping?.({ signal });
+        return await this.load(part, { signal });
+      }))
+    );
   }
 
   /**

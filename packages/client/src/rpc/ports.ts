@@ -3,6 +3,9 @@
  * browsers; a simulation supplies its own.
  */
 import { type Clock, type Random, seededRandom, type Timers } from '@fleetmq/shared';
+import type { CallBounds } from '../options/call-bounds.ts';
+import type { GatewayClock } from './gateway-clock.ts';
+import type { Network } from './network.ts';
 import type { CallHooks } from './tracing-hooks.ts';
 
 export interface ClientPorts {
@@ -19,7 +22,28 @@ export interface ClientPorts {
   readonly onExit?: (listener: () => void) => () => void;
   /** Absent unless the application has turned tracing on. */
   readonly tracing?: CallHooks | undefined;
+  /** Present in the web client. */
+  readonly network?: Network | undefined;
+  /** Returns what shares the connections to a gateway, in a browser without TLS: see `TabConnections`. */
+  readonly tabsOf?: (address: string) => { hold(): () => void; isCrowded(more?: number): boolean } | undefined;
+  /** Absent if the application supplies the clock. */
+  readonly gatewayClock?: GatewayClock | undefined;
+  /** Present if the client has a token function. */
+  readonly denials?: Denials | undefined;
 }
+
+/** Gets a new token after a denial, because the application may have granted more since it issued the last one. */
+export interface Denials {
+  /** Call it before sending a request. */
+  mark(): number;
+  /** Resolves with whether there is a token that was requested after `mark`, so that one retry is worthwhile. */
+  renew(mark: number, bounds: CallBounds): Promise<boolean>;
+  /** Reports that such a retry was allowed. */
+  noteAllowed(): void;
+}
+
+/** Created on first use, because Cloudflare Workers have no random values while a module loads. */
+let seeded: Random | undefined;
 
 export const ambientPorts: Omit<ClientPorts, 'tracing'> = {
   clock: {
@@ -37,7 +61,10 @@ export const ambientPorts: Omit<ClientPorts, 'tracing'> = {
     },
   },
   random: {
-    next: seededRandom(crypto.getRandomValues(new Uint32Array(1))[0] as number).next,
+    next() {
+      seeded ??= seededRandom(crypto.getRandomValues(new Uint32Array(1))[0] as number);
+      return seeded.next();
+    },
     // IDs must be unique across all clients of a cluster, which needs more than a 32-bit seed.
     bytes: (length) => crypto.getRandomValues(new Uint8Array(length)),
   },

@@ -71,13 +71,14 @@ export async function awaitRetry(
     readonly attempt: number;
     readonly deadlineMs: number;
   },
-  { clock, timers, random }: ClientPorts,
+  { clock, timers, random, network }: ClientPorts,
 ): Promise<void> {
   const delayMs = retryDelayMs(retry.attempt, error, random, retry.backoff);
   // The comparison is negated so that a NaN deadline counts as expired.
   if (!error.retriable || !(clock.monotonicMs() + delayMs < retry.deadlineMs)) throw error;
   await retry.onRetry?.(error);
   await sleep(delayMs, timers, retry.signal);
+  if (network !== undefined) await network.nextTry((retry.deadlineMs - clock.monotonicMs()) / 2, retry.signal);
   // The process may have been suspended, and a call this late could undo changes made in the meantime.
   if (clock.monotonicMs() >= retry.deadlineMs) throw error;
 }

@@ -37,7 +37,7 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
     consumerRoutes({ ...ports, ...node, bounds, http1MemberMs: limits['http1-member-ms'] }),
     keyRoutes(node),
     messageRoutes(node, bounds),
-    typedRoutes(MetadataService, metadataRoutes(metadata)),
+    typedRoutes(MetadataService, metadataRoutes({ ...metadata, gatewayClock: ports.clock })),
     queueRoutes({ ...ports, ...node, bounds }),
     monitoringRoutes(node.upstreams),
     backupRoutes(node.upstreams),

@@ -11,12 +11,13 @@ import { DomainError, formatTopicPartition, randomId } from '@fleetmq/shared';
 import type { CallBounds } from '../../options/call-bounds.ts';
 import { toClientError } from '../../rpc/errors.ts';
 import type { PartitionRef } from '../../rpc/offsets.ts';
+import { outageLeftMs } from '../../rpc/outages.ts';
 import type { ClientPorts } from '../../rpc/ports.ts';
 import type { GroupCalls, GroupMemberRef, JoinOptions, Membership } from './calls.ts';
 
 export interface GroupMemberOptions extends Omit<JoinOptions, 'memberId'> {
   /** How long the group may be unreachable while this member is trying to join. */
-  readonly unavailableTimeoutMs: number;
+  readonly unavailableTimeoutMs: number | undefined;
   /** The timeout for LeaveGroup, including the wait for a call that is already in flight. */
   readonly leaveTimeoutMs: number;
 }
@@ -211,7 +212,8 @@ export class GroupMember {
       this.#endRenewals();
       return true;
     }
-    const isOutOfReach = this.#ref === undefined && this.#silentMs > this.#options.unavailableTimeoutMs;
+    const leftMs = outageLeftMs(this.#ports, this.#answeredAtMs, this.#options.unavailableTimeoutMs);
+    const isOutOfReach = this.#ref === undefined && leftMs < 0;
     if (!isRemoved && error.retriable && !isOutOfReach) {
       this.#heartbeatMs = retryMs;
       return true;
@@ -220,11 +222,6 @@ export class GroupMember {
     this.#events.onFailed(error);
     this.#endRenewals();
     return false;
-  }
-
-  /** The time since the last response, or since the start if there has been none. */
-  get #silentMs(): number {
-    return this.#ports.clock.monotonicMs() - this.#answeredAtMs;
   }
 
   /** Waits until the next call is due. */

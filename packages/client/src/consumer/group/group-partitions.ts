@@ -9,6 +9,7 @@ import { DomainError, isGone, type Offset, pause, type Timer } from '@fleetmq/sh
 import type { CallBounds } from '../../options/call-bounds.ts';
 import { cancelled, toClientError } from '../../rpc/errors.ts';
 import type { PartitionRef } from '../../rpc/offsets.ts';
+import { outageLeftMs, unavailableMsDefault } from '../../rpc/outages.ts';
 import { retryDelayMs, sleep } from '../../rpc/retry.ts';
 import { sharedAbortController } from '../../rpc/signals.ts';
 import { Emitter } from '../emitter.ts';
@@ -251,7 +252,7 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
    */
   async #place(entries: readonly HeldPartition[]): Promise<void> {
     const { clock, timers } = this.#deps.ports;
-    const endMs = clock.monotonicMs() + this.#settings.unavailableTimeoutMs;
+    const sinceMs = clock.monotonicMs();
     let hasGone = false;
     for (;;) {
       // A revoked partition also needs a start offset, or its next owner would mistake it for a new partition.
@@ -265,7 +266,8 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
         const error = toClientError(thrown);
         const isLost = this.#isTopicLost(error);
         hasGone ||= isLost;
-        if (!(isLost || error.retriable) || clock.monotonicMs() >= endMs) throw error;
+        const leftMs = outageLeftMs(this.#deps.ports, sinceMs, this.#settings.unavailableTimeoutMs);
+        if (!(isLost || error.retriable) || leftMs <= 0) throw error;
         this.#member.beat();
         await sleep(goneRetryMs, timers, this.#reader.signal);
       }
@@ -273,7 +275,11 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
   }
 
   async #begin(entries: readonly HeldPartition[]): Promise<void> {
-    const bounds = this.#reader.bounds({ timeoutMs: this.#settings.unavailableTimeoutMs });
+    const { unavailableTimeoutMs: retryMs = unavailableMsDefault } = this.#settings;
+    // `#place` retries. A request into a dead network must not use up much of an unlimited timeout.
+    const isLimited =
+      Number.isFinite(retryMs) && (this.#settings.unavailableTimeoutMs !== undefined || !this.#deps.ports.network);
+    const bounds = this.#reader.bounds(isLimited ? { timeoutMs: retryMs } : {});
     const refs = entries.map(({ ref }) => ref);
     this.#reader.expect(refs);
     const places = await this.#places.of(refs, bounds);
@@ -282,7 +288,7 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
     // The retries keep these positions. Once the other partitions are committed, a late one would look newly added.
     await startByLeader(this.#deps.metadata, targets, {
       signal: bounds.signal,
-      retryMs: bounds.timeoutMs,
+      retryMs,
       isWanted: ({ entry }) => this.#isHeld(entry),
       lookUp: (asked, signal) => this.#lookUp(asked, signal),
       start: (found, isPartial) => {

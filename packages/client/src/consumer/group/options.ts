@@ -91,7 +91,7 @@ export interface GroupSettings {
   readonly closeTimeoutMs: number;
   /** The timeout of each call that `close` makes. */
   readonly leaveTimeoutMs: number;
-  readonly unavailableTimeoutMs: number;
+  readonly unavailableTimeoutMs: number | undefined;
 }
 
 /** The default of the brokers' `groups.rebalance-timeout-max-ms`. */
@@ -152,7 +152,7 @@ export function groupSettingsOf(options: GroupConsumerOptions<unknown, unknown>)
     rebalanceTimeoutMs,
     closeTimeoutMs: options.closeTimeoutMs ?? 30_000,
     leaveTimeoutMs: options.closeTimeoutMs ?? 5000,
-    unavailableTimeoutMs: options.unavailableTimeoutMs ?? 120_000,
+    unavailableTimeoutMs: options.unavailableTimeoutMs,
   };
 }
 

@@ -1,0 +1,106 @@
+/** Adapts a channel to a browser, which has few connections for all its clients, and can change networks at any time. */
+import { createLinkedAbortController } from '@connectrpc/connect/protocol';
+import { DomainError } from '@fleetmq/shared';
+import { type Channel, onlyReads, type UnaryCall } from './channel.ts';
+import { ambientPorts, type ClientPorts } from './ports.ts';
+import { StreamSlots } from './stream-slots.ts';
+import { TabConnections } from './tab-connections.ts';
+
+interface Limits {
+  readonly slots: StreamSlots;
+  readonly tabs: TabConnections | undefined;
+}
+
+const limitsByOrigin = new Map<string, Limits>();
+const stallMs = 5000;
+
+/**
+ * The event also fires for a page that enters the back/forward cache; if it returns, its members rejoin their groups.
+ */
+export function onPageHide(listener: () => void): () => void {
+  globalThis.addEventListener?.('pagehide', listener);
+  return () => globalThis.removeEventListener?.('pagehide', listener);
+}
+
+/**
+ * Without TLS a browser uses HTTP/1.1, with six connections per host. With TLS it uses one HTTP/2 connection, with 100
+ * or so streams. Returns undefined outside browsers, where `fetch` has no such limits.
+ */
+export function limitsOf(baseUrl: string): Limits | undefined {
+  if (!('document' in globalThis || 'WorkerNavigator' in globalThis)) return undefined;
+  const { origin, protocol } = new URL(baseUrl);
+  const limits = limitsByOrigin.get(origin) ?? {
+    slots: new StreamSlots(protocol === 'http:' ? 4 : 64, ambientPorts.timers),
+    tabs: protocol === 'http:' ? joinTabs(origin, { ...ambientPorts, onExit: onPageHide }) : undefined,
+  };
+  limitsByOrigin.set(origin, limits);
+  return limits;
+}
+
+function joinTabs(origin: string, ports: ClientPorts): TabConnections | undefined {
+  if (!('BroadcastChannel' in globalThis)) return undefined;
+  const channel: BroadcastChannel & { unref?(): void } = new BroadcastChannel(`fleetmq connections ${origin}`);
+  const tabs = new TabConnections(channel, ports);
+  // Node's would keep a test with an imitated DOM from exiting.
+  channel.unref?.();
+  return tabs;
+}
+
+export function browserChannel(channel: Channel): Channel {
+  const limits = limitsOf(channel.address);
+  if (limits === undefined) return channel;
+  const { slots, tabs } = limits;
+  let hasWarned = false;
+
+  /** Tabs of other origins, and queries that cannot take turns, can still occupy every connection. */
+  function warnOfStall(): void {
+    const advice = 'if other tabs occupy all six connections, close some or use https://';
+    if (!hasWarned) console.warn(`fleetmq: no response from ${channel.address} for ${stallMs} ms: ${advice}`);
+    hasWarned = true;
+  }
+
+  function unary<Response>(
+    name: string,
+    call: UnaryCall,
+    run: (call: UnaryCall) => Promise<Response>,
+  ): Promise<Response> {
+    // Hidden tabs end their overdue turns when they receive this.
+    if (tabs?.isCrowded()) tabs.announce();
+    const mayWait = name === 'PollJobs' || name === 'AwaitJobs';
+    const timer = tabs && !mayWait ? ambientPorts.timers.after(stallMs, warnOfStall) : undefined;
+    const ending = untilNetworkChanges(call.signal, () => mayWait || onlyReads(name));
+    return run({ ...call, signal: ending.signal }).finally(() => {
+      timer?.cancel();
+      ending.abort();
+    });
+  }
+
+  return {
+    address: channel.address,
+    unary: (method, request, call) => unary(method.name, call, (linked) => channel.unary(method, request, linked)),
+    rawUnary: (method, request, call) =>
+      unary(method.name, call, (linked) => channel.rawUnary(method, request, linked)),
+    rawServerStream(method, request, call) {
+      const { offerTurnEnd = () => call.keepsSlot !== true } = call;
+      async function* open(signal: AbortSignal): AsyncGenerator<Uint8Array> {
+        const ending = untilNetworkChanges(signal, offerTurnEnd);
+        try {
+          yield* channel.rawServerStream(method, request, { ...call, signal: ending.signal });
+        } finally {
+          ending.abort();
+        }
+      }
+      return slots.run(call, (signal) => tabs?.run({ ...call, signal, offerTurnEnd }, open) ?? open(signal));
+    },
+  };
+}
+
+/** A call from before an `online` event is probably dead, which could take a minute to show. Abort the result after the call. */
+function untilNetworkChanges(signal: AbortSignal | undefined, canRepeat: () => boolean): AbortController {
+  const ending = createLinkedAbortController(signal);
+  const onOnline = (): void => {
+    if (canRepeat()) ending.abort(new DomainError('NOT_AVAILABLE', 'the network has changed'));
+  };
+  globalThis.addEventListener?.('online', onOnline, { signal: ending.signal });
+  return ending;
+}

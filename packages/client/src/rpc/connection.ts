@@ -1,0 +1,89 @@
+/** Derives the state of a client's connection from the outcomes of its calls. It sends nothing itself. */
+import { connectionFaultOf } from '@fleetmq/shared';
+import type { Channel, StreamingChannel } from './channel.ts';
+import { toClientError } from './errors.ts';
+
+export type ConnectionState = 'connecting' | 'connected' | 'reconnecting' | 'closed';
+
+export class Connection {
+  #state: ConnectionState = 'connecting';
+  /** The servers whose last call got a response. One is enough. */
+  readonly #reached = new Set<string>();
+  readonly #listeners = new Set<(state: ConnectionState) => void>();
+
+  get state(): ConnectionState {
+    return this.#state;
+  }
+
+  /** The listener must not throw. Returns a function that removes it. */
+  onChange(listener: (state: ConnectionState) => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  lose(): void {
+    this.#reached.clear();
+    if (this.#state === 'connected') this.#set('reconnecting');
+  }
+
+  close(): void {
+    this.#set('closed');
+  }
+
+  watch(channel: Channel): Channel {
+    const { address } = channel;
+    let responses = 0;
+    const hear = <Response>(response: Response): Response => {
+      responses++;
+      this.#reached.add(address);
+      this.#set('connected');
+      return response;
+    };
+    const fail = (thrown: unknown, signal: AbortSignal | undefined, responsesBefore: number): never => {
+      const { code, retriable, outcomeUnknown } = toClientError(thrown);
+      // A watchdog aborts a silent stream with NOT_AVAILABLE.
+      const isLost = signal?.aborted
+        ? code === 'NOT_AVAILABLE'
+        : outcomeUnknown || code === 'SHUTTING_DOWN' || connectionFaultOf(thrown) !== undefined;
+      const isOnlySlow = code === 'TIMEOUT' && responses > responsesBefore;
+      if (isLost && !isOnlySlow && this.#reached.delete(address) && this.#reached.size === 0) this.lose();
+      // A server that is starting or overloaded refuses calls as retriable, which does not end an outage.
+      if (!(isLost || retriable || signal?.aborted || code === 'INVALID_REQUEST')) hear(undefined);
+      throw thrown;
+    };
+    const unary = <Response>(called: Promise<Response>, signal: AbortSignal | undefined): Promise<Response> => {
+      const before = responses;
+      return called.then(hear, (thrown) => fail(thrown, signal, before));
+    };
+    async function* stream(messages: AsyncIterable<Uint8Array>, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+      try {
+        for await (const message of messages) yield hear(message);
+      } catch (thrown) {
+        fail(thrown, signal, responses);
+      }
+    }
+    const rawBidi: StreamingChannel['rawBidi'] = (method, call) => {
+      const opened = (channel as StreamingChannel).rawBidi(method, call);
+      return {
+        send: (message) => opened.send(message),
+        end: () => opened.end(),
+        responses: stream(opened.responses, call.signal),
+        isExpiring: () => opened.isExpiring?.() ?? false,
+      };
+    };
+    return {
+      address,
+      unary: (method, request, call) => unary(channel.unary(method, request, call), call.signal),
+      rawUnary: (method, request, call) => unary(channel.rawUnary(method, request, call), call.signal),
+      rawServerStream: (method, request, call) => stream(channel.rawServerStream(method, request, call), call.signal),
+      hasRoomForBidi: () => channel.hasRoomForBidi?.() ?? true,
+      ...(channel.rawBidi !== undefined && { rawBidi }),
+    };
+  }
+
+  #set(state: ConnectionState): void {
+    if (this.#state === state || this.#state === 'closed') return;
+    this.#state = state;
+    for (const listener of [...this.#listeners]) listener(state);
+  }
+}

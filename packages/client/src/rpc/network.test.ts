@@ -1,0 +1,111 @@
+/** The web client's retries on virtual time, with a gateway that is a function. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { create } from '@bufbuild/protobuf';
+import { DomainError } from '@fleetmq/shared';
+import { Client } from '../client.ts';
+import { allParts } from '../node/all-parts.ts';
+import { TestTime } from '../testing/test-time.ts';
+import { createChannelPool } from './channel.ts';
+
+function setUp({ time = new TestTime(), canGoOffline = true, ...options } = {}) {
+  const gateway = { isUp: true, attempts: 0, refusal: undefined };
+  const unary = async ({ output }) => {
+    gateway.attempts++;
+    if (!gateway.isUp) throw new DomainError('NOT_AVAILABLE', 'no response', { outcomeUnknown: true });
+    return create(output, { expiresIn: { seconds: 10n } });
+  };
+  async function* rawServerStream(method) {
+    await unary(method);
+    if (gateway.refusal) throw gateway.refusal;
+    yield new Uint8Array();
+  }
+  const pool = createChannelPool((address) => ({ address, unary, rawServerStream }));
+  const entrance = { kind: 'gateway', urls: ['https://gateway'] };
+  const client = new Client(options, { entrance, pool, ports: time, parts: allParts, canGoOffline });
+  function open(more) {
+    const feed = { outcome: 'pending', atMs: 0 };
+    const settle = (outcome) => Object.assign(feed, { outcome, atMs: time.clock.monotonicMs() });
+    client
+      .events({ topic: 't', ...more })
+      [Symbol.asyncIterator]()
+      .next()
+      .then(
+        ({ value }) => settle(value.type),
+        ({ code }) => settle(code),
+      );
+    return feed;
+  }
+  return { time, gateway, client, open };
+}
+
+for (const [name, options, feedOptions, expected] of [
+  ['the defaults of the web client', {}, {}, 'connected'],
+  ["the client's own timeout", { timeoutMs: 5000 }, {}, 'NOT_AVAILABLE'],
+  ["the feed's own timeout", {}, { unavailableTimeoutMs: 5000 }, 'NOT_AVAILABLE'],
+  ["Node's defaults", { canGoOffline: false }, {}, 'NOT_AVAILABLE'],
+  ['Infinity in Node', { canGoOffline: false }, { unavailableTimeoutMs: Infinity }, 'connected'],
+]) {
+  test(`a feed that is opened offline, with ${name}`, async () => {
+    const { time, gateway, client, open } = setUp(options);
+    const states = [client.connectionState];
+    client.on('connection', (state) => states.push(state));
+    client.on('connection', () => states.push('removed'))();
+    await client.ping();
+    gateway.isUp = false;
+    const feed = open(feedOptions);
+    await time.pass(600_000);
+    gateway.isUp = true;
+    await time.pass(11_000);
+    assert.equal(feed.outcome, expected);
+    await client.ping();
+    await client.close();
+    assert.deepEqual(states, ['connecting', 'connected', 'reconnecting', 'connected', 'closed']);
+  });
+}
+
+test('the default timeout runs if the gateway has never responded, or responds with errors', async () => {
+  for (const isUp of [false, true]) {
+    const { time, gateway, client, open } = setUp();
+    await time.pass(1000);
+    Object.assign(gateway, { isUp, refusal: new DomainError('NOT_AVAILABLE', 'no leader') });
+    if (isUp) await client.ping();
+    const feed = open();
+    await time.pass(121_000);
+    assert.equal(feed.outcome, 'NOT_AVAILABLE');
+  }
+});
+
+test("a token function's two minutes do not run offline", async () => {
+  for (const [token, expected] of [
+    ['valid', 'connected'],
+    ['', 'INVALID_CONFIG'],
+  ]) {
+    let result = 'first';
+    const { time, gateway, client, open } = setUp({ auth: { token: () => result } });
+    await client.ping();
+    await time.pass(20_000);
+    [gateway.isUp, result] = [false, ''];
+    const feed = open({ unavailableTimeoutMs: Infinity });
+    await time.pass(600_000);
+    assert.equal(feed.outcome, 'pending');
+    [gateway.isUp, result] = [true, token];
+    await time.pass(150_000);
+    assert.equal(feed.outcome, expected);
+  }
+});
+
+test('the pages of a restarted server try rarely, and return gradually', async () => {
+  const time = new TestTime();
+  const pages = Array.from({ length: 200 }, () => setUp({ time }));
+  await Promise.all(pages.map(({ client }) => client.ping()));
+  for (const { gateway } of pages) gateway.isUp = false;
+  const feeds = pages.map(({ open }) => open());
+  await time.pass(10_000);
+  for (const { gateway } of pages) gateway.isUp = true;
+  await time.pass(11_000);
+  assert.ok(feeds.every(({ outcome }) => outcome === 'connected'));
+  assert.ok(pages.every(({ gateway }) => gateway.attempts < 15));
+  for (const { length } of Map.groupBy(feeds, ({ atMs }) => Math.floor(atMs / 1000)).values())
+    assert.ok(length < 60, `${length}`);
+});
