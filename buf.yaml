@@ -29,6 +29,7 @@ lint:
       - proto/broker/replication.proto
       - proto/client/auth.proto
       - proto/client/consumer.proto
+      - proto/client/keys.proto
       - proto/client/producer.proto
       - proto/controller/cluster.proto
       - proto/controller/raft.proto

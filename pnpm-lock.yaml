@@ -168,9 +168,15 @@ importers:
 
   bench:
     dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
       '@fleetmq/client':
         specifier: workspace:*
         version: link:../packages/client
+      '@fleetmq/gen':
+        specifier: workspace:*
+        version: link:../gen
       '@fleetmq/kafka':
         specifier: workspace:*
         version: link:../packages/kafka
@@ -947,6 +953,9 @@ importers:
       '@connectrpc/connect':
         specifier: 'catalog:'
         version: 2.2.0(@bufbuild/protobuf@2.17.0)
+      '@connectrpc/connect-node':
+        specifier: 'catalog:'
+        version: 2.2.0(@bufbuild/protobuf@2.17.0)(@connectrpc/connect@2.2.0(@bufbuild/protobuf@2.17.0))
       '@connectrpc/connect-web':
         specifier: 'catalog:'
         version: 2.2.0(@bufbuild/protobuf@2.17.0)(@connectrpc/connect@2.2.0(@bufbuild/protobuf@2.17.0))

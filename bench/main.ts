@@ -2,6 +2,7 @@
  * `npm run bench` measures the product on this machine, with real processes on a real disk. docs/benchmarks.md describes
  * the suites and the options.
  */
+
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -14,6 +15,7 @@ import { endChildren } from './processes.ts';
 import { say } from './say.ts';
 import { runSuite, type SuiteOptions } from './suite.ts';
 import { suites } from './suites.ts';
+import { visitorsSuite } from './visitors/suite.ts';
 
 const { values: flags } = parseArgs({
   options: {
@@ -28,7 +30,8 @@ const { values: flags } = parseArgs({
     update: { type: 'boolean', default: false },
   },
 });
-const names = [...suites.map(({ name }) => name), 'all', 'plots', 'ci'];
+const named = [...suites, visitorsSuite];
+const names = [...named.map(({ name }) => name), 'all', 'plots', 'ci'];
 if (!names.includes(flags.suite)) throw new Error(`there is no suite "${flags.suite}": ${names.join(', ')}`);
 
 const only = flags.only.split(',').filter((part) => part !== '');
@@ -60,7 +63,7 @@ else if (flags.suite === 'plots') writePages();
 else await measure();
 
 async function measure(): Promise<void> {
-  const selected = suites.filter(({ name }) => flags.suite === 'all' || flags.suite === name);
+  const selected = flags.suite === 'all' ? suites : named.filter(({ name }) => flags.suite === name);
   const known = selected.flatMap(({ cases, extraCases = [] }) => [...cases, ...extraCases]).map(({ name }) => name);
   for (const name of only)
     if (!known.includes(name)) throw new Error(`no case is named "${name}": ${known.join(', ')}`);

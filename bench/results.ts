@@ -18,7 +18,7 @@ export interface Measurement {
 export type Row = Comparison | Measurement;
 
 export interface Rounds {
-  /** Every round has the same rows in the same order. */
+  /** Every round has the same rows in the same order. The first may have more after them. */
   readonly rounds: readonly (readonly Row[])[];
   readonly jvmWarmUp?: readonly Pass[];
   /** The versions of other systems. */
@@ -51,7 +51,7 @@ export function saveReport(directory: string, suite: string, report: SuiteReport
 /** Returns each row's samples from all rounds. */
 export function samplesOf({ rounds }: Rounds): (readonly [Row, ...Row[]])[] {
   const [first = [], ...others] = rounds;
-  return first.map((row, index) => [row, ...others.map((round) => round[index] as Row)]);
+  return first.map((row, index) => [row, ...others.flatMap((round) => round[index] ?? [])]);
 }
 
 export function valuesIn(samples: readonly Row[], column: string): number[] {

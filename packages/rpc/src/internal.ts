@@ -1,3 +1,6 @@
 /** For FleetMQ's own packages. These names may change in any release. */
+
+export { piecesOf } from './lane/frames.ts';
+export { retireConnection, whenClosed } from './server/connection.ts';
 export { isEndedByServer } from './server/server-ends.ts';
 export { isTestedNode, testedNodeVersions } from './tested-node.ts';

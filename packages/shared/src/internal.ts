@@ -1,3 +1,4 @@
 /** Internal to FleetMQ's own packages. Any release may change or remove these names. */
 export * from './end-users.ts';
+export * from './limit-log.ts';
 export * from './unchanged-keys.ts';

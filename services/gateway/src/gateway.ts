@@ -4,6 +4,7 @@
  * (shell/node.ts), the ops listener and the client listener. It is ready from the first metadata for as long as it
  * supports the cluster's feature levels, and shuts down in reverse order.
  */
+
 import { addMetadataMetrics } from '@fleetmq/metadata/link';
 import { ProcessEvaluator } from '@fleetmq/query/process';
 import {
@@ -26,6 +27,7 @@ import {
   releaseVersion,
   type Timers,
 } from '@fleetmq/shared';
+import { LimitLog } from '@fleetmq/shared/internal';
 import {
   addProcessMetrics,
   checkOidcSettings,
@@ -111,11 +113,11 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
     idleBytesMax: config.limits['idle-buffer-bytes'],
     allocate: (length) => Buffer.allocUnsafeSlow(length),
   });
-  const { pool, subscriptionPool } = openPools(config, security, buffers, stack);
+  const calls = callOptionsOf(config, ports, buffers);
+  const { pool, subscriptionPool } = openPools(config, security, calls, stack);
   const { 'evaluation-ms': deadlineMs, 'heap-bytes': heapBytes } = config.query;
   // A real process runs on real time, even if a test advances the gateway's clock.
   const evaluator = stack.use(new ProcessEvaluator({ timers: nodeTimers, logger, deadlineMs, heapBytes }));
-  const local = { buffers, callsMax: config.limits['calls-per-broker'] };
   const node = stack.use(
     createGatewayNode(config, {
       ...ports,
@@ -124,8 +126,8 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
         processChecker({ owner: 'gateway', heapBytes: config.schemas['heap-bytes'], timers: nodeTimers, logger }),
       ),
       onWrite: countWrites(metrics, 'fleetmq_gateway'),
-      transportAt: preferLocal(pool, ports.localLanes, local),
-      subscriptionTransportAt: preferLocal(subscriptionPool, ports.localLanes, local),
+      transportAt: preferLocal(pool, ports.localLanes, calls),
+      subscriptionTransportAt: preferLocal(subscriptionPool, ports.localLanes, calls),
       later: setImmediate,
       buffers,
     }),
@@ -206,39 +208,48 @@ function addKeyMetrics(metrics: MetricsRegistry, keys: KeyFeeds): void {
   );
 }
 
+interface CallOptions {
+  readonly buffers: BufferPool;
+  readonly callsMax: number;
+  readonly tooManyCalls: () => DomainError;
+}
+
+function callOptionsOf({ limits }: GatewayConfig, { logger, clock }: GatewayPorts, buffers: BufferPool): CallOptions {
+  const callsMax = limits['calls-per-broker'];
+  const limitLog = new LimitLog(logger, clock);
+  const text = `the gateway is at its limit of ${callsMax} open calls to one node (see limits.calls-per-broker)`;
+  return { buffers, callsMax, tooManyCalls: () => limitLog.refusal(text, 100) };
+}
+
 /**
  * Opens two connection pools: one for calls to brokers and controllers, and one with small buffers for subscriptions.
  */
 function openPools(
   { limits }: GatewayConfig,
   security: TransportSecurity,
-  buffers: BufferPool,
+  { callsMax, ...options }: CallOptions,
   stack: AsyncDisposableStack,
 ) {
-  const callsMax = limits['calls-per-broker'];
+  // One connection to a broker carries at most 4,096 calls.
+  const common = { ...options, keepalive, spreadCalls: true };
   const bufferBytes = limits['subscription-buffer-bytes'];
   const shared = { readMaxBytes: internalBytes, writeMaxBytes: internalBytes, callsMax };
   // A produce stream never has more bytes in flight than its window, so its requests always fit in the buffer.
   const sendBufferBytes = limits['stream-bytes'];
-  const pool = stack.use(security.createPool({ limits: { ...shared, sendBufferBytes }, keepalive, buffers }));
+  const pool = stack.use(security.createPool({ limits: { ...shared, sendBufferBytes }, ...common }));
   const subscriptionPool = stack.use(
     security.createPool({
       // The flow-control window is the whole read-ahead buffer. The only other data held is the caller's next message.
       limits: { ...shared, receiveBufferBytes: 0 },
       windows: { streamBytes: Math.max(65_535, bufferBytes) },
-      keepalive,
-      buffers,
+      ...common,
     }),
   );
   return { pool, subscriptionPool };
 }
 
 /** Returns a lookup of transports that skips the socket for the listeners in this process. */
-function preferLocal(
-  pool: RpcPool,
-  lanes: GatewayPorts['localLanes'],
-  options: { readonly buffers: BufferPool; readonly callsMax: number },
-): RpcPool['get'] {
+function preferLocal(pool: RpcPool, lanes: GatewayPorts['localLanes'], options: CallOptions): RpcPool['get'] {
   const local = new Map<string, LaneTransport>();
   for (const [url, lane] of lanes ?? []) {
     local.set(url, createLocalTransport(lane, { ...options, node: { role: 'gateway' }, socket: () => pool.get(url) }));

@@ -39,8 +39,9 @@ import { admitRequest, callInterceptor, callKey, innerCallKey, withCallDeadline 
 import { withEarlyHeaders } from './early-headers.ts';
 import { withGrpcWebText } from './grpc-web-text.ts';
 import { defaultOptions, ownOptionsOf } from './method-options.ts';
+import { serverStreamHandler } from './server-stream.ts';
 import { rawContextOf, withDeadline } from './standalone.ts';
-import { type UnaryHandler, unaryHandler } from './unary.ts';
+import { type FastPath, unaryHandler } from './unary.ts';
 
 export interface ConnectPartsOptions {
   readonly services: readonly ServiceRoutes[];
@@ -56,7 +57,9 @@ export interface ConnectParts {
   /** Creates a request's context values, including its connection. A framework must pass the raw Node request. */
   readonly contextValues: (request: Parameters<NodeHandler>[0]) => ContextValues;
   /** The fast path for small unary calls. It cannot run interceptors, so a server that has any lacks it. */
-  readonly serveUnary?: UnaryHandler | undefined;
+  readonly serveUnary?: FastPath | undefined;
+  /** The same for server streams. */
+  readonly serveStream?: FastPath | undefined;
 }
 
 /** Requests may be compressed, as on the lane. */
@@ -82,6 +85,7 @@ export function connectParts({ services, environment, interceptors }: ConnectPar
   return {
     routerOptions,
     serveUnary: interceptors.length === 0 ? unaryHandler(services, environment) : undefined,
+    serveStream: interceptors.length === 0 ? serverStreamHandler(services, environment) : undefined,
     contextValues: (request) => createContextValues().set(connectionKey, connectionOf(request)),
     routes(router) {
       for (const service of services) mountService(router, service, environment);
@@ -129,6 +133,7 @@ export function connectHandler(parts: ConnectParts, logger: Logger): NodeHandler
       answerUnknown(path, request, response);
       return;
     }
+    if (parts.serveStream?.(request, response) === true) return;
     // This throws if the authority is not valid in a URL. The listener then returns 400.
     const universal = universalRequestFromNodeRequest(request, response, undefined, parts.contextValues(request));
     handler({ ...universal, body: requestBody(request, response) })

@@ -24,7 +24,7 @@ type Request = Parameters<NodeHandler>[0];
 type Response = Parameters<NodeHandler>[1];
 
 /** Returns false, without touching the request, if the library has to serve it. */
-export type UnaryHandler = (request: Request, response: Response) => boolean;
+export type FastPath = (request: Request, response: Response) => boolean;
 
 interface Route {
   readonly raw: RawRoute & { readonly kind: 'unary' };
@@ -36,7 +36,7 @@ interface Route {
 const bodyBytesMax = 64 * 1024;
 const [jsonType, protoType] = ['application/json', 'application/proto'];
 
-export function unaryHandler(services: readonly ServiceRoutes[], environment: CallEnvironment): UnaryHandler {
+export function unaryHandler(services: readonly ServiceRoutes[], environment: CallEnvironment): FastPath {
   const { limits, logger } = environment;
   const routes = new Map<string | undefined, Route>();
   for (const raw of services.flatMap((service) => service.raw)) {
@@ -55,7 +55,12 @@ export function unaryHandler(services: readonly ServiceRoutes[], environment: Ca
   };
 }
 
-function isSimple({ method, headers }: Request, options: MethodOptions): boolean {
+export function hasPlainAuthority({ headers }: Request): boolean {
+  return /^[\w.-]+(:\d{1,5})?$/.test(String(headers[':authority'] ?? headers.host ?? ''));
+}
+
+function isSimple(request: Request, options: MethodOptions): boolean {
+  const { method, headers } = request;
   const type = headers['content-type'];
   return (
     method === 'POST' &&
@@ -64,7 +69,7 @@ function isSimple({ method, headers }: Request, options: MethodOptions): boolean
     headers['content-encoding'] === undefined &&
     headers['grpc-timeout'] === undefined &&
     /^[1-9]\d{0,9}$/.test(String(headers['connect-timeout-ms'] ?? 1)) &&
-    /^[\w.-]+(:\d{1,5})?$/.test(String(headers[':authority'] ?? headers.host ?? '')) &&
+    hasPlainAuthority(request) &&
     Number(headers['content-length']) <= Math.min(bodyBytesMax, options.readMaxBytes)
   );
 }

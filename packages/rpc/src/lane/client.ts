@@ -75,6 +75,8 @@ export interface LaneTransportOptions {
    * (`buffers.leaseOf(response)`), but need not. By default, each gets a new buffer.
    */
   readonly buffers?: BufferPool | undefined;
+  /** Returns the error for a call beyond `limits.callsMax`. */
+  readonly tooManyCalls?: (() => DomainError) | undefined;
   /** Returns extra headers, such as `authorization`. It is called when each call starts. */
   readonly headers?: (method: DescMethod) => Readonly<Record<string, string>>;
 }
@@ -129,6 +131,7 @@ class LaneClient implements LaneTransport {
   readonly #host: string;
   readonly #pathPrefix: string;
   readonly #callHeaders: LaneTransportOptions['headers'];
+  readonly #tooManyCalls: LaneTransportOptions['tooManyCalls'];
   readonly #baseHeaders: readonly string[];
   readonly #buffers: BufferPool | undefined;
   readonly #calls = new Set<ClientCall>();
@@ -155,6 +158,7 @@ class LaneClient implements LaneTransport {
       spreadCalls: options.spreadCalls ?? false,
     });
     this.#callHeaders = options.headers;
+    this.#tooManyCalls = options.tooManyCalls;
     this.#buffers = options.buffers;
     const { protocol, host, pathname } = new URL(options.baseUrl);
     this.#pathPrefix = pathname.replace(/\/+$/, '');
@@ -328,7 +332,10 @@ class LaneClient implements LaneTransport {
 
   #open(method: DescMethod, receiver: Receiver, options: RawCallOptions): ClientCall {
     if (this.#calls.size >= this.#limits.callsMax) {
-      throw new DomainError('LIMIT_EXCEEDED', `${this.#calls.size} calls to ${this.baseUrl} are open`);
+      throw (
+        this.#tooManyCalls?.() ??
+        new DomainError('LIMIT_EXCEEDED', `${this.#calls.size} calls to ${this.baseUrl} are open`)
+      );
     }
     const { writeMaxBytes, sendBufferBytes } = this.#limits;
     const headers = this.#headers(method, options);

@@ -5,14 +5,14 @@
  * for the client has a limit: `requestTimeoutMs` for a single request, `stallMs` for a client that reads nothing, and
  * `flushMs` for the last bytes.
  */
-import { constants, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
+import { constants, type IncomingHttpHeaders, type OutgoingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
 import { DomainError, type Timer } from '@fleetmq/shared';
 import { Call, type CallSource, cancelledByClient } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
 import { headerReader, type RawRoute, streamsRequests } from '../call/routes.ts';
 import { connectionOfSession, type PeerConnection } from '../server/connection.ts';
 import { afterPoll } from './after-poll.ts';
-import { endWithFrame, FrameReader, messageLength, type RawMessage, writeFrame } from './frames.ts';
+import { endWithFrame, FrameReader, messageLength, type RawMessage, writeFrame, writeFrameInSlices } from './frames.ts';
 import { type GzipMessages, gzipMessagesOf } from './gzip.ts';
 import { Inbound } from './inbound.ts';
 import { letGoOfChunk } from './received-memory.ts';
@@ -23,6 +23,15 @@ import { parseTimeout } from './timeout.ts';
 /** A stream's `error` event is followed by `close`, which reports how it ended. */
 const ignoreError = (): void => undefined;
 
+/** How a server stream of Connect or gRPC-Web differs from gRPC. */
+export interface WebFraming {
+  /** Of the response. */
+  readonly headers: OutgoingHttpHeaders;
+  readonly timeoutMs: number | undefined;
+  /** Returns the last frame, which takes the place of trailers. */
+  statusFrame(error: DomainError | undefined): Uint8Array;
+}
+
 export class ServerCall implements CallSource {
   readonly connection: PeerConnection;
   readonly header: CallSource['header'];
@@ -30,6 +39,7 @@ export class ServerCall implements CallSource {
   readonly #route: RawRoute;
   readonly #stream: ServerHttp2Stream;
   readonly #environment: CallEnvironment;
+  readonly #web: WebFraming | undefined;
   /** Limits the current wait for the client. */
   #timer: Timer | undefined;
   /** Set only if the call's messages may be compressed. */
@@ -42,12 +52,19 @@ export class ServerCall implements CallSource {
   /** Undefined once the stream has closed. */
   #closeListeners: ((wasReset: boolean) => void)[] | undefined = [];
 
-  constructor(route: RawRoute, stream: ServerHttp2Stream, headers: IncomingHttpHeaders, environment: CallEnvironment) {
+  constructor(
+    route: RawRoute,
+    stream: ServerHttp2Stream,
+    headers: IncomingHttpHeaders,
+    environment: CallEnvironment,
+    web?: WebFraming,
+  ) {
     this.connection = connectionOfSession(stream.session);
     this.header = headerReader(headers);
     this.#route = route;
     this.#stream = stream;
     this.#environment = environment;
+    this.#web = web;
     this.#call = new Call(route.method, this, environment);
   }
 
@@ -69,8 +86,8 @@ export class ServerCall implements CallSource {
     this.#stream.on('drain', () => this.#wake?.());
     this.#guard(() => {
       this.#gzip = gzipMessagesOf(this.header('grpc-encoding'), this.#environment.limits.readMaxBytes);
-      const timeout = this.header('grpc-timeout');
-      if (this.#call.admit(timeout === undefined ? undefined : parseTimeout(timeout)).isOver) return;
+      const timeout = this.#web === undefined ? this.header('grpc-timeout') : undefined;
+      if (this.#call.admit(timeout === undefined ? this.#web?.timeoutMs : parseTimeout(timeout)).isOver) return;
       if (streamsRequests(this.#route.method)) void this.#run(this.#readAll());
       else this.#readOne();
     });
@@ -86,10 +103,15 @@ export class ServerCall implements CallSource {
     const { flushMs } = this.#environment.limits;
     const leftMs = error === undefined && this.#route.kind === 'unary' ? this.#call.deadlineMs : undefined;
     this.#limitWait(Math.min(flushMs, leftMs ?? flushMs), () => stream.close(constants.NGHTTP2_CANCEL));
-    if (error === undefined) return;
-    this.#trailers = errorTrailers(error);
-    if (stream.headersSent) stream.end();
-    else sendOnlyTrailers(stream, this.#trailers);
+    if (error !== undefined) this.#sendStatus(error);
+  }
+
+  #sendStatus(error: DomainError | undefined): void {
+    const [stream, web] = [this.#stream, this.#web];
+    const hasErrorTrailers = error !== undefined && web === undefined;
+    if (hasErrorTrailers) this.#trailers = errorTrailers(error);
+    if (hasErrorTrailers && !stream.headersSent) sendOnlyTrailers(stream, this.#trailers);
+    else if (this.#sendHeaders()) stream.end(web?.statusFrame(error));
   }
 
   /** Reads the only request, and runs the handler once the client has ended its half of the stream. */
@@ -179,15 +201,17 @@ export class ServerCall implements CallSource {
 
   async #sendAll(handle: () => AsyncIterable<RawMessage>): Promise<void> {
     const [call, stream] = [this.#call, this.#stream];
+    const send = this.#web !== undefined && this.connection.encrypted ? writeFrameInSlices : writeFrame;
+    const pauses = this.#route.kind === 'server_streaming' && this.#web === undefined;
     const write = (response: RawMessage): boolean => {
       call.checkSize(response);
-      return this.#sendHeaders() && writeFrame(stream, response, messageLength(response), this.connection);
+      return this.#sendHeaders() && send(stream, response, messageLength(response), this.connection);
     };
     for await (const hasCapacity of call.stream(handle, write)) {
       if (!hasCapacity && !call.isOver) await this.#drained();
-      else if (this.#route.kind === 'server_streaming' && !this.#hasJustPaused) await this.#pauseUntilSent();
+      else if (pauses && !this.#hasJustPaused) await this.#pauseUntilSent();
     }
-    if (this.#sendHeaders()) stream.end();
+    this.#sendStatus(undefined);
   }
 
   /** Lets a live record be sent before its subscription prepares the next. A backlog of responses is sent without pauses. */
@@ -204,8 +228,10 @@ export class ServerCall implements CallSource {
     const stream = this.#stream;
     if (stream.destroyed || stream.closed) return false;
     if (stream.headersSent) return true;
-    stream.once('wantTrailers', () => sendTrailers(stream, this.#trailers));
-    sendHeaders(stream);
+    if (this.#web === undefined) {
+      stream.once('wantTrailers', () => sendTrailers(stream, this.#trailers));
+      sendHeaders(stream);
+    } else stream.respond(this.#web.headers);
     return true;
   }
 

@@ -33,6 +33,8 @@ export interface LocalCaller {
   readonly buffers: BufferPool | undefined;
   /** The limit on open calls, besides those that use the socket. Default 4,096. */
   readonly callsMax?: number;
+  /** Returns the error for a call beyond that limit. */
+  readonly tooManyCalls?: () => DomainError;
   /** Returns the transport to the lane's listener. */
   readonly socket: () => LaneTransport;
 }
@@ -117,7 +119,7 @@ class LocalTransport implements LaneTransport {
   #open(method: DescMethod, { signal, timeoutMs, headers }: RawCallOptions, requests?: RequestQueue): Call {
     const { size } = this.#calls;
     if (size >= (this.#caller.callsMax ?? 4_096))
-      throw new DomainError('LIMIT_EXCEEDED', `${size} local calls are open`);
+      throw this.#caller.tooManyCalls?.() ?? new DomainError('LIMIT_EXCEEDED', `${size} local calls are open`);
     const cancel = (): void => call.fail(cancellation(signal?.reason));
     const stopListening = signal && whenAborted(signal, cancel);
     const giveUp = (reason: DomainError): void => call.fail(reason);

@@ -49,6 +49,8 @@ export const connectionKey: ContextKey<PeerConnection> = createContextKey(unknow
 
 const connections = new WeakMap<object, PeerConnection>();
 const sockets = new WeakMap<PeerConnection, Socket>();
+const sessions = new WeakMap<PeerConnection, Http2Session>();
+const retired = new WeakSet<PeerConnection>();
 
 /** Describes an accepted socket; for TLS after its handshake. */
 export function describeConnection(
@@ -92,6 +94,24 @@ export function hasSentAll(connection: PeerConnection): boolean {
 /** Remembers the connection of an HTTP/2 session, whose socket is hidden behind a proxy. */
 export function rememberSession(session: Http2Session, connection: PeerConnection): void {
   connections.set(session, connection);
+  sessions.set(connection, session);
+}
+
+/** Calls back at once if the connection has no open socket. */
+export function whenClosed(connection: PeerConnection, callback: () => void): void {
+  const socket = sockets.get(connection);
+  if (socket === undefined || socket.destroyed) callback();
+  else socket.on('close', callback);
+}
+
+/** Closes a connection once its open calls have ended. Behind a proxy, those may be of other callers. */
+export function retireConnection(connection: PeerConnection): void {
+  retired.add(connection);
+  sessions.get(connection)?.close();
+}
+
+export function isRetired(connection: PeerConnection): boolean {
+  return retired.has(connection);
 }
 
 /** The connection of a request that a server of ours has accepted. */

@@ -22,7 +22,11 @@ export function holdUntilLeft(held: HeldAnswer, call: Pick<RawContext, 'giveUp' 
 }
 
 /** Registers the metrics of unread responses. `prefix` is the process's metric prefix, such as `fleetmq_broker`. */
-export function observeAnswers(metrics: MetricsRegistry, prefix: string, answers: AnswerMemory): void {
+export function observeAnswers(
+  metrics: MetricsRegistry,
+  prefix: string,
+  answers: Pick<AnswerMemory, 'bytes' | 'givenUp'>,
+): void {
   metrics.observed(
     { name: `${prefix}_answer_bytes`, help: 'Bytes of responses that clients have not read yet.' },
     () => answers.bytes,

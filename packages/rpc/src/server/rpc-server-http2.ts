@@ -7,12 +7,14 @@
  * idle time, and time to receive a request body.
  * It overrides these Node defaults: 4,294,967,295 streams, a 64 KiB window, server push and 1,000 invalid frames.
  */
+
 import * as http2 from 'node:http2';
 import type { Socket } from 'node:net';
 import { type Logger, TokenBucket } from '@fleetmq/shared';
 import { headerBytes } from '../lane/client-headers.ts';
 import { letGoOfStream } from '../lane/closed-stream.ts';
 import type { Lane } from '../lane/server.ts';
+import type { Arrivals } from './arrivals.ts';
 import { connectionOfSession, describeConnection, type PeerConnection, rememberSession } from './connection.ts';
 import type { ListenerLimits, NodeHandler } from './rpc-server-limits.ts';
 import { markAbandoned } from './server-ends.ts';
@@ -21,6 +23,7 @@ export interface Http2HalfOptions {
   readonly limits: ListenerLimits;
   readonly logger: Logger;
   readonly lane: Lane | undefined;
+  readonly arrivals: Arrivals;
   readonly handler: NodeHandler;
   /** Whether requests to this path are streams, which may stay open indefinitely. */
   readonly isRequestStream: (path: string) => boolean;
@@ -140,7 +143,10 @@ export class Http2Half {
       else this.#countReset(session, record);
       letGoOfStream(stream);
     });
-    if (record.resetsInRow < resetsInRowMax) this.#serve(stream, headers, rawHeaders);
+    const { lane, arrivals } = this.#options;
+    if (lane?.routeAt(headers[':path'] ?? '')?.kind === 'server_streaming')
+      arrivals.add(stream, () => this.#serve(stream, headers, rawHeaders));
+    else if (record.resetsInRow < resetsInRowMax) this.#serve(stream, headers, rawHeaders);
     else {
       setImmediate(() => {
         if (!stream.destroyed) this.#serve(stream, headers, rawHeaders);
@@ -154,6 +160,8 @@ export class Http2Half {
     if (headerBytes(rawHeaders) > this.#limits.headerBytesMax) refuseHeaders(stream);
     else if (route !== undefined) this.#options.lane?.serve(route, stream, headers);
     else this.#serveNode(stream, headers, rawHeaders);
+    // An empty request may have ended while the stream waited for its turn.
+    if (stream.readableEnded) stream.emit('end');
   }
 
   /** An abnormal reset by either side costs a token. A connection that runs out of tokens is closed. */

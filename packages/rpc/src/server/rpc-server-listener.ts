@@ -7,14 +7,18 @@
  * event, which is therefore emitted manually; a test covers this.
  * Nothing that a peer sends can throw into the event loop: a connection that speaks none of these is closed.
  */
+
 import * as http from 'node:http';
 import type { Http2ServerResponse } from 'node:http2';
 import * as net from 'node:net';
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import * as tls from 'node:tls';
 import { DomainError, type Logger, silentLogger } from '@fleetmq/shared';
+import { LimitLog } from '@fleetmq/shared/internal';
+import { nodeClock } from '@fleetmq/shared/node';
 import type { Lane } from '../lane/server.ts';
-import { connectionOf, describeConnection } from './connection.ts';
+import { Arrivals } from './arrivals.ts';
+import { connectionOf, describeConnection, isRetired } from './connection.ts';
 import { type KafkaHandler, kafkaSocketOf } from './kafka-socket.ts';
 import { Http2Half } from './rpc-server-http2.ts';
 import { defaultListenerLimits, type ListenerLimits, type NodeHandler } from './rpc-server-limits.ts';
@@ -69,9 +73,15 @@ export function createSniffingServer(handler: NodeHandler, options: SniffingServ
   const listener = new Listener(handler, options, limits);
   const { tls: material } = options;
   const tlsServer = material && tls.createServer({ ...tlsServerOptions(material, limits.firstBytesMs), noDelay: true });
-  const server = tlsServer ?? net.createServer({ noDelay: true }, (socket) => listener.sniff(socket));
+  const server = net.createServer({ noDelay: true }, (socket) => {
+    if (tlsServer === undefined) listener.sniff(socket);
+    else listener.arrivals.addSocket(socket, limits.firstBytesMs, () => tlsServer.emit('connection', socket));
+  });
   if (tlsServer !== undefined) watchHandshakes(tlsServer, options, (socket) => listener.acceptTls(socket));
   server.maxConnections = limits.connectionsMax;
+  const limitLog = new LimitLog(options.logger ?? silentLogger, nodeClock);
+  const full = `connections beyond ${limits.connectionsMax} are being closed (at a gateway, see limits.connections)`;
+  server.on('drop', () => limitLog.warn(full));
   server.prependListener('connection', (socket: net.Socket) => listener.track(socket));
 
   const stopAccepting = server.close.bind(server);
@@ -106,6 +116,7 @@ export function createSniffingServer(handler: NodeHandler, options: SniffingServ
 
 /** Manages the accepted connections. */
 class Listener {
+  readonly arrivals = new Arrivals();
   readonly #handler: NodeHandler;
   readonly #options: SniffingServerOptions;
   readonly #limits: ListenerLimits;
@@ -134,6 +145,7 @@ class Listener {
       limits,
       logger: this.#logger,
       lane: options.lane,
+      arrivals: this.arrivals,
       handler: (request, response) => this.#serve(request, response),
       isRequestStream: options.isRequestStream ?? (() => false),
       onActive: (change) => this.#changeActive(change),
@@ -247,7 +259,7 @@ class Listener {
     this.#answers.add(response);
     response.once('close', () => {
       this.#answers.delete(response);
-      if (this.#isDraining) request.socket.destroySoon();
+      if (this.#isDraining || isRetired(connectionOf(request))) request.socket.destroySoon();
       this.#changeActive(-1);
     });
     closeAfterRequest(request, response);

@@ -5,6 +5,7 @@ import type { LaneTransport } from '@fleetmq/rpc';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import type { AccessGate } from '@fleetmq/security/gate';
 import type { AnswerMemory, BufferPool, Checksum, Clock, Disk, Logger, Random, Timers } from '@fleetmq/shared';
+import type { LimitLog } from '@fleetmq/shared/internal';
 import type { MetricsRegistry } from '@fleetmq/shared/node';
 import type { BrokerConfig } from '../config.ts';
 import type { Alarm } from './alarm.ts';
@@ -92,6 +93,7 @@ export interface Handlers extends Coordinators {
   readonly producer: Producer;
   readonly producerIds: ProducerIds;
   readonly fetcher: Fetcher;
+  readonly limitLog: LimitLog;
   readonly readerAdmission: ReaderAdmission;
   readonly recordAges: RecordAges;
   /** The follower's side of replication. */

@@ -5,6 +5,7 @@
 import { defaultBatchLimits } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { type BrokerId, randomId } from '@fleetmq/shared';
+import { LimitLog } from '@fleetmq/shared/internal';
 import { defaultProduceBounds } from '../domain/produce.ts';
 import { BrokerCalls } from './cluster/broker-calls.ts';
 import { groupLimits, transactionLimits } from './configured-limits.ts';
@@ -90,7 +91,9 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
       logger.warn({ reason }, 'a write was refused at a limit');
     },
   });
+  const limitLog = new LimitLog(logger, clock);
   const fetcher = new Fetcher({
+    limitLog,
     remoteReader: parts.remoteReader,
     partitions,
     checksum,
@@ -119,6 +122,7 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
   const handlers: Handlers = {
     producer,
     fetcher,
+    limitLog,
     readerAdmission: new ReaderAdmission({ timers, placesMax: 4, placeMs: 250 }),
     recordAges,
     receiver,

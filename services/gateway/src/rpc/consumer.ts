@@ -2,8 +2,8 @@
 import type { DescMethod } from '@bufbuild/protobuf';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
-import type { AnswerMemory, Checksum, Random } from '@fleetmq/shared';
-import { heldAnswer, heldAnswers } from '../shell/answers.ts';
+import type { Checksum, Random } from '@fleetmq/shared';
+import { type Answers, heldAnswer, heldAnswers } from '../shell/answers.ts';
 import { fetchBatch } from '../shell/fetch/fetch-batch.ts';
 import { fetchRaw } from '../shell/fetch/fetch-calls.ts';
 import { callCoordinator, callerOf } from '../shell/routing/coordinator-calls.ts';
@@ -22,7 +22,7 @@ export interface ConsumerDeps {
   readonly http1MemberMs: number;
   readonly checksum: Checksum;
   readonly random: Random;
-  readonly answers: AnswerMemory;
+  readonly answers: Answers;
 }
 
 export function consumerRoutes(deps: ConsumerDeps): ServiceRoutes {
@@ -47,7 +47,8 @@ export function consumerRoutes(deps: ConsumerDeps): ServiceRoutes {
         heldAnswers(
           answers,
           context,
-          subscribe(upstreams, request, context, { sharedUpstreams, checksum, random, partitionsMax, http1MemberMs }),
+          () =>
+            subscribe(upstreams, request, context, { sharedUpstreams, checksum, random, partitionsMax, http1MemberMs }),
           (ms, signal) => upstreams.pause(ms, signal),
         ),
       listOffsets: (request: Uint8Array, context: RawContext) =>

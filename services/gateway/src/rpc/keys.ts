@@ -1,9 +1,11 @@
 /** KeyService: reads of some keys, from the feeds and the index that all callers share. */
+
 import { KeyService } from '@fleetmq/gen/client/keys';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import { heldAnswers } from '../shell/answers.ts';
 import { findLast } from '../shell/keys/find-last.ts';
-import { admitKeyRead, subscribeKeys } from '../shell/keys/key-calls.ts';
+import { admitKeyRead } from '../shell/keys/key-calls.ts';
+import { KeySubscription } from '../shell/keys/key-subscription.ts';
 import type { GatewayNode } from '../shell/node.ts';
 import { encodeLast, readFindLast, readSubscribeKeys } from '../wire/keys.ts';
 
@@ -13,8 +15,11 @@ export function keyRoutes(node: GatewayNode): ServiceRoutes {
     KeyService,
     {
       subscribeKeys: (request: Uint8Array, context: RawContext) =>
-        heldAnswers(answers, context, subscribeKeys(node, readSubscribeKeys(request), context), (ms, signal) =>
-          upstreams.pause(ms, signal),
+        heldAnswers(
+          answers,
+          context,
+          async () => new KeySubscription(keys, await admitKeyRead(node, readSubscribeKeys(request), context)),
+          (ms, signal) => upstreams.pause(ms, signal),
         ),
       async findLast(request: Uint8Array, context: RawContext) {
         const call = await admitKeyRead(node, readFindLast(request), context);

@@ -6,6 +6,7 @@ import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { protectClientRoutes, topicAccessOf } from '@fleetmq/security/gate';
 import { releaseVersion } from '@fleetmq/shared';
 import type { GatewayNode } from '../shell/node.ts';
+import { ScopedLimits } from '../shell/scoped-limits.ts';
 import { fetchBounds } from '../wire/fetch.ts';
 import { adminRoutes } from './admin.ts';
 import { backupRoutes } from './backup.ts';
@@ -32,7 +33,7 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
     serverVersion: releaseVersion,
     accessOf: topicAccessOf,
   } as const;
-  return protectClientRoutes(node.gate, node.logins, [
+  const routes = [
     producerRoutes({ ...ports, ...node, partitionsMax, window }),
     consumerRoutes({ ...ports, ...node, bounds, http1MemberMs: limits['http1-member-ms'] }),
     keyRoutes(node),
@@ -44,5 +45,11 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
     adminRoutes(node),
     streamingRoutes(node),
     node.logins.routes,
-  ]);
+  ];
+  const scopedLimits = new ScopedLimits(config, node.limitLog);
+  return protectClientRoutes(
+    node.gate,
+    node.logins,
+    routes.map((each) => scopedLimits.applyTo(each)),
+  );
 }

@@ -4,30 +4,85 @@
  */
 
 import { holdUntilLeft, messageLength, notTaken, type RawContext, type RawMessage } from '@fleetmq/rpc';
-import { type AnswerMemory, DomainError, type HeldAnswer } from '@fleetmq/shared';
+import { rightsOf } from '@fleetmq/security/gate';
+import { isScoped } from '@fleetmq/security/internal';
+import {
+  AnswerMemory,
+  type AnswerMemoryOptions,
+  type DomainError,
+  type HeldAnswer,
+  type Timers,
+} from '@fleetmq/shared';
+import type { LimitLog } from '@fleetmq/shared/internal';
 import type { FetchBounds } from '../wire/fetch.ts';
+import { AnswerQueue } from './answer-queue.ts';
 
-export type AnswerCall = Pick<RawContext, 'connection' | 'giveUp' | 'onClose'>;
+export type AnswerCall = Pick<RawContext, 'connection' | 'giveUp' | 'onClose' | 'values'>;
+
+interface Budget {
+  readonly memory: AnswerMemory;
+  readonly queue: AnswerQueue;
+  readonly noRoom: () => DomainError;
+}
+
+/** Callers with scoped tokens have a budget of their own, so that slow visitors take nothing from backends. */
+export class Answers {
+  readonly #general: Budget;
+  readonly #scoped: Budget;
+
+  constructor(options: AnswerMemoryOptions & { readonly timers: Timers; readonly limitLog: LimitLog }) {
+    const budget = (name: string): Budget => {
+      const memory = new AnswerMemory(options);
+      const text = `the gateway's ${name} is full of unread responses (see limits.answer-bytes)`;
+      const noRoom = (): DomainError => options.limitLog.refusal(text, 100, { bytes: memory.bytes });
+      return { memory, queue: new AnswerQueue(memory, options.timers), noRoom };
+    };
+    this.#general = budget('response buffer');
+    this.#scoped = budget('response buffer for scoped tokens');
+  }
+
+  get general(): AnswerMemory {
+    return this.#general.memory;
+  }
+
+  get bytes(): number {
+    return this.general.bytes + this.#scoped.memory.bytes;
+  }
+
+  get givenUp(): number {
+    return this.general.givenUp + this.#scoped.memory.givenUp;
+  }
+
+  budgetOf(call: AnswerCall): Budget {
+    return isScoped(rightsOf(call)) ? this.#scoped : this.#general;
+  }
+}
 
 /**
  * Runs a unary read, limited to `bounds.bytesMax` or the connection's allowance, whichever is lower. Throws
  * LIMIT_EXCEEDED if unread responses have filled the memory.
  */
 export async function heldAnswer(
-  memory: AnswerMemory,
+  budgets: Answers,
   call: AnswerCall,
   bounds: FetchBounds,
   read: (bounds: FetchBounds) => Promise<RawMessage>,
 ): Promise<RawMessage> {
   const { connection } = call;
-  if (memory.roomFor(connection) === 0) throw noRoom(memory);
+  const { memory, noRoom } = budgets.budgetOf(call);
+  if (memory.roomFor(connection) === 0) throw noRoom();
   const answer = await read({ ...bounds, bytesMax: Math.min(bounds.bytesMax, memory.trustIn(connection)) });
-  holdUntilLeft(hold(memory, call, answer), call);
+  holdUntilLeft(hold(memory, call, answer) ?? refuse(answer, noRoom()), call);
   return answer;
 }
 
+/** A subscription, whose `next` returns undefined at its end. */
+export type AnswerSource = { next(): Promise<RawMessage | undefined> } & (Disposable | AsyncDisposable);
+
 /** A subscription polls for capacity for its first response, backing off from the first interval to the second. */
 const [looksFromMs, looksToMs] = [100, 500];
+/** A stream holds one response at a time, and one of this size costs less than the stream itself. */
+const uncountedBytes = 2_048;
 
 /**
  * Accounts for each response of a subscription until the next one is requested. Nothing is read until there is capacity
@@ -35,18 +90,27 @@ const [looksFromMs, looksToMs] = [100, 500];
  * when the call ends.
  */
 export async function* heldAnswers(
-  memory: AnswerMemory,
+  budgets: Answers,
   call: AnswerCall & Pick<RawContext, 'draining' | 'signal'>,
-  answers: AsyncIterable<RawMessage>,
+  open: () => Promise<AnswerSource>,
   pause: (ms: number, signal: AbortSignal) => Promise<void>,
 ): AsyncGenerator<RawMessage> {
+  const { memory, queue, noRoom } = budgets.budgetOf(call);
   const isOver = (): boolean => call.signal.aborted || call.draining.aborted;
   for (let pauseMs = looksFromMs; memory.roomFor(call.connection) === 0 && !isOver(); ) {
     await pause(pauseMs, call.signal);
     pauseMs = Math.min(looksToMs, 2 * pauseMs);
   }
-  for await (const answer of answers) {
-    const held = hold(memory, call, answer);
+  await using source = await open();
+  for (let answer = await source.next(); answer !== undefined; answer = await source.next()) {
+    if (messageLength(answer) <= uncountedBytes) {
+      yield answer;
+      continue;
+    }
+    const held =
+      hold(memory, call, answer) ??
+      (await queue.wait(answer, call.connection, call.signal)) ??
+      refuse(answer, noRoom());
     held.watch(() => call.giveUp?.(notTaken()));
     try {
       yield answer;
@@ -57,18 +121,12 @@ export async function* heldAnswers(
   }
 }
 
-function hold(memory: AnswerMemory, { connection }: AnswerCall, answer: RawMessage): HeldAnswer {
+function hold(memory: AnswerMemory, { connection }: AnswerCall, answer: RawMessage): HeldAnswer | undefined {
   memory.roomFor(connection);
-  const held = memory.hold(messageLength(answer), connection);
-  if (held !== undefined) return held;
-  if ('release' in answer) answer.release();
-  throw noRoom(memory);
+  return memory.hold(messageLength(answer), connection);
 }
 
-function noRoom(memory: AnswerMemory): DomainError {
-  return new DomainError(
-    'LIMIT_EXCEEDED',
-    `the gateway's response buffer is full (${memory.bytes} bytes waiting to be read)`,
-    { retryAfterMs: 100 },
-  );
+function refuse(answer: RawMessage, error: DomainError): never {
+  if ('release' in answer) answer.release();
+  throw error;
 }

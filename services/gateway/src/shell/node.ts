@@ -17,17 +17,11 @@ import type { Evaluator } from '@fleetmq/query';
 import type { LaneTransport } from '@fleetmq/rpc';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import { type ClientAccess, type ClientAccessDeps, createClientAccess } from '@fleetmq/security/gate';
-import {
-  AnswerMemory,
-  type BufferPool,
-  type Checksum,
-  type Clock,
-  type Logger,
-  type Random,
-  type Timers,
-} from '@fleetmq/shared';
+import type { BufferPool, Checksum, Clock, Logger, Random, Timers } from '@fleetmq/shared';
+import { LimitLog } from '@fleetmq/shared/internal';
 import type { OnWrite } from '@fleetmq/shared/node';
 import type { GatewayConfig } from '../config.ts';
+import { Answers } from './answers.ts';
 import { CallShare } from './end-users/call-share.ts';
 import { EndUserJobs } from './end-users/jobs.ts';
 import { KeyFeeds } from './keys/key-feeds.ts';
@@ -75,7 +69,8 @@ export interface GatewayNode extends ClientAccess, AsyncDisposable {
   readonly upstreams: Upstreams;
   readonly sharedUpstreams: SharedUpstreams;
   readonly multiplexer: ProduceMultiplexer;
-  readonly answers: AnswerMemory;
+  readonly answers: Answers;
+  readonly limitLog: LimitLog;
   readonly queries: Queries;
   readonly keys: KeyFeeds;
   readonly endUserWrites: CallShare;
@@ -110,14 +105,17 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     latest,
     servesEndUsers: true,
   });
-  const answers = new AnswerMemory({
+  const limitLog = new LimitLog(logger, clock);
+  const answers = new Answers({
     bytesMax: config.limits['answer-bytes'],
     patienceMs: config.limits['answer-patience-ms'],
     clock,
+    timers,
+    limitLog,
   });
   const upstreams = new Upstreams({ ...ports, watch, latest });
   const { later = (run) => timers.after(0, run) } = ports;
-  const keys = new KeyFeeds({ upstreams, logger, config, later });
+  const keys = new KeyFeeds({ upstreams, logger, limitLog, config, later });
   const loads = new Loads({ ...ports, later, upstreams, settings: config.load });
   const multiplexer = new ProduceMultiplexer(upstreams);
   const callsMax = config.limits['calls-per-broker'];
@@ -134,10 +132,11 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     gate,
     logins,
     answers,
+    limitLog,
     upstreams,
     queries: new Queries({ ...ports, settings: config.query, upstreams, watch, gate }),
     multiplexer,
-    sharedUpstreams: new SharedUpstreams(upstreams, config.limits['subscription-buffer-bytes']),
+    sharedUpstreams: new SharedUpstreams({ upstreams, limitLog, config, later }),
     keys,
     endUserWrites: new CallShare(upstreams, logger, callsMax / 16),
     endUserJobs: new EndUserJobs({ upstreams, random, logger }, callsMax / 16),

@@ -10,6 +10,7 @@
 import type { EndedTransaction, ReadAnswer } from '@fleetmq/log';
 import type { ListenerName } from '@fleetmq/metadata';
 import type { Rights } from '@fleetmq/security';
+import { isScoped } from '@fleetmq/security/internal';
 import {
   type AnswerMemory,
   assertSameTopic,
@@ -25,6 +26,7 @@ import {
   type TopicPartitionName,
   whenAborted,
 } from '@fleetmq/shared';
+import type { LimitLog } from '@fleetmq/shared/internal';
 import { hideAborted } from '../../domain/committed.ts';
 import { assertReaderEpoch, assertServable, BehindEnd, clampOffset, readableFrom } from '../../domain/fetch.ts';
 import type { Position } from '../../wire/fetch.ts';
@@ -50,7 +52,7 @@ export interface FetcherOptions extends EndCheckOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly inflater: Pick<BatchInflater, 'inflate'>;
-  /** The maximum number of parked readers per partition. Default 10,000. */
+  /** The maximum number of parked readers per partition. */
   readonly readersPerPartitionMax: number;
   /**
    * The maximum number of concurrent passes. The memory limit can be exceeded by this many responses, plus those that
@@ -59,6 +61,7 @@ export interface FetcherOptions extends EndCheckOptions {
   readonly passesMax: number;
   /** Throws NOT_AVAILABLE before this broker has caught up with the metadata. */
   readonly assertServing: () => void;
+  readonly limitLog: LimitLog;
   readonly onInflated: (bytes: number) => void;
 }
 
@@ -125,7 +128,7 @@ export class Fetcher {
   ): Promise<ReadPass> {
     const { memory } = this.#options;
     const pass = await this.#passes.run(async () => {
-      const room = memory.roomFor(context.holder);
+      const room = this.#roomFor(context);
       // A gateway reads its responses promptly and applies its own limits to its clients.
       const trust = context.listener === 'internal' ? maxBytes : memory.trustIn(context.holder);
       // Responses shrink as the memory fills, so stalled readers end up holding little.
@@ -142,6 +145,15 @@ export class Fetcher {
     }, context.holder);
     // This check runs outside the semaphore, because the controllers may be slow to respond.
     return pass.answers.some(({ error }) => error instanceof BehindEnd) ? this.#withEndsChecked(pass) : pass;
+  }
+
+  /** Scoped tokens leave half of the memory to others. */
+  #roomFor({ holder, rights }: ReadContext): number {
+    const { memory, limitLog } = this.#options;
+    const room = memory.roomFor(holder);
+    if (memory.bytes <= memory.bytesMax / 2 || !isScoped(rights)) return room;
+    limitLog.warn('reads with scoped tokens are held back, because half of limits.answer-bytes is in use');
+    return 0;
   }
 
   /** Creates a check that the partitions of one call share. */
@@ -343,14 +355,15 @@ export class Fetcher {
   }
 
   #park(replica: Replica, wake: () => void): () => void {
-    if (replica.readerCount >= this.#options.readersPerPartitionMax) {
-      throw new DomainError(
-        'LIMIT_EXCEEDED',
-        `too many fetches are waiting on ${replica.name} (see limits.parked-readers)`,
-        { retryAfterMs: 1_000 },
-      );
-    }
+    this.#requireParking(replica, 1);
     return replica.onReadable(wake);
+  }
+
+  #requireParking({ readerCount, name }: Replica, share: number): void {
+    if (readerCount < this.#options.readersPerPartitionMax * share) return;
+    const text =
+      'too many fetches are waiting on the partition (see limits.parked-readers, of which scoped tokens can use half)';
+    throw this.#options.limitLog.refusal(text, 1_000, { partition: name });
   }
 
   async #readReplica(
@@ -370,6 +383,7 @@ export class Fetcher {
     const from = readableFrom(ask.fetchOffset, extentOf(replica), leader);
     const lastStableOffset = log.lastStableOffset(highWatermark);
     const readEnd = context.isCommittedOnly ? lastStableOffset : highWatermark;
+    if (from >= readEnd && isScoped(context.rights)) this.#requireParking(replica, 1 / 2);
     let batches = nothing;
     let aborted = noneAborted;
     let nextOffset = from;

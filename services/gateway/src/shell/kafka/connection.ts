@@ -223,7 +223,7 @@ export class KafkaConnection {
     const pieces = encodeResponse(request.api, request, response, budget);
     const length = messageLength(pieces);
     if (length < countedBytesMin) return this.#write(pieces);
-    const held = node.answers.hold(length, socket.connection);
+    const held = node.answers.general.hold(length, socket.connection);
     if (held === undefined) {
       // The client simply fetches the same offsets again.
       if (request.api === Fetch) return this.#write(encodeResponse(request.api, request, withoutRecords(response)));

@@ -1,11 +1,11 @@
 /** Authorizes the calls of KeyService. The gateway reads for them on its own behalf, so no broker checks them again. */
 import { effectiveTopicConfig, type TopicImage } from '@fleetmq/metadata';
-import type { RawContext, RawMessage } from '@fleetmq/rpc';
+import type { RawContext } from '@fleetmq/rpc';
 import { callerOf, rightsOf, userOf } from '@fleetmq/security/gate';
 import { DomainError } from '@fleetmq/shared';
-import type { KeyRead, KeySubscriptionRequest } from '../../wire/keys.ts';
+import type { KeyRead } from '../../wire/keys.ts';
 import type { GatewayNode } from '../node.ts';
-import { type KeyCall, KeySubscription } from './key-subscription.ts';
+import type { KeyCall } from './key-subscription.ts';
 
 export async function admitKeyRead<Request extends KeyRead>(
   { upstreams, gate }: GatewayNode,
@@ -30,14 +30,4 @@ export async function admitKeyRead<Request extends KeyRead>(
   const caller = callerOf(context);
   const client = { user: caller ? userOf(caller) : 'ANONYMOUS', subject: caller?.endUser?.subject, clientId };
   return { request, topic, context, charge: (bytes) => gate.quotas.charge(client, 'consumeBytesPerSecond', bytes) };
-}
-
-export async function* subscribeKeys(
-  node: GatewayNode,
-  request: KeySubscriptionRequest,
-  context: RawContext,
-): AsyncGenerator<RawMessage> {
-  using subscription = new KeySubscription(node.keys, await admitKeyRead(node, request, context));
-  for (let response = await subscription.next(); response !== undefined; response = await subscription.next())
-    yield response;
 }

@@ -1,8 +1,11 @@
 /** A gateway's state for reads by key: the index, and the feeds and subscribers of each topic in use. */
+
 import type { TopicImage } from '@fleetmq/metadata';
 import { DomainError, type Logger, type Timer, type TopicId } from '@fleetmq/shared';
+import type { LimitLog } from '@fleetmq/shared/internal';
 import type { GatewayConfig } from '../../config.ts';
 import { SubscriberMap } from '../../domain/keys/subscriber-map.ts';
+import { Pacer } from '../pacer.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
 import { KeyIndex } from './key-index.ts';
 import type { Log } from './log-reads.ts';
@@ -11,6 +14,7 @@ import { PartitionFeed, type Subscriber } from './partition-feed.ts';
 interface KeyFeedsDeps {
   readonly upstreams: Upstreams;
   readonly logger: Logger;
+  readonly limitLog: LimitLog;
   readonly config: GatewayConfig;
   readonly later: (run: () => void) => void;
 }
@@ -28,16 +32,18 @@ const tailShare = 1 / 8;
 
 export class KeyFeeds implements Disposable {
   readonly index: KeyIndex;
+  /** Each kind of caller has its own, so that a backend does not wait for visitors. */
+  readonly pacers: Readonly<Record<'general' | 'scoped', Pacer>>;
   readonly #deps: KeyFeedsDeps;
   readonly #topics = new Map<TopicId, FollowedTopic>();
   readonly #stopping = new AbortController();
   #sweeper: Timer | undefined;
   #feedCount = 0;
-  #hasWarned = false;
 
   constructor(deps: KeyFeedsDeps) {
     const { upstreams, logger, config, later } = deps;
     this.#deps = deps;
+    this.pacers = { general: new Pacer(later), scoped: new Pacer(later) };
     this.index = new KeyIndex({
       upstreams,
       logger,
@@ -57,7 +63,7 @@ export class KeyFeeds implements Disposable {
   }
 
   /** Starts any missing feeds, and returns the subscriber's removal. Throws LIMIT_EXCEEDED. */
-  subscribe(image: TopicImage, partitions: readonly number[], subscriber: Subscriber): () => void {
+  subscribe(image: TopicImage, partitions: readonly number[], subscriber: Subscriber, isScoped: boolean): () => void {
     const { upstreams, config } = this.#deps;
     const { name: topic, topicId } = image;
     this.#stopping.signal.throwIfAborted();
@@ -65,7 +71,7 @@ export class KeyFeeds implements Disposable {
     const followed = this.#topics.get(topicId) ?? { image, subscribers: new SubscriberMap(), feeds: new Map() };
     const { subscribers, feeds } = followed;
     const missing = partitions.filter((partition) => !feeds.has(partition));
-    this.#reserve(missing.length);
+    if (missing.length > 0) this.#reserve(missing.length, isScoped);
     this.#topics.set(topicId, followed);
     const tailBytesMax = (): number => (config.keys['cache-bytes'] * tailShare) / this.#feedCount;
     const deps = { index: this.index, subscribers, tailBytesMax };
@@ -81,14 +87,12 @@ export class KeyFeeds implements Disposable {
   }
 
   /** Each feed holds a call to a broker. */
-  #reserve(count: number): void {
-    const feedsMax = Math.ceil(this.#deps.config.limits['calls-per-broker'] / 4);
-    if (this.#feedCount + count > feedsMax) {
-      const text = `this gateway can follow the keys of ${feedsMax} partitions, a quarter of limits.calls-per-broker`;
-      if (!this.#hasWarned) this.#deps.logger.warn({ partitions: this.#feedCount }, text);
-      this.#hasWarned = true;
-      throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 5_000 });
-    }
+  #reserve(count: number, isScoped: boolean): void {
+    const { config, limitLog } = this.#deps;
+    const [share, name] = isScoped ? [1 / 8, 'for scoped tokens, an eighth'] : [1 / 4, 'in total, a quarter'];
+    const feedsMax = Math.ceil(config.limits['calls-per-broker'] * share);
+    const text = `this gateway can follow the keys of ${feedsMax} partitions ${name} of limits.calls-per-broker`;
+    if (this.#feedCount + count > feedsMax) throw limitLog.refusal(text, 5_000, { partitions: this.#feedCount });
     this.#feedCount += count;
   }
 
@@ -107,7 +111,6 @@ export class KeyFeeds implements Disposable {
   }
 
   #sweep(): void {
-    this.#hasWarned = false;
     this.index.prune((topicId, partition) => this.feedOf({ topicId, partition })?.start ?? 0);
     for (const topic of this.#topics.values()) if (topic.subscribers.all.size === 0) this.#drop(topic);
   }

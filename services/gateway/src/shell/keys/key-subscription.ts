@@ -2,13 +2,16 @@
  * One SubscribeKeys stream. A response is built only when the caller takes it, and only from the readers that have something, so
  * neither other users' records nor other partitions cost it anything.
  */
+
 import type { TopicImage } from '@fleetmq/metadata';
 import type { RawContext, RawMessage } from '@fleetmq/rpc';
-import { isThrottled } from '@fleetmq/security/gate';
-import { DomainError, whenAborted } from '@fleetmq/shared';
+import { isThrottled, rightsOf } from '@fleetmq/security/gate';
+import { isScoped } from '@fleetmq/security/internal';
+import { DomainError, type Timer, whenAborted } from '@fleetmq/shared';
 import type { KeySelection } from '@fleetmq/shared/internal';
 import { errorResult, fetchLayout, joinAnswer } from '../../wire/entries.ts';
 import { encodePartitionCount, encodeResultHead, type KeySubscriptionRequest } from '../../wire/keys.ts';
+import { nextHeartbeatAtMs, type Pacer } from '../pacer.ts';
 import type { KeyFeeds } from './key-feeds.ts';
 import { type Borrower, blocksPerTurn, type KeyIndex } from './key-index.ts';
 import { KeyReader, type ReaderOwner } from './key-reader.ts';
@@ -30,14 +33,16 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
   readonly charge: Borrower['charge'];
   readonly #topic: string;
   readonly #context: RawContext;
+  readonly #pacer: Pacer;
   readonly #readers = new Map<number, KeyReader>();
   readonly #ready = new Set<KeyReader>();
   readonly #stops: (() => void)[];
   #closing: AbortController | undefined;
+  #heartbeatTimer: Timer | undefined;
   #isHeartbeatDue = true;
   #isOver = false;
   #failure: DomainError | undefined;
-  #wake: (() => void) | undefined;
+  #resume: (() => void) | undefined;
 
   constructor(feeds: KeyFeeds, { request, topic, context, charge }: KeyCall<KeySubscriptionRequest>) {
     this.index = feeds.index;
@@ -46,7 +51,9 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
     this.#topic = topic.name;
     this.#context = context;
     const numbers = request.partitions.map(({ partition }) => partition);
-    const unsubscribe = feeds.subscribe(topic, numbers, this);
+    const hasScope = isScoped(rightsOf(context));
+    this.#pacer = hasScope ? feeds.pacers.scoped : feeds.pacers.general;
+    const unsubscribe = feeds.subscribe(topic, numbers, this, hasScope);
     for (const { partition, offset, awaitedOffset } of request.partitions) {
       const feed = feeds.feedOf({ topicId: topic.topicId, partition }) as PartitionFeed;
       const reader = new KeyReader(this, feed, offset, awaitedOffset);
@@ -55,15 +62,15 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
     }
     const end = (): void => {
       this.#isOver = true;
-      this.#wake?.();
+      this.#wake();
     };
     const { timers } = this.index.deps.upstreams;
-    const heartbeats = timers.every(request.heartbeatMs, () => this.onTopicChange(undefined));
+    this.#scheduleHeartbeat(request.heartbeatMs);
     const expiry = timers.after(request.maxAgeMs, end);
     const signals = [context.signal, context.draining];
     this.#isOver = signals.some(({ aborted }) => aborted);
     const listeners = signals.map((signal) => whenAborted(signal, end));
-    this.#stops = [unsubscribe, () => heartbeats.cancel(), () => expiry.cancel(), ...listeners];
+    this.#stops = [unsubscribe, () => this.#heartbeatTimer?.cancel(), () => expiry.cancel(), ...listeners];
   }
 
   /** Aborts when the subscription ends. Most never load a block, and need none. */
@@ -88,7 +95,7 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
 
   schedule(reader: KeyReader): void {
     this.#ready.add(reader);
-    this.#wake?.();
+    this.#wake();
   }
 
   onRecord(partition: number, offset: number): void {
@@ -103,7 +110,7 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
   onTopicChange(error: DomainError | undefined): void {
     this.#failure ??= error;
     this.#isHeartbeatDue = true;
-    this.#wake?.();
+    this.#wake();
   }
 
   [Symbol.dispose](): void {
@@ -112,9 +119,23 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
     for (const reader of this.#readers.values()) reader.close();
   }
 
+  #scheduleHeartbeat(intervalMs: number): void {
+    const { clock, timers } = this.index.deps.upstreams;
+    const nowMs = clock.monotonicMs();
+    this.#heartbeatTimer = timers.after(nextHeartbeatAtMs(nowMs, intervalMs) - nowMs, () => {
+      this.#scheduleHeartbeat(intervalMs);
+      this.onTopicChange(undefined);
+    });
+  }
+
+  #wake(): void {
+    if (this.#resume !== undefined) this.#pacer.run(this.#resume);
+    this.#resume = undefined;
+  }
+
   #woken(): Promise<void> {
     return new Promise((resolve) => {
-      this.#wake = resolve;
+      this.#resume = resolve;
     });
   }
 

@@ -2,13 +2,15 @@
  * Reads for all Pull calls of a gateway, from its cache or with one fetch. The brokers blank out
  * aborted records. A partition that has just failed is left out for a while, so that it does not delay the others.
  */
+
 import { create, toBinary } from '@bufbuild/protobuf';
 import { FetchRequestSchema, IsolationLevel } from '@fleetmq/gen/client/consumer';
 import type { CompressionType } from '@fleetmq/gen/common/types';
 import { durationToProto } from '@fleetmq/metadata/wire';
 import { type OpenBatch, openBatch } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
-import { ownCallValues } from '@fleetmq/security/gate';
+import { ownCallValues, rightsOf } from '@fleetmq/security/gate';
+import { isScoped } from '@fleetmq/security/internal';
 import { DomainError, isDomainError, type Logger, type TopicId, whenAborted } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
 import { inTurn, type KnownPosition, type PullCursor } from '../../domain/messages/cursor.ts';
@@ -97,7 +99,7 @@ export class MessageReader {
     const positions = inTurn(read.cursor).filter((position) => this.#knownFailure(read, position) === undefined);
     if (positions.some((each) => this.#cache.find(this.#keyOf(read, each), each.offset) !== undefined)) return true;
     const unpolled = positions.filter((position) => !this.#shared.has(this.#pollKeyOf(read, position)));
-    if (this.#polls + this.#shared.size + unpolled.length > this.#limits.pollsMax) return false;
+    if (this.#polls + this.#shared.size + unpolled.length > this.#pollsMax(read)) return false;
     const limitMs = positions.length < read.cursor.positions.length ? Math.min(waitMs, recheckMs) : waitMs;
     await this.#upstreams.pause(limitMs, read.context.signal, (wake) => {
       const stops = positions.map(({ ...position }) =>
@@ -139,7 +141,7 @@ export class MessageReader {
     });
     let waitMs = missing.length < positions.length ? 0 : wantedMs;
     if (readable.length < missing.length) waitMs = Math.min(waitMs, recheckMs);
-    const isPoll = waitMs > 0 && readable.length > 0 && this.#admitPoll();
+    const isPoll = waitMs > 0 && readable.length > 0 && this.#admitPoll(read);
     try {
       const runs = readable.length === 0 ? new Map() : await this.#fetch(read, readable, isPoll ? waitMs : 0);
       if (!isPoll && runs.size === 0) await idle(this.#upstreams, waitMs, read.context);
@@ -219,8 +221,13 @@ export class MessageReader {
     return leaderFailure(this.#upstreams, read.cursor.topic, position.partition);
   }
 
-  #admitPoll(): boolean {
-    if (this.#polls + this.#shared.size < this.#limits.pollsMax) {
+  /** Scoped tokens leave half of the polls to backends. */
+  #pollsMax({ context }: Read): number {
+    return this.#limits.pollsMax / (isScoped(rightsOf(context)) ? 2 : 1);
+  }
+
+  #admitPoll(read: Read): boolean {
+    if (this.#polls + this.#shared.size < this.#pollsMax(read)) {
       this.#polls++;
       return true;
     }
@@ -229,7 +236,7 @@ export class MessageReader {
       this.#nextWarningMs = nowMs + warningEveryMs;
       this.#logger.warn(
         { polls: this.#polls },
-        'half of limits.calls-per-broker is in use, so further Pull calls see new messages only after their wait',
+        'Pull has used its share of limits.calls-per-broker, so further calls see new messages only after their wait',
       );
     }
     return false;

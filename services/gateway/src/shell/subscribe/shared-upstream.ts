@@ -6,10 +6,13 @@
  *   reaches the end of its logs with the same settings and cursor as another, it takes over the other's subscriptions.
  *   Equal cursors mean equal next offsets, so no record is skipped or duplicated.
  * - The fastest subscription sets the pace. One whose queue is full leaves and continues on a stream of its own.
+ * - The next message is requested only when all subscriptions have had their turn at the last one. Scoped tokens share only
+ *   with each other, so that a backend does not wait for thousands of visitors.
  * - Errors are never shared, because they may concern only the caller that opened the stream. The other subscriptions
  *   leave instead, and open their own streams.
  * - The leader sees only that caller. The gateway's stream guard ends any other subscription that loses its permission.
  */
+
 import { toBinary } from '@bufbuild/protobuf';
 import {
   ConsumerService,
@@ -17,27 +20,39 @@ import {
   type SubscribeRequest,
   SubscribeRequestSchema,
 } from '@fleetmq/gen/client/consumer';
-import { DomainError, isDomainError } from '@fleetmq/shared';
+import { DomainError, isDomainError, whenAborted } from '@fleetmq/shared';
+import type { LimitLog } from '@fleetmq/shared/internal';
+import type { GatewayConfig } from '../../config.ts';
 import { readSubscribeResponse } from '../../wire/subscribe.ts';
+import { CountLimit } from '../count-limit.ts';
+import { Pacer } from '../pacer.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
 import type { SourceMessage, SubscriptionSource } from './subscription-source.ts';
 
 /** Each queued message counts as its length plus this overhead, which limits the number of small messages. */
 const messageOverhead = 1_024;
 
+interface SharedUpstreamsDeps {
+  readonly upstreams: Upstreams;
+  readonly limitLog: LimitLog;
+  readonly config: GatewayConfig;
+  readonly later: (run: () => void) => void;
+}
+
 export interface OpenOptions {
+  readonly isScoped: boolean;
   readonly request: SubscribeRequest;
   readonly headers: Record<string, string>;
   /** Whether the subscription may start to share now. */
   readonly mayShare: () => boolean;
 }
 
-interface Stream extends Pick<OpenOptions, 'mayShare'> {
+interface Stream extends Pick<OpenOptions, 'mayShare' | 'isScoped'> {
   readonly messages: AsyncIterator<Uint8Array>;
   readonly ending: AbortController;
   /** The source whose caller the leader sees. It may have left. */
   readonly opener: SubscriptionSource;
-  /** Undefined while no message is requested. */
+  /** Undefined while no message is requested, and infinite while the request waits for its turn. */
   requestedAtMs: number | undefined;
 }
 
@@ -47,27 +62,48 @@ export class SharedUpstreams {
   readonly queueBytesMax: number;
   /** The upstreams that are at the end of their logs, by settings and cursor. */
   readonly atTail = new Map<string, SharedUpstream>();
+  /** For wakeups other than an upstream's, such as heartbeats and changes of the metadata. */
+  readonly pacer: Pacer;
+  readonly later: SharedUpstreamsDeps['later'];
+  readonly #scopedStreams: CountLimit;
 
-  constructor(upstreams: Upstreams, queueBytesMax: number) {
+  constructor({ upstreams, limitLog, config: { limits }, later }: SharedUpstreamsDeps) {
     this.upstreams = upstreams;
-    this.queueBytesMax = queueBytesMax;
+    this.queueBytesMax = limits['subscription-buffer-bytes'];
+    this.pacer = new Pacer(later);
+    this.later = later;
+    const what = 'distinct subscriptions of scoped tokens to one broker';
+    this.#scopedStreams = new CountLimit(
+      limitLog,
+      limits['calls-per-broker'] / 2,
+      what,
+      'half of limits.calls-per-broker',
+    );
   }
 
-  /** Opens a stream to the source's leader. */
-  open(source: SubscriptionSource, { request, headers, mayShare }: OpenOptions): void {
+  /** Opens a stream to the source's leader. Throws LIMIT_EXCEEDED. */
+  open(source: SubscriptionSource, { request, headers, mayShare, isScoped }: OpenOptions): void {
     const ending = new AbortController();
-    const messages = this.upstreams
-      .subscriptionTo(source.leader)
-      .rawServerStream(ConsumerService.method.subscribe, toBinary(SubscribeRequestSchema, request), {
-        signal: ending.signal,
-        headers,
-      });
-    const stream = { messages, ending, opener: source, mayShare, requestedAtMs: undefined };
-    new SharedUpstream(this, stream, request).request();
+    const { signal } = ending;
+    if (isScoped) whenAborted(signal, this.#scopedStreams.take(source.leader.url));
+    try {
+      const messages = this.upstreams
+        .subscriptionTo(source.leader)
+        .rawServerStream(ConsumerService.method.subscribe, toBinary(SubscribeRequestSchema, request), {
+          signal,
+          headers,
+        });
+      const stream = { messages, ending, opener: source, mayShare, isScoped, requestedAtMs: undefined };
+      new SharedUpstream(this, stream, request).request();
+    } catch (error) {
+      ending.abort(error);
+      throw error;
+    }
   }
 }
 
 class SharedUpstream {
+  readonly pacer: Pacer;
   readonly #all: SharedUpstreams;
   readonly #sources = new Set<SubscriptionSource>();
   readonly #isCommittedOnly: boolean;
@@ -80,10 +116,11 @@ class SharedUpstream {
   constructor(all: SharedUpstreams, stream: Stream, request: SubscribeRequest) {
     const { isolationLevel, acceptedCodecs, maxBytes, heartbeatInterval: heartbeat } = request;
     const { url } = stream.opener.leader;
+    this.pacer = new Pacer(all.later);
     this.#all = all;
     this.#stream = stream;
     this.#isCommittedOnly = isolationLevel === IsolationLevel.READ_COMMITTED;
-    this.#settings = `${url} ${isolationLevel} ${acceptedCodecs} ${maxBytes} ${heartbeat?.seconds} ${heartbeat?.nanos} `;
+    this.#settings = `${url} ${stream.isScoped} ${isolationLevel} ${acceptedCodecs} ${maxBytes} ${heartbeat?.seconds} ${heartbeat?.nanos} `;
     this.#add(stream.opener);
   }
 
@@ -93,6 +130,12 @@ class SharedUpstream {
   request(): void {
     const stream = this.#stream;
     if (stream.requestedAtMs !== undefined) return;
+    stream.requestedAtMs = Number.POSITIVE_INFINITY;
+    if (this.pacer.isBusy) this.pacer.run(() => this.#pull(stream));
+    else this.#pull(stream);
+  }
+
+  #pull(stream: Stream): void {
     stream.requestedAtMs = this.#all.upstreams.clock.monotonicMs();
     stream.messages
       .next()
@@ -110,7 +153,7 @@ class SharedUpstream {
 
   silentMs(): number {
     const { requestedAtMs } = this.#stream;
-    return requestedAtMs === undefined ? 0 : this.#all.upstreams.clock.monotonicMs() - requestedAtMs;
+    return requestedAtMs === undefined ? 0 : Math.max(0, this.#all.upstreams.clock.monotonicMs() - requestedAtMs);
   }
 
   remove(source: SubscriptionSource): void {
@@ -133,12 +176,15 @@ class SharedUpstream {
     const hasError = message.results.some(({ code }) => code !== 'OK');
     if (hasError) this.#settings = undefined;
     this.#leaveTail();
-    for (const source of this.#sources) {
+    // Subscriptions that share a stream have had their first message, and need no other heartbeat.
+    const [waiting] = message.results.length === 0 && this.#sources.size > 1 ? this.#sources : [];
+    for (const source of waiting === undefined ? this.#sources : []) {
       if (hasError && source !== this.#stream.opener) source.end(undefined);
       else if (source.queuedBytes >= queueBytesMax) source.end(undefined, true);
       else source.push(message);
     }
     if (this.#sources.size > 0 && this.#isAtTail(message)) this.#share(message.cursor);
+    waiting?.upstream?.request();
     lease?.release();
   }
 
@@ -179,6 +225,8 @@ class SharedUpstream {
   }
 }
 
+const unused = new DomainError('CANCELLED', 'the subscription no longer reads from this leader');
+
 function cancel({ ending }: Stream): void {
-  ending.abort(new DomainError('CANCELLED', 'the subscription no longer reads from this leader'));
+  ending.abort(unused);
 }

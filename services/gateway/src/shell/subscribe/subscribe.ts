@@ -6,7 +6,7 @@
 
 import { type StartPosition, type SubscribeRequest, SubscribeRequestSchema } from '@fleetmq/gen/client/consumer';
 import type { TopicImage } from '@fleetmq/metadata';
-import type { RawContext, RawMessage } from '@fleetmq/rpc';
+import type { RawContext } from '@fleetmq/rpc';
 import { isEndedByServer } from '@fleetmq/rpc/internal';
 import { rightsOf } from '@fleetmq/security/gate';
 import { type Checksum, DomainError, toSafeInteger } from '@fleetmq/shared';
@@ -14,6 +14,7 @@ import { deniedLocation } from '../../domain/locate.ts';
 import { isPassing, readerAt } from '../../domain/subscription.ts';
 import { decodeRequest } from '../../wire/decode-request.ts';
 import { errorResult, fetchLayout } from '../../wire/entries.ts';
+import type { AnswerSource } from '../answers.ts';
 import { patienceMs } from '../fetch/fetch-calls.ts';
 import { findOffsets } from '../routing/offset-calls.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
@@ -28,43 +29,36 @@ const startsWithinMs = 10_000;
  * Throws INVALID_REQUEST for an invalid request, and UNKNOWN_MEMBER or STALE_EPOCH if the caller is no longer a member
  * of the group.
  */
-export async function* subscribe(
+export async function subscribe(
   upstreams: Upstreams,
   bytes: Uint8Array,
   context: RawContext,
   options: SubscribeOptions,
-): AsyncGenerator<RawMessage> {
+): Promise<AnswerSource> {
   const request = readRequest(bytes, options.partitionsMax);
-  if (request.groupId !== '') {
-    yield* subscribeAsMember(upstreams, request, context, options);
-    return;
-  }
+  if (request.groupId !== '') return subscribeAsMember(upstreams, request, context, options);
   const { readers, refused } = await openReaders(upstreams, request, context, options.checksum);
-  const subscription = new Subscription(upstreams, request, readers, refused, context, options);
-  try {
-    for (let answer = await subscription.next(); answer !== undefined; answer = await subscription.next()) yield answer;
-  } finally {
-    subscription.close();
-  }
+  return new Subscription(upstreams, request, readers, refused, context, options);
 }
 
-async function* subscribeAsMember(
+function subscribeAsMember(
   upstreams: Upstreams,
   request: SubscribeRequest,
   context: RawContext,
   options: SubscribeOptions,
-): AsyncGenerator<RawMessage> {
+): AnswerSource {
   const subscription = new Subscription(upstreams, request, [], [], context, options);
   const membership = new Membership({ upstreams, subscription, request, context, random: options.random });
   membership.start();
-  try {
-    for (let answer = await subscription.next(); answer !== undefined; answer = await subscription.next()) yield answer;
-  } finally {
-    subscription.close();
-    // If the gateway ends the stream, the caller may still be processing and committing what it has received. A dead
-    // member is removed when its session expires.
-    await membership.end(isEndedByServer(context) || request.stayMember);
-  }
+  return {
+    next: () => subscription.next(),
+    async [Symbol.asyncDispose]() {
+      subscription[Symbol.dispose]();
+      // If the gateway ends the stream, the caller may still be processing and committing what it has received. A dead
+      // member is removed when its session expires.
+      await membership.end(isEndedByServer(context) || request.stayMember);
+    },
+  };
 }
 
 function readRequest(bytes: Uint8Array, partitionsMax: number): SubscribeRequest {

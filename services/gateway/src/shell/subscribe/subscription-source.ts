@@ -2,9 +2,11 @@
  * One subscription's view of an upstream, which other subscriptions may share (`shared-upstream.ts`). It queues the
  * messages that the subscription has not taken yet, and requests the next one only when the queue is empty.
  */
+
 import type { DomainError, Lease } from '@fleetmq/shared';
 import type { Leader } from '../../domain/locate.ts';
 import type { SubscribeResponse } from '../../wire/subscribe.ts';
+import type { Pacer } from '../pacer.ts';
 
 export interface SourceMessage extends SubscribeResponse {
   readonly kind: 'message';
@@ -24,6 +26,7 @@ interface SourceEnd {
 
 /** What a source needs from its upstream. */
 interface Upstream {
+  readonly pacer: Pacer;
   request(): void;
   silentMs(): number;
   remove(source: SubscriptionSource): void;

@@ -5,6 +5,7 @@
  * The stream is pull-based: a response is built only when the caller takes it, and messages wait in their upstream's
  * source meanwhile.
  */
+
 import { create, toBinary } from '@bufbuild/protobuf';
 import {
   FetchResponseSchema,
@@ -16,7 +17,8 @@ import {
 } from '@fleetmq/gen/client/consumer';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import type { RawContext, RawMessage } from '@fleetmq/rpc';
-import { isThrottled } from '@fleetmq/security/gate';
+import { isThrottled, rightsOf } from '@fleetmq/security/gate';
+import { isScoped } from '@fleetmq/security/internal';
 import {
   backoffMs,
   type Checksum,
@@ -26,12 +28,14 @@ import {
   isDomainError,
   type Lease,
   type Random,
+  type Timer,
   type TopicPartitionName,
   whenAborted,
 } from '@fleetmq/shared';
 import type { Leader } from '../../domain/locate.ts';
 import { isPassing, type Reader, SubscriptionState } from '../../domain/subscription.ts';
 import { errorResult, fetchLayout, fieldHeader } from '../../wire/entries.ts';
+import { nextHeartbeatAtMs, type Pacer } from '../pacer.ts';
 import { forwardedHeaders, leaderEntriesMax, type Upstreams } from '../routing/upstreams.ts';
 import type { SharedUpstreams } from './shared-upstream.ts';
 import { isMoving, StartPositions } from './start-positions.ts';
@@ -67,7 +71,7 @@ interface News {
   readonly lease: Lease | undefined;
 }
 
-export class Subscription {
+export class Subscription implements Disposable {
   readonly #upstreams: Upstreams;
   readonly #request: SubscribeRequest;
   readonly #context: RawContext;
@@ -79,7 +83,7 @@ export class Subscription {
   readonly #sources = new Set<SubscriptionSource>();
   /** Upstreams whose first message has not been taken yet. */
   readonly #unconfirmed = new WeakSet<SubscriptionSource>();
-  readonly #stopListening: () => void;
+  readonly #stops: readonly (() => void)[];
   readonly #heartbeatMs: number;
   /** The monotonic time at which the stream and a member's heartbeats end, even if the caller has stopped reading. */
   readonly endAtMs: number;
@@ -91,7 +95,8 @@ export class Subscription {
   #sharesFromMs = 0;
   #hasMoved = true;
   #hasAnswered = false;
-  #wake: (() => void) | undefined;
+  #resume: (() => void) | undefined;
+  #alarm: { readonly atMs: number; readonly timer: Timer } | undefined;
 
   constructor(
     upstreams: Upstreams,
@@ -115,11 +120,15 @@ export class Subscription {
     const isSilent = this.#isMember && context.connection.protocol === 'http1';
     const boundMs = isSilent ? options.http1MemberMs : maxAgeMs;
     this.endAtMs = this.#nowMs() + Math.min(boundMs, ageMs === 0 ? boundMs : ageMs);
-    this.#heartbeatAtMs = this.#nowMs() + this.#heartbeatMs;
-    this.#stopListening = upstreams.onChange(() => {
+    this.#heartbeatAtMs = nextHeartbeatAtMs(this.#nowMs(), this.#heartbeatMs);
+    const stopListening = upstreams.onChange(() => {
       this.#hasMoved = true;
-      this.#wake?.();
+      this.#wake();
     });
+    this.#stops = [
+      stopListening,
+      ...[context.signal, context.draining].map((signal) => whenAborted(signal, () => this.#wake())),
+    ];
   }
 
   /** Returns the next response, or undefined if the subscription has ended. */
@@ -151,7 +160,7 @@ export class Subscription {
   /** Starts reading these partitions. */
   add(readers: readonly Reader[]): void {
     this.#state.add(readers);
-    this.#wake?.();
+    this.#wake();
   }
 
   /** Stops reading these partitions. No more of their records are delivered. */
@@ -161,7 +170,7 @@ export class Subscription {
       for (const reader of this.#state.ownedBy(upstream)) this.#state.release(reader, this.#nowMs());
     }
     this.#closeUnused();
-    this.#wake?.();
+    this.#wake();
   }
 
   /** Returns the partitions that have failed permanently since the last call. The caller is notified of each. */
@@ -173,17 +182,18 @@ export class Subscription {
   announce(partitions: readonly TopicPartitionName[], memberEpoch: number): void {
     const assignment = { partitions: partitions.map(({ topic, partition }) => ({ topic, partition })) };
     this.#assignment = [toBinary(FetchResponseSchema, create(FetchResponseSchema, { assignment, memberEpoch }))];
-    this.#wake?.();
+    this.#wake();
   }
 
   /** Makes the next call to `next` throw this error. */
   fail(error: DomainError): void {
     this.#failure = error;
-    this.#wake?.();
+    this.#wake();
   }
 
-  close(): void {
-    this.#stopListening();
+  [Symbol.dispose](): void {
+    for (const stop of this.#stops) stop();
+    this.#alarm?.timer.cancel();
     for (const source of this.#sources) source.close();
     this.#sources.clear();
   }
@@ -250,10 +260,15 @@ export class Subscription {
       heartbeatInterval: durationToProto(this.#heartbeatMs),
       partitions: readers.map((reader) => this.#partitionOf(reader)),
     });
-    const source = new SubscriptionSource(leader, () => this.#wake?.());
+    const source: SubscriptionSource = new SubscriptionSource(leader, () => this.#wake(source.upstream?.pacer));
     // Only the leaders check whether a member may read the topics that its group assigns to it.
     const mayShare = (): boolean => !this.#isMember && this.#nowMs() >= this.#sharesFromMs;
-    this.#options.sharedUpstreams.open(source, { request, headers: forwardedHeaders(this.#context), mayShare });
+    this.#options.sharedUpstreams.open(source, {
+      request,
+      headers: forwardedHeaders(this.#context),
+      mayShare,
+      isScoped: isScoped(rightsOf(this.#context)),
+    });
     this.#sources.add(source);
     this.#unconfirmed.add(source);
     for (const reader of readers) this.#state.assign(reader, source);
@@ -360,7 +375,7 @@ export class Subscription {
 
   #answer(fields: readonly Uint8Array[], lease?: Lease): RawMessage {
     this.#hasAnswered = true;
-    this.#heartbeatAtMs = this.#nowMs() + this.#heartbeatMs;
+    this.#heartbeatAtMs = nextHeartbeatAtMs(this.#nowMs(), this.#heartbeatMs);
     const pieces = this.#isMember ? fields : [...fields, ...this.#cursorFields()];
     return lease === undefined ? pieces : { pieces, release: () => lease.release() };
   }
@@ -374,18 +389,28 @@ export class Subscription {
    * Waits until an upstream has a message, the metadata changes, or a heartbeat, a retry or the end of the stream is
    * due.
    */
-  async #wait(): Promise<void> {
+  #wait(): Promise<void> {
     let dueAtMs = Math.min(this.#heartbeatAtMs, this.endAtMs);
     for (const reader of this.#state.ownedBy(undefined)) dueAtMs = Math.min(dueAtMs, reader.retryAtMs);
-    const { signal, draining } = this.#context;
-    const stopListening = whenAborted(draining, () => this.#wake?.());
-    await this.#upstreams.pause(Math.max(0, dueAtMs - this.#nowMs()), signal, (wake) => {
-      this.#wake = wake;
-      return () => {
-        this.#wake = undefined;
-      };
+    // An earlier alarm stays, so that a record costs no new timer.
+    if (this.#alarm === undefined || dueAtMs < this.#alarm.atMs) this.#setAlarm(dueAtMs);
+    return new Promise((resolve) => {
+      this.#resume = resolve;
     });
-    stopListening();
+  }
+
+  #setAlarm(atMs: number): void {
+    this.#alarm?.timer.cancel();
+    const timer = this.#upstreams.timers.after(Math.max(0, atMs - this.#nowMs()), () => {
+      this.#alarm = undefined;
+      this.#wake();
+    });
+    this.#alarm = { atMs, timer };
+  }
+
+  #wake(pacer?: Pacer): void {
+    if (this.#resume !== undefined) (pacer ?? this.#options.sharedUpstreams.pacer).run(this.#resume);
+    this.#resume = undefined;
   }
 }
 

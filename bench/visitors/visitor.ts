@@ -1,0 +1,163 @@
+/**
+ * One visitor: a token, a TLS connection and a Connect stream, as a browser has them. Ten thousand real clients would not fit
+ * beside the server, so this has only their requests and heartbeat timeout.
+ */
+
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import * as http2 from 'node:http2';
+import * as net from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import * as tls from 'node:tls';
+import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
+import { durationFromMs } from '@bufbuild/protobuf/wkt';
+import { FetchResponseSchema, SubscribeRequestSchema } from '@fleetmq/gen/client/consumer';
+import { SubscribeKeysRequestSchema } from '@fleetmq/gen/client/keys';
+import { backoffMs, Semaphore } from '@fleetmq/shared';
+import { nodeRandom } from '@fleetmq/shared/node';
+import { envelope, envelopeBytes, everyone, type Feed, partitionCount, topic } from './feed.ts';
+
+/** What the visitors of one server share. */
+export interface Site {
+  readonly url: string;
+  readonly feed: Feed;
+  readonly hasHeartbeats: boolean;
+  readonly secureContext: tls.SecureContext;
+  readonly counts: Record<'online' | 'records' | 'interruptions', number>;
+}
+
+/** The defaults of `@fleetmq/client/web`. */
+const heartbeatMs = { keys: 10_000, public: 2_000 };
+/** The client retries sooner, but so many attempts would take a whole core here. */
+const backoff = { baseMs: 500, maxMs: 4_000 };
+const paths = { keys: '/rustmq.client.KeyService/SubscribeKeys', public: '/rustmq.client.ConsumerService/Subscribe' };
+/** Chromium's flow-control windows. */
+const windowBytes = { stream: 6 * 2 ** 20, connection: 15 * 2 ** 20 };
+/** With more at once, this process would miss the server's handshake timeout. */
+const handshakes = new Semaphore(500);
+const utf8 = new TextDecoder();
+const ignore = (): void => undefined;
+
+export class Visitor {
+  readonly #site: Site;
+  readonly #name: string;
+  readonly #timeoutMs: number;
+  readonly #token: string;
+  readonly #offsets: bigint[] = Array.from({ length: partitionCount }, () => 0n);
+  /** The number of the next record of each key that it may get. */
+  readonly #expected: Map<string, number>;
+
+  constructor(site: Site, name: string, token: string) {
+    this.#site = site;
+    this.#name = name;
+    this.#timeoutMs = 3 * heartbeatMs[site.feed] + 1_000;
+    this.#token = token;
+    this.#expected = new Map([name, everyone].map((key) => [key, 0]));
+  }
+
+  /** A foreign, repeated or skipped record ends the process. */
+  async follow(): Promise<never> {
+    let session: http2.ClientHttp2Session | undefined;
+    for (let attempt = 1; ; attempt++) {
+      if (session?.closed !== false || session.destroyed) session = await handshakes.run(() => this.#connect());
+      if (session !== undefined && (await this.#subscribe(session))) attempt = 1;
+      await sleep(backoffMs(attempt, backoff, nodeRandom));
+    }
+  }
+
+  /** An attempt that is refused costs no TLS state. */
+  async #connect(): Promise<http2.ClientHttp2Session | undefined> {
+    const { url, secureContext } = this.#site;
+    const { hostname: host, port } = new URL(url);
+    const socket = net.connect({ host, port: Number(port), noDelay: true, timeout: this.#timeoutMs });
+    socket.once('timeout', () => socket.destroy(new Error('timed out')));
+    if (!(await once(socket, 'connect').catch(ignore))) return undefined;
+    socket.setTimeout(0);
+    const createConnection = () => tls.connect({ socket, host, secureContext, ALPNProtocols: ['h2'] });
+    const session = http2.connect(url, { createConnection, settings: { initialWindowSize: windowBytes.stream } });
+    await new Promise((resolve) => session.on('error', ignore).once('remoteSettings', resolve).once('close', resolve));
+    if (session.closed || session.destroyed) return undefined;
+    session.setLocalWindowSize(windowBytes.connection);
+    return session;
+  }
+
+  /** Resolves when the stream ends, with whether it had a response. */
+  async #subscribe(session: http2.ClientHttp2Session): Promise<boolean> {
+    const { feed, counts, hasHeartbeats } = this.#site;
+    const body = envelope(this.#request());
+    const stream = session.request({
+      ':method': 'POST',
+      ':path': paths[feed],
+      'content-type': 'application/connect+proto',
+      'content-length': body.length,
+      'connect-protocol-version': '1',
+      'accept-encoding': 'gzip, deflate, br, zstd',
+      origin: 'http://localhost:5173',
+      authorization: `Bearer ${this.#token}`,
+    });
+    const abort = (): void => stream.close(http2.constants.NGHTTP2_CANCEL);
+    const watchdog = setTimeout(abort, this.#timeoutMs);
+    let isOnline = false;
+    const read = messageReader((message) => {
+      if (!isOnline) counts.online++;
+      isOnline = true;
+      if (hasHeartbeats) watchdog.refresh();
+      else clearTimeout(watchdog);
+      this.#receive(message);
+    });
+    await new Promise((resolve) => stream.on('data', read).on('error', ignore).on('close', resolve).end(body));
+    clearTimeout(watchdog);
+    counts.online -= Number(isOnline);
+    counts.interruptions += Number(isOnline);
+    return isOnline;
+  }
+
+  #request(): Uint8Array {
+    const { feed } = this.#site;
+    const heartbeatInterval = durationFromMs(heartbeatMs[feed]);
+    if (feed === 'public') {
+      const partitions = this.#offsets.map((value, partition) => ({
+        topicPartition: { topic, partition },
+        start: { position: { case: 'offset' as const, value } },
+      }));
+      return toBinary(SubscribeRequestSchema, create(SubscribeRequestSchema, { partitions, heartbeatInterval }));
+    }
+    const partitions = this.#offsets.map((offset, partition) => ({ partition, offset }));
+    const selection = { keys: [this.#name, everyone].map((key) => Buffer.from(key)) };
+    const request = create(SubscribeKeysRequestSchema, { topic, selection, partitions, heartbeatInterval });
+    return toBinary(SubscribeKeysRequestSchema, request);
+  }
+
+  #receive(message: Uint8Array): void {
+    for (const { topicPartition, nextOffset, batches } of fromBinary(FetchResponseSchema, message).partitions) {
+      if (nextOffset > 0n) this.#offsets[topicPartition?.partition ?? 0] = nextOffset;
+      for (const record of batches.flatMap(({ records }) => records)) {
+        const key = utf8.decode(record.key);
+        const number = Number(utf8.decode(record.value?.subarray(0, 16)));
+        assert.equal(number, this.#expected.get(key), `${this.#name} got record ${number} of ${key}`);
+        this.#expected.set(key, number + 1);
+        this.#site.counts.records++;
+      }
+    }
+  }
+}
+
+/** Returns a listener for chunks. It skips the envelope that ends a stream. */
+function messageReader(deliver: (message: Uint8Array) => void): (chunk: Buffer) => void {
+  let chunks: Buffer[] = [];
+  let missing = 0;
+  return (chunk) => {
+    chunks.push(chunk);
+    missing -= chunk.length;
+    if (missing > 0) return;
+    let rest = chunks.length === 1 ? chunk : Buffer.concat(chunks);
+    while (rest.length >= envelopeBytes) {
+      const end = envelopeBytes + rest.readUInt32BE(1);
+      missing = end - rest.length;
+      if (missing > 0) break;
+      if (rest[0] === 0) deliver(rest.subarray(envelopeBytes, end));
+      rest = rest.subarray(end);
+    }
+    chunks = rest.length > 0 ? [rest] : [];
+  };
+}

@@ -1,0 +1,29 @@
+/** Logs that a limit was reached, at most once a minute for each text. Texts must come from a fixed set. */
+import { DomainError } from './errors.ts';
+import type { Clock, Logger } from './ports.ts';
+
+const intervalMs = 60_000;
+
+export class LimitLog {
+  readonly #logger: Logger;
+  readonly #clock: Pick<Clock, 'monotonicMs'>;
+  readonly #silentUntilMs = new Map<string, number>();
+
+  constructor(logger: Logger, clock: Pick<Clock, 'monotonicMs'>) {
+    this.#logger = logger;
+    this.#clock = clock;
+  }
+
+  warn(text: string, fields: Record<string, unknown> = {}): void {
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs < (this.#silentUntilMs.get(text) ?? nowMs)) return;
+    this.#silentUntilMs.set(text, nowMs + intervalMs);
+    this.#logger.warn(fields, text);
+  }
+
+  /** Logs the text, and returns the LIMIT_EXCEEDED for the caller. */
+  refusal(text: string, retryAfterMs: number, fields?: Record<string, unknown>): DomainError {
+    this.warn(text, fields);
+    return new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs });
+  }
+}

@@ -1,0 +1,97 @@
+/**
+ * Keeps callers with scoped tokens to a share of the gateway's connections and of its calls to brokers, so that backends always
+ * have the rest. It never refuses any other caller.
+ */
+import { ConsumerService } from '@fleetmq/gen/client/consumer';
+import { KeyService } from '@fleetmq/gen/client/keys';
+import { MetadataService } from '@fleetmq/gen/client/metadata';
+import type { GateCall, PeerConnection, ServiceRoutes } from '@fleetmq/rpc';
+import { retireConnection, whenClosed } from '@fleetmq/rpc/internal';
+import { callerOf, gateCallOf, type Handler, streamsResponses, wrapHandlers } from '@fleetmq/security/gate';
+import { ownerOf } from '@fleetmq/security/internal';
+import type { LimitLog } from '@fleetmq/shared/internal';
+import type { GatewayConfig } from '../config.ts';
+import { CountLimit } from './count-limit.ts';
+
+/** These hold no call to a broker of their own. `SharedUpstreams` and `KeyFeeds` limit those that they share. */
+const sharingMethods = new Set<GateCall['method']>([
+  ConsumerService.method.subscribe,
+  KeyService.method.subscribeKeys,
+  ...MetadataService.methods,
+]);
+
+export class ScopedLimits {
+  readonly #counted = new WeakSet<PeerConnection>();
+  readonly #connections: Readonly<Record<'scoped' | 'endUsers' | 'subject', CountLimit>>;
+  readonly #calls: Readonly<Record<'scoped' | 'subject', CountLimit>>;
+
+  constructor({ limits }: GatewayConfig, log: LimitLog) {
+    const limit = (max: number, what: string, source: string) => new CountLimit(log, max, what, source);
+    const { connections, 'end-user-connections': endUsers, 'calls-per-subject': perSubject } = limits;
+    this.#connections = {
+      scoped: limit((connections * 7) / 8, 'connections of scoped tokens', 'seven eighths of limits.connections'),
+      endUsers: limit(endUsers, 'connections of end users', 'see limits.end-user-connections'),
+      subject: limit(perSubject, 'connections of one subject', 'see limits.calls-per-subject'),
+    };
+    this.#calls = {
+      scoped: limit(limits['calls-per-broker'] / 2, 'open calls of scoped tokens', 'half of limits.calls-per-broker'),
+      subject: limit(perSubject, 'open calls of one subject', 'see limits.calls-per-subject'),
+    };
+  }
+
+  /** The result belongs behind the gate, which identifies the caller. */
+  applyTo(routes: ServiceRoutes): ServiceRoutes {
+    return wrapHandlers(
+      routes,
+      (method, handler): Handler =>
+        (input, context) => {
+          if (callerOf(context)?.scope === undefined) return handler(input, context);
+          const admit = (): Disposable => this.#admit(gateCallOf(method, context));
+          const handle = (): unknown => handler(input, context);
+          if (!streamsResponses(method)) return respondWithin(admit, handle);
+          if (!('draining' in context) || context.onClose === undefined) return streamWithin(admit, handle);
+          // This costs nothing for each response.
+          const admitted = admit();
+          context.onClose(() => admitted[Symbol.dispose]());
+          return handle();
+        },
+    );
+  }
+
+  #admit(call: GateCall): Disposable {
+    const caller = callerOf(call);
+    // Anonymous visitors may all have the same key grants, and so the same owner.
+    const owner = caller?.endUser?.subject ? ownerOf(caller) : undefined;
+    if (!this.#counted.has(call.connection)) this.#count(call.connection, caller?.endUser !== undefined, owner);
+    using taken = new DisposableStack();
+    if (owner !== undefined) taken.defer(this.#calls.subject.take(owner));
+    if (!sharingMethods.has(call.method)) taken.defer(this.#calls.scoped.take());
+    return taken.move();
+  }
+
+  /** A connection counts for its first scoped caller. */
+  #count(connection: PeerConnection, isEndUser: boolean, owner: string | undefined): void {
+    const taken = new DisposableStack();
+    try {
+      taken.defer(this.#connections.scoped.take());
+      if (isEndUser) taken.defer(this.#connections.endUsers.take());
+      if (owner !== undefined) taken.defer(this.#connections.subject.take(owner));
+    } catch (error) {
+      taken.dispose();
+      retireConnection(connection);
+      throw error;
+    }
+    this.#counted.add(connection);
+    whenClosed(connection, () => taken.dispose());
+  }
+}
+
+async function respondWithin(admit: () => Disposable, handle: () => unknown): Promise<unknown> {
+  using _admitted = admit();
+  return await handle();
+}
+
+async function* streamWithin(admit: () => Disposable, handle: () => unknown): AsyncGenerator<unknown> {
+  using _admitted = admit();
+  yield* handle() as AsyncIterable<unknown>;
+}
