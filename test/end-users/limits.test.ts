@@ -1,4 +1,4 @@
-/** Visitors get only a share of each limit, and a backend has the rest. */
+/** Visitors stop at each limit, and a backend has a reserve above it. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import * as http2 from 'node:http2';
@@ -14,9 +14,9 @@ import { startFleet } from '@fleetmq/testkit';
 const warnings = [];
 const logger = createLogger({ level: 'warn', destination: { write: (line) => void warnings.push(line) } });
 const gateway = {
-  'limits.calls-per-broker': 16,
+  'limits.calls-per-broker': 8,
   'limits.calls-per-subject': 3,
-  'limits.connections': 24,
+  'limits.connections': 21,
   'limits.end-user-connections': 6,
   'limits.answer-bytes': '4 MiB',
   'limits.answer-patience-ms': '1min',
@@ -24,7 +24,7 @@ const gateway = {
 const fleet = await startFleet({
   secure: true,
   brokers: 1,
-  settings: { gateway, broker: { 'limits.parked-readers': 12 } },
+  settings: { gateway, broker: { 'limits.parked-readers': 6 } },
   logger,
 });
 after(() => fleet[Symbol.asyncDispose]());

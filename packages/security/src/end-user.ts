@@ -3,7 +3,7 @@
  * token's scope, so every check that does not know them denies them. Only `Rights.forKeys` turns them into access to records.
  */
 import type { AclOperation, Grant } from '@fleetmq/metadata';
-import { type KeySelection, keyText, selectsKey } from '@fleetmq/shared/internal';
+import { type KeySelection, selectsKey, toLatin1 } from '@fleetmq/shared/internal';
 import { covers } from './acl-index.ts';
 
 export interface KeyGrant {
@@ -27,7 +27,7 @@ export function grantedKeys(endUser: EndUser | undefined, operation: AclOperatio
   const selection = { keys: new Set<string>(), prefixes: [] as string[] };
   for (const { grant, key, isPrefix } of endUser?.keyGrants ?? []) {
     if (!covers(grant, { operation, resourceType: 'topic', resourceName: topic })) continue;
-    const text = keyText(utf8.encode(key));
+    const text = toLatin1(utf8.encode(key));
     if (isPrefix) selection.prefixes.push(text);
     else selection.keys.add(text);
   }

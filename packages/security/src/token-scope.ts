@@ -3,7 +3,6 @@
 import type { Grant } from '@fleetmq/metadata';
 import { DomainError } from '@fleetmq/shared';
 import type { EndUser, KeyGrant } from './end-user.ts';
-import type { Rights } from './rights.ts';
 import { checkGrant, type GrantInput } from './validate.ts';
 import { toWireGrant } from './wire-grant.ts';
 
@@ -67,9 +66,4 @@ function checkText(what: string, text: string): string {
 
 function invalid(text: string): DomainError {
   return new DomainError('INVALID_REQUEST', text);
-}
-
-/** Whether the caller has a scoped token, as an application's visitors do. They get only a share of some limits. */
-export function isScoped({ restriction }: Rights): boolean {
-  return restriction?.subject.scope !== undefined;
 }

@@ -9,16 +9,7 @@ export const subjectHeader = 'fleetmq-subject';
 /** The header with the ID by which a queue knows an end user's job, which differs from everyone else's IDs. */
 export const scopedIdHeader = 'fleetmq-scoped-id';
 
-/** Returns a string with one character per byte, in which keys can be compared, sorted and looked up in a map. */
-export function keyText(key: Uint8Array): string {
-  let text = '';
-  for (let at = 0; at < key.length; at += 4_096) {
-    text += Reflect.apply(String.fromCharCode, undefined, key.length > 4_096 ? key.subarray(at, at + 4_096) : key);
-  }
-  return text;
-}
-
-/** Whole keys and key prefixes, each in the form of `keyText`. */
+/** Whole keys and key prefixes, each in the form of `toLatin1`. */
 export interface KeySelection {
   readonly keys: ReadonlySet<string>;
   readonly prefixes: readonly string[];

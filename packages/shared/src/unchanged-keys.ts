@@ -1,13 +1,13 @@
 /** Reads the Append condition UnchangedKeys (client/producer.proto), which a gateway authorizes and a leader checks. */
 
 import type { WireReader } from './bytes.ts';
-import { keyText } from './end-users.ts';
 import { DomainError } from './errors.ts';
 import { readBytes, readMessage, readUint53, visitFields } from './fields.ts';
+import { toLatin1 } from './latin1.ts';
 
 export interface UnchangedKeys {
   readonly offset: number;
-  /** In the form of `keyText`. */
+  /** In the form of `toLatin1`. */
   readonly keys: readonly string[];
 }
 
@@ -19,7 +19,7 @@ export function readUnchangedKeys(outer: WireReader): UnchangedKeys {
   const keys: string[] = [];
   visitFields(readMessage(outer, 'unchanged_keys'), (field, reader) => {
     if (field === 1) offset = readUint53(reader, 'offset');
-    else if (field === 2 && keys.length <= keysMax) keys.push(keyText(readBytes(reader, 'keys')));
+    else if (field === 2 && keys.length <= keysMax) keys.push(toLatin1(readBytes(reader, 'keys')));
   });
   if (keys.length > 0 && keys.length <= keysMax) return { offset, keys };
   throw new DomainError('INVALID_REQUEST', `unchanged_keys needs 1 to ${keysMax} keys`);

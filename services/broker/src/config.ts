@@ -191,10 +191,10 @@ export const brokerSchema = z.strictObject({
     'idle-buffer-bytes': size({ default: '32 MiB', shrinksTo: '4 MiB', min: 0, max: '1 GiB' }),
     /** Produce requests waiting for acknowledgments, per partition and ack level. */
     'ack-waiters': count({ default: 10_000, min: 1, max: 1_000_000 }),
-    /** Open subscriptions. Scoped tokens are refused from half of this. */
-    subscriptions: count({ default: 40_000, shrinksTo: 20_000, min: 1, max: 1_000_000 }),
-    /** Fetches waiting for new records, per partition. Scoped tokens are refused from half of this. */
-    'parked-readers': count({ default: 40_000, shrinksTo: 20_000, min: 1, max: 1_000_000 }),
+    /** Open subscriptions. A secured cluster reserves as many again for backends. */
+    subscriptions: count({ default: 20_000, shrinksTo: 10_000, min: 1, max: 1_000_000 }),
+    /** Fetches waiting for new records, per partition. A secured cluster reserves as many again for backends. */
+    'parked-readers': count({ default: 20_000, shrinksTo: 10_000, min: 1, max: 1_000_000 }),
     /** Requests in flight on one ProduceStream. */
     'stream-requests': count({ default: 1_024, min: 1, max: 100_000 }),
     /** Bytes in flight on one ProduceStream. */

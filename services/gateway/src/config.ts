@@ -114,12 +114,12 @@ export const gatewaySchema = z.strictObject({
     'http1-member-ms': duration({ default: '45s', min: '1s', max: '30min' }),
     /** Buffers of large responses kept for reuse. The rest are left to the garbage collector. */
     'idle-buffer-bytes': size({ default: '32 MiB', shrinksTo: '4 MiB', min: 0, max: '1 GiB' }),
-    /** Open calls to each broker, and as many subscription streams. Scoped tokens can use half. */
-    'calls-per-broker': count({ default: 32_768, shrinksTo: 8_192, min: 1, max: 65_536 }),
+    /** Open calls to each broker, and as many subscription streams. A secured cluster reserves as many again for backends. */
+    'calls-per-broker': count({ default: 16_384, shrinksTo: 4_096, min: 1, max: 65_536 }),
     /** Open calls of one token subject, and as many connections. */
     'calls-per-subject': count({ default: 128, min: 1, max: 1_000_000 }),
-    /** Client connections. Scoped tokens can use seven eighths. */
-    connections: count({ default: 16_000, shrinksTo: 12_000, min: 1, max: 1_000_000 }),
+    /** Client connections. A secured cluster reserves an eighth more for backends. */
+    connections: count({ default: 14_000, shrinksTo: 10_000, min: 1, max: 1_000_000 }),
     /** Connections of tokens with a subject or key grants. Each needs about 130 KB with TLS. */
     'end-user-connections': count({ default: 12_000, shrinksTo: 250, fullFrom: '2 GiB', min: 1, max: 1_000_000 }),
     /** Concurrent calls per connection. */

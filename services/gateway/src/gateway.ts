@@ -17,6 +17,7 @@ import {
   type TransportSecurity,
 } from '@fleetmq/rpc';
 import { processChecker } from '@fleetmq/schema/process';
+import { withReserve } from '@fleetmq/security/internal';
 import {
   BufferPool,
   type Checksum,
@@ -214,8 +215,12 @@ interface CallOptions {
   readonly tooManyCalls: () => DomainError;
 }
 
-function callOptionsOf({ limits }: GatewayConfig, { logger, clock }: GatewayPorts, buffers: BufferPool): CallOptions {
-  const callsMax = limits['calls-per-broker'];
+function callOptionsOf(
+  { limits, security }: GatewayConfig,
+  { logger, clock }: GatewayPorts,
+  buffers: BufferPool,
+): CallOptions {
+  const callsMax = withReserve(limits['calls-per-broker'], security);
   const limitLog = new LimitLog(logger, clock);
   const text = `the gateway is at its limit of ${callsMax} open calls to one node (see limits.calls-per-broker)`;
   return { buffers, callsMax, tooManyCalls: () => limitLog.refusal(text, 100) };

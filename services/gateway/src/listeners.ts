@@ -1,4 +1,5 @@
 /** Opens a gateway's client listener, which serves every protocol, and the optional one for Kafka clients. */
+
 import { nodeTranscoding } from '@fleetmq/kafka/node';
 import {
   type HealthState,
@@ -10,6 +11,7 @@ import {
   type TlsFiles,
   type TransportSecurity,
 } from '@fleetmq/rpc';
+import { withReserve } from '@fleetmq/security/internal';
 import { type BufferPool, DomainError, type Logger } from '@fleetmq/shared';
 import { latencyBounds, type MetricsRegistry, type Readiness } from '@fleetmq/shared/node';
 import type { GatewayConfig } from './config.ts';
@@ -87,12 +89,17 @@ async function openKafkaListener(
   });
 }
 
-function serverLimitsOf({ limits }: GatewayConfig): Partial<RpcServerLimits> {
+export function connectionsMaxOf({ limits, security }: GatewayConfig): number {
+  return withReserve(limits.connections, security, 1 / 8);
+}
+
+function serverLimitsOf(config: GatewayConfig): Partial<RpcServerLimits> {
+  const { limits } = config;
   return {
     readMaxBytes: limits['message-bytes'],
     writeMaxBytes: limits['message-bytes'],
-    connectionsMax: limits.connections,
-    connectionsPerAddressMax: limits.connections,
+    connectionsMax: connectionsMaxOf(config),
+    connectionsPerAddressMax: connectionsMaxOf(config),
     streamsPerConnectionMax: limits['streams-per-connection'],
     drainMs: limits['drain-ms'],
     ...listenerLimitsOf(limits),

@@ -1,7 +1,9 @@
 /** How a gateway starts and stops, alone or in `fleetmq server`. It has started once it has the cluster's metadata. */
+
 import { checkOpenFiles, type ServiceDefinition } from '@fleetmq/shared/node';
 import { gatewaySchema } from './config.ts';
 import { createGateway, type Gateway, nodePorts } from './gateway.ts';
+import { connectionsMaxOf } from './listeners.ts';
 
 export const gatewayService: ServiceDefinition<typeof gatewaySchema, Gateway> = {
   name: 'gateway',
@@ -9,7 +11,7 @@ export const gatewayService: ServiceDefinition<typeof gatewaySchema, Gateway> = 
   logLevel: (config) => config.log.level,
   stopDeadlineMs: (config) => config.limits['drain-ms'] + 5_000,
   async start(config, { logger, stopping, fail, localLanes, assertWritable }) {
-    await checkOpenFiles(config.limits.connections, logger);
+    await checkOpenFiles(connectionsMaxOf(config), logger);
     const onOtherCluster = (error: unknown): void =>
       fail('the controllers now belong to a different cluster; the gateway must restart', error);
     const gateway = await createGateway(config, { ...nodePorts(logger), onOtherCluster, localLanes, assertWritable });

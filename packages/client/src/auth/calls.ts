@@ -9,7 +9,6 @@ import type { Metadata } from '../rpc/metadata.ts';
 import { orDone } from '../rpc/or-done.ts';
 import { type Complete, checkEach, completeGrant, type Grant, grantRules } from './grants.ts';
 import { checkPasswordAuth, type PasswordAuth } from './options.ts';
-import type { Session } from './session.ts';
 import { type CreateTokenOptions, checkTokenOptions, type KeyGrant, scopeGrantOf } from './token-scope.ts';
 
 /** The identity that the cluster has authenticated a client as. */
@@ -58,6 +57,12 @@ export interface OidcProvider {
   readonly clientId: string;
   /** The OAuth scopes that an interactive login requests. */
   readonly scopes: readonly string[];
+}
+
+interface Session {
+  readonly hasCredentials: boolean;
+  logIn(auth: PasswordAuth, bounds: CallBounds): Promise<{ readonly value: string; readonly expiresAtMs: number }>;
+  forget(): void;
 }
 
 const checksPerCall = 100;

@@ -2,8 +2,8 @@
  * Collects the newest value of each key within a memory limit. Pure. When the values outgrow the limit, the page gives
  * up its highest keys, so it is always exact for the range of keys that it still covers.
  */
+import { toLatin1 } from '@fleetmq/shared/internal';
 import type { ConsumedRecord } from '../consumer/record.ts';
-import { toLatin1 } from '../values/escape.ts';
 
 export type RawRecord = Pick<
   ConsumedRecord<unknown, unknown>,

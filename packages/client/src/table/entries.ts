@@ -6,9 +6,11 @@
  * Records of different partitions have no order, so a key that has values in two partitions has no newest one. It
  * counts as absent until all but one are deleted.
  */
+
 import { DomainError, isDomainError } from '@fleetmq/shared';
+import { toLatin1 } from '@fleetmq/shared/internal';
 import type { ConsumedRecord } from '../consumer/record.ts';
-import { escapeText, toLatin1 } from '../values/escape.ts';
+import { escapeText } from '../values/escape.ts';
 import { codec, type Serde } from '../values/serde.ts';
 import { describeThrown } from '../values/thrown.ts';
 import { InvalidRecordError } from './invalid-record.ts';

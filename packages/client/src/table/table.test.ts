@@ -1,8 +1,9 @@
 /** Tests the pure parts of a table: its entries, and the planning of its writes. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { toLatin1 } from '@fleetmq/shared/internal';
 import fc from 'fast-check';
-import { toLatin1 } from '../values/escape.ts';
 import { codec } from '../values/serde.ts';
 import { Entries } from './entries.ts';
 import { planBatch, recordOf } from './write-plan.ts';

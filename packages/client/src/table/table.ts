@@ -1,7 +1,7 @@
 /** The public table. Reads come from memory, `follower.ts` keeps that up to date, and `writer.ts` makes the writes. */
 
 import { DomainError, whenAborted } from '@fleetmq/shared';
-import { type KeySelection, selectsKey } from '@fleetmq/shared/internal';
+import { type KeySelection, selectsKey, toLatin1 } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkBounds, checkCloseBounds, checkReadBounds } from '../options/call-bounds.ts';
 import { is, show } from '../options/check-options.ts';
@@ -9,7 +9,6 @@ import type { ProducerDeps } from '../producer/deps.ts';
 import { cancelled } from '../rpc/errors.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import { withSignal } from '../rpc/with-signal.ts';
-import { toLatin1 } from '../values/escape.ts';
 import type { Entries, TableChange } from './entries.ts';
 import { Follower } from './follower.ts';
 import { checkWriteOptions, type TableSettings } from './options.ts';

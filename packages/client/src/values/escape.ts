@@ -3,6 +3,7 @@
  * window title or forge a table row, and bidirectional overrides can reorder a line, so they are shown as visible
  * escapes.
  */
+import { toLatin1 } from '@fleetmq/shared/internal';
 
 /** Zero-width joiners are not listed, because emoji and several scripts need them. */
 const unsafe = /[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}\u200b\u2060\ufeff]/gu;
@@ -40,15 +41,6 @@ export function escapeBytes(bytes: Uint8Array): string {
 /** Escapes the unsafe characters that `JSON.stringify` leaves in strings. The text still parses to the same value. */
 export function escapeJson(json: string): string {
   return json.replace(unsafe, (character) => (character === '\n' ? character : `\\u${hexOf(character, 4)}`));
-}
-
-/** Returns one character for each byte. */
-export function toLatin1(bytes: Uint8Array): string {
-  const step = 8192;
-  if (bytes.length <= step) return Reflect.apply(String.fromCharCode, undefined, bytes);
-  let text = '';
-  for (let at = 0; at < bytes.length; at += step) text += toLatin1(bytes.subarray(at, at + step));
-  return text;
 }
 
 function escapeOf(character: string): string {

@@ -11,10 +11,12 @@
  * reveals an edit of `decoded` that would be lost. That needs no schema, which the target topic may lack or have in
  * another version.
  */
+
 import type { RecordHeader } from '@fleetmq/record';
 import { excerpt } from '@fleetmq/record/rows';
 import { DomainError } from '@fleetmq/shared';
-import { escapeJson, toLatin1, toText } from './escape.ts';
+import { toLatin1 } from '@fleetmq/shared/internal';
+import { escapeJson, toText } from './escape.ts';
 
 /** What the records of a consumer, a query and an event feed have in common. */
 export interface ExportedRecord {

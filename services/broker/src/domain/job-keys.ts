@@ -3,7 +3,7 @@
  * rewritten at every change, so a job that no end user could ask about by then keeps only the key's hash.
  */
 import type { RecordView } from '@fleetmq/record';
-import { keyText, scopedIdHeader, subjectHeader } from '@fleetmq/shared/internal';
+import { scopedIdHeader, subjectHeader, toLatin1 } from '@fleetmq/shared/internal';
 
 export type KeptKeys = 'none' | 'of-end-users' | 'all';
 
@@ -12,7 +12,7 @@ const keptBytesMax = 3 * 256 + 1;
 
 /** Returns as much of a key as decides whether a key grant covers it. */
 export function grantedPartOf(key: Uint8Array | undefined): string {
-  return key === undefined ? '' : keyText(key.subarray(0, keptBytesMax));
+  return key === undefined ? '' : toLatin1(key.subarray(0, keptBytesMax));
 }
 
 /** Returns an empty string if the job keeps no key. */

@@ -8,7 +8,7 @@ import { ConsumerService, DeleteRecordsResponseSchema, ListOffsetsResponseSchema
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import { holdUntilLeft, type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
-import { isScoped } from '@fleetmq/security/internal';
+import { isScoped, withReserve } from '@fleetmq/security/internal';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { readsCommitted } from '../domain/committed.ts';
 import { assertConsumer, assertPartitionCount, assertTopicCount, boundFetch } from '../domain/fetch.ts';
@@ -57,8 +57,9 @@ export function consumerRoutes(context: RpcContext): ServiceRoutes {
       async *subscribe(bytes: Uint8Array, call: RawContext) {
         const request = decodeSubscribe(bytes, assertCount);
         if (request.groupId !== '') throw membersElsewhere();
-        if (subscriptions.count >= streams.subscriptionsMax / (isScoped(rightsOf(call)) ? 2 : 1)) {
-          const text = 'too many open subscriptions (see limits.subscriptions, of which scoped tokens can use half)';
+        const reserve = isScoped(rightsOf(call)) ? 0 : 1;
+        if (subscriptions.count >= withReserve(streams.subscriptionsMax, context.config.security, reserve)) {
+          const text = 'too many open subscriptions (see limits.subscriptions)';
           throw context.limitLog.refusal(text, 1_000, { subscriptions: subscriptions.count });
         }
         subscriptions.count++;

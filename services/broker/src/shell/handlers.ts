@@ -4,6 +4,7 @@
 
 import { defaultBatchLimits } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
+import { withReserve } from '@fleetmq/security/internal';
 import { type BrokerId, randomId } from '@fleetmq/shared';
 import { LimitLog } from '@fleetmq/shared/internal';
 import { defaultProduceBounds } from '../domain/produce.ts';
@@ -49,8 +50,6 @@ export interface HandlerDependencies {
   readonly isDeletionPaused: () => boolean;
 }
 
-const limitLogIntervalMs = 60_000;
-
 export function createHandlers(options: CoreOptions, parts: HandlerDependencies): Handlers {
   const { config, clock, timers, logger, checksum, metrics, calls, watch } = options;
   const { partitions, budgets, serving, brokerEpoch, clusterId } = parts;
@@ -58,7 +57,7 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
   const brokers = new BrokerCalls(watch.image, options.transportAt, parts.stopping);
   const peers = new TransactionPeers({ localId, brokers, local: () => handlers });
   const enlister = new Enlister(brokers, peers, options.latest);
-  let limitLoggedAtMs = Number.NEGATIVE_INFINITY;
+  const limitLog = new LimitLog(logger, clock);
   const producer = new Producer({
     conditions: new AppendConditions({
       image: watch.image,
@@ -86,12 +85,9 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
     onWrite: metrics.onWrite,
     onRefused({ code, message: reason }) {
       metrics.refused.series(code).add();
-      if (code !== 'LIMIT_EXCEEDED' || clock.monotonicMs() - limitLoggedAtMs < limitLogIntervalMs) return;
-      limitLoggedAtMs = clock.monotonicMs();
-      logger.warn({ reason }, 'a write was refused at a limit');
+      if (code === 'LIMIT_EXCEEDED') limitLog.warn('a write was refused at a limit', { reason });
     },
   });
-  const limitLog = new LimitLog(logger, clock);
   const fetcher = new Fetcher({
     limitLog,
     remoteReader: parts.remoteReader,
@@ -102,7 +98,8 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
     memory: budgets.answers,
     inflater: options.inflater,
     latest: options.latest,
-    readersPerPartitionMax: config.limits['parked-readers'],
+    readersPerPartitionMax: withReserve(config.limits['parked-readers'], config.security),
+    scopedReadersMax: config.limits['parked-readers'],
     passesMax: 16,
     assertServing: serving.assertServing,
     onInflated: (bytes) => metrics.inflatedBytes.add(bytes),

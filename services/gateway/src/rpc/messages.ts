@@ -14,10 +14,10 @@ import { encodeReceipts, readPublish } from '../wire/messages/publish.ts';
 import { encodePulled, readPull } from '../wire/messages/pull.ts';
 
 export function messageRoutes(
-  { config, ports, upstreams, latest, answers, endUserWrites }: GatewayNode,
+  { config, ports, upstreams, latest, answers, endUserWrites, limitLog }: GatewayNode,
   bounds: FetchBounds,
 ): ServiceRoutes {
-  const reader = new MessageReader(upstreams, ports.logger, {
+  const reader = new MessageReader(upstreams, limitLog, {
     cacheBytes: config.pull['cache-bytes'],
     pollsMax: Math.floor(config.limits['calls-per-broker'] / 2),
   });

@@ -1,10 +1,12 @@
 /**
- * Keeps callers with scoped tokens to a share of the gateway's connections and of its calls to brokers, so that backends always
- * have the rest. It never refuses any other caller.
+ * Keeps callers with scoped tokens within the gateway's limits on connections and on calls to brokers, so that backends always
+ * have the reserve. It never refuses any other caller.
  */
+
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { KeyService } from '@fleetmq/gen/client/keys';
 import { MetadataService } from '@fleetmq/gen/client/metadata';
+import { QueueService } from '@fleetmq/gen/client/queue';
 import type { GateCall, PeerConnection, ServiceRoutes } from '@fleetmq/rpc';
 import { retireConnection, whenClosed } from '@fleetmq/rpc/internal';
 import { callerOf, gateCallOf, type Handler, streamsResponses, wrapHandlers } from '@fleetmq/security/gate';
@@ -29,12 +31,12 @@ export class ScopedLimits {
     const limit = (max: number, what: string, source: string) => new CountLimit(log, max, what, source);
     const { connections, 'end-user-connections': endUsers, 'calls-per-subject': perSubject } = limits;
     this.#connections = {
-      scoped: limit((connections * 7) / 8, 'connections of scoped tokens', 'seven eighths of limits.connections'),
+      scoped: limit(connections, 'connections of scoped tokens', 'see limits.connections'),
       endUsers: limit(endUsers, 'connections of end users', 'see limits.end-user-connections'),
       subject: limit(perSubject, 'connections of one subject', 'see limits.calls-per-subject'),
     };
     this.#calls = {
-      scoped: limit(limits['calls-per-broker'] / 2, 'open calls of scoped tokens', 'half of limits.calls-per-broker'),
+      scoped: limit(limits['calls-per-broker'], 'open calls of scoped tokens', 'see limits.calls-per-broker'),
       subject: limit(perSubject, 'open calls of one subject', 'see limits.calls-per-subject'),
     };
   }
@@ -65,7 +67,8 @@ export class ScopedLimits {
     if (!this.#counted.has(call.connection)) this.#count(call.connection, caller?.endUser !== undefined, owner);
     using taken = new DisposableStack();
     if (owner !== undefined) taken.defer(this.#calls.subject.take(owner));
-    if (!sharingMethods.has(call.method)) taken.defer(this.#calls.scoped.take());
+    const isSharedWait = caller?.endUser !== undefined && call.method === QueueService.method.awaitJobs;
+    if (!sharingMethods.has(call.method) && !isSharedWait) taken.defer(this.#calls.scoped.take());
     return taken.move();
   }
 

@@ -7,7 +7,7 @@ import {
 import { durationFromProto } from '@fleetmq/metadata/wire';
 import { batchField, batchMagic, type OpenBatch, recordField, viewRecords } from '@fleetmq/record';
 import { DomainError, toSafeInteger, WireWriter } from '@fleetmq/shared';
-import { type KeySelection, keyText } from '@fleetmq/shared/internal';
+import { type KeySelection, toLatin1 } from '@fleetmq/shared/internal';
 import type { KeyedRecord } from '../domain/keys/block.ts';
 import { decodeRequest } from './decode-request.ts';
 import { fetchLayout, fieldHeader } from './entries.ts';
@@ -85,7 +85,7 @@ function readSelection({ keys, prefixes }: Pick<KeySelectionMessage, 'keys' | 'p
     65_536,
     'bytes of keys and prefixes',
   );
-  return { keys: new Set(keys.map(keyText)), prefixes: prefixes.map(keyText) };
+  return { keys: new Set(keys.map(toLatin1)), prefixes: prefixes.map(toLatin1) };
 }
 
 function checkCommon(clientId: string, partitions: readonly number[]): void {
@@ -118,7 +118,7 @@ export function* keyedRecordsOf(batch: OpenBatch, from: number): Generator<Keyed
     const content = writer.beginMessage(6);
     writer.varintField(batchField.baseOffset, offset).bytesHeader(batchField.records, bytes.length + noDelta.length);
     const encoded = writer.raw(bytes).raw(noDelta).raw(suffix).endMessage(content).finish().subarray(start);
-    yield { key: key === undefined ? '' : keyText(key), offset, appendTimeMs, encoded };
+    yield { key: key === undefined ? '' : toLatin1(key), offset, appendTimeMs, encoded };
   }
 }
 

@@ -54,6 +54,8 @@ export interface FetcherOptions extends EndCheckOptions {
   readonly inflater: Pick<BatchInflater, 'inflate'>;
   /** The maximum number of parked readers per partition. */
   readonly readersPerPartitionMax: number;
+  /** The number of those from which scoped tokens are refused. */
+  readonly scopedReadersMax: number;
   /**
    * The maximum number of concurrent passes. The memory limit can be exceeded by this many responses, plus those that
    * are being decompressed. Default 16.
@@ -355,14 +357,13 @@ export class Fetcher {
   }
 
   #park(replica: Replica, wake: () => void): () => void {
-    this.#requireParking(replica, 1);
+    this.#requireParking(replica, this.#options.readersPerPartitionMax);
     return replica.onReadable(wake);
   }
 
-  #requireParking({ readerCount, name }: Replica, share: number): void {
-    if (readerCount < this.#options.readersPerPartitionMax * share) return;
-    const text =
-      'too many fetches are waiting on the partition (see limits.parked-readers, of which scoped tokens can use half)';
+  #requireParking({ readerCount, name }: Replica, max: number): void {
+    if (readerCount < max) return;
+    const text = 'too many fetches are waiting on the partition (see limits.parked-readers)';
     throw this.#options.limitLog.refusal(text, 1_000, { partition: name });
   }
 
@@ -383,7 +384,7 @@ export class Fetcher {
     const from = readableFrom(ask.fetchOffset, extentOf(replica), leader);
     const lastStableOffset = log.lastStableOffset(highWatermark);
     const readEnd = context.isCommittedOnly ? lastStableOffset : highWatermark;
-    if (from >= readEnd && isScoped(context.rights)) this.#requireParking(replica, 1 / 2);
+    if (from >= readEnd && isScoped(context.rights)) this.#requireParking(replica, this.#options.scopedReadersMax);
     let batches = nothing;
     let aborted = noneAborted;
     let nextOffset = from;

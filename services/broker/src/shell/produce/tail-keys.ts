@@ -23,7 +23,7 @@ import {
   Semaphore,
   type Timers,
 } from '@fleetmq/shared';
-import { keyText } from '@fleetmq/shared/internal';
+import { toLatin1 } from '@fleetmq/shared/internal';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import { LRUCache } from 'lru-cache';
 import { KeyWindow } from '../../domain/key-window.ts';
@@ -159,7 +159,7 @@ export class TailKeys {
 /** Returns whether the batch still has all of its records. */
 function addKeys(window: KeyWindow, batch: OpenBatch): boolean {
   if ((batch.header.attributes & attribute.control) !== 0) return true;
-  for (const { key, offset } of viewRecords(batch)) if (key !== undefined) window.add(keyText(key), offset);
+  for (const { key, offset } of viewRecords(batch)) if (key !== undefined) window.add(toLatin1(key), offset);
   return batch.recordCount === batch.endOffset - batch.baseOffset;
 }
 

@@ -1,6 +1,6 @@
 /** Records who wrote an end user's record, and keeps it from posing as one that FleetMQ or a backend wrote. */
 import type { RecordHeader } from '@fleetmq/record';
-import { keyText, scopedIdHeader, subjectHeader } from '@fleetmq/shared/internal';
+import { scopedIdHeader, subjectHeader, toLatin1 } from '@fleetmq/shared/internal';
 import { atMessage, invalid, type Publication } from '../messages/publish.ts';
 
 export interface Author {
@@ -14,7 +14,7 @@ const utf8 = new TextEncoder();
 
 /** A record without a key counts as the empty key, which no key grant covers. */
 export function keysOf(records: readonly { readonly key: Uint8Array | undefined }[]): Set<string> {
-  return new Set(records.map(({ key }) => (key === undefined ? '' : keyText(key))));
+  return new Set(records.map(({ key }) => (key === undefined ? '' : toLatin1(key))));
 }
 
 /** Throws INVALID_REQUEST for a reserved header. */

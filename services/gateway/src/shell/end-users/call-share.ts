@@ -2,29 +2,29 @@
  * Limits the calls that end users have in flight at each broker, so that backends always find room in
  * `limits.calls-per-broker`. Further calls wait here, and one end user can take only a few of the permits.
  */
+
 import type { Subject } from '@fleetmq/security';
 import { ownerOf } from '@fleetmq/security/internal';
-import { DomainError, type Logger, Semaphore } from '@fleetmq/shared';
+import { type DomainError, Semaphore } from '@fleetmq/shared';
+import type { LimitLog } from '@fleetmq/shared/internal';
 import type { Location } from '../../domain/locate.ts';
 import type { MessageContext } from '../messages/calls.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
 
 const ownerPermits = 4;
 const ownerCallsMax = 256;
-const warnEveryMs = 60_000;
 
 export class CallShare {
   readonly #upstreams: Upstreams;
-  readonly #logger: Logger;
+  readonly #limitLog: LimitLog;
   readonly #permits: number;
   /** The calls that wait for a leader have permits of their own. */
   readonly #brokers = new Map<number | undefined, Semaphore>();
   readonly #owners = new Map<string, { readonly permits: Semaphore; calls: number }>();
-  #nextWarningMs = Number.NEGATIVE_INFINITY;
 
-  constructor(upstreams: Upstreams, logger: Logger, permits: number) {
+  constructor(upstreams: Upstreams, limitLog: LimitLog, permits: number) {
     this.#upstreams = upstreams;
-    this.#logger = logger;
+    this.#limitLog = limitLog;
     this.#permits = Math.ceil(permits);
   }
 
@@ -60,11 +60,6 @@ export class CallShare {
 
   #refusal({ principal, endUser }: Subject): DomainError {
     const text = `this end user already has ${ownerCallsMax} calls in flight`;
-    const nowMs = this.#upstreams.clock.monotonicMs();
-    if (nowMs >= this.#nextWarningMs) {
-      this.#nextWarningMs = nowMs + warnEveryMs;
-      this.#logger.warn({ principal, subject: endUser?.subject }, text);
-    }
-    return new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 500 });
+    return this.#limitLog.refusal(text, 500, { principal, subject: endUser?.subject });
   }
 }

@@ -2,17 +2,19 @@
  * Waits for the jobs of many callers in shared AwaitJobs calls, on the gateway's own behalf. It only tells a caller when to ask
  * again, and passes on nothing that it has received.
  */
+
 import { type JobPosition, QueueService } from '@fleetmq/gen/client/queue';
 import { durationToProto } from '@fleetmq/metadata/wire';
 import { ownCallValues } from '@fleetmq/security/gate';
-import { jobsPerCallMax, type Logger, type Random, randomId } from '@fleetmq/shared';
+import { jobsPerCallMax, type Random, randomId } from '@fleetmq/shared';
+import type { LimitLog } from '@fleetmq/shared/internal';
 import { askCoordinator } from '../routing/coordinator-calls.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
 
 export interface JobWatcherDeps {
   readonly upstreams: Upstreams;
   readonly random: Random;
-  readonly logger: Logger;
+  readonly limitLog: LimitLog;
 }
 
 interface Watch {
@@ -35,14 +37,12 @@ interface Group {
 const waitMs = 3_000;
 /** How often a caller asks while no shared call can wait for it. */
 const pollMs = 1_000;
-const warnEveryMs = 60_000;
 const own = { values: ownCallValues(), header: (): undefined => undefined, deadlineMs: 3 * waitMs };
 
 export class JobWatcher {
   readonly #deps: JobWatcherDeps;
   readonly #groupsMax: number;
   readonly #groups = new Set<Group>();
-  #nextWarningMs = Number.NEGATIVE_INFINITY;
 
   constructor(deps: JobWatcherDeps, callsMax: number) {
     this.#deps = deps;
@@ -115,10 +115,7 @@ export class JobWatcher {
   }
 
   #warn(queue: string, reason: string): void {
-    const nowMs = this.#deps.upstreams.clock.monotonicMs();
-    if (nowMs < this.#nextWarningMs) return;
-    this.#nextWarningMs = nowMs + warnEveryMs;
-    this.#deps.logger.warn({ queue, reason }, 'end users are polling for their results');
+    this.#deps.limitLog.warn('end users are polling for their results', { queue, reason });
   }
 }
 

@@ -38,7 +38,7 @@ export class EndUserJobs {
 
   constructor(deps: JobWatcherDeps, callsMax: number) {
     this.#deps = deps;
-    this.#share = new CallShare(deps.upstreams, deps.logger, callsMax / 4);
+    this.#share = new CallShare(deps.upstreams, deps.limitLog, callsMax / 4);
     this.#watcher = new JobWatcher(deps, (3 * callsMax) / 4);
   }
 

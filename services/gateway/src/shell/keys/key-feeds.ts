@@ -41,12 +41,13 @@ export class KeyFeeds implements Disposable {
   #feedCount = 0;
 
   constructor(deps: KeyFeedsDeps) {
-    const { upstreams, logger, config, later } = deps;
+    const { upstreams, logger, limitLog, config, later } = deps;
     this.#deps = deps;
     this.pacers = { general: new Pacer(later), scoped: new Pacer(later) };
     this.index = new KeyIndex({
       upstreams,
       logger,
+      limitLog,
       cacheBytes: config.keys['cache-bytes'] * (1 - tailShare),
       nextTurn: () => new Promise((resolve) => later(resolve)),
       stopped: this.#stopping.signal,
@@ -89,7 +90,7 @@ export class KeyFeeds implements Disposable {
   /** Each feed holds a call to a broker. */
   #reserve(count: number, isScoped: boolean): void {
     const { config, limitLog } = this.#deps;
-    const [share, name] = isScoped ? [1 / 8, 'for scoped tokens, an eighth'] : [1 / 4, 'in total, a quarter'];
+    const [share, name] = isScoped ? [1 / 4, 'for scoped tokens, a quarter'] : [1 / 2, 'in total, half'];
     const feedsMax = Math.ceil(config.limits['calls-per-broker'] * share);
     const text = `this gateway can follow the keys of ${feedsMax} partitions ${name} of limits.calls-per-broker`;
     if (this.#feedCount + count > feedsMax) throw limitLog.refusal(text, 5_000, { partitions: this.#feedCount });

@@ -5,9 +5,10 @@
  * A block from before a compaction may have a value whose tombstone a newer block lacks. Compaction keeps a tombstone for
  * `delete.retention.ms` after removing that value, so blocks are used for half of that time, and a table has the other half.
  */
+
 import { effectiveTopicConfig } from '@fleetmq/metadata';
 import { DomainError, type Logger, Semaphore, type TopicId } from '@fleetmq/shared';
-import type { KeySelection } from '@fleetmq/shared/internal';
+import type { KeySelection, LimitLog } from '@fleetmq/shared/internal';
 import { type Block, OpenBlock, SealedBlock } from '../../domain/keys/block.ts';
 import { BlockCache } from '../../domain/keys/block-cache.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
@@ -16,6 +17,7 @@ import { type Log, readLog } from './log-reads.ts';
 export interface KeyIndexDeps {
   readonly upstreams: Upstreams;
   readonly logger: Logger;
+  readonly limitLog: LimitLog;
   readonly cacheBytes: number;
   /** Resolves after other calls have had a turn. */
   readonly nextTurn: () => Promise<void>;
@@ -45,7 +47,6 @@ export class KeyIndex {
   readonly #loads = new Map<string, { readonly block: Promise<Block>; readonly borrowers: Borrower[] }>();
   readonly #permits = new Map<number | undefined, Semaphore>();
   #fullUntilMs = Number.NEGATIVE_INFINITY;
-  #nextWarningMs = Number.NEGATIVE_INFINITY;
 
   constructor(deps: KeyIndexDeps) {
     this.deps = deps;
@@ -168,10 +169,9 @@ export class KeyIndex {
 
   #chargeScan({ topic }: Log, bytes: number, borrower: Borrower): void {
     borrower.charge(bytes);
-    const nowMs = this.deps.upstreams.clock.monotonicMs();
-    if (nowMs < this.#nextWarningMs) return;
-    this.#nextWarningMs = nowMs + fullForMs;
-    this.deps.logger.warn({ topic }, 'the key index is full, so readers of keys scan the topic (see keys.cache-bytes)');
+    this.deps.limitLog.warn('the key index is full, so readers of keys scan the topic (see keys.cache-bytes)', {
+      topic,
+    });
   }
 }
 

@@ -11,7 +11,8 @@ import { type OpenBatch, openBatch } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { ownCallValues, rightsOf } from '@fleetmq/security/gate';
 import { isScoped } from '@fleetmq/security/internal';
-import { DomainError, isDomainError, type Logger, type TopicId, whenAborted } from '@fleetmq/shared';
+import { DomainError, isDomainError, type TopicId, whenAborted } from '@fleetmq/shared';
+import type { LimitLog } from '@fleetmq/shared/internal';
 import { LRUCache } from 'lru-cache';
 import { inTurn, type KnownPosition, type PullCursor } from '../../domain/messages/cursor.ts';
 import type { MessageRun, Page } from '../../domain/messages/page.ts';
@@ -47,24 +48,22 @@ const sharedPollMs = 5_000;
 const recheckMs = 500;
 const restMs = 3_000;
 const fetchMarginMs = 3_000;
-const warningEveryMs = 60_000;
 /** Limits the time that one fetch decompresses on the event loop. The remaining partitions are fetched again. */
 const openedBytesMax = 4 * 1024 * 1024;
 const runBytesMin = 16 * 1024;
 
 export class MessageReader {
   readonly #upstreams: Upstreams;
-  readonly #logger: Logger;
+  readonly #limitLog: LimitLog;
   readonly #limits: ReaderLimits;
   readonly #cache: RunCache;
   readonly #resting = new LRUCache<string, { readonly error: DomainError; readonly untilMs: number }>({ max: 10_000 });
   readonly #shared = new SharedPolls();
   #polls = 0;
-  #nextWarningMs = Number.NEGATIVE_INFINITY;
 
-  constructor(upstreams: Upstreams, logger: Logger, limits: ReaderLimits) {
+  constructor(upstreams: Upstreams, limitLog: LimitLog, limits: ReaderLimits) {
     this.#upstreams = upstreams;
-    this.#logger = logger;
+    this.#limitLog = limitLog;
     this.#limits = limits;
     this.#cache = new RunCache(limits.cacheBytes, upstreams.clock);
   }
@@ -231,14 +230,10 @@ export class MessageReader {
       this.#polls++;
       return true;
     }
-    const nowMs = this.#upstreams.clock.monotonicMs();
-    if (nowMs >= this.#nextWarningMs) {
-      this.#nextWarningMs = nowMs + warningEveryMs;
-      this.#logger.warn(
-        { polls: this.#polls },
-        'Pull has used its share of limits.calls-per-broker, so further calls see new messages only after their wait',
-      );
-    }
+    this.#limitLog.warn(
+      'Pull has used its share of limits.calls-per-broker, so further calls see new messages only after their wait',
+      { polls: this.#polls },
+    );
     return false;
   }
 }
