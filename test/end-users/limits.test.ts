@@ -98,8 +98,9 @@ test('a broker keeps waiting fetches for backends', async (t) => {
 test('a subject has a few calls, whichever tokens and connections it uses', async (t) => {
   const [first, second, other] = await Promise.all(['ann', 'ann', 'bob'].map((subject) => pageOf(t, subject)));
   await Promise.all(times(3, () => first.follow(0)));
-  await assertRefusedWhileBackendWorks(second.follow(0), /3 open calls of one subject.*limits.calls-per-subject/);
+  await assertRefusedWhileBackendWorks(second.follow(0), /3 open streams of one subject.*limits.calls-per-subject/);
   await other.follow(0);
+  await second.poll(11);
   first.close();
   await eventually(() => second.follow(0));
 });

@@ -27,14 +27,15 @@ async function newTopic(partitions = 3, config = {}) {
   return topic;
 }
 
-async function pageOf(subject) {
-  const scope = [{ key: subject }, { key: 'everyone' }, { keyPrefix: `${subject}/` }].map((keys) => {
-    return { operation: 'READ', resourceType: 'key', resourceName: 'topic-', prefixed: true, ...keys };
-  });
-  const token = async () => (await fleet.client.createToken({ subject, scope })).token;
+async function pageOf(subject, shared = { key: 'everyone' }) {
+  const scope = () =>
+    [{ key: subject }, shared, { keyPrefix: `${subject}/` }].map((keys) => {
+      return { operation: 'ALL', resourceType: 'key', resourceName: 'topic-', prefixed: true, ...keys };
+    });
+  const token = async () => (await fleet.client.createToken({ subject, scope: scope() })).token;
   return pages.use(await connect({ url: fleet.url, tls: { ca: fleet.security.ca }, auth: { token } }));
 }
-const [ann, bob] = await Promise.all(['ann', 'bob'].map(pageOf));
+const [ann, bob] = await Promise.all([pageOf('ann'), pageOf('bob')]);
 
 const numbered = (topic, length, keyOf, padding = 0) =>
   Array.from({ length }, (_, index) => ({ topic, key: keyOf(index), value: String(index).padEnd(padding) }));
@@ -203,4 +204,36 @@ test('an invalid selection is refused instead of reading everything', () => {
     { from: { last: 5 }, group: 'g' },
   ])
     assert.throws(() => fleet.client.consumer({ topic: 'a', ...options }), /onlyKeys|from/, JSON.stringify(options));
+});
+
+test("a member's record that the codec refuses is reported, and ends no other member's feed", async ({ mock }) => {
+  const warn = mock.method(console, 'warn', () => undefined);
+  const topic = await newTopic(1);
+  await bob.producer().send(['1', 'not JSON', '3'].map((value) => ({ topic, key: 'everyone', value })));
+  const options = { topic, onlyKeys: ['everyone'], value: codec.json() };
+  assert.deepEqual(await numbersOf(ann, options), [1, 3]);
+  assert.match(warn.mock.calls[0].arguments[0], /offsets 1 to 1 .* end user bob/);
+  await assert.rejects(read(ann, { ...options, onUnreadable: 'fail' }), { code: 'INVALID_REQUEST', resumeOffset: 2 });
+});
+
+test('a table of other keys does not open, even if the topic is empty', async () => {
+  const opened = ann.table(await newTopic(1, compact), { onlyKeys: { prefix: 'ann' } });
+  await assert.rejects(opened, /only the key "ann", the key "everyone", the prefix "ann\/"/);
+});
+
+test('open feeds follow renewToken(), and end with logout()', async () => {
+  const [topic, room] = [await newTopic(1), { key: 'room' }];
+  const page = await pageOf('cy', room);
+  await using own = await follow(page, { topic, onlyKeys: ['cy'] });
+  await using shared = await follow(page, { topic, onlyKeys: ['room'] });
+  await producer.send(['cy', 'room'].map((key) => ({ topic, key, value: 'a' })));
+  await Promise.all([own.has(1), shared.has(1)]);
+  room.key = 'another room';
+  await page.renewToken();
+  assert.equal((await shared.ended).code, 'UNAUTHORIZED');
+  await producer.send(topic, 'b', { key: 'cy' });
+  assert.deepEqual(await own.has(2), ['a', 'b']);
+  // The denial has renewed the token again, so this feed has an older one.
+  await page.logout();
+  assert.equal((await own.ended).code, 'UNAUTHENTICATED');
 });

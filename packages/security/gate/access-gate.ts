@@ -21,7 +21,7 @@ import {
   type Subject,
   unknownGroups,
 } from '@fleetmq/security';
-import { grantedKeys, hasKeys } from '@fleetmq/security/internal';
+import { scopeHint } from '@fleetmq/security/internal';
 import { type Clock, DomainError, isDomainError, type Logger, type Timers, withoutStack } from '@fleetmq/shared';
 import type { MetricsRegistry } from '@fleetmq/shared/node';
 import { LRUCache } from 'lru-cache';
@@ -232,13 +232,6 @@ function withKeyedTopics(caller: Subject): Subject {
   if (endUser === undefined) return caller;
   const topics = endUser.keyGrants.map(({ grant }) => ({ ...grant, operation: 'DESCRIBE' as const }));
   return { ...caller, scope: [...scope, ...topics] };
-}
-
-function scopeHint({ endUser }: Subject, { operation, resourceType, resourceName }: Access): string {
-  if (resourceType !== 'topic' || !hasKeys(grantedKeys(endUser, operation, resourceName)))
-    return ": it is outside the token's scope";
-  const advice = operation === 'READ' ? ' (a consumer or a table names them in onlyKeys)' : '';
-  return `: the token has only some of its keys, and this call is not limited to them${advice}`;
 }
 
 function extentOf({ partition }: Access): string {

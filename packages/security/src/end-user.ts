@@ -4,7 +4,7 @@
  */
 import type { AclOperation, Grant } from '@fleetmq/metadata';
 import { type KeySelection, selectsKey, toLatin1 } from '@fleetmq/shared/internal';
-import { covers } from './acl-index.ts';
+import { type Access, covers } from './acl-index.ts';
 
 export interface KeyGrant {
   /** The grant for the whole topic, which `key` limits. */
@@ -52,4 +52,15 @@ export function ownerOf({ principal, endUser }: { readonly principal: string; re
   if (endUser === undefined) return principal;
   const { subject, keyGrants } = endUser;
   return `${principal} for ${JSON.stringify(subject || [...new Set(keyGrants.map(({ key }) => key))].sort())}`;
+}
+
+/** Explains a denial by the token's scope. */
+export function scopeHint({ endUser }: { readonly endUser?: EndUser }, access: Access): string {
+  const granted = (endUser?.keyGrants ?? [])
+    .filter(({ grant }) => covers(grant, access))
+    .map(({ key, isPrefix }) => `the ${isPrefix ? 'prefix' : 'key'} ${JSON.stringify(key.slice(0, 80))}`);
+  if (granted.length === 0) return ": it is outside the token's scope";
+  const list = granted.slice(0, 3).join(', ') + (granted.length > 3 ? ` and ${granted.length - 3} more` : '');
+  const advice = access.operation === 'READ' ? 'read with onlyKeys, and name no others' : 'give each record such a key';
+  return `: the token has only ${list}, so ${advice}`;
 }

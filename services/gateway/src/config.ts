@@ -116,7 +116,7 @@ export const gatewaySchema = z.strictObject({
     'idle-buffer-bytes': size({ default: '32 MiB', shrinksTo: '4 MiB', min: 0, max: '1 GiB' }),
     /** Open calls to each broker, and as many subscription streams. A secured cluster reserves as many again for backends. */
     'calls-per-broker': count({ default: 16_384, shrinksTo: 4_096, min: 1, max: 65_536 }),
-    /** Open calls of one token subject, and as many connections. */
+    /** Open streams of one token subject, and as many other calls and connections. */
     'calls-per-subject': count({ default: 128, min: 1, max: 1_000_000 }),
     /** Client connections. A secured cluster reserves an eighth more for backends. */
     connections: count({ default: 14_000, shrinksTo: 10_000, min: 1, max: 1_000_000 }),

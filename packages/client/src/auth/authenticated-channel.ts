@@ -2,6 +2,7 @@
  * Adds the session's token to the calls of a channel, and reports refusals to the session. A call that already names a
  * token, as the calls of a login do, passes unchanged. So does every call of a client without credentials.
  */
+import { DomainError, whenAborted } from '@fleetmq/shared';
 import type { BidiCall, Channel, ServerStreamCall, StreamingChannel, UnaryCall } from '../rpc/channel.ts';
 import { assertEncrypted } from './options.ts';
 import type { Session, Token } from './session.ts';
@@ -31,27 +32,6 @@ export function authenticatedChannel(channel: Channel, session: Session, allowsP
     return session.hasCredentials || call.token !== undefined ? withToken(call, run) : run(call);
   }
 
-  async function* responsesOf(token: Token, responses: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-    try {
-      for await (const response of responses) {
-        // Even a stream's heartbeats count as use, so the next token is ready when the server ends the stream.
-        session.current();
-        yield response;
-      }
-    } catch (thrown) {
-      throw session.onError(token, thrown);
-    }
-  }
-
-  async function* serverStream(
-    call: ServerStreamCall,
-    open: (call: ServerStreamCall) => AsyncIterable<Uint8Array>,
-  ): AsyncGenerator<Uint8Array> {
-    assertSafe();
-    const token = session.current() ?? (await session.renewed({ signal: call.signal }));
-    yield* responsesOf(token, open({ ...call, token: token.value }));
-  }
-
   const rawBidi: StreamingChannel['rawBidi'] = (method, call): BidiCall => {
     // `hasRoomForBidi` has made sure that a client with credentials has a token.
     const token = session.current();
@@ -67,7 +47,7 @@ export function authenticatedChannel(channel: Channel, session: Session, allowsP
         }
       },
       end: () => opened.end(),
-      responses: responsesOf(token, opened.responses),
+      responses: responsesOf(session, token, opened.responses),
       isExpiring: () => !session.isFresh(token),
     };
   };
@@ -77,8 +57,13 @@ export function authenticatedChannel(channel: Channel, session: Session, allowsP
     unary: (method, request, call) => unary(call, (signed) => channel.unary(method, request, signed)),
     rawUnary: (method, request, call) => unary(call, (signed) => channel.rawUnary(method, request, signed)),
     rawServerStream(method, request, call) {
-      const open = (signed: ServerStreamCall) => channel.rawServerStream(method, request, signed);
-      return session.hasCredentials ? serverStream(call, open) : open(call);
+      const open = (signed: ServerStreamCall) => {
+        assertSafe();
+        return channel.rawServerStream(method, request, signed);
+      };
+      return session.hasCredentials
+        ? serverStream(session, call, open)
+        : channel.rawServerStream(method, request, call);
     },
     hasRoomForBidi() {
       const token = session.current();
@@ -87,4 +72,48 @@ export function authenticatedChannel(channel: Channel, session: Session, allowsP
     },
     ...(channel.rawBidi !== undefined && { rawBidi }),
   };
+}
+
+async function* responsesOf(
+  session: Session,
+  token: Token,
+  responses: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
+  try {
+    for await (const response of responses) {
+      // Even a stream's heartbeats count as use, so the next token is ready when the server ends the stream.
+      session.current();
+      yield response;
+    }
+  } catch (thrown) {
+    throw session.onError(token, thrown);
+  }
+}
+
+async function* serverStream(
+  session: Session,
+  call: ServerStreamCall,
+  open: (call: ServerStreamCall) => AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
+  const token = session.current() ?? (await session.renewed({ signal: call.signal }));
+  const ending = new AbortController();
+  const abort = (reason: unknown): void => {
+    session.streams.delete(end);
+    ending.abort(reason);
+  };
+  const end = (isLogout: boolean): void => {
+    if (isLogout) abort(new DomainError('UNAUTHENTICATED', 'the client has logged out'));
+    else if (!call.keepsSlot) abort(new DomainError('NOT_AVAILABLE', 'the token was renewed'));
+  };
+  session.streams.add(end);
+  const unlink = whenAborted(call.signal, () => abort(call.signal.reason));
+  if (call.signal.aborted) abort(call.signal.reason);
+  try {
+    yield* responsesOf(session, token, open({ ...call, signal: ending.signal, token: token.value }));
+  } catch (error) {
+    throw ending.signal.aborted && !call.signal.aborted ? ending.signal.reason : error;
+  } finally {
+    unlink();
+    session.streams.delete(end);
+  }
 }

@@ -50,6 +50,8 @@ export class Session {
   readonly denials: Denials | undefined;
   /** Whether the latest token has a subject or key grants. */
   isEndUser = false;
+  /** Each ends an open stream, which may have an older token, so that its caller reopens it with the current credentials. */
+  readonly streams = new Set<(isLogout: boolean) => void>();
   readonly #deps: SessionDeps;
   readonly #closing = new AbortController();
   /** Undefined if the token cannot be renewed. */
@@ -106,8 +108,9 @@ export class Session {
   async renewNow(bounds: CallBounds): Promise<void> {
     if (this.#closing.signal.aborted) throw this.#closing.signal.reason;
     this.#failure = undefined;
-    if (await this.#renewAfter(this.#started, bounds, () => true)) return;
-    throw new DomainError('INVALID_REQUEST', 'renewToken() needs a client with a token function or a password');
+    if (!(await this.#renewAfter(this.#started, bounds, () => true)))
+      throw new DomainError('INVALID_REQUEST', 'renewToken() needs a client with a token function or a password');
+    for (const end of this.streams) end(false);
   }
 
   /** Takes what a call with this token threw, and returns the error for its caller. */
@@ -136,6 +139,7 @@ export class Session {
     this.#token = undefined;
     this.#renewal = undefined;
     this.#failure = undefined;
+    for (const end of this.streams) end(true);
   }
 
   close(): void {

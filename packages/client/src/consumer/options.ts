@@ -59,6 +59,8 @@ export interface ReaderOptions<Key, Value> {
    *   `offset` and `resumeOffset`.
    * - `'skip'` reports the batch with `console.warn` and continues after it. A group commits past it.
    * - A function receives the error instead. It returns or resolves to skip the batch, and throws to fail.
+   *
+   * With `onlyKeys`, it also applies to an end user's record that the codecs refuse, for which the default is `'skip'`.
    */
   readonly onUnreadable?: OnUnreadable;
   /**

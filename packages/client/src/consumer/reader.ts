@@ -20,7 +20,7 @@ import { Parking } from './parking.ts';
 import { type Placed, resolvePositions } from './plan.ts';
 import { countOf, type PartitionProgress } from './progress.ts';
 import { type BufferedBatch, type ConsumedRecord, isVoidAt, recordsOf, type Serdes } from './record.ts';
-import { UnreadableBatches } from './unreadable.ts';
+import { assertDecodable, UnreadableBatches } from './unreadable.ts';
 
 export interface OpenedBatch<Key, Value> {
   readonly buffered: BufferedBatch;
@@ -72,7 +72,7 @@ export class RecordReader<Key, Value> {
     this.#buffer = new ReceiveBuffer(options.maxBytesInFlight ?? 16 * 1024 * 1024);
     this.#requestTimeoutMs = fetching.requestTimeoutMs;
     this.#isolation = fetching.isolation;
-    this.#unreadable = new UnreadableBatches(options.onUnreadable ?? 'fail');
+    this.#unreadable = new UnreadableBatches(options.onUnreadable);
     const { codecs, checksum } = deps;
     this.#opener = new BatchOpener(options.verify === false ? { codecs } : { codecs, checksum }, this.#buffer);
     const onPartitionCount = (count: number): void => this.onPartitionCount(count);
@@ -352,7 +352,10 @@ export class RecordReader<Key, Value> {
     }
     const batch = await this.#opener.open(buffered, bytes);
     const range = { from: progress.position, end: progress.end ?? Number.POSITIVE_INFINITY, countMax: this.#countLeft };
-    return { buffered, records: recordsOf(progress, batch, range, this.#serdes) };
+    const records = recordsOf(progress, batch, range, this.#serdes);
+    // With a selection, each record is a batch of its own.
+    if (this.selection !== undefined) for (const record of records) assertDecodable(record);
+    return { buffered, records };
   }
 
   /** Resolves with an empty batch to skip this one, or with undefined if there is nothing to deliver. */

@@ -2,13 +2,17 @@
  * Applies `onUnreadable` to stored batches that cannot be decoded. A batch is never skipped silently, and a batch that
  * is not skipped stops its partition at its first offset.
  */
+
 import { DomainError, type ErrorName, formatTopicPartition, isDomainError } from '@fleetmq/shared';
+import { escapeText } from '../values/escape.ts';
+import { describeThrown } from '../values/thrown.ts';
 import type { PartitionProgress } from './progress.ts';
-import type { BufferedBatch } from './record.ts';
+import type { BufferedBatch, ConsumedRecord } from './record.ts';
 
 /**
  * A stored batch cannot be decoded. `code` is `CORRUPT_BATCH`, `RECORD_TOO_LARGE` or `UNSUPPORTED_CODEC`, or
- * `BACKUP_CORRUPT` for the batches of a missing or corrupt object in tiered storage.
+ * `BACKUP_CORRUPT` for the batches of a missing or corrupt object in tiered storage, or `INVALID_REQUEST` for an end user's
+ * record that the codecs refuse.
  */
 export class UnreadableBatchError extends DomainError {
   readonly topic: string;
@@ -56,22 +60,36 @@ export function reportedUnreadable(
   return { endOffset, error: new DomainError(code, reason) };
 }
 
+class UndecodableRecord extends DomainError {}
+
+/** Throws if the codecs refuse an end user's record, which would otherwise end the loop of everyone who shares its key. */
+export function assertDecodable(record: ConsumedRecord<unknown, unknown>): void {
+  try {
+    if (record.subject !== undefined) record.toJSON();
+  } catch (cause) {
+    const text = `the codecs cannot decode a record from the end user ${record.subject} (${describeThrown(cause)})`;
+    throw new UndecodableRecord('INVALID_REQUEST', escapeText(text), { cause });
+  }
+}
+
 export class UnreadableBatches {
-  readonly #policy: OnUnreadable;
+  readonly #policy: OnUnreadable | undefined;
   /** The partitions that stopped at an unreadable batch, with the error that the application has yet to receive. */
   readonly #failures = new Map<PartitionProgress, unknown>();
 
-  constructor(policy: OnUnreadable) {
+  constructor(policy: OnUnreadable | undefined) {
     this.#policy = policy;
   }
 
   /** Resolves with true to skip the batch, or with false to stop its partition. Rethrows any other kind of error. */
   async skips(batch: BufferedBatch, thrown: unknown): Promise<boolean> {
-    if (!isDomainError(thrown) || !unreadableCodes.includes(thrown.code)) throw thrown;
+    const isUsersFault = thrown instanceof UndecodableRecord;
+    if (!isDomainError(thrown) || !(isUsersFault || unreadableCodes.includes(thrown.code))) throw thrown;
+    const policy = this.#policy ?? (isUsersFault ? 'skip' : 'fail');
     const error = new UnreadableBatchError(batch, thrown);
     try {
-      if (this.#policy === 'fail') throw error;
-      await (this.#policy === 'skip' ? warn : this.#policy)(error);
+      if (policy === 'fail') throw error;
+      await (policy === 'skip' ? warn : policy)(error);
       return true;
     } catch (failure) {
       this.#failures.set(batch.progress, failure);

@@ -103,6 +103,7 @@ export class TabConnections {
     };
     this.#checks.add(check);
     const unlink = whenAborted(signal, end);
+    if (signal.aborted) end();
     try {
       for await (const message of open(turn.signal)) {
         dueMs = Math.min(dueMs, clock.monotonicMs() + turnMs);

@@ -45,6 +45,8 @@ export class Scan<Key, Value> {
   #startOffsets: readonly number[] = [];
   #deleteRetentionMs: number;
   #receivedBytes = 0;
+  /** Whether the gateway has accepted `onlyKeys`, which reaching the end of an empty topic does not show. */
+  #isAdmitted = false;
   /** When the scan began, or a later time before which it has read everything. */
   #freshAt: Instant;
 
@@ -55,6 +57,8 @@ export class Scan<Key, Value> {
     this.#deps = deps;
     this.#reader = new RecordReader({ unavailableTimeoutMs: timerMsMax }, deps, settings.selection);
     this.#reader.onPartitionCount = (count) => {
+      this.#isAdmitted = true;
+      this.#waiters.check();
       if (count > view.partitions.length) this.end(outdated(`partitions were added to ${view.name}`));
     };
     this.#waiters = new Waiters(deps.ports.timers);
@@ -100,6 +104,7 @@ export class Scan<Key, Value> {
     await this.#catchUp('committed', this.ended);
     // During a long load, compaction may have removed a key's record in favor of one past those end offsets.
     await this.#catchUp('committed', this.ended);
+    if (this.#settings.selection) await this.#waiters.until(() => this.#isAdmitted, this.ended);
     this.entries.finishLoad();
   }
 

@@ -226,7 +226,7 @@ export class Table<Key = string, Value = Uint8Array> implements Iterable<[Key, V
     if (this.#selection === undefined || selectsKey(this.#selection, id)) return { id, keyBytes };
     throw new DomainError(
       'INVALID_REQUEST',
-      `the key ${show(key)} is outside the table's onlyKeys; nothing was written`,
+      `the key ${show(key)}, as its codec encodes it, is outside the table's onlyKeys; nothing was written`,
     );
   }
 

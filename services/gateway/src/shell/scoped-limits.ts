@@ -25,7 +25,7 @@ const sharingMethods = new Set<GateCall['method']>([
 export class ScopedLimits {
   readonly #counted = new WeakSet<PeerConnection>();
   readonly #connections: Readonly<Record<'scoped' | 'endUsers' | 'subject', CountLimit>>;
-  readonly #calls: Readonly<Record<'scoped' | 'subject', CountLimit>>;
+  readonly #calls: Readonly<Record<'scoped' | 'subject' | 'subjectStreams', CountLimit>>;
 
   constructor({ limits }: GatewayConfig, log: LimitLog) {
     const limit = (max: number, what: string, source: string) => new CountLimit(log, max, what, source);
@@ -38,6 +38,7 @@ export class ScopedLimits {
     this.#calls = {
       scoped: limit(limits['calls-per-broker'], 'open calls of scoped tokens', 'see limits.calls-per-broker'),
       subject: limit(perSubject, 'open calls of one subject', 'see limits.calls-per-subject'),
+      subjectStreams: limit(perSubject, 'open streams of one subject', 'see limits.calls-per-subject'),
     };
   }
 
@@ -66,7 +67,9 @@ export class ScopedLimits {
     const owner = caller?.endUser?.subject ? ownerOf(caller) : undefined;
     if (!this.#counted.has(call.connection)) this.#count(call.connection, caller?.endUser !== undefined, owner);
     using taken = new DisposableStack();
-    if (owner !== undefined) taken.defer(this.#calls.subject.take(owner));
+    // A page that leaks feeds can still write.
+    const ownLimit = streamsResponses(call.method) ? this.#calls.subjectStreams : this.#calls.subject;
+    if (owner !== undefined) taken.defer(ownLimit.take(owner));
     const isSharedWait = caller?.endUser !== undefined && call.method === QueueService.method.awaitJobs;
     if (!sharingMethods.has(call.method) && !isSharedWait) taken.defer(this.#calls.scoped.take());
     return taken.move();

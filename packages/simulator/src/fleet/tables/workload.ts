@@ -26,6 +26,11 @@ import type { TableSeed } from './seed.ts';
 
 const counterKeys = ['a', 'b', 'c', 'd'];
 const clientNumbers = (['counter 1', 'counter 2', 'counter 3'] as const).map(clientNumberOf);
+/** The counters, and the keys that the last two clients set and delete. A run has fewer rounds than this. */
+const onlyKeys = [
+  ...counterKeys,
+  ...[1, 2].flatMap((index) => Array.from({ length: 400 }, (_, round) => `${index}/${round - 2}`)),
+];
 const settledWithinMs = 90_000;
 
 type Counters = Table<string, Counter>;
@@ -50,7 +55,8 @@ export class TableWorkload {
     this.#times = new FaultTimes({ ...world, seed: { ...world.seed, faultEveryMs: 2_000 } }, this.#random);
     this.#clients = clientNumbers.map((number, index) => {
       const process = new SimProcess({ name: `client-${number}`, time: world.scheduler.time });
-      return openObservedClient(world, number, index === 0, process, (lane) => this.#watchConflicts(lane));
+      const viaGateway = index === 0 || (index === 2 && seed.hasOnlyKeys === true);
+      return openObservedClient(world, number, viaGateway, process, (lane) => this.#watchConflicts(lane));
     });
   }
 
@@ -88,7 +94,10 @@ export class TableWorkload {
       wanted = 'not every table has synced';
       for (const table of tables) await insist(this.#world, () => table.sync());
       const followed = tables.map((table) => new Map(table));
-      this.#ledger.judge(new Map(await this.#open(this.#clients[0] as Client)), followed);
+      const fresh = new Map(await this.#open(this.#clients[0] as Client));
+      if (this.#seed.hasOnlyKeys)
+        this.#ledger.judge(new Map([...fresh].filter(([key]) => onlyKeys.includes(key))), followed.splice(-1));
+      this.#ledger.judge(fresh, followed);
       wanted = undefined;
     };
     return {
@@ -138,7 +147,9 @@ export class TableWorkload {
 
   #open(client: Client): Promise<Counters> {
     const { promise, resolve } = Promise.withResolvers<Counters>();
-    void insist(this.#world, async () => resolve(await client.table(topic, { value: codec.json<Counter>() })));
+    const isPartial = this.#seed.hasOnlyKeys && client === this.#clients.at(-1);
+    const options = { value: codec.json<Counter>(), ...(isPartial && { onlyKeys }) };
+    void insist(this.#world, async () => resolve(await client.table(topic, options)));
     return promise;
   }
 
@@ -152,8 +163,9 @@ export class TableWorkload {
         const { topicId, topicPartition, condition } = input as unknown as AppendRequest;
         const end = this.#parts.invariants.committedEnd(topicId, topicPartition?.partition ?? 0);
         this.#world.counts.add('updates: conflicts');
-        const detail = `offset ${condition.value} conflicts, and the committed log ends at ${end}`;
-        if (end <= Number(condition.value)) this.#ledger.fail('a conflict is with a committed record', detail);
+        const offset = Number(condition.case === 'unchangedKeys' ? condition.value.offset : condition.value);
+        const detail = `offset ${offset} conflicts, and the committed log ends at ${end}`;
+        if (end <= offset) this.#ledger.fail('a conflict is with a committed record', detail);
       }
       return response;
     };
