@@ -26,10 +26,11 @@ export interface Site {
   readonly counts: Record<'online' | 'records' | 'interruptions', number>;
 }
 
-/** The defaults of `@fleetmq/client/web`. */
-const heartbeatMs = { keys: 10_000, public: 2_000 };
-/** The client retries sooner, but so many attempts would take a whole core here. */
-const backoff = { baseMs: 500, maxMs: 4_000 };
+/** The client's default for end users. */
+const heartbeatMs = 10_000;
+const timeoutMs = 3 * heartbeatMs + 1_000;
+/** As in the web client. */
+const backoff = { baseMs: 1_000, maxMs: 10_000 };
 const paths = { keys: '/rustmq.client.KeyService/SubscribeKeys', public: '/rustmq.client.ConsumerService/Subscribe' };
 /** Chromium's flow-control windows. */
 const windowBytes = { stream: 6 * 2 ** 20, connection: 15 * 2 ** 20 };
@@ -41,7 +42,6 @@ const ignore = (): void => undefined;
 export class Visitor {
   readonly #site: Site;
   readonly #name: string;
-  readonly #timeoutMs: number;
   readonly #token: string;
   readonly #offsets: bigint[] = Array.from({ length: partitionCount }, () => 0n);
   /** The number of the next record of each key that it may get. */
@@ -50,7 +50,6 @@ export class Visitor {
   constructor(site: Site, name: string, token: string) {
     this.#site = site;
     this.#name = name;
-    this.#timeoutMs = 3 * heartbeatMs[site.feed] + 1_000;
     this.#token = token;
     this.#expected = new Map([name, everyone].map((key) => [key, 0]));
   }
@@ -69,7 +68,7 @@ export class Visitor {
   async #connect(): Promise<http2.ClientHttp2Session | undefined> {
     const { url, secureContext } = this.#site;
     const { hostname: host, port } = new URL(url);
-    const socket = net.connect({ host, port: Number(port), noDelay: true, timeout: this.#timeoutMs });
+    const socket = net.connect({ host, port: Number(port), noDelay: true, timeout: timeoutMs });
     socket.once('timeout', () => socket.destroy(new Error('timed out')));
     if (!(await once(socket, 'connect').catch(ignore))) return undefined;
     socket.setTimeout(0);
@@ -96,7 +95,7 @@ export class Visitor {
       authorization: `Bearer ${this.#token}`,
     });
     const abort = (): void => stream.close(http2.constants.NGHTTP2_CANCEL);
-    const watchdog = setTimeout(abort, this.#timeoutMs);
+    const watchdog = setTimeout(abort, timeoutMs);
     let isOnline = false;
     const read = messageReader((message) => {
       if (!isOnline) counts.online++;
@@ -114,7 +113,7 @@ export class Visitor {
 
   #request(): Uint8Array {
     const { feed } = this.#site;
-    const heartbeatInterval = durationFromMs(heartbeatMs[feed]);
+    const heartbeatInterval = durationFromMs(heartbeatMs);
     if (feed === 'public') {
       const partitions = this.#offsets.map((value, partition) => ({
         topicPartition: { topic, partition },

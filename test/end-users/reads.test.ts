@@ -237,3 +237,12 @@ test('open feeds follow renewToken(), and end with logout()', async () => {
   await page.logout();
   assert.equal((await own.ended).code, 'UNAUTHENTICATED');
 });
+
+test('the last records are those before a time or an offset in until', async () => {
+  const [topic, startMs] = [await newTopic(1), Date.now() - 60_000];
+  const records = numbered(topic, 20, (index) => (index % 2 === 0 ? 'ann' : 'bob'));
+  await producer.send(records.map((record, index) => ({ ...record, timestamp: startMs + index })));
+  const before = (until) => numbersOf(ann, { topic, onlyKeys: ['ann'], from: { last: 3 }, until });
+  for (const until of [10, new Date(startMs + 10)]) assert.deepEqual(await before(until), [4, 6, 8]);
+  assert.deepEqual(await before(new Date(startMs)), []);
+});

@@ -73,17 +73,21 @@ export function encodeSubscribeKeys(
   return toBinary(SubscribeKeysRequestSchema, request);
 }
 
-/** Returns where the last records begin in partitions of one topic. It leaves out those that are offline, unless all are. */
+/** Returns where the last records begin in partitions of one topic. Without `ends`, it leaves out offline ones, unless all are. */
 export async function findLast<Target extends PartitionRef>(
   { metadata, clientId }: { readonly metadata: Metadata; readonly clientId: string },
   targets: readonly Target[],
-  wanted: { readonly count: number; readonly selection: Selection | undefined },
+  {
+    ends,
+    ...wanted
+  }: { readonly count: number; readonly selection: Selection | undefined; readonly ends: readonly number[] },
   bounds: CallBounds,
 ): Promise<{ readonly starts: ReadonlyMap<Target, number>; readonly isPartial: boolean }> {
   const online = targets.filter((target) => metadata.leaderOf(target) !== 0);
-  const searched = online.length > 0 ? online : targets;
+  const searched = online.length > 0 && ends.length === 0 ? online : targets;
   const { topic } = targets[0] as Target;
-  const request = { ...wanted, clientId, topic, partitions: searched.map(({ partition }) => partition) };
+  const partitions = searched.map(({ partition }) => partition);
+  const request = { ...wanted, clientId, topic, partitions, endOffsets: ends.map(BigInt) };
   const { offsets, partial } = await metadata
     .call(bounds, async (channel, call) =>
       checkBody(await channel.unary(KeyService.method.findLast, request, call), topic),

@@ -77,10 +77,12 @@ export class NamedPartitions<Key, Value> implements PartitionSource {
   }
 
   async #withLast(entries: Assignment[]): Promise<Assignment[]> {
-    const { from, assignment } = this.#options;
+    const { from, assignment, until } = this.#options;
     const open = entries.filter((_, index) => (assignment?.[index]?.from ?? undefined) === undefined);
     if (!isLast(from) || open.length === 0) return entries;
-    const wanted = { count: from.last, selection: this.#reader.selection };
+    const hasEnd = typeof until === 'number' || until instanceof Date;
+    const ends = hasEnd ? await this.#reader.resolve(open.map((entry) => ({ ...entry, position: until }))) : [];
+    const wanted = { count: from.last, selection: this.#reader.selection, ends };
     const { starts, isPartial } = await findLast(this.#deps, open, wanted, this.#reader.bounds());
     this.isHistoryPartial = isPartial;
     return entries.map((entry) => ({ ...entry, start: starts.get(entry) }));

@@ -65,7 +65,7 @@ export interface ReaderOptions<Key, Value> {
   readonly onUnreadable?: OnUnreadable;
   /**
    * How often a server sends a heartbeat on an idle stream. The consumer reconnects after missing three. Default 2,000
-   * ms, or 10,000 with `onlyKeys`, from 100 to 30,000. This is not the group heartbeat, whose interval the brokers set.
+   * ms, or 10,000 with `onlyKeys` or for an end user, from 100 to 30,000. This is not the group heartbeat, whose interval the brokers set.
    */
   readonly heartbeatMs?: number;
   /**
@@ -245,13 +245,14 @@ function checkAssignment(
 /** Applies the defaults to options that have been validated. */
 export function fetcherOptionsOf(
   options: ReaderOptions<unknown, unknown>,
-  deps: Pick<ConsumerDeps, 'clientId' | 'codecs'>,
+  deps: Pick<ConsumerDeps, 'clientId' | 'codecs'> & { readonly metadata?: { readonly isEndUser: boolean } },
   selection?: Selection,
 ): FetcherOptions {
   return {
     clientId: deps.clientId,
     maxBytes: options.maxBytes ?? 1024 * 1024,
-    heartbeatMs: options.heartbeatMs ?? (selection ? 10_000 : 2000),
+    // Heartbeats for thousands of visitors would otherwise keep a gateway busy.
+    heartbeatMs: options.heartbeatMs ?? (selection || deps.metadata?.isEndUser ? 10_000 : 2000),
     selection,
     maxAgeMs,
     acceptedCodecs: [...deps.codecs.keys()],

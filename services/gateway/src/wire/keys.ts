@@ -28,6 +28,7 @@ export interface KeySubscriptionRequest extends KeyRead {
 
 export interface LastRequest extends KeyRead {
   readonly count: number;
+  readonly endOffsets: readonly number[];
 }
 
 const everyKey: KeySelection = { keys: new Set(), prefixes: [''] };
@@ -61,9 +62,11 @@ export function readSubscribeKeys(bytes: Uint8Array): KeySubscriptionRequest {
 }
 
 export function readFindLast(bytes: Uint8Array): LastRequest {
-  const { clientId, topic, selection, partitions, count } = decodeRequest(FindLastRequestSchema, bytes);
+  const { clientId, topic, selection, partitions, count, endOffsets } = decodeRequest(FindLastRequestSchema, bytes);
   checkCommon(clientId, partitions);
   checkCount(count, 1, 10_000, 'records');
+  if (endOffsets.length > 0 && endOffsets.length !== partitions.length)
+    throw new DomainError('INVALID_REQUEST', 'end_offsets must be empty, or have one offset for each partition');
   return {
     clientId,
     topic,
@@ -71,6 +74,7 @@ export function readFindLast(bytes: Uint8Array): LastRequest {
     selection: selection === undefined ? everyKey : readSelection(selection),
     partitions: partitions.map((partition) => ({ partition })),
     count,
+    endOffsets: endOffsets.map(Number),
   };
 }
 

@@ -27,7 +27,10 @@ export async function findLast(
 ): Promise<{ offsets: number[]; isPartial: boolean }> {
   const { selection, count } = request;
   const logs = request.partitions.map(({ partition }) => ({ topic: topic.name, topicId: topic.topicId, partition }));
-  const ranges = await findRanges(feeds.index.deps.upstreams, logs, signal);
+  const ranges = (await findRanges(feeds.index.deps.upstreams, logs, signal)).map(({ start, end }, index) => ({
+    start,
+    end: Math.max(start, Math.min(end, request.endOffsets[index] ?? end)),
+  }));
   const total = ranges.reduce((sum, { start, end }) => sum + end - start, 0);
   const share = Math.min(1, recordsMax / total);
   const search = { feeds, selection, count, signal, charge, blocksLeft: blocksPerTurn(selection) };
