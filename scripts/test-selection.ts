@@ -49,6 +49,23 @@ export const extendedTests: readonly string[] = [
   'test/docs/{examples,operations}',
   'test/examples/examples',
   'test/kafka/{isolation,large-requests,monitoring}',
+  // The slower variants of features that have other end-to-end tests.
+  'apps/cli/src/{commands/consume,query/commands,rebalance/plan}',
+  'packages/schema/src/compatibility/json-schema',
+  'packages/testkit/src/fleet/fleet',
+  'services/broker/src/stores/stores',
+  'services/controller/src/controller',
+  'services/gateway/src/stalled-member',
+  'test/contract/error-messages',
+  'test/docs/tutorial',
+  'test/end-users/{denials,jobs,limits}',
+  'test/fleet/{group-run,group-subscribe,journal}',
+  'test/kafka/{read-ahead,transactions}',
+  'test/messages/access',
+  'test/queues/following',
+  'test/security/{client,quota}',
+  'test/streaming/{browser,query-follow}',
+  'test/tracing/servers',
 ];
 
 export function findTestFiles(): string[] {

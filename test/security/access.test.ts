@@ -77,8 +77,10 @@ describe('every RPC on a client listener', () => {
     const nobody = await cluster.user('nobody');
     const before = await metadataVersion();
     for (const { listener, method, label } of calls.filter(({ method }) => grantsOf(method, '').length > 0)) {
-      const attempt = (name) =>
-        outcomeOf(nobody[listener].transport, method, { ...requestFor(method, name), validateOnly: false });
+      const attempt = async (name) => {
+        const request = { ...requestFor(method, name), validateOnly: false };
+        return (await outcomeOf(nobody[listener].transport, method, request)).replace(/"gatewayTimeMs":"?\d+/, '');
+      };
       const outcome = await attempt('orders');
       if (readsNoRequest(method, outcome)) continue;
       assert.match(

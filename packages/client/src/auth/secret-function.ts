@@ -1,7 +1,8 @@
 /**
  * Calls the application's `auth.token` or `auth.password` function, and decides which failures are retriable. Before
  * the first login, a bad secret fails at once. After it, a secret that is empty, malformed or refused may be due to a
- * rotation in progress, and is retriable for a grace period, which starts again after a time offline.
+ * rotation in progress, and is retriable for a grace period, which starts again after a time offline. An end user's page
+ * has no such limit, because its backend may serve an error page for any length of time.
  */
 import { DomainError, type ErrorName, isDomainError } from '@fleetmq/shared';
 import { checkValue, show } from '../options/check-options.ts';
@@ -13,6 +14,7 @@ import { passwordRule, type TokenProvider, tokenRule } from './options.ts';
 
 export interface SecretContext {
   readonly ports: ClientPorts;
+  readonly isEndUser: boolean;
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
 }
@@ -63,7 +65,7 @@ export class SecretFunction {
     } catch (error) {
       if (!this.#hasLoggedIn || !isDomainError(error) || !badSecretCodes.includes(error.code)) throw error;
       const nowMs = clock.monotonicMs();
-      const sinceMs = last?.firstAtMs ?? nowMs;
+      const sinceMs = network && context.isEndUser ? nowMs : (last?.firstAtMs ?? nowMs);
       const firstAtMs = Math.max(sinceMs, network?.onlineSinceMs() ?? sinceMs);
       const graceEndMs = firstAtMs + rotationGraceMs;
       if (nowMs >= graceEndMs) throw error;

@@ -186,6 +186,8 @@ export class Session {
     late?.cancel();
     if (source !== this.#source) throw new DomainError('UNAUTHENTICATED', 'the client has logged out');
     this.#renewal = undefined;
+    const isWaiting = this.isEndUser && this.nowMs >= (this.#token?.usableUntilMs ?? 0);
+    network?.setTokenFailure(isWaiting && result instanceof DomainError && result.retriable ? result : undefined);
     if (!(result instanceof DomainError)) {
       this.#succeeded = this.#started;
       return this.#adopt(result, this.#wasRefused ? startedAtMs + trialMs : undefined);
@@ -200,6 +202,7 @@ export class Session {
     return source.obtain({
       ports: this.#deps.ports,
       parts: this.#deps.parts,
+      isEndUser: this.isEndUser,
       timeoutMs,
       signal,
       call: (attempt) =>

@@ -10,6 +10,7 @@ export class Connection {
   /** The servers whose last call got a response. One is enough. */
   readonly #reached = new Set<string>();
   readonly #listeners = new Set<(state: ConnectionState) => void>();
+  #lacksToken = false;
 
   get state(): ConnectionState {
     return this.#state;
@@ -26,6 +27,14 @@ export class Connection {
     if (this.#state === 'connected') this.#set('reconnecting');
   }
 
+  /** A client without a token is as cut off as one without a server. Returns whether this is a change. */
+  setLacksToken(lacksToken: boolean): boolean {
+    if (lacksToken === this.#lacksToken) return false;
+    this.#lacksToken = lacksToken;
+    this.#set(lacksToken || this.#reached.size === 0 ? 'reconnecting' : 'connected');
+    return true;
+  }
+
   close(): void {
     this.#set('closed');
   }
@@ -36,7 +45,7 @@ export class Connection {
     const hear = <Response>(response: Response): Response => {
       responses++;
       this.#reached.add(address);
-      this.#set('connected');
+      if (!this.#lacksToken) this.#set('connected');
       return response;
     };
     const fail = (thrown: unknown, signal: AbortSignal | undefined, responsesBefore: number): never => {

@@ -109,3 +109,26 @@ test('the pages of a restarted server try rarely, and return gradually', async (
   for (const { length } of Map.groupBy(feeds, ({ atMs }) => Math.floor(atMs / 1000)).values())
     assert.ok(length < 60, `${length}`);
 });
+
+for (const [what, fail] of Object.entries({
+  fails: () => Promise.reject(new Error('HTTP 503')),
+  hangs: () => new Promise(() => undefined),
+  'returns an error page': () => '<h1>Back soon</h1>',
+})) {
+  test(`an end user's page waits, and says so, while its token endpoint ${what}`, async ({ mock }) => {
+    const warn = mock.method(console, 'warn', () => undefined);
+    const token = mock.fn(() => 'usr_1');
+    const { time, client, open } = setUp({ auth: { token } });
+    await client.ping();
+    token.mock.mockImplementation(fail);
+    await time.pass(11_000);
+    const feed = open();
+    await time.pass(600_000);
+    assert.deepEqual([feed.outcome, client.connectionState, warn.mock.callCount()], ['pending', 'reconnecting', 1]);
+    assert.ok(token.mock.callCount() < 200, `${token.mock.callCount()} requests`);
+    token.mock.mockImplementation(() => 'usr_2');
+    await time.pass(41_000);
+    assert.deepEqual([feed.outcome, client.connectionState], ['connected', 'connected']);
+    await client.close();
+  });
+}

@@ -89,6 +89,12 @@ export class Network {
     void this.#deps.probe();
   }
 
+  /** Counts the client as offline while its token function keeps failing with this error. */
+  setTokenFailure(error: Error | undefined): void {
+    if (this.#deps.connection.setLacksToken(error !== undefined) && error !== undefined)
+      console.warn(`fleetmq: the client is waiting for a new token: ${error.message}`);
+  }
+
   #resume(): void {
     this.#onlineSinceMs = this.#nowMs;
     this.#windowMs = windowMs.first;
