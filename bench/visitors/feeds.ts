@@ -46,6 +46,8 @@ export async function measureFeed(feed: Feed, options: SuiteOptions): Promise<Ro
   const rounds: Row[][] = [];
   while (rounds.length < options.runs) rounds.push(await measureRound());
   const once = [
+    // A minute has whole cycles of both heartbeats and HTTP/2 pings.
+    figure('idle CPU time', '% of a core', await idlePercent(many, 60_000 * options.scale)),
     compareMemory('peak memory'),
     await compareBroadcasts('100 KB', largeBytes, 1),
     compareMemory('peak memory after that record'),
@@ -53,7 +55,6 @@ export async function measureFeed(feed: Feed, options: SuiteOptions): Promise<Ro
   baselines.dispose();
   once.push(
     figure("longest backend's call during a record for everyone", 'ms', await longestCallMs(server, many)),
-    figure('idle CPU time', '% of a core', await idlePercent(many, 20_000 * options.scale)),
     figure('streams that ended before the restart', 'streams', await many.crowd.call('receive', 0)),
   );
   rounds[0]?.push(...once);

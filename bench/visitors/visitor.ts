@@ -26,9 +26,9 @@ export interface Site {
   readonly counts: Record<'online' | 'records' | 'interruptions', number>;
 }
 
-/** The client's default for end users. */
-const heartbeatMs = 10_000;
-const timeoutMs = 3 * heartbeatMs + 1_000;
+/** The client's defaults for end users. */
+const heartbeatMs = 20_000;
+const timeoutMs = 35_000;
 /** As in the web client. */
 const backoff = { baseMs: 1_000, maxMs: 10_000 };
 const paths = { keys: '/rustmq.client.KeyService/SubscribeKeys', public: '/rustmq.client.ConsumerService/Subscribe' };

@@ -36,6 +36,7 @@ export interface FetcherOptions {
   readonly clientId: string;
   readonly maxBytes: number;
   readonly heartbeatMs: number;
+  readonly silenceMaxMs: number;
   readonly maxAgeMs: number;
   readonly acceptedCodecs: readonly number[];
   readonly isolation: Isolation;
@@ -215,7 +216,7 @@ export class Fetcher {
     const { channel, members, abort } = stream;
     if (this.#ports.network?.isOffline) await this.#ports.network.nextTry(this.#pauseMaxMs(stream), abort.signal);
     if (abort.signal.aborted) return;
-    const watchdog = new Watchdog(3 * this.#options.heartbeatMs + 1000, abort, channel.address, this.#ports);
+    const watchdog = new Watchdog(this.#options.silenceMaxMs, abort, channel.address, this.#ports);
     const { selection, onPartitionCount } = this.#options;
     const takesTurns = this.#ports.tabsOf?.(channel.address)?.isCrowded(1);
     const head = takesTurns ? { ...this.#options, heartbeatMs: turnHeartbeatMs } : this.#options;

@@ -65,7 +65,8 @@ export interface ReaderOptions<Key, Value> {
   readonly onUnreadable?: OnUnreadable;
   /**
    * How often a server sends a heartbeat on an idle stream. The consumer reconnects after missing three. Default 2,000
-   * ms, or 10,000 with `onlyKeys` or for an end user, from 100 to 30,000. This is not the group heartbeat, whose interval the brokers set.
+   * ms, from 100 to 30,000. With `onlyKeys` or for an end user, the default is 20 s, with a reconnect after 35 s of silence.
+   * This is not the group heartbeat, whose interval the brokers set.
    */
   readonly heartbeatMs?: number;
   /**
@@ -248,11 +249,14 @@ export function fetcherOptionsOf(
   deps: Pick<ConsumerDeps, 'clientId' | 'codecs'> & { readonly metadata?: { readonly isEndUser: boolean } },
   selection?: Selection,
 ): FetcherOptions {
+  // Frequent heartbeats for thousands of visitors would keep a gateway busy.
+  const isVisitor = selection !== undefined || deps.metadata?.isEndUser;
+  const heartbeatMs = options.heartbeatMs ?? (isVisitor ? 20_000 : 2000);
   return {
     clientId: deps.clientId,
     maxBytes: options.maxBytes ?? 1024 * 1024,
-    // Heartbeats for thousands of visitors would otherwise keep a gateway busy.
-    heartbeatMs: options.heartbeatMs ?? (selection || deps.metadata?.isEndUser ? 10_000 : 2000),
+    heartbeatMs,
+    silenceMaxMs: isVisitor && options.heartbeatMs === undefined ? 35_000 : 3 * heartbeatMs + 1000,
     selection,
     maxAgeMs,
     acceptedCodecs: [...deps.codecs.keys()],
