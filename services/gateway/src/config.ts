@@ -120,7 +120,7 @@ export const gatewaySchema = z.strictObject({
     'calls-per-subject': count({ default: 128, min: 1, max: 1_000_000 }),
     /** Client connections. A secured cluster reserves an eighth more for backends. */
     connections: count({ default: 14_000, shrinksTo: 10_000, min: 1, max: 1_000_000 }),
-    /** Connections of tokens with a subject or key grants. Each needs about 130 KB with TLS. */
+    /** Connections of tokens with a subject or key grants. Each needs about 150 KB with TLS. */
     'end-user-connections': count({ default: 12_000, shrinksTo: 250, fullFrom: '2 GiB', min: 1, max: 1_000_000 }),
     /** Concurrent calls per connection. */
     'streams-per-connection': count({ default: 128, min: 1, max: 10_000 }),
