@@ -24,12 +24,15 @@ function residentMb(pid: number): number {
   return Number(line?.[1] ?? 0) / 1024;
 }
 
-/** A gRPC call of Subscribe, from the end of one partition on. */
+/** A gRPC call of Subscribe, from the end of one partition on. The default heartbeats of 10,000 would saturate a busy machine. */
 function subscribe(session: http2.ClientHttp2Session, topic: string, partition: number): http2.ClientHttp2Stream {
   const start = { position: { case: 'boundary' as const, value: OffsetBoundary.LATEST } };
   const message = toBinary(
     SubscribeRequestSchema,
-    create(SubscribeRequestSchema, { partitions: [{ topicPartition: { topic, partition }, start }] }),
+    create(SubscribeRequestSchema, {
+      partitions: [{ topicPartition: { topic, partition }, start }],
+      heartbeatInterval: { seconds: 30n },
+    }),
   );
   const frame = Buffer.alloc(5 + message.length);
   frame.writeUInt32BE(message.length, 1);
@@ -77,8 +80,9 @@ describe('scale', { skip: process.platform === 'linux' ? false : 'reads /proc' }
     const open: http2.ClientHttp2Session[] = [];
     let answered = 0;
     let received = 0;
+    let ended = 0;
     const lost: string[] = [];
-    const what = (): string => `${answered} answered; ${lost.join(', ')}`;
+    const what = (): string => `${answered} answered, ${ended} ended; ${lost.join(', ')}`;
     try {
       for (let i = 0; i < sessions; i++) {
         const session = http2.connect(origin);
@@ -89,13 +93,14 @@ describe('scale', { skip: process.platform === 'linux' ? false : 'reads /proc' }
         await once(session, 'remoteSettings');
         for (let k = 0; k < subscriptionsPerSession; k++) {
           const stream = subscribe(session, `t${i % topics}`, Math.floor(i / topics) * subscriptionsPerSession + k);
-          stream.once('response', () => answered++);
+          stream.once('data', () => answered++).once('close', () => ended++);
           stream.on('data', (chunk: Buffer) => {
             if (chunk.includes('news')) received++;
           });
         }
       }
-      await waitFor(what, () => answered === sessions * subscriptionsPerSession, { timeoutMs: 60_000 });
+      for (let i = 1; i <= sessions; i++)
+        await waitFor(what, () => answered >= i * subscriptionsPerSession, { timeoutMs: 60_000 });
       const usedMb = residentMb(fleet.processes.member('gateway').pid);
       t.diagnostic(`gateway: ${usedMb.toFixed(0)} MB`);
       assert.ok(usedMb < bounds.gatewayMb, `${usedMb.toFixed(0)} MB`);
@@ -106,6 +111,7 @@ describe('scale', { skip: process.platform === 'linux' ? false : 'reads /proc' }
         () => received === 1,
         { timeoutMs: 60_000 },
       );
+      assert.equal(ended, 0);
     } finally {
       for (const session of open) session.destroy();
     }
