@@ -230,15 +230,21 @@ class ProduceStream {
   #upstreamTo(leader: Leader): ProduceUpstream<Attempt> {
     const known = this.#leaders.get(leader.url);
     if (known !== undefined) return known;
+    let wasAdmitted = false;
     const upstream: ProduceUpstream<Attempt> = new ProduceUpstream(leader, this.#upstreams.transportTo(leader), {
       headers: { ...forwardedHeaders(this.#context), ...this.#headers },
       onAnswer: ({ pipeline, request, attempt }, content) => {
+        wasAdmitted = true;
         const { code, message } = readProduceCode(content);
         pipeline.take(request, { attempt, failure: code === 'OK' ? undefined : failureInBody(code, message), content });
         this.#advance(pipeline);
       },
       onRoom: () => this.#advanceAll(),
-      onEnd: (error) => this.#lose(upstream, error),
+      onEnd: (error) => {
+        // A leader that revokes a permission first responds to all that it has written. A new stream authorizes each of the rest.
+        const isRevoked = wasAdmitted && error.code === 'UNAUTHORIZED';
+        this.#lose(upstream, isRevoked ? new DomainError('NOT_AVAILABLE', error.message) : error);
+      },
     });
     this.#leaders.set(leader.url, upstream);
     return upstream;
