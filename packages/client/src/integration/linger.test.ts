@@ -29,7 +29,34 @@ async function start(options) {
       return sent;
     };
   };
-  return { time, send, batchSizes, holdRequest, [Symbol.asyncDispose]: () => stack.disposeAsync() };
+  /** Makes one request after another take this long. */
+  const roundTrips = async (count, ms) => {
+    for (let i = 0; i < count; i++) {
+      const respond = await holdRequest();
+      await time.pass(ms);
+      await respond();
+    }
+  };
+  /** Sends a record every millisecond while a request is in flight, and returns the sizes of their batches. */
+  const batchesDuring = async (ms) => {
+    const respond = await holdRequest();
+    const sent = [];
+    for (let i = 0; i < ms; i++) {
+      sent.push(send(1));
+      await time.pass(1);
+    }
+    await Promise.all([respond(), ...sent]);
+    return cluster.seen.filter(({ partition }) => partition === 1).map(({ records }) => records);
+  };
+  return {
+    time,
+    send,
+    batchSizes,
+    holdRequest,
+    roundTrips,
+    batchesDuring,
+    [Symbol.asyncDispose]: () => stack.disposeAsync(),
+  };
 }
 
 test('by default, awaited sends wait for no timer, and concurrent callers share a batch', async () => {
@@ -58,6 +85,33 @@ test('by default, a slow request delays other partitions by 5 ms at most', async
   await setup.time.pass(5);
   assert.equal((await sent).offset, 0);
   await respond();
+});
+
+test('batches grow while requests queue at the server, up to a wait of 100 ms', async () => {
+  for (const [roundTripMs, expected] of [
+    [41, 40],
+    [900, 100],
+  ]) {
+    await using setup = await start({});
+    await setup.roundTrips(1, 1);
+    await setup.roundTrips(20, roundTripMs);
+    assert.equal((await setup.batchesDuring(120))[0], expected);
+  }
+});
+
+test('batches do not grow because the server is distant, or was busy earlier', async () => {
+  await using setup = await start({});
+  await setup.roundTrips(1, 20);
+  await setup.roundTrips(5, 200);
+  await setup.roundTrips(15, 20);
+  assert.deepEqual(await setup.batchesDuring(20), [5, 5, 5, 5]);
+});
+
+test('a short deliveryTimeoutMs limits the wait for a busy server', async () => {
+  await using setup = await start({ deliveryTimeoutMs: 300 });
+  await setup.roundTrips(1, 1);
+  await setup.roundTrips(20, 200);
+  assert.deepEqual(await setup.batchesDuring(60), [30, 30]);
 });
 
 test('an explicit lingerMs applies even if nothing is in flight', async () => {

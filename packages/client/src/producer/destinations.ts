@@ -10,12 +10,14 @@ import { DomainError, type Timer } from '@fleetmq/shared';
 import type { Channel } from '../rpc/channel.ts';
 import { lateMs, type Metadata } from '../rpc/metadata.ts';
 import type { PartitionRef } from '../rpc/offsets.ts';
+import { Pace } from './pace.ts';
 import type { CarriedRequest } from './request-dispatcher.ts';
 
 export interface Destination {
   readonly channel: Channel;
   /** The requests in flight, each with the time at which it was sent. */
   readonly requests: Map<CarriedRequest, number>;
+  readonly pace: Pace;
   /** Aborts their unary calls. */
   calls: AbortController;
 }
@@ -44,12 +46,16 @@ export class Destinations {
     if (channel === undefined) return undefined;
     const isApart = !this.#isIdempotent || nowMs < this.#apartUntilMs;
     const key = this.#metadata.viaGateway && isApart ? this.#metadata.leaderOf(target) : channel;
-    if (!this.#known.has(key)) this.#known.set(key, { channel, requests: new Map(), calls: new AbortController() });
+    if (!this.#known.has(key)) {
+      const pace = new Pace(this.#known.get(channel)?.pace);
+      this.#known.set(key, { channel, requests: new Map(), pace, calls: new AbortController() });
+    }
     return this.#known.get(key);
   }
 
   noteSent(destination: Destination, request: CarriedRequest, nowMs: number): void {
     destination.requests.set(request, nowMs);
+    destination.pace.onSent(nowMs);
     if (this.#metadata.viaGateway) this.#checkLater();
   }
 

@@ -4,6 +4,7 @@ import { DomainError, type Random } from '@fleetmq/shared';
 import { type CheckMode, type CheckSettings, checkOptions, is, type Rules, show } from '../options/check-options.ts';
 import type { Serde } from '../values/serde.ts';
 import { type Acks, checkAcks } from './acks.ts';
+import { lingerMaxMs, lingerMinMs } from './pace.ts';
 import type { Partitioner } from './partitioner.ts';
 
 export type CompressionName = keyof typeof codecId;
@@ -43,7 +44,8 @@ export interface ProducerOptions<Key, Value> {
   readonly compression?: CompressionName;
   /**
    * How long a record waits for others to join its batch, from 0 to 60,000 ms. By default a record is sent immediately
-   * if no request to its server is in flight, and otherwise waits until none is, for at most 5 ms. Kafka: `linger.ms`.
+   * if no request to its server is in flight, and otherwise waits until none is, for at most 5 ms. That limit grows to
+   * 100 ms while requests queue at the server. Kafka: `linger.ms`.
    */
   readonly lingerMs?: number;
   /**
@@ -96,7 +98,7 @@ export interface CheckedOptions {
   readonly acks: Acks;
   readonly build: BuildOptions;
   readonly lingerMs: number;
-  /** Whether a batch skips its linger time when no request to its server is in flight. */
+  /** Whether `lingerMs` is only a limit, and batches leave earlier if their server is idle or keeps up. */
   readonly sendsWhenIdle: boolean;
   readonly batchBytes: number;
   readonly batchRecords: number;
@@ -156,10 +158,11 @@ export function checkProducerOptions<Key, Value>(
 export function withDefaults<Key, Value>(options: ProducerOptions<Key, Value>, codecs: Codecs): CheckedOptions {
   const acks = options.acks ?? 'all';
   checkAcks(acks);
+  const deliveryTimeoutMs = options.deliveryTimeoutMs ?? 120_000;
   return {
     acks,
     build: buildOptions(options.compression ?? 'none', codecs),
-    lingerMs: options.lingerMs ?? 5,
+    lingerMs: options.lingerMs ?? Math.max(lingerMinMs, Math.min(lingerMaxMs, deliveryTimeoutMs / 10)),
     sendsWhenIdle: options.lingerMs === undefined,
     batchBytes: options.batchBytes ?? 768 * kib,
     batchRecords: options.batchRecords ?? 100_000,
@@ -168,7 +171,7 @@ export function withDefaults<Key, Value>(options: ProducerOptions<Key, Value>, c
     requestBytes: options.requestBytes ?? mib,
     bufferBytes: options.bufferBytes ?? 64 * mib,
     bufferRecords: options.bufferRecords ?? 1_000_000,
-    deliveryTimeoutMs: options.deliveryTimeoutMs ?? 120_000,
+    deliveryTimeoutMs,
     requestTimeoutMs: options.requestTimeoutMs ?? 30_000,
     idempotent: options.idempotent ?? true,
   };

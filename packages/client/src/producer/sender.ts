@@ -34,7 +34,7 @@ export interface SenderOptions {
   readonly requestTimeoutMs: number;
   readonly requestBytes: number;
   readonly requestsMax: number;
-  /** Whether a batch skips its linger time when no request to its server is in flight, as in Nagle's algorithm. */
+  /** Whether batches skip their linger time when their server is idle, as in Nagle's algorithm, or `pace.ts` says so. */
   readonly sendsWhenIdle: boolean;
 }
 
@@ -54,6 +54,7 @@ interface Request extends CarriedRequest {
   readonly destination: Destination;
   readonly parts: Part[];
   bytes: number;
+  hasFailed: boolean;
 }
 
 /** The maximum number of batches in one request. */
@@ -109,6 +110,7 @@ export class Sender {
         this.notify(part.queue);
       },
       onFailed: (part, error, request) => {
+        (request as Request).hasFailed = true;
         if (error.code === 'REQUEST_TOO_LARGE' && request.parts.length > 1) this.#failedTogether(part, error, request);
         else this.#failed(part, error);
         this.notify(part.queue);
@@ -165,7 +167,8 @@ export class Sender {
     }
     queue.blockedAttempts = 0;
     const { sendsWhenIdle } = this.#options;
-    const skipsLinger = this.#deps.isPressed() || (sendsWhenIdle && destination.requests.size === 0);
+    const pacedMs = sendsWhenIdle ? pacedAtMs(destination) : Number.POSITIVE_INFINITY;
+    const skipsLinger = this.#deps.isPressed() || pacedMs <= nowMs;
     for (let at = 0; ; ) {
       const retry = window.dueRetry(nowMs);
       const batch = retry?.batch ?? (window.canTake() ? queue.peekReady(nowMs, skipsLinger) : undefined);
@@ -188,7 +191,8 @@ export class Sender {
     }
     const openDueMs = queue.canTakeOpen ? queue.openDueMs : undefined;
     if (sendsWhenIdle && openDueMs !== undefined) this.#schedule.afterResponse(queue, destination);
-    return Math.min(window.nextRetryMs ?? expiryMs(queue), openDueMs ?? expiryMs(queue), expiryMs(queue));
+    const dueMs = openDueMs === undefined ? Number.POSITIVE_INFINITY : Math.min(openDueMs, pacedMs);
+    return Math.min(window.nextRetryMs ?? dueMs, dueMs, expiryMs(queue));
   }
 
   /** Returns the index of a request to this destination, at or after `from`, that can hold one more batch. */
@@ -202,12 +206,21 @@ export class Sender {
     }
     const planned = requests.filter((request) => request.destination === destination).length;
     if (destination.requests.size + planned >= this.#options.requestsMax) return undefined;
-    requests.push({ destination, channel: destination.channel, signal: destination.calls.signal, parts: [], bytes });
+    requests.push({
+      destination,
+      channel: destination.channel,
+      signal: destination.calls.signal,
+      parts: [],
+      bytes,
+      hasFailed: false,
+    });
     return requests.length - 1;
   }
 
   #requestEnded(request: Request): void {
-    request.destination.requests.delete(request);
+    const { requests, pace } = request.destination;
+    if (!request.hasFailed) pace.onWritten(this.#deps.ports.clock.monotonicMs() - (requests.get(request) as number));
+    requests.delete(request);
     this.#schedule.onResponse(request.destination);
   }
 
@@ -318,6 +331,11 @@ export class Sender {
     if (error.retriable || this.#closing.signal.aborted) return;
     queue.abandon(error, this.#deps.onSettled);
   }
+}
+
+/** Returns when the default producer sends its open batches to this destination. */
+function pacedAtMs({ requests, pace }: Destination): number {
+  return requests.size === 0 ? Number.NEGATIVE_INFINITY : pace.dueAtMs;
 }
 
 /**
