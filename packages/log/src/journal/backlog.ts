@@ -33,7 +33,7 @@ export class Backlog {
     return this.#bytes.length;
   }
 
-  /** A snapshot, which later changes do not affect. */
+  /** A view, which appends do not affect. The end of the next write-back overwrites it. */
   get extent(): Extent {
     return { position: this.end - this.length, bytes: this.#bytes.finish() };
   }
@@ -75,12 +75,17 @@ export class Backlog {
     return this.#writes.run(sync);
   }
 
-  /** Whatever is appended during the write remains. */
+  /**
+   * Whatever is appended during the write remains. A busy file reuses its memory, because memory that lasts until the next
+   * checkpoint is freed only by a full garbage collection.
+   */
   #drain(write: (extent: Extent) => Promise<void>): Promise<void> {
     return this.#writes.run(async () => {
       const { extent } = this;
       await write(extent);
-      this.#bytes = new WireWriter(0).raw(this.#bytes.finish().subarray(extent.bytes.length));
+      const all = this.#bytes.finish();
+      const isWellUsed = all.buffer.byteLength <= 4 * all.length;
+      this.#bytes = new WireWriter(isWellUsed ? new Uint8Array(all.buffer) : 0).raw(all.subarray(extent.bytes.length));
     });
   }
 }

@@ -8,7 +8,7 @@ import { failNext } from '../testing/fail-next.ts';
 import { MemoryDisk } from '../testing/memory-disk.ts';
 import { dataPath, statePath } from './format.ts';
 import { openJournal } from './journal.ts';
-import { journaledDisk } from './journaled-disk.ts';
+import { JournaledFile, journaledDisk } from './journaled-disk.ts';
 
 const writeBytesMax = 300;
 const large = '.'.repeat(writeBytesMax);
@@ -98,6 +98,39 @@ test('appends that outgrow the journal while they wait for a block go to their s
   const segment = disk.paths().find((path) => path.endsWith('.log'));
   assert.deepEqual(seen, [`write ${segment}`, `sync ${segment}`]);
   assert.deepEqual(await recovered(disk.afterPowerLoss(loseAll)), ['0:a', '1:b', `2:${large}`]);
+});
+
+test('a busy file reuses the memory of its backlog, and one that has become quiet gives it up', async () => {
+  const disk = new MemoryDisk();
+  const { journal, log } = await start(disk);
+  const memoryAfter = async (records) => {
+    await write(log, ...Array.from({ length: records }, () => 'value'));
+    const [backlog] = journal.backlogs.all();
+    await backlog.writeBack(disk);
+    return backlog.extent.bytes.buffer;
+  };
+  const busy = await memoryAfter(100);
+  assert.ok(busy.byteLength > 1_000);
+  assert.equal(await memoryAfter(100), busy);
+  assert.equal((await memoryAfter(1)).byteLength, 0);
+});
+
+test('a read returns its bytes although a write-back and further appends happen meanwhile', async () => {
+  const disk = new MemoryDisk();
+  const { journal } = await start(disk, []);
+  const { promise: mayRead, resolve } = Promise.withResolvers();
+  const stored = await disk.open('file', 'create');
+  const { read } = stored;
+  stored.read = (...args) => read.apply(stored, args).finally(() => mayRead);
+  const file = new JournaledFile(stored, 'file', journal, () => writeBytesMax);
+  await file.write([Uint8Array.of(1, 2)], 0);
+  await journal.checkpoint();
+  await file.write([Uint8Array.of(3, 4)], 2);
+  const reading = file.read(0, 4);
+  await journal.backlogs.get('file').writeBack(disk);
+  await file.write([Uint8Array.of(5, 6)], 4);
+  resolve();
+  assert.deepEqual([...(await reading)], [1, 2, 3, 4]);
 });
 
 test('a large append is written once, and flushes the backlog with it', async () => {

@@ -85,22 +85,21 @@ export class JournaledFile implements DiskFile {
   }
 
   async read(position: number, length: number, into?: Uint8Array): Promise<Uint8Array> {
-    // A write-back may finish during the read, so the snapshot is taken first.
-    const extent = this.#backlog();
+    // A write-back may finish during the read, so the backlog's part is copied first.
+    const recent = this.#copyBacklog(position, position + length);
+    if (recent?.position === position && recent.bytes.length === length) return recent.bytes;
     const stored = await this.#file.read(position, length, into);
-    if (extent === undefined) return stored;
-    const start = Math.max(position, extent.position);
-    const end = Math.min(position + length, extent.position + extent.bytes.length);
-    if (start >= end) return stored;
-    const bytes = new Uint8Array(Math.max(stored.length, end - position));
+    if (recent === undefined) return stored;
+    const bytes = new Uint8Array(Math.max(stored.length, recent.position + recent.bytes.length - position));
     bytes.set(stored);
-    bytes.set(extent.bytes.subarray(start - extent.position, end - extent.position), start - position);
+    bytes.set(recent.bytes, recent.position - position);
     return bytes;
   }
 
   async size(): Promise<number> {
-    const extent = this.#backlog();
-    return Math.max(await this.#file.size(), extent === undefined ? 0 : extent.position + extent.bytes.length);
+    const backlog = this.#journal.backlogs.get(this.path);
+    const end = backlog === undefined || backlog.length === 0 ? 0 : backlog.end;
+    return Math.max(await this.#file.size(), end);
   }
 
   async truncate(size: number): Promise<void> {
@@ -131,8 +130,13 @@ export class JournaledFile implements DiskFile {
     });
   }
 
-  #backlog(): Extent | undefined {
-    const backlog = this.#journal.backlogs.get(this.path);
-    return backlog === undefined || backlog.length === 0 ? undefined : backlog.extent;
+  /** Returns the part of the backlog between these positions, if there is any. */
+  #copyBacklog(from: number, to: number): Extent | undefined {
+    const extent = this.#journal.backlogs.get(this.path)?.extent;
+    if (extent === undefined) return undefined;
+    const start = Math.max(from, extent.position);
+    const end = Math.min(to, extent.position + extent.bytes.length);
+    if (start >= end) return undefined;
+    return { position: start, bytes: extent.bytes.slice(start - extent.position, end - extent.position) };
   }
 }
