@@ -48,7 +48,7 @@ export interface LogConfig {
   /** A checkpoint is written after this many new bytes, which limits the scan after a crash. Default 32 MiB. */
   readonly checkpointBytes: number;
   /**
-   * A checkpoint is also written this long after the log has grown by both 1 MiB and a sixteenth of its active segment,
+   * A checkpoint is also written at most this long after the log has grown by both 1 MiB and a sixteenth of its active segment,
    * because a broker may have thousands of logs to scan. Default 10 s.
    */
   readonly checkpointMs: number;

@@ -406,3 +406,22 @@ test('an index that was rebuilt from the frames is saved for the next restart an
     before.slice(0, -1),
   );
 });
+
+test('logs that grow together spread their checkpoints over half of checkpointMs', async () => {
+  const perSecond = Array.from({ length: 10 }, () => 0);
+  const after = (delayMs: number) => {
+    perSecond[Math.ceil(delayMs / 1_000) - 1]++;
+    return { cancel: () => undefined };
+  };
+  const large = batch(['.'.repeat(600_000)]);
+  for (let partition = 0; partition < 50; partition++) {
+    const log = await openTestLog(new MemoryDisk(), {}, { folder: `topics/t-${partition}`, timers: { after } });
+    for (let i = 0; i < 2; i++) log.appendAsLeader(large, at(1_000));
+    await log.flush();
+  }
+  assert.deepEqual(perSecond.slice(0, 5), [0, 0, 0, 0, 0]);
+  assert.ok(
+    perSecond.slice(5).every((count) => count >= 4 && count <= 16),
+    `${perSecond}`,
+  );
+});

@@ -41,6 +41,11 @@ export class Upkeep {
   /** Set from the time of a write until its sync starts. */
   #syncTimer: Timer | undefined;
   #checkpointTimer: Timer | undefined;
+  /**
+   * This log's share of `checkpointMs`, from a half to all of it. A topic's partitions grow at the same rate, and if all of
+   * them checkpointed at once, appends would wait behind hundreds of syncs.
+   */
+  readonly #spread: number;
   #restoreTimer: Timer | undefined;
   /** Whether the files have been closed permanently. */
   #isOver = false;
@@ -48,6 +53,7 @@ export class Upkeep {
   /** `unrecordedBytes` is the amount that recovery would rescan after a crash immediately after opening. */
   constructor(state: LogState, unrecordedBytes: number) {
     this.#state = state;
+    this.#spread = 1 - state.options.checksum.crc32(new TextEncoder().encode(state.options.folder)) / 2 ** 33;
     this.#bytesSinceCheckpoint = unrecordedBytes;
     this.#bytesSinceSnapshot = unrecordedBytes;
     this.#checkpointWhenDue();
@@ -205,7 +211,7 @@ export class Upkeep {
     const leastBytes = Math.max(worthwhileBytes, (parts.segments.active?.size ?? 0) * worthwhilePart);
     if (this.#bytesSinceCheckpoint >= config.checkpointBytes) this.#checkpointNow();
     else if (this.#bytesSinceCheckpoint >= leastBytes) {
-      this.#checkpointTimer ??= options.timers.after(config.checkpointMs, () => this.#checkpointNow());
+      this.#checkpointTimer ??= options.timers.after(config.checkpointMs * this.#spread, () => this.#checkpointNow());
     }
   }
 
