@@ -9,20 +9,13 @@ import {
   type EndOfTransaction,
   FrameCursor,
   frameSize,
+  joinFrame,
   markerBatch,
   noCodecs,
   sealFrame,
   type ValidatedBatch,
 } from '@fleetmq/record';
-import {
-  type BufferPool,
-  DomainError,
-  type LeaderEpoch,
-  type Lease,
-  type Offset,
-  toOffset,
-  transientBytes,
-} from '@fleetmq/shared';
+import { type BufferPool, DomainError, type LeaderEpoch, type Lease, type Offset, toOffset } from '@fleetmq/shared';
 import { type LogConfig, logConfig } from './config.ts';
 import type { EpochEnd, EpochEntry } from './epochs.ts';
 import { takeFrames } from './follower.ts';
@@ -155,8 +148,10 @@ export class Log implements PartitionLog {
       parts.segments.folder.checksum,
     );
     const timeMs = usesAppendTime ? appendTimeMs : frameTime(batch.maxTimestampMs, appendTimeMs);
-    const pieces = [sealed.head, sealed.body, sealed.trailer];
-    lease?.retain();
+    const packed = this.#state.options.tailMemory?.takeForFrame(byteLength);
+    if (packed === undefined) lease?.retain();
+    const pieces =
+      packed === undefined ? [sealed.head, sealed.body, sealed.trailer] : [joinFrame(sealed, packed.bytes)];
     this.#state.queue({
       baseOffset,
       endOffset,
@@ -165,7 +160,7 @@ export class Log implements PartitionLog {
       appendTimeMs,
       timeMs,
       pieces,
-      lease,
+      lease: packed ?? lease,
       isWanted: true,
     });
     parts.producers.note(batch, baseOffset, at);
@@ -229,7 +224,9 @@ export class Log implements PartitionLog {
   readRecent(request: ReadRequest): ReadAnswer | undefined {
     const state = this.#state;
     if (!state.parts.gate.isOpen || state.isClosed || request.from < state.start) return undefined;
-    const recent = state.pending.read(request, this.#buffers, transientBytes);
+    const { from, upTo, mustFit } = request;
+    const maxBytes = Math.min(request.maxBytes, state.config.maxReadBytes);
+    const recent = state.pending.read({ from, upTo, mustFit, maxBytes }, this.#buffers, true);
     if (recent !== undefined) state.servedEnd = Math.max(state.servedEnd, recent.nextOffset);
     return recent;
   }

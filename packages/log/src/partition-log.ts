@@ -165,7 +165,7 @@ export interface PartitionLog {
    */
   read(request: ReadRequest): Promise<ReadAnswer>;
   /**
-   * A synchronous `read` for bytes that are copied soon. Returns undefined unless the frames are in memory, and whenever
+   * A synchronous `read` for bytes that are sent or copied soon. Returns undefined unless the frames are in memory, and whenever
    * `read` would wait or fail.
    */
   readRecent(request: Omit<ReadRequest, 'fromDisk'>): ReadAnswer | undefined;

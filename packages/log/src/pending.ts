@@ -84,7 +84,7 @@ export class PendingFrames implements TailKeeper {
     for (let i = 0; i < count; i++) {
       const frame = this.#frames[this.#next] as PendingFrame;
       this.bytes -= frame.byteLength;
-      const isKept = frame.isWanted && this.#memory?.keep(this, heldBytes(frame)) === true;
+      const isKept = frame.isWanted && this.#keep(frame);
       // The cached frames must be contiguous, so a frame that is not cached evicts all the earlier ones.
       if (!isKept) this.forgetDurable();
       this.#next++;
@@ -113,8 +113,11 @@ export class PendingFrames implements TailKeeper {
     this.bytes = 0;
   }
 
-  /** Returns the same result as a read from disk would, or undefined if `from` is not in memory. */
-  read(request: ReadRequest, buffers?: BufferPool, allocate?: (length: number) => Uint8Array): ReadAnswer | undefined {
+  /**
+   * Returns the same result as a read from disk would, or undefined if `from` is not in memory. A small result shares its
+   * memory with others if `isBrief` promises that it is released soon.
+   */
+  read(request: ReadRequest, buffers?: BufferPool, isBrief = false): ReadAnswer | undefined {
     const start = this.#find(request.from);
     const first = this.#frames[start];
     if (first === undefined || first.endOffset > request.upTo) return undefined;
@@ -134,8 +137,8 @@ export class PendingFrames implements TailKeeper {
       return { bytes: shared.lease.bytes, ...range, lease: shared.lease };
     }
     const pooled = buffers?.take(total);
-    const lease = pooled && this.#share(first, last, pooled);
-    const bytes = lease?.bytes ?? allocate?.(total) ?? new Uint8Array(total);
+    const lease = pooled ? this.#share(first, last, pooled) : isBrief ? this.#memory?.takeForRead(total) : undefined;
+    const bytes = lease?.bytes ?? new Uint8Array(total);
     this.#copy(start, end, bytes);
     return { bytes, ...range, lease };
   }
@@ -148,6 +151,11 @@ export class PendingFrames implements TailKeeper {
       if (frame.timeMs >= timeMs) return frame;
     }
     return undefined;
+  }
+
+  #keep(frame: PendingFrame): boolean {
+    const buffer = heldBuffer(frame);
+    return this.#memory?.keep(this, Math.max(buffer.byteLength, frame.byteLength), buffer) === true;
   }
 
   #share(first: PendingFrame, last: PendingFrame, pooled: Lease): Lease {
@@ -196,8 +204,7 @@ export class PendingFrames implements TailKeeper {
   }
 }
 
-/** Returns the amount of memory that cannot be freed while the frame is cached. */
-function heldBytes({ byteLength, pieces, lease }: PendingFrame): number {
-  if (lease !== undefined) return lease.bytes.buffer.byteLength;
-  return pieces.reduce((most, { buffer }) => Math.max(most, buffer.byteLength), byteLength);
+/** Returns the memory that cannot be freed while the frame is cached. The batch is between its head and its trailer. */
+function heldBuffer({ pieces, lease }: PendingFrame): ArrayBufferLike {
+  return (lease?.bytes ?? (pieces[pieces.length >> 1] as Uint8Array)).buffer;
 }

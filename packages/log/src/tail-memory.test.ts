@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { BufferPool, poisonByte, toOffset } from '@fleetmq/shared';
 import type { PartitionLog } from './index.ts';
 import { TailMemory } from './tail-memory.ts';
-import { batch, contentOf, epoch, openTestLog } from './testing/batches.ts';
+import { batch, contentOf, epoch, openTestLog, recordsOf } from './testing/batches.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
 
 /** Appends a batch of the given size, in its own memory, and waits until it is durable. */
@@ -27,8 +27,9 @@ function countingDisk(): { readonly disk: MemoryDisk; readonly count: () => numb
 async function valueAt(log: PartitionLog, offset: number): Promise<string> {
   const from = toOffset(offset);
   const { bytes, lease } = await log.read({ from, upTo: toOffset(offset + 1), maxBytes: 1 });
+  const text = new TextDecoder().decode(bytes);
   lease?.release();
-  return new TextDecoder().decode(bytes).match(/[a-z]\d+/)?.[0] ?? '';
+  return text.match(/[a-z]\d+/)?.[0] ?? '';
 }
 
 test('a caught-up reader is served from memory, and evicted frames are read from disk', async () => {
@@ -97,4 +98,64 @@ test('a pooled buffer is released when its frame is evicted', async () => {
   );
   await log.close();
   assert.ok(lent.every((bytes) => bytes.at(-1) === poisonByte));
+});
+
+test('frames that arrived in one request are charged for its buffer once', async () => {
+  const tailMemory = new TailMemory(800_000);
+  const { disk, count } = countingDisk();
+  const log = await openTestLog(disk, {}, { tailMemory });
+  for (let request = 0; request < 5; request++) {
+    const memory = new Uint8Array(200_000);
+    for (let i = 0; i < 100; i++) {
+      const made = batch([`a${100 * request + i}`]);
+      memory.set(made.bytes, 2_000 * i);
+      const bytes = memory.subarray(2_000 * i, 2_000 * i + made.bytes.length);
+      log.appendAsLeader({ ...made, bytes }, { leaderEpoch: epoch(1), appendTimeMs: 1 });
+    }
+    await log.flush();
+    assert.equal(tailMemory.bytes, 200_000 * Math.min(4, request + 1));
+  }
+  assert.deepEqual([await valueAt(log, 100), count()], ['a100', 0]);
+  assert.deepEqual([await valueAt(log, 99), count()], ['a99', 1]);
+});
+
+test('once the cache is full, small appends and live reads allocate no buffers and read no disk', async () => {
+  let allocated = 0;
+  const allocate = (length: number): Uint8Array => {
+    allocated += length;
+    return new Uint8Array(length);
+  };
+  const buffers = new BufferPool({ poison: true, allocate });
+  const { disk, count } = countingDisk();
+  const log = await openTestLog(disk, {}, { buffers, tailMemory: new TailMemory(256 * 1024, buffers) });
+  const appendAndRead = async (records: number): Promise<void> => {
+    for (let i = 0; i < records; i++) {
+      const from = log.endOffset;
+      await append(log, `a${from}`, 2_000);
+      const { bytes, lease } = log.readRecent({ from, upTo: log.endOffset, maxBytes: 1 });
+      assert.deepEqual(recordsOf(bytes), [`${from}:${`a${from}`.padEnd(2_000, '.')}`]);
+      lease.release();
+    }
+  };
+  await appendAndRead(300);
+  const whenFull = allocated;
+  await appendAndRead(600);
+  assert.equal(allocated, whenFull);
+  assert.ok(allocated <= 512 * 1024, `${allocated} bytes`);
+  assert.deepEqual([await valueAt(log, 810), count()], ['a810', 0]);
+  assert.deepEqual([await valueAt(log, 0), count()], ['a0', 1]);
+});
+
+test('a small frame does not retain the request that it arrived in', async () => {
+  const buffers = new BufferPool({ poison: true });
+  const log = await openTestLog(new MemoryDisk(), {}, { tailMemory: new TailMemory(1_000_000, buffers) });
+  const request = buffers.take(100_000);
+  const made = batch(['a0']);
+  request.bytes.set(made.bytes);
+  const bytes = request.bytes.subarray(0, made.bytes.length);
+  log.appendAsLeader({ ...made, bytes }, { leaderEpoch: epoch(1), appendTimeMs: 1 }, request);
+  request.release();
+  assert.equal(bytes[0], poisonByte);
+  await log.flush();
+  assert.equal(await valueAt(log, 0), 'a0');
 });

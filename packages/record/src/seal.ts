@@ -101,9 +101,8 @@ export function frameEnds(batch: MeasuredBatch, fields: LeaderFields, checksum: 
   return { head: ends.subarray(0, headBytes), trailer, byteLength: headBytes + content };
 }
 
-/** Copies a frame into contiguous memory. This is for tests and for frames that are being rebuilt anyway. */
-export function joinFrame(frame: SealedFrame): Uint8Array {
-  const bytes = new Uint8Array(frame.byteLength);
+/** Copies a frame into contiguous memory of its length, which is allocated by default. */
+export function joinFrame(frame: SealedFrame, bytes: Uint8Array = new Uint8Array(frame.byteLength)): Uint8Array {
   bytes.set(frame.head);
   bytes.set(frame.body, frame.head.length);
   bytes.set(frame.trailer, frame.head.length + frame.body.length);

@@ -297,28 +297,28 @@ export function fetchMessage(answers: readonly PartitionAnswer[], cursor?: Uint8
 
 /** Encodes a FetchResponse or FetchBatchResponse, which have the same fields. An undefined `cursor` is omitted. */
 export function encodeFetchAnswer(partitions: readonly PartitionAnswer[], cursor?: Uint8Array): Uint8Array[] {
+  const capacity = partitions.reduce((sum, { target }) => sum + partitionOverhead(target), (cursor?.length ?? 0) + 16);
+  const writer = WireWriter.transient(capacity);
   const pieces: Uint8Array[] = [];
-  let small: WireWriter | undefined;
+  let start = 0;
   for (const partition of partitions) {
     const header = encodePartitionHeader(partition);
-    small ??= WireWriter.transient(256);
-    small.bytesHeader(3, header.length + partition.batches.length).raw(header);
+    writer.bytesHeader(3, header.length + partition.batches.length).raw(header);
     if (partition.batches.length === 0) continue;
-    pieces.push(small.finish(), partition.batches);
-    small = undefined;
+    pieces.push(writer.finish().subarray(start), partition.batches);
+    start = writer.length;
   }
-  if (cursor !== undefined) {
-    small ??= WireWriter.transient(cursor.length + 16);
-    small.bytesField(4, cursor);
-  }
-  if (small !== undefined) pieces.push(small.finish());
+  if (cursor !== undefined) writer.bytesField(4, cursor);
+  if (writer.length > start) pieces.push(writer.finish().subarray(start));
   return pieces;
 }
 
-/** Encodes a FetchPartitionResponse without its batches. */
+const headerMemory = new Uint8Array(512);
+
+/** Encodes a FetchPartitionResponse without its batches. The next call overwrites the result. */
 function encodePartitionHeader(partition: PartitionAnswer): Uint8Array {
   const { target, error } = partition;
-  const writer = WireWriter.transient(128);
+  const writer = new WireWriter(headerMemory);
   writer.bytesField(1, encodeTopicPartition(target));
   if (error !== undefined) writeError(writer, error, { code: 2, message: 7, hint: 8 });
   if (error instanceof UnreadableFrameError) writer.varintField(12, error.resumeOffset);

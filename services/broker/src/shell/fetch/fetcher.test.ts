@@ -16,7 +16,7 @@ test('a batch that exceeds the available memory once it is read is refused and f
   let releases = 0;
   const lease = { bytes: new Uint8Array(0), retain: () => undefined, release: () => void releases++ };
   const read = async () => ({ bytes: new Uint8Array(3 * mebibyte), baseOffset: 0, nextOffset: 1, lease });
-  const log = { startOffset: 0, deletedEndOffset: 0, endOffset: 1, lastStableOffset: () => 1, read };
+  const log = { startOffset: 0, deletedEndOffset: 0, endOffset: 1, lastStableOffset: () => 1, read, readRecent() {} };
   const leader = { highWatermark: 1, leaderEpoch: 0, servable: true };
   const partitions = { leading: () => ({ topicId, startOffset: 0, state: { leader }, openLog: () => log }) };
   const fetcher = new Fetcher({

@@ -7,7 +7,7 @@
  * its memory. A read that does not fit is refused before it starts.
  */
 
-import type { EndedTransaction, ReadAnswer } from '@fleetmq/log';
+import type { EndedTransaction, ReadAnswer, ReadRequest } from '@fleetmq/log';
 import type { ListenerName } from '@fleetmq/metadata';
 import type { Rights } from '@fleetmq/security';
 import { isScoped } from '@fleetmq/security/internal';
@@ -19,7 +19,6 @@ import {
   DomainError,
   type HeldAnswer,
   isDomainError,
-  type Lease,
   type Offset,
   Semaphore,
   type Timers,
@@ -42,7 +41,7 @@ import { type RemoteReader, stillLoading } from '../tiering/remote-reader.ts';
 import { EndCheck, type EndCheckOptions } from './end-check.ts';
 import type { BatchInflater } from './inflater.ts';
 import { endOfFrames, needsInflation } from './stored-codecs.ts';
-import { extentOf, offsetForTime, readWhole } from './whole-log.ts';
+import { extentOf, type LogRead, offsetForTime, readRecent, readWhole } from './whole-log.ts';
 
 export interface FetcherOptions extends EndCheckOptions {
   readonly partitions: Partitions;
@@ -219,7 +218,8 @@ export class Fetcher {
       this.#options.assertServing();
       const replica = this.#options.partitions.leading(ask.target.topic, ask.target.partition, context.listener);
       assertSameTopic(ask.target.topic, ask.topicId, replica.topicId);
-      return await this.#readReplica(replica, ask, maxBytes, context, mustFit);
+      const answer = this.#readReplica(replica, ask, maxBytes, context, mustFit);
+      return answer instanceof Promise ? await answer : answer;
     } catch (error) {
       // Overload is not specific to a partition, so the whole pass must be retried.
       if (!isDomainError(error) || error.code === 'LIMIT_EXCEEDED') throw error;
@@ -367,13 +367,14 @@ export class Fetcher {
     throw this.#options.limitLog.refusal(text, 1_000, { partition: name });
   }
 
-  async #readReplica(
+  /** A reader that keeps up is served from memory, without the cost of a promise for each layer. */
+  #readReplica(
     replica: Replica,
     ask: FetchPartitionParams,
     maxBytes: number,
     context: ReadContext,
     mustFit: boolean,
-  ): Promise<PartitionAnswer> {
+  ): PartitionAnswer | Promise<PartitionAnswer> {
     const { leader } = replica.state;
     if (leader === undefined)
       throw new DomainError('NOT_AVAILABLE', `a leader change is in progress for ${replica.name}`);
@@ -385,34 +386,39 @@ export class Fetcher {
     const lastStableOffset = log.lastStableOffset(highWatermark);
     const readEnd = context.isCommittedOnly ? lastStableOffset : highWatermark;
     if (from >= readEnd && isScoped(context.rights)) this.#requireParking(replica, this.#options.scopedReadersMax);
-    let batches = nothing;
-    let aborted = noneAborted;
-    let nextOffset = from;
-    let lease: Lease | undefined;
-    let loading: Promise<void> | undefined;
-    let error: DomainError | undefined;
-    if (maxBytes > 0 && from < readEnd) {
-      const request = { from: from as Offset, upTo: readEnd as Offset, maxBytes, mustFit };
-      const stored = await readWhole(this.#options.remoteReader, replica, request, context);
-      ({ aborted, loading, error } = stored);
-      const read = aborted.length > 0 ? this.#withoutAborted(stored, aborted) : stored;
-      ({ bytes: batches, nextOffset, lease } = await this.#inflate(read, maxBytes, context));
-    }
-    const { target } = ask;
-    const { startOffset: logStartOffset } = replica;
-    return {
-      target,
-      error,
+    const answer: PartitionAnswer = {
+      target: ask.target,
+      error: undefined,
       highWatermark,
       lastStableOffset,
-      logStartOffset,
+      logStartOffset: replica.startOffset,
       leaderEpoch,
-      nextOffset,
-      batches,
-      aborted,
-      lease,
-      loading,
+      nextOffset: from,
+      batches: nothing,
+      aborted: noneAborted,
+      lease: undefined,
+      loading: undefined,
     };
+    if (maxBytes <= 0 || from >= readEnd) return answer;
+    const request = { from: from as Offset, upTo: readEnd as Offset, maxBytes, mustFit };
+    const recent = readRecent(log, request, context);
+    if (recent !== undefined && recent.aborted.length === 0 && !needsInflation(recent.bytes, context.acceptedCodecs))
+      return { ...answer, batches: recent.bytes, nextOffset: recent.nextOffset, lease: recent.lease };
+    return this.#withBatches(answer, replica, request, context, recent);
+  }
+
+  async #withBatches(
+    answer: PartitionAnswer,
+    replica: Replica,
+    request: ReadRequest,
+    context: ReadContext,
+    recent: LogRead | undefined,
+  ): Promise<PartitionAnswer> {
+    const stored = recent ?? (await readWhole(this.#options.remoteReader, replica, request, context));
+    const { aborted, loading, error } = stored;
+    const read = aborted.length > 0 ? this.#withoutAborted(stored, aborted) : stored;
+    const { bytes: batches, nextOffset, lease } = await this.#inflate(read, request.maxBytes, context);
+    return { ...answer, error, logStartOffset: replica.startOffset, nextOffset, batches, aborted, lease, loading };
   }
 
   #withoutAborted(read: ReadAnswer, aborted: readonly EndedTransaction[]): ReadAnswer {

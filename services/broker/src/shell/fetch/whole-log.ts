@@ -33,6 +33,22 @@ export function isRemote(replica: Replica, offset: number): boolean {
   return offset < replica.openLog().startOffset && offset >= replica.startOffset;
 }
 
+/** Returns undefined unless the frames are in memory. */
+export function readRecent(
+  log: PartitionLog,
+  request: ReadRequest,
+  call: { readonly isCommittedOnly: boolean },
+): LogRead | undefined {
+  const read = log.readRecent(request);
+  return read && withAborted(log, read, call.isCommittedOnly);
+}
+
+function withAborted(log: PartitionLog, read: ReadAnswer, isCommittedOnly: boolean): LogRead {
+  const { bytes, baseOffset, nextOffset, lease } = read;
+  const aborted = isCommittedOnly ? log.abortedTransactions(baseOffset, nextOffset) : noneAborted;
+  return { bytes, baseOffset, nextOffset, lease, aborted };
+}
+
 /** Waits for the disk, but never for the store. `call` also identifies the reader to the cache. */
 export async function readWhole(
   remote: RemoteReader,
@@ -44,10 +60,9 @@ export async function readWhole(
   if (!isRemote(replica, from)) {
     const log = replica.openLog();
     try {
-      const { bytes, baseOffset, nextOffset, lease } = await log.read(request);
-      const aborted = call.isCommittedOnly ? log.abortedTransactions(baseOffset, nextOffset) : noneAborted;
-      if (!hasLeftDisk(replica, log, from)) return { bytes, baseOffset, nextOffset, lease, aborted };
-      lease?.release();
+      const read = withAborted(log, await log.read(request), call.isCommittedOnly);
+      if (!hasLeftDisk(replica, log, from)) return read;
+      read.lease?.release();
     } catch (error) {
       if (!isDomainError(error)) throw error;
       replica.onReadFailure(error);

@@ -53,7 +53,7 @@ export class ReplicaLogs {
     this.#options = options;
     this.#opens = new Semaphore(options.limits.opensMax);
     this.#openSegments = new OpenSegments(options.limits.openSegmentsMax);
-    this.#tailMemory = new TailMemory(options.limits.tailBytesMax);
+    this.#tailMemory = new TailMemory(options.limits.tailBytesMax, options.buffers);
   }
 
   /** Opens a replica's log and applies its role, unless the replica has been removed. */

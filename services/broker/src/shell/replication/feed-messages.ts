@@ -12,7 +12,7 @@ import { encodeReplicate, type ReplicateMessage } from '../../wire/replicate.ts'
 import type { Alarm } from '../alarm.ts';
 import type { Feed, FeedPart } from './feed.ts';
 import type { ReplicatorOptions } from './link-options.ts';
-import { groupedBytesMax } from './message-group.ts';
+import { groupedBytesMax, type MessageGroup } from './message-group.ts';
 import type { SendTurns } from './send-turns.ts';
 
 /** The batch bytes and messages sent. */
@@ -49,24 +49,29 @@ export class FeedMessages {
   }
 
   /**
-   * Returns the next message of a feed that has work, if all that it has to send is small and in memory. Otherwise it
-   * changes nothing, and the caller must use `next`.
+   * Adds the next message of a feed that has work to the group, if all that it has to send is small and in memory.
+   * Otherwise it changes nothing and returns false, and the caller must use `next`.
    */
-  nextSmall(feed: Feed, nowMs: number): ReplicateMessage | undefined {
+  addSmall(feed: Feed, nowMs: number, group: MessageGroup): boolean {
     const { replica, progress } = feed;
     const { log } = replica;
-    if (log === undefined || progress.needsReset || progress.nextOffset < log.startOffset) return undefined;
+    if (log === undefined || progress.needsReset || progress.nextOffset < log.startOffset) return false;
     const { from, request } = feed.next(log, this.#parts.turns.messageBytes(feed, groupedBytesMax));
-    let bytes = nothing;
+    let read: ReadAnswer | undefined;
     if (request !== undefined) {
       const { upTo, maxBytes } = request;
-      const read = log.readRecent({ from, upTo, maxBytes, mustFit: true });
-      if (read?.baseOffset !== from || read.nextOffset !== upTo) return undefined;
+      read = log.readRecent({ from, upTo, maxBytes, mustFit: true });
+      if (read?.baseOffset !== from || read.nextOffset !== upTo) {
+        read?.lease?.release();
+        return false;
+      }
       replica.onExposed(upTo);
-      bytes = read.bytes;
     }
+    const bytes = read?.bytes ?? nothing;
     const part = { bytes, baseOffset: from, nextOffset: request?.upTo ?? from, reset: false, producerState: nothing };
-    return this.#build(feed, part, nowMs);
+    const message = this.#build(feed, part, nowMs);
+    if (message !== undefined) group.add(message, read?.lease);
+    return message !== undefined;
   }
 
   /** Reads and encodes the feed's next message. Returns undefined if there is nothing to send after all. */
@@ -142,7 +147,9 @@ export class FeedMessages {
       producerState: part.producerState,
       sincePartitionEpoch: mayRebuild ? leader.isr.partitionEpoch : feed.sinceEpoch,
     };
-    feed.watermarkDueAtMs = nowMs + this.#options.limits.tickMs;
+    // Rounding makes the watermarks of many feeds due together, so that they share a request.
+    const { watermarkMs } = this.#options.limits;
+    feed.watermarkDueAtMs = (Math.ceil(nowMs / watermarkMs) + 1) * watermarkMs;
     feed.sent(log, part, correlationId);
     const bytes = part.bytes.length + part.producerState.length;
     this.#parts.turns.sent(feed, bytes);

@@ -254,9 +254,7 @@ export class FollowerLink {
       const feed = this.#turns.next(nowMs);
       if (feed === undefined) break;
       if (!feed.isCurrent || !feed.hasWork(nowMs)) continue;
-      const message = mayGroup ? this.#messages.nextSmall(feed, nowMs) : undefined;
-      if (message === undefined) return feed;
-      group.add(message);
+      if (!mayGroup || !this.#messages.addSmall(feed, nowMs, group)) return feed;
     }
     return undefined;
   }

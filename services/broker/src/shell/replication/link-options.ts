@@ -11,8 +11,10 @@ import type { TurnLimits } from './send-turns.ts';
 export interface LinkLimits extends ProgressLimits, HeartbeatLimits, TurnLimits {
   /** The maximum batch bytes in one message. Default 1 MiB. A single batch may be larger. */
   readonly messageBytes: number;
-  /** How long a high watermark update waits for data to accompany it. Default 50 ms. */
+  /** The shortest time between two checks of the feeds. Default 50 ms. */
   readonly tickMs: number;
+  /** A high watermark update waits between one and two of these for data to accompany it. Default 250 ms. */
+  readonly watermarkMs: number;
   /** The backoff between attempts to open a stream. Default 50 ms to 2 s. */
   readonly reconnect: { readonly baseMs: number; readonly maxMs: number };
   /** The backoff before a rejected feed is retried. Default 100 ms to 5 s. */
@@ -26,6 +28,7 @@ export const defaultLinkLimits: LinkLimits = {
   linkWindowBytes: 16 * 1024 * 1024,
   catchUpWindowBytes: 512 * 1024,
   tickMs: 50,
+  watermarkMs: 250,
   heartbeatMs: 1_000,
   heartbeatTimeoutMs: 2_000,
   reconnect: { baseMs: 50, maxMs: 2_000 },

@@ -235,10 +235,10 @@ test('a high watermark travels without batches only once its partition is idle',
   for (let round = 0; round < 10; round++) {
     await append();
     await follower.respond();
-    await pass(30);
+    await pass(200);
   }
   assert.equal(follower.sizes.requests.length, 10);
-  await pass(70);
+  await pass(300);
   assert.equal(follower.sizes.requests.length, 11);
   assert.deepEqual(
     follower.waiting.map(({ message }) => message.highWatermark),

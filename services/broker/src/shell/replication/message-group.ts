@@ -1,4 +1,5 @@
 /** Collects the small messages of several feeds, which are then copied into one request (metadata.version 18). */
+import type { Lease } from '@fleetmq/shared';
 import { encodeReplicateGroup, type ReplicateMessage } from '../../wire/replicate.ts';
 import { groupSizeMax } from '../../wire/replicate-group.ts';
 
@@ -9,6 +10,7 @@ const fullAtBytes = 64 * 1024;
 
 export class MessageGroup {
   #messages: ReplicateMessage[] = [];
+  #leases: Lease[] = [];
   #bytes = 0;
 
   get isEmpty(): boolean {
@@ -19,7 +21,9 @@ export class MessageGroup {
     return this.#messages.length >= groupSizeMax || this.#bytes >= fullAtBytes;
   }
 
-  add(message: ReplicateMessage): void {
+  /** `lease` covers the message's batches, and is released once they have been copied. */
+  add(message: ReplicateMessage, lease?: Lease): void {
+    if (lease !== undefined) this.#leases.push(lease);
     this.#messages.push(message);
     this.#bytes += message.batches.length;
   }
@@ -27,7 +31,9 @@ export class MessageGroup {
   /** Encodes the request and empties the group. */
   take(): Uint8Array {
     const request = encodeReplicateGroup(this.#messages);
+    for (const lease of this.#leases) lease.release();
     this.#messages = [];
+    this.#leases = [];
     this.#bytes = 0;
     return request;
   }
