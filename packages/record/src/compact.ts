@@ -139,16 +139,16 @@ function collect(batch: OpenBatch, keep: (record: RecordView) => boolean) {
  * batch cannot be trusted.
  */
 function writeRecord(writer: WireWriter, { bytes }: RecordView, delta: number, position: number): void {
-  const own = new WireWriter(bytes.length + 8);
+  const record = writer.beginMessage(batchField.records);
   const reader = new WireReader(bytes);
   while (!reader.done) {
     const start = reader.position;
     const field = reader.next();
     reader.skip(reader.wireType);
-    if (field !== recordField.offsetDelta) own.raw(bytes.subarray(start, reader.position));
+    if (field !== recordField.offsetDelta) writer.raw(bytes.subarray(start, reader.position));
   }
-  if (delta !== position) own.varintField(recordField.offsetDelta, delta);
-  writer.bytesField(batchField.records, own.finish());
+  if (delta !== position) writer.varintField(recordField.offsetDelta, delta);
+  writer.endMessage(record);
 }
 
 function compressedField(carried: Uint8Array): Uint8Array {
