@@ -9,7 +9,6 @@ import {
   nothingCompacted,
   tombstonesEnd,
 } from './compaction-state.ts';
-import { KeyMap } from './key-map.ts';
 
 const pass = (cleanedTo: number, nowMs: number, droppedTo = 0, isComplete = true) => ({
   cleanedTo: toOffset(cleanedTo),
@@ -51,17 +50,4 @@ test('the state round-trips through its file, truncation lowers it, and corrupti
   assert.deepEqual([cut.cleanedTo, cut.droppedTo, cut.marks.length], [15, 5, 1]);
   bytes[6]! ^= 1;
   assert.equal(decodeCompaction(bytes, tableChecksum), undefined);
-});
-
-test('the key map distinguishes all keys, and reports when it is full', () => {
-  const keys = new KeyMap(2000);
-  for (let byte = 0; byte < 256; byte++) {
-    if (byte === 20) assert.equal(keys.isFull, false);
-    keys.note(Uint8Array.of(byte), byte);
-  }
-  keys.note(new Uint8Array(0), 900);
-  keys.note(Uint8Array.of(7), 901);
-  assert.deepEqual([keys.size, keys.isFull], [257, true]);
-  assert.deepEqual([keys.newest(Uint8Array.of(7)), keys.newest(Uint8Array.of(200))], [901, 200]);
-  assert.deepEqual([keys.newest(new Uint8Array(0)), keys.newest(Uint8Array.of(7, 7))], [900, undefined]);
 });

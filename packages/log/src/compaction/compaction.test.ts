@@ -1,6 +1,6 @@
 /** Tests what compaction removes and keeps, and that it changes nothing else that can be observed about the log. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { mock, test } from 'node:test';
 import { gapFrame, openBatch, splitFrames, viewRecords } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { tableChecksum, toOffset } from '@fleetmq/shared';
@@ -178,6 +178,35 @@ test('a full key map ends the pass, and the next pass continues from there', asy
     from = nextOffset;
   }
   assert.equal(new Set(keys).size, keys.length);
+});
+
+test('250,000 keys as long as a UUID take one pass in the least memory, which reads the log twice', async () => {
+  const log = await openTestLog(new MemoryDisk(), { ...config, segmentBytes: 1e8, checkpointBytes: 1e8 });
+  for (let batch = 0; batch <= 250; batch++) {
+    const texts = many(1000, (i) => `${String((batch % 250) * 1000 + i).padStart(36, '0')}=v`);
+    log.appendAsLeader(keyedBatch(texts), at(1000));
+  }
+  await log.flush();
+  const size = log.sizeBytes;
+  const { hasMore, readBytes, removedRecords } = await compact(log, { maxLagMs: 1 });
+  assert.deepEqual([hasMore, readBytes, removedRecords], [false, 2 * size, 1000]);
+});
+
+test('a pass copies the batches after the mapped range unopened, and a later pass finds their tombstones', async () => {
+  const log = await openTestLog(new MemoryDisk(), { ...config, segmentBytes: 100_000, idempotencyWindowMs: 600 });
+  log.appendAsLeader(keyedBatch(['a=1', 'a=2']), at(1000));
+  log.appendAsLeader(keyedBatch(['b=1'], { idempotencyKey: 'ends the range' }), at(1000));
+  log.appendAsLeader(keyedBatch(['a=', 'c=1'], { codec: nodeCodecs.get(2) }), at(1000));
+  await log.flush();
+  const codecs = new Map(nodeCodecs);
+  const lookups = mock.method(codecs, 'get');
+  const request = { codecs, maxLagMs: 1, deleteRetentionMs: 0 };
+  await compact(log, { ...request, nowMs: 1100 });
+  assert.equal(lookups.mock.callCount(), 0);
+  assert.deepEqual(await served(log), ['a=2', 'b=1', 'a=', 'c=1']);
+  for (const nowMs of [2000, 2001]) await compact(log, { ...request, nowMs });
+  assert.notEqual(lookups.mock.callCount(), 0);
+  assert.deepEqual(await served(log), ['b=1', 'c=1']);
 });
 
 test('readers see the correct record at each offset during concurrent appends and compaction', async () => {

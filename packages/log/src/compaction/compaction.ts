@@ -54,9 +54,10 @@ export class Compaction {
   constructor(access: CompactionAccess, request: CompactionRequest) {
     this.#access = access;
     this.#request = request;
-    this.#keys = new KeyMap(Math.max(request.keyBytesMax ?? keyBytesMin, keyBytesMin));
     const { parts, config } = access.state;
     const { cleanedTo } = parts.books.compaction;
+    const newOffsets = request.highWatermark - Math.max(cleanedTo, parts.segments.list[0]?.baseOffset ?? 0);
+    this.#keys = new KeyMap(Math.max(request.keyBytesMax ?? keyBytesMin, keyBytesMin), newOffsets);
     this.#tombstonesEnd = toOffset(Math.min(cleanedTo, tombstonesEnd(parts.books.compaction, request)));
     this.#thinning = new Thinning({
       keys: this.#keys,
@@ -72,7 +73,11 @@ export class Compaction {
   }
 
   /** Runs one pass. Throws NOT_AVAILABLE if the log is truncated meanwhile, keeping the swaps already completed. */
-  async run(): Promise<CompactionReport> {
+  run(): Promise<CompactionReport> {
+    return this.#pass().finally(() => this.#keys.release());
+  }
+
+  async #pass(): Promise<CompactionReport> {
     const { state, checkpoint } = this.#access;
     const { books } = state.parts;
     const { cleanedTo } = books.compaction;
@@ -240,7 +245,7 @@ export class Compaction {
     const copy = async (cursor: FrameCursor, header: BatchHeader): Promise<boolean> => {
       const { trailer, bytes, start, end } = cursor;
       const { baseOffset, endOffset, leaderEpoch, appendTimeMs } = trailer;
-      const left = await this.#thinning.whatIsLeft(cursor, header);
+      const left = await this.#thinning.whatIsLeft(cursor, header, this.#mapEnd);
       if (left === 'all') cleaned.add(bytes.subarray(start, end));
       else if (left === 'nothing') cleaned.addGap({ baseOffset, endOffset, leaderEpoch, appendTimeMs });
       else cleaned.add(left === 'identity' ? emptiedFrame(header, trailer, folder.checksum) : left);

@@ -63,12 +63,12 @@ export class Thinning {
     for (const { key, offset } of viewRecords(batch)) if (key !== undefined) this.#rules.keys.note(key, offset);
   }
 
-  /** Decides what remains of the cursor's current frame. */
-  async whatIsLeft(cursor: FrameCursor, header: BatchHeader): Promise<Left> {
+  /** Decides what remains of the cursor's current frame. The key map has no records from `mapEnd` on. */
+  async whatIsLeft(cursor: FrameCursor, header: BatchHeader, mapEnd: number): Promise<Left> {
     const { trailer } = cursor;
     if (isGap(cursor)) return 'nothing';
     if ((header.attributes & attribute.control) !== 0) return this.#needsMarker(header, trailer) ? 'all' : 'nothing';
-    const left = await this.#leftOfBatch(cursor, header);
+    const left = await this.#leftOfBatch(cursor, header, mapEnd);
     if ((header.attributes & attribute.transactional) !== 0) {
       const { producerId } = header;
       this.#transactions.set(producerId, left !== 'nothing' || this.#transactions.get(producerId) === true);
@@ -76,7 +76,7 @@ export class Thinning {
     return left;
   }
 
-  async #leftOfBatch(cursor: FrameCursor, header: BatchHeader): Promise<Left> {
+  async #leftOfBatch(cursor: FrameCursor, header: BatchHeader, mapEnd: number): Promise<Left> {
     const { trailer } = cursor;
     const isIdentity = header.producerId !== noProducer && this.#isRemembered(header, trailer);
     if (trailer.recordCount === 0) return isIdentity ? 'all' : 'nothing';
@@ -85,6 +85,8 @@ export class Thinning {
       return isIdentity ? 'identity' : 'nothing';
     }
     if (this.isKeyed(header, trailer)) return this.#leftAlone();
+    // Nothing in the map supersedes these records, and the pass that maps them will find their tombstones.
+    if (trailer.baseOffset >= mapEnd) return 'all';
     const batch = await this.#open(cursor);
     if (batch === undefined) return 'all';
     const kept = this.#countKept(batch);
