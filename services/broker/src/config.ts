@@ -47,8 +47,8 @@ export const brokerSchema = z.strictObject({
     'compaction-check-ms': duration({ default: '15s', min: '100ms', max: '1h' }),
     /** Limits compaction's reads, and thereby its writes. 0 disables compaction. */
     'compaction-bytes-per-second': rate({ default: '16 MiB', min: 0, max: '1 GiB' }),
-    /** Memory for compaction's key map. A log with more keys needs several passes. */
-    'compaction-key-bytes': size({ default: '16 MiB', min: '16 MiB', max: '1 GiB' }),
+    /** The most memory for compaction's key map, which takes it as needed. A log with more keys needs several passes. */
+    'compaction-key-bytes': size({ default: '128 MiB', shrinksTo: '16 MiB', min: '16 MiB', max: '1 GiB' }),
     /** How often high watermarks are saved. */
     'watermark-checkpoint-ms': duration({ default: '5s', min: '100ms', max: '10min' }),
   }),

@@ -15,6 +15,13 @@ test('defaults shrink under a memory limit below 2 GiB, and stay valid', () => {
   }
 });
 
+test("compaction's key map is sized to the memory limit", () => {
+  assert.deepEqual(
+    [128, 256, 1024, undefined].map((limit) => load(limit).config.broker['compaction-key-bytes'] / mib),
+    [16, 16, 64, 128],
+  );
+});
+
 test('a limit that refuses requests keeps its default where that fits', () => {
   const refusing = ({ config }) => [config.query, config.load, config.kafka['request-bytes']];
   assert.deepEqual(refusing(load(1024)), refusing(load(undefined)));
