@@ -6,6 +6,7 @@ import type { DriverSpec } from './client/driver.ts';
 import type { Burst, KeyedJob } from './client/keyed.ts';
 import type { LatencyJob } from './client/latency.ts';
 import type { ClientAnswer, ClientRequest, ClientResult } from './client/main.ts';
+import type { Offer, Period, SteadyJob } from './client/steady.ts';
 import type { ThroughputJob } from './client/throughput.ts';
 import type { Workload } from './workload.ts';
 
@@ -64,6 +65,19 @@ export class ClientProcess implements AsyncDisposable {
     return (await this.#ask({ step: 'keyed', burst })) as Burst;
   }
 
+  async openSteady(job: SteadyJob): Promise<void> {
+    await this.#ask({ step: 'open-steady', job });
+  }
+
+  /** Resolves as soon as the load has started. Call `nextPeriod` once for each of its periods. */
+  async offer(offer: Offer): Promise<void> {
+    await this.#ask({ step: 'offer', offer });
+  }
+
+  async nextPeriod(periodSeconds: number): Promise<Period> {
+    return (await this.#ask({ step: 'next-period' }, periodSeconds * 1000 + stepTimeoutMs)) as Period;
+  }
+
   async close(): Promise<void> {
     await this.#ask({ step: 'close' });
   }
@@ -75,10 +89,10 @@ export class ClientProcess implements AsyncDisposable {
     await ended;
   }
 
-  async #ask(request: ClientRequest): Promise<ClientResult> {
+  async #ask(request: ClientRequest, timeoutMs = stepTimeoutMs): Promise<ClientResult> {
     const { promise, resolve, reject } = Promise.withResolvers<ClientAnswer>();
     const onEnd = (): void => reject(new Error(`the client ended during ${request.step}`));
-    const timer = setTimeout(() => reject(new Error(`${request.step} took over ${stepTimeoutMs} ms`)), stepTimeoutMs);
+    const timer = setTimeout(() => reject(new Error(`${request.step} took over ${timeoutMs} ms`)), timeoutMs);
     this.#child.once('message', resolve);
     this.#child.once('exit', onEnd);
     try {

@@ -59,6 +59,17 @@ export interface Sender extends AsyncDisposable {
   send(topic: string, key: Key, value: Buffer): Promise<unknown>;
 }
 
+/** A producer of keyed records, and the only member of a group that reads them and commits its offsets. */
+export interface Pipeline extends AsyncDisposable {
+  /** Queues the record, however many are waiting. */
+  send(key: string, value: Buffer): void;
+  /** Resolves when all records are acknowledged. */
+  flush(): Promise<void>;
+}
+
+/** Called if a record cannot be written, or if reading fails. */
+export type Fail = (error: unknown) => void;
+
 export interface Key {
   readonly text: string;
   /** Selects the stream or subject in systems whose clients have no partitioner. */
@@ -76,4 +87,6 @@ export interface Driver extends AsyncDisposable {
   /** Reads new records until it is disposed of. Resolves once no later write can be missed. */
   subscribe(topic: string, workload: Workload, see: See): Promise<AsyncDisposable>;
   openSender(workload: Workload): Promise<Sender>;
+  /** Only the clients of the `steady` suite have this. */
+  openPipeline?(topic: string, workload: Workload, see: See, fail: Fail): Promise<Pipeline>;
 }

@@ -1,7 +1,7 @@
 import { type Client, connect, type ProducerRecord } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { valuesOf, type Workload } from '../workload.ts';
-import type { Driver, DriverSpec, Job, Publisher, See } from './driver.ts';
+import type { Driver, DriverSpec, Fail, Job, Pipeline, Publisher, See } from './driver.ts';
 
 export async function openFleetmq(spec: Extract<DriverSpec, { kind: 'fleetmq' }>): Promise<Driver> {
   await using stack = new AsyncDisposableStack();
@@ -31,6 +31,7 @@ export async function openFleetmq(spec: Extract<DriverSpec, { kind: 'fleetmq' }>
         [Symbol.asyncDispose]: () => client.close(),
       };
     },
+    openPipeline: (topic, _, see, fail) => openPipeline(mq, topic, see, fail),
     [Symbol.asyncDispose]: () => owned.disposeAsync(),
   };
 }
@@ -100,6 +101,27 @@ async function subscribe(mq: Client, topic: string, see: See): Promise<AsyncDisp
   })();
   return {
     async [Symbol.asyncDispose]() {
+      await consumer.close();
+      await reading;
+    },
+  };
+}
+
+/** The producer and the consumer have the default options. */
+async function openPipeline(mq: Client, topic: string, see: See, fail: Fail): Promise<Pipeline> {
+  const producer = mq.producer();
+  const consumer = mq.consumer({ topic, group: 'live', from: 'earliest' });
+  await consumer.start();
+  const reading = (async () => {
+    for await (const { records } of consumer.batches()) {
+      for (const { valueBytes } of records) if (valueBytes !== undefined) see(valueBytes);
+    }
+  })().catch(fail);
+  return {
+    send: (key, value) => void producer.send(topic, value, { key }).catch(fail),
+    flush: () => producer.flush(),
+    async [Symbol.asyncDispose]() {
+      await producer.close();
       await consumer.close();
       await reading;
     },

@@ -9,9 +9,10 @@ import { openBareLoop } from './bare-loop.ts';
 import type { Driver, DriverSpec } from './driver.ts';
 import { type Burst, KeyedCallers, type KeyedJob } from './keyed.ts';
 import { type LatencyJob, measureLatency } from './latency.ts';
+import { type Offer, type Period, type SteadyJob, SteadyLoad } from './steady.ts';
 import { measureConsume, measureProduce, type ThroughputJob } from './throughput.ts';
 
-/** A step returns nothing, seconds, latencies in microseconds, or the figures of a burst. */
+/** A step returns nothing, seconds, latencies in microseconds, or the figures of a burst or a period. */
 export type ClientRequest =
   | { readonly step: 'open'; readonly spec: DriverSpec }
   | { readonly step: 'create' | 'delete'; readonly topic: string; readonly workload: Workload }
@@ -19,13 +20,17 @@ export type ClientRequest =
   | { readonly step: 'latency'; readonly job: LatencyJob }
   | { readonly step: 'open-keyed'; readonly job: KeyedJob }
   | { readonly step: 'keyed'; readonly burst: Burst }
+  | { readonly step: 'open-steady'; readonly job: SteadyJob }
+  | { readonly step: 'offer'; readonly offer: Offer }
+  | { readonly step: 'next-period' }
   | { readonly step: 'close' };
 
-export type ClientResult = undefined | number | number[] | Burst;
+export type ClientResult = undefined | number | number[] | Burst | Period;
 export type ClientAnswer = { readonly result: ClientResult } | { readonly error: string };
 
 let driver: Driver | undefined;
 let keyed: KeyedCallers | undefined;
+let steady: SteadyLoad | undefined;
 
 async function perform(request: ClientRequest): Promise<ClientResult> {
   if (request.step === 'open') {
@@ -49,7 +54,15 @@ async function perform(request: ClientRequest): Promise<ClientResult> {
       return undefined;
     case 'keyed':
       return await keyed?.run(request.burst);
+    case 'open-steady':
+      steady = await SteadyLoad.open(driver, request.job);
+      return undefined;
+    case 'offer':
+      return void steady?.offer(request.offer);
+    case 'next-period':
+      return await steady?.nextPeriod();
     case 'close':
+      await steady?.[Symbol.asyncDispose]();
       await keyed?.[Symbol.asyncDispose]();
       return void (await driver[Symbol.asyncDispose]());
     default:

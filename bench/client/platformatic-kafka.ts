@@ -4,7 +4,7 @@
  */
 
 import { type AckLevel, valuesOf, type Workload } from '../workload.ts';
-import type { Driver, Job, PeerSpec, Publisher, See } from './driver.ts';
+import type { Driver, Fail, Job, PeerSpec, Pipeline, Publisher, See } from './driver.ts';
 import { loadForeign, recordsPerRequest, Window } from './foreign-module.ts';
 import { batchPerTurn } from './keyed.ts';
 
@@ -34,6 +34,9 @@ interface Kafka {
 }
 
 const requestsInFlight = 8;
+/** At a fixed rate, a smaller window makes larger batches. */
+const steadyRequestsInFlight = 5;
+const commitIntervalMs = 5_000;
 const messagesPerRequest = 4_000;
 const ackNumbers = { none: 0, leader: 1, majority: -1, all: -1 } as const satisfies Record<AckLevel, number>;
 
@@ -74,6 +77,13 @@ export async function openPlatformaticKafka(spec: KafkaSpec): Promise<Driver> {
         send: (topic, { text }, value) => add({ topic, key: Buffer.from(text), value }),
         [Symbol.asyncDispose]: () => producer.close(),
       };
+    },
+    async openPipeline(topic, { acks }, see, fail) {
+      // The leaders of a new topic take several seconds to load its partitions.
+      const options = { ...base, retries: 30 };
+      const reader = await read(new kafka.Consumer({ ...options, groupId: `live-${topic}` }), topic, commitIntervalMs);
+      reader.start(see, fail);
+      return pipelineOf(new kafka.Producer({ ...options, acks: ackNumbers[acks] }), reader, topic, fail);
     },
     [Symbol.asyncDispose]: () => admin.close(),
   };
@@ -125,12 +135,39 @@ function publish(producer: Producer, topic: string): Publisher {
   };
 }
 
-interface Reader extends AsyncDisposable {
-  start(see: See): void;
+/** Records that become due together, or while the window is full, share a request. */
+function pipelineOf(producer: Producer, reader: Reader, topic: string, fail: Fail): Pipeline {
+  const window = new Window(steadyRequestsInFlight);
+  const waiting: object[] = [];
+  let sending = Promise.resolve();
+  const sendWaiting = async (): Promise<void> => {
+    while (waiting.length > 0) {
+      await window.room();
+      window.add(producer.send({ messages: waiting.splice(0, messagesPerRequest) }).catch(fail));
+    }
+  };
+  return {
+    send(key, value) {
+      if (waiting.push({ topic, key: Buffer.from(key), value }) === 1) sending = sendWaiting().catch(fail);
+    },
+    async flush() {
+      await sending;
+      await window.empty();
+    },
+    async [Symbol.asyncDispose]() {
+      await producer.close();
+      await reader[Symbol.asyncDispose]();
+    },
+  };
 }
 
-/** Joins a single-member group before reading starts. */
-async function read(consumer: Consumer, topic: string): Promise<Reader> {
+interface Reader extends AsyncDisposable {
+  /** Without `fail`, an error ends the process. */
+  start(see: See, fail?: Fail): void;
+}
+
+/** Joins a single-member group before reading starts. `autocommit` is an interval in milliseconds. */
+async function read(consumer: Consumer, topic: string, autocommit: number | false = false): Promise<Reader> {
   const limits = {
     maxBytes: 16 << 20,
     maxBytesPerPartition: 4 << 20,
@@ -138,11 +175,12 @@ async function read(consumer: Consumer, topic: string): Promise<Reader> {
     minBytes: 1,
     highWaterMark: 65_536,
   };
-  const stream = await consumer.consume({ topics: [topic], mode: 'earliest', autocommit: false, ...limits });
+  const stream = await consumer.consume({ topics: [topic], mode: 'earliest', autocommit, ...limits });
   return {
-    start(see) {
+    start(see, fail) {
       stream.on('error', (error) => {
-        throw error;
+        if (fail === undefined) throw error;
+        fail(error);
       });
       stream.on('data', ({ value }) => see(value));
     },
