@@ -38,10 +38,15 @@ export interface Case {
 export interface Suite {
   /** Names the results file, and the suite on the command line. */
   readonly name: string;
+  /** Its default number of rounds, which is also the least that can be published. Default: `defaultRounds`. */
+  readonly rounds?: number;
   readonly cases: readonly Case[];
   /** These run only if `--only` names them, and are never published. */
   readonly extraCases?: readonly Case[];
 }
+
+/** With fewer rounds, two disturbed ones move the median. */
+export const defaultRounds = 5;
 
 /** Returns the names of the cases that failed or could not run. Other cases keep their earlier results. */
 export async function runSuite({ name, cases, extraCases = [] }: Suite, options: SuiteOptions): Promise<string[]> {

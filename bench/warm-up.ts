@@ -25,23 +25,25 @@ export interface Pass {
 export interface WarmUpContext {
   /** Multiplies durations and record counts. The full size is 1. */
   readonly scale: number;
+  /** Ends a JVM's warm-up sooner than the default if it has not levelled off. */
+  readonly jvmSecondsMax?: number;
   readonly onJvmWarmUp?: (passes: readonly Pass[]) => void;
 }
 
 /** Several JVMs need longer, because their compilers share the cores. */
-const jvmSeconds = (count: number): { min: number; max: number } => ({ min: 60, max: 120 + 60 * count });
+const jvmSeconds = (count: number, max = 120 + 60 * count): { min: number; max: number } => ({ min: 60, max });
 const gainMax = 0.05;
 const compilerShareMax = 0.05;
 
 /** Returns the fastest client's function for each load. `seconds` is the least time for a server that is not a JVM. */
 export async function warmUp<Figures extends { readonly perSecond: number }>(
-  { scale, onJvmWarmUp }: WarmUpContext,
+  { scale, jvmSecondsMax, onJvmWarmUp }: WarmUpContext,
   { processes }: Pick<Target, 'processes'>,
   seconds: number,
   loads: readonly Load<Figures>[],
 ): Promise<(() => Promise<Figures>)[]> {
   const isJvm = compilerSeconds(processes) > 0;
-  const { min, max } = isJvm ? jvmSeconds(processes.length) : { min: seconds, max: seconds };
+  const { min, max } = isJvm ? jvmSeconds(processes.length, jvmSecondsMax) : { min: seconds, max: seconds };
   const rates = new Map(loads.flat().map((run) => [run, [] as number[]]));
   const passes: Pass[] = [];
   const startMs = performance.now();

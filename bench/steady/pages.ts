@@ -1,0 +1,69 @@
+/** Presents the results of the `steady` suite as tables and a chart. */
+import { cellsOf, formatFigures } from '../figures.ts';
+import { formatCount, formatRows } from '../page.ts';
+import { drawLineChart, type Series } from '../plot/line-chart.ts';
+import type { CaseReport, Rounds } from '../results.ts';
+import { highestSustained, medianOf, type Point, sustainedP99Ms } from './ladder.ts';
+import { pointsOf } from './rows.ts';
+
+/** The results of `one-node` and `three-nodes`. */
+export type SteadyReports = readonly [CaseReport, CaseReport];
+
+export const steadyChartPath = 'docs/img/bench-steady.svg';
+
+const titles = ['One node', 'Three nodes, three replicas'] as const;
+const tones: readonly Series['tone'][] = ['ours', 'other', 'third'];
+
+/** Every figure, with a dash where a system was not measured because it was overloaded at a lower rate. */
+export function formatSteadyFigures(reports: SteadyReports): string {
+  const tables = reports.map((report, index) => {
+    const dashes = Object.fromEntries([...pointsOf(report).keys()].map((system) => [system, '-']));
+    const table = formatFigures([report], (samples) => ({ Case: '', ...dashes, ...cellsOf(samples) }));
+    return `**${titles[index]}**\n\n${table}`;
+  });
+  return tables.join('\n\n');
+}
+
+export function formatSustainedRates(reports: readonly [Rounds, Rounds]): string {
+  const cases = reports.map(pointsOf);
+  const systems = [...(cases[0]?.keys() ?? [])];
+  const rows = cases.map((points, index) => [
+    titles[index] as string,
+    ...systems.map((system) => describeSustained(points.get(system) ?? [])),
+  ]);
+  return formatRows({ columns: [`Highest rate with a p99 under ${sustainedP99Ms} ms, records/s`, ...systems], rows });
+}
+
+/** A system that sustained its last rate was never overloaded, so that rate is the top of the ladder. */
+function describeSustained(points: readonly Point[]): string {
+  const highest = highestSustained(points);
+  if (highest === undefined) return `under ${formatCount(points[0]?.perSecond ?? 0)}`;
+  return `${formatCount(highest.perSecond)}${highest === points.at(-1) ? ' or more' : ''}`;
+}
+
+export function drawSteadyChart(reports: SteadyReports): string {
+  const panels = reports.map((report, index) => ({
+    title: titles[index] as string,
+    series: [...pointsOf(report)].map(([label, points], at) => ({
+      label,
+      tone: tones[at] ?? 'other',
+      points: points.map((point) => ({
+        x: point.perSecond,
+        solid: medianOf(point, 'p99'),
+        dashed: medianOf(point, 'p50'),
+      })),
+    })),
+  }));
+  const [{ commit, machine, rounds }] = reports;
+  return drawLineChart(
+    {
+      title: 'Delay under a steady load',
+      subtitle:
+        'Keyed records of 1 KiB on 100 partitions, from when they are due until a group has them. Lower is better.',
+      labels: { x: 'Offered records/s', yUnit: 'ms', solid: 'p99', dashed: 'p50' },
+      threshold: sustainedP99Ms,
+      panels,
+    },
+    `Commit ${commit}, ${machine}, medians of ${rounds.length} rounds`,
+  );
+}

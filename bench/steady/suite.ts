@@ -1,0 +1,37 @@
+/**
+ * The `steady` suite measures delays at fixed rates, as the OpenMessaging benchmark does. Its rounds, rates and warm-ups
+ * are sized so that the two published cases take at most about 18 minutes together.
+ */
+import type { Case, Suite } from '../suite.ts';
+import { fleetOf } from '../targets/fleet.ts';
+import { startSingleNode } from '../targets/single-node.ts';
+import { besideKafka, type Setup } from './beside-kafka.ts';
+import { tenMinutes } from './ten-minutes.ts';
+
+function ladderCase(name: string, method: string, setup: Setup): Case {
+  return { name, method, measure: (options) => besideKafka(setup, options) };
+}
+
+const oneNode = ladderCase('one-node', 'FleetMQ is `fleetmq server`, and Kafka is one node.', {
+  startFleetmq: startSingleNode,
+  nodes: 1,
+  rates: [1_000, 2_500, 5_000, 10_000, 15_000, 20_000, 30_000],
+  requiredRates: [1_000, 10_000],
+  warmUpRate: 5_000,
+  jvmSecondsMax: 80,
+});
+
+const threeNodes = ladderCase(
+  'three-nodes',
+  "Three brokers hold three replicas. FleetMQ's client connects through a gateway. Kafka has `acks=all` and `min.insync.replicas=2`.",
+  {
+    startFleetmq: fleetOf(3),
+    nodes: 3,
+    rates: [200, 1_000, 2_500, 5_000, 7_000, 10_000],
+    requiredRates: [200, 5_000],
+    warmUpRate: 2_000,
+    jvmSecondsMax: 150,
+  },
+);
+
+export const steadySuite: Suite = { name: 'steady', rounds: 3, cases: [oneNode, threeNodes], extraCases: [tenMinutes] };
