@@ -3,51 +3,71 @@
  * cannot disagree. The rest of each page is left unchanged.
  */
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, posix } from 'node:path';
+import { obstaclesIn } from './destination.ts';
 import { cellsOf, formatFigures } from './figures.ts';
 import { formatCount, formatRows, formatSpread } from './page.ts';
 import { peerCharts } from './plot/peer-charts.ts';
 import { type CaseReport, loadReport, samplesOf } from './results.ts';
+import {
+  drawSteadyChart,
+  formatSteadyFigures,
+  formatSustainedRates,
+  type SteadyReports,
+  steadyChartPath,
+} from './steady/pages.ts';
+import { defaultRounds } from './suite.ts';
 import { suites } from './suites.ts';
 import { hasLevelledOff } from './warm-up.ts';
 
-type Reports = ReadonlyMap<string, CaseReport | undefined>;
+/** By suite, and then by case, because two suites can have a case of the same name. */
+type Reports = ReadonlyMap<string, ReadonlyMap<string, CaseReport | undefined>>;
 
-/** Returns the results of every published case by its name. */
+/** Returns the results of every published case. */
 export function loadReports(directory: string): Reports {
   return new Map(
-    suites.flatMap((suite) => {
+    suites.map((suite) => {
       const report = loadReport(directory, suite.name);
-      return suite.cases.map(({ name }) => [name, report[name]] as const);
+      return [suite.name, new Map(suite.cases.map(({ name }) => [name, report[name]]))];
     }),
+  );
+}
+
+export function obstaclesToPublishing(reports: Reports): string[] {
+  return suites.flatMap(({ name, rounds = defaultRounds }) =>
+    obstaclesIn(reports.get(name) ?? new Map(), rounds).map((obstacle) => `in ${name}, ${obstacle}`),
   );
 }
 
 /** Returns the content of each file by its path in the repository. */
 export function generatePages(reports: Reports): Record<string, string> {
-  const reportOf = (name: string): CaseReport => {
-    const report = reports.get(name);
-    if (report === undefined) throw new Error(`${name} has no results: run --suite all --only ${name}`);
-    return report;
-  };
-  const [oneNode, threeNodes] = [reportOf('one-node'), reportOf('three-nodes')];
+  const reportsOf = (suite: string): CaseReport[] =>
+    [...(reports.get(suite) ?? [])].map(([name, report]) => {
+      if (report === undefined) throw new Error(`${name} has no results: run --suite ${suite} --only ${name}`);
+      return report;
+    });
+  const peers = reportsOf('peers') as [CaseReport, CaseReport];
+  const steady: SteadyReports = reportsOf('steady') as [CaseReport, CaseReport];
+  const steadyLead = (directory: string): string =>
+    `![Delay of FleetMQ and Kafka against the offered rate](${posix.relative(directory, steadyChartPath)})\n\n${formatSustainedRates(steady)}`;
   const sections = suites.map(({ name, cases }) => {
+    const own = reportsOf(name);
+    const figures = name === 'steady' ? `${steadyLead('docs')}\n\n${formatSteadyFigures(steady)}` : formatFigures(own);
     const methods = cases.map(({ name, method }) => `- \`${name}\`: ${method}`).join('\n');
-    return [name, `${formatFigures(cases.map(({ name }) => reportOf(name)))}\n\n${methods}`];
+    return [name, `${figures}\n\n${methods}\n\n${describeRun(own)}`];
   });
   const pages = {
-    'README.md': { headline: formatHeadline(oneNode, threeNodes) },
-    'docs/benchmarks.md': {
-      run: describeRun([...reports.keys()].map(reportOf)),
-      'warm-up': formatWarmUps(reports),
-      ...Object.fromEntries(sections),
+    'README.md': {
+      steady: `${steadyLead('.')}\n\n${formatReadmeNote(steady)}`,
+      headline: `${formatHeadline(...peers)}\n\n${formatReadmeNote(peers)}`,
     },
+    'docs/benchmarks.md': { 'warm-up': formatWarmUps(reports), ...Object.fromEntries(sections) },
   };
   const texts = Object.entries(pages).map(([path, blocks]) => [
     path,
     replaceBlocks(readFileSync(join(import.meta.dirname, '..', path), 'utf8'), blocks),
   ]);
-  return { ...Object.fromEntries(texts), ...peerCharts([oneNode, threeNodes]) };
+  return { ...Object.fromEntries(texts), ...peerCharts(peers), [steadyChartPath]: drawSteadyChart(steady) };
 }
 
 /** Throws if the page lacks the markers of a block. */
@@ -67,32 +87,45 @@ function formatHeadline(oneNode: CaseReport, threeNodes: CaseReport): string {
     ...samplesOf(threeNodes).filter(([{ title }]) => title.startsWith('Keyed')),
   ].map(cellsOf);
   const columns = Object.keys(rows[0] ?? {});
-  const table = formatRows({ columns, rows: rows.map((cells) => columns.map((column) => cells[column] ?? '-')) });
-  if ([oneNode, threeNodes].every(({ jvmWarmUp = [] }) => hasLevelledOff(jvmWarmUp))) return table;
-  return `${table}\n\nNot all of Kafka's JVMs had [levelled off](docs/benchmarks.md#warm-up), so its figures may be too low.`;
+  return formatRows({ columns, rows: rows.map((cells) => columns.map((column) => cells[column] ?? '-')) });
 }
 
+function formatReadmeNote(reports: readonly CaseReport[]): string {
+  const origin = `${describeCommit(reports)} (${reports[0]?.machine}).`;
+  if (reports.every(({ jvmWarmUp = [] }) => hasLevelledOff(jvmWarmUp))) return origin;
+  return `${origin}\nNot all of Kafka's JVMs had [levelled off](docs/benchmarks.md#warm-up), so its figures may understate it.`;
+}
+
+function describeCommit(reports: readonly CaseReport[]): string {
+  const { at, commit } = reports[0] as CaseReport;
+  return `Commit \`${commit}\` was measured on ${at.slice(0, 10)}`;
+}
+
+/** `reports` are those of one suite. */
 function describeRun(reports: readonly CaseReport[]): string {
-  const { at, commit, machine, node } = reports[0] as CaseReport;
+  const { machine, node } = reports[0] as CaseReport;
   const rounds = new Set(reports.map(({ rounds }) => rounds.length));
   const peers = new Set(reports.flatMap(({ versions = {} }) => Object.entries(versions).map((each) => each.join(' '))));
-  const minutes = formatCount(reports.reduce((sum, { seconds }) => sum + seconds, 0) / 60);
+  const minutes = (reports.reduce((sum, { seconds }) => sum + seconds, 0) / 60).toFixed(1);
+  const beside = peers.size === 0 ? '' : `, with ${[...peers].join(', ')}`;
+  const syncMs = formatSpread(reports.map(({ syncMs }) => syncMs));
   return [
-    `Commit \`${commit}\` was measured on ${at.slice(0, 10)} in ${[...rounds].join(' or ')} rounds, which took ${minutes} minutes.`,
-    `The machine had ${machine} and Node ${node}.`,
-    `A synced write of 1 KiB took ${formatSpread(reports.map(({ syncMs }) => syncMs))} ms.`,
-    `The other systems were ${[...peers].join(', ')}.`,
+    `${describeCommit(reports)}${beside}. Its ${[...rounds].join(' or ')} rounds took ${minutes} minutes.`,
+    `The machine had ${machine} and Node ${node}. A synced write of 1 KiB took ${syncMs} ms.`,
   ].join('\n');
 }
 
 function formatWarmUps(reports: Reports): string {
-  const rows = [...reports].flatMap(([name, report]) => {
+  const cases = [...reports].flatMap(([suite, own]) => [...own].map(([name, report]) => ({ suite, name, report })));
+  const rows = cases.flatMap(({ suite, name, report }) => {
     const passes = report?.jvmWarmUp ?? [];
     const last = passes.at(-1);
     if (last === undefined) return [];
     const rates = passes.map(({ perSecond }) => formatCount((100 * perSecond) / last.perSecond)).join(', ');
     const shares = passes.map(({ compilerShare }) => formatCount(100 * compilerShare)).join(', ');
-    return [[`\`${name}\``, formatCount(last.seconds), rates, shares, hasLevelledOff(passes) ? 'yes' : 'no']];
+    return [
+      [`\`${suite}\`: \`${name}\``, formatCount(last.seconds), rates, shares, hasLevelledOff(passes) ? 'yes' : 'no'],
+    ];
   });
   const columns = ['Case', 'Seconds', 'Rate of each pass, % of the last', 'Compilers, % of the CPU', 'Levelled off'];
   return formatRows({ columns, rows });

@@ -8,12 +8,12 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { checkRatios } from './ci.ts';
-import { minPublishedRounds, obstaclesIn, publishedResults, resultsDirectory } from './destination.ts';
-import { generatePages, loadReports } from './docs-page.ts';
+import { publishedResults, resultsDirectory } from './destination.ts';
+import { generatePages, loadReports, obstaclesToPublishing } from './docs-page.ts';
 import { describeOrigin, refuseMemoryFolder } from './machine.ts';
 import { endChildren } from './processes.ts';
 import { say } from './say.ts';
-import { runSuite, type SuiteOptions } from './suite.ts';
+import { defaultRounds, runSuite, type SuiteOptions } from './suite.ts';
 import { suites } from './suites.ts';
 import { visitorsSuite } from './visitors/suite.ts';
 
@@ -22,6 +22,7 @@ const { values: flags } = parseArgs({
     suite: { type: 'string', default: 'requests' },
     only: { type: 'string', default: '' },
     quick: { type: 'boolean', default: false },
+    publish: { type: 'boolean', default: false },
     runs: { type: 'string' },
     scale: { type: 'string' },
     out: { type: 'string' },
@@ -33,13 +34,20 @@ const { values: flags } = parseArgs({
 const named = [...suites, visitorsSuite];
 const names = [...named.map(({ name }) => name), 'all', 'plots', 'ci'];
 if (!names.includes(flags.suite)) throw new Error(`there is no suite "${flags.suite}": ${names.join(', ')}`);
+const publishable = [...suites.map(({ name }) => name), 'all'];
+if (flags.publish && !publishable.includes(flags.suite))
+  throw new Error(`--publish does not apply to "${flags.suite}": expected ${publishable.join(', ')}`);
 
+const selected = flags.suite === 'all' ? suites : named.filter(({ name }) => flags.suite === name);
 const only = flags.only.split(',').filter((part) => part !== '');
 const scale = Number(flags.scale ?? (flags.quick ? 0.1 : 1));
-const runs = Number(flags.runs ?? (flags.quick ? 1 : minPublishedRounds));
+const defaultRuns = flags.quick ? 1 : undefined;
+const runs = flags.runs === undefined ? defaultRuns : Number(flags.runs);
 const out = resultsDirectory({
   suite: flags.suite,
+  publish: flags.publish,
   runs,
+  minRounds: Math.max(1, ...selected.map(({ rounds = defaultRounds }) => rounds)),
   scale,
   isModified: describeOrigin().isModified,
   out: flags.out,
@@ -57,18 +65,18 @@ process.once('exit', () => {
 // children.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(130));
 const { update, 'server-node-options': serverNodeOptions } = flags;
-const options: SuiteOptions = { folder, runs, scale, out, only, update, serverNodeOptions };
+const options: SuiteOptions = { folder, runs: runs ?? defaultRounds, scale, out, only, update, serverNodeOptions };
 if (flags.suite === 'ci') await checkRatios(options);
 else if (flags.suite === 'plots') writePages();
 else await measure();
 
 async function measure(): Promise<void> {
-  const selected = flags.suite === 'all' ? suites : named.filter(({ name }) => flags.suite === name);
   const known = selected.flatMap(({ cases, extraCases = [] }) => [...cases, ...extraCases]).map(({ name }) => name);
   for (const name of only)
     if (!known.includes(name)) throw new Error(`no case is named "${name}": ${known.join(', ')}`);
   const failed: string[] = [];
-  for (const suite of selected) failed.push(...(await runSuite(suite, options)));
+  for (const suite of selected)
+    failed.push(...(await runSuite(suite, { ...options, runs: runs ?? suite.rounds ?? defaultRounds })));
   say(`the results are in ${out}`);
   if (failed.length === 0) return;
   say(`to repeat the cases that failed, pass --only ${failed.join(',')}`);
@@ -78,8 +86,8 @@ async function measure(): Promise<void> {
 /** Pages for results that are not published go into their directory. */
 function writePages(): void {
   const reports = loadReports(out);
-  const obstacles = out === publishedResults ? obstaclesIn(reports) : [];
-  if (obstacles.length > 0) throw new Error(`run --suite all first: ${obstacles.join('; ')}`);
+  const obstacles = out === publishedResults ? obstaclesToPublishing(reports) : [];
+  if (obstacles.length > 0) throw new Error(`run --suite NAME --publish first: ${obstacles.join('; ')}`);
   for (const [page, text] of Object.entries(generatePages(reports))) {
     const path = join(out === publishedResults ? '.' : out, page);
     mkdirSync(dirname(path), { recursive: true });

@@ -5,10 +5,12 @@ import { kafkaSuite } from './kafka/suite.ts';
 import { peersSuite } from './peers/suite.ts';
 import { queuesSuite } from './queues.ts';
 import { requestsSuite } from './requests/suite.ts';
+import { steadySuite } from './steady/suite.ts';
 import type { Suite } from './suite.ts';
 
 export const suites: readonly Suite[] = [
   requestsSuite,
+  steadySuite,
   peersSuite,
   kafkaSuite,
   queuesSuite,
