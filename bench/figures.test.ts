@@ -19,3 +19,18 @@ test('every figure has its spread, and a target is judged by the median of the p
     '| Delay, ms | 30.0 (100%) | 0 (up to 10.0) |',
   ]);
 });
+
+test('a sliced ratio is the median of the pairs of all rounds, with its interval if there are enough', () => {
+  const round = (first) => {
+    const baseline = [100, 200, 100, 400, 100, 200];
+    const value = baseline.map((each, index) => (each * (first + 2 * index)) / 100);
+    return [{ title: 'Writes', unit: 'records/s', value: 1, baseline: 1, slices: { value, baseline } }];
+  };
+  const rowOf = (rounds) => formatFigures([{ rounds }]).split('\n').at(-1);
+  assert.equal(
+    rowOf([11, 23, 35, 47, 59].map(round)),
+    '| Writes, records/s | 1.00 (0%) | 1.00 (0%) | 0.40 (0.29 to 0.51) |',
+  );
+  const short = { ...round(0)[0], slices: { value: [1, 3], baseline: [4, 4] } };
+  assert.equal(rowOf([[short]]), '| Writes, records/s | 1.00 | 1.00 | 0.50 |');
+});

@@ -1,8 +1,8 @@
-/** Summarizes rounds as Markdown tables, in which every figure is a median with its spread. */
+/** Summarizes rounds as Markdown tables, in which every figure is a median with its spread or its confidence interval. */
 import type { Comparison } from './apps/app-case.ts';
-import { formatRows, formatSpread } from './page.ts';
+import { formatNumber, formatRows, formatSpread } from './page.ts';
 import { type Rounds, type Row, samplesOf, valuesIn } from './results.ts';
-import { median } from './statistics.ts';
+import { median, medianInterval } from './statistics.ts';
 
 type Samples = readonly [Row, ...Row[]];
 
@@ -27,7 +27,7 @@ export function cellsOf(samples: Samples): Record<string, string> {
     ...label,
     Measured: formatSpread(pairs.map(({ value }) => value)),
     Baseline: formatSpread(pairs.map(({ baseline }) => baseline)),
-    Ratio: formatSpread(ratiosOf(pairs)),
+    Ratio: (first.slices === undefined ? formatSpread : formatInterval)(ratiosOf(pairs)),
   };
 }
 
@@ -38,8 +38,17 @@ export function cellsWithTarget(samples: Samples): Record<string, string> {
   return { ...cellsOf(samples), Target: verdictOf(first.target, median(ratiosOf(samples as readonly Comparison[]))) };
 }
 
+/** Returns a ratio for each pair of slices, or else for each round. */
 function ratiosOf(pairs: readonly Comparison[]): number[] {
-  return pairs.map(({ value, baseline }) => value / baseline);
+  return pairs.flatMap(
+    ({ value, baseline, slices }) =>
+      slices?.value.map((each, index) => each / (slices.baseline[index] as number)) ?? value / baseline,
+  );
+}
+
+function formatInterval(ratios: readonly number[]): string {
+  const [middle, interval] = [formatNumber(median(ratios)), medianInterval(ratios)];
+  return interval === undefined ? middle : `${middle} (${interval.map(formatNumber).join(' to ')})`;
 }
 
 function verdictOf(target: Comparison['target'], ratio: number): string {

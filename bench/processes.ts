@@ -40,6 +40,15 @@ export function totalCpuSeconds(processes: readonly Process[]): number {
   return processes.reduce((sum, each) => sum + cpuSeconds(each), 0);
 }
 
+/** The bytes that a process has written to files on disks since it started. */
+export function writtenBytes({ pid }: Process): number {
+  try {
+    return Number(/^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1]);
+  } catch {
+    return Number.NaN;
+  }
+}
+
 /** The peak resident memory (VmHWM) since the process started or `forgetPeak` was called. */
 export function peakMb({ pid }: Process): number {
   try {

@@ -28,12 +28,14 @@ export interface AppContext<Cluster extends Target = FleetTarget> extends WarmUp
   readonly onPeer?: (name: string, version: string) => void;
 }
 
-/** Two figures from the same round. The suite reports `value / baseline`. */
+/** Two figures from the same round. The suite reports `value / baseline`, or the ratios of the slices if there are any. */
 export interface Comparison {
   readonly title: string;
   readonly unit: string;
   readonly value: number;
   readonly baseline: number;
+  /** The figures of the round's alternating slices (slices.ts). Those with the same index form a pair. */
+  readonly slices?: { readonly value: readonly number[]; readonly baseline: readonly number[] };
   /** Absent if the figure is only reported. */
   readonly target?: { readonly atLeast: number } | { readonly atMost: number };
   /** More figures of the two sides, which only the JSON results keep. */
