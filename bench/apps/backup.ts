@@ -18,7 +18,8 @@ export const backupCost: AppCase<Node> = {
   method:
     'One client writes to 4 partitions of `fleetmq server`, with and without a backup to a directory on the same disk. ' +
     'Uploads are 1 s apart, and the rate is measured for 3 s after the first. The backup can fall behind, and the JSON results have its time to catch up. ' +
-    'The restore of those records is timed from planning until the topic opens, on a third server.',
+    'The restore of those records is timed from planning until the topic opens, on a third server. ' +
+    'The case is not sliced, because uploads would run during the slices of the baseline.',
   async prepare(context) {
     const plain = context.stack.use(await connect({ url: context.target.url }));
     const backedUp = await startBackedUp(context, 'source', `${intervalMs}ms`);

@@ -6,7 +6,8 @@ export const bulkPartitions: AppCase = {
   name: 'bulk-partitions',
   method:
     'A new producer writes 300,000 keyed records with `sendBatch`. A new consumer reads them immediately afterwards, ' +
-    'so it also pays for any work that the broker has deferred.',
+    'so it also pays for any work that the broker has deferred. ' +
+    'The case is not sliced, because fewer records would make smaller batches, which the broker writes differently.',
   async prepare({ target, scale }) {
     const { client } = target.fleet;
     const count = Math.ceil(300_000 * scale);

@@ -1,15 +1,16 @@
 import { readMetric } from '../metrics.ts';
+import { alternate, compareSlices, type Side } from '../slices.ts';
 import type { AppCase } from './app-case.ts';
 import { rateOf, readBatches, writeKeyed } from './keyed-records.ts';
 
 export const readPartitions: AppCase = {
   name: 'read-partitions',
   method:
-    "A new consumer reads 320,000 keyed records with `until: 'end'`, timed from its creation. " +
+    "In each slice, a new consumer reads 320,000 keyed records with `until: 'end'`, timed from its creation. " +
     'The last row compares the bytes that the broker sent with the size of the topic.',
   async prepare({ target, scale }) {
     const { client, processes } = target.fleet;
-    const count = Math.ceil(320_000 * scale);
+    const count = 320_000;
     for (const partitions of [1, 100, 1000]) {
       await client.admin.createTopic(`read-${partitions}`, { partitions });
       await writeKeyed(client, `read-${partitions}`, count);
@@ -24,14 +25,19 @@ export const readPartitions: AppCase = {
     const storedMb = listed.reduce((sum, { sizeBytes = 0 }) => sum + sizeBytes, 0) / 1e6;
     return async () => {
       const unit = 'records/s';
-      const baseline = await read(1);
-      const hundred = await read(100);
+      const sideOf = (partitions: number): Side<number> => ({ target, slice: () => read(partitions) });
+      const [hundred, one, thousand] = await alternate(scale, [sideOf(100), sideOf(1), sideOf(1000)]);
       const sentBeforeMb = await bytesOutMb();
-      const thousand = await read(1000);
+      await read(1000);
       const sentMb = (await bytesOutMb()) - sentBeforeMb;
       return [
-        { title: 'Reading 100 partitions against 1', unit, value: hundred, baseline, target: { atLeast: 0.6 } },
-        { title: 'Reading 1,000 partitions against 1', unit, value: thousand, baseline, target: { atLeast: 0.35 } },
+        { title: 'Reading 100 partitions against 1', unit, ...compareSlices(hundred, one), target: { atLeast: 0.6 } },
+        {
+          title: 'Reading 1,000 partitions against 1',
+          unit,
+          ...compareSlices(thousand, one),
+          target: { atLeast: 0.35 },
+        },
         {
           title: 'Bytes sent for 1,000 partitions against bytes stored',
           unit: 'MB',

@@ -1,10 +1,11 @@
 /** Measures what enforcing a schema costs a producer. */
 import assert from 'node:assert/strict';
 import { valueCodecOf } from '@fleetmq/client/formats';
-import { type Client, connect, type Producer, type SchemaSource } from '@fleetmq/client/node';
+import { type Client, connect, type SchemaSource } from '@fleetmq/client/node';
 import { buildOrder } from '@fleetmq/schema/testing';
+import { alternate, compareSlices, sizedByRate } from '../slices.ts';
 import type { startSingleNode } from '../targets/single-node.ts';
-import type { AppCase } from './app-case.ts';
+import type { AppCase, Comparison } from './app-case.ts';
 
 type Node = Awaited<ReturnType<typeof startSingleNode>>;
 
@@ -23,24 +24,21 @@ export const schemaCost: AppCase<Node> = {
     const client = stack.use(await connect({ url: target.url }));
     const schema = buildOrder(fields);
     const [on, off] = [await createTopic(client, 'on', schema, true), await createTopic(client, 'off', schema, false)];
+    const compare = async (title: string, load: keyof typeof on): Promise<Comparison> => {
+      const slices = await alternate(scale, [
+        { target, slice: on[load] },
+        { target, slice: off[load] },
+      ]);
+      return { title, unit: 'records/s', ...compareSlices(...slices) };
+    };
     return async () => [
-      {
-        title: 'Bulk writes with an enforced schema against without',
-        unit: 'records/s',
-        value: await on.write(400_000 * scale),
-        baseline: await off.write(400_000 * scale),
-      },
-      {
-        title: 'One awaited record at a time with an enforced schema against without',
-        unit: 'records/s',
-        value: await on.writeSingly(1_000 * scale),
-        baseline: await off.writeSingly(1_000 * scale),
-      },
+      await compare('Bulk writes with an enforced schema against without', 'write'),
+      await compare('One awaited record at a time with an enforced schema against without', 'writeSingly'),
     ];
   },
 };
 
-/** Returns functions that write orders to the new topic, and resolve with the records per second. */
+/** Returns functions that write a slice of orders to the new topic, and resolve with the records per second. */
 async function createTopic(client: Client, topic: string, schema: SchemaSource, enforces: boolean) {
   const { admin } = client;
   await admin.createTopic(topic, { partitions, config: { 'schema.enforce': String(enforces) } });
@@ -60,17 +58,16 @@ async function createTopic(client: Client, topic: string, schema: SchemaSource, 
   function* records(count: number): Iterable<(typeof sample)[number]> {
     for (let index = 0; index < count; index++) yield sample[index % sample.length] as (typeof sample)[number];
   }
-  const timed = (send: (producer: Producer, count: number) => Promise<unknown>) => async (count: number) => {
-    await using producer = client.producer();
+  const producer = client.producer();
+  const timed = (send: (count: number) => Promise<unknown>) => async (count: number) => {
     const startMs = performance.now();
-    await send(producer, count);
+    await send(count);
     await producer.flush();
     return (1_000 * count) / (performance.now() - startMs);
   };
-  return {
-    write: timed((producer, count) => producer.sendBatch(records(count))),
-    writeSingly: timed(async (producer, count) => {
-      for (const record of records(count)) await producer.send(record);
-    }),
-  };
+  const write = timed((count) => producer.sendBatch(records(count)));
+  const writeSingly = timed(async (count) => {
+    for (const record of records(count)) await producer.send(record);
+  });
+  return { write: sizedByRate(40_000, write), writeSingly: sizedByRate(200, writeSingly) };
 }

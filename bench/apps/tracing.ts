@@ -12,12 +12,14 @@ import {
   BatchSpanProcessor,
   ParentBasedSampler,
 } from '@opentelemetry/sdk-trace-base';
-import { fleetOf } from '../targets/fleet.ts';
+import { alternate, compareSlices } from '../slices.ts';
+import { type FleetTarget, fleetOf } from '../targets/fleet.ts';
 import { valuesOf } from '../workload.ts';
 import { type AppCase, type AppContext, appWorkload, type Comparison } from './app-case.ts';
 import { rateOf } from './keyed-records.ts';
 
 interface Side {
+  readonly target: FleetTarget;
   readonly client: Client;
   readonly tracing?: Tracing;
 }
@@ -27,8 +29,6 @@ type Load = (side: Side, topic: string, count: number) => Promise<number>;
 
 const value = valuesOf(appWorkload)[0] as Buffer;
 const recordsPerCall = 100;
-/** The sides take turns within a round, so that a disturbance affects both. */
-const turns = 2;
 
 export const tracingCost: AppCase = {
   name: 'tracing',
@@ -36,34 +36,35 @@ export const tracingCost: AppCase = {
     'The client (with `rootSampleRatio`) and the gateway each sample 1% of traces and export them to a local OTLP endpoint that discards them. The ' +
     'baseline is a second cluster and client with tracing off. Records go through the gateway to one partition.',
   async prepare(app) {
-    const sides = [await startTraced(app), { client: app.target.fleet.client }] as const;
+    const [traced, plain] = [await startTraced(app), { target: app.target, client: app.target.fleet.client }] as const;
     let topics = 0;
-    /** Each load continues on the topic of the previous one. */
-    const compare = async (records: number, loads: Record<string, Load>): Promise<Comparison[]> => {
-      const count = Math.ceil((records * app.scale) / recordsPerCall) * recordsPerCall;
-      const titles = Object.keys(loads);
-      const seconds = titles.map((): [number, number] => [0, 0]);
-      for (let turn = 0; turn < turns; turn++) {
-        for (const index of turn % 2 === 0 ? ([0, 1] as const) : ([1, 0] as const)) {
-          const [side, topic] = [sides[index], `traced-${++topics}`];
-          await side.client.admin.createTopic(topic, { partitions: 1 });
-          await readBatches(side, topic, 0); // Waits until the partition has a leader.
-          for (const [row, load] of Object.values(loads).entries()) {
-            (seconds[row] as [number, number])[index] += count / (await rateOf(count, () => load(side, topic, count)));
-          }
-          await side.client.admin.deleteTopic(topic);
-        }
-      }
-      return seconds.map(([traced, plain], row) => ({
-        title: `${titles[row]}, 1% sampling against tracing off`,
+    /** In a slice, each load continues on the topic of the previous one. */
+    const compare = async (count: number, loads: Record<string, Load>): Promise<Comparison[]> => {
+      const slice = async (side: Side): Promise<number[]> => {
+        const topic = `traced-${++topics}`;
+        await side.client.admin.createTopic(topic, { partitions: 1 });
+        await readBatches(side, topic, 0); // Waits until the partition has a leader.
+        const rates: number[] = [];
+        for (const load of Object.values(loads)) rates.push(await rateOf(count, () => load(side, topic, count)));
+        await side.client.admin.deleteTopic(topic);
+        return rates;
+      };
+      const [values, baselines] = await alternate(app.scale, [
+        { target: traced.target, slice: () => slice(traced) },
+        { target: plain.target, slice: () => slice(plain) },
+      ]);
+      return Object.keys(loads).map((title, row) => ({
+        title: `${title}, 1% sampling against tracing off`,
         unit: 'records/s',
-        value: (turns * count) / traced,
-        baseline: (turns * count) / plain,
+        ...compareSlices(
+          values.map((rates) => rates[row] as number),
+          baselines.map((rates) => rates[row] as number),
+        ),
         target: { atLeast: 0.95 },
       }));
     };
     return async () => [
-      ...(await compare(200_000, {
+      ...(await compare(100_000, {
         '`sendBatch` of 100 records': sendBatches,
         '`batches`': readBatches,
         '`run` with an empty handler': run,
@@ -84,7 +85,7 @@ async function startTraced({ folder, stack }: AppContext): Promise<Side> {
   };
   Object.assign(process.env, variables);
   try {
-    const { fleet } = stack.use(await fleetOf(1)(folder));
+    const target = stack.use(await fleetOf(1)(folder));
     const tracerProvider = new BasicTracerProvider({
       sampler: new ParentBasedSampler({ root: new AlwaysOnSampler() }),
       spanProcessors: [new BatchSpanProcessor(new OTLPTraceExporter())],
@@ -93,7 +94,7 @@ async function startTraced({ folder, stack }: AppContext): Promise<Side> {
     context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
     stack.defer(() => context.disable());
     const tracing = openTelemetry({ tracerProvider, rootSampleRatio: 0.01 });
-    return { client: stack.use(await connect({ url: fleet.url, tracing })), tracing };
+    return { target, client: stack.use(await connect({ url: target.fleet.url, tracing })), tracing };
   } finally {
     for (const name of Object.keys(variables)) delete process.env[name];
   }

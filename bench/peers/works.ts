@@ -30,8 +30,8 @@ const [firstCount, countMin] = [30_000, 2_000];
 
 let topics = 0;
 
-/** Writes to a new topic, and then reads it. Each write is sized by the client's previous rate. */
-export function bulk(title: string, size: number): Work {
+/** Writes to a new topic, and then reads it. Each write is sized by the client's previous rate to take `seconds`. */
+export function bulk(title: string, size: number, seconds: number = bulkSeconds): Work {
   return async (context, endpoint) => {
     const clients = await openClients(context, endpoint);
     const workload = { ...appWorkload, size, replication: endpoint.replication };
@@ -44,7 +44,7 @@ export function bulk(title: string, size: number): Work {
         await client.createTopic(job.topic, workload);
         await settleDisk(context.folder);
         const perSecond = job.count / (await client.produce(job));
-        wanted = perSecond * bulkSeconds;
+        wanted = perSecond * seconds;
         await settleDisk(context.folder);
         return rate(`Produce ${title}`, kind, perSecond);
       };

@@ -6,6 +6,8 @@ import { ClientProcess } from '../client-process.ts';
 import { formatCount, formatNumber } from '../page.ts';
 import { cpuSeconds, totalCpuSeconds } from '../processes.ts';
 import { say } from '../say.ts';
+import { compareSlices, type Side, sliceSeconds } from '../slices.ts';
+import { mean } from '../statistics.ts';
 import type { Target } from '../targets/target.ts';
 import { type Load, warmUp } from '../warm-up.ts';
 
@@ -14,13 +16,12 @@ export interface KeyedLoad {
   readonly target: Target;
   readonly entrance: string;
   readonly callers: number;
-  /** Separate clients. This and the following three default to 1. */
+  /** Existing topics. By default, the load creates one. */
+  readonly topics?: readonly string[];
+  /** Separate clients. This and the following two default to 1. */
   readonly clients?: number;
-  readonly topics?: number;
   readonly partitions?: number;
   readonly replication?: number;
-  /** Default 1. Loads with fewer requests per second need longer until their code is compiled. */
-  readonly warmUpSeconds?: number;
 }
 
 export interface KeyedFigures {
@@ -31,64 +32,89 @@ export interface KeyedFigures {
   readonly clientUs: number;
 }
 
-export type MeasureKeyed = () => Promise<KeyedFigures>;
+type RunKeyed = (seconds: number) => Promise<KeyedFigures>;
 
 const measuredSeconds = 1.25;
-/** Precedes each measurement, so that it excludes the wake-up and most of the work that the previous load deferred. */
+/** Precedes each measurement that is not a slice, so that it excludes the wake-up and most of the work that the previous load deferred. */
 const leadInSeconds = 0.25;
 
 let topicCount = 0;
 
-/** Warms up each client of the endpoint, and returns the function that measures the fastest. */
-export async function prepareKeyed(context: AppContext<Target>, load: KeyedLoad): Promise<MeasureKeyed> {
-  const [fastest] = await warmUp(context, load.target, load.warmUpSeconds ?? 1, [await openKeyed(context, load)]);
-  return fastest as MeasureKeyed;
+/** Warms up each client of the endpoint, and returns the side that measures the fastest. */
+export async function prepareKeyed(
+  context: AppContext<Target>,
+  load: KeyedLoad,
+  warmUpSeconds: number,
+): Promise<Side<KeyedFigures>> {
+  const clients = await connectClients(context, load);
+  const candidates = clients.map((run) => () => measureRound(load, run, context.scale));
+  const [fastest] = await warmUp(context, load.target, warmUpSeconds, [candidates]);
+  const run = clients[candidates.indexOf(fastest as () => Promise<KeyedFigures>)] as RunKeyed;
+  return { target: load.target, slice: () => run(sliceSeconds) };
+}
+
+/** Returns a function for each client of the endpoint that measures a whole round at once. */
+export async function openKeyed(context: AppContext<Target>, load: KeyedLoad): Promise<Load<KeyedFigures>> {
+  return (await connectClients(context, load)).map((run) => () => measureRound(load, run, context.scale));
 }
 
 /** Connects each client of the endpoint, and writes to every partition. */
-export async function openKeyed(context: AppContext<Target>, load: KeyedLoad): Promise<Load<KeyedFigures>> {
-  const { topics: length = 1, partitions = 1, replication = 1, callers, clients = 1 } = load;
+async function connectClients(context: AppContext<Target>, load: KeyedLoad): Promise<RunKeyed[]> {
+  const { topics = [`keyed-${++topicCount}`], partitions = 1, replication = 1, callers, clients = 1 } = load;
   const workload = { ...appWorkload, partitions, replication };
-  const topics = Array.from({ length }, () => `keyed-${++topicCount}`);
   const job = { topics, workload, callers, clients };
-  const candidates: MeasureKeyed[] = [];
+  const runs: RunKeyed[] = [];
   for (const driver of load.target.entrances[load.entrance]?.drivers ?? []) {
     const client = context.stack.use(await ClientProcess.open(driver));
-    const isFirst = candidates.length === 0;
-    if (isFirst) for (const topic of topics) await client.createTopic(topic, workload);
+    const isFirst = runs.length === 0;
+    if (isFirst && load.topics === undefined) await client.createTopic(topics[0] as string, workload);
     await client.openKeyed(job);
     await client.keyed({ seconds: 0, records: isFirst ? recordsToCover(job) : 1 });
-    candidates.push(() => measure(load, driver, client, context.scale));
+    runs.push((seconds) => measure(load.target, driver, client, seconds));
   }
-  if (candidates.length === 0) throw new Error(`${load.title}: the target has no entrance "${load.entrance}"`);
-  return candidates;
+  if (runs.length === 0) throw new Error(`${load.title}: the target has no entrance "${load.entrance}"`);
+  return runs;
+}
+
+async function measureRound({ title }: KeyedLoad, run: RunKeyed, scale: number): Promise<KeyedFigures> {
+  await run(leadInSeconds);
+  const figures = await run(Math.max(0.2, measuredSeconds * scale));
+  const costs = `server ${formatNumber(figures.serverUs)} µs, client ${formatNumber(figures.clientUs)} µs per record`;
+  say(`  ${title} (${figures.client}): ${formatCount(figures.perSecond)} records/s, ${costs}`);
+  return figures;
 }
 
 async function measure(
-  load: KeyedLoad,
+  { processes }: Target,
   { kind }: DriverSpec,
   client: ClientProcess,
-  scale: number,
+  wantedSeconds: number,
 ): Promise<KeyedFigures> {
-  const { title, target } = load;
-  await client.keyed({ seconds: leadInSeconds, records: 0 });
-  const [serverBefore, clientBefore] = [totalCpuSeconds(target.processes), cpuSeconds(client)];
-  const { records, seconds } = await client.keyed({ seconds: Math.max(0.2, measuredSeconds * scale), records: 1 });
-  const serverUs = ((totalCpuSeconds(target.processes) - serverBefore) * 1e6) / records;
+  const [serverBefore, clientBefore] = [totalCpuSeconds(processes), cpuSeconds(client)];
+  const { records, seconds } = await client.keyed({ seconds: wantedSeconds, records: 1 });
+  const serverUs = ((totalCpuSeconds(processes) - serverBefore) * 1e6) / records;
   const clientUs = ((cpuSeconds(client) - clientBefore) * 1e6) / records;
-  const perSecond = records / seconds;
-  const costs = `server ${formatNumber(serverUs)} µs, client ${formatNumber(clientUs)} µs per record`;
-  say(`  ${title} (${kind}): ${formatCount(perSecond)} records/s, ${costs}`);
-  return { client: kind, perSecond, serverUs, clientUs };
+  return { client: kind, perSecond: records / seconds, serverUs, clientUs };
 }
 
-export function compareRates(title: string, value: KeyedFigures, baseline: KeyedFigures, atLeast: number): Comparison {
+/** Compares one figure of two sides' slices, and keeps the means of all figures as details. */
+export function compareKeyed(
+  figure: 'perSecond' | 'serverUs',
+  value: readonly KeyedFigures[],
+  baseline: readonly KeyedFigures[],
+): Omit<Comparison, 'title' | 'target'> {
   return {
-    title,
-    unit: 'records/s',
-    value: value.perSecond,
-    baseline: baseline.perSecond,
-    target: { atLeast },
-    details: { value, baseline },
+    unit: figure === 'perSecond' ? 'records/s' : 'µs',
+    ...compareSlices(
+      value.map((slice) => slice[figure]),
+      baseline.map((slice) => slice[figure]),
+    ),
+    details: { value: meansOf(value), baseline: meansOf(baseline) },
   };
+}
+
+function meansOf(slices: readonly KeyedFigures[]): object {
+  const figures = ['perSecond', 'serverUs', 'clientUs'] as const;
+  const means = figures.map((figure) => [figure, mean(slices.map((slice) => slice[figure]))]);
+  return { client: slices[0]?.client, ...Object.fromEntries(means) };
 }

@@ -1,54 +1,76 @@
 /** The cases in which callers await keyed records of 100 B. */
-import type { AppCase, Comparison } from '../apps/app-case.ts';
+import { connect } from '@fleetmq/client/node';
+import type { AppCase } from '../apps/app-case.ts';
 import { redisWith } from '../peers/redis.ts';
 import { kafkaPeer, sideBySide } from '../peers/side-by-side.ts';
 import { keyedSends } from '../peers/works.ts';
 import type { Measurement } from '../results.ts';
+import { alternate, type Side } from '../slices.ts';
 import { startBareLoop } from '../targets/bare.ts';
+import type { SingleNode } from '../targets/single-node.ts';
 import type { Target } from '../targets/target.ts';
-import { warmUp } from '../warm-up.ts';
-import { compareRates, type MeasureKeyed, openKeyed, prepareKeyed } from './keyed-load.ts';
+import { compareKeyed, type KeyedFigures, prepareKeyed } from './keyed-load.ts';
+import { startAnother, startNode, startThreeBrokers } from './own-journal.ts';
 
-export const keyed: AppCase<Target> = {
+export const keyed: AppCase<SingleNode> = {
   name: 'keyed',
+  isWarm: true,
   method:
-    '64 callers share one producer, and each awaits one keyed record at a time. The 500 topics have one partition each.',
+    '64 callers share one producer, and each awaits one keyed record at a time. The 500 topics have one partition each. ' +
+    "Each load has its own server, whose journal checkpoints by size only, so that no load pays for another's checkpoints.",
   async prepare(context) {
-    const load = { target: context.target, entrance: 'gateway', callers: 64 };
-    const onOnePartition = await prepareKeyed(context, { ...load, title: '1 partition' });
-    const rows: { title: string; atLeast: number; measure: MeasureKeyed }[] = [];
-    for (const { atLeast, ...shape } of [
-      { title: '12 partitions', partitions: 12, atLeast: 0.55 },
-      { title: '100 partitions', partitions: 100, atLeast: 0.35 },
-      { title: '500 topics', topics: 500, atLeast: 0.25 },
-    ]) {
-      const title = `64 callers on ${shape.title} against 1 partition`;
-      rows.push({ title, atLeast, measure: await prepareKeyed(context, { ...load, ...shape }) });
-    }
+    const topics = await createTopics(context.target, 500);
+    const rows = [
+      { title: '12 partitions', partitions: 12, target: await startAnother(startNode, context), atLeast: 0.55 },
+      { title: '100 partitions', partitions: 100, target: await startAnother(startNode, context), atLeast: 0.35 },
+      { title: '500 topics', topics, target: context.target, atLeast: 0.25 },
+    ];
+    const sides: Side<KeyedFigures>[] = [];
+    for (const shape of [{ title: '1 partition', target: await startAnother(startNode, context) }, ...rows])
+      sides.push(await prepareKeyed(context, { ...shape, entrance: 'gateway', callers: 64 }, 7));
     return async () => {
-      const baseline = await onOnePartition();
-      const comparisons: Comparison[] = [];
-      for (const { title, atLeast, measure } of rows)
-        comparisons.push(compareRates(title, await measure(), baseline, atLeast));
-      return comparisons;
+      const [baseline = [], ...values] = await alternate(context.scale, sides);
+      return rows.map(({ title, atLeast }, index) => ({
+        title: `64 callers on ${title} against 1 partition`,
+        ...compareKeyed('perSecond', values[index] ?? [], baseline),
+        target: { atLeast },
+      }));
     };
   },
 };
 
-const replicatedWarmUpSeconds = 15;
+/** Creates the topics concurrently, because one at a time would take longer than the measurement. */
+async function createTopics({ url }: SingleNode, length: number): Promise<string[]> {
+  await using client = await connect({ url });
+  const topics = Array.from({ length }, (_, index) => `topic-${index}`);
+  const pending = topics.values();
+  const create = async (): Promise<void> => {
+    for (const topic of pending) await client.admin.createTopic(topic, { partitions: 1 });
+  };
+  await Promise.all(Array.from({ length: 25 }, create));
+  return topics;
+}
 
 export const keyedReplicated: AppCase<Target> = {
   name: 'keyed-replicated',
   isWarm: true,
-  method: 'The same load goes through a gateway to three replicas, after 15 s of warm-up.',
+  method:
+    'The same load goes through a gateway to three replicas, after 15 s of warm-up. Each side has its own cluster, ' +
+    'with the same journal setting.',
   async prepare(context) {
-    const load = { target: context.target, entrance: 'gateway', callers: 64, replication: 3 };
-    const [few, many] = (await warmUp(context, context.target, replicatedWarmUpSeconds, [
-      await openKeyed(context, { ...load, title: '3 partitions', partitions: 3 }),
-      await openKeyed(context, { ...load, title: '100 partitions', partitions: 100 }),
-    ])) as [MeasureKeyed, MeasureKeyed];
-    const title = '64 callers with three replicas on 100 partitions against 3';
-    return async () => [compareRates(title, await many(), await few(), 0.6)];
+    const prepare = (target: Target, partitions: number): Promise<Side<KeyedFigures>> => {
+      const title = `${partitions} partitions`;
+      return prepareKeyed(context, { title, target, entrance: 'gateway', callers: 64, replication: 3, partitions }, 15);
+    };
+    const second = await startAnother(startThreeBrokers, context);
+    const sides = [await prepare(context.target, 100), await prepare(second, 3)] as const;
+    return async () => [
+      {
+        title: '64 callers with three replicas on 100 partitions against 3',
+        ...compareKeyed('perSecond', ...(await alternate(context.scale, sides))),
+        target: { atLeast: 0.6 },
+      },
+    ];
   },
 };
 
@@ -62,27 +84,22 @@ export const keyedKafka: AppCase<Target, Measurement> = {
 
 export const manyClients: AppCase<Target> = {
   name: 'many-clients',
+  isWarm: true,
   method:
     'One process has 100 separate clients, each of which awaits its sends to one partition. The baseline is a `node:http2` ' +
     'server with one connection and stream per client, which writes and syncs all waiting records together in one file.',
   async prepare(context) {
     const bare = context.stack.use(await startBareLoop(context.folder));
-    const load = { title: '100 clients', callers: 100, clients: 100, warmUpSeconds: 12 };
-    const ours = await prepareKeyed(context, { ...load, target: context.target, entrance: 'gateway' });
-    const theirs = await prepareKeyed(context, { ...load, target: bare, entrance: 'direct' });
-    return async () => {
-      const [value, baseline] = [await ours(), await theirs()];
-      return [
-        {
-          title: 'Server CPU per record for 100 clients against a bare HTTP/2 server',
-          unit: 'µs',
-          value: value.serverUs,
-          baseline: baseline.serverUs,
-          target: { atMost: 2.5 },
-          details: { value, baseline },
-        },
-      ];
-    };
+    const load = { title: '100 clients', callers: 100, clients: 100 };
+    const ours = await prepareKeyed(context, { ...load, target: context.target, entrance: 'gateway' }, 12);
+    const theirs = await prepareKeyed(context, { ...load, target: bare, entrance: 'direct' }, 12);
+    return async () => [
+      {
+        title: 'Server CPU per record for 100 clients against a bare HTTP/2 server',
+        ...compareKeyed('serverUs', ...(await alternate(context.scale, [ours, theirs]))),
+        target: { atMost: 2.5 },
+      },
+    ];
   },
 };
 
@@ -93,13 +110,14 @@ export const oneCaller: AppCase<Target> = {
   async prepare(context) {
     const redis = context.stack.use(await redisWith('always')(context.folder));
     const load = { title: '1 caller', callers: 1 };
-    const ours = await prepareKeyed(context, {
-      ...load,
-      target: context.target,
-      entrance: 'gateway',
-      warmUpSeconds: 8,
-    });
-    const theirs = await prepareKeyed(context, { ...load, target: redis, entrance: 'direct', warmUpSeconds: 3 });
-    return async () => [compareRates('One caller against Redis', await ours(), await theirs(), 0.6)];
+    const ours = await prepareKeyed(context, { ...load, target: context.target, entrance: 'gateway' }, 8);
+    const theirs = await prepareKeyed(context, { ...load, target: redis, entrance: 'direct' }, 3);
+    return async () => [
+      {
+        title: 'One caller against Redis',
+        ...compareKeyed('perSecond', ...(await alternate(context.scale, [ours, theirs]))),
+        target: { atLeast: 0.6 },
+      },
+    ];
   },
 };

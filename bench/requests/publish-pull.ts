@@ -1,44 +1,83 @@
 /** Compares Publish and Pull with the low-level calls, from the Go program in `go/`. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { connect } from '@fleetmq/client/node';
 import { run } from '../../scripts/programs.ts';
 import type { AppCase, Comparison } from '../apps/app-case.ts';
 import { ask } from '../peers/provision.ts';
+import { alternate, compareSlices, type Side, sliceSeconds } from '../slices.ts';
 import type { Target } from '../targets/target.ts';
 
-type Rates = Readonly<Record<'Publish' | 'Produce' | 'Pull' | 'Fetch', number>>;
+/** Records per second. */
+type Rates = Readonly<Record<'write' | 'read', number>>;
+
+type Node = Target & { readonly url: string };
 
 const repository = join(import.meta.dirname, '../..');
-const sliceMs = 300;
 
-export const publishPull: AppCase<Target & { readonly url: string }> = {
+export const publishPull: AppCase<Node> = {
   name: 'publish-pull',
   method:
-    'One Go caller writes and reads 100 keyed records of 1 KiB per call in one partition, in alternating slices. Both ' +
+    'One Go caller writes and reads 100 keyed records of 1 KiB per call in one partition. Both ' +
     'writes have an idempotency key, and both reads commit once per call.',
   async prepare({ target, folder, scale, stack }) {
     const program = await build(folder);
     const { admin } = stack.use(await connect({ url: target.url }));
-    const flags = [`-address=${new URL(target.url).host}`, `-slice=${sliceMs * scale}ms`];
     let round = 0;
     return async () => {
       round++;
       const [published, produced] = [`published-${round}`, `produced-${round}`];
       for (const topic of [published, produced]) await admin.createTopic(topic, { partitions: 1 });
-      const output = await run(program, [...flags, `-published=${published}`, `-produced=${produced}`]);
+      const [value, baseline] = await measureRound(program, target, scale, published, produced);
       for (const topic of [published, produced]) await admin.deleteTopic(topic);
-      const rates = JSON.parse(output) as Rates;
+      const compare = (title: string, call: keyof Rates, atLeast: number): Comparison => ({
+        title,
+        unit: 'records/s',
+        ...compareSlices(
+          value.map((rates) => rates[call]),
+          baseline.map((rates) => rates[call]),
+        ),
+        target: { atLeast },
+      });
       return [
-        comparison('`Publish` against `Produce` with `ACK_ALL`', rates.Publish, rates.Produce, 0.8),
-        comparison("A group's `Pull` against `Fetch` with a commit", rates.Pull, rates.Fetch, 0.7),
+        compare('`Publish` against `Produce` with `ACK_ALL`', 'write', 0.8),
+        compare("A group's `Pull` against `Fetch` with a commit", 'read', 0.7),
       ];
     };
   },
 };
 
-function comparison(title: string, value: number, baseline: number, atLeast: number): Comparison {
-  return { title, unit: 'records/s', value, baseline, target: { atLeast } };
+async function measureRound(
+  program: string,
+  target: Node,
+  scale: number,
+  published: string,
+  produced: string,
+): Promise<[Rates[], Rates[]]> {
+  const flags = { address: new URL(target.url).host, slice: `${sliceSeconds}s`, published, produced };
+  const parameters = Object.entries(flags).map(([name, value]) => `-${name}=${value}`);
+  const caller = spawn(program, parameters, { stdio: ['pipe', 'pipe', 'inherit'] });
+  await once(caller, 'spawn');
+  // A write fails if the caller has exited, which the end of its output reports.
+  caller.stdin.on('error', () => {});
+  const lines = createInterface({ input: caller.stdout })[Symbol.asyncIterator]();
+  const sideOf = (topic: string): Side<Rates> => ({
+    target,
+    async slice() {
+      caller.stdin.write(`${topic}\n`);
+      const { done, value } = await lines.next();
+      if (done) throw new Error(`the Go caller ended during a slice on ${topic}`);
+      return JSON.parse(value) as Rates;
+    },
+  });
+  try {
+    return await alternate(scale, [sideOf(published), sideOf(produced)]);
+  } finally {
+    caller.kill();
+  }
 }
 
 /** Builds the program in `cwd` with the dependencies of the Go example, and returns its path. */

@@ -9,13 +9,14 @@ import { startSingleNode } from '../targets/single-node.ts';
 import { commitEach } from './commit-each.ts';
 import { keyed, keyedKafka, keyedReplicated, manyClients, oneCaller } from './keyed.ts';
 import { liveConsumer } from './live-consumer.ts';
+import { startNode, startThreeBrokers } from './own-journal.ts';
 import { publishPull } from './publish-pull.ts';
 
 export const requestsSuite: Suite = {
   name: 'requests',
   cases: [
-    onCluster(startSingleNode, keyed),
-    onCluster(fleetOf(3), keyedReplicated),
+    onCluster(startNode, keyed),
+    onCluster(startThreeBrokers, keyedReplicated),
     ...[manyClients, liveConsumer].map((each) => onCluster(startSingleNode, each)),
   ],
   extraCases: [

@@ -1,15 +1,16 @@
-// Measures one round of the publish-pull case on two empty topics, and prints each call's records per second as JSON.
+// Measures the slices of the publish-pull case on two empty topics. For each line of input, which names a topic, it
+// writes for one slice, reads for another, and prints the records per second of both as a line of JSON.
 // Each record is read at most once, so that Pull gains nothing from an earlier read in the gateway's cache.
 package main
 
 import (
+	"bufio"
 	"context"
 	"crypto/rand"
 	"encoding/json"
 	"flag"
 	"log"
 	"os"
-	"slices"
 	"time"
 
 	"google.golang.org/grpc"
@@ -20,25 +21,25 @@ import (
 	fleetmq "example.com/orders/stubs/fleetmq/v1"
 )
 
-const recordsPerCall, recordBytes, sliceCount = 100, 1024, 6
+const recordsPerCall, recordBytes = 100, 1024
 
 // meter times one kind of call.
 type meter struct {
-	name    string
-	call    func() (records int)
-	writer  *meter // For a reader, whose slice ends early when it has caught up.
-	calls   int
-	elapsed time.Duration
+	name   string
+	call   func() (records int)
+	writer *meter // For a reader, whose slice ends early when it has caught up.
+	calls  int
 }
 
-func (m *meter) run(length time.Duration) {
-	start := time.Now()
+// run measures one slice, and returns the records per second.
+func (m *meter) run(length time.Duration) float64 {
+	start, callsBefore := time.Now(), m.calls
 	for ; time.Since(start) < length && (m.writer == nil || m.calls < m.writer.calls); m.calls++ {
 		if records := m.call(); records != recordsPerCall {
 			log.Fatalf("%s had %d records instead of %d", m.name, records, recordsPerCall)
 		}
 	}
-	m.elapsed += time.Since(start)
+	return float64((m.calls-callsBefore)*recordsPerCall) / time.Since(start).Seconds()
 }
 
 func must[T any](value T, err error) T {
@@ -113,20 +114,14 @@ func main() {
 	}
 	publish, pull := publishAndPull(conn, *published, records)
 	produce, fetch := produceAndFetch(conn, *produced, records)
-	meters := []*meter{publish, produce, pull, fetch}
-	for _, m := range meters {
+	for _, m := range []*meter{publish, produce, pull, fetch} {
 		m.call() // Connecting and joining the group are not timed.
 	}
-	for range sliceCount {
-		for _, m := range meters {
-			m.run(*slice)
-		}
-		slices.Reverse(meters[:2])
-		slices.Reverse(meters[2:])
+	readers := map[string]*meter{*published: pull, *produced: fetch}
+	for input := bufio.NewScanner(os.Stdin); input.Scan(); {
+		reader := readers[input.Text()]
+		write := reader.writer.run(*slice)
+		rates := map[string]float64{"write": write, "read": reader.run(*slice)}
+		must(os.Stdout.Write(append(must(json.Marshal(rates)), '\n')))
 	}
-	rates := map[string]float64{}
-	for _, m := range meters {
-		rates[m.name] = float64(m.calls*recordsPerCall) / m.elapsed.Seconds()
-	}
-	must(os.Stdout.Write(must(json.Marshal(rates))))
 }
