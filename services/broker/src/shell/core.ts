@@ -186,7 +186,7 @@ function createLink(
 }
 
 function createReplicator(
-  { config, clock, timers, random, logger, watch, transportAt }: CoreOptions,
+  { config, clock, timers, random, logger, buffers, watch, transportAt }: CoreOptions,
   own: Pick<HandlerDependencies, 'clusterId' | 'brokerEpoch'>,
   peers: PeerProbes,
 ): Replicator {
@@ -195,6 +195,7 @@ function createReplicator(
     timers,
     random,
     logger,
+    buffers,
     ...own,
     localId: config.node.id,
     limits: linkLimits(config),

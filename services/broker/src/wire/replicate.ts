@@ -16,6 +16,7 @@ import {
   readUint53,
   text,
   toResultError,
+  transientBytes,
   WireReader,
   WireWriter,
   writeBool,
@@ -63,9 +64,12 @@ export function encodeReplicate(message: ReplicateMessage): Uint8Array[] {
   return [...pieces, WireWriter.transient(8).bytesHeader(18, producerState.length).finish(), producerState];
 }
 
-/** Copies messages that have the same sender and target into one request. */
-export function encodeReplicateGroup(messages: readonly ReplicateMessage[]): Uint8Array {
-  const writer = WireWriter.transient(messages.reduce((sum, { batches }) => sum + batches.length + 80, 80));
+/** Copies messages that have the same sender and target into one request. `allocate` gets an estimate of its size. */
+export function encodeReplicateGroup(
+  messages: readonly ReplicateMessage[],
+  allocate: (length: number) => Uint8Array = transientBytes,
+): Uint8Array {
+  const writer = new WireWriter(allocate(messages.reduce((sum, { batches }) => sum + batches.length + 80, 80)));
   if (messages[0] !== undefined) writeSender(writer, messages[0]);
   return encodeGroup(writer, messages, requestLayout);
 }

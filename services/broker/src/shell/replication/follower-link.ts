@@ -233,7 +233,7 @@ export class FollowerLink {
       while (this.#call === call) {
         const feed = this.#fill(group);
         const { isEmpty, isFull } = group;
-        if (!isEmpty && !call.send(group.take())) await call.drained();
+        if (!isEmpty && !call.send(group.take(this.#options.buffers))) await call.drained();
         if (feed !== undefined) await this.#sendAlone(call, feed);
         else if (!isFull) {
           if (this.#turns.isThrottled) this.#tickSoon();

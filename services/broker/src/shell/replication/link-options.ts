@@ -1,7 +1,7 @@
 /** The options of the leader's side of replication: its limits and its connections to followers. */
 
 import type { LaneTransport } from '@fleetmq/rpc';
-import type { Logger, Random, Timers } from '@fleetmq/shared';
+import type { BufferPool, Logger, Random, Timers } from '@fleetmq/shared';
 import type { ProgressLimits } from '../../domain/progress.ts';
 import type { Replica } from '../partitions/replica.ts';
 import type { CatchUpThrottlesOptions } from './catch-up-throttles.ts';
@@ -47,6 +47,8 @@ export interface ReplicatorOptions extends CatchUpThrottlesOptions {
   readonly random: Random;
   readonly logger: Logger;
   readonly limits: LinkLimits;
+  /** The pool in which grouped requests are encoded. By default, each allocates its own memory. */
+  readonly buffers?: BufferPool;
   readonly clusterId: () => string;
   /** Returns this broker's epoch. */
   readonly brokerEpoch: () => number;

@@ -1,5 +1,6 @@
 /** Collects the small messages of several feeds, which are then copied into one request (metadata.version 18). */
-import type { Lease } from '@fleetmq/shared';
+import type { RawMessage } from '@fleetmq/rpc';
+import { type BufferPool, type Lease, transientBytes } from '@fleetmq/shared';
 import { encodeReplicateGroup, type ReplicateMessage } from '../../wire/replicate.ts';
 import { groupSizeMax } from '../../wire/replicate-group.ts';
 
@@ -29,12 +30,16 @@ export class MessageGroup {
   }
 
   /** Encodes the request and empties the group. */
-  take(): Uint8Array {
-    const request = encodeReplicateGroup(this.#messages);
+  take(buffers: BufferPool | undefined): RawMessage {
+    let memory: Lease | undefined;
+    const request = encodeReplicateGroup(this.#messages, (length) => {
+      memory = buffers?.take(length);
+      return memory?.bytes ?? transientBytes(length);
+    });
     for (const lease of this.#leases) lease.release();
     this.#messages = [];
     this.#leases = [];
     this.#bytes = 0;
-    return request;
+    return { pieces: [request], release: () => memory?.release() };
   }
 }
