@@ -54,8 +54,8 @@ export class Destinations {
   }
 
   noteSent(destination: Destination, request: CarriedRequest, nowMs: number): void {
+    destination.pace.onSent(nowMs, destination.requests.size === 0);
     destination.requests.set(request, nowMs);
-    destination.pace.onSent(nowMs);
     if (this.#metadata.viaGateway) this.#checkLater();
   }
 

@@ -4,18 +4,22 @@
  *
  * The wait is the time that recent requests have spent in queues: their round trip minus the shortest one so far. A busy
  * server therefore gets fewer and larger requests, whereas mere distance delays nothing. Source: TCP Vegas.
+ *
+ * Batches leave in rounds, so that they share requests. A request between two rounds must never postpone the next one.
  */
 
 /** The wait while the server keeps up, and the longest wait. */
 export const lingerMinMs = 5;
 export const lingerMaxMs = 100;
+/** A producer of fewer than 500 batches a second is not what keeps a server busy, so it has no reason to wait longer. */
+const lingerPerBatchMs = 2;
 /** The weight of the newest round trip in the moving average. */
 const gain = 1 / 4;
 
 export class Pace {
   #shortestMs = Number.POSITIVE_INFINITY;
   #queueingMs = 0;
-  #sentAtMs = Number.NEGATIVE_INFINITY;
+  #roundAtMs = Number.NEGATIVE_INFINITY;
 
   /** Starts from another pace's measurements, because the first round trips to a busy server would pass for its distance. */
   constructor(measured?: Pace) {
@@ -24,18 +28,19 @@ export class Pace {
     this.#queueingMs = measured.#queueingMs;
   }
 
-  /** When all open batches are sent even though a request is in flight, on the monotonic clock. */
-  get dueAtMs(): number {
-    return this.#sentAtMs + Math.max(lingerMinMs, this.#queueingMs);
+  /** Returns when a batch is sent even though a request is in flight. Times are on the monotonic clock. */
+  dueAtMs(openedAtMs: number): number {
+    return openedAtMs < this.#roundAtMs ? this.#roundAtMs : this.#roundAtMs + Math.max(lingerMinMs, this.#queueingMs);
   }
 
-  onSent(nowMs: number): void {
-    this.#sentAtMs = nowMs;
+  onSent(nowMs: number, wasIdle: boolean): void {
+    if (wasIdle || this.dueAtMs(nowMs) <= nowMs) this.#roundAtMs = nowMs;
   }
 
   /** Only requests that were written count, because a refusal may come sooner than any write can. */
-  onWritten(roundTripMs: number): void {
+  onWritten(roundTripMs: number, batches: number): void {
     this.#shortestMs = Math.min(this.#shortestMs, roundTripMs);
-    this.#queueingMs += gain * (Math.min(lingerMaxMs, roundTripMs - this.#shortestMs) - this.#queueingMs);
+    const queueingMs = Math.min(roundTripMs - this.#shortestMs, batches * lingerPerBatchMs, lingerMaxMs);
+    this.#queueingMs += gain * (queueingMs - this.#queueingMs);
   }
 }

@@ -122,6 +122,10 @@ export class PartitionQueue {
     this.#isFlushing = this.#open !== undefined;
   }
 
+  get openedAtMs(): number | undefined {
+    return this.#open?.createdAtMs;
+  }
+
   /** When the open batch is due, on the monotonic clock. */
   get openDueMs(): number | undefined {
     return this.#open === undefined

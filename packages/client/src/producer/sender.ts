@@ -167,7 +167,7 @@ export class Sender {
     }
     queue.blockedAttempts = 0;
     const { sendsWhenIdle } = this.#options;
-    const pacedMs = sendsWhenIdle ? pacedAtMs(destination) : Number.POSITIVE_INFINITY;
+    const pacedMs = sendsWhenIdle ? pacedAtMs(destination, queue.openedAtMs ?? nowMs) : Number.POSITIVE_INFINITY;
     const skipsLinger = this.#deps.isPressed() || pacedMs <= nowMs;
     for (let at = 0; ; ) {
       const retry = window.dueRetry(nowMs);
@@ -219,7 +219,8 @@ export class Sender {
 
   #requestEnded(request: Request): void {
     const { requests, pace } = request.destination;
-    if (!request.hasFailed) pace.onWritten(this.#deps.ports.clock.monotonicMs() - (requests.get(request) as number));
+    const roundTripMs = this.#deps.ports.clock.monotonicMs() - (requests.get(request) as number);
+    if (!request.hasFailed) pace.onWritten(roundTripMs, request.parts.length);
     requests.delete(request);
     this.#schedule.onResponse(request.destination);
   }
@@ -333,9 +334,9 @@ export class Sender {
   }
 }
 
-/** Returns when the default producer sends its open batches to this destination. */
-function pacedAtMs({ requests, pace }: Destination): number {
-  return requests.size === 0 ? Number.NEGATIVE_INFINITY : pace.dueAtMs;
+/** Returns when the default producer sends an open batch to this destination. */
+function pacedAtMs({ requests, pace }: Destination, openedAtMs: number): number {
+  return requests.size === 0 ? Number.NEGATIVE_INFINITY : pace.dueAtMs(openedAtMs);
 }
 
 /**
