@@ -6,7 +6,7 @@ import { runFleet } from './run.ts';
 test('static members are replaced, rejoin, discover a new topic and resume from reset offsets', async () => {
   const habits = { hasStaticMembers: true, subscribesByPattern: true, resetsOffsets: true };
   const fixed = { ...habits, faultsMs: 40_000, groupMembers: 3, transforms: false, transactionalIds: 0 };
-  const { failure, counts } = await runFleet({ seed: 1, fixed });
+  const { failure, counts } = await runFleet({ seed: 4, fixed });
   assert.equal(failure, undefined, JSON.stringify(failure));
   for (const name of ['members replaced', 'static members that came back in time', 'offset resets: GROUP_NOT_EMPTY']) {
     assert.ok(counts.get(name) > 0, `the seed has not shown "${name}"`);
