@@ -62,7 +62,7 @@ export const acknowledgmentMutants: readonly FleetMutant[] = [
     name: 'watermark-over-committed',
     about: 'a replica proposed for the ISR is not waited for until the controllers respond (P7)',
     caughtBy: 'every electable replica has all committed records',
-    seed: 59,
+    seed: 79,
     apply: () => patchGetter(IsrState.prototype, 'maximal', (_, isr) => isr.committed),
   },
   {

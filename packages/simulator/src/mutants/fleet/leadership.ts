@@ -76,7 +76,7 @@ export const leadershipMutants: readonly FleetMutant[] = [
     name: 'truncated-by-offset',
     about: 'a follower compares offsets with its leader, not epochs (KIP-101)',
     caughtBy: 'replicas are equal below their watermarks',
-    seed: 50,
+    seed: 52,
     apply: () => {
       let message: Message | undefined;
       return together(

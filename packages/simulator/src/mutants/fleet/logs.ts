@@ -49,7 +49,7 @@ export const logMutants: readonly FleetMutant[] = [
     name: 'torn-tail-believed',
     about: 'recovery treats torn batches as intact',
     caughtBy: 'each partition takes writes again within a bounded time',
-    seed: 57,
+    seed: 62,
     fixed: {
       ...powerLosses,
       fleetFaults: ['power-loss', 'power-loss-of-all'],
@@ -77,7 +77,7 @@ export const logMutants: readonly FleetMutant[] = [
     name: 'checkpoint-ahead-of-disk',
     about: 'the recovery point covers data that is not yet durable',
     caughtBy: 'no log is corrupt on an intact disk',
-    seed: 105,
+    seed: 108,
     fixed: { ...powerLosses, logSegmentBytes: 4_096 },
     apply: () => {
       const states = new WeakMap<Bookkeeper, LogState>();
@@ -150,7 +150,7 @@ export const logMutants: readonly FleetMutant[] = [
     name: 'rot-served',
     about: 'bytes that were corrupted on disk are served unchecked (J6)',
     caughtBy: 'replicas are equal below their watermarks',
-    seed: 4,
+    seed: 6,
     fixed: { fleetFaults: ['bit-rot'], faultEveryMs: 2_000, logSegmentBytes: 4_096 },
     apply: () => patch(FrameCursor.prototype, 'hasValidChecksum', () => () => true),
   },

@@ -15,7 +15,7 @@ export const producerMutants: readonly FleetMutant[] = [
     name: 'producers-lost-in-restart',
     about: 'a reopened log has no producer state (J9)',
     caughtBy: 'replicas are equal below their watermarks',
-    seed: 7,
+    seed: 12,
     apply: () =>
       patch(Bookkeeper.prototype, 'rebuildProducers', () => async (memory) => {
         memory.clear();
