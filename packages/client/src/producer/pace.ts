@@ -13,12 +13,16 @@ export const lingerMinMs = 5;
 export const lingerMaxMs = 100;
 /** A producer of fewer than 500 batches a second is not what keeps a server busy, so it has no reason to wait longer. */
 const lingerPerBatchMs = 2;
+/** That limit is lifted while a recent request had this many batches, or a heavy producer's retries would shorten its wait. */
+const heavyBatches = 16;
+const peakDecay = 0.99;
 /** The weight of the newest round trip in the moving average. */
 const gain = 1 / 4;
 
 export class Pace {
   #shortestMs = Number.POSITIVE_INFINITY;
   #queueingMs = 0;
+  #peakBatches = 0;
   #roundAtMs = Number.NEGATIVE_INFINITY;
 
   /** Starts from another pace's measurements, because the first round trips to a busy server would pass for its distance. */
@@ -26,6 +30,7 @@ export class Pace {
     if (measured === undefined) return;
     this.#shortestMs = measured.#shortestMs;
     this.#queueingMs = measured.#queueingMs;
+    this.#peakBatches = measured.#peakBatches;
   }
 
   /** Returns when a batch is sent even though a request is in flight. Times are on the monotonic clock. */
@@ -40,7 +45,9 @@ export class Pace {
   /** Only requests that were written count, because a refusal may come sooner than any write can. */
   onWritten(roundTripMs: number, batches: number): void {
     this.#shortestMs = Math.min(this.#shortestMs, roundTripMs);
-    const queueingMs = Math.min(roundTripMs - this.#shortestMs, batches * lingerPerBatchMs, lingerMaxMs);
+    this.#peakBatches = Math.max(batches, this.#peakBatches * peakDecay);
+    const limitMs = this.#peakBatches >= heavyBatches ? lingerMaxMs : batches * lingerPerBatchMs;
+    const queueingMs = Math.min(roundTripMs - this.#shortestMs, limitMs);
     this.#queueingMs += gain * (queueingMs - this.#queueingMs);
   }
 }
