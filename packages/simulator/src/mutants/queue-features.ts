@@ -109,7 +109,7 @@ export const queueFeatureMutants: readonly FleetMutant[] = [
   },
   {
     name: 'cancelled-lease-extended',
-    seed: 11,
+    seed: 25,
     about: 'the coordinator accepts the extensions of a cancelled job',
     caughtBy: "a cancelled job's lease is not extended",
     fixed: cancelling,
@@ -133,7 +133,7 @@ export const queueFeatureMutants: readonly FleetMutant[] = [
   },
   {
     name: 'postponing-frees-the-key',
-    seed: 2,
+    seed: 5,
     about: 'a postponed job is treated like one in its initial delay, so later jobs overtake it',
     caughtBy: 'the jobs of a key run in order',
     fixed: withQueue({ keys: 20 }),

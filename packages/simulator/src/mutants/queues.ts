@@ -65,7 +65,7 @@ export const queueMutants: readonly FleetMutant[] = [
   },
   {
     name: 'cursor-passes-unstored-jobs',
-    seed: 5,
+    seed: 13,
     about: 'the cursor is stored without the new jobs, so a failover loses them',
     caughtBy: 'no job is lost',
     fixed,
@@ -86,7 +86,7 @@ export const queueMutants: readonly FleetMutant[] = [
   },
   {
     name: 'polls-respond-before-commit',
-    seed: 14,
+    seed: 17,
     about: 'the coordinator responds once a change is appended, although its successor may not have it',
     caughtBy: 'no job runs after its completion was confirmed',
     fixed: { ...fixed, fleetFaults: ['split'], faultLastsMs: 6_000 },
@@ -102,6 +102,7 @@ export const queueMutants: readonly FleetMutant[] = [
     about: 'records are deleted once they have been read, although their jobs may be unfinished',
     caughtBy: 'no unfinished job is trimmed',
     fixed,
+    seed: 4,
     apply: () => method(QueuePeers.prototype, 'trim').withArguments(([place]) => [place, 2 ** 40]),
   },
   {
