@@ -107,7 +107,7 @@ export const backupMutants: readonly FleetMutant[] = [
     name: 'expiry-deletes-needed-objects',
     about: 'expiry keeps only the objects that the newest point needs',
     caughtBy: 'verification finds no problem',
-    seed: 61,
+    seed: 173,
     fixed: short,
     apply: () => method(History.prototype, 'kept').withAnswer((points) => points.toReversed()),
   },
