@@ -125,7 +125,7 @@ test("one partition's full batches do not postpone those of another", async () =
     large.push(setup.producer.send('t', '.'.repeat(2_000), { partition: 2 }));
     await setup.time.pass(1);
   }
-  // The clock stands still from here on, so the record must have been sent by now.
+  // The clock does not advance from here on, so the record must have been sent by now.
   assert.equal((await small).offset, 0);
   await Promise.all([respond(), ...large]);
 });

@@ -30,7 +30,7 @@ export class MessageGroup {
   }
 
   /** Encodes the request and empties the group. */
-  take(buffers: BufferPool | undefined): RawMessage {
+  take(buffers?: BufferPool): RawMessage {
     let memory: Lease | undefined;
     const request = encodeReplicateGroup(this.#messages, (length) => {
       memory = buffers?.take(length);
@@ -40,6 +40,6 @@ export class MessageGroup {
     this.#messages = [];
     this.#leases = [];
     this.#bytes = 0;
-    return { pieces: [request], release: () => memory?.release() };
+    return memory === undefined ? request : { pieces: [request], release: () => memory?.release() };
   }
 }
