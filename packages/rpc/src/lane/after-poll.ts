@@ -10,3 +10,16 @@ export function afterPoll(callback: () => void): void {
     for (const each of callbacks.splice(0)) each();
   });
 }
+
+/**
+ * Calls `onMissed` after `timeoutMs`, unless the returned function is called first. Timers fire before sockets are read, so
+ * after a stall of this process, a plain timer would blame a peer whose bytes have arrived.
+ */
+export function peerDeadline(timeoutMs: number, onMissed: () => void): () => void {
+  let isCancelled = false;
+  const timer = setTimeout(() => afterPoll(() => isCancelled || onMissed()), timeoutMs);
+  return () => {
+    isCancelled = true;
+    clearTimeout(timer);
+  };
+}

@@ -11,6 +11,7 @@
 import * as http2 from 'node:http2';
 import type { Socket } from 'node:net';
 import { type Logger, TokenBucket } from '@fleetmq/shared';
+import { peerDeadline } from '../lane/after-poll.ts';
 import { headerBytes } from '../lane/client-headers.ts';
 import { letGoOfStream } from '../lane/closed-stream.ts';
 import type { Lane } from '../lane/server.ts';
@@ -55,7 +56,8 @@ interface SessionRecord {
   readonly pings: TokenBucket;
   bytesSeen: number;
   seenAtMs: number;
-  pingedAtMs: number | undefined;
+  /** The number of checks since a PING was sent, while it is unacknowledged. */
+  checksSincePing: number | undefined;
 }
 
 export class Http2Half {
@@ -108,17 +110,17 @@ export class Http2Half {
       pings: new TokenBucket({ burst: pingsBurst, perSecond: pingsPerSecond }, nowMs),
       bytesSeen: 0,
       seenAtMs: nowMs,
-      pingedAtMs: undefined,
+      checksSincePing: undefined,
     };
     this.#records.set(session, record);
     rememberSession(session, describeConnection(socket, 'http2', watchForDrop(session, socket)));
     if (!session.destroyed) session.setLocalWindowSize(this.#limits.connectionWindowBytes);
-    const settingsBy = setTimeout(() => session.destroy(), this.#limits.firstBytesMs);
-    session.once('remoteSettings', () => clearTimeout(settingsBy));
+    const cancelDeadline = peerDeadline(this.#limits.firstBytesMs, () => session.destroy());
+    session.once('remoteSettings', cancelDeadline);
     session.on('remoteSettings', () => this.#countPing(session, record, settingsCost));
     session.on('ping', () => this.#countPing(session, record, 1));
     session.once('close', () => {
-      clearTimeout(settingsBy);
+      cancelDeadline();
       this.#records.delete(session);
     });
   }
@@ -211,19 +213,20 @@ export class Http2Half {
     if (bytesRead !== record.bytesSeen) {
       record.bytesSeen = bytesRead;
       record.seenAtMs = nowMs;
-      record.pingedAtMs = undefined;
+      record.checksSincePing = undefined;
       return;
     }
-    const { idleMs, pingMs, pingTimeoutMs } = this.#limits;
+    const { idleMs, pingMs, pingTimeoutMs, checkMs } = this.#limits;
     const silentMs = nowMs - record.seenAtMs;
     if (record.openStreams === 0) {
       // A session that is still closing by now has an unresponsive peer.
       if (session.closed && silentMs >= pingMs) session.destroy();
       else if (silentMs >= idleMs) session.close();
-    } else if (record.pingedAtMs !== undefined) {
-      if (nowMs - record.pingedAtMs >= pingTimeoutMs) abandon(session);
+    } else if (record.checksSincePing !== undefined) {
+      // The timeout counts checks instead of time, so that a stall of this process is not held against the peer.
+      if (++record.checksSincePing * checkMs >= pingTimeoutMs) abandon(session);
     } else if (silentMs >= pingMs) {
-      record.pingedAtMs = nowMs;
+      record.checksSincePing = 0;
       // The acknowledgment shows up in `bytesRead`. After GOAWAY, no PING is sent and only the deadline applies.
       session.ping(() => undefined);
     }

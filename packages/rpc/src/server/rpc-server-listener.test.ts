@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import * as http2 from 'node:http2';
 import * as net from 'node:net';
 import { test } from 'node:test';
@@ -236,6 +237,29 @@ test('a connection without calls is closed when it has been idle', async () => {
   await using fixture = await start({ idleMs: 60 });
   const session = http2.connect(`http://127.0.0.1:${fixture.port}`);
   await new Promise((resolve) => session.once('close', resolve));
+});
+
+const stall = (ms: number) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+
+test('a stall of the server does not count against the time that a client has to acknowledge a PING', async () => {
+  await using fixture = await start({ pingMs: 40, pingTimeoutMs: 200 }, () => undefined);
+  const session = http2.connect(`http://127.0.0.1:${fixture.port}`).on('error', () => undefined);
+  session.request({ ':path': '/' }).on('error', () => undefined);
+  let pings = 0;
+  session.on('ping', () => pings++ === 0 && stall(400));
+  await waitFor('a later PING or the end', () => pings > 1 || session.destroyed);
+  assert.equal(fixture.server.activeCalls, 1);
+  session.destroy();
+});
+
+test('a stall of the server does not count against the time that a client has for its first bytes', async () => {
+  await using fixture = await start({ firstBytesMs: 200 });
+  const socket = net.connect(fixture.port, '127.0.0.1');
+  await Promise.all([once(socket, 'connect'), once(fixture.server, 'connection')]);
+  await new Promise(setImmediate);
+  socket.write('GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n');
+  stall(400);
+  assert.match(await textOf(socket), /GET 1\.1$/);
 });
 
 test('PING detects a dead client with an open stream, and keeps a quiet one that responds', async () => {

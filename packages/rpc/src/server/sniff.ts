@@ -1,5 +1,6 @@
 /** Recognizes a connection's protocol by its first bytes. */
 import type { Socket } from 'node:net';
+import { peerDeadline } from '../lane/after-poll.ts';
 
 export type Protocol = 'http1' | 'http2' | 'kafka';
 
@@ -12,7 +13,7 @@ export function sniffProtocol(
   onProtocol: (protocol: Protocol | 'other') => void,
 ): () => void {
   let head: Buffer = Buffer.alloc(0);
-  const timer = setTimeout(() => decide('other'), timeoutMs);
+  const cancelDeadline = peerDeadline(timeoutMs, () => decide('other'));
   const look = (): void => {
     const chunk = socket.read() as Buffer | null;
     if (chunk === null) return;
@@ -21,7 +22,7 @@ export function sniffProtocol(
     if (protocol !== undefined) decide(protocol);
   };
   const stop = (): void => {
-    clearTimeout(timer);
+    cancelDeadline();
     socket.off('readable', look);
   };
   const decide = (protocol: Protocol | 'other'): void => {
