@@ -16,7 +16,9 @@ const patiently = { timeoutMs: 60_000, retryErrors: true };
 /** One controller and one broker, with the topic `older` in a backup of the controller and `newer` only in the original. */
 async function startWithBackup() {
   const broker = ['--broker.retention-check-ms=100', '--broker.watermark-checkpoint-ms=100', '--broker.drain-ms=1s'];
-  const fleet = await startTestFleet({ controllers: 1, brokers: 1, flags: { broker } });
+  // The controllers reject changes for one session after each heartbeat, which must not be late on a busy machine.
+  const controller = ['--broker.session-timeout-ms=15s'];
+  const fleet = await startTestFleet({ controllers: 1, brokers: 1, flags: { broker, controller } });
   const { processes, client } = fleet;
   const path = (...names) => join(processes.dataFolder, ...names);
   const producer = client.producer();
@@ -103,10 +105,12 @@ test('a broker that starts under older metadata deletes nothing', { timeout: 240
   await restartWith('latest', 'backup');
   await cluster.logged(/retention and compaction are paused/);
   await cluster.logged(/keeping a log that the controllers neither assign/);
-  assert.deepEqual((await client.admin.describeCluster()).deletionPausedBrokers, [1]);
-  await client.admin.alterTopicConfig('older', { set: { 'retention.ms': '1' } });
-  await client.producer().send('older', 'e');
-  assert.deepEqual([await cluster.read('older'), cluster.logs()], [['a', 'c', 'd', 'e'], 2]);
+  // The old client waits for the highest version that it has seen, which the older history may not reach.
+  await using restarted = await connect({ url: cluster.url });
+  assert.deepEqual((await restarted.admin.describeCluster()).deletionPausedBrokers, [1]);
+  await restarted.admin.alterTopicConfig('older', { set: { 'retention.ms': '1' } });
+  await restarted.producer().send('older', 'e');
+  assert.deepEqual([await cluster.read('older', restarted), cluster.logs()], [['a', 'c', 'd', 'e'], 2]);
 
   await restartWith('backup', 'latest');
   await waitFor('the topic to be back', async () => (await cluster.read('newer')).join() === 'b', patiently);

@@ -89,7 +89,6 @@ describe('scale', { skip: process.platform === 'linux' ? false : 'reads /proc' }
         session.on('error', (error) => lost.push(String(error)));
         session.on('close', () => lost.push(`session ${i} was closed`));
         open.push(session);
-        // The gateway drops a connection that it has not heard for 10 s, and with all of them at once it may be as late as that.
         await once(session, 'remoteSettings');
         for (let k = 0; k < subscriptionsPerSession; k++) {
           const stream = subscribe(session, `t${i % topics}`, Math.floor(i / topics) * subscriptionsPerSession + k);
@@ -111,7 +110,7 @@ describe('scale', { skip: process.platform === 'linux' ? false : 'reads /proc' }
         () => received === 1,
         { timeoutMs: 60_000 },
       );
-      assert.equal(ended, 0);
+      assert.equal(ended, 0, what());
     } finally {
       for (const session of open) session.destroy();
     }

@@ -22,10 +22,10 @@ const gateway = ['gateway', 1] as const;
 const patiently = { timeoutMs: 60_000, intervalMs: 50, retryErrors: true };
 const acl = { principal: 'User:app', operation: 'READ', resourceType: 'topic', resourceName: topic } as const;
 
-/** Each release has its own test file, because two would exceed the time limit of one on a busy machine. */
+/** Each release has its own test file and so its own time limit, because each test restarts 28 processes in turn. */
 export function testUpgradeFrom(version, commit) {
   const skip = !hasCommit(commit) && 'needs the git history';
-  test(`release ${version} is upgraded, rolled back and upgraded again`, { skip, timeout: 280_000 }, async () => {
+  test(`release ${version} is upgraded, rolled back and upgraded again`, { skip }, async () => {
     await using directory = await mkdtempDisposable(join(tmpdir(), 'fleetmq-upgrade-'));
     checkOut(commit, join(directory.path, 'release'));
     const released = (role) => join(directory.path, 'release/services', role, 'src/main.ts');
