@@ -7,6 +7,7 @@
 import { existsSync, globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { conditionsPage, conditionsPagePath } from './conditions-page.ts';
 import { errorsPage, errorsPagePath } from './errors-page.ts';
 import { updatedBiomeConfig } from './import-rules.ts';
 import { formatSeconds, refuse, root, runTool, type ToolResult } from './tools.ts';
@@ -62,12 +63,13 @@ async function requireBaseline(): Promise<ToolResult> {
   return { code: missing === '' ? 0 : 1, output: missing, tookMs: 0 };
 }
 
-/** docs/reference/errors.md is what the catalogue says. */
+/** The pages of errors and conditions are what their catalogues say. */
 async function compareErrorsPage(): Promise<ToolResult> {
-  const equal = existsSync(errorsPagePath) && readFileSync(errorsPagePath, 'utf8') === errorsPage();
+  const has = (path: string, text: string): boolean => existsSync(path) && readFileSync(path, 'utf8') === text;
+  const equal = has(errorsPagePath, errorsPage()) && has(conditionsPagePath, conditionsPage());
   return {
     code: equal ? 0 : 1,
-    output: equal ? '' : 'run `npm run generate` and commit docs/reference/errors.md',
+    output: equal ? '' : 'run `npm run generate` and commit docs/reference',
     tookMs: 0,
   };
 }

@@ -4,12 +4,14 @@
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { conditionsPage, conditionsPagePath } from './conditions-page.ts';
 import { errorsPage, errorsPagePath } from './errors-page.ts';
 import { biomePath, updatedBiomeConfig } from './import-rules.ts';
 import { root, runTool } from './tools.ts';
 import { versionedFiles } from './version.ts';
 
 writeFileSync(errorsPagePath, errorsPage());
+writeFileSync(conditionsPagePath, conditionsPage());
 for (const [path, text] of Object.entries(versionedFiles())) writeFileSync(join(root, path), text);
 const biomeConfig = updatedBiomeConfig();
 if (biomeConfig !== undefined) {

@@ -61,6 +61,7 @@ export const extendedTests: readonly string[] = [
   'test/end-users/{denials,jobs,limits}',
   'test/fleet/{group-run,group-subscribe,journal}',
   'test/kafka/{read-ahead,transactions}',
+  'test/health/{console,nodes}',
   'test/messages/access',
   'test/queues/following',
   'test/security/{client,quota}',

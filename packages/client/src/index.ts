@@ -32,6 +32,7 @@ export type {
   ClusterConfig,
   ClusterConfigDescription,
 } from './admin/cluster-config.ts';
+export type { Condition } from './admin/conditions.ts';
 export type { Features, UpdateFeaturesOptions } from './admin/features.ts';
 export type { GroupDescription, Groups, ListGroupsOptions, ResetOptions } from './admin/groups.ts';
 export type { Leaders, WantedLeader } from './admin/leaders.ts';

@@ -6,7 +6,9 @@
  * Pure: no I/O, clock or randomness. A rejected call throws a DomainError and changes nothing. The only state that is
  * not stored is the members' deadlines (`sessions.ts`).
  */
+
 import { DomainError, formatTopicPartition, isTopicName, type TopicPartitionName } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import { outdatedBaselines, unstartedPartitions } from './baselines.ts';
 import { type ClassicDescription, describeClassic } from './classic/describe.ts';
 import { ClassicGroups, type KafkaGroupsOptions } from './classic/groups.ts';
@@ -74,6 +76,11 @@ export class GroupCoordinator {
   readonly #sessions: Sessions;
   readonly #onPresumedDead: OnPresumedDead | undefined;
   #nextSweepMs = 0;
+
+  /** The memory that counts against `offsetBytesMax`. */
+  get offsetBytes(): number {
+    return this.#state.offsetBytes;
+  }
 
   constructor(limits: GroupLimits, onPresumedDead?: OnPresumedDead) {
     this.#onPresumedDead = onPresumedDead;
@@ -365,18 +372,19 @@ export class GroupCoordinator {
     if (this.groups.size < this.#limits.groupsMax) {
       return newGroup(groupId);
     }
-    throw new DomainError(
-      'LIMIT_EXCEEDED',
+    throw new LimitExceeded(
       `this coordinator has reached its limit of ${this.groups.size} groups (see groups.per-partition)`,
+      { setting: 'groups.per-partition', isFull: true, remedy: 'delete unused groups, or raise groups.per-partition' },
     );
   }
 
   #assertRoom({ groupId, members }: Group): void {
     if (members.size < this.#limits.membersMax) return;
-    throw new DomainError(
-      'LIMIT_EXCEEDED',
-      `group ${groupId} has reached its limit of ${members.size} members (see groups.members)`,
-    );
+    throw new LimitExceeded(`group ${groupId} has reached its limit of ${members.size} members (see groups.members)`, {
+      setting: 'groups.members',
+      isFull: true,
+      subject: `group ${groupId}`,
+    });
   }
 
   #memberOf({ groupId, memberId, memberEpoch }: LeaveRequest): { readonly group: Group; readonly member: Member } {

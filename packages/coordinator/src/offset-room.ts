@@ -2,7 +2,9 @@
  * Enforces two limits on a commit: the number of offsets in its group, and the memory used by the offsets of all the
  * coordinator's groups. Updating an existing offset is never rejected unless its metadata grows.
  */
-import { DomainError, formatTopicPartition } from '@fleetmq/shared';
+
+import { formatTopicPartition } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import type { GroupLimits } from './limits.ts';
 import type { CommittedOffset, Group } from './values.ts';
 
@@ -35,13 +37,17 @@ export class OffsetRoom {
     const isNew = before === undefined;
     if (isNew && this.#count >= offsetsMax) {
       const text = `group ${this.#groupId} has reached its limit of ${offsetsMax} committed offsets (see groups.offsets)`;
-      throw new DomainError('LIMIT_EXCEEDED', text);
+      throw new LimitExceeded(text, { setting: 'groups.offsets', isFull: true, subject: `group ${this.#groupId}` });
     }
     const bytes = this.#bytes + memoryOf(offset) - memoryOf(before);
     if (bytes > this.#bytes && bytes > offsetBytesMax) {
       const name = formatTopicPartition(offset.topic, offset.partition);
       const text = `the coordinator has no memory left for group ${this.#groupId}'s offset of ${name}: commit shorter metadata, delete unused groups, or raise groups.offset-bytes`;
-      throw new DomainError('LIMIT_EXCEEDED', text);
+      throw new LimitExceeded(text, {
+        setting: 'groups.offset-bytes',
+        isFull: true,
+        subject: `group ${this.#groupId}`,
+      });
     }
     this.#bytes = bytes;
     if (isNew) this.#count++;

@@ -6,7 +6,9 @@
  * everything below `end`, and so does the producer state unless `undone` marks it for rebuilding. After a failure, the
  * queue is empty and the log ends at its durable end.
  */
+
 import { DomainError, type Offset } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import type { LogConfig } from './config.ts';
 import type { LogParts } from './maintain.ts';
 import type { LogOptions, RecoveryReport } from './partition-log.ts';
@@ -104,11 +106,10 @@ export class LogState {
   checkRoom(bytes: number): void {
     const { maxPendingBytes } = this.config;
     if (this.pending.bytes + bytes <= maxPendingBytes) return;
-    throw new DomainError(
-      'LIMIT_EXCEEDED',
+    throw new LimitExceeded(
       `the log's write buffer has no space for ${bytes} bytes ` +
         `(${this.pending.bytes} of ${maxPendingBytes} bytes pending)`,
-      { retryAfterMs: fullQueueRetryMs },
+      { retryAfterMs: fullQueueRetryMs, setting: 'limits.pending-bytes-per-log' },
     );
   }
 

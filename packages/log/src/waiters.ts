@@ -2,7 +2,9 @@
  * Callers waiting for the log to be durable up to an offset, ordered by offset. There is one promise per waiter and
  * none per batch. Every waiter settles: when its offset is durable, when the write fails or when its signal aborts.
  */
-import { DomainError, type Offset } from '@fleetmq/shared';
+
+import type { Offset } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 
 interface Waiter {
   readonly end: number;
@@ -21,9 +23,7 @@ export class DurabilityWaiters {
    */
   add(end: Offset, waitersMax: number, signal?: AbortSignal): Promise<void> {
     if (this.#waiters.length - this.#head >= waitersMax) {
-      return Promise.reject(
-        new DomainError('LIMIT_EXCEEDED', `too many callers are waiting for this log (limit ${waitersMax})`),
-      );
+      return Promise.reject(new LimitExceeded(`too many callers are waiting for this log (limit ${waitersMax})`));
     }
     if (signal?.aborted === true) return Promise.reject(signal.reason);
     return new Promise((resolve, reject) => {

@@ -12,6 +12,7 @@
  * version. The watch retries forever: without controllers, a broker or gateway keeps serving its copy, whose age is
  * `ageMs`.
  */
+
 import { createClient, type Transport } from '@connectrpc/connect';
 import { ControllerBrokerService, type WatchMetadataResponse } from '@fleetmq/gen/controller/cluster';
 import {
@@ -40,6 +41,7 @@ import {
   type Timers,
   toSafeInteger,
 } from '@fleetmq/shared';
+import type { Finding, Subject } from '@fleetmq/shared/internal';
 import { authorityOf, type ControllerAddress, joinAddresses } from './addresses.ts';
 import { errorOf } from './errors.ts';
 import { VersionWaiters } from './version-waiters.ts';
@@ -92,6 +94,8 @@ type SupportListener = (error: DomainError | undefined) => void;
 
 /** No real quorum is this large, so any further controllers in a message are ignored. */
 const controllersMax = 64;
+/** Longer than the watch waits for a silent controller before it tries the next. */
+const staleMs = 10_000;
 
 export class MetadataWatch implements AsyncDisposable {
   readonly #options: MetadataWatchOptions;
@@ -154,6 +158,16 @@ export class MetadataWatch implements AsyncDisposable {
     return this.#heardAtMs === undefined
       ? Number.POSITIVE_INFINITY
       : Math.max(0, this.#options.clock.monotonicMs() - this.#heardAtMs);
+  }
+
+  /** What keeps this node from following the metadata. */
+  findings(node: Subject): Finding[] {
+    if (this.#isUnsupported)
+      return [{ code: 'NODE_OUTDATED', message: `${node} is too old for the cluster's feature levels` }];
+    const ageMs = this.ageMs();
+    if (ageMs < staleMs) return [];
+    const message = `${node} does not hear from any controller, so its metadata may be outdated`;
+    return [{ code: 'METADATA_STALE', message, ageMs: Number.isFinite(ageMs) ? ageMs : undefined }];
   }
 
   /** Calls `listener` after each change. Returns a function that unsubscribes it. */

@@ -2,7 +2,9 @@
  * A bounded set of callers waiting for a metadata version. A wait ends when its version arrives, when its signal aborts
  * or on `close`.
  */
-import { DomainError } from '@fleetmq/shared';
+
+import type { DomainError } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 
 interface Waiter {
   readonly version: number;
@@ -26,7 +28,7 @@ export class VersionWaiters {
     if (signal.aborted) return Promise.reject(signal.reason);
     if (this.#waiters.size >= this.#waitersMax) {
       return Promise.reject(
-        new DomainError('LIMIT_EXCEEDED', `too many calls are waiting for newer metadata (limit ${this.#waitersMax})`),
+        new LimitExceeded(`too many calls are waiting for newer metadata (limit ${this.#waitersMax})`),
       );
     }
     return new Promise((resolve, reject) => {

@@ -16,6 +16,7 @@ import { TransactionService } from '@fleetmq/gen/broker/transaction';
 import { AuthService } from '@fleetmq/gen/client/auth';
 import { BackupService } from '@fleetmq/gen/client/backup';
 import { CallService } from '@fleetmq/gen/client/calls';
+import { ConditionService } from '@fleetmq/gen/client/conditions';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { KeyService } from '@fleetmq/gen/client/keys';
 import { MetadataService } from '@fleetmq/gen/client/metadata';
@@ -24,6 +25,7 @@ import { ProducerService } from '@fleetmq/gen/client/producer';
 import { QueueService } from '@fleetmq/gen/client/queue';
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
+import { NodeConditionService } from '@fleetmq/gen/controller/node_conditions';
 import { ControllerRaftService, type RaftEnvelope } from '@fleetmq/gen/controller/raft';
 import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { Health } from '@fleetmq/gen/grpc/health/v1/health';
@@ -200,6 +202,12 @@ const clientRules = [
   ...rulesOf(MonitoringService, {
     getThroughput: needs(['DESCRIBE', 'cluster']),
     listTopicUsage: { ...authenticated, filters: describeTopics },
+  }),
+  ...rulesOf(ConditionService, {
+    listConditions: {
+      ...authenticated,
+      filters: [['DESCRIBE', 'cluster'], ...describeTopics, ['DESCRIBE', 'group'], ['DESCRIBE', 'transactional_id']],
+    },
   }),
   ...rulesOf(BackupService, {
     getBackupStatus: needs(['DESCRIBE', 'cluster']),
@@ -379,6 +387,7 @@ const nodeRules = [
   ...rulesOf(TransactionService, { enlistInTransaction: brokers, endTransaction: brokers }),
   ...rulesOf(QueuePeerService, { readJobs: brokers, trimJobs: brokers, addJob: brokers }),
   ...rulesOf(SuspicionService, { suspectMember: gateways, suspectWorker: gateways }),
+  ...rulesOf(NodeConditionService, { readConditions: gateways, reportConditions: gateways }),
   ...rulesOf(HealthService, { getHealth: anyNode, getMetrics: anyNode }),
 ];
 

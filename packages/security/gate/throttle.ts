@@ -6,6 +6,7 @@
  *
  * While the cluster has no quotas, calls and messages pass through without an extra promise.
  */
+
 import { create, type DescMethod, fromBinary, type Message, toBinary } from '@bufbuild/protobuf';
 import { type Duration, DurationSchema, durationMs } from '@bufbuild/protobuf/wkt';
 import { createContextKey } from '@connectrpc/connect';
@@ -23,6 +24,7 @@ import {
   WireReader,
   whenAborted,
 } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import type { AccessGate } from './access-gate.ts';
 import { type CallValues, callerOf, userOf } from './admission.ts';
 import { type Context, type Handler, isRaw, streamsRequests, streamsResponses } from './handlers.ts';
@@ -157,7 +159,10 @@ class Meter {
     if (debtMs <= limitMs) return;
     const { user, subject } = this.#client ?? {};
     const text = `${subject ? `subject ${JSON.stringify(subject)}` : `user ${user}`} is over its ${quota} quota`;
-    throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: Math.ceil(debtMs - limitMs) });
+    throw new LimitExceeded(text, {
+      retryAfterMs: Math.ceil(debtMs - limitMs),
+      remedy: 'reduce the load, or raise the quota with "fleetmq quota set"',
+    });
   }
 
   #meterRequests(requests: unknown, isProduce: boolean): AsyncIterable<unknown> {

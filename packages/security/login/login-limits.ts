@@ -1,5 +1,7 @@
 /** Limits how fast passwords can be guessed, and how much CPU time PLAIN logins can use. All limits are per node. */
-import { type Clock, DomainError } from '@fleetmq/shared';
+
+import type { Clock } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import { LRUCache } from 'lru-cache';
 import type { Attempt } from './refusals.ts';
 
@@ -28,7 +30,10 @@ export class LoginThrottle {
     const retryAfterMs = Math.ceil(failures.atMs + delayMs - this.#clock.monotonicMs());
     if (retryAfterMs <= 0) return;
     const text = `too many failed logins as ${attempt.principal} from this address: retry in ${retryAfterMs} ms`;
-    throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs });
+    throw new LimitExceeded(text, {
+      retryAfterMs,
+      remedy: 'find the client in the audit log, and correct its password',
+    });
   }
 
   failed(attempt: Attempt): void {
@@ -64,7 +69,7 @@ export class HashQueue {
   async run<Result>(host: string, task: () => Promise<Result>): Promise<Result> {
     if (this.isFull(host)) {
       const text = 'too many PLAIN logins are waiting: retry, or log in with SCRAM-SHA-256';
-      throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 1_000 });
+      throw new LimitExceeded(text, { retryAfterMs: 1_000 });
     }
     this.#hosts.push(host);
     const result = this.#last.then(task).finally(() => this.#hosts.shift());

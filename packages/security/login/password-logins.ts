@@ -4,6 +4,7 @@
  * Neither the responses nor the work may reveal whether a user exists, so an unknown user is checked against a fake
  * credential. The state of a SCRAM conversation is sealed and travels with the client, so any node can finish it.
  */
+
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import {
@@ -16,6 +17,7 @@ import type { UserEntry } from '@fleetmq/metadata';
 import { durationToProto } from '@fleetmq/metadata/wire';
 import { deriveCredential, type ScramCredential, scramIterations, scramMechanism } from '@fleetmq/security/scram';
 import { DomainError, isDomainError, pause, randomId } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import type { LoginDeps } from './deps.ts';
 import { HashQueue, type LoginThrottle } from './login-limits.ts';
 import { type Attempt, refuse } from './refusals.ts';
@@ -232,7 +234,7 @@ export class PasswordLogins {
     }
     if (this.#finished.size < finishedMax) return;
     const text = `this node has served ${finishedMax} SCRAM logins within ${conversationMs / 1_000} s`;
-    throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 1_000 });
+    throw new LimitExceeded(text, { retryAfterMs: 1_000 });
   }
 }
 

@@ -6,10 +6,12 @@
  * or crashes the child fails alone, and the next job starts a new child. If memory runs out, the child is killed rather than
  * the service.
  */
+
 import { type ChildProcess, fork } from 'node:child_process';
 import { flushCompileCache } from 'node:module';
 import { createContext, Script } from 'node:vm';
 import { DomainError, type ErrorName, isDomainError, type Logger, type Timer, type Timers } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import { MemoryGuard } from './memory-guard.ts';
 import { allocatorEnvironment, formatMemoryLimit, memoryLimitBytes, semiSpaceFlag } from './memory-limit.ts';
 
@@ -160,7 +162,7 @@ export class JobProcess<Jobs extends JobTable<Jobs>> implements Disposable {
     const limitBytes = memoryLimitBytes();
     const cause = limitBytes === undefined ? 'ran out of memory' : `reached its ${formatMemoryLimit(limitBytes)}`;
     const text = `the ${name} was killed, probably because the ${owner} ${cause}: give it more memory or less work`;
-    return new DomainError('LIMIT_EXCEEDED', text, retriable ? { retryAfterMs: 1_000 } : { retriable });
+    return new LimitExceeded(text, retriable ? { retryAfterMs: 1_000 } : { retriable });
   }
 
   #assertOpen(): void {

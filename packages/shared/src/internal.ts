@@ -1,4 +1,12 @@
 /** Internal to FleetMQ's own packages. Any release may change or remove these names. */
+
+export * from './backup-health.ts';
+export * from './conditions/catalogue.ts';
+export * from './conditions/condition.ts';
+export * from './conditions/conditions.ts';
+export * from './conditions/limit-exceeded.ts';
+export * from './conditions/supervised-task.ts';
+export * from './count-of.ts';
 export * from './end-users.ts';
 export * from './latin1.ts';
 export * from './leased-slabs.ts';

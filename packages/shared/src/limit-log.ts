@@ -1,5 +1,7 @@
 /** Logs that a limit was reached, at most once a minute for each text. Texts must come from a fixed set. */
-import { DomainError } from './errors.ts';
+import type { Conditions } from './conditions/conditions.ts';
+import { type Limit, LimitExceeded } from './conditions/limit-exceeded.ts';
+import type { DomainError } from './errors.ts';
 import type { Clock, Logger } from './ports.ts';
 
 const intervalMs = 60_000;
@@ -8,8 +10,10 @@ export class LimitLog {
   readonly #logger: Logger;
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #silentUntilMs = new Map<string, number>();
+  readonly #conditions: Conditions | undefined;
 
-  constructor(logger: Logger, clock: Pick<Clock, 'monotonicMs'>) {
+  constructor(logger: Logger, clock: Pick<Clock, 'monotonicMs'>, conditions?: Conditions) {
+    this.#conditions = conditions;
     this.#logger = logger;
     this.#clock = clock;
   }
@@ -21,9 +25,15 @@ export class LimitLog {
     this.#logger.warn(fields, text);
   }
 
-  /** Logs the text, and returns the LIMIT_EXCEEDED for the caller. */
-  refusal(text: string, retryAfterMs: number, fields?: Record<string, unknown>): DomainError {
+  /** Logs the text, raises the limit's condition, and returns the LIMIT_EXCEEDED for the caller. */
+  refusal(
+    text: string,
+    limit: Limit & { readonly retryAfterMs: number },
+    fields?: Record<string, unknown>,
+  ): DomainError {
     this.warn(text, fields);
-    return new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs });
+    const error = new LimitExceeded(text, limit);
+    this.#conditions?.noteRefusal(error);
+    return error;
   }
 }

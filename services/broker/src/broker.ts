@@ -47,6 +47,7 @@ import {
   type ServiceContext,
   startOps,
 } from '@fleetmq/shared/node';
+import { observeProcess } from '@fleetmq/shared/runtime/conditions';
 import { openTelemetry } from '@fleetmq/telemetry';
 import { type BrokerConfig, brokerSchema } from './config.ts';
 import { brokerRoutes } from './rpc/routes.ts';
@@ -147,6 +148,9 @@ export async function createBroker(given: BrokerConfig, overrides: Partial<Broke
       listener: watching.service,
     }),
   );
+  const { conditions } = node;
+  conditions.watch(() => security.findings(conditions.node));
+  opened.use(observeProcess(conditions, watching.registry, ports.disk === undefined ? config.data.folder : undefined));
   const servers = await openListeners(config, ports, security, watching, node, opened);
   const listeners = { client: placeOf(servers.client), internal: placeOf(servers.internal) };
 
@@ -244,6 +248,7 @@ async function openListeners(
     typedOnLane: true,
     streamsCalls: true,
     onCall: observeCalls(registry),
+    onLimit: (error: DomainError) => node.conditions.noteRefusal(error),
   };
   const limits = { ...listenerLimitsOf(config.limits), drainMs: drainCallsMs };
   const open: TransportSecurity['listen'] = async (...options) => opened.use(await security.listen(...options));

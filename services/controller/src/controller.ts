@@ -35,6 +35,7 @@ import {
   Readiness,
   startOps,
 } from '@fleetmq/shared/node';
+import { observeProcess } from '@fleetmq/shared/runtime/conditions';
 import { openTelemetry } from '@fleetmq/telemetry';
 import type { ControllerConfig } from './config.ts';
 import { type PartitionHealth, partitionHealth } from './domain/partition-health.ts';
@@ -110,6 +111,9 @@ export async function createController(
   addDiskMetrics(metrics, config.data.folder);
   node.gate.addMetrics(metrics);
   security.addMetrics(metrics);
+  const { conditions } = node;
+  conditions.watch(() => security.findings(conditions.node));
+  opened.use(observeProcess(conditions, metrics, ports.disk === undefined ? config.data.folder : undefined));
   const readiness = new Readiness([joined, serving]);
   const health = createHealthState();
   const stopping = new AbortController();
@@ -125,6 +129,7 @@ export async function createController(
     reflection: true,
     logger,
     onCall: observeCalls(metrics),
+    onLimit: (error) => conditions.noteRefusal(error),
   });
   opened.use(server);
   const { host, port } = server.address;

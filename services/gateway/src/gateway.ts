@@ -5,6 +5,7 @@
  * supports the cluster's feature levels, and shuts down in reverse order.
  */
 
+import { hostname } from 'node:os';
 import { addMetadataMetrics } from '@fleetmq/metadata/link';
 import { ProcessEvaluator } from '@fleetmq/query/process';
 import {
@@ -28,7 +29,7 @@ import {
   releaseVersion,
   type Timers,
 } from '@fleetmq/shared';
-import { LimitLog } from '@fleetmq/shared/internal';
+import { Conditions, LimitLog, type Subject } from '@fleetmq/shared/internal';
 import {
   addProcessMetrics,
   checkOidcSettings,
@@ -42,6 +43,7 @@ import {
   type ServiceContext,
   startOps,
 } from '@fleetmq/shared/node';
+import { observeProcess } from '@fleetmq/shared/runtime/conditions';
 import { openTelemetry } from '@fleetmq/telemetry';
 import type { GatewayConfig } from './config.ts';
 import { clientListenerOf, openListeners } from './listeners.ts';
@@ -114,7 +116,10 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
     idleBytesMax: config.limits['idle-buffer-bytes'],
     allocate: (length) => Buffer.allocUnsafeSlow(length),
   });
-  const calls = callOptionsOf(config, ports, buffers);
+  const conditions = new Conditions('gateway starting', ports);
+  conditions.watch(() => security.findings(conditions.node));
+  stack.use(observeProcess(conditions, metrics));
+  const calls = callOptionsOf(config, new LimitLog(logger, ports.clock, conditions), buffers);
   const { pool, subscriptionPool } = openPools(config, security, calls, stack);
   const { 'evaluation-ms': deadlineMs, 'heap-bytes': heapBytes } = config.query;
   // A real process runs on real time, even if a test advances the gateway's clock.
@@ -122,6 +127,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
   const node = stack.use(
     createGatewayNode(config, {
       ...ports,
+      conditions,
       evaluator,
       schemaChecker: stack.use(
         processChecker({ owner: 'gateway', heapBytes: config.schemas['heap-bytes'], timers: nodeTimers, logger }),
@@ -155,6 +161,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
     { config, security, services, health, readiness, metrics, logger, node, buffers },
     stack,
   );
+  conditions.node = subjectOf(listeners.client);
   stack.defer(() => {
     readiness.fail('running', 'stopping');
     health.setAll('not_serving');
@@ -166,6 +173,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
     listeners: { ...listeners, ops: { host: ops.host, port: ops.port } },
     async whenReady(signal) {
       await node.whenReady(signal);
+      node.reporter.start();
       readiness.pass(metadataKnown);
       const names = ['', ...services.map(({ service }) => service.typeName)];
       const report = (): void => {
@@ -177,6 +185,11 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
     stop,
     [Symbol.asyncDispose]: stop,
   };
+}
+
+/** Gateways have no IDs, so conditions name one by its address, or by its machine if that address says nothing. */
+function subjectOf({ host, port }: Listener): Subject {
+  return `gateway ${host === '0.0.0.0' || host === '::' ? hostname() : host}:${port}`;
 }
 
 function addQueryMetrics(metrics: MetricsRegistry, queries: Queries, evaluator: ProcessEvaluator): void {
@@ -215,15 +228,14 @@ interface CallOptions {
   readonly tooManyCalls: () => DomainError;
 }
 
-function callOptionsOf(
-  { limits, security }: GatewayConfig,
-  { logger, clock }: GatewayPorts,
-  buffers: BufferPool,
-): CallOptions {
+function callOptionsOf({ limits, security }: GatewayConfig, limitLog: LimitLog, buffers: BufferPool): CallOptions {
   const callsMax = withReserve(limits['calls-per-broker'], security);
-  const limitLog = new LimitLog(logger, clock);
   const text = `the gateway is at its limit of ${callsMax} open calls to one node (see limits.calls-per-broker)`;
-  return { buffers, callsMax, tooManyCalls: () => limitLog.refusal(text, 100) };
+  return {
+    buffers,
+    callsMax,
+    tooManyCalls: () => limitLog.refusal(text, { retryAfterMs: 100, setting: 'limits.calls-per-broker' }),
+  };
 }
 
 /**

@@ -13,6 +13,7 @@ import {
 } from '@fleetmq/rpc';
 import { withReserve } from '@fleetmq/security/internal';
 import { type BufferPool, DomainError, type Logger } from '@fleetmq/shared';
+import { nearCapacity } from '@fleetmq/shared/internal';
 import { latencyBounds, type MetricsRegistry, type Readiness } from '@fleetmq/shared/node';
 import type { GatewayConfig } from './config.ts';
 import { loopbackOrigins, originMatcher } from './domain/origins.ts';
@@ -40,9 +41,13 @@ export async function openListeners(
   stack: AsyncDisposableStack,
 ): Promise<{ readonly client: RpcServer['address']; readonly kafka?: RpcServer['address'] }> {
   const server = createKafkaServer(options.node, options.metrics);
-  const client = stack.use(await openClientListener(options, server, stack)).address;
-  const kafka = stack.use(await openKafkaListener(options, server))?.address;
-  return { client, ...(kafka && { kafka }) };
+  const client = stack.use(await openClientListener(options, server, stack));
+  const kafka = stack.use(await openKafkaListener(options, server));
+  const { conditions } = options.node;
+  const capacity = { max: options.config.limits.connections, what: 'connections', setting: 'limits.connections' };
+  const used = (): number => Math.max(client.openConnections, kafka?.openConnections ?? 0);
+  conditions.watch(() => nearCapacity(conditions.node, { ...capacity, used: used() }));
+  return { client: client.address, ...(kafka && { kafka: kafka.address }) };
 }
 
 async function openClientListener(
@@ -65,6 +70,7 @@ async function openClientListener(
     reflection: config.reflection.enabled,
     logger,
     onCall: observeCalls(metrics),
+    onLimit: (error) => options.node.conditions.noteRefusal(error),
     async createHandler(parts) {
       const web = { allowsOrigin, extraHeaders: config.cors.headers, isReady: () => readiness.ready, logger };
       return stack.use(await createWeb(parts, { ...web, console: consoleOptionsOf(config) })).handler;
@@ -73,7 +79,7 @@ async function openClientListener(
 }
 
 async function openKafkaListener(
-  { config, security, logger }: ListenerOptions,
+  { config, security, logger, node }: ListenerOptions,
   kafka: KafkaServer | undefined,
 ): Promise<RpcServer | undefined> {
   const { host, port } = config.listen.kafka;
@@ -85,6 +91,7 @@ async function openKafkaListener(
     services: [],
     limits: serverLimitsOf(config),
     kafka: (socket) => kafka.serve(socket, config.kafka.advertise.kafka),
+    onLimit: (error) => node.conditions.noteRefusal(error),
     logger,
   });
 }

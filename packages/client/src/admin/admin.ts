@@ -13,6 +13,7 @@ import type { Acls } from './acls.ts';
 import type { Backup } from './backup.ts';
 import type { AdminDeps } from './calls.ts';
 import type { ClusterConfig } from './cluster-config.ts';
+import type { Condition } from './conditions.ts';
 import { deferredSections } from './deferred-sections.ts';
 import type { Features } from './features.ts';
 import type { Groups } from './groups.ts';
@@ -158,6 +159,18 @@ export class Admin {
   /** Returns the controllers, the brokers and the cluster's health. The read is linearizable. */
   describeCluster(options: CallBounds = {}): Promise<ClusterDescription> {
     return this.#nodes.describeCluster(options);
+  }
+
+  /**
+   * Returns what is wrong with the cluster now, errors first, as far as the caller may describe the subjects. A node that does
+   * not respond is itself a condition, so this works without a controller quorum.
+   *
+   * @throws UNIMPLEMENTED if the gateway is older than 0.5.0.
+   * @example
+   * for (const { severity, message, remedy } of await client.admin.conditions()) console.log(severity, message, remedy);
+   */
+  conditions(options: CallBounds = {}): Promise<Condition[]> {
+    return this.#nodes.conditions(options);
   }
 
   /** Returns the controllers and their replication progress, ordered by ID. The read is linearizable. */

@@ -24,6 +24,7 @@ const methods: { readonly [Name in keyof Sections]: { [Key in keyof Sections[Nam
   },
   nodes: {
     describeCluster: 'call',
+    conditions: 'call',
     listControllers: 'call',
     addController: 'call',
     replaceController: 'call',

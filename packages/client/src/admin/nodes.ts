@@ -1,4 +1,5 @@
 /** Administration of the cluster's nodes. */
+
 import type { BrokerMetadata } from '@fleetmq/gen/common/metadata';
 import { AdminService, type ControllerStatus } from '@fleetmq/gen/controller/admin';
 import type { CallBounds } from '../options/call-bounds.ts';
@@ -9,6 +10,7 @@ import type { Metadata } from '../rpc/metadata.ts';
 import type { Run } from '../rpc/or-done.ts';
 import { idRule, throttleRule } from './arguments.ts';
 import type { AdminCalls } from './calls.ts';
+import { type Condition, listConditions } from './conditions.ts';
 import type {
   AddControllerOptions,
   ClusterDescription,
@@ -26,6 +28,10 @@ export class Nodes {
     this.#calls = calls;
     this.#metadata = metadata;
     this.#clientId = calls.clientId;
+  }
+
+  conditions(given: CallBounds = {}): Promise<Condition[]> {
+    return listConditions(this.#calls, given);
   }
 
   async describeCluster(given: CallBounds = {}): Promise<ClusterDescription> {

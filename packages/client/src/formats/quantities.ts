@@ -1,5 +1,7 @@
 /** Formats sizes, counts and durations for people. */
 
+export { countOf } from '@fleetmq/shared/internal';
+
 const byteUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
 
 /** `0 B`, `1.5 KiB`, `20 GiB`. */
@@ -11,11 +13,6 @@ export function formatBytes(bytes: number | bigint): string {
     unit++;
   }
   return `${value < 10 && unit > 0 ? value.toFixed(1) : Math.round(value)} ${byteUnits[unit]}`;
-}
-
-/** `1 record`, `2 records`. */
-export function countOf(count: number | bigint, noun: string): string {
-  return `${count} ${noun}${Number(count) === 1 ? '' : 's'}`;
 }
 
 const durationUnits = [

@@ -7,7 +7,9 @@
  *
  * Pure, like `GroupCoordinator`. Only the deadlines are not stored, so a coordinator that takes over restarts them.
  */
+
 import { DomainError, formatTopicPartition } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import type { GroupLimits } from '../limits.ts';
 import { OffsetRoom } from '../offset-room.ts';
 import { decideCommit } from '../offsets.ts';
@@ -211,10 +213,10 @@ export class ClassicGroups {
     else if (bytes > bytesMax.group) limit = `${bytesMax.group} bytes per group`;
     else if (added > 0 && state.classicBytes + added > limits.offsetBytesMax) limit = 'groups.offset-bytes';
     if (limit === undefined) return;
-    throw new DomainError(
-      'LIMIT_EXCEEDED',
-      `the subscriptions and assignments of group ${groupId} would exceed ${limit}`,
-    );
+    throw new LimitExceeded(`the subscriptions and assignments of group ${groupId} would exceed ${limit}`, {
+      subject: `group ${groupId}`,
+      ...(limit === 'groups.offset-bytes' && { setting: limit, isFull: true }),
+    });
   }
 }
 

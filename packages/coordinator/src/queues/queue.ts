@@ -4,7 +4,9 @@
  * Unlike groups, a queue changes in memory first and is stored afterwards, one record per changed page. The caller must
  * therefore commit `table.changes()` before it reveals anything, and a change that could not be stored stays pending.
  */
-import { DomainError, jobErrorLengthMax, occurrenceOf } from '@fleetmq/shared';
+
+import { jobErrorLengthMax, occurrenceOf } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import { CancelledIds } from './cancelled-ids.ts';
 import type { Heap } from './heap.ts';
 import { JobIndex } from './job-index.ts';
@@ -302,7 +304,7 @@ export class Queue {
     const isUnread = fields.offset >= this.table.cursor(fields.partition) && !this.table.get(fields);
     if (Math.max(isUnread ? this.index.tombstones.size : 0, id === '' ? 0 : this.cancelledIds.size) >= tombstonesMax) {
       const text = `${tombstonesMax} cancellations are waiting for the backlog: let workers finish it, or purge the queue`;
-      throw new DomainError('LIMIT_EXCEEDED', text, { retriable: false });
+      throw new LimitExceeded(text, { retriable: false });
     }
     if (!isUnread && !this.discard(fields)) return false;
     this.cancelledIds.add(id, endOffsets);

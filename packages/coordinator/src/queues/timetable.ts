@@ -4,6 +4,7 @@
  *
  * A schedule is stored as a protobuf message: 1 ID, 2 cron, 3 time zone, 4 interval, 5 record, 6 next time, 7 planning time.
  */
+
 import {
   DomainError,
   jobResultBytesMax,
@@ -15,6 +16,7 @@ import {
   type WireReader,
   writeText,
 } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import type { JobTable } from './job-table.ts';
 import { attachmentKind, attachmentWriter } from './record-codec.ts';
 import { firstOccurrence, occurrenceAfter, type Timing } from './timing.ts';
@@ -114,7 +116,7 @@ export class Timetable {
     const bytes = others.reduce((sum, other) => sum + other.record.length, record.length);
     if (others.length < schedulesMax && bytes <= totalBytesMax) return;
     const text = `a queue can have ${schedulesMax} schedules, with 2 MiB of jobs in all: remove some, or use another queue`;
-    throw new DomainError('LIMIT_EXCEEDED', text, { retriable: false });
+    throw new LimitExceeded(text, { retriable: false });
   }
 }
 

@@ -13,7 +13,9 @@
  *
  * Pure: no I/O, clock or randomness. A rejected call throws a DomainError and changes nothing.
  */
+
 import { DomainError, formatTopicPartition } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import { assertId, type Decision } from '../requests.ts';
 import type { TransactionLimits } from './limits.ts';
 import type {
@@ -151,7 +153,7 @@ export class TransactionCoordinator {
     const { partitionsMax } = this.#limits;
     if (partitions.size + groups.size > partitionsMax) {
       const text = `the transaction of ${known.transactionalId} has reached its limit of ${partitionsMax} partitions and groups`;
-      throw new DomainError('LIMIT_EXCEEDED', text, { retriable: false });
+      throw new LimitExceeded(text, { retriable: false, subject: `transaction ${known.transactionalId}` });
     }
     return { answer: true, records: [recordOf({ ...known, phase: 'open', partitions, groups })] };
   }
@@ -285,7 +287,7 @@ export class TransactionCoordinator {
     }
     if (oldest !== undefined) return [oldest];
     const text = `all ${producersMax} transactional IDs of this coordinator have an open transaction (see transactions.per-partition)`;
-    throw new DomainError('LIMIT_EXCEEDED', text);
+    throw new LimitExceeded(text, { setting: 'transactions.per-partition', isFull: true });
   }
 
   /** Returns the producer with the caller's transactional ID, provided that its producer ID matches too. */

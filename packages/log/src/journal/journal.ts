@@ -9,6 +9,7 @@
  *
  * Sources: BookKeeper's journal, and the revoke records of ext4's.
  */
+
 import {
   type Checksum,
   type Disk,
@@ -21,6 +22,7 @@ import {
   type Timer,
   type Timers,
 } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import { corruptLog, isOutOfRoom } from '../files.ts';
 import { Serial } from '../gate.ts';
 import { type Backlog, Backlogs, writeDurably } from './backlog.ts';
@@ -217,7 +219,11 @@ export class Journal {
       backlog.end = 0;
     } catch (cause) {
       if (!isDomainError(cause) || !isOutOfRoom(cause)) throw cause;
-      throw new DomainError('LIMIT_EXCEEDED', `cannot update the journal: ${cause.message}`, { cause });
+      throw new LimitExceeded(`cannot update the journal: ${cause.message}`, {
+        cause,
+        isFull: true,
+        remedy: 'free disk space, or raise LimitNOFILE',
+      });
     }
   }
 

@@ -5,7 +5,7 @@
  * An age that spans a leader change or a clock jump can be wrong by days. That is also when batches are retried, so
  * nothing expires until the leader's clock has run without interruption for `graceMs` (P23).
  */
-import { DomainError } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import type { RecencyMap } from './recency-map.ts';
 
 /** Limits how long one append can take after a burst has aged. The following appends evict the rest. */
@@ -61,8 +61,10 @@ export function assertRoom<Key, Entry>(
   if (entries.size < aging.max || oldest === undefined) return;
   const retryAfterMs = untilEvictable(oldest, nowMs, aging);
   if (retryAfterMs <= 0) return;
-  throw new DomainError('LIMIT_EXCEEDED', `the log already tracks the maximum of ${entries.size} ${what}`, {
+  throw new LimitExceeded(`the log already tracks the maximum of ${entries.size} ${what}`, {
     retryAfterMs,
+    isFull: true,
+    remedy: `use fewer ${what}, or spread them over more partitions; old ones expire`,
   });
 }
 

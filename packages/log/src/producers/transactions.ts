@@ -9,8 +9,10 @@
  *
  * Sources: KIP-98 and Kafka's ProducerStateManager.
  */
+
 import { attribute } from '@fleetmq/record';
-import { DomainError, type WireReader, type WireWriter } from '@fleetmq/shared';
+import type { WireReader, WireWriter } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 
 export interface OpenTransaction {
   readonly producerId: bigint;
@@ -63,7 +65,11 @@ export class TransactionIndex {
     const text =
       `the log already tracks ${this.size} open and aborted transactions, and ` +
       'accepts no more until old records are deleted';
-    throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 1_000 });
+    throw new LimitExceeded(text, {
+      retryAfterMs: 1_000,
+      isFull: true,
+      remedy: "delete old records, or lower the topic's retention",
+    });
   }
 
   /** Records a batch that is in the log. */

@@ -162,9 +162,10 @@ export class Call implements RawContext {
 
   /** Ends the call, unless it has ended already. An unexpected error is logged in either case. */
   fail(thrown: unknown): void {
-    const { logger } = this.#environment;
+    const { logger, onLimit } = this.#environment;
     const error = toDomainError(thrown, logger);
     if (this.#isOver) return;
+    if (error.code === 'LIMIT_EXCEEDED') onLimit?.(error);
     this.#thrown = thrown;
     this.#end(error);
     this.#rejectStep?.(error);

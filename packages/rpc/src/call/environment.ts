@@ -1,6 +1,14 @@
 /** What all calls of one listener share, whichever transport carries them: limits, hooks and ports. */
 import type { DescMethod } from '@bufbuild/protobuf';
-import { type BufferPool, type Clock, type ErrorName, type Logger, silentLogger, type Timers } from '@fleetmq/shared';
+import {
+  type BufferPool,
+  type Clock,
+  type DomainError,
+  type ErrorName,
+  type Logger,
+  silentLogger,
+  type Timers,
+} from '@fleetmq/shared';
 import type { Gate } from './routes.ts';
 
 export interface LaneLimits {
@@ -47,11 +55,13 @@ export interface CallOptions {
   readonly gate?: Gate | undefined;
   /** The pool in which large requests are assembled. A handler may release `buffers.leaseOf(request)` when it is done. */
   readonly buffers?: BufferPool | undefined;
+  /** Called with the error of each call that fails with LIMIT_EXCEEDED, and for each connection that is refused. */
+  readonly onLimit?: ((error: DomainError) => void) | undefined;
   /** Called once per call with its outcome, for metrics. It must not throw. */
   readonly onCall?: ((observation: CallObservation) => void) | undefined;
 }
 
-export interface CallEnvironment extends Required<CallOptions> {
+export interface CallEnvironment extends Required<Omit<CallOptions, 'onLimit'>>, Pick<CallOptions, 'onLimit'> {
   readonly limits: LaneLimits;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -60,9 +70,17 @@ export interface CallEnvironment extends Required<CallOptions> {
 }
 
 export function createCallEnvironment(
-  { limits, logger = silentLogger, draining = new AbortController().signal, gate, buffers, onCall }: CallOptions,
+  {
+    limits,
+    logger = silentLogger,
+    draining = new AbortController().signal,
+    gate,
+    buffers,
+    onCall,
+    onLimit,
+  }: CallOptions,
   { clock, timers }: Pick<CallEnvironment, 'clock' | 'timers'>,
 ): CallEnvironment {
   const allLimits = { ...defaultLaneLimits, ...limits };
-  return { limits: allLimits, logger, draining, gate, buffers, onCall, clock, timers, calls: new Set() };
+  return { limits: allLimits, logger, draining, gate, buffers, onCall, onLimit, clock, timers, calls: new Set() };
 }

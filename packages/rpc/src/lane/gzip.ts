@@ -5,9 +5,11 @@
  * A process decompresses two at a time, in order, because disk I/O needs the other threads. If more than `waitingMax` are
  * queued, a call fails with LIMIT_EXCEEDED. Source: https://github.com/grpc/grpc/blob/master/doc/compression.md.
  */
+
 import { promisify } from 'node:util';
 import * as zlib from 'node:zlib';
 import { DomainError, Ring } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import { errnoOf } from '@fleetmq/shared/node';
 
 const gunzip = promisify(zlib.gunzip);
@@ -87,7 +89,7 @@ async function takeTurn(): Promise<void> {
   const turn = Promise.withResolvers<void>();
   if (!waiting.push(turn.resolve)) {
     const text = `${waiting.size} messages are queued for decompression: retry, or send uncompressed messages`;
-    throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 100 });
+    throw new LimitExceeded(text, { retryAfterMs: 100 });
   }
   await turn.promise;
 }

@@ -5,8 +5,10 @@
  * for the client has a limit: `requestTimeoutMs` for a single request, `stallMs` for a client that reads nothing, and
  * `flushMs` for the last bytes.
  */
+
 import { constants, type IncomingHttpHeaders, type OutgoingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
 import { DomainError, type Timer } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import { Call, type CallSource, cancelledByClient } from '../call/call.ts';
 import type { CallEnvironment } from '../call/environment.ts';
 import { headerReader, type RawRoute, streamsRequests } from '../call/routes.ts';
@@ -238,7 +240,12 @@ export class ServerCall implements CallSource {
   #drained(): Promise<void> {
     const { stallMs } = this.#environment.limits;
     this.#limitWait(stallMs, () => {
-      this.giveUp(new DomainError('LIMIT_EXCEEDED', `the client read nothing for ${stallMs} ms`));
+      this.giveUp(
+        new LimitExceeded(`the client read nothing for ${stallMs} ms`, {
+          setting: 'limits.stall-ms',
+          remedy: 'find the client that has stopped reading',
+        }),
+      );
     });
     return new Promise((resolve) => {
       // The function is named before it is assigned: see closed-stream.ts.

@@ -5,9 +5,11 @@
  * A watcher receives the current state and then each change. A slow watcher receives only the newest, so nothing is queued.
  * The number of watchers is limited. Spec: https://github.com/grpc/grpc/blob/master/doc/health-checking.md
  */
+
 import { Code, ConnectError } from '@connectrpc/connect';
 import { Health, HealthCheckResponse_ServingStatus } from '@fleetmq/gen/grpc/health/v1/health';
 import { DomainError } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import { type ServiceRoutes, typedRoutes } from '../call/routes.ts';
 
 export type ServingStatus = 'serving' | 'not_serving';
@@ -79,8 +81,7 @@ export function healthRoutes(state: HealthState, draining: AbortSignal, options:
       return { statuses: Object.fromEntries(statuses) };
     },
     async *watch({ service }, context) {
-      if (watchers >= watchersMax)
-        throw new DomainError('LIMIT_EXCEEDED', `too many health watches (${watchers} are open)`);
+      if (watchers >= watchersMax) throw new LimitExceeded(`too many health watches (${watchers} are open)`);
       watchers++;
       try {
         for await (const status of changes(state, service, AbortSignal.any([context.signal, draining]))) {

@@ -1,13 +1,15 @@
 /** Ties a response's share of `AnswerMemory` to its call: it is held until the bytes are sent or the call is abandoned. */
-import { type AnswerMemory, DomainError, type HeldAnswer } from '@fleetmq/shared';
+
+import type { AnswerMemory, DomainError, HeldAnswer } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import type { MetricsRegistry } from '@fleetmq/shared/node';
 import type { RawContext } from '../call/routes.ts';
 
 /** Creates the error for a call whose unread response was evicted. */
 export function notTaken(): DomainError {
-  return new DomainError(
-    'LIMIT_EXCEEDED',
+  return new LimitExceeded(
     'the client is not reading its response, and other calls need the memory (see limits.answer-bytes)',
+    { setting: 'limits.answer-bytes' },
   );
 }
 

@@ -35,6 +35,8 @@ export interface SniffingServerOptions {
   readonly kafka?: KafkaHandler | undefined;
   readonly limits?: Partial<ListenerLimits>;
   readonly logger?: Logger;
+  /** Called for each connection that is refused at the limit. */
+  readonly onLimit?: ((error: DomainError) => void) | undefined;
   /** See `Http2HalfOptions`. Default: no path. */
   readonly isRequestStream?: (path: string) => boolean;
   /** Called when the drain starts, so that long-lived streams can end gracefully. */
@@ -81,7 +83,10 @@ export function createSniffingServer(handler: NodeHandler, options: SniffingServ
   server.maxConnections = limits.connectionsMax;
   const limitLog = new LimitLog(options.logger ?? silentLogger, nodeClock);
   const full = `connections beyond ${limits.connectionsMax} are being closed (at a gateway, see limits.connections)`;
-  server.on('drop', () => limitLog.warn(full));
+  server.on('drop', () => {
+    const refusal = limitLog.refusal(full, { retryAfterMs: 0, setting: 'limits.connections', isFull: true });
+    options.onLimit?.(refusal);
+  });
   server.prependListener('connection', (socket: net.Socket) => listener.track(socket));
 
   const stopAccepting = server.close.bind(server);

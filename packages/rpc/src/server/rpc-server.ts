@@ -66,6 +66,8 @@ export interface RpcServerOptions {
   readonly buffers?: BufferPool;
   /** Called once per call with its outcome, for metrics. */
   readonly onCall?: (observation: CallObservation) => void;
+  /** Called for each call or connection that is refused at a limit. */
+  readonly onLimit?: (error: DomainError) => void;
   /** Mounts grpc.health.v1 over this state. */
   readonly health?: HealthState;
   /** Mounts server reflection over the mounted services. Default false. */
@@ -142,6 +144,7 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
     tls: options.tls,
     lane: parts.lane,
     kafka: options.kafka,
+    onLimit: options.onLimit,
     logger,
     isRequestStream: parts.isRequestStream,
     onDrain: parts.beginDrain,

@@ -5,9 +5,11 @@
  * - Pools dial every address with mutual TLS, and accept only a node whose certificate covers that address.
  * - Changed files apply to new connections. Calls in flight finish on their old ones.
  */
+
 import { X509Certificate } from 'node:crypto';
 import type { PeerCertificate } from 'node:tls';
 import type { Logger } from '@fleetmq/shared';
+import type { Finding, Subject } from '@fleetmq/shared/internal';
 import type { MetricsRegistry } from '@fleetmq/shared/node';
 import { type CommonSecuritySettings, nodeTlsFiles } from '@fleetmq/shared/node';
 import { describeNode, type NodeIdentity, nodeIdentityOf, parseCertificates } from '@fleetmq/shared/runtime/identity';
@@ -24,6 +26,19 @@ export interface TransportSecurityOptions {
   /** What the client listener serves instead of the node's certificate. Files also apply to a node without one. */
   readonly clientListener?: TlsFiles | 'plaintext' | undefined;
   readonly logger: Logger;
+}
+
+interface Validity {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+const expiryWarningMs = 14 * 86_400_000;
+
+function validityOf(pem: TlsMaterial['cert']): Validity {
+  return parseCertificates(pem)
+    .map(({ validFromDate, validToDate }) => ({ fromMs: validFromDate.getTime(), toMs: validToDate.getTime() }))
+    .reduce((first, each) => (each.toMs < first.toMs ? each : first), { fromMs: 0, toMs: Number.POSITIVE_INFINITY });
 }
 
 type Listener = 'client' | 'kafka' | 'internal';
@@ -44,6 +59,7 @@ export class TransportSecurity implements Disposable {
   readonly #servers = new Map<RpcServer, Listener>();
   /** Undefined without TLS. */
   #node: TlsMaterial | undefined;
+  #parsed = new Map<TlsMaterial['cert'], Validity>();
   #outgoing: ClientTls | undefined;
   #forClients: TlsMaterial | undefined;
 
@@ -99,13 +115,29 @@ export class TransportSecurity implements Disposable {
     );
     const help = 'When a certificate expires, in Unix time.';
     metrics.sampled({ name: 'fleetmq_certificate_expiry_time_seconds', help, labels: ['certificate'] }, () => {
-      const pems = { node: this.#node?.cert, ca: this.#node?.ca, client_listener: this.#forClients?.cert };
-      return Object.entries(pems).flatMap(([name, pem]) => {
-        if (pem === undefined) return [];
-        const times = parseCertificates(pem).map(({ validToDate }) => validToDate.getTime() / 1_000);
-        return { labels: [name], value: Math.min(...times) };
-      });
+      return this.#validities.map(({ name, toMs }) => ({ labels: [name], value: toMs / 1_000 }));
     });
+  }
+
+  /** Warns of the certificates that are about to expire. A short-lived one is normally renewed with a third of its life left. */
+  findings(node: Subject): Finding[] {
+    return this.#validities
+      .filter(({ fromMs, toMs }) => toMs - Date.now() < Math.min(expiryWarningMs, (toMs - fromMs) / 3))
+      .map(({ name, toMs }) => {
+        const message = `the ${name} certificate of ${node} is valid only until ${new Date(toMs).toISOString()}`;
+        return { code: 'CERTIFICATE_EXPIRING', key: name, message };
+      });
+  }
+
+  /** For a file with several certificates, the one that expires first. */
+  get #validities(): readonly (Validity & { readonly name: string })[] {
+    const pems = { node: this.#node?.cert, ca: this.#node?.ca, client_listener: this.#forClients?.cert };
+    const known = this.#parsed;
+    const entries = Object.entries(pems).flatMap(([name, pem]) => {
+      return pem === undefined ? [] : { name, pem, validity: known.get(pem) ?? validityOf(pem) };
+    });
+    this.#parsed = new Map(entries.map(({ pem, validity }) => [pem, validity]));
+    return entries.map(({ name, validity }) => ({ name, ...validity }));
   }
 
   [Symbol.dispose](): void {

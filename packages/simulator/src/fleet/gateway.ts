@@ -76,6 +76,8 @@ export class SimGateway {
     });
     network.listen(this.address, process, gatewayRoutes(node));
     node.start();
+    node.conditions.node = `gateway ${this.address}`;
+    node.reporter.start();
     this.#node = node;
     const transcoding = { ...nodeTranscoding, checksum: nodeChecksum };
     this.#kafka = { process, server: new KafkaServer({ node, transcoding }) };

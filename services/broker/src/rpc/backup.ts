@@ -83,14 +83,14 @@ export function backupRoutes(context: RpcContext): ServiceRoutes {
 async function statusOf({
   backup,
   config,
-  image,
   localId,
   assertServing,
 }: RpcContext): Promise<MessageInitShape<typeof GetBackupStatusResponseSchema>> {
   const { coordinator, restores } = backup;
   assertServing();
   const { url, 'restore-url': restoreUrl = '', 'interval-ms': intervalMs, 'retention-ms': retentionMs } = config.backup;
-  if (url !== undefined) await coordinator.refresh();
+  await backup.refresh();
+  const { facts } = backup;
   const restoring = {
     restoreUrl,
     coordinatorId: localId,
@@ -107,11 +107,11 @@ async function statusOf({
     retention: durationToProto(retentionMs),
     problem: backup.problem ?? '',
     held: coordinator.isHeld,
-    expiryProblem: backup.clones.problem ?? backup.expiry.problem ?? '',
+    expiryProblem: facts.expiryProblem ?? '',
     laggingPartitionCount: coordinator.lagging.length,
     laggingPartitions: coordinator.lagging.slice(0, laggingMax).map(problemMessage),
     unrestored: backup.identity.unrestored,
-    empty: image.topics().every(({ internal }) => internal),
+    empty: facts.isEmpty,
     sharesDisk: backup.sharesDisk,
   };
 }

@@ -60,7 +60,11 @@ export function consumerRoutes(context: RpcContext): ServiceRoutes {
         const reserve = isScoped(rightsOf(call)) ? 0 : 1;
         if (subscriptions.count >= withReserve(streams.subscriptionsMax, context.config.security, reserve)) {
           const text = 'too many open subscriptions (see limits.subscriptions)';
-          throw context.limitLog.refusal(text, 1_000, { subscriptions: subscriptions.count });
+          throw context.limitLog.refusal(
+            text,
+            { retryAfterMs: 1_000, setting: 'limits.subscriptions', isFull: true },
+            { subscriptions: subscriptions.count },
+          );
         }
         subscriptions.count++;
         try {

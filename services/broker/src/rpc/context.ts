@@ -3,7 +3,7 @@
 import type { ListenerName, MetadataImage } from '@fleetmq/metadata';
 import type { ControllerCalls, LatestMetadata, MetadataWatch } from '@fleetmq/metadata/link';
 import type { BufferPool, Checksum, Clock, Random, Timers } from '@fleetmq/shared';
-import type { LimitLog } from '@fleetmq/shared/internal';
+import type { Conditions, LimitLog } from '@fleetmq/shared/internal';
 import type { BrokerConfig } from '../config.ts';
 import type { FetchBounds } from '../domain/fetch.ts';
 import type { Backup } from '../shell/backup/backup.ts';
@@ -62,6 +62,7 @@ export interface RpcContext {
   readonly producerIds: ProducerIds;
   readonly fetcher: Fetcher;
   readonly limitLog: LimitLog;
+  readonly conditions: Conditions;
   readonly readerAdmission: ReaderAdmission;
   readonly recordAges: RecordAges;
   readonly groups: Groups;

@@ -117,6 +117,7 @@ export function groupCalls(context: RpcContext): GroupCalls {
         const store = () => host.call((coordinator, moment) => coordinator.commit({ ...commit, offsets }, moment));
         return transaction === undefined ? store() : groupTransactions.enlisted(request, store);
       });
+      for (const each of answers) if ('error' in each) context.conditions.noteRefusal(each.error);
       return create(CommitOffsetsResponseSchema, { offsets: answers.map(offsetToProto) });
     },
     async fetchOffsets(request, call) {

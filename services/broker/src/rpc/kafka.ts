@@ -102,6 +102,7 @@ export function kafkaGroupRoutes(context: RpcContext): ServiceRoutes {
           );
         return transaction === undefined ? commit() : groupTransactions.enlisted(request, commit);
       });
+      for (const each of results) if ('error' in each) context.conditions.noteRefusal(each.error);
       return { offsets: results.map(offsetToProto) };
     },
     async deleteClassicOffsets({ groupId, topic, partitions }) {

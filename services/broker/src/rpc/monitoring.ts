@@ -11,7 +11,7 @@ import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
 import { DomainError } from '@fleetmq/shared';
 import { intervalMs, type Traffic } from '../domain/traffic-history.ts';
-import { tieredTopics } from '../shell/monitoring/tiered-topics.ts';
+import { tieredTopics, tieringFailureOf } from '../shell/monitoring/tiered-topics.ts';
 import { topicSizes } from '../shell/monitoring/topic-sizes.ts';
 import { historyMs } from '../shell/monitoring/traffic-meter.ts';
 import type { RpcContext } from './context.ts';
@@ -19,8 +19,6 @@ import type { RpcContext } from './context.ts';
 const windowDefaultMs = 15 * 60_000;
 const pageSizeDefault = 1_000;
 const pageSizeMax = 10_000;
-/** A shorter failure of tiered storage does not make the cluster unhealthy. */
-const lastingMs = 60_000;
 
 export function monitoringRoutes({
   metrics: { traffic },
@@ -50,13 +48,12 @@ export function monitoringRoutes({
         .filter((topic) => topic > pageToken && topic.startsWith(prefix) && rights.allows('DESCRIBE', 'topic', topic))
         .sort();
       const topics = names.slice(0, Math.min(pageSize || pageSizeDefault, pageSizeMax)).map((topic) => {
-        const { remoteBytes, problem = '', failingMs = 0 } = tiered.get(topic) ?? {};
+        const status = tiered.get(topic);
         return {
           topic,
           rates: ratesToProto(traffic.ratesOf(topic)),
           sizeBytes: BigInt(sizes.get(topic) ?? 0),
-          ...(remoteBytes !== undefined && { remoteBytes: BigInt(remoteBytes) }),
-          tieringFailure: failingMs >= lastingMs ? problem : '',
+          ...(status && { remoteBytes: BigInt(status.remoteBytes), tieringFailure: tieringFailureOf(status) ?? '' }),
         };
       });
       const nextPageToken = names.length > topics.length ? (topics.at(-1)?.topic ?? '') : '';

@@ -7,6 +7,7 @@ import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { StreamingService } from '@fleetmq/gen/streaming/stream';
 import { metadataRoutes } from '@fleetmq/metadata/link';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
+import { nodeConditionRoutes } from '@fleetmq/rpc/internal';
 import { protectClientRoutes, protectInternalRoutes, topicAccessOf } from '@fleetmq/security/gate';
 import { DomainError, releaseVersion } from '@fleetmq/shared';
 import { clientFetchBounds, internalFetchBounds } from '../domain/fetch.ts';
@@ -46,7 +47,7 @@ export function brokerRoutes(node: BrokerNode, listener: 'client' | 'internal'):
   };
   return listener === 'client'
     ? protectClientRoutes(node.gate, node.logins, [...clientRoutes(context), node.logins.routes])
-    : protectInternalRoutes(node.gate, internalRoutes(context));
+    : protectInternalRoutes(node.gate, [...internalRoutes(context), conditionRoutes(node)]);
 }
 
 function clientRoutes(context: RpcContext): readonly ServiceRoutes[] {
@@ -78,6 +79,11 @@ function internalRoutes(context: RpcContext): readonly ServiceRoutes[] {
     backupRoutes(context),
     backupPeerRoutes(context),
   ];
+}
+
+/** An idle backup would not notice that its store is gone. */
+function conditionRoutes({ conditions, clock, backup }: BrokerNode): ServiceRoutes {
+  return nodeConditionRoutes({ conditions, clock, refresh: () => backup.refresh() });
 }
 
 /** These calls decode records, which brokers never do. */

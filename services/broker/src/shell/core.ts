@@ -273,7 +273,7 @@ function createProbes(
 const rebuildCheckMs = 1_000;
 
 function createMaintenance(
-  { config, clock, timers, random, logger, calls, watch, metrics }: CoreOptions,
+  { config, clock, timers, random, logger, calls, watch, metrics, conditions }: CoreOptions,
   { partitions, brokerEpoch }: Pick<HandlerDependencies, 'partitions' | 'brokerEpoch'>,
   removableEnd: RemovableEnd,
 ): Maintenance {
@@ -293,16 +293,23 @@ function createMaintenance(
     periodMs: 250,
     onChange: (kind) => metrics.isrChanges.series(kind).add(),
   });
-  const retention = new Retention({ partitions, clock, logger, removableEnd });
+  const retention = new Retention({ partitions, clock, logger, conditions, removableEnd });
   const scrubber = new Scrubber({
     partitions,
     clock,
     random,
     logger,
+    conditions,
     bytesPerTick: config.broker['scrub-bytes-per-second'],
     roundMs: config.broker['scrub-round-ms'],
     onRead: (bytes) => metrics.scrubbedBytes.add(bytes),
-    onDamage: () => metrics.scrubbedDamage.add(),
+    onDamage() {
+      metrics.scrubbedDamage.add();
+      conditions.note(
+        { code: 'CORRUPTION_FOUND', message: `broker ${localId} found corrupt data on its disk` },
+        3_600_000,
+      );
+    },
   });
   const purgatory = new Purgatory({ clock, timers, partitions });
   const rebuilding = new Alarm({
@@ -311,6 +318,7 @@ function createMaintenance(
     onRing: (nowMs) => (partitions.rebuildFailed() ? nowMs + rebuildCheckMs : Number.POSITIVE_INFINITY),
   });
   const compactor = new Compactor({
+    conditions,
     config,
     partitions,
     clock,

@@ -5,7 +5,7 @@
  * Producers are stopped first. Followers can then still copy what their leaders accepted, and groups and transactions
  * can commit for longest.
  */
-import { DomainError, type Logger } from '@fleetmq/shared';
+import { type Clock, DomainError, type ErrorName, type Logger } from '@fleetmq/shared';
 
 export interface DiskHeadroomOptions {
   readonly freeBytes: () => Promise<number>;
@@ -35,6 +35,7 @@ export class DiskHeadroom {
   #measureBelowBytes = 0;
   #measuring: Promise<void> | undefined;
   #wasFull = false;
+  #refusedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: DiskHeadroomOptions) {
     this.#options = options;
@@ -47,6 +48,17 @@ export class DiskHeadroom {
   /** The free bytes while producers are rejected, and otherwise undefined. */
   get freeBytesIfFull(): number | undefined {
     return this.#freeBytes < this.#options.headroomBytes ? Math.max(0, this.#freeBytes) : undefined;
+  }
+
+  /** Notes the result of a write. A disk can refuse writes without being measured as full, for example at a quota. */
+  onWrite(code: ErrorName | 'OK', clock: Clock): void {
+    if (code === 'OK') this.#refusedAtMs = Number.NEGATIVE_INFINITY;
+    else if (code === 'DISK_FULL' && this.freeBytesIfFull === undefined) this.#refusedAtMs = clock.monotonicMs();
+  }
+
+  /** Whether the disk itself has refused a write lately, and none has succeeded since. */
+  isRefusing(clock: Clock): boolean {
+    return clock.monotonicMs() - this.#refusedAtMs < 30_000;
   }
 
   /** Accounts for a write, or throws DISK_FULL. */

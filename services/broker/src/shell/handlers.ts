@@ -51,13 +51,13 @@ export interface HandlerDependencies {
 }
 
 export function createHandlers(options: CoreOptions, parts: HandlerDependencies): Handlers {
-  const { config, clock, timers, logger, checksum, metrics, calls, watch } = options;
+  const { config, clock, timers, logger, checksum, metrics, calls, watch, conditions } = options;
   const { partitions, budgets, serving, brokerEpoch, clusterId } = parts;
   const localId = config.node.id;
   const brokers = new BrokerCalls(watch.image, options.transportAt, parts.stopping);
   const peers = new TransactionPeers({ localId, brokers, local: () => handlers });
   const enlister = new Enlister(brokers, peers, options.latest);
-  const limitLog = new LimitLog(logger, clock);
+  const limitLog = new LimitLog(logger, clock, conditions);
   const producer = new Producer({
     conditions: new AppendConditions({
       image: watch.image,
@@ -82,8 +82,13 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
       metrics.traffic.onProduced(topic, records, bytes);
       metrics.batchesIn.add();
     },
-    onWrite: metrics.onWrite,
-    onRefused({ code, message: reason }) {
+    onWrite(code) {
+      metrics.onWrite(code);
+      budgets.disk.onWrite(code, clock);
+    },
+    onRefused(error, topic) {
+      const { code, message: reason } = error;
+      conditions.noteRefusal(error, `topic ${topic}`);
       metrics.refused.series(code).add();
       if (code === 'LIMIT_EXCEEDED') limitLog.warn('a write was refused at a limit', { reason });
     },

@@ -30,6 +30,7 @@ import {
   type Random,
   type Timers,
 } from '@fleetmq/shared';
+import { Conditions, SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
 import type { DataFolder, MetricsRegistry } from '@fleetmq/shared/node';
 import type { BrokerConfig } from '../config.ts';
 import { Alarm } from './alarm.ts';
@@ -39,9 +40,9 @@ import { DeletionGuard } from './cluster/deletion-guard.ts';
 import { createCore } from './core.ts';
 import type { Core } from './core-types.ts';
 import type { BatchInflater } from './fetch/inflater.ts';
-import { PeriodicTask } from './maintenance/periodic-task.ts';
 import { type BrokerMetrics, createBrokerMetrics, observeBroker } from './metrics.ts';
 import { MetricsHistory } from './metrics-history.ts';
+import { watchBroker } from './monitoring/broker-conditions.ts';
 import { openBrokerJournal } from './partitions/broker-journal.ts';
 import { leaveCleanMark, takeCleanMark } from './partitions/clean-marker.ts';
 import { TimedDisk } from './partitions/timed-disk.ts';
@@ -97,6 +98,7 @@ export interface BrokerNode extends Omit<Core, 'follow' | 'beginStop'>, ClientAc
   readonly metrics: BrokerMetrics;
   readonly history: MetricsHistory;
   readonly deletionGuard: DeletionGuard;
+  readonly conditions: Conditions;
   /** The number of open subscriptions across all listeners. */
   readonly subscriptions: { count: number };
   /**
@@ -136,7 +138,9 @@ export async function createBrokerNode(
   const deletionGuard = new DeletionGuard(disk, logger);
   const { journal, logDisk } = await openBrokerJournal(config, { ...ports, disk }, links.watch.image);
   const onStateChange = (state: LinkState): void => listener?.onLinkState(state);
+  const conditions = new Conditions(`broker ${config.node.id}`, ports);
   const core = createCore({
+    conditions,
     config,
     ...ports,
     ...links,
@@ -168,6 +172,8 @@ export async function createBrokerNode(
     journal,
     watch: links.watch,
   });
+  watchBroker(conditions, { ...core, config, clock, watch: links.watch, deletionGuard, subscriptions });
+  opened.use(conditions.sample(timers));
   const history = opened.use(new MetricsHistory({ clock, timers, registry: ports.metrics }));
   const parts = opened.move();
   return {
@@ -180,6 +186,7 @@ export async function createBrokerNode(
     metrics,
     history,
     deletionGuard,
+    conditions,
     subscriptions,
     ...links,
     ...core,
@@ -190,7 +197,13 @@ export async function createBrokerNode(
       core.follow();
       // Earlier heartbeats reported an older metadata version. This one puts the broker in service.
       core.link.beatSoon();
-      startMaintenance(config, ports, core, { checkpoint, deletionGuard, watch: links.watch }, parts);
+      startMaintenance(
+        config,
+        { ...ports, conditions },
+        core,
+        { checkpoint, deletionGuard, watch: links.watch },
+        parts,
+      );
       await core.link.untilInService(signal);
     },
     async beginStop({ handOver = true } = {}) {
@@ -328,7 +341,7 @@ async function joinCluster(
 /** Starts the periodic tasks, which run whether or not anything is waiting for them. */
 function startMaintenance(
   { broker }: BrokerConfig,
-  { clock, timers }: BrokerNodePorts,
+  ports: BrokerNodePorts & Supervision,
   core: Core,
   {
     checkpoint: save,
@@ -338,7 +351,8 @@ function startMaintenance(
   parts: AsyncDisposableStack,
 ): void {
   const { retention, compactor, scrubber } = core;
-  const checkpoint = new PeriodicTask(save);
+  const { clock, timers } = ports;
+  const checkpoint = new SupervisedTask({ ...ports, name: 'checkpointing' }, save);
   parts.defer(() => checkpoint.stop());
   parts.defer(() => retention.stop());
   parts.defer(() => compactor.stop());

@@ -1,5 +1,5 @@
 /** Counts the cluster's unhealthy partitions. */
-import { noBroker, replicationFactorOf } from '@fleetmq/metadata';
+import { noBroker, type PartitionImage, replicationFactorOf } from '@fleetmq/metadata';
 import { MinInsync } from './min-insync.ts';
 import type { MetadataView } from './view.ts';
 
@@ -29,12 +29,12 @@ export function partitionHealth(view: Pick<MetadataView, 'topics' | 'partitions'
 export function countBelowMinInsync(view: MetadataView): number {
   const minimum = new MinInsync(view);
   const partitions = view.topics().flatMap(({ topicId }) => view.partitions(topicId));
-  return partitions.filter((each) => {
-    const {
-      leaderId,
-      replicas,
-      inSyncReplicas: { length },
-    } = each;
-    return leaderId !== noBroker && length < replicas.length && length < minimum.of(each);
-  }).length;
+  return partitions.filter((each) => isBelowMinInsync(each, minimum)).length;
+}
+
+export function isBelowMinInsync(partition: PartitionImage, minimum: MinInsync): boolean {
+  const { leaderId, replicas, inSyncReplicas } = partition;
+  return (
+    leaderId !== noBroker && inSyncReplicas.length < replicas.length && inSyncReplicas.length < minimum.of(partition)
+  );
 }

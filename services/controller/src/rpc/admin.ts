@@ -20,7 +20,6 @@ import {
   ListFeaturesResponseSchema,
   RemoveControllerResponseSchema,
   ReplaceControllerResponseSchema,
-  SlowBrokerSchema,
   StartReassignmentResponseSchema,
   TransferControllerResponseSchema,
   UpdateFeaturesResponseSchema,
@@ -31,6 +30,7 @@ import { DomainError } from '@fleetmq/shared';
 import type { TopicAnswer } from '../domain/view.ts';
 import type { BrokerRemoval } from '../shell/metadata/broker-removal.ts';
 import type { BrokerSessions } from '../shell/metadata/broker-sessions.ts';
+import { clusterDescription } from '../shell/metadata/cluster-description.ts';
 import type { FeatureAdmin } from '../shell/metadata/feature-admin.ts';
 import type { LeaderAdmin } from '../shell/metadata/leader-admin.ts';
 import type { ReassignmentAdmin } from '../shell/metadata/reassignment-admin.ts';
@@ -48,13 +48,7 @@ import {
   topicConfigToProto,
 } from '../wire/admin.ts';
 import { throttleFromProto, toMap } from '../wire/commands.ts';
-import {
-  controllersToProto,
-  describeCluster,
-  type FailedOnBroker,
-  failedReplicasToProto,
-  type NodeDisk,
-} from '../wire/describe-cluster.ts';
+import { controllersToProto, type FailedOnBroker, failedReplicasToProto } from '../wire/describe-cluster.ts';
 import { featuresToProto } from '../wire/features.ts';
 import { electedLeaderToProto, leaderChoiceFromProto } from '../wire/leaders.ts';
 import { listReassignments, plannedMoveToProto, wishFromProto } from '../wire/reassignments.ts';
@@ -84,23 +78,8 @@ type ControllerCalls = Pick<
   'listControllers' | 'addController' | 'removeController' | 'transferController' | 'replaceController'
 >;
 
-/** Only the leader responds to DescribeCluster, so the reserve is the leader's. */
-function disksOf({ image, sessions, quorum, reserve }: AdminRoutesOptions): NodeDisk[] {
-  const leaderId = quorum.report().members.find(({ isLeader }) => isLeader)?.controllerId ?? 0;
-  const brokers = image()
-    .brokers()
-    .map(
-      (broker): NodeDisk => ({
-        role: 'broker',
-        nodeId: broker.brokerId,
-        freeBytesIfFull: sessions.freeBytesIfFull(broker),
-      }),
-    );
-  return [{ role: 'controller', nodeId: leaderId, freeBytesIfFull: reserve.freeBytesIfFull }, ...brokers];
-}
-
 export function adminRoutes(options: AdminRoutesOptions): ServiceRoutes {
-  const { image, topics, sessions, reads, quorum } = options;
+  const { image, topics, sessions, reads } = options;
   return typedRoutes(AdminService, {
     async createTopic(request, { signal }) {
       const answer = await topics.guard.run(request, signal, () =>
@@ -145,13 +124,7 @@ export function adminRoutes(options: AdminRoutesOptions): ServiceRoutes {
     },
     async describeCluster(_request, { signal }) {
       await reads.read(signal);
-      return {
-        ...describeCluster(image(), quorum.report(), sessions.failedReplicas(), disksOf(options)),
-        lostMetadata: options.proposals.suspension?.message ?? '',
-        deletionPausedBrokers: sessions.deletionPaused(),
-        slowDiskBrokers: sessions.slow.withSlowDisks(),
-        slowBrokers: sessions.slow.list().map((each) => create(SlowBrokerSchema, each)),
-      };
+      return clusterDescription(options);
     },
     ...clusterConfigCalls(options),
     ...brokerCalls(options),

@@ -1,6 +1,7 @@
 /** The routes on a controller's internal listener. */
 
 import type { ServiceRoutes } from '@fleetmq/rpc';
+import { nodeConditionRoutes } from '@fleetmq/rpc/internal';
 import { protectInternalRoutes } from '@fleetmq/security/gate';
 import type { ControllerConfig } from '../config.ts';
 import type { ControllerNode } from '../shell/node.ts';
@@ -29,6 +30,11 @@ export function controllerRoutes(
     }),
     adminRoutes({ ...node, image }),
     replicationRoutes({ ...node, image }),
+    nodeConditionRoutes({
+      ...node,
+      ledControllerIds: () =>
+        node.leadership.isReady ? node.quorum.report().members.map(({ controllerId }) => controllerId) : [],
+    }),
   ];
   return protectInternalRoutes(node.gate, routes.map(onLane));
 }

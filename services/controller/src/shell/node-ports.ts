@@ -1,8 +1,10 @@
 /** The ports that a controller node depends on, and the context that its startup steps share. */
+
 import type { Transport } from '@connectrpc/connect';
 import type { RaftOptions } from '@fleetmq/raft';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import type { Checksum, Clock, Logger, Random, Timers } from '@fleetmq/shared';
+import type { Conditions } from '@fleetmq/shared/internal';
 import type { DataFolder } from '@fleetmq/shared/node';
 import type { ControllerConfig } from '../config.ts';
 import type { PeerAddress } from '../domain/peers.ts';
@@ -37,6 +39,7 @@ export interface Start {
   readonly folder: DataFolder;
   readonly endpoints: ReadonlyMap<number, PeerAddress>;
   readonly ports: NodePorts;
+  readonly conditions: Conditions;
   /** The resources opened so far, which are closed in reverse order. */
   readonly opened: AsyncDisposableStack;
 }

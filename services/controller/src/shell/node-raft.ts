@@ -34,7 +34,9 @@ export async function openStorage({
   endpoints,
   ports,
   opened,
-}: Omit<Start, 'ports'> & { readonly ports: Pick<NodePorts, 'checksum' | 'logger'> }): Promise<DiskRaftStorage> {
+}: Omit<Start, 'ports' | 'conditions'> & {
+  readonly ports: Pick<NodePorts, 'checksum' | 'logger'>;
+}): Promise<DiskRaftStorage> {
   const storage = await DiskRaftStorage.open({
     disk: folder.disk,
     folder: 'raft',

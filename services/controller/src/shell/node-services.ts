@@ -124,7 +124,11 @@ function createFeed({ config, ports }: Start, stateMachine: StateMachine, raft: 
   });
 }
 
-function maintainSecurity({ config, ports, opened }: Start, stateMachine: StateMachine, raft: RaftParts): void {
+function maintainSecurity(
+  { config, ports, conditions, opened }: Start,
+  stateMachine: StateMachine,
+  raft: RaftParts,
+): void {
   const { mode, bootstrap } = config.security;
   const file = bootstrap['password-file'];
   if (bootstrap.reset && file === undefined) {
@@ -133,6 +137,7 @@ function maintainSecurity({ config, ports, opened }: Start, stateMachine: StateM
   if (mode === 'open' && file === undefined) return;
   const maintenance = new SecurityMaintenance({
     ...ports,
+    conditions,
     stateMachine,
     leadership: raft.leadership,
     proposals: raft.proposals,

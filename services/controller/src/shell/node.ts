@@ -6,10 +6,12 @@
 
 import { memberIds } from '@fleetmq/raft';
 import { AccessGate } from '@fleetmq/security/gate';
-import { DomainError } from '@fleetmq/shared';
+import { type Clock, DomainError } from '@fleetmq/shared';
+import { Conditions } from '@fleetmq/shared/internal';
 import type { DataFolder } from '@fleetmq/shared/node';
 import type { ControllerConfig } from '../config.ts';
 import type { PeerAddress } from '../domain/peers.ts';
+import { watchController } from './metadata/controller-conditions.ts';
 import { StateMachine } from './metadata/state-machine.ts';
 import type { NodePorts, Start } from './node-ports.ts';
 import { createRaft, openStorage, type RaftParts } from './node-raft.ts';
@@ -25,6 +27,8 @@ export interface ControllerNode extends AsyncDisposable, RaftParts, ServiceParts
   readonly storage: DiskRaftStorage;
   readonly stateMachine: StateMachine;
   readonly gate: AccessGate;
+  readonly clock: Clock;
+  readonly conditions: Conditions;
   /** Starts participating in Raft. Call this once, after the listeners are open. */
   start(): void;
 }
@@ -36,7 +40,8 @@ export async function createNode(
   ports: NodePorts,
 ): Promise<ControllerNode> {
   await using opened = new AsyncDisposableStack();
-  const start: Start = { config, folder, endpoints, ports, opened };
+  const conditions = new Conditions(`controller ${config.node.id}`, ports);
+  const start: Start = { config, folder, endpoints, ports, conditions, opened };
   const storage = await openStorage(start);
   const stateMachine = new StateMachine(storage.currentSnapshot());
   requireKnown(storage, new AddressBook(endpoints, stateMachine.membership));
@@ -70,12 +75,16 @@ export async function createNode(
   clusterName.check();
   raft.memberStatus.check();
   const gate = opened.use(new AccessGate({ ...ports, mode: config.security.mode, metadata: () => stateMachine.image }));
+  watchController(conditions, { ...raft, ...services, config, image: () => stateMachine.image });
+  opened.use(conditions.sample(ports.timers));
   const parts = opened.move();
   return {
     controllerId: config.node.id,
     storage,
     stateMachine,
     gate,
+    clock: ports.clock,
+    conditions,
     ...raft,
     ...services,
     start: () => raft.driver.start(),

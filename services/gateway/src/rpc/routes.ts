@@ -5,11 +5,13 @@ import { metadataRoutes } from '@fleetmq/metadata/link';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { protectClientRoutes, topicAccessOf } from '@fleetmq/security/gate';
 import { releaseVersion } from '@fleetmq/shared';
+import { ConditionCollector } from '../shell/conditions/collect.ts';
 import type { GatewayNode } from '../shell/node.ts';
 import { ScopedLimits } from '../shell/scoped-limits.ts';
 import { fetchBounds } from '../wire/fetch.ts';
 import { adminRoutes } from './admin.ts';
 import { backupRoutes } from './backup.ts';
+import { conditionRoutes } from './conditions.ts';
 import { consumerRoutes } from './consumer.ts';
 import { keyRoutes } from './keys.ts';
 import { messageRoutes } from './messages.ts';
@@ -41,12 +43,14 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
     typedRoutes(MetadataService, metadataRoutes({ ...metadata, gatewayClock: ports.clock })),
     queueRoutes({ ...ports, ...node, bounds }),
     monitoringRoutes(node.upstreams),
+    conditionRoutes(new ConditionCollector({ ...ports, ...node, incarnationId: node.reporter.incarnationId })),
     backupRoutes(node.upstreams),
     adminRoutes(node),
     streamingRoutes(node),
     node.logins.routes,
   ];
   const scopedLimits = new ScopedLimits(config, node.limitLog);
+  node.conditions.watch(() => scopedLimits.findings(node.conditions.node));
   return protectClientRoutes(
     node.gate,
     node.logins,

@@ -34,7 +34,8 @@ export class Answers {
     const budget = (name: string): Budget => {
       const memory = new AnswerMemory(options);
       const text = `the gateway's ${name} is full of unread responses (see limits.answer-bytes)`;
-      const noRoom = (): DomainError => options.limitLog.refusal(text, 100, { bytes: memory.bytes });
+      const noRoom = (): DomainError =>
+        options.limitLog.refusal(text, { retryAfterMs: 100, setting: 'limits.answer-bytes' }, { bytes: memory.bytes });
       return { memory, queue: new AnswerQueue(memory, options.timers), noRoom };
     };
     this.#general = budget('response buffer');

@@ -1,5 +1,5 @@
 /** Limits how many of something are in use, for each key. */
-import type { LimitLog } from '@fleetmq/shared/internal';
+import { type Finding, type LimitLog, nearCapacity, type Subject } from '@fleetmq/shared/internal';
 
 const retryAfterMs = 1_000;
 
@@ -7,19 +7,29 @@ export class CountLimit {
   readonly #log: LimitLog;
   readonly #max: number;
   readonly #text: string;
+  readonly #what: string;
+  readonly #setting: string;
   readonly #counts = new Map<string | undefined, number>();
 
-  /** `source` names the setting. */
-  constructor(log: LimitLog, max: number, what: string, source: string) {
+  constructor(log: LimitLog, max: number, what: string, setting: string) {
+    this.#what = what;
+    this.#setting = setting;
     this.#log = log;
     this.#max = Math.max(1, Math.floor(max));
-    this.#text = `the gateway is at its limit of ${this.#max} ${what} (${source})`;
+    this.#text = `the gateway is at its limit of ${this.#max} ${what} (see ${setting})`;
+  }
+
+  /** Warns of the count that has no key, which all callers share. */
+  findings(node: Subject): Finding[] {
+    const used = this.#counts.get(undefined) ?? 0;
+    return nearCapacity(node, { used, max: this.#max, what: this.#what, setting: this.#setting });
   }
 
   /** Returns the release, which must be called once. Throws LIMIT_EXCEEDED. */
   take(key?: string): () => void {
     const count = this.#counts.get(key) ?? 0;
-    if (count >= this.#max) throw this.#log.refusal(this.#text, retryAfterMs, { for: key });
+    const limit = { retryAfterMs, setting: this.#setting, isFull: key === undefined };
+    if (count >= this.#max) throw this.#log.refusal(this.#text, limit, { for: key });
     this.#counts.set(key, count + 1);
     return () => {
       const left = (this.#counts.get(key) as number) - 1;

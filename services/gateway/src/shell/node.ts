@@ -18,10 +18,11 @@ import type { LaneTransport } from '@fleetmq/rpc';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import { type ClientAccess, type ClientAccessDeps, createClientAccess } from '@fleetmq/security/gate';
 import type { BufferPool, Checksum, Clock, Logger, Random, Timers } from '@fleetmq/shared';
-import { LimitLog } from '@fleetmq/shared/internal';
+import { Conditions, LimitLog, nearCapacity } from '@fleetmq/shared/internal';
 import type { OnWrite } from '@fleetmq/shared/node';
 import type { GatewayConfig } from '../config.ts';
 import { Answers } from './answers.ts';
+import { ConditionReporter } from './conditions/reporter.ts';
 import { CallShare } from './end-users/call-share.ts';
 import { EndUserJobs } from './end-users/jobs.ts';
 import { KeyFeeds } from './keys/key-feeds.ts';
@@ -55,6 +56,8 @@ export interface GatewayNodePorts extends Pick<ClientAccessDeps, 'deriveCredenti
   readonly onWrite?: OnWrite | undefined;
   /** See MetadataWatchOptions. */
   readonly onOtherCluster?: MetadataWatchOptions['onOtherCluster'];
+  /** By default, the node creates its own. */
+  readonly conditions?: Conditions | undefined;
   /** See ServiceContext. */
   readonly assertWritable?: (() => void) | undefined;
 }
@@ -71,6 +74,8 @@ export interface GatewayNode extends ClientAccess, AsyncDisposable {
   readonly multiplexer: ProduceMultiplexer;
   readonly answers: Answers;
   readonly limitLog: LimitLog;
+  readonly conditions: Conditions;
+  readonly reporter: ConditionReporter;
   readonly queries: Queries;
   readonly keys: KeyFeeds;
   readonly endUserWrites: CallShare;
@@ -105,7 +110,11 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     latest,
     servesEndUsers: true,
   });
-  const limitLog = new LimitLog(logger, clock);
+  const { conditions = new Conditions('gateway starting', ports) } = ports;
+  conditions.watch(() => watch.findings(conditions.node));
+  const sampling = conditions.sample(timers);
+  const reporter = new ConditionReporter({ ...ports, conditions, watch });
+  const limitLog = new LimitLog(logger, clock, conditions);
   const answers = new Answers({
     bytesMax: config.limits['answer-bytes'],
     patienceMs: config.limits['answer-patience-ms'],
@@ -119,6 +128,9 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
   const loads = new Loads({ ...ports, later, upstreams, settings: config.load });
   const multiplexer = new ProduceMultiplexer(upstreams);
   const callsMax = config.limits['calls-per-broker'];
+  const queries = new Queries({ ...ports, settings: config.query, upstreams, watch, gate });
+  const capacity = { max: config.query.concurrent, what: 'open queries', setting: 'query.concurrent' };
+  conditions.watch(() => nearCapacity(conditions.node, { ...capacity, used: queries.count }));
   const refusedTopics = new RefusedTopics();
   watch.onChange((events) => {
     for (const event of events) if (event.kind === 'topic-changed') refusedTopics.forget(event.topic.name);
@@ -133,8 +145,10 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     logins,
     answers,
     limitLog,
+    conditions,
+    reporter,
     upstreams,
-    queries: new Queries({ ...ports, settings: config.query, upstreams, watch, gate }),
+    queries,
     multiplexer,
     sharedUpstreams: new SharedUpstreams({ upstreams, limitLog, config, later }),
     keys,
@@ -144,12 +158,13 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     refusedTopics,
     start: () => watch.start(),
     whenReady: (signal) => watch.waitForVersion(1, signal),
-    [Symbol.asyncDispose]() {
+    async [Symbol.asyncDispose]() {
+      sampling[Symbol.dispose]();
       keys[Symbol.dispose]();
       loads[Symbol.dispose]();
       multiplexer[Symbol.dispose]();
       gate[Symbol.dispose]();
-      return watch.stop();
+      await Promise.all([reporter.stop(), watch.stop()]);
     },
   };
 }

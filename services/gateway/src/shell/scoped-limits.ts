@@ -11,7 +11,7 @@ import type { GateCall, PeerConnection, ServiceRoutes } from '@fleetmq/rpc';
 import { retireConnection, whenClosed } from '@fleetmq/rpc/internal';
 import { callerOf, gateCallOf, type Handler, streamsResponses, wrapHandlers } from '@fleetmq/security/gate';
 import { ownerOf } from '@fleetmq/security/internal';
-import type { LimitLog } from '@fleetmq/shared/internal';
+import type { Finding, LimitLog, Subject } from '@fleetmq/shared/internal';
 import type { GatewayConfig } from '../config.ts';
 import { CountLimit } from './count-limit.ts';
 
@@ -28,18 +28,23 @@ export class ScopedLimits {
   readonly #calls: Readonly<Record<'scoped' | 'subject' | 'subjectStreams', CountLimit>>;
 
   constructor({ limits }: GatewayConfig, log: LimitLog) {
-    const limit = (max: number, what: string, source: string) => new CountLimit(log, max, what, source);
+    const limit = (max: number, what: string, setting: string) => new CountLimit(log, max, what, setting);
     const { connections, 'end-user-connections': endUsers, 'calls-per-subject': perSubject } = limits;
     this.#connections = {
-      scoped: limit(connections, 'connections of scoped tokens', 'see limits.connections'),
-      endUsers: limit(endUsers, 'connections of end users', 'see limits.end-user-connections'),
-      subject: limit(perSubject, 'connections of one subject', 'see limits.calls-per-subject'),
+      scoped: limit(connections, 'connections of scoped tokens', 'limits.connections'),
+      endUsers: limit(endUsers, 'connections of end users', 'limits.end-user-connections'),
+      subject: limit(perSubject, 'connections of one subject', 'limits.calls-per-subject'),
     };
     this.#calls = {
-      scoped: limit(limits['calls-per-broker'], 'open calls of scoped tokens', 'see limits.calls-per-broker'),
-      subject: limit(perSubject, 'open calls of one subject', 'see limits.calls-per-subject'),
-      subjectStreams: limit(perSubject, 'open streams of one subject', 'see limits.calls-per-subject'),
+      scoped: limit(limits['calls-per-broker'], 'open calls of scoped tokens', 'limits.calls-per-broker'),
+      subject: limit(perSubject, 'open calls of one subject', 'limits.calls-per-subject'),
+      subjectStreams: limit(perSubject, 'open streams of one subject', 'limits.calls-per-subject'),
     };
+  }
+
+  findings(node: Subject): Finding[] {
+    const { scoped, endUsers } = this.#connections;
+    return [scoped, endUsers, this.#calls.scoped].flatMap((limit) => limit.findings(node));
   }
 
   /** The result belongs behind the gate, which identifies the caller. */

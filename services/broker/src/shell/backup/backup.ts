@@ -2,6 +2,7 @@
  * Wires a broker's parts of the backup together (docs/internals/backup.md). Every broker uploads and restores the
  * partitions that it leads, and one of them also coordinates.
  */
+
 import { backupCoordinatorOf, backupHistoryLevel, backupLevel, hasLevel, requireLevel } from '@fleetmq/metadata';
 import type { ControllerCalls, MetadataWatch } from '@fleetmq/metadata/link';
 import {
@@ -15,6 +16,7 @@ import {
   type Random,
   type Timers,
 } from '@fleetmq/shared';
+import type { BackupFacts } from '@fleetmq/shared/internal';
 import type { MetricsRegistry } from '@fleetmq/shared/node';
 import type { BrokerConfig } from '../../config.ts';
 import type { ClaimState } from '../../domain/backup/claims.ts';
@@ -206,6 +208,29 @@ export class Backup implements AsyncDisposable {
     const isSilent = (this.#store?.silentMs() ?? 0) >= silenceMaxMs;
     const silence = `${this.#options.storeName} has not responded for over ${silenceMaxMs / 1_000} s`;
     return this.#lease?.problem ?? (isSilent ? silence : this.coordinator.problem);
+  }
+
+  /** Only the coordinator's are complete. */
+  get facts(): BackupFacts {
+    const { coordinator, restores } = this;
+    return {
+      problem: this.problem,
+      expiryProblem: this.clones.problem ?? this.expiry.problem,
+      unrestored: this.identity.unrestored || undefined,
+      isEmpty: this.#options.watch.image.topics().every(({ internal }) => internal),
+      lagMs: this.lagMs,
+      intervalMs: this.#options.intervalMs,
+      backupTimeMs: this.#backupTimeMs || undefined,
+      restoreIds: restores.unfinished,
+      blockedRestoreIds: [...restores.blocked],
+      laggingPartitionCount: coordinator.lagging.length,
+      laggingPartitions: coordinator.lagging,
+    };
+  }
+
+  /** Has an idle backup check its store, so that its status is not outdated. It takes at most a second. */
+  async refresh(): Promise<void> {
+    if (this.isOn) await this.coordinator.refresh();
   }
 
   /** Call it once the metadata has caught up. */

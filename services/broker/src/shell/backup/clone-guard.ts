@@ -2,21 +2,22 @@
  * Stops expiry while another copy of the cluster may need the remote logs, which are an only copy. It never stops the
  * backup, and makes no requests for a cluster that does not use tiered storage. See docs/internals/tiered-storage.md.
  */
+
 import { LocationNoteSchema } from '@fleetmq/gen/broker/archive';
 import { hasLevel, isTiered, tieringLevel } from '@fleetmq/metadata';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import { DomainError, isDomainError } from '@fleetmq/shared';
+import { SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
 import { type Heartbeat, mayBeRunning, silenceMs } from '../../domain/backup/heartbeats.ts';
 import { afterStart, awaitsHeartbeat, hasShortenedRetention, type Relocation } from '../../domain/backup/relocation.ts';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
 import { parseRemoteDirectory } from '../../domain/tiering/names.ts';
 import { fromPlain, toPlain } from '../../wire/backup/numbers.ts';
-import { PeriodicTask } from '../maintenance/periodic-task.ts';
 import { ignoreDomainError } from './best-effort.ts';
 import { Heartbeats, type HeartbeatsOptions } from './heartbeats.ts';
 import { idlePeriodMs } from './rounds.ts';
 
-export interface CloneGuardOptions extends HeartbeatsOptions {
+export interface CloneGuardOptions extends HeartbeatsOptions, Pick<Supervision, 'conditions'> {
   readonly watch: MetadataWatch;
   /** See `BackupPorts`. */
   readonly location?: (() => Promise<string>) | undefined;
@@ -27,8 +28,9 @@ export interface CloneGuardOptions extends HeartbeatsOptions {
 const reclaimAdvice =
   'Once every other copy has been discarded or has a backup.url of its own, run "fleetmq backup resume --reclaim" on the cluster that keeps this store';
 
-/** The coordinator ticks it after every round, even while the backup is held. */
-export class CloneGuard extends PeriodicTask {
+/** The coordinator ticks its task after every round, even while the backup is held. */
+export class CloneGuard {
+  readonly task: SupervisedTask;
   readonly #options: CloneGuardOptions;
   readonly #heartbeats: Heartbeats;
   readonly #wall: BoundedWall;
@@ -41,11 +43,10 @@ export class CloneGuard extends PeriodicTask {
   #hasRemoteLogs = false;
   /** Since when every listing has shown another copy. Its silence before that may be due to an outage of the store. */
   #watchedSinceMs: number | undefined;
-  #isFailing = false;
   #dueAtMs = 0;
 
   constructor(options: CloneGuardOptions) {
-    super(() => this.#beat());
+    this.task = new SupervisedTask({ ...options, name: 'writing heartbeats to the backup store' }, () => this.#beat());
     this.#options = options;
     this.#heartbeats = new Heartbeats(options);
     this.#wall = new BoundedWall(options.clock);
@@ -127,18 +128,15 @@ export class CloneGuard extends PeriodicTask {
   }
 
   async #beat(): Promise<void> {
-    const { clock, logger, signal } = this.#options;
+    const { clock } = this.#options;
     if (clock.monotonicMs() < this.#dueAtMs || !this.#isNeeded) return;
     // Ticks are an interval apart, so waiting for the whole period would often miss one.
     this.#dueAtMs = clock.monotonicMs() + this.#periodMs - this.#options.intervalMs / 2;
     try {
       await this.#heartbeats.renew(await this.#list(), this.#periodMs);
-      this.#isFailing = false;
     } catch (error) {
-      if (!isDomainError(error)) throw error;
-      if (!this.#isFailing && !signal.aborted)
-        logger.warn({ reason: error.message }, 'could not write a heartbeat to the backup store');
-      [this.#isFailing, this.#dueAtMs] = [true, 0];
+      this.#dueAtMs = 0;
+      throw error;
     }
   }
 

@@ -2,8 +2,10 @@
  * The backup coordinator, which runs on the broker in service with the lowest ID. It decides when a round runs, keeps
  * what went wrong for the status, and serves the callers that wait for a round.
  */
+
 import { backupCoordinatorOf } from '@fleetmq/metadata';
 import { backoffMs, DomainError, isDomainError, pause, type Random, whenAborted } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import { ignoreDomainError, withDeadline } from './best-effort.ts';
 import type { CloneGuard } from './clone-guard.ts';
 import { BackupHeld } from './continuity.ts';
@@ -72,7 +74,7 @@ export class BackupCoordinator {
       this.#isUrgent = false;
       result = this.isCoordinator ? await this.#tryRound(waiters) : this.#resign();
       this.#failures = result?.outcome === 'failed' ? this.#failures + 1 : 0;
-      if (result !== undefined) clones.tick();
+      if (result !== undefined) clones.task.tick();
       // A full store accepts no point until its old objects are gone, so this does not wait for a round to succeed.
       if (result !== undefined && !this.isHeld) expiry.tick();
       for (const { resolve } of waiters) resolve(result);
@@ -87,7 +89,7 @@ export class BackupCoordinator {
     }
     stopWatching();
     for (const { resolve } of this.#waiters) resolve(undefined);
-    await Promise.all([expiry.stop(), clones.stop()]);
+    await Promise.all([expiry.stop(), clones.task.stop()]);
   }
 
   /**
@@ -155,8 +157,7 @@ export class BackupCoordinator {
   /** Returns the result of the first round that starts after the call. */
   async #nextRound(demand: Demand, isUrgent: boolean, signal: AbortSignal): Promise<RoundResult> {
     for (const each of [signal, this.#options.signal]) each.throwIfAborted();
-    if (this.#waiters.size >= waitersMax)
-      throw new DomainError('LIMIT_EXCEEDED', 'too many calls are waiting for the backup');
+    if (this.#waiters.size >= waitersMax) throw new LimitExceeded('too many calls are waiting for the backup');
     const { promise, resolve, reject } = Promise.withResolvers<RoundResult | undefined>();
     const waiter = { demand, resolve };
     const unsubscribe = whenAborted(signal, () => reject(signal.reason));
@@ -209,6 +210,7 @@ export class BackupCoordinator {
 
   #resign(): undefined {
     this.#rounds.reset();
+    this.#options.clones.task.reset();
     [this.problem, this.isHeld, this.lagging] = [undefined, false, []];
   }
 }

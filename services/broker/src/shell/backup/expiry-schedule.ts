@@ -1,8 +1,9 @@
-/** Decides when expired objects are deleted, and keeps the last failure for the status. */
+/** Decides when expired objects are deleted. The backup's status reports its `problem`. */
+
 import type { MetadataWatch } from '@fleetmq/metadata/link';
-import { type Clock, isDomainError, type Logger } from '@fleetmq/shared';
+import type { Clock, Logger } from '@fleetmq/shared';
+import { SupervisedTask } from '@fleetmq/shared/internal';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
-import { PeriodicTask } from '../maintenance/periodic-task.ts';
 import type { Archive } from './archive.ts';
 import type { CloneGuard } from './clone-guard.ts';
 import { expire } from './expiry.ts';
@@ -20,44 +21,38 @@ export interface ExpiryScheduleOptions {
   readonly signal: AbortSignal;
 }
 
-const periodMaxMs = 3_600_000;
+function periodMsOf({ retentionMs }: ExpiryScheduleOptions): number {
+  return Math.min(retentionMs / 4, 3_600_000);
+}
 
-export class ExpirySchedule extends PeriodicTask {
-  /** Why the last attempt failed, or undefined. */
-  problem: string | undefined;
+export class ExpirySchedule extends SupervisedTask {
   readonly #options: ExpiryScheduleOptions;
   readonly #wall: BoundedWall;
   #dueAtMs = 0;
-  #failures = 0;
 
   constructor(options: ExpiryScheduleOptions) {
-    super(() => this.#run());
+    const { clock, logger } = options;
+    const backoff = { baseMs: options.intervalMs, maxMs: periodMsOf(options) };
+    // A large store takes long to list, and the backup notices one that is silent.
+    const stallMs = Number.POSITIVE_INFINITY;
+    super({ clock, logger, name: 'deleting expired backup objects', backoff, stallMs }, () => this.#run());
     this.#options = options;
     this.#wall = new BoundedWall(options.clock);
   }
 
   /** Call this when the store works again, so that a failure during its outage is not reported any longer. */
   retry(): void {
-    if (this.problem !== undefined) [this.problem, this.#failures, this.#dueAtMs] = [undefined, 0, 0];
+    this.reset();
   }
 
   async #run(): Promise<void> {
-    const { watch, clock, intervalMs, retentionMs, logger, signal } = this.#options;
+    const { watch, clock } = this.#options;
     const nowMs = this.#wall.earliestMs();
     // A restore may need the oldest objects.
     if (clock.monotonicMs() < this.#dueAtMs || watch.image.topics().some(({ restoreId }) => restoreId !== undefined))
       return;
-    let delayMs = Math.min(retentionMs / 4, periodMaxMs);
-    try {
-      await this.#expire(nowMs);
-      [this.problem, this.#failures] = [undefined, 0];
-    } catch (error) {
-      if (!isDomainError(error)) throw error;
-      if (!signal.aborted) logger.warn({ reason: error.message }, 'could not delete expired backup objects');
-      this.problem = error.message;
-      delayMs = Math.min(delayMs, intervalMs * 2 ** this.#failures++);
-    }
-    this.#dueAtMs = clock.monotonicMs() + delayMs;
+    await this.#expire(nowMs);
+    this.#dueAtMs = clock.monotonicMs() + periodMsOf(this.#options);
   }
 
   async #expire(nowMs: number): Promise<void> {

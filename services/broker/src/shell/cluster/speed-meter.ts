@@ -2,9 +2,10 @@
  * Measures the broker's disk, network and load once per heartbeat interval, for the controllers to compare. A busy event
  * loop lengthens every measurement, so its delay is subtracted.
  */
+
 import type { MetadataImage } from '@fleetmq/metadata';
-import { type BrokerId, type Clock, isDomainError, type Timer, type Timers } from '@fleetmq/shared';
-import { PeriodicTask } from '../maintenance/periodic-task.ts';
+import { type BrokerId, type Clock, isDomainError, silentLogger, type Timer, type Timers } from '@fleetmq/shared';
+import { SupervisedTask } from '@fleetmq/shared/internal';
 import type { TimedDisk } from '../partitions/timed-disk.ts';
 import type { PeerProbes } from './peer-probes.ts';
 
@@ -34,7 +35,7 @@ const loadWindowMs = 3_000;
 
 export class SpeedMeter implements AsyncDisposable {
   readonly #options: SpeedMeterOptions;
-  readonly #probe = new PeriodicTask(() => this.#writeProbe());
+  readonly #probe: SupervisedTask;
   #timer: Timer | undefined;
   #speed: Speed | undefined;
   #bytes = 0;
@@ -44,6 +45,9 @@ export class SpeedMeter implements AsyncDisposable {
 
   constructor(options: SpeedMeterOptions) {
     this.#options = options;
+    this.#probe = new SupervisedTask({ clock: options.clock, logger: silentLogger, name: 'the disk probe' }, () =>
+      this.#writeProbe(),
+    );
   }
 
   /** Returns the last measurement, and starts measuring if the broker has peers. */

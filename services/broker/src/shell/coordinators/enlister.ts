@@ -11,6 +11,7 @@ import type { EnlistedPartition, EnlistRequest, TransactionCaller } from '@fleet
 import { partitionOfId, type TopicImage, transactionsTopic } from '@fleetmq/metadata';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
 import { DomainError, isDomainError } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
 import type { Replica } from '../partitions/replica.ts';
@@ -97,7 +98,7 @@ export class Enlister {
     }
     if (this.#waitingBytes + bytes <= waitingBytesMax) return undefined;
     const text = `too many batches are waiting for transaction coordinators (${this.#waitingBytes} bytes)`;
-    return new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 50 });
+    return new LimitExceeded(text, { retryAfterMs: 50 });
   }
 
   /**

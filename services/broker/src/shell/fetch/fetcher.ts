@@ -25,7 +25,7 @@ import {
   type TopicPartitionName,
   whenAborted,
 } from '@fleetmq/shared';
-import type { LimitLog } from '@fleetmq/shared/internal';
+import { LimitExceeded, type LimitLog } from '@fleetmq/shared/internal';
 import { hideAborted } from '../../domain/committed.ts';
 import { assertReaderEpoch, assertServable, BehindEnd, clampOffset, readableFrom } from '../../domain/fetch.ts';
 import type { Position } from '../../wire/fetch.ts';
@@ -361,10 +361,14 @@ export class Fetcher {
     return replica.onReadable(wake);
   }
 
-  #requireParking({ readerCount, name }: Replica, max: number): void {
+  #requireParking({ readerCount, name, topic }: Replica, max: number): void {
     if (readerCount < max) return;
     const text = 'too many fetches are waiting on the partition (see limits.parked-readers)';
-    throw this.#options.limitLog.refusal(text, 1_000, { partition: name });
+    throw this.#options.limitLog.refusal(
+      text,
+      { retryAfterMs: 1_000, setting: 'limits.parked-readers', isFull: true, subject: `topic ${topic}` },
+      { partition: name },
+    );
   }
 
   /** A reader that keeps up is served from memory, without the cost of a promise for each layer. */
@@ -457,7 +461,7 @@ export interface Located {
 
 export function responseBufferFull({ bytes }: AnswerMemory): DomainError {
   const text = `the broker's response buffer is full (${bytes} bytes unread; see limits.answer-bytes)`;
-  return new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 100 });
+  return new LimitExceeded(text, { retryAfterMs: 100, setting: 'limits.answer-bytes' });
 }
 
 export function failedAnswer(

@@ -6,9 +6,11 @@
  * readers cannot delay writes. Each thread starts with its first job. If it dies, its jobs fail with NOT_AVAILABLE and
  * the next job starts a new one.
  */
+
 import { Worker } from 'node:worker_threads';
 import { type CompressedRecords, type InflationLimits, UnreadableFrameError } from '@fleetmq/record';
 import { CountedLease, DomainError, type ErrorName, type Lease, type Logger, Semaphore } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 
 export type InflationJob =
   | ({ readonly kind: 'verify' } & CompressedRecords)
@@ -84,7 +86,7 @@ export class Inflater implements BatchInflater, AsyncDisposable {
     const { waitingMax, limits } = this.#options;
     if (this.#size > waitingMax) {
       const text = `${waitingMax} reads are waiting for decompression (see limits.inflations-waiting); retry, or list the batches' codec in accepted_codecs`;
-      throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 100 });
+      throw new LimitExceeded(text, { retryAfterMs: 100, setting: 'limits.inflations-waiting' });
     }
     this.#size++;
     try {

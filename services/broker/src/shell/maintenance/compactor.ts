@@ -3,22 +3,21 @@
  * Every replica, leader or follower, compacts independently below its own high watermark. One log is compacted at a
  * time, with limits on the bytes per second and on the memory for keys.
  */
+
 import type { CompactionReport, PartitionLog } from '@fleetmq/log';
 import type { Codecs } from '@fleetmq/record';
-import { type Clock, DomainError, isDomainError, type Logger, type Timers } from '@fleetmq/shared';
+import { DomainError, isDomainError, type Timers } from '@fleetmq/shared';
+import { SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
 import type { BrokerConfig } from '../../config.ts';
 import type { BrokerMetrics } from '../metrics.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
 import { LogAges, type RemovableEnd } from './log-ages.ts';
-import { PeriodicTask } from './periodic-task.ts';
 
-export interface CompactorOptions {
+export interface CompactorOptions extends Supervision {
   readonly config: Pick<BrokerConfig, 'broker'>;
   readonly partitions: Partitions;
-  readonly clock: Clock;
   readonly timers: Timers;
-  readonly logger: Logger;
   readonly metrics: BrokerMetrics;
   readonly codecs: Codecs;
   readonly removableEnd?: RemovableEnd;
@@ -27,12 +26,13 @@ export interface CompactorOptions {
 export class Compactor {
   readonly #options: CompactorOptions;
   readonly #ages: LogAges;
-  readonly #task: PeriodicTask = new PeriodicTask(() => this.#round());
+  readonly #task: SupervisedTask;
   /** Ends the pause between two chunks. */
   #resume: () => void = () => undefined;
 
   constructor(options: CompactorOptions) {
     this.#options = options;
+    this.#task = new SupervisedTask({ ...options, name: 'log compaction' }, () => this.#round());
     this.#ages = new LogAges(options.clock, options.removableEnd);
   }
 
@@ -48,16 +48,19 @@ export class Compactor {
     return stopped;
   }
 
-  async #round(): Promise<void> {
-    for (const replica of [...this.#options.partitions.all()]) {
-      if (!replica.config.compacts) continue;
+  #round(): Promise<void> {
+    const replicas = [...this.#options.partitions.all()].filter(({ config }) => config.compacts);
+    return this.#task.forEach(replicas, async (replica) => {
       try {
         while (!this.#task.isStopped && (await this.#compact(replica)));
       } catch (error) {
-        if (!isDomainError(error)) throw error;
-        this.#onFailure(replica, error);
+        // The log was truncated or closed. The next round checks it again.
+        if (isDomainError(error) && (error.code === 'NOT_AVAILABLE' || error.code === 'SHUTTING_DOWN')) return;
+        this.#options.metrics.compactionFailures.add();
+        if (isDomainError(error) && error.code === 'CORRUPT_LOG') replica.onReadFailure(error);
+        throw error;
       }
-    }
+    });
   }
 
   /** Returns whether there is more to compact. */
@@ -89,6 +92,7 @@ export class Compactor {
 
   #pause(bytes: number): Promise<void> {
     if (this.#task.isStopped) return Promise.reject(new DomainError('SHUTTING_DOWN', 'the broker is stopping'));
+    this.#task.progressed();
     const { timers, config } = this.#options;
     const pauseMs = (bytes * 1_000) / config.broker['compaction-bytes-per-second'];
     return new Promise((resolve) => {
@@ -98,15 +102,6 @@ export class Compactor {
         resolve();
       };
     });
-  }
-
-  #onFailure(replica: Replica, error: DomainError): void {
-    const { logger, metrics } = this.#options;
-    // The log was truncated or closed. The next round checks it again.
-    if (error.code === 'NOT_AVAILABLE' || error.code === 'SHUTTING_DOWN') return;
-    metrics.compactionFailures.add();
-    logger.warn({ partition: replica.name, code: error.code, reason: error.message }, 'log compaction failed');
-    if (error.code === 'CORRUPT_LOG') replica.onReadFailure(error);
   }
 }
 

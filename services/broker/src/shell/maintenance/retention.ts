@@ -2,16 +2,13 @@
  * Deletes old segments, one partition at a time, so that retention has at most one disk request in flight. Nothing at
  * or above the high watermark is deleted, and nothing that a backup still needs to upload.
  */
-import { type Clock, isDomainError, type Logger } from '@fleetmq/shared';
+import { SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
 import { LogAges, type RemovableEnd } from './log-ages.ts';
-import { PeriodicTask } from './periodic-task.ts';
 
-export interface RetentionOptions {
+export interface RetentionOptions extends Supervision {
   readonly partitions: Partitions;
-  readonly clock: Clock;
-  readonly logger: Logger;
   readonly removableEnd?: RemovableEnd;
 }
 
@@ -25,13 +22,14 @@ function isShortLived({ config: { expiresRecords, retentionMs } }: Replica): boo
 export class Retention {
   readonly #options: RetentionOptions;
   readonly #ages: LogAges;
-  readonly #task: PeriodicTask = new PeriodicTask(() => this.#round());
+  readonly #task: SupervisedTask;
   /** Short-lived keys can expire every second, so their offsets are logged once per full round. */
   readonly #expired = new Map<Replica, { readonly fromOffset: number; readonly beforeOffset: number }>();
   #isFullRoundDue = false;
 
   constructor(options: RetentionOptions) {
     this.#options = options;
+    this.#task = new SupervisedTask({ ...options, name: 'log retention' }, () => this.#round());
     this.#ages = new LogAges(options.clock, options.removableEnd);
   }
 
@@ -60,22 +58,19 @@ export class Retention {
   }
 
   async #round(): Promise<void> {
-    const { partitions, logger } = this.#options;
-    const isFull = this.#isFullRoundDue;
+    const { partitions } = this.#options;
+    // Only a full round shows that a failure is over.
+    const isFull = this.#isFullRoundDue || this.#task.problem !== undefined;
     this.#isFullRoundDue = false;
-    for (const replica of [...partitions.all()].filter((each) => isFull || isShortLived(each))) {
-      if (this.#task.isStopped) return;
-      try {
-        await this.#apply(replica);
-      } catch (error) {
-        if (!isDomainError(error)) throw error;
-        const fields = { partition: replica.name, code: error.code, reason: error.message };
-        logger.warn(fields, 'log retention failed');
+    const replicas = [...partitions.all()].filter((each) => isFull || isShortLived(each));
+    try {
+      await this.#task.forEach(replicas, (replica) => this.#apply(replica));
+    } finally {
+      if (isFull && !this.#task.isStopped) {
+        this.#logExpired();
+        await partitions.removeOldStrays();
       }
     }
-    if (!isFull) return;
-    this.#logExpired();
-    await partitions.removeOldStrays();
   }
 
   async #apply(replica: Replica): Promise<void> {

@@ -3,16 +3,15 @@
  * while another replica still has the correct data. A corrupt replica is rebuilt from another one, and corruption in
  * the last copy is reported. One read of at most `pieceBytes` is in flight at a time.
  */
-import { type Clock, isDomainError, type Logger, type Offset, type Random } from '@fleetmq/shared';
+
+import { isDomainError, type Offset, type Random } from '@fleetmq/shared';
+import { SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
-import { PeriodicTask } from './periodic-task.ts';
 
-export interface ScrubberOptions {
+export interface ScrubberOptions extends Supervision {
   readonly partitions: Partitions;
-  readonly clock: Clock;
   readonly random: Random;
-  readonly logger: Logger;
   /** The bytes to read per tick. 0 disables scrubbing. */
   readonly bytesPerTick: number;
   /** The minimum interval between the starts of two rounds over all logs. */
@@ -34,10 +33,11 @@ export class Scrubber {
   #left: Replica[] = [];
   #place: ScrubPosition | undefined;
   #nextRoundMs = 0;
-  readonly #task: PeriodicTask = new PeriodicTask(() => this.#read());
+  readonly #task: SupervisedTask;
 
   constructor(options: ScrubberOptions) {
     this.#options = options;
+    this.#task = new SupervisedTask({ ...options, name: 'scrubbing' }, () => this.#read());
   }
 
   /** The monotonic time at which the next round may start, or 0 during a round. */
@@ -59,6 +59,7 @@ export class Scrubber {
     while (!this.#task.isStopped && bytes < this.#options.bytesPerTick) {
       this.#place ??= this.#nextPlace();
       if (this.#place === undefined) return;
+      this.#task.progressed();
       bytes += await this.#readPiece(this.#place);
     }
   }

@@ -17,9 +17,18 @@ export function tieredTopics({ partitions, tiering }: TieredParts): Map<string, 
     if (status === undefined) continue;
     const others = topics.get(replica.topic);
     const worst = others !== undefined && others.failingMs >= status.failingMs ? others : status;
-    topics.set(replica.topic, { ...worst, remoteBytes: status.remoteBytes + (others?.remoteBytes ?? 0) });
+    topics.set(replica.topic, {
+      ...worst,
+      loss: others?.loss ?? status.loss,
+      remoteBytes: status.remoteBytes + (others?.remoteBytes ?? 0),
+    });
   }
   return topics;
+}
+
+/** A failure of less than a minute does not make the cluster unhealthy. */
+export function tieringFailureOf({ problem, failingMs }: TieringStatus): string | undefined {
+  return failingMs >= 60_000 ? problem : undefined;
 }
 
 export function observeTiering(registry: MetricsRegistry, parts: TieredParts, seriesMax: number): void {

@@ -1,4 +1,5 @@
 /** The unfinished transactions that this broker coordinates, each of which holds back READ_COMMITTED consumers. */
+import type { TransactionalProducer } from '@fleetmq/coordinator';
 import type { Clock } from '@fleetmq/shared';
 import type { MetricsRegistry } from '@fleetmq/shared/node';
 import type { Transactions } from '../coordinators/transactions.ts';
@@ -6,23 +7,26 @@ import type { Transactions } from '../coordinators/transactions.ts';
 export function observeTransactions(registry: MetricsRegistry, transactions: Transactions, clock: Clock): void {
   registry.sampled(
     { name: 'fleetmq_broker_open_transactions', help: 'Transactions that are open, committing or aborting.' },
-    () => agesMs(transactions, clock).length,
+    () => unfinishedTransactions(transactions, clock).length,
   );
   registry.sampled(
     {
       name: 'fleetmq_broker_oldest_transaction_age_seconds',
       help: 'The longest time that an unfinished transaction has been in its current state.',
     },
-    () => agesMs(transactions, clock).reduce((oldest, ageMs) => Math.max(oldest, ageMs), 0) / 1_000,
+    () => unfinishedTransactions(transactions, clock).reduce((oldest, { ageMs }) => Math.max(oldest, ageMs), 0) / 1_000,
   );
 }
 
-function agesMs(transactions: Transactions, clock: Clock): number[] {
+export function unfinishedTransactions(
+  transactions: Transactions,
+  clock: Clock,
+): (Pick<TransactionalProducer, 'transactionalId' | 'phase'> & { readonly ageMs: number })[] {
   const nowMs = clock.monotonicMs();
   return [...transactions.hosts()].flatMap(({ coordinator }) =>
     [...coordinator.producers.keys()]
       .map((transactionalId) => coordinator.producerOf(transactionalId))
       .filter(({ phase }) => phase !== 'idle')
-      .map((producer) => coordinator.ageMs(producer, nowMs)),
+      .map((producer) => ({ ...producer, ageMs: coordinator.ageMs(producer, nowMs) })),
   );
 }

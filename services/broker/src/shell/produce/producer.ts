@@ -28,6 +28,7 @@ import {
   type TopicPartitionName,
   WireReader,
 } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import type { RequestSpan } from '@fleetmq/telemetry';
 import type { AppendCondition } from '../../domain/append-condition.ts';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
@@ -71,7 +72,7 @@ export interface ProducerOptions {
   readonly onProduced: (topic: string, records: number, bytes: number) => void;
   /** Receives how long a client's batch waited for its acknowledgments. */
   readonly onWaited?: (durationMs: number) => void;
-  readonly onRefused: (error: DomainError) => void;
+  readonly onRefused: (error: DomainError, topic: string) => void;
   /** Receives the result of every batch, whether it was refused, acknowledged or failed after the append. */
   readonly onWrite: (code: ErrorName | 'OK') => void;
 }
@@ -175,7 +176,7 @@ export class Producer {
       const stamp = { leaderEpoch: leader.leaderEpoch as LeaderEpoch, appendTimeMs: this.#wall.latestMs() };
       this.#answer(replica, rule, whole, replica.openLog().endTransaction(end, stamp), tell);
     } catch (error) {
-      this.#refuse(error, tell);
+      this.#refuse(ask, error, tell);
     }
   }
 
@@ -193,14 +194,14 @@ export class Producer {
       const proceed = (refusal: DomainError | undefined): void => {
         const callMs = ask.callMs === undefined ? undefined : ask.callMs - (clock.monotonicMs() - receivedMs);
         if (refusal === undefined) this.#resume({ ...ask, callMs }, batch, tell, lease);
-        else if (!schemaRefusals.has(refusal.code)) this.#refuse(refusal, tell);
+        else if (!schemaRefusals.has(refusal.code)) this.#refuse(ask, refusal, tell);
         else this.#resume({ ...ask, callMs, violation: refusal }, batch, tell, lease);
       };
       const check = replica.config.enforcesSchema ? () => schemas.check(replica.topicId, batch) : undefined;
       if (verification.admit(replica.name, batch, lease, proceed, check))
         this.#append(replica, rule, ask, batch, tell, lease);
     } catch (error) {
-      this.#refuse(error, tell);
+      this.#refuse(ask, error, tell);
     }
   }
 
@@ -210,13 +211,13 @@ export class Producer {
       const replica = this.#replicaOf(ask);
       this.#append(replica, this.#ruleOf(replica, leaderOf(replica), ask), ask, batch, tell, lease);
     } catch (error) {
-      this.#refuse(error, tell);
+      this.#refuse(ask, error, tell);
     }
   }
 
-  #refuse(error: unknown, tell: TellOutcome): void {
+  #refuse({ target }: Pick<AppendCommand, 'target'>, error: unknown, tell: TellOutcome): void {
     if (!isDomainError(error)) throw error;
-    this.#options.onRefused(error);
+    this.#options.onRefused(error, target.topic);
     this.#report(error, tell);
   }
 
@@ -227,7 +228,10 @@ export class Producer {
     tell: TellOutcome,
   ): Pick<ConditionalAppend, 'refuse' | 'retry'> {
     // An Append's batch is a copy, so it needs no lease.
-    return { refuse: (error) => this.#refuse(error, tell), retry: () => this.#resume(ask, batch, tell, undefined) };
+    return {
+      refuse: (error) => this.#refuse(ask, error, tell),
+      retry: () => this.#resume(ask, batch, tell, undefined),
+    };
   }
 
   #report(outcome: ProduceOutcome, tell: TellOutcome): void {
@@ -294,13 +298,15 @@ export class Producer {
     const tellWhy: TellOutcome = (outcome) => {
       const isFenced = isDomainError(outcome) && outcome.code === 'PRODUCER_FENCED';
       if (!isFenced) return tell(outcome);
-      this.#options.enlister.enlistPartition(caller, replica, 0, (reason) => this.#refuse(reason ?? outcome, tell));
+      this.#options.enlister.enlistPartition(caller, replica, 0, (reason) =>
+        this.#refuse(ask, reason ?? outcome, tell),
+      );
     };
     const enlisted = { ...ask, enlistedTopicId: replica.topicId };
     lease?.retain();
     this.#options.enlister.enlistPartition(caller, replica, bytes.length, (refusal) => {
       if (refusal === undefined) this.#resume(enlisted, batch, tellWhy, lease);
-      else this.#refuse(refusal, tell);
+      else this.#refuse(ask, refusal, tell);
       lease?.release();
     });
   }
@@ -316,8 +322,9 @@ export class Producer {
     const rule = ackRule(ask.acks, ask.customAckCount, replica.replicationFactor);
     leader.assertCanAck(rule);
     if (replica.acks.hasRoom(rule)) return rule;
-    throw new DomainError('LIMIT_EXCEEDED', `too many requests are waiting for acknowledgments on ${replica.name}`, {
+    throw new LimitExceeded(`too many requests are waiting for acknowledgments on ${replica.name}`, {
       retryAfterMs: 50,
+      setting: 'limits.ack-waiters',
     });
   }
 
@@ -370,7 +377,11 @@ export class Producer {
     const { pendingBudget } = this.#options;
     if (pendingBudget.fits(bytes)) return;
     const text = `the broker's write buffer is full (${pendingBudget.bytes} bytes pending; see limits.pending-bytes)`;
-    throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 50 });
+    throw new LimitExceeded(text, {
+      retryAfterMs: 50,
+      setting: 'limits.pending-bytes',
+      subject: `broker ${this.#options.localId}`,
+    });
   }
 }
 

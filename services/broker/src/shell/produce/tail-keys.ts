@@ -23,7 +23,7 @@ import {
   Semaphore,
   type Timers,
 } from '@fleetmq/shared';
-import { toLatin1 } from '@fleetmq/shared/internal';
+import { LimitExceeded, toLatin1 } from '@fleetmq/shared/internal';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import { LRUCache } from 'lru-cache';
 import { KeyWindow } from '../../domain/key-window.ts';
@@ -86,7 +86,7 @@ export class TailKeys {
   async extend(replica: Replica, offset: number, heldBytes: number, retry: () => void): Promise<void> {
     if (this.#waitingBytes > waitingBytesMax) {
       const text = 'too many appends are waiting for a search of their keys';
-      throw this.#logged(replica, new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 50 }));
+      throw this.#logged(replica, new LimitExceeded(text, { retryAfterMs: 50 }));
     }
     const name = nameOf(replica);
     const tail = this.#tails.get(name) ?? { window: new KeyWindow(offset), turns: new Semaphore(1) };

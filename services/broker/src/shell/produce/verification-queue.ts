@@ -6,6 +6,7 @@
  *
  * Whatever is refused here has not been written.
  */
+
 import {
   type Codecs,
   type CompressedRecords,
@@ -14,6 +15,7 @@ import {
   verifyCompressed,
 } from '@fleetmq/record';
 import { DomainError, isDomainError, type Lease, type Logger, type Timers } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 import { ByteBudget } from '../byte-budget.ts';
 import type { BatchInflater } from '../fetch/inflater.ts';
@@ -70,7 +72,7 @@ export class VerificationQueue {
     const lane = this.#lanes.get(partition) ?? { size: 0, last: Promise.resolve() };
     if (lane.size >= waitingPerPartitionMax || !this.#waiting.fits(bytes.length)) {
       const text = `too many batches are waiting for verification (${this.#waiting.bytes} bytes; ${lane.size} batches for ${partition})`;
-      throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 50 });
+      throw new LimitExceeded(text, { retryAfterMs: 50 });
     }
     this.#lanes.set(partition, lane);
     lane.size++;

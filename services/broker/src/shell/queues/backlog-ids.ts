@@ -2,8 +2,10 @@
  * Finds the unread jobs with an ID for end users, who are too many to search the backlog one by one. Each record is read once,
  * when the first lookup needs it. The positions are only hints, because a transaction may abort.
  */
+
 import type { JobPosition, Queue } from '@fleetmq/coordinator';
 import { DomainError, type Logger, Semaphore } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import type { JobReader } from './job-reader.ts';
 
 interface PartitionIds {
@@ -89,6 +91,6 @@ export class BacklogIds {
       this.#logger.warn({ ids: this.#entries, bytes }, "the backlog is too long for end users' lookups by ID");
     this.#hasWarned = true;
     const text = "the backlog is too long to search for an ID: use the job's partition and offset";
-    throw new DomainError('LIMIT_EXCEEDED', text, { retriable: hasRoom });
+    throw new LimitExceeded(text, { retriable: hasRoom });
   }
 }

@@ -1,6 +1,7 @@
 /** Finds jobs that the coordinator has not read yet. It may read them during the search, so callers must check again. */
+
 import type { JobPosition } from '@fleetmq/coordinator';
-import { DomainError } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import type { Peeked } from './job-reader.ts';
 import type { QueueRunner } from './queue-runner.ts';
 
@@ -42,7 +43,7 @@ export async function unreadWithId({ queue, readers }: QueueRunner, id: string):
     while (offset < endOffset) {
       if (bytes > searchBytesMax) {
         const text = "the backlog is too long to search for an ID: use the job's partition and offset";
-        throw new DomainError('LIMIT_EXCEEDED', text, { retriable: false });
+        throw new LimitExceeded(text, { retriable: false });
       }
       const peeked = await reader.peek(offset);
       for (const job of peeked.jobs.filter(({ fields }) => fields.id === id)) {

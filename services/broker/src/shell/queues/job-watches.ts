@@ -1,6 +1,7 @@
 /** Wakes the requests that wait for jobs to end. A job that nobody waits for costs nothing. */
+
 import type { JobPosition } from '@fleetmq/coordinator';
-import { DomainError } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 
 type Wake = () => void;
 
@@ -25,7 +26,7 @@ export class JobWatches {
     const used = this.#used[isShared ? 'shared' : 'other'];
     if (used.requests >= requestsMax || used.positions >= positionsMax) {
       const text = `${used.requests} requests are already waiting for ${used.positions} results of this queue`;
-      throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 1_000 });
+      throw new LimitExceeded(text, { retryAfterMs: 1_000 });
     }
     this.#byWaiter.set(key, replaced);
     used.requests++;

@@ -46,8 +46,7 @@ export function measureQueue(runner: QueueRunner): QueueDescription {
     counts: { ...overview.counts, waiting: overview.counts.waiting + unreadCount },
     unreadCount,
     workerCount: runner.workerCount,
-    problem:
-      queue.limitReached ?? readers.find(({ problem }) => problem !== undefined)?.problem ?? runner.scheduler.problem,
+    problem: queue.limitReached ?? runner.stall ?? runner.scheduler.problem,
     scheduleCount: queue.timetable.list().length,
     isRateLimited: queue.rate.allowance(moment) === 0 && queue.nextJobs().length > 0,
     partitionCount: readers.length,

@@ -23,6 +23,7 @@ import {
 } from '@fleetmq/coordinator';
 import { effectiveQueueConfig, type QueueConfig, type TopicImage } from '@fleetmq/metadata';
 import { DomainError, pause, whenAborted } from '@fleetmq/shared';
+import { LimitExceeded, SupervisedTask } from '@fleetmq/shared/internal';
 import type { BoundedWall } from '../../domain/bounded-wall.ts';
 import type { JobView, Polled } from '../../wire/queue.ts';
 import { Alarm } from '../alarm.ts';
@@ -75,6 +76,7 @@ export class QueueRunner implements Disposable {
   readonly watches: JobWatches = new JobWatches();
   readonly backlogIds: BacklogIds;
   readonly scheduler: Scheduler;
+  readonly #maintenance: SupervisedTask;
   readonly #options: QueueRunnerOptions;
   readonly #stopping = new AbortController();
   /** In order of arrival. */
@@ -86,6 +88,7 @@ export class QueueRunner implements Disposable {
   #topic: TopicImage;
   #settings: QueueConfig;
   #trimAtMs: number;
+  #polledAtMs = Number.NEGATIVE_INFINITY;
 
   /** Throws INVALID_REQUEST if the stored state cannot be decoded. */
   constructor(host: QueueHost, topic: TopicImage, options: QueueRunnerOptions) {
@@ -101,6 +104,9 @@ export class QueueRunner implements Disposable {
     });
     this.backlogIds = new BacklogIds(this.queue, this.readers, options.logger.child({ queue: topic.name }));
     this.scheduler = new Scheduler(this, { ...options, signal: this.#stopping.signal });
+    const logger = options.logger.child({ queue: topic.name });
+    const task = { clock: options.clock, logger, name: 'queue maintenance', backoff: { baseMs: 0, maxMs: 0 } };
+    this.#maintenance = new SupervisedTask(task, () => this.#store());
     this.#alarm = new Alarm({ ...options, onRing: () => this.#dispatch() });
     this.update(topic);
   }
@@ -108,6 +114,7 @@ export class QueueRunner implements Disposable {
   [Symbol.dispose](): void {
     this.#stopping.abort(this.#stopped());
     this.#alarm[Symbol.dispose]();
+    void this.#maintenance.stop();
     for (const { end } of this.#waiters) end([]);
     this.watches.end();
     this.queue.table.visit((job) => this.#options.cache.delete(job));
@@ -120,6 +127,16 @@ export class QueueRunner implements Disposable {
   get workerCount(): number {
     return new Set([...this.queue.index.workers.keys(), ...Array.from(this.#waiters, ({ poll }) => poll.workerId)])
       .size;
+  }
+
+  /** Whether no worker has a job, waits for one or has polled lately. */
+  get isUnattended(): boolean {
+    return this.workerCount === 0 && this.#options.clock.monotonicMs() - this.#polledAtMs > trimMs;
+  }
+
+  /** Why jobs cannot be read, or changes cannot be stored. */
+  get stall(): string | undefined {
+    return this.readers.find(({ problem }) => problem !== undefined)?.problem ?? this.#maintenance.problem;
   }
 
   /** A queue that sets its own lease can rely on every lease lasting that long. */
@@ -203,12 +220,16 @@ export class QueueRunner implements Disposable {
 
   /** Call this about once a second. It stores the changes that no response has needed yet. */
   async tick(): Promise<void> {
-    const { clock, peers } = this.#options;
     this.#expirePresumedDead();
     this.wake();
     this.scheduler.wake();
     this.queue.sweep();
     this.backlogIds.sweep();
+    this.#maintenance.tick();
+  }
+
+  async #store(): Promise<void> {
+    const { clock, peers } = this.#options;
     const isTrimDue = clock.monotonicMs() >= this.#trimAtMs;
     if (isTrimDue) this.#trimAtMs = clock.monotonicMs() + trimMs;
     if (isTrimDue) this.#logLimits();
@@ -230,6 +251,7 @@ export class QueueRunner implements Disposable {
   async poll(poll: Poll, poller: Poller): Promise<Polled> {
     const { workerId, requestId, reports, maxJobs, maxWaitMs, stopsWaiting } = poll;
     const moment = this.moment();
+    this.#polledAtMs = moment.nowMs;
     this.#suspicions.clear(workerId);
     this.#suspicions.witness(moment.nowMs);
     let cancelled = this.#cancelledOf(workerId);
@@ -314,7 +336,7 @@ export class QueueRunner implements Disposable {
   #wait(poll: Poll, poller: Poller): Promise<readonly JobView[]> {
     if (this.#waiters.size >= waitersMax) {
       const text = `${waitersMax} requests are already waiting for jobs of ${this.#topic.name}`;
-      throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 1_000 });
+      throw new LimitExceeded(text, { retryAfterMs: 1_000, subject: `queue ${this.#topic.name}` });
     }
     const signals = poller.signals();
     if (signals.some(({ aborted }) => aborted)) return Promise.resolve([]);

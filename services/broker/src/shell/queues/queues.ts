@@ -153,7 +153,7 @@ export class Queues implements Disposable {
       this.#options.logger.warn({ queue, reason: error.message }, 'queue maintenance failed');
     };
     for (const runner of this.#runners.values()) {
-      if (runner.host === host) runner.tick().catch(onFailure(runner.topic.name));
+      if (runner.host === host) void runner.tick();
     }
     if (this.#attended.get(host) === watch.version) return;
     this.#attended.set(host, watch.version);

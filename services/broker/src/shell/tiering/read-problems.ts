@@ -23,11 +23,13 @@ export class ReadProblems {
   }
 
   of(replica: Replica): string | undefined {
+    return this.#outageOf(replica) ?? this.lossOf(replica);
+  }
+
+  lossOf(replica: Replica): string | undefined {
     const loss = this.#losses.get(replica);
     const isLost = loss !== undefined && loss.resumeOffset > replica.startOffset;
-    return (
-      this.#outageOf(replica) ?? (isLost ? `${loss.message} (reported until they are read or deleted)` : undefined)
-    );
+    return isLost ? `${loss.message} (reported until they are read or deleted)` : undefined;
   }
 
   add(replica: Replica, error: DomainError): void {

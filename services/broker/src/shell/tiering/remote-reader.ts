@@ -141,6 +141,10 @@ export class RemoteReader {
     return this.#problems.of(replica);
   }
 
+  lossOf(replica: Replica): string | undefined {
+    return this.#problems.lossOf(replica);
+  }
+
   #readAhead(replica: Replica, from: number, demand: Demand): void {
     try {
       for (let next = from, left = demand.window; left > 0 && next < (replica.remote?.endOffset ?? 0); left--) {

@@ -2,11 +2,12 @@
  * Runs tiered storage for the partitions that this broker leads (docs/internals/tiered-storage.md), and keeps what went
  * wrong. Each partition has its own task, so one that fails or has a large backlog does not hold up the others.
  */
+
 import { hasLevel, hasRemoteRecords, tieringLevel } from '@fleetmq/metadata';
-import { backoffMs, type Clock, DomainError, isDomainError, type Offset, Semaphore } from '@fleetmq/shared';
+import { type Clock, DomainError, type Offset, Semaphore } from '@fleetmq/shared';
+import { SupervisedTask } from '@fleetmq/shared/internal';
 import type { LeaderState } from '../../domain/leader.ts';
 import type { Backup } from '../backup/backup.ts';
-import { ignoreDomainError } from '../backup/best-effort.ts';
 import { LogAges } from '../maintenance/log-ages.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
@@ -16,7 +17,7 @@ import { TieredLeader, type TieredLeaderOptions } from './tiered-leader.ts';
 export interface TieringOptions extends Omit<TieredLeaderOptions, 'workers' | 'localAges' | 'totalAges' | 'signal'> {
   readonly backup: Backup;
   readonly partitions: Pick<Partitions, 'all'>;
-  readonly reader: Pick<RemoteReader, 'problemOf'>;
+  readonly reader: Pick<RemoteReader, 'problemOf'> & Partial<Pick<RemoteReader, 'lossOf'>>;
   readonly clock: Clock;
 }
 
@@ -24,23 +25,18 @@ export interface TieringStatus {
   readonly remoteBytes: number;
   /** Why records stay on the disks, or cannot be read from the store. */
   readonly problem: string | undefined;
+  /** Describes records that are missing from the store. It may be the `problem`. */
+  readonly loss?: string | undefined;
   /** How long there has been a problem. It is 0 if tiered storage has merely not been set up. */
   readonly failingMs: number;
 }
 
 interface Task {
   readonly leader: TieredLeader;
-  running?: Promise<void> | undefined;
-  /** The last of the consecutive failures, and the monotonic time before which there is no retry. */
-  failure?: { readonly error: DomainError; readonly count: number; readonly retryAtMs: number } | undefined;
-  /** The monotonic time at which the running step began. */
-  steppedAtMs: number;
+  readonly steps: SupervisedTask;
 }
 
 const workers = 3;
-const retryBackoff = { baseMs: 200, maxMs: 10_000 };
-/** A step that takes this long is reported. */
-const stalledMs = 60_000;
 
 export class Tiering implements AsyncDisposable {
   readonly #options: TieringOptions & TieredLeaderOptions;
@@ -69,7 +65,8 @@ export class Tiering implements AsyncDisposable {
     for (const replica of this.#options.partitions.all()) {
       if (!this.#isTiered(replica)) continue;
       this.#timeFailure(replica, this.#problemOf(replica));
-      void this.catchUp(replica).catch(ignoreDomainError);
+      const { leader } = replica.state;
+      if (leader?.servable) this.#taskOf(replica, leader).steps.tick();
     }
   }
 
@@ -77,17 +74,7 @@ export class Tiering implements AsyncDisposable {
   async catchUp(replica: Replica): Promise<void> {
     const { leader } = replica.state;
     if (!leader?.servable || !this.#isTiered(replica)) return;
-    const task = this.#taskOf(replica, leader);
-    if (task.running === undefined) {
-      if (task.failure && this.#options.clock.monotonicMs() < task.failure.retryAtMs) throw task.failure.error;
-      const running = this.#run(replica, leader, task).finally(() => {
-        task.running = undefined;
-        this.#running.delete(running);
-      });
-      task.running = running;
-      this.#running.add(running);
-    }
-    await task.running;
+    await this.#taskOf(replica, leader).steps.run();
   }
 
   /** Advances the start of a leader's whole log, whether or not it is tiered. */
@@ -105,7 +92,12 @@ export class Tiering implements AsyncDisposable {
     if (config.localRetention === undefined && !hasRemoteRecords(remote)) return undefined;
     const problem = this.#problemOf(replica);
     const remoteBytes = remote ? remote.endBytes - remote.startBytes : 0;
-    return { remoteBytes, problem, failingMs: this.#timeFailure(replica, problem) };
+    return {
+      remoteBytes,
+      problem,
+      loss: this.#options.reader.lossOf?.(replica),
+      failingMs: this.#timeFailure(replica, problem),
+    };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -113,22 +105,17 @@ export class Tiering implements AsyncDisposable {
     await Promise.allSettled(this.#running);
   }
 
-  async #run(replica: Replica, leader: LeaderState, task: Task): Promise<void> {
-    const { clock, logger, random, signal } = this.#options;
+  async #run(replica: Replica, state: LeaderState, { leader, steps }: Task): Promise<void> {
+    const { signal } = this.#options;
     try {
       for (let hasMore = true; hasMore && !signal.aborted; ) {
-        task.steppedAtMs = clock.monotonicMs();
-        hasMore = await task.leader.step();
-        if (task.failure !== undefined) logger.info({ partition: replica.name }, 'tiered storage has resumed');
-        task.failure = undefined;
+        hasMore = await leader.step();
+        steps.progressed();
+        steps.reset();
       }
     } catch (error) {
-      if (isDomainError(error) && replica.state.leader === leader && !signal.aborted) {
-        if (task.failure === undefined)
-          logger.warn({ partition: replica.name, reason: error.message }, 'old records cannot move to the store');
-        const count = (task.failure?.count ?? 0) + 1;
-        task.failure = { error, count, retryAtMs: clock.monotonicMs() + backoffMs(count, retryBackoff, random) };
-      }
+      // A change of leader is not a failure of the store.
+      if (signal.aborted || replica.state.leader !== state) void steps.stop();
       throw error;
     }
   }
@@ -144,7 +131,7 @@ export class Tiering implements AsyncDisposable {
   }
 
   #problemOf(replica: Replica): string | undefined {
-    const { backup, reader, clock, storeName } = this.#options;
+    const { backup, reader } = this.#options;
     const { remote, state } = replica;
     if (!backup.isOn) {
       return hasRemoteRecords(remote)
@@ -152,10 +139,7 @@ export class Tiering implements AsyncDisposable {
         : 'all records stay on the disks, because the broker has no backup.url';
     }
     if (!this.#hasLevel) return 'all records stay on the disks until you run "fleetmq cluster upgrade"';
-    const task = state.leader && this.#tasks.get(state.leader);
-    const isStalled = task?.running !== undefined && clock.monotonicMs() - task.steppedAtMs >= stalledMs;
-    let cause = task?.failure?.error.message;
-    if (isStalled) cause ??= `${storeName} is too slow`;
+    let cause = state.leader && this.#tasks.get(state.leader)?.steps.problem;
     if (backup.isBehind) cause ??= 'the backup is behind (see "fleetmq backup status")';
     return reader.problemOf(replica) ?? (cause && `old records stay on the disks: ${cause}`);
   }
@@ -170,9 +154,21 @@ export class Tiering implements AsyncDisposable {
   }
 
   #taskOf(replica: Replica, leader: LeaderState): Task {
-    const task = this.#tasks.get(leader) ?? {
+    const known = this.#tasks.get(leader);
+    if (known !== undefined) return known;
+    const { clock, logger } = this.#options;
+    const options = {
+      clock,
+      logger: logger.child({ partition: replica.name }),
+      name: 'moving old records to the store',
+    };
+    const task: Task = {
       leader: new TieredLeader(replica, leader, this.#options),
-      steppedAtMs: 0,
+      steps: new SupervisedTask(options, () => {
+        const running = this.#run(replica, leader, task).finally(() => this.#running.delete(running));
+        this.#running.add(running);
+        return running;
+      }),
     };
     this.#tasks.set(leader, task);
     return task;

@@ -2,6 +2,7 @@
  * The command that changes users, ACLs, quotas, token keys and revocations. Its entries were validated before it was
  * proposed. This file enforces what depends on the current state: the feature level and the number of entries.
  */
+
 import {
   type MetadataEvent,
   type SecurityEntry,
@@ -9,7 +10,7 @@ import {
   type SecurityView,
   securityKey,
 } from '@fleetmq/metadata';
-import { DomainError } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import type { AlterSecurity } from '../commands.ts';
 import type { Applied, ApplyContext, MetadataView } from '../view.ts';
 
@@ -66,11 +67,10 @@ function checkCapacity(
       .filter((entry) => !put.has(securityKey(entry)) && !removed.has(securityKey(entry)));
     const entries = [...kept, ...added];
     if (entries.length > entriesMax[kind]) {
-      throw new DomainError(
-        'LIMIT_EXCEEDED',
+      throw new LimitExceeded(
         `a cluster can hold at most ${entriesMax[kind]} entries of kind "${kind}"`,
         // Only revocations expire.
-        { retriable: kind === 'revocation' },
+        { retriable: kind === 'revocation', isFull: true },
       );
     }
     for (const entry of added) {
@@ -78,7 +78,7 @@ function checkCapacity(
       const own = entries.filter((each) => each.kind === 'revocation' && each.principal === entry.principal);
       if (own.length <= revocationsPerPrincipalMax) continue;
       const text = `${entry.principal} has logged out of ${revocationsPerPrincipalMax} sessions that have not expired yet`;
-      throw new DomainError('LIMIT_EXCEEDED', `${text}; change the password to revoke all sessions`);
+      throw new LimitExceeded(`${text}; change the password to revoke all sessions`);
     }
   }
 }

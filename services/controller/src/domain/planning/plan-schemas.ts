@@ -1,4 +1,5 @@
 /** Decides whether versions of a schema may be added or deleted. */
+
 import {
   applicationsLevel,
   effectiveTopicConfig,
@@ -11,6 +12,7 @@ import {
 } from '@fleetmq/metadata';
 import { type Review, usesEarlyDraft } from '@fleetmq/schema/jobs';
 import { DomainError } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import type { AlterSchemas } from '../commands.ts';
 import type { MetadataView } from '../view.ts';
 
@@ -76,5 +78,5 @@ function commandFor({ topicId, schemas = [] }: TopicImage): AlterSchemas {
 }
 
 function overLimit(message: string): DomainError {
-  return new DomainError('LIMIT_EXCEEDED', message, { retriable: false });
+  return new LimitExceeded(message, { retriable: false });
 }

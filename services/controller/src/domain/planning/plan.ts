@@ -5,6 +5,7 @@
  * Limits and setting tables can differ between nodes during an upgrade, so everything that depends on them is decided
  * once, here, and never when the command is applied.
  */
+
 import {
   assertNoConflict,
   assertSafeForInternal,
@@ -24,6 +25,7 @@ import {
   validateTopicConfig,
 } from '@fleetmq/metadata';
 import { type BrokerId, DomainError, isTopicName, type TopicId } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import { possibleLeaders } from '../apply/apply-proven.ts';
 import { alteredConfig } from '../apply/apply-topics.ts';
 import type { AddPartitions, AlterConfig, Assignment, CreateTopic } from '../commands.ts';
@@ -74,7 +76,7 @@ export function planCreateTopic(view: MetadataView, plan: CreateTopicPlan, limit
     throw new DomainError('TOPIC_ALREADY_EXISTS', `topic ${name} already exists`);
   }
   if (view.topicCount >= limits.topicsMax) {
-    throw full(`the cluster has reached its limit of ${limits.topicsMax} topics (see limits.topics)`);
+    throw full(`the cluster has reached its limit of ${limits.topicsMax} topics (see limits.topics)`, 'limits.topics');
   }
   const partitionCount = plan.partitionCount ?? (plan.assignments.length || 1);
   checkPartitionCount(view, partitionCount, 0, limits);
@@ -236,11 +238,12 @@ function checkPartitionCount(view: MetadataView, count: number, before: number, 
   if (total > limits.partitionsMax) {
     throw full(
       `the cluster would have ${total} partitions; the limit is ${limits.partitionsMax} (see limits.partitions)`,
+      'limits.partitions',
     );
   }
 }
 
 /** The error is not retriable, because capacity is freed only when an operator deletes something. */
-function full(text: string): DomainError {
-  return new DomainError('LIMIT_EXCEEDED', text, { retriable: false });
+function full(text: string, setting: string): DomainError {
+  return new LimitExceeded(text, { retriable: false, setting, isFull: true, subject: 'cluster' });
 }

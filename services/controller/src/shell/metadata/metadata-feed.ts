@@ -13,9 +13,11 @@
  * has a stamp, the timestamp of its log entry, and a watcher with another stamp gets no events. A Raft snapshot stores no
  * stamp, so a watcher that cannot be checked gets a snapshot, which is correct whatever it had before.
  */
+
 import { type MetadataEvent, schemaBytesOf } from '@fleetmq/metadata';
 import { encodeEvents, type SnapshotPages } from '@fleetmq/metadata/wire';
 import { assert, DomainError, type Logger, type MetadataVersion, type Timers } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import { differentHistory, olderMetadata } from '../../domain/history-mismatch.ts';
 import type { PeerAddress } from '../../domain/peers.ts';
 import type { MetadataView } from '../../domain/view.ts';
@@ -148,7 +150,10 @@ export class MetadataFeed {
   async *watch(request: WatchRequest, signal: AbortSignal): AsyncGenerator<WatchMessage> {
     const { watchersMax, logger } = this.#options;
     if (this.#watchers >= watchersMax)
-      throw new DomainError('LIMIT_EXCEEDED', `too many open watches (limit ${watchersMax})`);
+      throw new LimitExceeded(`too many open watches (limit ${watchersMax})`, {
+        setting: 'limits.watches',
+        isFull: true,
+      });
     this.#watchers++;
     logger.debug({ ...request }, 'metadata watch started');
     try {

@@ -2,6 +2,7 @@
  * Serves the reassignment calls. The leader plans a reassignment, proposes it as a command and streams its progress to
  * the caller. The state is in the metadata, so a new watch can resume where another ended, even on a new leader.
  */
+
 import {
   equalValues,
   type MetadataEvent,
@@ -10,6 +11,7 @@ import {
   requireLevel,
 } from '@fleetmq/metadata';
 import { type BrokerId, DomainError, type LogIndex, pause, type Random, randomId, type Timers } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import { previewCommand } from '../../domain/apply/apply.ts';
 import { requireReassignment } from '../../domain/apply/apply-reassignments.ts';
 import type { BrokerLife, CancelledMoves, StartReassignment } from '../../domain/commands.ts';
@@ -108,8 +110,7 @@ export class ReassignmentAdmin {
    * leader.
    */
   async *watch(reassignmentId: string, signal: AbortSignal): AsyncGenerator<WatchedReassignment> {
-    if (this.#watchers >= watchersMax)
-      throw new DomainError('LIMIT_EXCEEDED', `too many open watches (limit ${watchersMax})`);
+    if (this.#watchers >= watchersMax) throw new LimitExceeded(`too many open watches (limit ${watchersMax})`);
     this.#watchers++;
     try {
       yield* this.#follow(reassignmentId, signal);

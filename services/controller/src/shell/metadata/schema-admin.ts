@@ -3,6 +3,7 @@
  * the checker's process, because its rules may differ between releases. The command then applies only if the topic
  * still has the versions that were compared.
  */
+
 import {
   requireLevel,
   type SchemaVersion,
@@ -13,6 +14,7 @@ import {
 import type { SchemaDefinition } from '@fleetmq/schema';
 import type { Review, ReviewJob, SchemaChecker } from '@fleetmq/schema/jobs';
 import { type Clock, DomainError } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import type { AlterSchemas } from '../../domain/commands.ts';
 import { requireTopicByName } from '../../domain/planning/plan.ts';
 import { incompatible, planAddSchemas, planDeleteSchema } from '../../domain/planning/plan-schemas.ts';
@@ -91,7 +93,7 @@ export class SchemaAdmin {
     const { checker } = this.#options;
     if (checker === undefined) throw new DomainError('UNIMPLEMENTED', 'this controller has no schema checker');
     if (this.#reviews >= reviewsMax) {
-      throw new DomainError('LIMIT_EXCEEDED', `${reviewsMax} schemas are waiting to be checked`, { retryAfterMs: 200 });
+      throw new LimitExceeded(`${reviewsMax} schemas are waiting to be checked`, { retryAfterMs: 200 });
     }
     this.#reviews++;
     try {

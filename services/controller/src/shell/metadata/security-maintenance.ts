@@ -4,12 +4,14 @@
  * first, because nodes ask clients to retry their login until a key exists. A failure is logged once and retried every
  * second.
  */
+
 import { create } from '@bufbuild/protobuf';
 import { UpsertScramUserRequestSchema } from '@fleetmq/gen/controller/admin';
 import { levelOf, resourceTypes, type SecurityEntry, securityKey, type TokenKeyEntry } from '@fleetmq/metadata';
 import { checkAcl } from '@fleetmq/security';
 import { deriveCredential } from '@fleetmq/security/scram';
 import type { Clock, Logger, Random, Timer, Timers } from '@fleetmq/shared';
+import type { Conditions } from '@fleetmq/shared/internal';
 import { userFromProto } from '../../wire/security.ts';
 import type { LeadershipState } from '../raft/leadership.ts';
 import type { Proposals } from '../raft/propose.ts';
@@ -34,6 +36,7 @@ export interface SecurityMaintenanceOptions {
   readonly timers: Timers;
   readonly random: Random;
   readonly logger: Logger;
+  readonly conditions?: Conditions;
 }
 
 export class SecurityMaintenance implements Disposable {
@@ -144,6 +147,7 @@ export class SecurityMaintenance implements Disposable {
   }
 
   #report(level: 'warn' | 'error', message: string): void {
+    this.#options.conditions?.note({ code: 'TASK_FAILING', key: 'security', message }, 3_000);
     if (this.#reported.has(message)) return;
     if (this.#reported.size >= 100) this.#reported.clear();
     this.#reported.add(message);

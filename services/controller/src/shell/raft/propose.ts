@@ -10,8 +10,10 @@
  * Proposals beyond the in-flight limit are rejected with LIMIT_EXCEEDED. Broker commands have a separate limit, so that
  * creating thousands of topics at once cannot delay fencing a dead broker, or the reverse.
  */
+
 import type { FeatureLevels } from '@fleetmq/metadata';
 import { assert, type Clock, DomainError, type LogIndex, type Term, type Timers } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import type { Outcome } from '../../domain/apply/apply.ts';
 import { requireCommandLevel } from '../../domain/command-levels.ts';
 import type { MetadataCommand, ResultOf } from '../../domain/commands.ts';
@@ -123,8 +125,9 @@ export class Proposals {
     requireCommandLevel(this.#options.featuresInUse(), command);
     const waiting = brokerKinds.has(command.kind) ? this.#ofBrokers : this.#pending.size - this.#ofBrokers;
     if (waiting >= pendingMax) {
-      throw new DomainError('LIMIT_EXCEEDED', `too many commands are waiting for the quorum (${waiting})`, {
+      throw new LimitExceeded(`too many commands are waiting for the quorum (${waiting})`, {
         retryAfterMs: 100,
+        setting: 'limits.proposals',
       });
     }
     const refused = refusal(command);

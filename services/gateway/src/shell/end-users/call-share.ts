@@ -60,6 +60,6 @@ export class CallShare {
 
   #refusal({ principal, endUser }: Subject): DomainError {
     const text = `this end user already has ${ownerCallsMax} calls in flight`;
-    return this.#limitLog.refusal(text, 500, { principal, subject: endUser?.subject });
+    return this.#limitLog.refusal(text, { retryAfterMs: 500 }, { principal, subject: endUser?.subject });
   }
 }

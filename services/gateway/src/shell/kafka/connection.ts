@@ -5,6 +5,7 @@
  * A request that is malformed, oversized or not supported has no response, and closes the connection after the
  * responses to the earlier ones.
  */
+
 import {
   decodeRequest,
   decodeRequestHeader,
@@ -25,6 +26,7 @@ import {
 } from '@fleetmq/kafka/messages';
 import { type KafkaSocket, messageLength, notTaken } from '@fleetmq/rpc';
 import { DomainError } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import type { GatewayNode } from '../node.ts';
 import { withoutRecords } from './fetch.ts';
 import type { FilledSlots } from './fetch-read.ts';
@@ -80,7 +82,11 @@ export class KafkaConnection {
     const { node, socket, memory } = options;
     this.#options = options;
     this.#reader = new RequestReader(socket, memory, () => {
-      this.#fail(new DomainError('LIMIT_EXCEEDED', 'its requests were stalled while kafka.buffer-bytes was full'));
+      this.#fail(
+        new LimitExceeded('its requests were stalled while kafka.buffer-bytes was full', {
+          setting: 'kafka.buffer-bytes',
+        }),
+      );
       this.#producer.abandon();
     });
     this.#login = new KafkaLogin(node, socket);
@@ -227,7 +233,9 @@ export class KafkaConnection {
     if (held === undefined) {
       // The client simply fetches the same offsets again.
       if (request.api === Fetch) return this.#write(encodeResponse(request.api, request, withoutRecords(response)));
-      throw new DomainError('LIMIT_EXCEEDED', "the gateway's response buffer is full (see limits.answer-bytes)");
+      throw new LimitExceeded("the gateway's response buffer is full (see limits.answer-bytes)", {
+        setting: 'limits.answer-bytes',
+      });
     }
     held.watch(() => this.#fail(notTaken()));
     await this.#write(pieces);

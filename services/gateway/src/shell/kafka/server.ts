@@ -75,7 +75,14 @@ export class KafkaServer {
     this.#sweep ??= node.ports.timers.every(sweepMs, () => {
       for (const each of this.#connections) each.closeIfOverdue();
       const waiting = this.#memory.relieve();
-      if (waiting > 0) this.#warn({ waiting }, 'Kafka requests are waiting for memory (see kafka.buffer-bytes)');
+      if (waiting === 0) return;
+      const message = 'Kafka requests are waiting for memory (see kafka.buffer-bytes)';
+      this.#warn({ waiting }, message);
+      node.conditions.note({
+        code: 'CALLS_THROTTLED',
+        setting: 'kafka.buffer-bytes',
+        message: `on ${node.conditions.node}, ${message}`,
+      });
     });
     try {
       if (node.watch.image.version === 0) return;
@@ -93,6 +100,7 @@ export class KafkaServer {
   }
 
   #logFailure({ connection: { address } }: KafkaSocket, error: unknown): void {
+    this.#options.node.conditions.noteRefusal(error);
     if (error instanceof BudgetExceeded)
       this.#warn({ address, code: 'REQUEST_TOO_LARGE', reason: error.message }, 'Kafka connection closed');
     else if (!isDomainError(error))

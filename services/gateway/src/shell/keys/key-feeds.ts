@@ -93,7 +93,12 @@ export class KeyFeeds implements Disposable {
     const [share, name] = isScoped ? [1 / 4, 'for scoped tokens, a quarter'] : [1 / 2, 'in total, half'];
     const feedsMax = Math.ceil(config.limits['calls-per-broker'] * share);
     const text = `this gateway can follow the keys of ${feedsMax} partitions ${name} of limits.calls-per-broker`;
-    if (this.#feedCount + count > feedsMax) throw limitLog.refusal(text, 5_000, { partitions: this.#feedCount });
+    if (this.#feedCount + count > feedsMax)
+      throw limitLog.refusal(
+        text,
+        { retryAfterMs: 5_000, setting: 'limits.calls-per-broker', isFull: true },
+        { partitions: this.#feedCount },
+      );
     this.#feedCount += count;
   }
 

@@ -2,9 +2,11 @@
  * Tracks the loads at a gateway. Each call has exclusive use of a session. Between two LoadChunk calls the session
  * waits here with the start of an unfinished row, and still counts against `load.concurrent`.
  */
+
 import { isInternalTopic, partitionAclsLevel, requireLevel, type TopicImage } from '@fleetmq/metadata';
 import { callerOf, ownCallValues, rightsOf } from '@fleetmq/security/gate';
 import { DomainError } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import { checkSpec } from '../../domain/load/spec.ts';
 import { type LoadCall, LoadSession, type SessionDeps } from './session.ts';
 
@@ -108,7 +110,7 @@ export class Loads implements Disposable {
     const [oldest] = this.#waiting;
     if (oldest === undefined || upstreams.clock.monotonicMs() - oldest[1].sinceMs < abandonedMs) {
       const text = `this gateway is running its limit of ${settings.concurrent} loads (see load.concurrent)`;
-      throw new DomainError('LIMIT_EXCEEDED', text, { retryAfterMs: 500 });
+      throw new LimitExceeded(text, { retryAfterMs: 500, setting: 'load.concurrent' });
     }
     this.#waiting.delete(oldest[0]);
   }

@@ -1,6 +1,8 @@
 /** Delivers topic, leader and broker events to subscriptions. It tracks the metadata only while there are any. */
+
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import { DomainError } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import { type ClusterChange, ClusterChanges } from '../../domain/query/cluster-changes.ts';
 
 type Listener = (change: ClusterChange) => void;
@@ -38,7 +40,7 @@ export class MetadataChanges {
     return (async function* () {
       while (!signal.aborted) {
         if (queue.length > queuedMax) {
-          throw new DomainError('LIMIT_EXCEEDED', `the subscriber is more than ${queuedMax} cluster events behind`);
+          throw new LimitExceeded(`the subscriber is more than ${queuedMax} cluster events behind`);
         }
         if (queue.length > 0) yield* queue.splice(0);
         else await new Promise<void>((resolve) => (wake = resolve));

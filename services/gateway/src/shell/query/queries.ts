@@ -2,11 +2,13 @@
  * The queries and subscriptions that are open at a gateway. It limits their number and their memory, meters what they
  * read, and finds a query for UpdateQuery and CloseQuery.
  */
+
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import type { RawContext } from '@fleetmq/rpc';
 import { type AccessGate, callerOf } from '@fleetmq/security/gate';
 import { ownerOf } from '@fleetmq/security/internal';
 import { DomainError, type Random } from '@fleetmq/shared';
+import { type Limit, LimitExceeded } from '@fleetmq/shared/internal';
 import type { GatewayConfig } from '../../config.ts';
 import { MetadataChanges } from './metadata-changes.ts';
 import type { QueryControl } from './query-control.ts';
@@ -104,10 +106,15 @@ export class Queries {
     const concurrent = Math.ceil(settings.concurrent * (isEndUser ? endUserShare.together : 1));
     const perUser = Math.ceil(settings['per-user'] * (isEndUser ? endUserShare.each : 1));
     if (this.count >= concurrent) {
-      throw busy(`the gateway already has ${this.count} open queries and subscriptions (see query.concurrent)`);
+      throw busy(`the gateway already has ${this.count} open queries and subscriptions (see query.concurrent)`, {
+        setting: 'query.concurrent',
+        isFull: !isEndUser,
+      });
     }
     if (owner !== undefined && [...this.#entries].filter((each) => each.owner === owner).length >= perUser) {
-      throw busy(`${owner} already has ${perUser} open queries and subscriptions here (see query.per-user)`);
+      throw busy(`${owner} already has ${perUser} open queries and subscriptions here (see query.per-user)`, {
+        setting: 'query.per-user',
+      });
     }
     this.#entries.add(entry);
   }
@@ -117,15 +124,17 @@ export class Queries {
     const growth = bytes - entry.bytes;
     const bytesMax = this.deps.settings['buffer-bytes'];
     if (growth > 0 && this.#bufferedBytes + growth > bytesMax) {
-      throw busy(`the results of the open queries need more than ${bytesMax} bytes (see query.buffer-bytes)`);
+      throw busy(`the results of the open queries need more than ${bytesMax} bytes (see query.buffer-bytes)`, {
+        setting: 'query.buffer-bytes',
+      });
     }
     this.#bufferedBytes += growth;
     entry.bytes = bytes;
   }
 }
 
-function busy(message: string): DomainError {
-  return new DomainError('LIMIT_EXCEEDED', message, { retryAfterMs: 1_000 });
+function busy(message: string, limit: Limit): DomainError {
+  return new LimitExceeded(message, { retryAfterMs: 1_000, ...limit });
 }
 
 /**

@@ -1,7 +1,8 @@
 /** Sends the results and progress of a valid query, until it ends, is closed or reaches one of its budgets. */
+
 import { type AggregateRow, GroupTable, type QueryPlan } from '@fleetmq/query';
 import type { RawContext } from '@fleetmq/rpc';
-import { DomainError } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import { encodeQueryResponse, encodeResult, type QueryResponseInit } from '../../wire/query.ts';
 import { drained, type OpenCall, type Queries } from './queries.ts';
 import type { QueryControl } from './query-control.ts';
@@ -109,7 +110,10 @@ export class QueryRun {
     if (budgets.isRequested[reason]) return;
     const limit = reason === 'time_max' ? '10 minutes' : `${budgets.scanBytes} bytes (see query.scan-bytes)`;
     const text = `the aggregate reached the limit of ${limit} after ${Math.floor(scanner.fraction * 100)}% of its records`;
-    throw new DomainError('LIMIT_EXCEEDED', `${text}: start later, or end at an offset`, { retriable: false });
+    throw new LimitExceeded(`${text}: start later, or end at an offset`, {
+      retriable: false,
+      setting: reason === 'time_max' ? undefined : 'query.scan-bytes',
+    });
   }
 
   #renewBudgets(): void {

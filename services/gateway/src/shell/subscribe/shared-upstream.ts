@@ -73,7 +73,7 @@ export class SharedUpstreams {
     this.pacer = new Pacer(later);
     this.later = later;
     const what = 'distinct subscriptions of scoped tokens to one broker';
-    this.#scopedStreams = new CountLimit(limitLog, limits['calls-per-broker'], what, 'see limits.calls-per-broker');
+    this.#scopedStreams = new CountLimit(limitLog, limits['calls-per-broker'], what, 'limits.calls-per-broker');
   }
 
   /** Opens a stream to the source's leader. Throws LIMIT_EXCEEDED. */

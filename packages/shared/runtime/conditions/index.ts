@@ -1,0 +1,3 @@
+/** Internal to FleetMQ's own packages. Any release may change or remove these names. */
+export * from './cluster-findings.ts';
+export * from './process-conditions.ts';

@@ -1,0 +1,266 @@
+/**
+ * The single catalogue of conditions, in the order in which those of one severity are listed. `docs/reference/conditions.md` is
+ * generated from it. A code is never removed or renamed, because alerts name it.
+ */
+
+export type Severity = 'warning' | 'error';
+
+export interface ConditionEntry {
+  /** `error` means that calls are failing or data is at risk. */
+  readonly severity: Severity;
+  /** Marks a warning that fails `fleetmq cluster health`, as every error does, because a node or replica is out of service. */
+  readonly isUnhealthy?: true;
+  /** How long the state must last before it is reported. Default 0. */
+  readonly afterMs?: number;
+  /** For the reference page. */
+  readonly meaning: string;
+  /** An imperative sentence without its capital letter and period. A finding may have a more exact one. */
+  readonly remedy: string;
+  /** A heading of `docs/operating/runbooks.md`. */
+  readonly runbook: string;
+}
+
+const entries = {
+  NO_CONTROLLER_LEADER: {
+    severity: 'error',
+    meaning:
+      'A gateway reaches no controller that leads. Its admin calls fail, and without a quorum no partition fails over.',
+    remedy: 'restart a majority of the controllers, or repair the network to them',
+    runbook: 'most-controllers-are-lost',
+  },
+  METADATA_LOST: {
+    severity: 'error',
+    meaning: 'The controllers lack metadata that a running broker has.',
+    remedy: 'start the controllers with their latest data directories, and keep the data of the brokers',
+    runbook: 'the-controllers-have-older-or-foreign-metadata',
+  },
+  CONTROLLER_UNREACHABLE: {
+    severity: 'warning',
+    isUnhealthy: true,
+    meaning: 'The controller leader does not hear from a controller.',
+    remedy: 'restart it, or replace it with "fleetmq controller replace"',
+    runbook: 'change-the-controller-quorum',
+  },
+  CONTROLLER_CATCHING_UP: {
+    severity: 'warning',
+    isUnhealthy: true,
+    meaning: 'A new controller is not a voter yet.',
+    remedy: 'wait until it has caught up',
+    runbook: 'change-the-controller-quorum',
+  },
+  NO_BROKERS: {
+    severity: 'error',
+    meaning: 'No broker has registered.',
+    remedy: 'start a broker, and check its controllers setting',
+    runbook: 'add-drain-or-remove-a-broker',
+  },
+  BROKER_FENCED: {
+    severity: 'warning',
+    isUnhealthy: true,
+    meaning: 'A broker sends no heartbeats, or is still starting.',
+    remedy: 'restart the broker, replace it or remove it',
+    runbook: 'replace-a-lost-broker',
+  },
+  BROKER_DRAINING: {
+    severity: 'warning',
+    isUnhealthy: true,
+    meaning: 'A broker is stopping, or an operator has drained it.',
+    remedy: 'remove the broker, or run "fleetmq broker drain ID --cancel"',
+    runbook: 'add-drain-or-remove-a-broker',
+  },
+  BROKER_DEMOTED: {
+    severity: 'warning',
+    isUnhealthy: true,
+    meaning: 'A broker leads nothing, because its disk or network is much slower than its peers.',
+    remedy: 'look for a throttled volume, a failing disk or a congested link',
+    runbook: 'a-broker-is-slow',
+  },
+  DISK_FULL: {
+    severity: 'error',
+    meaning: 'A broker rejects writes, or the controller leader rejects new topics.',
+    remedy: 'enlarge the disk, or delete files or records',
+    runbook: 'free-disk-space',
+  },
+  DELETION_PAUSED: {
+    severity: 'warning',
+    isUnhealthy: true,
+    meaning: 'A broker started under older metadata, and deletes nothing.',
+    remedy: "check the topics' settings, then delete the file deletion-paused in the broker's data directory",
+    runbook: 'the-controllers-have-older-or-foreign-metadata',
+  },
+  PARTITIONS_OFFLINE: {
+    severity: 'error',
+    meaning: 'Partitions have no leader.',
+    remedy: 'bring back a broker that has an in-sync replica',
+    runbook: 'the-last-in-sync-replica-is-lost',
+  },
+  PARTITIONS_UNDER_REPLICATED: {
+    severity: 'warning',
+    isUnhealthy: true,
+    meaning: 'Partitions have a replica that is out of sync.',
+    remedy: 'find the broker that is down or slow',
+    runbook: 'a-broker-is-slow',
+  },
+  PARTITIONS_BELOW_MIN_INSYNC: {
+    severity: 'error',
+    meaning: 'Partitions reject writes, because too few replicas are in sync.',
+    remedy: 'bring the missing brokers back, or repair the network between them',
+    runbook: 'writes-are-failing',
+  },
+  TOPIC_UNAVAILABLE: {
+    severity: 'error',
+    afterMs: 15_000,
+    meaning: 'Names a topic with partitions that are offline or below `min.insync.replicas`.',
+    remedy: 'find the missing replicas with "fleetmq topic describe", and bring their brokers back',
+    runbook: 'the-last-in-sync-replica-is-lost',
+  },
+  LOG_FAILED: {
+    severity: 'error',
+    meaning: 'An error has closed the log of a replica.',
+    remedy: 'check the disk, then restart or replace the broker',
+    runbook: 'disk-problems',
+  },
+  BROKER_UNREACHABLE: {
+    severity: 'error',
+    meaning: 'A gateway has been unable to reach a broker in service for several seconds.',
+    remedy: "check the network, and the broker's advertised address and certificate",
+    runbook: 'a-node-cannot-reach-another',
+  },
+  LIMIT_REACHED: {
+    severity: 'error',
+    meaning: 'A capacity that callers share has refused one of them in the last 30 s.',
+    remedy: 'free some of the capacity',
+    runbook: 'a-limit-is-reached',
+  },
+  QUEUE_STALLED: {
+    severity: 'error',
+    afterMs: 10_000,
+    meaning: "A queue's records cannot be read, or its state cannot be stored.",
+    remedy: 'repair the cause that the message names, and the queue resumes automatically',
+    runbook: 'jobs-are-dead-or-late',
+  },
+  QUEUE_LIMIT_REACHED: {
+    severity: 'error',
+    afterMs: 10_000,
+    meaning: 'A limit keeps a queue from reading or leasing more jobs.',
+    remedy: 'run or discard the kind of jobs that the message names',
+    runbook: 'jobs-are-dead-or-late',
+  },
+  SCHEDULE_FAILING: {
+    severity: 'error',
+    afterMs: 5_000,
+    meaning: 'A schedule cannot add its job.',
+    remedy: 'correct the cause, set the schedule again with a valid job, or remove it',
+    runbook: 'jobs-are-dead-or-late',
+  },
+  TRANSACTION_STUCK: {
+    severity: 'error',
+    meaning: 'A transaction has been committing or aborting for 30 s, which holds up consumers.',
+    remedy: 'find its partitions with "fleetmq txn describe", and make them available',
+    runbook: 'a-transaction-is-stuck',
+  },
+  BACKUP_FAILING: {
+    severity: 'error',
+    meaning: 'The backup is failing or behind, cannot delete expired objects, or lacks objects that a restore needs.',
+    remedy: 'run "fleetmq backup status", and repair the cause that it names',
+    runbook: 'the-backup-is-behind',
+  },
+  TIERING_FAILING: {
+    severity: 'error',
+    meaning: "For a minute, a topic's old records could not move to the store or be read from it.",
+    remedy: 'repair the store, and watch the disks meanwhile',
+    runbook: 'tiered-storage-is-failing',
+  },
+  REMOTE_RECORDS_MISSING: {
+    severity: 'error',
+    meaning: 'Objects of a tiered topic are missing from the store, or corrupt.',
+    remedy: 'put the objects back, or give up their offsets with "fleetmq topic delete-records"',
+    runbook: 'tiered-storage-is-failing',
+  },
+  NODE_OUTDATED: {
+    severity: 'error',
+    meaning: "A node is too old for the cluster's feature levels, and no longer follows the metadata.",
+    remedy: 'upgrade the node',
+    runbook: 'a-node-cannot-reach-another',
+  },
+  CONDITIONS_UNKNOWN: {
+    severity: 'warning',
+    meaning:
+      'A node did not respond, or a gateway stopped reporting in the last 10 minutes, so its conditions are missing.',
+    remedy: 'check that the node is running, and the network to it',
+    runbook: 'a-node-cannot-reach-another',
+  },
+  METADATA_STALE: {
+    severity: 'warning',
+    afterMs: 10_000,
+    meaning: 'A broker or gateway has not heard from any controller, and serves the metadata that it has.',
+    remedy: 'check its controllers setting, its certificate and the network',
+    runbook: 'a-node-cannot-reach-another',
+  },
+  CALLS_THROTTLED: {
+    severity: 'warning',
+    meaning:
+      'In the last 30 s, a full buffer asked callers to retry, or a caller exceeded a quota or a limit of its own.',
+    remedy: 'reduce the load',
+    runbook: 'a-limit-is-reached',
+  },
+  NEAR_CAPACITY: {
+    severity: 'warning',
+    meaning: 'At least 80% of a capacity is in use.',
+    remedy: 'free some of the capacity',
+    runbook: 'a-limit-is-reached',
+  },
+  DISK_LOW: {
+    severity: 'warning',
+    meaning: "At least 80% of the file system of a node's data directory is in use.",
+    remedy: 'enlarge the disk, lower the retention or reassign partitions',
+    runbook: 'free-disk-space',
+  },
+  DISK_SLOW: {
+    severity: 'warning',
+    meaning: "A broker's disk is slow, but it is not demoted, because it is busy or its peers are as slow.",
+    remedy: 'use faster disks, or spread the load over more brokers',
+    runbook: 'a-broker-is-slow',
+  },
+  CORRUPTION_FOUND: {
+    severity: 'warning',
+    meaning: 'Scrubbing found corrupt data on a disk in the last hour.',
+    remedy: 'check the disk',
+    runbook: 'disk-problems',
+  },
+  TASK_FAILING: {
+    severity: 'warning',
+    meaning: 'A background task, such as retention or compaction, is failing or has made no progress for a minute.',
+    remedy: 'repair the cause that the message names, and the task resumes automatically',
+    runbook: 'disk-problems',
+  },
+  TRANSACTION_OPEN: {
+    severity: 'warning',
+    meaning: 'A transaction has been open for a minute, and consumers of committed records wait for it.',
+    remedy: 'wait for its producer, or run "fleetmq txn abort"',
+    runbook: 'a-transaction-is-stuck',
+  },
+  QUEUE_UNATTENDED: {
+    severity: 'warning',
+    afterMs: 45_000,
+    meaning: 'A queue that is not paused has waiting jobs and no workers.',
+    remedy: 'start a worker, or pause the queue',
+    runbook: 'jobs-are-dead-or-late',
+  },
+  QUEUE_DEAD_JOBS: {
+    severity: 'warning',
+    meaning: 'A queue has jobs that have used all their attempts.',
+    remedy: 'fix the cause and run "fleetmq queue retry QUEUE --dead", or discard them',
+    runbook: 'jobs-are-dead-or-late',
+  },
+  CERTIFICATE_EXPIRING: {
+    severity: 'warning',
+    meaning: 'A certificate in use expires within 14 days, and within a third of its lifetime.',
+    remedy: 'replace its file with a renewed certificate, which needs no restart',
+    runbook: 'a-certificate-is-expiring',
+  },
+} as const satisfies Record<string, ConditionEntry>;
+
+export type ConditionCode = keyof typeof entries;
+
+export const conditionCatalogue: Readonly<Record<ConditionCode, ConditionEntry>> = entries;

@@ -1,0 +1,77 @@
+/** A condition is one thing that is wrong now. Servers decide what is one, and the tools only display them. */
+import { boundText } from '../errors.ts';
+import { type ConditionCode, conditionCatalogue, type Severity } from './catalogue.ts';
+
+/** A type and a name. It decides who may see a condition. */
+export type Subject =
+  | 'cluster'
+  | `${'controller' | 'broker' | 'gateway' | 'topic' | 'queue' | 'group' | 'transaction'} ${string}`;
+
+/** What a part of a node reports. The catalogue supplies the rest of the condition. */
+export interface Finding {
+  readonly code: ConditionCode;
+  /** Names its subject, so that it can be shown alone. It should not change with every reading. */
+  readonly message: string;
+  /** Default: the node. */
+  readonly subject?: Subject | undefined;
+  readonly setting?: string | undefined;
+  readonly remedy?: string | undefined;
+  /** Distinguishes findings with the same code, subject and setting. */
+  readonly key?: string | undefined;
+  /** How long the state has lasted, if that is known. Default: since the node first saw the finding. */
+  readonly ageMs?: number | undefined;
+}
+
+export interface Condition {
+  readonly code: string;
+  readonly severity: Severity;
+  readonly subject: string;
+  /** The node that reports it. */
+  readonly source: string;
+  readonly startTimeMs: number;
+  readonly message: string;
+  readonly remedy: string;
+  readonly runbook: string;
+  /** Empty unless a setting's limit is the cause. */
+  readonly setting: string;
+  readonly unhealthy: boolean;
+}
+
+export function conditionOf(finding: Finding, source: Subject, startTimeMs: number): Condition {
+  const { code, message, subject = source, setting = '' } = finding;
+  const { severity, isUnhealthy = false, remedy, runbook } = conditionCatalogue[code];
+  return {
+    code,
+    severity,
+    subject,
+    source,
+    startTimeMs: Math.floor(startTimeMs),
+    message: boundText(message),
+    remedy: finding.remedy ?? (setting === '' ? remedy : `${remedy}, or raise ${setting}`),
+    runbook: `docs/operating/runbooks.md#${runbook}`,
+    setting,
+    unhealthy: isUnhealthy || severity === 'error',
+  };
+}
+
+/** Sorts errors first, and otherwise in the order of the catalogue. Codes of a later release come last. */
+export function sortConditions<Each extends { readonly code: string }>(
+  conditions: readonly Each[],
+  isError: (condition: Each) => boolean,
+): Each[] {
+  const ranks = new Map(Object.keys(conditionCatalogue).map((code, index) => [code, index]));
+  const rankOf = (each: Each): number => (ranks.get(each.code) ?? ranks.size) + (isError(each) ? 0 : ranks.size + 1);
+  return conditions.toSorted((left, right) => rankOf(left) - rankOf(right));
+}
+
+export const warningShare = 0.8;
+
+/** Returns NEAR_CAPACITY from 80% on. `what` is a plural noun, such as "open subscriptions". */
+export function nearCapacity(
+  owner: Subject,
+  { used, max, what, setting }: { used: number; max: number; what: string; setting: string },
+): Finding[] {
+  if (used === 0 || used < max * warningShare) return [];
+  const message = `${owner === 'cluster' ? 'the cluster' : owner} uses at least 80% of its ${max} ${what} (see ${setting})`;
+  return [{ code: 'NEAR_CAPACITY', subject: owner, setting, key: what, message }];
+}

@@ -1,0 +1,71 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { DomainError } from '../errors.ts';
+import { silentLogger } from '../ports.ts';
+import { HandClock } from '../testing/hand-clock.ts';
+import { Conditions } from './conditions.ts';
+import { SupervisedTask } from './supervised-task.ts';
+
+function setUp(round) {
+  const hand = new HandClock();
+  const lines = [];
+  const log = (_fields, message) => lines.push(`${hand.nowMs} ${message}`);
+  const logger = { ...silentLogger, warn: log, info: log };
+  const conditions = new Conditions('broker 1', { clock: hand.clock, logger });
+  const task = new SupervisedTask({ name: 'sweeping', clock: hand.clock, logger, conditions }, () => round(task));
+  return { hand, task, lines, messages: () => conditions.list().map(({ message }) => message) };
+}
+
+test('a failing task backs off, logs once a minute, and has a condition until a round succeeds', async () => {
+  const startsMs = [];
+  const { hand, task, lines, messages } = setUp(async () => {
+    startsMs.push(hand.nowMs);
+    if (hand.nowMs < 70_000) throw new DomainError('STORAGE_FAILED', 'EIO');
+  });
+  for (; hand.nowMs < 70_000; hand.nowMs += 100) await assert.rejects(task.run(), { message: 'EIO' });
+  assert.deepEqual(startsMs.slice(0, 9), [0, 200, 600, 1_400, 3_000, 6_200, 12_600, 22_600, 32_600]);
+  assert.deepEqual(messages(), ['sweeping is failing on broker 1: EIO']);
+  hand.moveTo(80_000);
+  await task.run();
+  assert.deepEqual(messages(), []);
+  assert.deepEqual(lines, ['0 sweeping failed', '62600 sweeping failed', '80000 sweeping has resumed']);
+});
+
+test('rounds do not overlap, a stall counts from the last progress, and stopping waits for the round', async () => {
+  const { promise, resolve } = Promise.withResolvers();
+  let rounds = 0;
+  const { hand, task, messages } = setUp(() => {
+    rounds++;
+    return promise;
+  });
+  task.tick();
+  hand.moveTo(50_000);
+  task.tick();
+  task.progressed();
+  hand.moveTo(109_999);
+  assert.deepEqual(messages(), []);
+  hand.moveTo(110_000);
+  assert.deepEqual(messages(), ['sweeping is failing on broker 1: it has made no progress for 60 s']);
+  const stopped = task.stop().then(() => 'stopped');
+  assert.equal(await Promise.race([stopped, new Promise((done) => setImmediate(done))]), undefined);
+  resolve();
+  await stopped;
+  task.tick();
+  assert.deepEqual([rounds, messages()], [1, []]);
+});
+
+test('an item that fails holds up no other, and a bug is not taken for a failure', async () => {
+  const done = [];
+  const items = ['a', 'b', 'c'].map((name) => ({ name }));
+  const { task } = setUp((self) =>
+    self.forEach(items, async ({ name }) => {
+      if (name !== 'b') throw new DomainError('DISK_FULL', 'no space');
+      done.push(name);
+    }),
+  );
+  await assert.rejects(task.run(), { code: 'DISK_FULL' });
+  assert.deepEqual([task.problem, done], ['a and 1 more: no space', ['b']]);
+  const buggy = setUp(() => Promise.reject(new TypeError('bug'))).task;
+  await assert.rejects(buggy.run(), TypeError);
+  assert.equal(buggy.problem, undefined);
+});

@@ -1,0 +1,119 @@
+/** What is wrong with this broker and with what it leads or coordinates. Each function only reads the state in memory. */
+import type { MetadataWatch } from '@fleetmq/metadata/link';
+import { type Clock, formatTopicPartition, type TopicId } from '@fleetmq/shared';
+import { backupHealthOf, type Conditions, countOf, type Finding, nearCapacity } from '@fleetmq/shared/internal';
+import {
+  backupFindings,
+  deletionPaused,
+  diskFull,
+  logFailed,
+  tieringFailing,
+} from '@fleetmq/shared/runtime/conditions';
+import type { BrokerConfig } from '../../config.ts';
+import type { DeletionGuard } from '../cluster/deletion-guard.ts';
+import type { Core } from '../core-types.ts';
+import type { QueueRunner } from '../queues/queue-runner.ts';
+import { tieredTopics, tieringFailureOf } from './tiered-topics.ts';
+import { unfinishedTransactions } from './transaction-metrics.ts';
+
+interface BrokerParts extends Core {
+  readonly config: BrokerConfig;
+  readonly clock: Clock;
+  readonly watch: MetadataWatch;
+  readonly deletionGuard: DeletionGuard;
+  readonly subscriptions: { readonly count: number };
+}
+
+const endingMaxMs = 30_000;
+const openMaxMs = 60_000;
+
+export function watchBroker(conditions: Conditions, parts: BrokerParts): void {
+  const sources = [storageFindings, capacityFindings, transactionFindings, coordinatedBackupFindings, tieringFindings];
+  for (const source of sources) conditions.watch(() => source(parts));
+  conditions.watch(() => parts.watch.findings(conditions.node));
+  conditions.watch(() => parts.queues.runners().flatMap((runner) => [...queueFindings(runner, parts.config)]));
+}
+
+function* storageFindings({
+  config,
+  clock,
+  watch,
+  budgets,
+  deletionGuard,
+  partitions,
+}: BrokerParts): Generator<Finding> {
+  const [{ id }, { freeBytesIfFull }] = [config.node, budgets.disk];
+  if (freeBytesIfFull !== undefined) yield diskFull('broker', id, freeBytesIfFull);
+  else if (budgets.disk.isRefusing(clock)) yield diskFull('broker', id, 0);
+  if (deletionGuard.problem !== undefined) yield deletionPaused(id);
+  for (const { topicId, partition, reason } of partitions.failures()) {
+    const topic = watch.image.topicById(topicId as TopicId)?.name;
+    if (topic !== undefined) yield logFailed(id, formatTopicPartition(topic, partition), reason);
+  }
+}
+
+function capacityFindings({ config, partitions, subscriptions, groups }: BrokerParts): Finding[] {
+  const { limits } = config;
+  const coordinators = Array.from(groups.hosts(), ({ coordinator }) => coordinator);
+  const most = (counts: readonly number[]): number => counts.reduce((max, each) => Math.max(max, each), 0);
+  return [
+    { used: partitions.size, max: limits.partitions, what: 'replicas', setting: 'limits.partitions' },
+    { used: subscriptions.count, max: limits.subscriptions, what: 'subscriptions', setting: 'limits.subscriptions' },
+    {
+      used: most(coordinators.map(({ groups }) => groups.size)),
+      max: config.groups['per-partition'],
+      what: 'groups per coordinator',
+      setting: 'groups.per-partition',
+    },
+    {
+      used: most(coordinators.map(({ offsetBytes }) => offsetBytes)),
+      max: config.groups['offset-bytes'],
+      what: 'bytes of offsets per coordinator',
+      setting: 'groups.offset-bytes',
+    },
+  ].flatMap((capacity) => nearCapacity(`broker ${config.node.id}`, capacity));
+}
+
+function* queueFindings(runner: QueueRunner, config: BrokerConfig): Generator<Finding> {
+  const { queue, scheduler, stall, topic } = runner;
+  const subject = `queue ${topic.name}` as const;
+  const [setting, used] = ['queues.memory-bytes', queue.index.unfinishedBytes];
+  const max = config.queues['memory-bytes'];
+  if (stall !== undefined) yield { code: 'QUEUE_STALLED', subject, message: `${subject} is stalled: ${stall}` };
+  if (queue.limitReached === undefined) yield* nearCapacity(subject, { used, max, what: 'bytes of memory', setting });
+  else {
+    const message = `${subject} has reached a limit: ${queue.limitReached}`;
+    yield { code: 'QUEUE_LIMIT_REACHED', subject, message, setting: used >= max ? setting : undefined };
+  }
+  if (scheduler.problem !== undefined)
+    yield { code: 'SCHEDULE_FAILING', subject, message: `in ${subject}, ${scheduler.problem}` };
+  const { dead, runnable } = queue.schedule;
+  if (dead.size > 0)
+    yield { code: 'QUEUE_DEAD_JOBS', subject, message: `${subject} has ${countOf(dead.size, 'dead job')}` };
+  if (runnable.some(({ size }) => size > 0) && !runner.moment().settings.isPaused && runner.isUnattended)
+    yield { code: 'QUEUE_UNATTENDED', subject, message: `${subject} has waiting jobs and no workers` };
+}
+
+function* transactionFindings({ transactions, clock }: BrokerParts): Generator<Finding> {
+  for (const { transactionalId, phase, ageMs } of unfinishedTransactions(transactions, clock)) {
+    const subject = `transaction ${transactionalId}` as const;
+    const [code, maxMs] =
+      phase === 'open' ? (['TRANSACTION_OPEN', openMaxMs] as const) : (['TRANSACTION_STUCK', endingMaxMs] as const);
+    if (ageMs >= maxMs)
+      yield { code, subject, ageMs, message: `${subject} has been ${phase} for over ${maxMs / 1_000} s` };
+  }
+}
+
+/** The coordinator speaks for the whole backup. */
+function coordinatedBackupFindings({ backup }: BrokerParts): Finding[] {
+  return backup.isOn && backup.coordinator.isCoordinator ? backupFindings(backupHealthOf(backup.facts)) : [];
+}
+
+function* tieringFindings(parts: BrokerParts): Generator<Finding> {
+  for (const [topic, status] of tieredTopics(parts)) {
+    const [{ loss, problem, failingMs: ageMs }, subject] = [status, `topic ${topic}` as const];
+    if (loss !== undefined) yield { code: 'REMOTE_RECORDS_MISSING', subject, message: loss };
+    const failure = tieringFailureOf(status);
+    if (failure !== undefined && problem !== loss) yield { ...tieringFailing(topic, failure), ageMs };
+  }
+}

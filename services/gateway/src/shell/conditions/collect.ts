@@ -1,0 +1,122 @@
+/** Collects the conditions of the whole cluster. A node that cannot be read is a condition, and never fails the call. */
+import { durationMs } from '@bufbuild/protobuf/wkt';
+import type { Condition } from '@fleetmq/gen/client/conditions';
+import {
+  type GatewayReport,
+  NodeConditionService,
+  type ReadConditionsResponse,
+} from '@fleetmq/gen/controller/node_conditions';
+import { conditionToProto } from '@fleetmq/rpc/internal';
+import { apiVersion, pause } from '@fleetmq/shared';
+import { conditionOf, type Finding, type Subject } from '@fleetmq/shared/internal';
+import { callNodes, lacksLeader, noControllerLeader, nodesOf, nodeTimeoutMs, type Outcome } from './nodes.ts';
+import type { ReporterOptions } from './reporter.ts';
+
+type Read = Outcome<ReadConditionsResponse>;
+
+/** An election usually ends within this time. */
+const electionMs = 2_500;
+const retryMs = 250;
+/** Three reports, and the timeout of one. */
+const silenceMs = 17_000;
+
+const leads = ({ controllerIds }: ReadConditionsResponse): boolean => controllerIds.length > 0;
+
+export class ConditionCollector {
+  readonly #options: ReporterOptions & { readonly incarnationId: string };
+  #running: Promise<Condition[]> | undefined;
+  #next: Promise<Condition[]> | undefined;
+
+  constructor(options: ReporterOptions & { readonly incarnationId: string }) {
+    this.#options = options;
+  }
+
+  /** Callers that arrive during a collection share the next one, so their number does not load the nodes. */
+  collect(): Promise<Condition[]> {
+    if (this.#running === undefined) {
+      this.#running = this.#collect().finally(() => (this.#running = undefined));
+      return this.#running;
+    }
+    this.#next ??= Promise.allSettled([this.#running]).then(() => {
+      this.#next = undefined;
+      return this.collect();
+    });
+    return this.#next;
+  }
+
+  async #collect(): Promise<Condition[]> {
+    const { conditions, clock, incarnationId } = this.#options;
+    const reads = await this.#readAll();
+    const reports = newestReports(reads).filter((each) => each.incarnationId !== incarnationId && !each.stopping);
+    const live = reports.filter((report) => ageOf(report) < silenceMs);
+    const own = conditions.list().filter(({ code }) => code !== 'NO_CONTROLLER_LEADER' || lacksLeader(reads, leads));
+    const known = [
+      ...reads.flatMap(({ response }) => response?.conditions ?? []),
+      ...live.flatMap((report) => report.conditions),
+      ...own.map(conditionToProto),
+    ];
+    const running = new Set([conditions.node, ...live.map(({ subject }) => subject)]);
+    const silent = Map.groupBy(
+      reports.filter(({ subject }) => !running.has(subject)),
+      ({ subject }) => subject as Subject,
+    );
+    const findings = [
+      ...unreadNodes(conditions.node, reads, known),
+      ...Array.from(silent, ([subject, all]): Finding => {
+        const ageMs = Math.min(...all.map(ageOf));
+        return { code: 'CONDITIONS_UNKNOWN', subject, message: `${subject} has stopped reporting`, ageMs };
+      }),
+    ];
+    if (lacksLeader(reads, leads) && !own.some(({ code }) => code === 'NO_CONTROLLER_LEADER'))
+      findings.push(noControllerLeader(conditions.node, reads));
+    const found = findings.map((each) => conditionOf(each, conditions.node, clock.wallMs() - (each.ageMs ?? 0)));
+    return [...known, ...found.map(conditionToProto)];
+  }
+
+  /** Leaves out the controllers that are configured here, but are no longer members. */
+  async #readAll(): Promise<Read[]> {
+    const { watch, transportAt, clock, timers } = this.#options;
+    const untilMs = clock.monotonicMs() + electionMs;
+    const method = NodeConditionService.method.readConditions;
+    for (;;) {
+      const reads = await callNodes(nodesOf(watch), transportAt, (transport) =>
+        transport.unary(method, undefined, nodeTimeoutMs, undefined, { version: apiVersion }),
+      );
+      if (lacksLeader(reads, leads) && clock.monotonicMs() + retryMs < untilMs) {
+        await pause(timers, retryMs, new AbortController().signal);
+        continue;
+      }
+      const members = reads.flatMap(({ response }) => response?.controllerIds ?? []).map((id) => `controller ${id}`);
+      return reads.filter(
+        ({ node, response }) =>
+          node.role === 'broker' ||
+          members.length === 0 ||
+          members.includes(node.subject) ||
+          (response && leads(response)),
+      );
+    }
+  }
+}
+
+/** Leaves out the nodes that the controllers already report as down. */
+function unreadNodes(gateway: Subject, reads: readonly Read[], known: readonly Condition[]): Finding[] {
+  const down = known.filter(({ code }) => code === 'BROKER_FENCED' || code === 'CONTROLLER_UNREACHABLE');
+  return reads
+    .filter(({ node, response }) => response === undefined && !down.some(({ subject }) => subject === node.subject))
+    .map(({ node: { subject }, error }): Finding => {
+      const code = 'CONDITIONS_UNKNOWN';
+      return error === undefined
+        ? { code, subject, message: `${subject} is too old to report its conditions`, remedy: 'finish the upgrade' }
+        : { code, subject, message: `${gateway} could not read the conditions of ${subject}: ${error.code}` };
+    });
+}
+
+function newestReports(reads: readonly Read[]): GatewayReport[] {
+  const reports = reads.flatMap(({ response }) => response?.reports ?? []);
+  const oldestFirst = reports.sort((left, right) => Number(left.sequence - right.sequence));
+  return [...new Map(oldestFirst.map((report) => [report.incarnationId, report])).values()];
+}
+
+function ageOf({ age }: GatewayReport): number {
+  return age === undefined ? 0 : durationMs(age);
+}
