@@ -3,7 +3,7 @@ import { DescribeClusterResponseSchema } from '@fleetmq/gen/controller/admin';
 import { plainOf, printOne, table } from '../output/print.ts';
 import { type CommonOptions, sayIfDryRun, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
-import { describeFailed } from './health.ts';
+import { failedReplicaFinding } from './health-fallback.ts';
 import { brokerColumns, controllerColumns } from './node-tables.ts';
 import { type AlterOptions, changesIn, printConfig } from './settings.ts';
 
@@ -24,7 +24,7 @@ export async function describeCluster(terminal: Terminal, options: CommonOptions
     table(cluster.brokers, brokerColumns),
     '',
     table(cluster.controllers, controllerColumns),
-    ...(failedReplicas.length > 0 ? ['', ...failedReplicas.map(describeFailed)] : []),
+    ...(failedReplicas.length > 0 ? ['', ...failedReplicas.map((each) => failedReplicaFinding(each).message)] : []),
   ]);
 }
 

@@ -16,7 +16,7 @@ import { type Column, plainOf, printOne, printRows, table } from '../output/prin
 import { countOf, formatBytes } from '../output/words.ts';
 import { type CommonOptions, sayIfDryRun, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
-import { describeFailed } from './health.ts';
+import { failedReplicaFinding } from './health-fallback.ts';
 import { type AlterOptions, changesIn, configColumns, printConfig } from './settings.ts';
 import { describeTotal, isTiered, type LogExtent, measureLogs } from './topic-logs.ts';
 
@@ -109,7 +109,7 @@ export async function describeTopic(terminal: Terminal, name: string, options: C
           ]
         : []),
       ...describeTieringProblems(logs).map((line) => `tiered storage ${line}`),
-      ...failedReplicas.map(describeFailed),
+      ...failedReplicas.map((each) => failedReplicaFinding(each).message),
       ...topic.partitions.flatMap(describeUnclean),
       '',
       table(config, configColumns),

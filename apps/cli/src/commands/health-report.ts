@@ -1,0 +1,94 @@
+/** The result of `fleetmq cluster health`, as JSON and as text. */
+import type { ClusterDescription, Condition } from '@fleetmq/client';
+import { type backupHealthOf, formatDuration } from '@fleetmq/client/formats';
+import { BrokerState } from '@fleetmq/gen/common/metadata';
+import { countOf } from '../output/words.ts';
+import { lagOf } from './node-tables.ts';
+
+/** Without a controller leader, it has no controllers and its counts are 0. */
+export interface HealthReport {
+  readonly healthy: boolean;
+  /** The messages of the unhealthy conditions. */
+  readonly problems: readonly string[];
+  readonly conditions: readonly Condition[];
+  readonly leaderId: number;
+  readonly controllers: readonly { readonly id: number; readonly voter: boolean; readonly behind: string }[];
+  readonly activeBrokers: number;
+  readonly brokers: number;
+  readonly offlinePartitions: number;
+  readonly underReplicatedPartitions: number;
+  readonly failedReplicas: number;
+  /** Absent if the gateway does not report it, for example because it is older or the caller lacks the permission. */
+  readonly backup?: BackupReport;
+  readonly slowDiskBrokers?: readonly number[];
+}
+
+export interface BackupReport extends ReturnType<typeof backupHealthOf> {
+  /** A watch leaves it out, because it would print every reading. */
+  readonly lagMs: number | undefined;
+  readonly unfinishedRestores: number;
+}
+
+const shownPerCode = 10;
+
+export function reportWith(
+  conditions: readonly Condition[],
+  cluster: ClusterDescription | undefined,
+  backup?: BackupReport,
+): HealthReport {
+  const { controllers = [], brokers = [], failedReplicas = [], slowDiskBrokers = [] } = cluster ?? {};
+  const problems = messagesOf(conditions.filter(({ unhealthy }) => unhealthy));
+  return {
+    healthy: problems.length === 0,
+    problems,
+    conditions,
+    leaderId: controllers.find(({ leader }) => leader)?.controllerId ?? 0,
+    controllers: controllers.map((each) => ({
+      id: each.controllerId,
+      voter: each.voter,
+      behind: String(lagOf(each, controllers)),
+    })),
+    activeBrokers: brokers.filter(({ state }) => state === BrokerState.ACTIVE).length,
+    brokers: brokers.length,
+    offlinePartitions: cluster?.offlinePartitionCount ?? 0,
+    underReplicatedPartitions: cluster?.underReplicatedPartitionCount ?? 0,
+    failedReplicas: failedReplicas.length,
+    ...(backup && { backup }),
+    ...(slowDiskBrokers.length > 0 && { slowDiskBrokers }),
+  };
+}
+
+function messagesOf(conditions: readonly Condition[]): string[] {
+  return [...Map.groupBy(conditions, ({ code }) => code)].flatMap(([code, all]) => [
+    ...all.slice(0, shownPerCode).map(({ message }) => message),
+    ...(all.length > shownPerCode ? [`at least ${all.length - shownPerCode} more of ${code}`] : []),
+  ]);
+}
+
+export function formatReport(report: HealthReport, withRemedies: boolean): string[] {
+  const { healthy, problems, conditions, leaderId, controllers, activeBrokers, brokers, backup } = report;
+  const voters = countOf(controllers.filter(({ voter }) => voter).length, 'voting controller');
+  const summary = `${voters}, led by ${leaderId}; ${activeBrokers} of ${countOf(brokers, 'broker')} active`;
+  return [
+    `${healthy ? 'healthy' : 'not healthy'}: ${controllers.length === 0 ? 'no controller leader' : summary}`,
+    ...problems.map((each) => `  ${each}`),
+    ...messagesOf(conditions.filter(({ unhealthy }) => !unhealthy)).map((each) => `warning: ${each}`),
+    ...(backup ? [formatBackup(backup)] : []),
+    ...(withRemedies ? formatRemedies(conditions) : []),
+  ];
+}
+
+function formatRemedies(conditions: readonly Condition[]): string[] {
+  return [...Map.groupBy(conditions, ({ code, remedy }) => `${code} ${remedy}`).values()].flatMap((all) => {
+    const { code, remedy, runbook } = all[0] as Condition;
+    const since = new Date(Math.min(...all.map(({ startTimeMs }) => startTimeMs))).toISOString().slice(0, 19);
+    return ['', `${code} since ${since}Z`, `  try: ${remedy}`, `  see: ${runbook}`];
+  });
+}
+
+/** If the backup needs attention, the reason is among the problems. */
+function formatBackup({ state, needsAttention, text, lagMs, unfinishedRestores }: BackupReport): string {
+  const lag = lagMs === undefined ? '' : `, lag ${formatDuration(lagMs)}`;
+  const restores = unfinishedRestores === 0 ? '' : `; ${countOf(unfinishedRestores, 'restore')} in progress`;
+  return `backup: ${needsAttention ? state : text}${lag}${restores}`;
+}
