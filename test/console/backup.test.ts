@@ -40,11 +40,7 @@ test('the console follows a backup through a restore and a failure', needsChromi
   renameSync(store, `${store}.moved`);
   writeFileSync(store, '');
   await tab.sees('The backup is failing: ');
-  assert.equal(await tab.page.locator('.health').textContent(), 'The backup is failing.');
+  await tab.sees('The cluster needs attention: it has 1 error');
+  await tab.sees('BACKUP_FAILING');
   await tab.audit();
-
-  // This is how a gateway of an earlier release responds.
-  await tab.page.route('**/GetBackupStatus*', (route) => route.fulfill({ status: 404 }));
-  await tab.sees('The cluster is healthy');
-  assert.equal(await tab.page.getByText(/backup/i).count(), 0);
 });

@@ -314,7 +314,7 @@ describe('the console of an open cluster', needsChromium, () => {
   test('the overview names a lost broker', async () => {
     await tab.go('overview');
     await fleet.processes.kill('broker', 2, 'SIGKILL');
-    await tab.sees(/1 broker is out of service/);
+    await tab.sees('Broker 2 is fenced.');
     await tab.seesRows('Brokers', columns(0, 3), ['1 Active', '2 Fenced']);
   });
 
@@ -322,7 +322,7 @@ describe('the console of an open cluster', needsChromium, () => {
     test(`the overview does not keep a stale health status when the only ${service} stops`, async () => {
       await tab.seesRows('Brokers', columns(0, 3), ['1 Active', '2 Fenced']);
       await fleet.processes.kill(service, 1, 'SIGKILL');
-      await tab.sees('its health is unknown');
+      await tab.sees(service === 'gateway' ? 'its health is unknown' : 'NO_CONTROLLER_LEADER');
       await tab.seesRows('Brokers', columns(0, 3), ['1 Unknown', '2 Unknown']);
       if (service === 'gateway') await fleet.processes.restart(service, 1);
     });

@@ -54,9 +54,9 @@ describe("the console's queues", needsChromium, () => {
     await tab.go('queues');
     await tab.seesRows('Queues', columns(0, 1, 2, 3, 4, 5), ['emails Active 0 1 0 52']);
     await tab.go('');
-    await tab.sees('Dead jobs: 52 in emails.');
+    await tab.sees('QUEUE_DEAD_JOBS');
     await tab.audit();
-    await tab.click('emails', 'link');
+    await tab.click('Queue emails has 52 dead jobs.', 'link');
     await tab.seesRows('Jobs', (rows) => columns(0, 1, 5, 6)(rows)[0], `0:0 Dead ${escaped} ${escaped}`);
     await tab.click('Job 0:0');
     assert.ok((await tab.field('Last error').textContent()).includes(escaped));

@@ -1,19 +1,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BrokerState } from '@fleetmq/gen/common/metadata';
-import { healthOf } from './health.ts';
+import { healthOfConditions } from './health.ts';
 
-test('a cluster without an active broker is down, even if it has no partitions', () => {
-  const { ACTIVE, DRAINING, FENCED } = BrokerState;
-  const empty = {
-    controllers: [],
-    failedReplicas: [],
-    slowBrokers: [],
-    offlinePartitionCount: 0,
-    underReplicatedPartitionCount: 0,
-  };
-  const toneOf = (states) => healthOf({ ...empty, brokers: states.map((state) => ({ state })) }, undefined).tone;
-  for (const states of [[], [FENCED], [DRAINING], [FENCED, DRAINING]]) assert.equal(toneOf(states), 'danger');
-  assert.equal(toneOf([ACTIVE, DRAINING]), 'warning');
-  assert.equal(toneOf([ACTIVE]), 'good');
+test('the summary follows the severities of the conditions, and is good only without any', () => {
+  const error = { severity: 'error', unhealthy: true };
+  const [degraded, advice] = [true, false].map((unhealthy) => ({ severity: 'warning', unhealthy }));
+  assert.deepEqual(
+    [[error, degraded, advice], [degraded], [advice]].map((each) => Object.values(healthOfConditions(each))),
+    [
+      ['danger', 'The cluster needs attention: it has 1 error and 2 warnings.'],
+      ['warning', 'The cluster needs attention: it has 1 warning.'],
+      ['warning', 'The cluster is healthy, with 1 warning.'],
+    ],
+  );
+  assert.deepEqual(
+    [[], undefined].map((each) => healthOfConditions(each).tone),
+    ['good', 'danger'],
+  );
 });

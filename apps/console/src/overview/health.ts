@@ -1,6 +1,4 @@
-import { backupHealthOf } from '@fleetmq/client/formats';
-import type { BackupStatus, ClusterDescription, TopicUsage } from '@fleetmq/client/web';
-import { BrokerState } from '@fleetmq/gen/common/metadata';
+import type { Condition } from '@fleetmq/client/web';
 import { plural } from '../format.ts';
 
 export interface Health {
@@ -8,54 +6,27 @@ export interface Health {
   readonly sentence: string;
 }
 
-/** For a cluster that has stopped responding, whatever it reported last. */
-export const unknownHealth: Health = {
-  tone: 'danger',
-  sentence: 'The cluster is not responding, so its health is unknown.',
-};
-
-/** Describes the cluster's health in one sentence, with the worst problem first. */
-export function healthOf(
-  {
-    brokers,
-    controllers,
-    failedReplicas,
-    slowBrokers,
-    offlinePartitionCount,
-    underReplicatedPartitionCount,
-  }: ClusterDescription,
-  backup: BackupStatus | undefined,
-  topics: readonly TopicUsage[] = [],
-): Health {
-  const brokersIn = (state: BrokerState): number => brokers.filter((broker) => broker.state === state).length;
-  const problems = (
-    [
-      [offlinePartitionCount, 'partition', 'offline'],
-      [failedReplicas.length, 'replica', 'in a failed state'],
-      [brokersIn(BrokerState.FENCED), 'broker', 'out of service'],
-      [brokersIn(BrokerState.DRAINING), 'broker', 'draining'],
-      [slowBrokers.length, 'broker', 'slow'],
-      [controllers.filter(({ active, leader }) => !active && !leader).length, 'controller', 'unreachable'],
-      [underReplicatedPartitionCount, 'partition', 'under-replicated'],
-    ] as const
-  )
-    .filter(([count]) => count > 0)
-    .map(([count, noun, state]) => `${plural(count, noun)} ${count === 1 ? 'is' : 'are'} ${state}`);
-  const { needsAttention, state } = backupHealthOf(backup);
-  if (needsAttention) problems.push(`${problems.length === 0 ? 'The' : 'the'} backup is ${state}`);
-  const [failing, ...others] = topics.filter(({ tieringFailure }) => tieringFailure !== undefined);
-  if (failing !== undefined) {
-    const more = others.length === 0 ? '' : ` (and ${others.length} more)`;
-    problems.push(
-      `${problems.length === 0 ? 'Tiered' : 'tiered'} storage is failing for topic ${failing.topic}${more}`,
-    );
-  }
-  if (brokers.length === 0) return { tone: 'danger', sentence: 'No broker has joined the cluster.' };
-  if (problems.length === 0)
+/** Sums up the conditions, which are undefined if the cluster has stopped responding. */
+export function healthOfConditions(conditions: readonly Condition[] | undefined): Health {
+  if (conditions === undefined)
+    return { tone: 'danger', sentence: 'The cluster is not responding, so its health is unknown.' };
+  if (conditions.length === 0)
     return {
       tone: 'good',
       sentence: 'The cluster is healthy: every node is up and every partition is fully replicated.',
     };
-  const isDown = offlinePartitionCount > 0 || brokersIn(BrokerState.ACTIVE) === 0;
-  return { tone: isDown ? 'danger' : 'warning', sentence: `${new Intl.ListFormat('en-GB').format(problems)}.` };
+  const errors = conditions.filter(({ severity }) => severity === 'error').length;
+  const counts = [
+    ...(errors > 0 ? [plural(errors, 'error')] : []),
+    ...(conditions.length > errors ? [plural(conditions.length - errors, 'warning')] : []),
+  ].join(' and ');
+  const isHealthy = !conditions.some(({ unhealthy }) => unhealthy);
+  return {
+    tone: errors > 0 ? 'danger' : 'warning',
+    sentence: isHealthy ? `The cluster is healthy, with ${counts}.` : `The cluster needs attention: it has ${counts}.`,
+  };
+}
+
+export function asSentence(text: string): string {
+  return `${text.charAt(0).toUpperCase()}${text.slice(1)}${text.endsWith('.') ? '' : '.'}`;
 }

@@ -1,4 +1,4 @@
-/** The first screen: the cluster's health, backup, dead jobs, throughput, nodes, reassignments and events. */
+/** The first screen: the cluster's conditions, backup, throughput, nodes, reassignments and events. */
 import type { ClusterDescription } from '@fleetmq/client/web';
 import { type BrokerMetadata, BrokerState } from '@fleetmq/gen/common/metadata';
 import type { ControllerStatus, ReassignmentProgress } from '@fleetmq/gen/controller/admin';
@@ -9,22 +9,22 @@ import { hasCode } from '../state/errors.ts';
 import { useResource } from '../state/resource.ts';
 import { href } from '../state/route.ts';
 import { FirstRecord } from '../topics/first-record.tsx';
-import { Icon } from '../ui/icon.tsx';
 import { Badge, Card, Facts, Page } from '../ui/layout.tsx';
 import { Empty, Loaded, Notice } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { ClusterEvents } from './cluster-events.tsx';
-import { DeadJobs } from './dead-jobs.tsx';
-import { healthOf, unknownHealth } from './health.ts';
+import { Conditions } from './conditions.tsx';
 import { Throughput } from './throughput.tsx';
 
 export function OverviewScreen() {
   const cluster = useResource('cluster', ({ admin }, signal) => admin.describeCluster({ signal }));
   const about = useResource('about', (client, signal) => client.ping({ signal }), 30_000).value;
   const isStale = isGatewayLost.use() || cluster.error !== undefined;
+  const isDenied = hasCode(cluster.error, 'UNAUTHORIZED');
   return (
     <Page title="Overview" summary={about && `FleetMQ ${about.serverVersion} · ${about.clusterId}`}>
-      {hasCode(cluster.error, 'UNAUTHORIZED') ? (
+      <Conditions seesCluster={!isDenied && (cluster.value !== undefined || cluster.error !== undefined)} />
+      {isDenied ? (
         <Card>
           <Empty icon="lock" title="The overview needs DESCRIBE on the cluster">
             <p>
@@ -92,12 +92,7 @@ function Cluster({ cluster, isStale }: { cluster: ClusterDescription; isStale: b
   const { brokers, controllers } = cluster;
   // The cluster's own totals include internal topics, which the list of topics hides.
   const topics = useResource('topics', ({ admin }, signal) => admin.listTopics({ signal }), 5_000).value;
-  const usage = useResource('usage', ({ admin }, signal) => admin.metrics.topics({ signal }), 15_000).value;
-  const backup = useBackup();
-  const backupLine = describeBackup(backup);
-  const { tone, sentence } = isStale
-    ? unknownHealth
-    : healthOf(cluster, backup.error === undefined ? backup.value?.status : undefined, usage?.topics);
+  const backupLine = describeBackup(useBackup());
   const activeCount = brokers.filter(({ state }) => state === BrokerState.ACTIVE).length;
   const facts = {
     'Active brokers': isStale ? unknown : `${activeCount} of ${brokers.length}`,
@@ -107,12 +102,7 @@ function Cluster({ cluster, isStale }: { cluster: ClusterDescription; isStale: b
   };
   return (
     <>
-      <p class={`health ${tone}`} role="status">
-        <Icon name={tone === 'good' ? 'check' : 'alert'} />
-        {sentence}
-      </p>
       {backupLine && !isStale && <Notice tone={backupLine.tone}>{backupLine.text}</Notice>}
-      {!isStale && <DeadJobs />}
       {topics?.length === 0 ? (
         <Card>
           <FirstRecord />
