@@ -1,7 +1,169 @@
 # Alerts for FleetMQ. They expect one scrape job per cluster, with "fleetmq" in its name, or a shared Kubernetes job that
 # copies each pod's namespace and labels.
-# docs/operating/monitoring.md says what to do about each, and alerts.test.yml tests them.
+# docs/operating/monitoring.md describes them, and alerts.test.yml tests them.
 groups:
+  # The nodes decide what is wrong. These rules only choose how long a condition may last before someone is told.
+  - name: fleetmq-conditions
+    rules:
+      # The first two cover every code that has no alert of its own, including those of later releases.
+      - alert: FleetMQError
+        expr: |
+          max by (job, namespace, app_kubernetes_io_instance, code, subject, setting) (
+            fleetmq_conditions{severity="error",code!~"PARTITIONS_OFFLINE|LOG_FAILED|TRANSACTION_STUCK|QUEUE_LIMIT_REACHED|SCHEDULE_FAILING|BACKUP_FAILING|TIERING_FAILING"}
+          )
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ or $labels.app_kubernetes_io_instance $labels.job }} reports {{ $labels.code }} for {{ $labels.subject }}. Run "fleetmq cluster health".'
+          runbook: docs/reference/conditions.md
+
+      - alert: FleetMQWarning
+        expr: |
+          max by (job, namespace, app_kubernetes_io_instance, code, subject, setting) (
+            fleetmq_conditions{severity="warning",setting!="LimitNOFILE",code!~"BROKER_FENCED|PARTITIONS_UNDER_REPLICATED|METADATA_STALE|BROKER_DEMOTED|TRANSACTION_OPEN|QUEUE_DEAD_JOBS|CORRUPTION_FOUND|DELETION_PAUSED|DISK_LOW|CERTIFICATE_EXPIRING|BROKER_DRAINING"}
+          )
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ or $labels.app_kubernetes_io_instance $labels.job }} reports {{ $labels.code }} for {{ $labels.subject }}. Run "fleetmq cluster health".'
+          runbook: docs/reference/conditions.md
+
+      - alert: FleetMQOfflinePartitions
+        expr: max by (job, namespace, app_kubernetes_io_instance) (fleetmq_conditions{code="PARTITIONS_OFFLINE"})
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Partitions of {{ or $labels.app_kubernetes_io_instance $labels.job }} have no leader.'
+          runbook: docs/reference/conditions.md
+
+      - alert: FleetMQLogFailed
+        expr: fleetmq_conditions{code="LOG_FAILED"}
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $value }} logs on {{ $labels.instance }} have failed.'
+          runbook: docs/reference/conditions.md
+
+      - alert: FleetMQBrokerFenced
+        expr: max by (job, namespace, app_kubernetes_io_instance, subject) (fleetmq_conditions{code="BROKER_FENCED"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'In {{ or $labels.app_kubernetes_io_instance $labels.job }}, {{ $labels.subject }} is not sending heartbeats.'
+          runbook: docs/reference/conditions.md
+
+      - alert: FleetMQUnderReplicatedPartitions
+        expr: max by (job, namespace, app_kubernetes_io_instance) (fleetmq_conditions{code="PARTITIONS_UNDER_REPLICATED"})
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Partitions of {{ or $labels.app_kubernetes_io_instance $labels.job }} have a replica that is out of sync.'
+          runbook: docs/reference/conditions.md
+
+      - alert: FleetMQStaleMetadata
+        expr: fleetmq_conditions{code="METADATA_STALE"}
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} cannot reach a controller.'
+          runbook: docs/reference/conditions.md
+
+      - alert: FleetMQBrokerSlow
+        expr: max by (job, namespace, app_kubernetes_io_instance, subject) (fleetmq_conditions{code="BROKER_DEMOTED"})
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'In {{ or $labels.app_kubernetes_io_instance $labels.job }}, {{ $labels.subject }} is demoted because its disk or network is slow.'
+          runbook: docs/reference/conditions.md
+
+      - alert: FleetMQTransactionStuck
+        expr: fleetmq_conditions{code=~"TRANSACTION_OPEN|TRANSACTION_STUCK"}
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'At {{ $labels.instance }}, {{ $labels.subject }} is unfinished.'
+          runbook: docs/reference/conditions.md
+
+      - alert: FleetMQQueueDeadJobs
+        expr: max by (job, namespace, app_kubernetes_io_instance, subject) (fleetmq_conditions{code="QUEUE_DEAD_JOBS"})
+        for: 5m
+        labels: { severity: warning, queue: '{{ reReplaceAll "^queue " "" $labels.subject }}' }
+        annotations:
+          summary: 'In {{ or $labels.app_kubernetes_io_instance $labels.job }}, {{ $labels.subject }} has dead jobs.'
+          runbook: docs/reference/conditions.md
+
+      - alert: FleetMQQueueLimitReached
+        expr: max by (job, namespace, app_kubernetes_io_instance, subject) (fleetmq_conditions{code="QUEUE_LIMIT_REACHED"})
+        for: 5m
+        labels: { severity: warning, queue: '{{ reReplaceAll "^queue " "" $labels.subject }}' }
+        annotations:
+          summary: 'In {{ or $labels.app_kubernetes_io_instance $labels.job }}, {{ $labels.subject }} has reached a limit, which holds up its jobs.'
+          runbook: docs/reference/conditions.md
+
+      - alert: FleetMQQueueScheduleFailing
+        expr: max by (job, namespace, app_kubernetes_io_instance, subject) (fleetmq_conditions{code="SCHEDULE_FAILING"})
+        for: 5m
+        labels: { severity: warning, queue: '{{ reReplaceAll "^queue " "" $labels.subject }}' }
+        annotations:
+          summary: 'In {{ or $labels.app_kubernetes_io_instance $labels.job }}, {{ $labels.subject }} has a schedule that cannot add its job.'
+          runbook: docs/reference/conditions.md
+
+      - alert: FleetMQCorruptionFound
+        expr: fleetmq_conditions{code="CORRUPTION_FOUND"}
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} found corrupt data on its disk.'
+          runbook: docs/reference/conditions.md
+
+      - alert: FleetMQDeletionPaused
+        expr: fleetmq_conditions{code="DELETION_PAUSED"}
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Retention and compaction are paused on {{ $labels.instance }}, so its disk will fill.'
+          runbook: docs/reference/conditions.md
+
+      - alert: FleetMQBackupBehind
+        expr: max by (job, namespace, app_kubernetes_io_instance) (fleetmq_conditions{code="BACKUP_FAILING"})
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The backup of {{ or $labels.app_kubernetes_io_instance $labels.job }} is failing or behind. Retention and compaction may wait for it, so disks will fill.'
+          runbook: docs/reference/conditions.md
+
+      - alert: FleetMQTieredStorageFailing
+        expr: fleetmq_conditions{code="TIERING_FAILING"}
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Tiered storage is failing on {{ $labels.instance }} for {{ $labels.subject }}. Old records cannot be read, or the disks will fill.'
+          runbook: docs/reference/conditions.md
+
+      - alert: FleetMQDiskAlmostFull
+        expr: fleetmq_conditions{code="DISK_LOW"}
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'At least 80% of the disk of {{ $labels.instance }} is in use.'
+          runbook: docs/reference/conditions.md
+
+      - alert: FleetMQOpenFilesHigh
+        expr: fleetmq_conditions{code="NEAR_CAPACITY",setting="LimitNOFILE"}
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} uses at least 80% of its open-file limit.'
+          runbook: docs/reference/conditions.md
+
+      - alert: FleetMQCertificateExpiring
+        expr: fleetmq_conditions{code="CERTIFICATE_EXPIRING"}
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A certificate of {{ $labels.instance }} is about to expire.'
+          runbook: docs/reference/conditions.md
+
+  # A node cannot report its own absence.
   - name: fleetmq-availability
     rules:
       - alert: FleetMQNodeDown
@@ -10,17 +172,6 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} cannot be scraped.'
-
-      - alert: FleetMQBrokerFenced
-        # A pod that is deleted or cannot be scheduled is not a scrape target, so FleetMQNodeDown cannot see it.
-        expr: |
-          max by (job, namespace, app_kubernetes_io_instance) (
-            fleetmq_cluster_brokers{state="fenced"} and ignoring (state) fleetmq_raft_is_leader == 1
-          ) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: '{{ $value }} brokers of {{ or $labels.app_kubernetes_io_instance $labels.job }} are not sending heartbeats.'
 
       - alert: FleetMQNoControllerLeader
         # The second part covers a cluster in which no controller can be scraped.
@@ -33,29 +184,9 @@ groups:
         annotations:
           summary: 'The controllers of {{ or $labels.app_kubernetes_io_instance $labels.job }} have no leader, so partitions cannot fail over.'
 
-      - alert: FleetMQOfflinePartitions
-        # Only the leader counts, because a controller that is cut off has stale metadata.
-        expr: max by (job, namespace, app_kubernetes_io_instance) (fleetmq_cluster_offline_partitions and fleetmq_raft_is_leader == 1) > 0
-        for: 1m
-        labels: { severity: critical }
-        annotations:
-          summary: '{{ $value }} partitions of {{ or $labels.app_kubernetes_io_instance $labels.job }} have no leader.'
-
-      - alert: FleetMQUnderReplicatedPartitions
-        expr: max by (job, namespace, app_kubernetes_io_instance) (fleetmq_cluster_under_replicated_partitions and fleetmq_raft_is_leader == 1) > 0
-        for: 10m
-        labels: { severity: warning }
-        annotations:
-          summary: '{{ $value }} partitions of {{ or $labels.app_kubernetes_io_instance $labels.job }} have a replica that is out of sync.'
-
-      - alert: FleetMQStaleMetadata
-        # The age is -1 until a node first reaches a controller.
-        expr: fleetmq_metadata_age_seconds > 30 or fleetmq_metadata_age_seconds < 0
-        for: 1m
-        labels: { severity: warning }
-        annotations:
-          summary: '{{ $labels.instance }} cannot reach a controller.'
-
+  # Only you know what is normal for your applications, so adjust these thresholds.
+  - name: fleetmq-load
+    rules:
       - alert: FleetMQWritesFailing
         # Errors that are the client's fault, such as UNAUTHORIZED, do not count.
         expr: |
@@ -69,32 +200,12 @@ groups:
         annotations:
           summary: '{{ $value | humanizePercentage }} of the writes at {{ $labels.instance }} are failing.'
 
-  - name: fleetmq-consumers
-    rules:
       - alert: FleetMQConsumerLag
         expr: max by (job, namespace, app_kubernetes_io_instance, group, topic) (fleetmq_group_lag_seconds) > 300
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: 'Group {{ $labels.group }} lags by {{ $value | humanizeDuration }} on {{ $labels.topic }}.'
-
-      - alert: FleetMQTransactionStuck
-        # By default an open transaction is aborted after at most 15 minutes (transactions.timeout-max-ms).
-        expr: fleetmq_broker_oldest_transaction_age_seconds > 900
-        for: 1m
-        labels: { severity: warning }
-        annotations:
-          summary: 'A transaction at {{ $labels.instance }} has been unfinished for {{ $value | humanizeDuration }}.'
-
-  - name: fleetmq-queues
-    rules:
-      - alert: FleetMQQueueDeadJobs
-        expr: max by (job, namespace, app_kubernetes_io_instance, queue) (fleetmq_queue_jobs{state="dead"}) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: 'Queue {{ $labels.queue }} has {{ $value }} dead jobs.'
-          runbook: docs/operating/runbooks.md#jobs-are-dead-or-late
 
       - alert: FleetMQQueueLongWait
         expr: max by (job, namespace, app_kubernetes_io_instance, queue) (fleetmq_queue_longest_wait_seconds) > 300
@@ -104,101 +215,12 @@ groups:
           summary: 'Queue {{ $labels.queue }} has a job that has been due for {{ $value | humanizeDuration }}.'
           runbook: docs/operating/runbooks.md#jobs-are-dead-or-late
 
-      - alert: FleetMQQueueLimitReached
-        expr: max by (job, namespace, app_kubernetes_io_instance, queue) (fleetmq_queue_limit_reached) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: 'Queue {{ $labels.queue }} has reached a limit, which holds up its jobs.'
-          runbook: docs/operating/runbooks.md#jobs-are-dead-or-late
-
-      - alert: FleetMQQueueScheduleFailing
-        expr: max by (job, namespace, app_kubernetes_io_instance, queue) (fleetmq_queue_failing_schedules) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: 'Queue {{ $labels.queue }} has {{ $value }} schedules that cannot add their jobs.'
-          runbook: docs/operating/runbooks.md#jobs-are-dead-or-late
-
-  - name: fleetmq-resources
-    rules:
-      - alert: FleetMQLogFailed
-        expr: fleetmq_broker_offline_partitions > 0
-        for: 1m
-        labels: { severity: critical }
-        annotations:
-          summary: '{{ $value }} logs on {{ $labels.instance }} have failed.'
-
-      - alert: FleetMQCorruptionFound
-        expr: increase(fleetmq_broker_scrubbed_damage_total[1h]) > 0
-        labels: { severity: warning }
-        annotations:
-          summary: '{{ $labels.instance }} found corrupt data on its disk.'
-
-      - alert: FleetMQDeletionPaused
-        expr: fleetmq_broker_deletion_paused == 1
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: 'Retention and compaction are paused on {{ $labels.instance }}, so its disk will fill.'
-
-      - alert: FleetMQBrokerSlow
-        expr: fleetmq_broker_demoted == 1
-        for: 2m
-        labels: { severity: warning }
-        annotations:
-          summary: '{{ $labels.instance }} is demoted because its disk or network is slow, so its partitions have one in-sync replica fewer.'
-          runbook: docs/operating/runbooks.md#a-broker-is-slow
-
-      - alert: FleetMQBackupBehind
-        # A fenced broker is not told of the backup's progress. Raise the threshold if backup.interval-ms exceeds a minute.
-        expr: |
-          max by (job, namespace, app_kubernetes_io_instance) (
-            fleetmq_broker_backup_lag_seconds unless fleetmq_broker_fenced == 1
-          ) > 300
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: 'The backup of {{ or $labels.app_kubernetes_io_instance $labels.job }} is {{ $value | humanizeDuration }} behind. Retention and compaction wait for it, so disks will fill.'
-          runbook: docs/operating/runbooks.md#the-backup-is-behind
-
-      - alert: FleetMQTieredStorageFailing
-        expr: fleetmq_broker_tiering_failing_seconds > 300
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: 'Tiered storage has been failing on {{ $labels.instance }} for {{ $value | humanizeDuration }}. Old records cannot be read, or the disks will fill.'
-          runbook: docs/operating/tiered-storage.md#when-something-fails
-
-      - alert: FleetMQDiskAlmostFull
-        expr: fleetmq_disk_free_bytes / fleetmq_disk_size_bytes < 0.1
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: 'Only {{ $value | humanizePercentage }} of the disk of {{ $labels.instance }} is free.'
-
-      - alert: FleetMQOpenFilesHigh
-        expr: fleetmq_open_files / fleetmq_open_files_limit > 0.8
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its open-file limit.'
-
       - alert: FleetMQEventLoopLag
         expr: fleetmq_event_loop_lag_seconds{quantile="0.99"} > 0.25
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: 'The event loop of {{ $labels.instance }} is delayed by {{ $value | humanizeDuration }}.'
-
-  - name: fleetmq-security
-    rules:
-      - alert: FleetMQCertificateExpiring
-        expr: fleetmq_certificate_expiry_time_seconds - time() < 14 * 86400
-        for: 10m
-        labels: { severity: warning }
-        annotations:
-          summary: 'The {{ $labels.certificate }} certificate of {{ $labels.instance }} has {{ $value | humanizeDuration }} left.'
 
       - alert: FleetMQAuthenticationFailures
         expr: rate(fleetmq_authentication_failures_total[5m]) > 1
