@@ -36,8 +36,11 @@ interface DevOptions extends QuietOption {
   readonly 'backup.url'?: string;
 }
 
-/** At their default intervals, heartbeats take most of an idle cluster's CPU time, and this one shares a laptop. */
-const slowHeartbeats = ['--raft.heartbeat-ms=500', '--raft.election-timeout-ms=1500', '--broker.heartbeat-ms=1000'];
+/**
+ * At their default interval, Raft's heartbeats take much of an idle cluster's CPU time, and this one shares a laptop. Brokers
+ * keep theirs, because a killed broker is fenced only after 1.3 intervals.
+ */
+const slowHeartbeats = ['--raft.heartbeat-ms=500', '--raft.election-timeout-ms=1500'];
 
 export async function dev(terminal: Terminal, options: DevOptions): Promise<void> {
   checkDataFolder(options.data, options);
