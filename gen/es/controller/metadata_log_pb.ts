@@ -173,7 +173,8 @@ export type MetadataCommand = Message<"rustmq.controller.MetadataCommand"> & {
     case: "electProven";
   } | {
     /**
-     * Records that a replica's log was closed after an error. Requires metadata.version 3.
+     * Records that a replica's log was closed after an error, or that a leader is cut off from its followers. Requires
+     * metadata.version 3.
      *
      * @generated from field: rustmq.controller.FailReplicaCommand fail_replica = 18;
      */
@@ -1151,7 +1152,7 @@ export type FailReplicaCommand = Message<"rustmq.controller.FailReplicaCommand">
   needsNewEpoch: boolean;
 
   /**
-   * Other replicas whose logs are known to have failed, none of which may take over. Requires metadata.version 5.
+   * Other replicas that are known to be unfit too, none of which may take over. Requires metadata.version 5.
    *
    * @generated from field: repeated uint32 also_failed = 6;
    */

@@ -212,14 +212,14 @@ export interface ElectProven {
   readonly replicas: readonly ProvenReplica[];
 }
 
-/** Reports that a replica's log was closed after an error. */
+/** Reports that a replica's log was closed after an error, or that a leader is cut off from its followers. */
 export interface FailReplica extends BrokerLife {
   readonly kind: 'fail-replica';
   readonly topicId: TopicId;
   readonly partition: PartitionId;
   /** The log is intact and can resume in a new leader epoch. */
   readonly needsNewEpoch: boolean;
-  /** Other replicas whose logs are known to have failed, so none is elected. Empty below metadata.version 5. */
+  /** Other replicas that are known to be unfit too, so none is elected. Empty below metadata.version 5. */
   readonly alsoFailed: readonly BrokerId[];
 }
 

@@ -2,9 +2,10 @@
  * Collects the log ends that brokers report for leaderless partitions, and chooses the new leader. Callers pass in
  * readings of the monotonic clock, and the table is meaningful only on the controller leader.
  *
- * The replica with the highest (last epoch, end offset) wins. The choice is made as soon as every candidate has
- * reported, or otherwise after `waitMs`, because some may never return. A report is valid only for the broker
- * incarnation that sent it. The table holds only leaderless partitions, which bounds its size.
+ * The replica with the highest (last epoch, end offset) wins, unless it cannot reach enough replicas to commit and
+ * another can. The choice is made as soon as every candidate has reported, or otherwise after `waitMs`, because some may
+ * never return. A report is valid only for the broker incarnation that sent it. The table holds only leaderless
+ * partitions, which bounds its size.
  */
 import { noBroker, type PartitionImage, partitionKey } from '@fleetmq/metadata';
 import type { BrokerEpoch, BrokerId, LeaderEpoch, Offset, PartitionId, TopicId } from '@fleetmq/shared';
@@ -33,8 +34,15 @@ interface Line {
 /** The maximum number of replicas in one command. */
 const replicasMax = 1_000;
 
+type CouldCommit = (partition: PartitionImage, brokerId: BrokerId) => boolean;
+
 export class ProvenLogs {
   readonly #lines = new Map<string, Line>();
+  readonly #couldCommit: CouldCommit;
+
+  constructor(couldCommit: CouldCommit = () => true) {
+    this.#couldCommit = couldCommit;
+  }
 
   /** Call this when the node becomes the leader. */
   restart(): void {
@@ -80,7 +88,8 @@ export class ProvenLogs {
       return isValid ? [{ brokerId, end }] : [];
     });
     if (valid.length === 0 || (valid.length < possible.length && !isLate)) return undefined;
-    const [best] = valid.sort((left, right) => compareEnds(right.end, left.end));
+    valid.sort((left, right) => compareEnds(right.end, left.end));
+    const best = valid.find(({ brokerId }) => this.#couldCommit(partition, brokerId)) ?? valid[0];
     return best && replicaOf(partition, best.brokerId, best.end.brokerEpoch);
   }
 }

@@ -1,6 +1,9 @@
 /**
  * Pings the next few brokers by ID, to measure this broker's network and to notice a dead peer before its session ends. It
  * only reports: the controllers decide, and a broker that they still hear from is never fenced.
+ *
+ * It also pings the other replicas of a partition that cannot commit, because the controllers then look for a leader that
+ * reaches them. A peer that is lost is pinged until it responds or is fenced.
  */
 import type { BrokerImage, MetadataImage } from '@fleetmq/metadata';
 import { type BrokerId, type Clock, isDomainError } from '@fleetmq/shared';
@@ -40,6 +43,7 @@ const silentMs = 1_500;
 export class PeerProbes {
   readonly #options: PeerProbesOptions;
   #probes: Probe[] = [];
+  #stalled = { version: 0, replicas: new Set<BrokerId>() };
 
   constructor(options: PeerProbesOptions) {
     this.#options = options;
@@ -57,17 +61,13 @@ export class PeerProbes {
   lost(): LostPeer[] {
     if (this.#options.stopping.aborted) return [];
     const nowMs = this.#options.clock.monotonicMs();
-    return this.#probes.flatMap(
-      ({ peer: { brokerId, brokerEpoch }, roundTripMs, waitingSinceMs = nowMs, closedAtMs }) => {
-        const [ageMs, closed] = [
-          Math.min(Math.floor(nowMs - (closedAtMs ?? waitingSinceMs)), 2 ** 31),
-          closedAtMs !== undefined,
-        ];
-        return roundTripMs !== undefined && (closed || ageMs >= silentMs)
-          ? { brokerId, brokerEpoch: BigInt(brokerEpoch), ageMs, closed }
-          : [];
-      },
-    );
+    return this.#probes.flatMap(({ peer, roundTripMs, waitingSinceMs = nowMs, closedAtMs }) => {
+      const ageMs = Math.min(Math.floor(nowMs - (closedAtMs ?? waitingSinceMs)), 2 ** 31);
+      // A refusal from a peer that has never responded is no sign that it has died.
+      const closed = closedAtMs !== undefined && roundTripMs !== undefined;
+      const { brokerId, brokerEpoch } = peer;
+      return closed || ageMs >= silentMs ? { brokerId, brokerEpoch: BigInt(brokerEpoch), ageMs, closed } : [];
+    });
   }
 
   pingAll(): void {
@@ -77,8 +77,10 @@ export class PeerProbes {
       ...others.filter(({ brokerId }) => brokerId > localId),
       ...others.filter(({ brokerId }) => brokerId < localId),
     ];
+    const stalled = this.#replicasOfStalled();
+    const lost = new Set(this.lost().map(({ brokerId }) => brokerId));
     this.#probes = ring
-      .slice(0, peersMax)
+      .filter(({ brokerId }, position) => position < peersMax || stalled.has(brokerId) || lost.has(brokerId))
       .map(
         (peer) =>
           this.#probes.find((probe) => probe.peer.brokerEpoch === peer.brokerEpoch) ?? { peer, isInFlight: false },
@@ -94,6 +96,16 @@ export class PeerProbes {
       return;
     probe.closedAtMs = nowMs;
     this.#options.onClosed();
+  }
+
+  /** Only a partition that cannot commit has eligible replicas. */
+  #replicasOfStalled(): ReadonlySet<BrokerId> {
+    const { image, localId } = this.#options;
+    if (this.#stalled.version !== image.version) {
+      const stalled = image.partitionsOfBroker(localId as BrokerId).filter((each) => each.eligibleReplicas);
+      this.#stalled = { version: image.version, replicas: new Set(stalled.flatMap(({ replicas }) => replicas)) };
+    }
+    return this.#stalled.replicas;
   }
 
   async #ping(probe: Probe): Promise<void> {

@@ -3,9 +3,8 @@
  * lead until its log is verified.
  *
  * A log opens only if it is intact up to the end that it had recorded as durable, so every in-sync or eligible replica
- * with an open log has all committed records. Among the replicas that have reported, the controller leader chooses the
- * one with the highest (last epoch, end offset) in `proven-logs.ts`. This command checks that the choice still holds
- * (P14).
+ * with an open log has all committed records. Among the replicas that have reported, the controller leader chooses
+ * one in `proven-logs.ts`. This command checks that the choice still holds (P14).
  */
 import type { MetadataEvent, PartitionImage } from '@fleetmq/metadata';
 import { noBroker } from '@fleetmq/metadata';

@@ -29,6 +29,7 @@ import { type MetadataView, metadataLevel } from '../../domain/view.ts';
 import type { LeadershipState } from '../raft/leadership.ts';
 import type { Proposals } from '../raft/propose.ts';
 import { BrokerVersions } from './broker-versions.ts';
+import { CutOffLeaders } from './cut-off-leaders.ts';
 import { inTurns } from './in-turns.ts';
 import type { LeaderView } from './leader-view.ts';
 import { SlowBrokers } from './slow-brokers.ts';
@@ -64,9 +65,10 @@ const roundSessions = 10;
 export class BrokerSessions implements Disposable {
   readonly versions: BrokerVersions;
   readonly slow: SlowBrokers;
+  readonly cutOff: CutOffLeaders;
   readonly #options: BrokerSessionsOptions;
   readonly #liveness: Liveness;
-  readonly #provenLogs = new ProvenLogs();
+  readonly #provenLogs = new ProvenLogs((partition, brokerId) => this.cutOff.couldCommit(partition, brokerId));
   /** The failed replicas that each broker reported in its last heartbeat. */
   readonly #failures = new Map<
     BrokerId,
@@ -91,6 +93,7 @@ export class BrokerSessions implements Disposable {
     this.versions = new BrokerVersions(options.view, options.timers);
     this.#liveness = new Liveness(options);
     this.slow = new SlowBrokers(options);
+    this.cutOff = new CutOffLeaders({ ...options, logs: this, tryPropose: (command) => this.#tryPropose(command) });
     this.#checkMs = Math.max(10, options.sessionTimeoutMs / 10);
     this.#checkedAtMs = options.clock.monotonicMs();
     this.#ticker = options.timers.every(this.#checkMs, () => this.#check());
@@ -122,6 +125,7 @@ export class BrokerSessions implements Disposable {
     this.#noteFailures(beat);
     this.#noteLostPeers(beat);
     void this.slow.onHeartbeat(before, beat);
+    void this.cutOff.onHeartbeat(beat);
     // A dead disk fails every log at once. Handling them sequentially would exceed the heartbeat's deadline.
     await inTurns(beat.failedPartitions, (failed) => this.#giveUp(beat, failed, signal));
     const caughtUp = beat.metadataVersion >= before.brokerEpoch;

@@ -19,6 +19,7 @@ import { requireTopicByName } from '../../domain/planning/plan.ts';
 import { planUnclean } from '../../domain/unclean.ts';
 import type { LeadershipState } from '../raft/leadership.ts';
 import type { Proposals } from '../raft/propose.ts';
+import type { CutOffLeaders } from './cut-off-leaders.ts';
 import { inTurns } from './in-turns.ts';
 import type { LeaderView } from './leader-view.ts';
 
@@ -29,7 +30,7 @@ export interface LeaderAdminOptions {
   readonly leader: LeaderView;
   readonly leadership: LeadershipState;
   readonly proposals: Pick<Proposals, 'propose'>;
-  readonly sessions: FailedLogs;
+  readonly sessions: FailedLogs & { readonly cutOff: Pick<CutOffLeaders, 'keepsIsr'> };
   readonly timers: Timers;
   readonly logger: Logger;
   /** The interval between automatic rebalances, or 0 to disable them. Default 5 minutes. */
@@ -69,12 +70,13 @@ export class LeaderAdmin implements Disposable {
     const wanted =
       choices.length > 0
         ? choices
-        : this.#withoutFailed(preferredElections(image)).slice(0, choicesMax).map(choiceOf(image));
+        : this.#withFitTargets(preferredElections(image)).slice(0, choicesMax).map(choiceOf(image));
     return await inTurns(wanted, (choice) => this.#electOne(choice, signal));
   }
 
-  #withoutFailed(elections: readonly ElectLeader[]): readonly ElectLeader[] {
-    return elections.filter((each) => !this.#options.sessions.hasFailed(each.targetId, each));
+  #withFitTargets(elections: readonly ElectLeader[]): readonly ElectLeader[] {
+    const { sessions } = this.#options;
+    return elections.filter((each) => !sessions.hasFailed(each.targetId, each) && sessions.cutOff.keepsIsr(each));
   }
 
   async #electOne(choice: LeaderChoice, signal: AbortSignal): Promise<ElectedLeader> {
@@ -113,7 +115,7 @@ export class LeaderAdmin implements Disposable {
     if (this.#isBalancing || !leadership.isReady) return;
     this.#isBalancing = true;
     try {
-      const due = this.#withoutFailed(balancingElections(leader.image, imbalancePercentMax));
+      const due = this.#withFitTargets(balancingElections(leader.image, imbalancePercentMax));
       const done = await inTurns(due, (command) =>
         proposals.propose(command).then(
           () => 1,

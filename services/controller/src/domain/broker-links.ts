@@ -1,0 +1,102 @@
+/**
+ * Tracks which brokers cannot reach each other, from the lost peers in their heartbeats, and decides when a leader that is
+ * cut off from its followers must be replaced. Times are the controller leader's monotonic ones.
+ *
+ * A leader is replaced only if it reaches too few replicas to commit, and an in-sync or eligible replica reaches enough.
+ * That replica has every committed record (`eligible.ts`), so a wrong report costs a failover and nothing more. A link is
+ * cut if either end says so. All replicas are judged by the same links, so leadership cannot pass back and forth.
+ */
+import { mayJoinIsr, type PartitionImage } from '@fleetmq/metadata';
+import type { BrokerId } from '@fleetmq/shared';
+import { brokerStatesOf } from './apply/apply-brokers.ts';
+import type { BrokerLife, FailReplica } from './commands.ts';
+import { withFailedLog } from './elect.ts';
+import type { Heartbeat } from './heartbeat.ts';
+import { MinInsync } from './min-insync.ts';
+import type { FailedLogs } from './planning/balance.ts';
+import { type MetadataView, metadataLevel } from './view.ts';
+
+interface Report extends Pick<Heartbeat, 'brokerEpoch' | 'lostPeers'> {
+  readonly atMs: number;
+}
+
+export interface Replacement {
+  readonly command: FailReplica;
+  /** 0 if the successors have had an unclean shutdown, so that one is elected once it has reported its log end. */
+  readonly leaderId: BrokerId;
+}
+
+export class BrokerLinks {
+  readonly #sessionTimeoutMs: number;
+  readonly #reports = new Map<BrokerId, Report>();
+
+  constructor(options: { readonly sessionTimeoutMs: number }) {
+    this.#sessionTimeoutMs = options.sessionTimeoutMs;
+  }
+
+  note({ brokerId, brokerEpoch, lostPeers = [] }: BrokerLife & Pick<Heartbeat, 'lostPeers'>, nowMs: number): void {
+    for (const [id, report] of this.#reports) if (!this.#isFresh(report, nowMs)) this.#reports.delete(id);
+    this.#reports.set(brokerId, { brokerEpoch, lostPeers, atMs: nowMs });
+  }
+
+  /** Whether either broker reports that it has not reached the other for at least `forMs`. */
+  isCut(view: MetadataView, ends: readonly [BrokerId, BrokerId], nowMs: number, forMs = 0): boolean {
+    const hasLost = (from: BrokerId, to: BrokerId): boolean =>
+      this.#reportOf(view, from, nowMs)?.lostPeers?.some(
+        (peer) => peer.brokerId === to && peer.brokerEpoch === view.broker(to)?.brokerEpoch && peer.ageMs >= forMs,
+      ) === true;
+    return hasLost(ends[0], ends[1]) || hasLost(ends[1], ends[0]);
+  }
+
+  /** Whether the replica, as the leader, would reach enough running replicas to commit. */
+  couldCommit(view: MetadataView, partition: PartitionImage, brokerId: BrokerId, nowMs: number): boolean {
+    const reached = membersInService(view, partition).filter(
+      (id) => this.#reportOf(view, id, nowMs) !== undefined && !this.isCut(view, [brokerId, id], nowMs),
+    );
+    return reached.includes(brokerId) && reached.length >= new MinInsync(view).of(partition);
+  }
+
+  /** Returns the commands that replace this broker as the leader of the partitions that it cannot serve. */
+  replacements(
+    view: MetadataView,
+    { brokerId, brokerEpoch }: BrokerLife,
+    logs: FailedLogs,
+    nowMs: number,
+  ): Replacement[] {
+    // A peer that has died is fenced within a session, so a longer loss is a fault of the network.
+    const isLost = (id: BrokerId): boolean => this.isCut(view, [brokerId, id], nowMs, this.#sessionTimeoutMs);
+    if (metadataLevel(view) < 5 || ![...this.#reports.keys()].some(isLost)) return [];
+    const minimum = new MinInsync(view);
+    return view.partitionsOfBroker(brokerId).flatMap((now) => {
+      // Only a partition that cannot commit has eligible replicas.
+      if (now.leaderId !== brokerId || now.eligibleReplicas === undefined) return [];
+      if (membersInService(view, now).filter((id) => !isLost(id)).length >= minimum.of(now)) return [];
+      const isFit = (id: BrokerId): boolean => !logs.hasFailed(id, now) && this.couldCommit(view, now, id, nowMs);
+      const alsoFailed = now.replicas.filter((id) => id !== brokerId && !isFit(id));
+      // The rule for a failed log elects the right successor, and controllers of earlier releases can apply it.
+      const { topicId, partition } = now;
+      const failure = { brokerId, brokerEpoch, topicId, partition, alsoFailed, needsNewEpoch: false };
+      const { leaderId } = withFailedLog(now, failure, brokerStatesOf(view));
+      return leaderId === brokerId ? [] : [{ command: { kind: 'fail-replica', ...failure }, leaderId }];
+    });
+  }
+
+  #reportOf(view: MetadataView, brokerId: BrokerId, nowMs: number): Report | undefined {
+    const report = this.#reports.get(brokerId);
+    const isCurrent = report !== undefined && report.brokerEpoch === view.broker(brokerId)?.brokerEpoch;
+    return isCurrent && this.#isFresh(report, nowMs) ? report : undefined;
+  }
+
+  /** A dead broker's last report must expire before its peers have missed it for a session. */
+  #isFresh({ atMs }: Report, nowMs: number): boolean {
+    return nowMs - atMs < (2 * this.#sessionTimeoutMs) / 3;
+  }
+}
+
+/** Returns the replicas that are in the ISR or may join it. */
+function membersInService(view: MetadataView, { replicas, inSyncReplicas }: PartitionImage): BrokerId[] {
+  return replicas.filter((id) => {
+    const broker = view.broker(id);
+    return broker !== undefined && broker.state !== 'fenced' && (mayJoinIsr(broker) || inSyncReplicas.includes(id));
+  });
+}
