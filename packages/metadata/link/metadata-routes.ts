@@ -27,6 +27,8 @@ export interface MetadataRoutesOptions {
   readonly timers: Timers;
   /** A gateway's clock, whose time it reports with topic metadata. */
   readonly gatewayClock?: Clock;
+  /** A gateway's check of which nodes it can reach. */
+  readonly reachability?: { check(): Promise<{ unreachableBrokerIds: number[]; controllersUnreachable: boolean }> };
   /** The listener whose broker addresses the responses contain. */
   readonly listener: ListenerName;
   readonly securityMode: string;
@@ -82,7 +84,8 @@ export function metadataRoutes(options: MetadataRoutesOptions): ServiceImpl<type
     },
     async getClusterMetadata(request, context) {
       await enter(request.version, context);
-      return clusterMetadataAnswer(image, {
+      const unreachable = request.checkReachability ? await options.reachability?.check() : undefined;
+      const answer = clusterMetadataAnswer(image, {
         listener,
         controllers: knownControllers(options),
         controllerLeaderId: watch.leaderId,
@@ -90,6 +93,7 @@ export function metadataRoutes(options: MetadataRoutesOptions): ServiceImpl<type
         serverVersion: options.serverVersion,
         ageMs: watch.ageMs(),
       });
+      return { ...answer, ...unreachable };
     },
   };
 }

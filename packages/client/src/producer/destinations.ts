@@ -14,7 +14,8 @@ import { Pace } from './pace.ts';
 import type { CarriedRequest } from './request-dispatcher.ts';
 
 export interface Destination {
-  readonly channel: Channel;
+  /** A leader's channel changes if only another gateway can reach it. */
+  channel: Channel;
   /** The requests in flight, each with the time at which it was sent. */
   readonly requests: Map<CarriedRequest, number>;
   readonly pace: Pace;
@@ -50,7 +51,9 @@ export class Destinations {
       const pace = new Pace(this.#known.get(channel)?.pace);
       this.#known.set(key, { channel, requests: new Map(), pace, calls: new AbortController() });
     }
-    return this.#known.get(key);
+    const destination = this.#known.get(key) as Destination;
+    destination.channel = channel;
+    return destination;
   }
 
   noteSent(destination: Destination, request: CarriedRequest, nowMs: number): void {

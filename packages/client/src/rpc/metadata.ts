@@ -14,14 +14,14 @@ import { DomainError } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import type { Channel, ChannelPool, UnaryCall } from './channel.ts';
 import { checkBody, errorOfResult } from './errors.ts';
-import { inTurn } from './in-turn.ts';
+import { Gateways } from './gateways.ts';
 import type { ClientPorts } from './ports.ts';
 import { sleep, withDeadline, withRetries } from './retry.ts';
 import { withSignal } from './with-signal.ts';
 
 /** How the cluster is reached. */
 export type Entrance =
-  /** At least one. The client uses the first until it is unreachable, and then the next. */
+  /** At least one. The client starts with the first, and `gateways.ts` decides when it moves. */
   | { readonly kind: 'gateway'; readonly urls: readonly string[] }
   /** The client listeners of some brokers, from which the client discovers the others. */
   | { readonly kind: 'brokers'; readonly urls: readonly string[] };
@@ -70,7 +70,7 @@ const dayMs = 86_400_000;
 export class Metadata {
   readonly #options: MetadataOptions;
   /** Undefined if the client connects directly to brokers. */
-  readonly #gateway: Channel | undefined;
+  readonly #gateways: Gateways | undefined;
   readonly #topics = new Map<string, TopicView>();
   readonly #brokers = new Map<number, string>();
   readonly #refreshes = new Map<string, Promise<TopicView>>();
@@ -81,9 +81,10 @@ export class Metadata {
   #turn = 0;
 
   constructor(options: MetadataOptions) {
-    const { entrance, pool } = options;
+    const { entrance, pool, ports } = options;
     this.#options = options;
-    this.#gateway = entrance.kind === 'gateway' ? inTurn(entrance.urls.map((url) => pool.channel(url))) : undefined;
+    const channels = entrance.kind === 'gateway' ? entrance.urls.map((url) => pool.channel(url)) : undefined;
+    this.#gateways = channels && new Gateways(channels, ports);
   }
 
   get ports(): ClientPorts {
@@ -96,12 +97,12 @@ export class Metadata {
   }
 
   get viaGateway(): boolean {
-    return this.#gateway !== undefined;
+    return this.#gateways !== undefined;
   }
 
   /** Returns a server that handles metadata calls. Each `rotate` selects the next broker. */
   anyChannel(): Channel {
-    if (this.#gateway !== undefined) return this.#gateway;
+    if (this.#gateways !== undefined) return this.#gateways.channel;
     const { entrance, pool } = this.#options;
     const urls = [...new Set([...entrance.urls, ...this.#brokers.values()])];
     return pool.channel(urls[this.#turn % urls.length] as string);
@@ -164,8 +165,9 @@ export class Metadata {
 
   /** Returns the channel for a partition's calls, or undefined if it has no leader with a known address. */
   route(topic: string, partition: number): Channel | undefined {
-    if (this.#gateway !== undefined) return this.#gateway;
-    const url = this.#brokers.get(this.leaderOf({ topic, partition }));
+    const leaderId = this.leaderOf({ topic, partition });
+    if (this.#gateways !== undefined) return this.#gateways.toward(leaderId);
+    const url = this.#brokers.get(leaderId);
     return url === undefined ? undefined : this.#options.pool.channel(url);
   }
 

@@ -14,6 +14,8 @@ export const clients: NodeName = 'clients';
 export interface Cut {
   readonly from: NodeName;
   readonly to: NodeName;
+  /** Makes the node `to` reset connections instead of dropping their packets. */
+  readonly refuses?: boolean;
 }
 
 export interface Loss {
@@ -46,7 +48,12 @@ export function cutToward(from: readonly NodeName[], to: readonly NodeName[]): r
 export function rulesetOf(node: NodeName, faults: readonly LinkFault[], addressOf: (node: NodeName) => string): string {
   const cuts = faults.flatMap((fault) => fault.cuts ?? []);
   const losses = faults.flatMap((fault) => fault.losses ?? []).filter((loss) => loss.node === node);
-  const incoming = cuts.filter(({ to }) => to === node).map(({ from }) => `ip saddr ${addressOf(from)} drop`);
+  const incoming = cuts
+    .filter(({ to }) => to === node)
+    .map(
+      ({ from, refuses }) =>
+        `ip saddr ${addressOf(from)} ${refuses ? 'meta l4proto tcp reject with tcp reset' : 'drop'}`,
+    );
   const outgoing = cuts
     .filter(({ from, to }) => from === node && to === clients)
     .map(({ to }) => `ip daddr ${addressOf(to)} drop`);

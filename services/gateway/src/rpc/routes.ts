@@ -30,6 +30,7 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
     ...ports,
     watch,
     latest,
+    reachability: node.reachability,
     listener: 'client',
     securityMode: config.security.mode,
     serverVersion: releaseVersion,

@@ -29,6 +29,7 @@ import { KeyFeeds } from './keys/key-feeds.ts';
 import { Loads } from './load/loads.ts';
 import { ProduceMultiplexer } from './produce/produce-multiplexer.ts';
 import { Queries } from './query/queries.ts';
+import { Reachability } from './routing/reachability.ts';
 import { Upstreams } from './routing/upstreams.ts';
 import { SharedUpstreams } from './subscribe/shared-upstream.ts';
 
@@ -70,6 +71,7 @@ export interface GatewayNode extends ClientAccess, AsyncDisposable {
   readonly calls: ControllerCalls;
   readonly latest: LatestMetadata;
   readonly upstreams: Upstreams;
+  readonly reachability: Reachability;
   readonly sharedUpstreams: SharedUpstreams;
   readonly multiplexer: ProduceMultiplexer;
   readonly answers: Answers;
@@ -148,6 +150,7 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     conditions,
     reporter,
     upstreams,
+    reachability: new Reachability(upstreams, calls),
     queries,
     multiplexer,
     sharedUpstreams: new SharedUpstreams({ upstreams, limitLog, config, later }),
