@@ -12,6 +12,7 @@ import type { CrashKind } from '../disk.ts';
 import type { BrokerSeat } from './broker-seat.ts';
 import type { SimBrokers } from './brokers.ts';
 import type { FleetInvariants } from './checks/invariants.ts';
+import { SimGateway } from './gateway.ts';
 import type { FleetOperator } from './operator.ts';
 import {
   addressesOfBroker,
@@ -120,6 +121,11 @@ export class Stage {
 
   start(...ids: readonly number[]): void {
     for (const id of ids) this.#parts.brokers.start(this.broker(id));
+  }
+
+  /** Starts a further gateway, which the usual load does not use. */
+  startGateway(address: number): void {
+    new SimGateway(this.world, this.#parts.reference, address).start();
   }
 
   pause(...ids: readonly number[]): void {

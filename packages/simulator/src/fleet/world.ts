@@ -12,7 +12,7 @@ export interface FleetWorld extends World {
 export const clientListener = 100;
 export const internalListener = 120;
 export const gatewayAddress = 150;
-/** Only Kafka clients and backends use it. */
+/** Only Kafka clients, backends and trials use it. */
 export const secondGatewayAddress = 151;
 export const clientAddress = 200;
 
@@ -107,6 +107,7 @@ const others = [
   'old reader',
   'backends',
   'node backend',
+  'client of two gateways',
 ] as const;
 const firstOther = 60;
 

@@ -20,6 +20,13 @@ export function openClient(
   return createSimClient(options, { ...partsOf(world, number, viaGateway, process), checksum: nodeChecksum });
 }
 
+export function openClientOfGateways(world: FleetWorld, number: number, gateways: readonly number[]): Client {
+  const process = new SimProcess({ name: `client-${number}`, time: world.scheduler.time });
+  const entrance = { kind: 'gateway', urls: gateways.map(urlOf) } as const;
+  const parts = { ...partsOf(world, number, true, process), entrance, checksum: nodeChecksum };
+  return createSimClient({ clientId: `client-${number}` }, parts);
+}
+
 /** `onLane` receives each of the client's transports before its first call. */
 export function openObservedClient(
   world: FleetWorld,

@@ -3,7 +3,15 @@ import { seededRandom } from '@fleetmq/shared';
 import { calmNetwork } from '../../seed.ts';
 import { type FleetSeedPart, unchanged } from '../seed.ts';
 
-export const illnessTrials = ['one-slow', 'suspicions', 'all-slow', 'busiest', 'relapse'] as const;
+export const illnessTrials = [
+  'one-slow',
+  'suspicions',
+  'all-slow',
+  'busiest',
+  'relapse',
+  'cut-leader',
+  'cut-gateway',
+] as const;
 
 export type IllnessTrial = (typeof illnessTrials)[number];
 
@@ -38,6 +46,6 @@ export function trial(illnessTrial: IllnessTrial): IllnessSeedPart {
     transactionalIds: 0,
     groupMembers: 0,
     groupPrograms: 0,
-    ...(illnessTrial === 'one-slow' && { replicationFactor: 3, minInsyncReplicas: 2 }),
+    ...(['one-slow', 'cut-leader'].includes(illnessTrial) && { replicationFactor: 3, minInsyncReplicas: 2 }),
   };
 }

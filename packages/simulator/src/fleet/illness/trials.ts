@@ -1,19 +1,28 @@
 /**
- * Scripts that check when a broker is demoted or fenced, and when it is not. Random faults could excuse either outcome, so a
+ * Scripts that check when a broker is demoted, fenced or replaced, and when it is not. Random faults could excuse either outcome, so a
  * trial has none. The load and all other checks run as usual.
  */
 import type { BrokerImage } from '@fleetmq/metadata';
 import type { BrokerId } from '@fleetmq/shared';
 import type { FleetScript, Stage } from '../stage.ts';
+import { cutGateway, cutLeader } from './cuts.ts';
+import { always, eventually } from './expectations.ts';
 import { closeConnections, slowDown, speedUp } from './faults.ts';
 import type { IllnessTrial } from './seed.ts';
 
 const slowSyncMs = 400;
 const demotedWithinMs = 30_000;
-const lookEveryMs = 20;
 
 export function illnessScript(name: IllnessTrial): FleetScript {
-  const trials = { 'one-slow': oneSlow, 'all-slow': allSlow, busiest, relapse, suspicions };
+  const trials = {
+    'one-slow': oneSlow,
+    'all-slow': allSlow,
+    busiest,
+    relapse,
+    suspicions,
+    'cut-leader': cutLeader,
+    'cut-gateway': cutGateway,
+  };
   return async (stage) => {
     await stage.pass(3_000);
     await trials[name](stage);
@@ -137,15 +146,4 @@ function brokerOf(stage: Stage, id: number): BrokerImage {
 
 function isInSync(stage: Stage, id: number): boolean {
   return stage.partition.inSyncReplicas.includes(id as BrokerId);
-}
-
-async function always(stage: Stage, rule: string, forMs: number, holds: () => boolean): Promise<void> {
-  for (let elapsedMs = 0; elapsedMs < forMs; elapsedMs += lookEveryMs) {
-    if (!holds()) return stage.world.fail('safety', rule, `broken after ${elapsedMs} ms`);
-    await stage.pass(lookEveryMs);
-  }
-}
-
-function eventually(stage: Stage, rule: string, withinMs: number, holds: () => boolean): Promise<void> {
-  return stage.until(rule, holds, withinMs).catch((error: Error) => stage.world.fail('liveness', rule, error.message));
 }

@@ -1,6 +1,7 @@
-/** Mutants of the rules that demote slow brokers and fence dead ones early. */
+/** Mutants of the rules that demote slow brokers, fence dead ones early and work around cut links. */
 import { IsrProposer } from '@fleetmq/broker/sim';
-import { Liveness, MinInsync, Slowness } from '@fleetmq/controller/sim';
+import { GatewayReach } from '@fleetmq/client/sim';
+import { BrokerLinks, Liveness, MinInsync, Slowness } from '@fleetmq/controller/sim';
 import { trial } from '../../fleet/illness/seed.ts';
 import type { FleetMutant } from '../fleet-mutant.ts';
 import { method, patch, together } from '../mutant.ts';
@@ -152,5 +153,33 @@ export const illnessMutants: readonly FleetMutant[] = [
         ),
       );
     },
+  },
+  {
+    name: 'cut-leader-stays',
+    about: 'the controllers ignore that a leader reaches none of its followers',
+    caughtBy: 'a leader that is cut off from its followers is replaced',
+    fixed: trial('cut-leader'),
+    apply: () => patch(BrokerLinks.prototype, 'replacements', () => () => []),
+  },
+  {
+    name: 'successor-cut-off-too',
+    about: "a leader is replaced whatever its successor's links",
+    caughtBy: 'no leader is replaced by one that cannot commit either',
+    fixed: { ...trial('cut-leader'), brokers: 3 },
+    apply: () => patch(BrokerLinks.prototype, 'couldCommit', () => () => true),
+  },
+  {
+    name: 'client-stays-at-cut-gateway',
+    about: 'a client ignores what its gateways cannot reach',
+    caughtBy: 'a client leaves a gateway that cannot reach a leader',
+    fixed: trial('cut-gateway'),
+    apply: () => patch(GatewayReach.prototype, 'note', () => () => false),
+  },
+  {
+    name: 'one-gateway-for-all-leaders',
+    about: 'a client uses a single gateway although each misses another leader',
+    caughtBy: 'a client reaches each leader through the gateway that can',
+    fixed: trial('cut-gateway'),
+    apply: () => patch(GatewayReach.prototype, 'detour', () => () => -1),
   },
 ];
