@@ -15,36 +15,12 @@
 
 import { createClient, type Transport } from '@connectrpc/connect';
 import { ControllerBrokerService, type WatchMetadataResponse } from '@fleetmq/gen/controller/cluster';
-import {
-  apiVersion,
-  differenceOf,
-  joinSnapshotParts,
-  type MetadataEvent,
-  MetadataImage,
-  type MetadataSnapshotImage,
-  supportedFeatures,
-} from '@fleetmq/metadata';
+import { apiVersion, differenceOf, joinSnapshotParts, type MetadataEvent, MetadataImage, type MetadataSnapshotImage, supportedFeatures } from '@fleetmq/metadata';
 import { eventFromProto, snapshotFromProto } from '@fleetmq/metadata/wire';
-import {
-  assert,
-  type BackoffOptions,
-  backoffMs,
-  type Clock,
-  DomainError,
-  isDomainError,
-  type Logger,
-  type MetadataVersion,
-  pause,
-  type Random,
-  silentLogger,
-  type Timer,
-  type Timers,
-  toSafeInteger,
-} from '@fleetmq/shared';
-import type { Finding, Subject } from '@fleetmq/shared/internal';
+import { assert, type BackoffOptions, backoffMs, type Clock, DomainError, isDomainError, type Logger, type MetadataVersion, pause, type Random, silentLogger, type Timer, type Timers, toSafeInteger } from '@fleetmq/shared';
+import { type Finding, type Subject, LimitExceeded, Waiters } from '@fleetmq/shared/internal';
 import { authorityOf, type ControllerAddress, joinAddresses } from './addresses.ts';
 import { errorOf } from './errors.ts';
-import { VersionWaiters } from './version-waiters.ts';
 
 export interface MetadataWatchOptions {
   /**
@@ -102,7 +78,7 @@ export class MetadataWatch implements AsyncDisposable {
   readonly #logger: Logger;
   readonly #image = new MetadataImage();
   readonly #listeners = new Set<MetadataListener>();
-  readonly #waiters: VersionWaiters;
+  readonly #waiters = new Waiters();
   readonly #stopping = new AbortController();
   #running: Promise<void> | undefined;
   /** The value of `#asked` when each controller was last tried. */
@@ -125,7 +101,6 @@ export class MetadataWatch implements AsyncDisposable {
     this.#options = options;
     this.#controllers = options.controllers;
     this.#logger = options.logger ?? silentLogger;
-    this.#waiters = new VersionWaiters(options.waitersMax ?? 10_000);
   }
 
   /** Callers must only read the image, because the watch alone applies events. It is always the same object. */
@@ -191,8 +166,15 @@ export class MetadataWatch implements AsyncDisposable {
    * Resolves when the image has at least this version. Rejects with the signal's reason, SHUTTING_DOWN or
    * LIMIT_EXCEEDED.
    */
-  waitForVersion(version: number, signal: AbortSignal): Promise<void> {
-    return this.#waiters.wait(this.version, version, signal);
+  async waitForVersion(version: number, signal: AbortSignal): Promise<void> {
+    const { waitersMax = 10_000 } = this.#options;
+    const stopping = this.#stopping.signal;
+    const isOver = (): boolean => this.version >= version || stopping.aborted;
+    if (this.#waiters.size >= waitersMax && !isOver() && !signal.aborted) {
+      throw new LimitExceeded(`too many calls are waiting for newer metadata (limit ${waitersMax})`);
+    }
+    await this.#waiters.until(isOver, { signal });
+    if (this.version < version) throw stopping.reason ?? signal.reason;
   }
 
   /** Starts the watch. It must be called only once. */
@@ -203,9 +185,8 @@ export class MetadataWatch implements AsyncDisposable {
 
   /** Closes the stream and rejects all pending waits. */
   async stop(): Promise<void> {
-    const reason = new DomainError('SHUTTING_DOWN', 'the metadata watch has stopped');
-    this.#stopping.abort(reason);
-    this.#waiters.close(reason);
+    this.#stopping.abort(new DomainError('SHUTTING_DOWN', 'the metadata watch has stopped'));
+    this.#waiters.check();
     await this.#running;
   }
 
@@ -399,6 +380,6 @@ export class MetadataWatch implements AsyncDisposable {
     this.#image.apply(version, events);
     this.#stamp = stamp;
     if (events.length > 0) for (const listener of this.#listeners) listener(events, version, source);
-    this.#waiters.reach(version);
+    this.#waiters.check();
   }
 }

@@ -1,6 +1,6 @@
 /** Limits how fast passwords can be guessed, and how much CPU time PLAIN logins can use. All limits are per node. */
 
-import type { Clock } from '@fleetmq/shared';
+import { type Clock, Semaphore } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
 import { LRUCache } from 'lru-cache';
 import type { Attempt } from './refusals.ts';
@@ -59,7 +59,7 @@ const queuedPerHostMax = 16;
 export class HashQueue {
   /** The address of each queued or running task, oldest first. */
   readonly #hosts: string[] = [];
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #hashing = new Semaphore(1);
 
   isFull(host: string): boolean {
     return this.#hosts.length >= queuedMax || this.#hosts.filter((each) => each === host).length >= queuedPerHostMax;
@@ -72,8 +72,6 @@ export class HashQueue {
       throw new LimitExceeded(text, { retryAfterMs: 1_000 });
     }
     this.#hosts.push(host);
-    const result = this.#last.then(task).finally(() => this.#hosts.shift());
-    this.#last = result.catch(() => undefined);
-    return await result;
+    return await this.#hashing.run(task).finally(() => this.#hosts.shift());
   }
 }

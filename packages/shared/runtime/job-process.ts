@@ -10,7 +10,7 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { flushCompileCache } from 'node:module';
 import { createContext, Script } from 'node:vm';
-import { DomainError, type ErrorName, isDomainError, type Logger, type Timer, type Timers } from '@fleetmq/shared';
+import { DomainError, type ErrorName, isDomainError, type Logger, type Timer, type Timers, Semaphore } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
 import { MemoryGuard } from './memory-guard.ts';
 import { allocatorEnvironment, formatMemoryLimit, memoryLimitBytes, semiSpaceFlag } from './memory-limit.ts';
@@ -56,8 +56,8 @@ export class JobProcess<Jobs extends JobTable<Jobs>> implements Disposable {
   /** The number of jobs that overran their deadline or crashed the child. */
   abortedJobs = 0;
   readonly #options: JobProcessOptions;
+  readonly #jobs = new Semaphore(1);
   #child: ChildProcess | undefined;
-  #lastJob: Promise<unknown> = Promise.resolve();
   #onOutcome: ((outcome: Outcome) => void) | undefined;
   #idleTimer: Timer | undefined;
   #isDisposed = false;
@@ -72,11 +72,7 @@ export class JobProcess<Jobs extends JobTable<Jobs>> implements Disposable {
   }
 
   run<Name extends keyof Jobs>(name: Name, input: Jobs[Name]['input']): Promise<Jobs[Name]['result']> {
-    const job = this.#lastJob.then(() => this.#execute({ name, input, deadlineMs: this.#options.deadlineMs }));
-    // Keeping the result or the error here would keep its memory until the next job.
-    const forget = (): void => undefined;
-    this.#lastJob = job.then(forget, forget);
-    return job;
+    return this.#jobs.run(() => this.#execute({ name, input, deadlineMs: this.#options.deadlineMs }));
   }
 
   [Symbol.dispose](): void {

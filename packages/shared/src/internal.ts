@@ -11,4 +11,6 @@ export * from './end-users.ts';
 export * from './latin1.ts';
 export * from './leased-slabs.ts';
 export * from './limit-log.ts';
+export * from './map-concurrently.ts';
 export * from './unchanged-keys.ts';
+export * from './waiters.ts';

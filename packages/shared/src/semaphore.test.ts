@@ -61,3 +61,18 @@ test('a lent permit goes to another job and is then reacquired', async () => {
   await Promise.all([lending, other]);
   assert.deepEqual(events, ['back']);
 });
+
+test('a job whose signal aborts while it waits never runs, and takes no permit', async () => {
+  const semaphore = new Semaphore(1);
+  const { begun, start, end, turn } = jobs(semaphore);
+  const canceling = new AbortController();
+  const first = start('a');
+  const canceled = semaphore.run(() => assert.fail('it was canceled'), {}, canceling.signal);
+  const last = start('b');
+  canceling.abort(new Error('canceled'));
+  await assert.rejects(canceled, { message: 'canceled' });
+  await turn();
+  for (const name of ['a', 'b']) await end(name);
+  await Promise.all([first, last]);
+  assert.deepEqual(begun, ['a', 'b']);
+});

@@ -1,3 +1,5 @@
+import { whenAborted } from './when-aborted.ts';
+
 /**
  * Runs at most `permits` jobs at a time. Owners of waiting jobs are served round-robin, so one with hundreds of jobs
  * delays each other owner by only one. An owner's jobs run in order. Callers must bound the number of waiting jobs.
@@ -11,9 +13,12 @@ export class Semaphore {
     this.#free = permits;
   }
 
-  /** All jobs without an owner count as having the same one. */
-  async run<Result>(job: () => Promise<Result>, owner: object = this): Promise<Result> {
-    await this.#take(owner);
+  /**
+   * All jobs without an owner count as having the same one. A job whose signal aborts while it waits leaves the queue,
+   * and the call rejects with the signal's reason.
+   */
+  async run<Result>(job: () => Promise<Result>, owner: object = this, signal?: AbortSignal): Promise<Result> {
+    await this.#take(owner, signal);
     try {
       return await job();
     } finally {
@@ -31,15 +36,30 @@ export class Semaphore {
     }
   }
 
-  async #take(owner: object): Promise<void> {
+  async #take(owner: object, signal?: AbortSignal): Promise<void> {
+    signal?.throwIfAborted();
     if (this.#free > 0) this.#free--;
-    else await new Promise<void>((resolve) => this.#wait(owner, resolve));
+    else if (!(await this.#wait(owner, signal))) throw signal?.reason;
   }
 
-  #wait(owner: object, start: () => void): void {
-    const others = this.#waiting.get(owner);
-    if (others === undefined) this.#waiting.set(owner, [start]);
-    else others.push(start);
+  /** Resolves with whether the job got a permit. */
+  #wait(owner: object, signal: AbortSignal | undefined): Promise<boolean> {
+    const starts = this.#waiting.get(owner) ?? [];
+    this.#waiting.set(owner, starts);
+    return new Promise((resolve) => {
+      const start = (): void => {
+        stopListening?.();
+        resolve(true);
+      };
+      const stopListening =
+        signal &&
+        whenAborted(signal, () => {
+          starts.splice(starts.indexOf(start), 1);
+          if (starts.length === 0) this.#waiting.delete(owner);
+          resolve(false);
+        });
+      starts.push(start);
+    });
   }
 
   #give(): void {

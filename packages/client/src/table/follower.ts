@@ -4,7 +4,9 @@
  *
  * Once loaded, a table outlasts any outage. It stops only when it is closed, or for an error that a retry cannot cure.
  */
+
 import { DomainError, isGone, whenAborted } from '@fleetmq/shared';
+import { Waiters } from '@fleetmq/shared/internal';
 import type { ConsumerDeps } from '../consumer/options.ts';
 import { toClientError } from '../rpc/errors.ts';
 import { retryDelayMs, sleep } from '../rpc/retry.ts';
@@ -13,7 +15,7 @@ import { withSignal } from '../rpc/with-signal.ts';
 import type { TableChange } from './entries.ts';
 import type { TableSettings } from './options.ts';
 import { isOutdated, Scan } from './scan.ts';
-import { Waiters } from './waiters.ts';
+import { waitUntil } from './waiters.ts';
 
 /** If this many consecutive loads become outdated, the next one would too. */
 const outdatedLoadsMax = 3;
@@ -26,7 +28,7 @@ export class Follower<Key, Value> {
   readonly #settings: TableSettings<Key, Value>;
   readonly #deps: ConsumerDeps;
   readonly #onChanges: (changes: readonly TableChange<Key, Value>[]) => void;
-  readonly #waiters: Waiters;
+  readonly #waiters = new Waiters();
   readonly #stopping = sharedAbortController();
 
   constructor(
@@ -37,7 +39,6 @@ export class Follower<Key, Value> {
     this.#settings = settings;
     this.#deps = deps;
     this.#onChanges = onChanges;
-    this.#waiters = new Waiters(deps.ports.timers);
   }
 
   /** Aborts with the DomainError that stopped the table. */
@@ -60,7 +61,7 @@ export class Follower<Key, Value> {
   ): Promise<Result> {
     return withSignal([this.stopped, signal], async (wanted) => {
       for (;;) {
-        await this.#waiters.until(() => this.current?.ended.aborted === false, wanted);
+        await waitUntil(this.#waiters, () => this.current?.ended.aborted === false, wanted);
         const scan = this.current as Scan<Key, Value>;
         try {
           return await withSignal([wanted, scan.ended], async (valid) => await work(scan, valid));

@@ -6,7 +6,9 @@
  * or was at the end of the log within that time has therefore missed none, and neither has one that skipped no offset.
  * With `onlyKeys`, the gateway's index takes half of that time.
  */
+
 import { DomainError, isGone, type Offset, topicReplaced } from '@fleetmq/shared';
+import { Waiters } from '@fleetmq/shared/internal';
 import type { ConsumerDeps } from '../consumer/options.ts';
 import { PartitionProgress } from '../consumer/progress.ts';
 import { type OpenedBatch, RecordReader } from '../consumer/reader.ts';
@@ -17,7 +19,7 @@ import { findOffsets, type Isolation } from '../rpc/offsets.ts';
 import { sharedAbortController } from '../rpc/signals.ts';
 import { Entries, type TableChange } from './entries.ts';
 import type { TableSettings } from './options.ts';
-import { Waiters } from './waiters.ts';
+import { waitUntil } from './waiters.ts';
 
 /** A load gets a warning if it reads at least this much, and this many times what it keeps. */
 const wastefulBytes = 4 * 1024 * 1024;
@@ -39,7 +41,7 @@ export class Scan<Key, Value> {
   readonly #settings: TableSettings<Key, Value>;
   readonly #deps: ConsumerDeps;
   readonly #reader: RecordReader<unknown, unknown>;
-  readonly #waiters: Waiters;
+  readonly #waiters = new Waiters();
   readonly #ending = sharedAbortController();
   #partitions: readonly PartitionProgress[] = [];
   #startOffsets: readonly number[] = [];
@@ -61,7 +63,6 @@ export class Scan<Key, Value> {
       this.#waiters.check();
       if (count > view.partitions.length) this.end(outdated(`partitions were added to ${view.name}`));
     };
-    this.#waiters = new Waiters(deps.ports.timers);
     this.#deleteRetentionMs = view.deleteRetentionMs;
     this.#freshAt = this.#now();
   }
@@ -104,7 +105,7 @@ export class Scan<Key, Value> {
     await this.#catchUp('committed', this.ended);
     // During a long load, compaction may have removed a key's record in favor of one past those end offsets.
     await this.#catchUp('committed', this.ended);
-    if (this.#settings.selection) await this.#waiters.until(() => this.#isAdmitted, this.ended);
+    if (this.#settings.selection) await waitUntil(this.#waiters, () => this.#isAdmitted, this.ended);
     this.entries.finishLoad();
   }
 
@@ -138,7 +139,7 @@ export class Scan<Key, Value> {
     const { timers } = this.#deps.ports;
     const timer = this.#settings.selection && timers.after(recordWaitMs, () => this.#hurryTo(partition, offset));
     try {
-      await this.#waiters.until(() => this.position(partition) >= offset, signal);
+      await waitUntil(this.#waiters, () => this.position(partition) >= offset, signal);
     } finally {
       timer?.cancel();
     }

@@ -2,7 +2,7 @@
  * Limits the number and duration of a store's calls, and words their failures. A call that times out or is aborted
  * rejects at once, but keeps its slot until its work really ends, so work that cannot be cancelled never piles up.
  */
-import { chunksOf, DomainError, whenAborted } from '@fleetmq/shared';
+import { chunksOf, DomainError, Semaphore, whenAborted } from '@fleetmq/shared';
 import { ObjectFailure } from '../shell/backup/object-store.ts';
 
 export interface CallLimits {
@@ -17,13 +17,12 @@ export class StoreCalls {
   readonly #store: string;
   readonly #limits: CallLimits;
   readonly #closing = new AbortController();
-  /** Unlike in a `Semaphore`, a call that is abandoned leaves the queue, which releases its buffers. */
-  readonly #waiting = new Set<() => void>();
-  #running = 0;
+  readonly #slots: Semaphore;
 
   constructor(store: string, limits: CallLimits) {
     this.#store = store;
     this.#limits = limits;
+    this.#slots = new Semaphore(limits.runningMax);
   }
 
   /** `action` completes "cannot ...". The signal of `work` aborts when the call is abandoned. */
@@ -34,36 +33,28 @@ export class StoreCalls {
   ): Promise<Result> {
     const signals = [signal, this.#closing.signal];
     for (const each of signals) each.throwIfAborted();
-    const { runningMax, waitMs, runMs } = this.#limits;
+    const { waitMs, runMs } = this.#limits;
     const { promise, resolve, reject } = Promise.withResolvers<Result>();
     const abandoned = new AbortController();
     const abandon = (reason: unknown): void => {
-      this.#waiting.delete(start);
       reject(reason);
       abandoned.abort(reason);
     };
     const expire = (ms: number, problem: string): NodeJS.Timeout =>
       setTimeout(() => abandon(this.#failure(action, `${problem} within ${ms / 1000} s`)), ms);
     let timer = expire(waitMs, 'earlier operations did not finish');
-    const start = (): void => {
-      this.#waiting.delete(start);
-      this.#running++;
+    const start = (): Promise<Result> => {
+      abandoned.signal.throwIfAborted();
       clearTimeout(timer);
       timer = expire(runMs, 'the operation did not finish');
-      void work(abandoned.signal)
-        .then(resolve, (error: Error) => {
-          const failure = this.#failure(action, error.message);
-          reject(error instanceof ObjectFailure ? new ObjectFailure(failure.message) : failure);
-        })
-        .finally(() => {
-          this.#running--;
-          const [next] = this.#waiting;
-          next?.();
-        });
+      return work(abandoned.signal);
     };
     const subscriptions = signals.map((each) => whenAborted(each, () => abandon(each.reason)));
-    if (this.#running < runningMax) start();
-    else this.#waiting.add(start);
+    void this.#slots.run(start, this, abandoned.signal).then(resolve, (error: Error) => {
+      if (abandoned.signal.aborted) return;
+      const failure = this.#failure(action, error.message);
+      reject(error instanceof ObjectFailure ? new ObjectFailure(failure.message) : failure);
+    });
     try {
       return await promise;
     } finally {

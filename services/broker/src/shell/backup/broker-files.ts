@@ -14,6 +14,7 @@ import {
   DomainError,
   isDomainError,
   type Logger,
+  Semaphore,
 } from '@fleetmq/shared';
 import { planMinMs, timeOfRestore } from '../../domain/backup/names.ts';
 import { openEnvelope, sealEnvelope } from '../../wire/backup/envelope.ts';
@@ -36,7 +37,7 @@ const plansMax = 1_000;
 
 export class BrokerFiles {
   readonly #options: BrokerFilesOptions;
-  #writing: Promise<unknown> = Promise.resolve();
+  readonly #writes = new Semaphore(1);
 
   constructor(options: BrokerFilesOptions) {
     this.#options = options;
@@ -144,14 +145,12 @@ export class BrokerFiles {
   /** Writes are serialized, because two of the same file would share a temporary file. */
   #save(name: string, bytes: Uint8Array): Promise<void> {
     const { disk } = this.#options;
-    const saved = this.#writing.then(async () => {
+    return this.#writes.run(async () => {
       if (disk === undefined) throw new DomainError('INVALID_CONFIG', `the backup has no disk for ${pathOf(name)}`);
       await disk.makeFolder(directory);
       if (name.endsWith('.plan')) await this.#prune(disk, timeOfRestore(restoreIdOf(name)) ?? 0);
       await disk.writeFileAtomic(pathOf(name), bytes);
     });
-    this.#writing = saved.catch(() => undefined);
-    return saved;
   }
 
   /** Deletes the files of old restores, unless they are unfinished. */

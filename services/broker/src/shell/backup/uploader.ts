@@ -5,9 +5,11 @@
  * It never uploads a frame at or above the high watermark, so a deposed leader's upload is harmless. It holds at most
  * one chunk per worker and one tail in memory, and no write ever waits for it.
  */
+
 import type { PartitionLog } from '@fleetmq/log';
 import { FrameCursor, isGap } from '@fleetmq/record';
 import { type Clock, DomainError, type Offset, type Random } from '@fleetmq/shared';
+import { mapConcurrently } from '@fleetmq/shared/internal';
 import type { Stamp } from '../../domain/backup/names.ts';
 import {
   type ChunkLimits,
@@ -94,18 +96,15 @@ export class Uploader {
     const results = uploads.map(({ position }) => unchanged(position));
     const jobs: Job[] = [];
     // Small backlogs go first, so that a large one does not delay them.
-    const queue = [...uploads.entries()].sort(([, a], [, b]) => backlogOf(a) - backlogOf(b)).values();
-    const work = async (): Promise<void> => {
-      for (const [index, upload] of queue) {
-        const result = results[index] as UploadResult;
-        await batch.attempt(result, async () => {
-          const job = await this.#resume(upload, result, stamp);
-          jobs.push(job);
-          await batch.catchUp(job, upload.targetOffset, hasTime);
-        });
-      }
-    };
-    await Promise.all(Array.from({ length: workers }, work));
+    const queue = [...uploads.entries()].sort(([, a], [, b]) => backlogOf(a) - backlogOf(b));
+    await mapConcurrently(queue, workers, async ([index, upload]) => {
+      const result = results[index] as UploadResult;
+      await batch.attempt(result, async () => {
+        const job = await this.#resume(upload, result, stamp);
+        jobs.push(job);
+        await batch.catchUp(job, upload.targetOffset, hasTime);
+      });
+    });
     await batch.flushTail();
     deadlineMs = Math.min(deadlineMs, clock.monotonicMs() + baseBudgetMs);
     for (const job of jobs) {

@@ -9,6 +9,7 @@
  * cluster or another history say nothing about this registration: the broker reports them and keeps serving.
  */
 
+import { Waiters } from '@fleetmq/shared/internal';
 import {
   type BrokerHeartbeatResponse,
   ControllerBrokerService,
@@ -83,13 +84,13 @@ export type LinkState = 'starting' | 'fenced' | 'active' | 'draining';
 export class ControllerLink implements AsyncDisposable {
   readonly #options: ControllerLinkOptions;
   readonly #stopping = new AbortController();
+  readonly #stateWaiters = new Waiters();
   #state: LinkState = 'starting';
   #brokerEpoch = 0 as BrokerEpoch;
   #registeredVersion = 0;
   #heartbeatMs: number;
   #wantsShutDown = false;
   #endDrain: ((end: DrainEnd) => void) | undefined;
-  #onceActive: (() => void) | undefined;
   #timer: Timer | undefined;
   #beating: Promise<void> | undefined;
   /** Set if something changed after the heartbeat in flight was sent. */
@@ -172,17 +173,8 @@ export class ControllerLink implements AsyncDisposable {
   }
 
   /** Resolves when the controllers have put this broker in service. */
-  untilInService(signal: AbortSignal): Promise<void> {
-    if (this.#state === 'active') return Promise.resolve();
-    return new Promise((resolve, reject) => {
-      const onAbort = (): void => reject(signal.reason);
-      this.#onceActive = () => {
-        signal.removeEventListener('abort', onAbort);
-        resolve();
-      };
-      signal.addEventListener('abort', onAbort, { once: true });
-      if (signal.aborted) onAbort();
-    });
+  async untilInService(signal: AbortSignal): Promise<void> {
+    if (!(await this.#stateWaiters.until(() => this.#state === 'active', { signal }))) throw signal.reason;
   }
 
   /** Starts sending heartbeats. */
@@ -328,9 +320,7 @@ export class ControllerLink implements AsyncDisposable {
     this.#options.logger.info({ from: this.#state, to: state }, 'broker state changed');
     this.#state = state;
     this.#options.onStateChange(state);
-    if (state !== 'active') return;
-    this.#onceActive?.();
-    this.#onceActive = undefined;
+    this.#stateWaiters.check();
   }
 
   async #untilAnswered(

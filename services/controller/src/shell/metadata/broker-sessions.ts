@@ -7,17 +7,9 @@
  * expired, and `domain/apply/apply-brokers.ts` applies the result.
  */
 
+import { mapConcurrently } from '@fleetmq/shared/internal';
 import type { BrokerImage } from '@fleetmq/metadata';
-import {
-  type BrokerEpoch,
-  type BrokerId,
-  type Clock,
-  DomainError,
-  isDomainError,
-  type Logger,
-  type Timer,
-  type Timers,
-} from '@fleetmq/shared';
+import { type BrokerEpoch, type BrokerId, type Clock, DomainError, isDomainError, type Logger, type Timer, type Timers } from '@fleetmq/shared';
 import { type DrainWork, drainWork, requireBroker, requireLife } from '../../domain/apply/apply-brokers.ts';
 import type { BrokerLife, MetadataCommand, RegisterBroker } from '../../domain/commands.ts';
 import { planGivingUp } from '../../domain/give-up.ts';
@@ -27,10 +19,9 @@ import { lostSince } from '../../domain/lost-logs.ts';
 import { type LogEnd, ProvenLogs } from '../../domain/proven-logs.ts';
 import { type MetadataView, metadataLevel } from '../../domain/view.ts';
 import type { LeadershipState } from '../raft/leadership.ts';
-import type { Proposals } from '../raft/propose.ts';
+import { type Proposals, commandsPerTaskMax } from '../raft/propose.ts';
 import { BrokerVersions } from './broker-versions.ts';
 import { CutOffLeaders } from './cut-off-leaders.ts';
-import { inTurns } from './in-turns.ts';
 import type { LeaderView } from './leader-view.ts';
 import { SlowBrokers } from './slow-brokers.ts';
 
@@ -127,7 +118,7 @@ export class BrokerSessions implements Disposable {
     void this.slow.onHeartbeat(before, beat);
     void this.cutOff.onHeartbeat(beat);
     // A dead disk fails every log at once. Handling them sequentially would exceed the heartbeat's deadline.
-    await inTurns(beat.failedPartitions, (failed) => this.#giveUp(beat, failed, signal));
+    await mapConcurrently(beat.failedPartitions, commandsPerTaskMax, (failed) => this.#giveUp(beat, failed, signal));
     const caughtUp = beat.metadataVersion >= before.brokerEpoch;
     if (beat.wantShutDown) await this.#drain(before, signal);
     else if (before.state === 'fenced' && caughtUp) await this.#unfence(before, signal);

@@ -1,7 +1,8 @@
 /** Tracks the metadata version that each broker has reported, so that a request can wait until its change is in effect. */
+
 import type { BrokerId, Timers } from '@fleetmq/shared';
+import { Waiters } from '@fleetmq/shared/internal';
 import type { MetadataView } from '../../domain/view.ts';
-import { ConditionWaiters } from '../condition-waiters.ts';
 
 /** Several heartbeats. A broker that takes longer is probably down, and catches up before it serves again. */
 const waitMaxMs = 2_000;
@@ -10,7 +11,7 @@ export class BrokerVersions {
   readonly #view: () => MetadataView;
   readonly #timers: Timers;
   readonly #versions = new Map<BrokerId, number>();
-  readonly #waiters = new ConditionWaiters();
+  readonly #waiters = new Waiters();
 
   constructor(view: () => MetadataView, timers: Timers) {
     this.#view = view;
@@ -19,7 +20,7 @@ export class BrokerVersions {
 
   note(brokerId: BrokerId, metadataVersion: number): void {
     this.#versions.set(brokerId, metadataVersion);
-    this.#waiters.look();
+    this.#waiters.check();
   }
 
   /** Resolves once every broker in service has applied the current metadata, or after a short time. It never rejects. */
@@ -29,6 +30,6 @@ export class BrokerVersions {
       this.#view()
         .brokers()
         .every(({ brokerId, state }) => state === 'fenced' || (this.#versions.get(brokerId) ?? 0) >= version);
-    await this.#waiters.wait(haveAll, { timers: this.#timers, timeoutMs: waitMaxMs, signal });
+    await this.#waiters.until(haveAll, { timers: this.#timers, timeoutMs: waitMaxMs, signal });
   }
 }

@@ -6,7 +6,8 @@ import type { ElectLeader, MetadataCommand } from '../../domain/commands.ts';
 import type { Heartbeat } from '../../domain/heartbeat.ts';
 import type { FailedLogs } from '../../domain/planning/balance.ts';
 import type { MetadataView } from '../../domain/view.ts';
-import { inTurns } from './in-turns.ts';
+import { commandsPerTaskMax } from '../raft/propose.ts';
+import { mapConcurrently } from '@fleetmq/shared/internal';
 
 export interface CutOffLeadersOptions {
   readonly view: () => MetadataView;
@@ -62,7 +63,7 @@ export class CutOffLeaders {
     if (due.length === 0) return;
     this.#replacing.add(beat.brokerId);
     try {
-      const results = await inTurns(due, async ({ command, leaderId }) => {
+      const results = await mapConcurrently(due, commandsPerTaskMax, async ({ command, leaderId }) => {
         const isDone = await tryPropose(command);
         if (isDone && leaderId === noBroker)
           this.#pausedUntilMs.set(pauseKey(command), nowMs + pauseSessions * sessionTimeoutMs);

@@ -3,24 +3,18 @@
  * leaders (KIP-460). Each partition is a separate command that succeeds or fails independently, and a limited number
  * are in flight. `domain/planning/balance.ts` chooses the partitions.
  */
+
 import type { MetadataImage, PartitionImage } from '@fleetmq/metadata';
 import { type BrokerId, DomainError, isDomainError, type Logger, type Timers } from '@fleetmq/shared';
+import { mapConcurrently } from '@fleetmq/shared/internal';
 import { requirePartition } from '../../domain/apply/apply-partitions.ts';
 import type { ElectLeader, ElectUnclean } from '../../domain/commands.ts';
-import {
-  balancingElections,
-  type ElectedLeader,
-  type FailedLogs,
-  type LeaderChoice,
-  preferredElections,
-  requireElectable,
-} from '../../domain/planning/balance.ts';
+import { balancingElections, type ElectedLeader, type FailedLogs, type LeaderChoice, preferredElections, requireElectable } from '../../domain/planning/balance.ts';
 import { requireTopicByName } from '../../domain/planning/plan.ts';
 import { planUnclean } from '../../domain/unclean.ts';
 import type { LeadershipState } from '../raft/leadership.ts';
-import type { Proposals } from '../raft/propose.ts';
+import { commandsPerTaskMax, type Proposals } from '../raft/propose.ts';
 import type { CutOffLeaders } from './cut-off-leaders.ts';
-import { inTurns } from './in-turns.ts';
 import type { LeaderView } from './leader-view.ts';
 
 /** The maximum number of partitions in one call. */
@@ -71,7 +65,7 @@ export class LeaderAdmin implements Disposable {
       choices.length > 0
         ? choices
         : this.#withFitTargets(preferredElections(image)).slice(0, choicesMax).map(choiceOf(image));
-    return await inTurns(wanted, (choice) => this.#electOne(choice, signal));
+    return await mapConcurrently(wanted, commandsPerTaskMax, (choice) => this.#electOne(choice, signal));
   }
 
   #withFitTargets(elections: readonly ElectLeader[]): readonly ElectLeader[] {
@@ -116,7 +110,7 @@ export class LeaderAdmin implements Disposable {
     this.#isBalancing = true;
     try {
       const due = this.#withFitTargets(balancingElections(leader.image, imbalancePercentMax));
-      const done = await inTurns(due, (command) =>
+      const done = await mapConcurrently(due, commandsPerTaskMax, (command) =>
         proposals.propose(command).then(
           () => 1,
           (error: unknown) => {

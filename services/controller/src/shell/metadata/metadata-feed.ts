@@ -17,13 +17,12 @@
 import { type MetadataEvent, schemaBytesOf } from '@fleetmq/metadata';
 import { encodeEvents, type SnapshotPages } from '@fleetmq/metadata/wire';
 import { assert, DomainError, type Logger, type MetadataVersion, type Timers } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { LimitExceeded, Waiters } from '@fleetmq/shared/internal';
 import { differentHistory, olderMetadata } from '../../domain/history-mismatch.ts';
 import type { PeerAddress } from '../../domain/peers.ts';
 import type { MetadataView } from '../../domain/view.ts';
 import { memberToProto } from '../../wire/membership.ts';
 import { eventsField, type WatchMessage } from '../../wire/watch.ts';
-import { ConditionWaiters } from '../condition-waiters.ts';
 import type { LeadershipState } from '../raft/leadership.ts';
 
 export interface MetadataFeedOptions {
@@ -89,7 +88,7 @@ export class MetadataFeed {
   /** The history holds every change after this version. */
   #floor: MetadataVersion;
   #floorStamp = 0;
-  readonly #waiters = new ConditionWaiters();
+  readonly #waiters = new Waiters();
   #watchers = 0;
   /** Incremented on each change to the controller membership. */
   #memberChanges = 0;
@@ -97,7 +96,7 @@ export class MetadataFeed {
   constructor(options: MetadataFeedOptions) {
     this.#options = options;
     this.#floor = options.view().version;
-    options.leadership.addListener(() => this.#waiters.look());
+    options.leadership.addListener(() => this.#waiters.check());
   }
 
   get watchers(): number {
@@ -119,13 +118,13 @@ export class MetadataFeed {
       this.#history = this.#history.slice(this.#dropped);
       this.#dropped = 0;
     }
-    this.#waiters.look();
+    this.#waiters.check();
   }
 
   /** Call this when the set of controllers or their addresses change. */
   membersChanged(): void {
     this.#memberChanges++;
-    this.#waiters.look();
+    this.#waiters.check();
   }
 
   /** Clears the history after the image was replaced, because the changes that led to the new image are unknown. */
@@ -135,7 +134,7 @@ export class MetadataFeed {
     this.#eventCount = 0;
     this.#floor = this.#options.view().version;
     this.#floorStamp = 0;
-    this.#waiters.look();
+    this.#waiters.check();
   }
 
   /** Whether a version that this node has reached is certainly from another history. */
@@ -332,6 +331,6 @@ export class MetadataFeed {
 
   /** Resolves with false if the timeout expires or the signal aborts. */
   #waitFor(condition: () => boolean, timeoutMs: number, signal: AbortSignal): Promise<boolean> {
-    return this.#waiters.wait(condition, { timers: this.#options.timers, timeoutMs, signal });
+    return this.#waiters.until(condition, { timers: this.#options.timers, timeoutMs, signal });
   }
 }

@@ -3,25 +3,14 @@
  * the caller. The state is in the metadata, so a new watch can resume where another ended, even on a new leader.
  */
 
-import {
-  equalValues,
-  type MetadataEvent,
-  type MetadataImage,
-  type ReassignmentImage,
-  requireLevel,
-} from '@fleetmq/metadata';
+import { Waiters, LimitExceeded } from '@fleetmq/shared/internal';
+import { equalValues, type MetadataEvent, type MetadataImage, type ReassignmentImage, requireLevel } from '@fleetmq/metadata';
 import { type BrokerId, DomainError, type LogIndex, pause, type Random, randomId, type Timers } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
 import { previewCommand } from '../../domain/apply/apply.ts';
 import { requireReassignment } from '../../domain/apply/apply-reassignments.ts';
 import type { BrokerLife, CancelledMoves, StartReassignment } from '../../domain/commands.ts';
 import { type CopiedBytes, CopyProgress, type MovingPartition } from '../../domain/copy-progress.ts';
-import {
-  type PlannedMove,
-  planEmptying,
-  planReassignment,
-  type ReassignmentTarget,
-} from '../../domain/planning/plan-reassignment.ts';
+import { type PlannedMove, planEmptying, planReassignment, type ReassignmentTarget } from '../../domain/planning/plan-reassignment.ts';
 import type { LeadershipState } from '../raft/leadership.ts';
 import type { Proposals } from '../raft/propose.ts';
 import type { CallOptions, LeaderView } from './leader-view.ts';
@@ -59,7 +48,8 @@ const lookPauseMs = 200;
 export class ReassignmentAdmin {
   readonly #options: ReassignmentAdminOptions;
   readonly #copied = new CopyProgress();
-  readonly #wakers = new Set<() => void>();
+  readonly #waiters = new Waiters();
+  #changes = 0;
   #watchers = 0;
 
   constructor(options: ReassignmentAdminOptions) {
@@ -158,27 +148,15 @@ export class ReassignmentAdmin {
     return { reassignmentId, moves };
   }
 
-  #change(signal: AbortSignal): Promise<void> {
+  async #change(signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
-    return new Promise((resolve, reject) => {
-      const end = (): void => {
-        this.#wakers.delete(onWake);
-        signal.removeEventListener('abort', onAbort);
-      };
-      const onWake = (): void => {
-        end();
-        resolve();
-      };
-      const onAbort = (): void => {
-        end();
-        reject(new DomainError('CANCELLED', 'canceled by the caller'));
-      };
-      this.#wakers.add(onWake);
-      signal.addEventListener('abort', onAbort, { once: true });
-    });
+    const seen = this.#changes;
+    const hasChanged = await this.#waiters.until(() => this.#changes > seen, { signal });
+    if (!hasChanged) throw new DomainError('CANCELLED', 'canceled by the caller');
   }
 
   #wake(): void {
-    for (const wake of [...this.#wakers]) wake();
+    this.#changes++;
+    this.#waiters.check();
   }
 }

@@ -5,8 +5,9 @@
  * its own term, because only then does its metadata include everything that earlier leaders acknowledged. It can become
  * a follower again at any time. Listeners are notified of each change.
  */
+
 import { DomainError, type Term } from '@fleetmq/shared';
-import { ConditionWaiters, type Patience } from '../condition-waiters.ts';
+import { Waiters, type WaitLimits } from '@fleetmq/shared/internal';
 import type { Leadership } from './raft-driver.ts';
 
 export interface ControllerEndpoint {
@@ -23,7 +24,7 @@ export interface ControllerEndpoints {
 export class LeadershipState {
   readonly #endpoints: ControllerEndpoints;
   readonly #listeners: ((state: LeadershipState) => void)[] = [];
-  readonly #waiters = new ConditionWaiters();
+  readonly #waiters = new Waiters();
   #now: Leadership;
   #isReady = false;
   #changes = 0;
@@ -78,8 +79,8 @@ export class LeadershipState {
   }
 
   /** Resolves with whether `condition` became true in time. It is evaluated after each change. */
-  waitFor(condition: () => boolean, patience: Patience): Promise<boolean> {
-    return this.#waiters.wait(condition, patience);
+  waitFor(condition: () => boolean, limits: WaitLimits): Promise<boolean> {
+    return this.#waiters.until(condition, limits);
   }
 
   /** The leader's `id@host:port`, if the leader is another node. */
@@ -109,7 +110,7 @@ export class LeadershipState {
 
   #tell(): void {
     for (const listener of this.#listeners) listener(this);
-    this.#waiters.look();
+    this.#waiters.check();
   }
 }
 

@@ -39,6 +39,9 @@ export interface ProposalsOptions {
   readonly refusal: (command: MetadataCommand) => DomainError | undefined;
 }
 
+/** How many commands one request or background task may have in flight. */
+export const commandsPerTaskMax = 64;
+
 /** The commands that keep partitions available for writes. */
 const brokerKinds: ReadonlySet<MetadataCommand['kind']> = new Set([
   'register-broker',

@@ -18,7 +18,7 @@
  */
 import { create } from '@bufbuild/protobuf';
 import { type RaftEnvelope, RaftEnvelopeSchema } from '@fleetmq/gen/controller/raft';
-import { type Checksum, type Disk, DomainError, type Logger } from '@fleetmq/shared';
+import { type Checksum, type Disk, DomainError, type Logger, Semaphore } from '@fleetmq/shared';
 import { isRetired, type Membership, memberOf } from '../../domain/membership.ts';
 
 export interface RaftIdentityOptions {
@@ -55,7 +55,7 @@ type SenderStatus = 'member' | 'unknown' | 'other-disk' | 'retired';
 export class RaftIdentity {
   readonly #options: RaftIdentityOptions;
   readonly #disks: Map<number, string>;
-  #saving: Promise<void> = Promise.resolve();
+  readonly #saves = new Semaphore(1);
 
   private constructor(options: RaftIdentityOptions, disks: Map<number, string>) {
     this.#options = options;
@@ -206,7 +206,7 @@ export class RaftIdentity {
   /** Durably pins the sender to its first disk, and returns the pinned disk. */
   async #remember(senderId: number, diskId: string): Promise<string> {
     if (diskId === '') throw new DomainError('INVALID_REQUEST', `controller ${senderId} did not send its disk ID`);
-    const saved = this.#saving.then(async () => {
+    await this.#saves.run(async () => {
       if (this.#disks.has(senderId)) return;
       const disks = new Map(this.#disks).set(senderId, diskId);
       const { disk, path, checksum } = this.#options;
@@ -217,9 +217,6 @@ export class RaftIdentity {
         'first message from a controller; recorded its disk ID',
       );
     });
-    // A failure is reported to this write's caller only. The next write tries again.
-    this.#saving = saved.catch(() => undefined);
-    await saved;
     return this.#disks.get(senderId) ?? diskId;
   }
 }

@@ -19,7 +19,15 @@ import {
   type RaftStorage,
   type Snapshot,
 } from '@fleetmq/raft';
-import { type Checksum, type Disk, DomainError, type Logger, type LogIndex, type Term } from '@fleetmq/shared';
+import {
+  type Checksum,
+  type Disk,
+  DomainError,
+  type Logger,
+  type LogIndex,
+  Semaphore,
+  type Term,
+} from '@fleetmq/shared';
 import { HardStateFiles, hardStateWith } from './hard-state.ts';
 import { entryRecord, RaftWal } from './raft-wal.ts';
 import { SnapshotFiles } from './snapshot-files.ts';
@@ -58,7 +66,7 @@ export class DiskRaftStorage implements RaftStorage {
   #commit: LogIndex;
   /** The commit index recorded in the log on disk. */
   #notedCommit: LogIndex;
-  #last: Promise<void> = Promise.resolve();
+  readonly #writes = new Semaphore(1);
 
   private constructor(parts: {
     hardState: HardStateFiles;
@@ -161,7 +169,7 @@ export class DiskRaftStorage implements RaftStorage {
    * only the last one may install a snapshot.
    */
   persist(writes: readonly StorageWrite[]): Promise<void> {
-    return this.#inRow(async () => {
+    return this.#writes.run(async () => {
       const snapshot = writes[writes.length - 1]?.snapshot;
       if (snapshot !== undefined) this.#keptFrom = await this.#snapshots.save(snapshot);
       const newest = writes.findLast(({ term }) => term !== 0);
@@ -189,7 +197,7 @@ export class DiskRaftStorage implements RaftStorage {
 
   /** Resolves once the next startup is certain to know that everything up to `index` is committed. */
   noteCommit(index: LogIndex): Promise<void> {
-    return this.#inRow(async () => {
+    return this.#writes.run(async () => {
       if (index <= this.#notedCommit) return;
       await this.#wal.append([{ kind: 'commit', index }]);
       this.#notedCommit = index;
@@ -209,7 +217,7 @@ export class DiskRaftStorage implements RaftStorage {
     if (index <= this.currentSnapshot().index || term === undefined) return;
     await this.#snapshots.requireRoom(data.length);
     const keptFrom = await this.#snapshots.save({ index, term, confState, data });
-    await this.#inRow(async () => {
+    await this.#writes.run(async () => {
       // A snapshot that arrived from the leader in the meantime has already reset the log.
       if (index <= this.currentSnapshot().index) return;
       this.#keptFrom = keptFrom;
@@ -222,7 +230,7 @@ export class DiskRaftStorage implements RaftStorage {
 
   /** Records the commit index, so that the next startup need not learn it from a leader, and closes the files. */
   close(): Promise<void> {
-    return this.#inRow(async () => {
+    return this.#writes.run(async () => {
       try {
         if (!this.#wal.hasFailed) await this.#wal.append([{ kind: 'commit', index: this.#commit }]);
       } finally {
@@ -236,12 +244,6 @@ export class DiskRaftStorage implements RaftStorage {
     const { ballot } = this.#hardState;
     if (newest === undefined || (newest.term === ballot.term && newest.vote === ballot.vote)) return;
     await this.#hardState.save(newest);
-  }
-
-  #inRow(work: () => Promise<void>): Promise<void> {
-    const result = this.#last.then(work);
-    this.#last = result.catch(() => undefined);
-    return result;
   }
 }
 

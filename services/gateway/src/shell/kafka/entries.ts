@@ -1,4 +1,5 @@
 /** Serves the entries of a request that each need a call of their own, within one deadline and one memory budget. */
+import { mapConcurrently } from '@fleetmq/shared/internal';
 import { type KafkaCall, timeoutDefaultMs } from './session.ts';
 
 const concurrency = 8;
@@ -11,14 +12,9 @@ export async function mapEntries<Entry, Result>(
 ): Promise<Result[]> {
   const { clock } = session.node.ports;
   const endMs = clock.monotonicMs() + timeoutDefaultMs;
-  const remaining = [...entries].entries();
-  const results: Result[] = [];
-  const work = async (): Promise<void> => {
-    for (const [index, entry] of remaining) {
-      results[index] = budget.charge(await serve(entry, { deadlineMs: endMs - clock.monotonicMs() }));
-      await session.pace();
-    }
-  };
-  await Promise.all(Array.from({ length: concurrency }, work));
-  return results;
+  return await mapConcurrently([...entries], concurrency, async (entry) => {
+    const result = budget.charge(await serve(entry, { deadlineMs: endMs - clock.monotonicMs() }));
+    await session.pace();
+    return result;
+  });
 }
