@@ -165,7 +165,7 @@ export const brokerSchema = z.strictObject({
     })
     .prefault({}),
   limits: z.strictObject({
-    /** Replicas on this broker. */
+    /** Replicas on this broker, besides those of internal topics. */
     partitions: count({ default: 10_000, min: 1, max: 100_000 }),
     /** Sealed segments that are kept open. Each log that has been written to holds one more open file. */
     'open-segments': count({ default: 2_000, min: 16, max: 1_000_000 }),

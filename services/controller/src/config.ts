@@ -66,7 +66,7 @@ export const controllerSchema = z.strictObject({
     .prefault({}),
   limits: z.strictObject({
     'partitions-per-topic': count({ default: 10_000, min: 1, max: 100_000 }),
-    /** Partitions across all topics. */
+    /** Partitions across all topics. Internal topics count toward neither this limit nor the next. */
     partitions: count({ default: 200_000, min: 1, max: 2_000_000 }),
     topics: count({ default: 20_000, min: 1, max: 1_000_000 }),
     /** Metadata changes waiting for the quorum. */

@@ -64,6 +64,11 @@ export function sortConditions<Each extends { readonly code: string }>(
   return conditions.toSorted((left, right) => rankOf(left) - rankOf(right));
 }
 
+/** A subject as part of a sentence. */
+export function nameOf(subject: Subject): string {
+  return subject === 'cluster' ? 'the cluster' : subject;
+}
+
 export const warningShare = 0.8;
 
 /** Returns NEAR_CAPACITY from 80% on. `what` is a plural noun, such as "open subscriptions". */
@@ -72,6 +77,6 @@ export function nearCapacity(
   { used, max, what, setting }: { used: number; max: number; what: string; setting: string },
 ): Finding[] {
   if (used === 0 || used < max * warningShare) return [];
-  const message = `${owner === 'cluster' ? 'the cluster' : owner} uses at least 80% of its ${max} ${what} (see ${setting})`;
+  const message = `${nameOf(owner)} uses at least 80% of its ${max} ${what} (see ${setting})`;
   return [{ code: 'NEAR_CAPACITY', subject: owner, setting, key: what, message }];
 }

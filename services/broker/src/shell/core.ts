@@ -176,6 +176,7 @@ function createLink(
     localId: config.node.id,
     incarnationId: Buffer.from(random.bytes(16)).toString('hex'),
     rackId: config.node.rack,
+    partitionsMax: config.limits.partitions,
     calls,
     watch,
     clock,

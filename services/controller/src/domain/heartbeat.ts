@@ -44,6 +44,8 @@ export interface Heartbeat extends BrokerLife {
   readonly metadataStamp?: number;
   /** Set only while the broker's retention and compaction are paused. */
   readonly deletionPaused?: true;
+  /** The broker's `limits.partitions`, which older releases do not report. */
+  readonly partitionsMax?: number;
   readonly speed?: Speed;
   readonly lostPeers?: readonly LostPeer[];
 }

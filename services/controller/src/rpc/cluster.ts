@@ -26,6 +26,7 @@ import { checkPrincipal } from '@fleetmq/security';
 import { DomainError, type PartitionId, toSafeInteger } from '@fleetmq/shared';
 import type { RemovedReplicas } from '../domain/removed-replicas.ts';
 import type { BrokerSessions } from '../shell/metadata/broker-sessions.ts';
+import type { CapacityGuard } from '../shell/metadata/capacity-guard.ts';
 import type { LostMetadata } from '../shell/metadata/lost-metadata.ts';
 import type { ReassignmentAdmin } from '../shell/metadata/reassignment-admin.ts';
 import type { TopicAdmin } from '../shell/metadata/topic-admin.ts';
@@ -52,6 +53,7 @@ export interface ClusterRoutesOptions extends WatchMetadataOptions {
   readonly proposals: Proposals;
   readonly lostMetadata: LostMetadata;
   readonly removedReplicas: RemovedReplicas;
+  readonly capacity: CapacityGuard;
   readonly topics: TopicAdmin;
   readonly reassignments: ReassignmentAdmin;
   readonly reads: LinearReads;
@@ -83,6 +85,7 @@ export function clusterRoutes(options: ClusterRoutesOptions): ServiceRoutes {
       const beat = heartbeatFromProto(request);
       await options.lostMetadata.check(beat, request.clusterId !== '', signal);
       const response = heartbeatToProto(await sessions.heartbeat(beat, signal));
+      options.capacity.onHeartbeat(beat);
       response.removedLogs = request.unassignedLogs.filter(({ topicId, partition }) => {
         const log = { topicId: topicIdFromProto(topicId), partition: partition as PartitionId };
         return options.removedReplicas.has(image(), log, beat.brokerId);

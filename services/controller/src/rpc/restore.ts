@@ -1,4 +1,5 @@
 /** The calls of ControllerBrokerService with which the backup coordinator restores metadata. */
+
 import type { ServiceImpl } from '@connectrpc/connect';
 import type { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
 import { backupHistoryLevel, hasLevel, type MetadataImage, securityKey } from '@fleetmq/metadata';
@@ -6,18 +7,20 @@ import { schemaFromProto, securityEntryFromProto } from '@fleetmq/metadata/wire'
 import { DomainError } from '@fleetmq/shared';
 import { requireTopicByName } from '../domain/planning/plan.ts';
 import { planAddSchemas } from '../domain/planning/plan-schemas.ts';
+import type { CapacityGuard } from '../shell/metadata/capacity-guard.ts';
 import type { TopicAdmin } from '../shell/metadata/topic-admin.ts';
 import type { Proposals } from '../shell/raft/propose.ts';
 
 export interface RestoreCallsOptions {
   readonly image: () => MetadataImage;
   readonly proposals: Proposals;
+  readonly capacity: CapacityGuard;
   readonly topics: TopicAdmin;
 }
 
 type RestoreCalls = Pick<ServiceImpl<typeof ControllerBrokerService>, 'restoreMetadata' | 'finishRestore'>;
 
-export function restoreCalls({ image, proposals, topics }: RestoreCallsOptions): RestoreCalls {
+export function restoreCalls({ image, proposals, capacity, topics }: RestoreCallsOptions): RestoreCalls {
   return {
     async restoreMetadata(request, { signal }) {
       const { restoreId } = request;
@@ -46,7 +49,7 @@ export function restoreCalls({ image, proposals, topics }: RestoreCallsOptions):
         const hasDeleted = keepsNumbers && lastVersion > (schemas.at(-1)?.version ?? 0);
         if ((schemas.length === 0 && !hasDeleted) || topic.lastSchemaVersion !== undefined) continue;
         const command = planAddSchemas(image(), topic, schemas.map(schemaFromProto));
-        await proposals.propose(hasDeleted ? { ...command, lastVersion } : command, signal);
+        await capacity.propose(hasDeleted ? { ...command, lastVersion } : command, signal);
       }
       return { metadataVersion: BigInt(image().version) };
     },

@@ -1,10 +1,12 @@
 /** Wires up the services that a node offers to brokers, gateways and operators on top of its consensus layer. */
+
 import type { MetadataImage } from '@fleetmq/metadata';
 import { readPasswordFile } from '@fleetmq/security/login';
 import { DomainError, type LogIndex } from '@fleetmq/shared';
 import { defaultPlanLimits } from '../domain/planning/plan.ts';
 import { BrokerRemoval } from './metadata/broker-removal.ts';
 import { BrokerSessions } from './metadata/broker-sessions.ts';
+import { CapacityGuard } from './metadata/capacity-guard.ts';
 import { FeatureAdmin } from './metadata/feature-admin.ts';
 import { GatewayWatches } from './metadata/gateway-watches.ts';
 import { LeaderAdmin } from './metadata/leader-admin.ts';
@@ -22,6 +24,7 @@ import type { RaftParts } from './node-raft.ts';
 export interface ServiceParts {
   readonly leader: LeaderView;
   readonly topics: TopicAdmin;
+  readonly capacity: CapacityGuard;
   readonly schemas: SchemaAdmin;
   readonly reassignments: ReassignmentAdmin;
   readonly features: FeatureAdmin;
@@ -42,17 +45,11 @@ export function createServices(start: Start, stateMachine: StateMachine, raft: R
   const feed = createFeed(start, stateMachine, raft);
   const appliedIndex = (): LogIndex => stateMachine.appliedIndex;
   const leader = new LeaderView({ image: view, leadership, reads });
-  const common = { leader, appliedIndex, leadership, proposals };
-  const topics = new TopicAdmin({
-    ...common,
-    random,
-    limits: {
-      ...defaultPlanLimits,
-      partitionsPerTopicMax: limits['partitions-per-topic'],
-      partitionsMax: limits.partitions,
-      topicsMax: limits.topics,
-    },
-  });
+  const capacityLimits = { topicsMax: limits.topics, partitionsMax: limits.partitions };
+  const capacity = new CapacityGuard({ ...capacityLimits, leader, proposals, timers });
+  const common = { leader, appliedIndex, leadership, proposals, capacity };
+  const planLimits = { ...defaultPlanLimits, partitionsPerTopicMax: limits['partitions-per-topic'] };
+  const topics = new TopicAdmin({ ...common, random, limits: planLimits });
   const sessionTimeoutMs = config.broker['session-timeout-ms'];
   const reassignments = new ReassignmentAdmin({ ...common, random, timers });
   const sessions = opened.use(
@@ -100,7 +97,20 @@ export function createServices(start: Start, stateMachine: StateMachine, raft: R
     logger,
   });
   maintainSecurity(start, stateMachine, raft);
-  return { leader, feed, lostMetadata, gateways, topics, schemas, reassignments, features, sessions, removal, leaders };
+  return {
+    leader,
+    feed,
+    lostMetadata,
+    gateways,
+    topics,
+    capacity,
+    schemas,
+    reassignments,
+    features,
+    sessions,
+    removal,
+    leaders,
+  };
 }
 
 function createFeed({ config, ports }: Start, stateMachine: StateMachine, raft: RaftParts): MetadataFeed {

@@ -77,6 +77,7 @@ export function heartbeatFromProto(request: BrokerHeartbeatRequest): Heartbeat {
       : { fullDiskFreeBytes: toSafeInteger<number>(fullDiskFreeBytes, 'free bytes') }),
     ...(metadataStamp > 0n && { metadataStamp: toSafeInteger<number>(metadataStamp, 'metadata stamp') }),
     ...(deletionPaused && { deletionPaused }),
+    ...(request.partitionsMax > 0 && { partitionsMax: request.partitionsMax }),
     ...(speed && { speed: { disk: speed.diskMs, network: speed.networkMs, load: speed.load } }),
     ...(lostPeers.length > 0 && {
       lostPeers: lostPeers.map(({ ageMs, closed, ...life }) => ({ ...lifeFromProto(life), ageMs, closed })),

@@ -52,6 +52,8 @@ export interface ControllerLinkOptions {
   readonly logger: Logger;
   /** The heartbeat interval, which the controllers' response can override. Default 500 ms. */
   readonly heartbeatMs: number;
+  /** This broker's `limits.partitions`. */
+  readonly partitionsMax?: number;
   readonly failures: () => readonly FailedLog[];
   /** Returns the log ends of the leaderless partitions that this broker could lead. */
   readonly logEnds: () => readonly LogEnd[];
@@ -261,6 +263,7 @@ export class ControllerLink implements AsyncDisposable {
           deletionPaused: this.#options.isDeletionPaused?.() ?? false,
           clusterId: this.#clusterId,
           unassignedLogs,
+          partitionsMax: this.#options.partitionsMax ?? 0,
           wantShutDown: this.#wantsShutDown,
           ...(speed && { speed }),
           lostPeers: this.#options.peers?.lost() ?? [],

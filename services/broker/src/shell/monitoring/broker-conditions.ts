@@ -57,7 +57,7 @@ function capacityFindings({ config, partitions, subscriptions, groups }: BrokerP
   const coordinators = Array.from(groups.hosts(), ({ coordinator }) => coordinator);
   const most = (counts: readonly number[]): number => counts.reduce((max, each) => Math.max(max, each), 0);
   return [
-    { used: partitions.size, max: limits.partitions, what: 'replicas', setting: 'limits.partitions' },
+    { used: partitions.admittedCount, max: limits.partitions, what: 'replicas', setting: 'limits.partitions' },
     { used: subscriptions.count, max: limits.subscriptions, what: 'subscriptions', setting: 'limits.subscriptions' },
     {
       used: most(coordinators.map(({ groups }) => groups.size)),

@@ -4,7 +4,7 @@ import { type FeatureLevels, hasLevel } from '@fleetmq/metadata';
 import { manyProducersLevel } from '@fleetmq/metadata/internal';
 
 export interface PartitionLimits {
-  /** The maximum number of replicas. Any more are reported as failed instead of being opened. Default 4,000. */
+  /** The limit on replicas, besides internal ones. New logs beyond it are reported as failed. Default 4,000. */
   readonly partitionsMax: number;
   /** The maximum number of logs that are opened or closed concurrently. Default 32. */
   readonly opensMax: number;

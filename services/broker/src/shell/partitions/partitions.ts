@@ -40,7 +40,7 @@ import { mayBeginAnew } from '../../domain/rebuild-permit.ts';
 import { withTieredSegments } from '../../domain/tiering/remote-log.ts';
 import { locatePartition, mayLead, notLeader } from '../../domain/topics.ts';
 import type { ByteBudget } from '../byte-budget.ts';
-import { folderOf, LogFolders } from './log-folders.ts';
+import { folderOf, LogFolders, type LogId } from './log-folders.ts';
 import type { PartitionLimits } from './partition-limits.ts';
 import { Replica, type ReplicaListener } from './replica.ts';
 import { ReplicaLogs } from './replica-logs.ts';
@@ -83,6 +83,8 @@ export class Partitions {
   readonly #folders: LogFolders;
   readonly #logs: ReplicaLogs;
   readonly #rebuilds: RebuildPauses;
+  /** The directories of the logs that count toward `limits.partitions`. */
+  readonly #admitted = new Set<string>();
   #count = 0;
   /** The cluster settings that have been applied to all logs. */
   #configuredCluster: ClusterImage | undefined;
@@ -148,6 +150,7 @@ export class Partitions {
     for (const log of await this.#folders.list()) {
       const replicas = image.partition(log.topicId as TopicId, log.partition)?.replicas ?? [];
       if (!replicas.includes(localId as BrokerId)) this.unassigned.add(log);
+      else if (!this.#isInternal(log)) this.#admitted.add(folderOf(log));
     }
   }
 
@@ -167,7 +170,7 @@ export class Partitions {
       if (replica.failure === undefined) continue;
       hasFailed = true;
       const partition = image.partition(replica.topicId as TopicId, replica.partition);
-      if (partition === undefined) continue;
+      if (partition === undefined || !this.#fits(replica)) continue;
       if (!hadNoRoom(replica) && !mayBeginAnew(replica.rebuildPermit, partition, localId)) continue;
       if (!this.#rebuilds.begin(folderOf(replica), clock.monotonicMs())) continue;
       this.#rebuild(replica);
@@ -293,16 +296,28 @@ export class Partitions {
     replicas.set(number, replica);
     this.#replicas.set(topicId, replicas);
     this.#count++;
-    if (this.#count > limits.partitionsMax) {
-      replica.onLogFailure(
-        new DomainError(
-          'LIMIT_EXCEEDED',
-          `this broker already holds the maximum of ${limits.partitionsMax} partitions`,
-        ),
-      );
+    if (!this.#fits(replica)) {
+      const text = `this broker already holds the maximum of ${limits.partitionsMax} partitions (see limits.partitions)`;
+      replica.onLogFailure(new DomainError('LIMIT_EXCEEDED', text));
       return;
     }
+    if (!topic.internal) this.#admitted.add(folderOf(replica));
     void this.#folders.run(folderOf(replica), () => this.#logs.open(replica));
+  }
+
+  /** The replicas that count toward `limits.partitions`. */
+  get admittedCount(): number {
+    return this.#admitted.size;
+  }
+
+  /** The limit refuses only new logs, so that a restart or a lower limit never takes down a partition that worked. */
+  #fits(log: LogId): boolean {
+    const hasCapacity = this.#admitted.size < this.#options.limits.partitionsMax;
+    return hasCapacity || this.#admitted.has(folderOf(log)) || this.#isInternal(log);
+  }
+
+  #isInternal({ topicId }: LogId): boolean {
+    return this.#options.image.topicById(topicId as TopicId)?.internal === true;
   }
 
   /** An unclean election invalidates everything that a replica knew, above all its high watermark. */
@@ -358,6 +373,7 @@ export class Partitions {
     if (!this.#letGo(replica)) return;
     const folder = folderOf(replica);
     this.#rebuilds.forget(folder);
+    this.#admitted.delete(folder);
     if (source === 'snapshot') this.unassigned.add(replica);
     void this.#folders.run(folder, async () => {
       await this.#logs.close(replica);

@@ -4,16 +4,19 @@
  *
  * Brokers are ranked by these rules, in order:
  * 1. Brokers in service come before fenced ones.
- * 2. Racks with fewer of the partition's replicas come first.
- * 3. Brokers with fewer replicas come first.
- * 4. Ties are broken by a rotation that advances with each partition, so that the pairings vary.
+ * 2. Brokers below their limit on partitions come before full ones.
+ * 3. Racks with fewer of the partition's replicas come first.
+ * 4. Brokers with fewer replicas come first.
+ * 5. Ties are broken by a rotation that advances with each partition, so that the pairings vary.
  *
  * Within the set, the broker that leads the fewest partitions comes first. Load is counted across the cluster, not just
  * this topic. The cost is partitions x replicas x brokers.
  */
+
 import { type BrokerId, DomainError } from '@fleetmq/shared';
 import type { Assignment } from '../commands.ts';
 import type { MetadataView } from '../view.ts';
+import { type BrokerLimits, countOn, internalPartitions } from './capacity.ts';
 
 export interface BrokerLoad {
   readonly brokerId: BrokerId;
@@ -21,6 +24,8 @@ export interface BrokerLoad {
   readonly isActive: boolean;
   /** The number of partitions that have a replica on this broker. */
   readonly replicaCount: number;
+  /** The `replicaCount` at which the broker is full, if it is known. */
+  readonly replicasMax?: number;
   /** The number of partitions that have this broker as their preferred leader. */
   readonly leaderCount: number;
 }
@@ -74,10 +79,12 @@ export function candidatesOf(brokers: readonly BrokerLoad[]): Candidate[] {
 }
 
 /** Returns the current load of each broker, sorted by ID. */
-export function brokerLoads(view: MetadataView): readonly BrokerLoad[] {
+export function brokerLoads(view: MetadataView, limits?: BrokerLimits): readonly BrokerLoad[] {
+  const internal = internalPartitions(view);
   return view.brokers().map(({ brokerId, rackId, state }) => {
     const { replicaCount, preferredCount } = view.holding(brokerId);
-    return { brokerId, rackId, isActive: state === 'active', replicaCount, leaderCount: preferredCount };
+    const replicasMax = (limits?.get(brokerId) ?? Number.POSITIVE_INFINITY) + countOn(internal, brokerId);
+    return { brokerId, rackId, isActive: state === 'active', replicaCount, replicasMax, leaderCount: preferredCount };
   });
 }
 
@@ -85,7 +92,12 @@ function placeOne(candidates: readonly Candidate[], replicationFactor: number, t
   const first = candidates.length - (turn % candidates.length);
   const inTurn = [...candidates.slice(first), ...candidates.slice(0, first)];
   const chosen = chooseSet(inTurn, replicationFactor, (left, right) => {
-    return activeFirst(left, right) || left.rack.chosen - right.rack.chosen || left.replicaCount - right.replicaCount;
+    return (
+      activeFirst(left, right) ||
+      fullLast(left, right) ||
+      left.rack.chosen - right.rack.chosen ||
+      left.replicaCount - right.replicaCount
+    );
   });
   const leader = bestOf(chosen, [], (left, right) => activeFirst(left, right) || left.leaderCount - right.leaderCount);
   leader.leaderCount++;
@@ -96,6 +108,14 @@ function placeOne(candidates: readonly Candidate[], replicationFactor: number, t
 function activeFirst(left: Candidate, right: Candidate): number {
   if (left.load.isActive === right.load.isActive) return 0;
   return left.load.isActive ? -1 : 1;
+}
+
+export function fullLast(left: Candidate, right: Candidate): number {
+  return Number(isFull(left)) - Number(isFull(right));
+}
+
+function isFull({ replicaCount, load }: Candidate): boolean {
+  return replicaCount >= (load.replicasMax ?? Number.POSITIVE_INFINITY);
 }
 
 /** Chooses brokers one at a time, so that `compare` sees the rack and broker counts that earlier choices updated. */

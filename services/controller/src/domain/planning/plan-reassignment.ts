@@ -3,9 +3,10 @@
  * command is proposed, and the same metadata always gives the same plan.
  *
  * Brokers that the caller names are validated. Otherwise they are chosen to move little data. A replica stays where it
- * is unless its broker is out of service, shares a rack with another of the partition's replicas when another broker
- * would not, or holds at least two more replicas than another broker.
+ * is unless its broker is out of service or over its limit, shares a rack with another of the partition's replicas when
+ * another broker would not, or holds at least two more replicas than another broker.
  */
+
 import { noBroker, type PartitionImage, replicationFactorOf, type TopicImage } from '@fleetmq/metadata';
 import { type BrokerId, DomainError, formatTopicPartition, type TopicPartition } from '@fleetmq/shared';
 import { refuseIfTarget } from '../apply/apply-brokers.ts';
@@ -16,7 +17,8 @@ import type { Assignment, ReplicaMove } from '../commands.ts';
 import { equalIds } from '../elect.ts';
 import type { MetadataView } from '../view.ts';
 import { requireLed } from './balance.ts';
-import { bestOf, brokerLoads, type Candidate, candidatesOf, chooseSet } from './placement.ts';
+import type { BrokerLimits } from './capacity.ts';
+import { bestOf, brokerLoads, type Candidate, candidatesOf, chooseSet, fullLast } from './placement.ts';
 import { requireTopicByName } from './plan.ts';
 
 /** The maximum number of partitions in one reassignment. */
@@ -36,14 +38,18 @@ export interface PlannedMove extends ReplicaMove {
 }
 
 /** Returns the moves in request order, omitting partitions that would not change. */
-export function planReassignment(view: MetadataView, wishes: readonly ReassignmentTarget[]): readonly PlannedMove[] {
+export function planReassignment(
+  view: MetadataView,
+  wishes: readonly ReassignmentTarget[],
+  limits?: BrokerLimits,
+): readonly PlannedMove[] {
   if (wishes.length < 1 || wishes.length > movesMax) {
     throw new DomainError(
       'INVALID_REQUEST',
       `a reassignment must have 1 to ${movesMax} partitions, got ${wishes.length}`,
     );
   }
-  const planner = new Planner(view);
+  const planner = new Planner(view, limits);
   const seen = new Set<PartitionImage>();
   return wishes.flatMap(({ topicPartition, replicas, replicationFactor }) => {
     const topic = requireTopicByName(view, topicPartition.topic);
@@ -53,7 +59,9 @@ export function planReassignment(view: MetadataView, wishes: readonly Reassignme
     seen.add(partition);
     refuseIfMoving(partition, name);
     const target =
-      replicas.length > 0 ? replicas : planner.choose(partition, replicationFactor ?? replicationFactorOf(partition));
+      replicas.length > 0
+        ? replicas
+        : planner.choose(topic, partition, replicationFactor ?? replicationFactorOf(partition));
     checkMinInsync(topic, target.length);
     refuseFenced(view, target, partition);
     // This move would complete at once, dropping the other replicas and electing a leader before any log is verified.
@@ -67,10 +75,10 @@ export function planReassignment(view: MetadataView, wishes: readonly Reassignme
  * Throws REASSIGNMENT_IN_PROGRESS if a running reassignment adds or keeps a replica on the broker. Throws
  * INVALID_REQUEST if the broker is down and has the only complete copy of a partition.
  */
-export function planEmptying(view: MetadataView, brokerId: BrokerId): readonly PlannedMove[] {
+export function planEmptying(view: MetadataView, brokerId: BrokerId, limits?: BrokerLimits): readonly PlannedMove[] {
   refuseIfTarget(view, brokerId, 'emptied');
   refuseIfNeeded(view, brokerId);
-  const planner = new Planner(view, brokerId);
+  const planner = new Planner(view, limits, brokerId);
   return view.partitionsOfBroker(brokerId).flatMap((partition) => {
     const topic = view.topicById(partition.topicId);
     if (topic === undefined || partition.move !== undefined) return [];
@@ -83,7 +91,7 @@ export function planEmptying(view: MetadataView, brokerId: BrokerId): readonly P
           'its replication factor first, or start another broker',
       );
     }
-    return moveTo(topic, partition, planner.choose(partition, length));
+    return moveTo(topic, partition, planner.choose(topic, partition, length));
   });
 }
 
@@ -140,13 +148,13 @@ class Planner {
   /** The brokers that may receive replicas. */
   readonly usable: readonly Candidate[];
 
-  constructor(view: MetadataView, excluded?: BrokerId) {
-    this.#candidates = candidatesOf(brokerLoads(view));
+  constructor(view: MetadataView, limits: BrokerLimits | undefined, excluded?: BrokerId) {
+    this.#candidates = candidatesOf(brokerLoads(view, limits));
     this.usable = this.#candidates.filter(({ load }) => load.isActive && load.brokerId !== excluded);
   }
 
   /** Throws INVALID_REPLICATION_FACTOR when there are not enough brokers in service. */
-  choose(partition: PartitionImage, replicationFactor: number): Assignment {
+  choose({ internal }: TopicImage, partition: PartitionImage, replicationFactor: number): Assignment {
     const { usable } = this;
     if (replicationFactor < 1 || replicationFactor > usable.length) {
       throw new DomainError(
@@ -156,18 +164,21 @@ class Planner {
     }
     const held = this.#candidates.filter(({ load }) => partition.replicas.includes(load.brokerId));
     for (const candidate of held) candidate.replicaCount--;
-    const chosen = this.#chooseSet(usable, held, replicationFactor);
+    const chosen = this.#chooseSet(held, replicationFactor, internal);
     return this.#order(chosen, partition);
   }
 
   /** Chooses the best broker for one replica at a time. At equal load, a broker that already has the partition wins. */
-  #chooseSet(usable: readonly Candidate[], held: readonly Candidate[], count: number): Candidate[] {
+  #chooseSet(held: readonly Candidate[], count: number, isInternal: boolean): Candidate[] {
     const loadOf = (candidate: Candidate): number =>
       candidate.replicaCount + (held.includes(candidate) ? 0 : stayBonus);
     return chooseSet(
-      usable,
+      this.usable,
       count,
-      (left, right) => left.rack.chosen - right.rack.chosen || loadOf(left) - loadOf(right),
+      (left, right) =>
+        (isInternal ? 0 : fullLast(left, right)) ||
+        left.rack.chosen - right.rack.chosen ||
+        loadOf(left) - loadOf(right),
     );
   }
 

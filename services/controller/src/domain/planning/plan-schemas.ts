@@ -1,15 +1,5 @@
-/** Decides whether versions of a schema may be added or deleted. */
-
-import {
-  applicationsLevel,
-  effectiveTopicConfig,
-  requireLevel,
-  requireSchema,
-  type SchemaVersion,
-  schemaBytesOf,
-  schemaLimits,
-  type TopicImage,
-} from '@fleetmq/metadata';
+/** Decides whether versions of a schema may be added or deleted. `capacity.ts` limits the cluster's total. */
+import { applicationsLevel, effectiveTopicConfig, requireLevel, requireSchema, type SchemaVersion, schemaBytesOf, schemaLimits, type TopicImage } from '@fleetmq/metadata';
 import { type Review, usesEarlyDraft } from '@fleetmq/schema/jobs';
 import { DomainError } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
@@ -32,7 +22,7 @@ export function incompatible({ name }: TopicImage, findings: readonly Finding[])
 export function planAddSchemas(view: MetadataView, topic: TopicImage, add: readonly SchemaVersion[]): AlterSchemas {
   const { name, internal, schemas = [] } = topic;
   if (internal) throw new DomainError('INVALID_REQUEST', `${name} is an internal topic, which cannot have a schema`);
-  const { versionBytes, topicBytes, topicVersions, clusterBytes } = schemaLimits;
+  const { versionBytes, topicBytes, topicVersions } = schemaLimits;
   const bytes = schemaBytesOf({ schemas: add });
   const large = add.find(({ content }) => content.length > versionBytes);
   if (large !== undefined) {
@@ -42,9 +32,6 @@ export function planAddSchemas(view: MetadataView, topic: TopicImage, add: reado
     throw overLimit(
       `topic ${name} can keep ${topicVersions} schema versions of ${topicBytes} bytes in total: delete old versions`,
     );
-  }
-  if (view.topics().reduce((sum, each) => sum + schemaBytesOf(each), bytes) > clusterBytes) {
-    throw overLimit(`the cluster can keep ${clusterBytes} bytes of schemas: delete old versions`);
   }
   if (add.some(usesEarlyDraft)) {
     requireLevel(view.cluster.features, { ...applicationsLevel, what: 'a JSON Schema of draft-04 or draft-06' });

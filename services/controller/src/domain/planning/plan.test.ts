@@ -34,13 +34,13 @@ test('commands carry settings as plain numbers, which every release can read', (
   }
 });
 
-test("exceeding the cluster's topic or partition limit fails with an error that is not retriable", () => {
-  const { image } = Machine.at(2, 1, 2);
-  const plan = { name: 'new', partitionCount: 2, replicationFactor: 1, config: new Map(), assignments: [] };
-  for (const limits of [{ topicsMax: 1 }, { partitionsMax: 2 }]) {
-    const create = () => planCreateTopic(image, { ...plan, topicId: topicId(2) }, { ...defaultPlanLimits, ...limits });
-    assert.throws(create, { code: 'LIMIT_EXCEEDED', retriable: false });
-  }
+test('an internal topic may have more partitions than limits.partitions-per-topic', () => {
+  const { image } = Machine.at(2, 1);
+  const plan = { partitionCount: 16, replicationFactor: 1, config: new Map(), assignments: [], topicId: topicId(2) };
+  const limits = { ...defaultPlanLimits, partitionsPerTopicMax: 3 };
+  assert.throws(() => planCreateTopic(image, { ...plan, name: 'new' }, limits), { code: 'INVALID_REQUEST' });
+  const internal = { ...plan, name: groupsTopic, config: new Map([['cleanup.policy', 'compact']]) };
+  assert.equal(planCreateTopic(image, internal, limits).assignments.length, 16);
 });
 
 test('an internal topic can be deleted only after its records were lost with their brokers', () => {

@@ -3,52 +3,34 @@
  * the leader before the command is proposed, and `apply-topics.ts` rechecks whatever can change in between.
  *
  * Limits and setting tables can differ between nodes during an upgrade, so everything that depends on them is decided
- * once, here, and never when the command is applied.
+ * once, here and in `capacity.ts`, and never when the command is applied.
  */
 
-import {
-  assertNoConflict,
-  assertSafeForInternal,
-  isInternalTopic,
-  isQueue,
-  isTopicSettingName,
-  kafkaSettings,
-  noBroker,
-  normalizeTopicConfig,
-  type PartitionImage,
-  replicationFactorOf,
-  requireLevel,
-  type TopicImage,
-  topicSettings,
-  unknownTopicSetting,
-  validateClusterConfig,
-  validateTopicConfig,
-} from '@fleetmq/metadata';
+import { assertNoConflict, assertSafeForInternal, isInternalTopic, isQueue, isTopicSettingName, kafkaSettings, noBroker, normalizeTopicConfig, type PartitionImage, replicationFactorOf, requireLevel, type TopicImage, topicSettings, unknownTopicSetting, validateClusterConfig, validateTopicConfig } from '@fleetmq/metadata';
 import { type BrokerId, DomainError, isTopicName, type TopicId } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
 import { possibleLeaders } from '../apply/apply-proven.ts';
 import { alteredConfig } from '../apply/apply-topics.ts';
 import type { AddPartitions, AlterConfig, Assignment, CreateTopic } from '../commands.ts';
 import type { MetadataView } from '../view.ts';
+import type { BrokerLimits } from './capacity.ts';
 import { brokerLoads, placePartitions } from './placement.ts';
 
 export interface PlanLimits {
   /** The limit on partitions per topic, at most 100,000. Default 10,000. */
   readonly partitionsPerTopicMax: number;
-  /** The limit on partitions across all topics. Default 200,000. */
-  readonly partitionsMax: number;
-  /** Default 20,000. */
-  readonly topicsMax: number;
   /** Applies if a request specifies no replication factor and enough brokers are active. Default 3. */
   readonly replicationFactorDefault: number;
+  /** Brokers that have reached their limit are chosen last. */
+  readonly brokers?: BrokerLimits;
 }
 
 export const defaultPlanLimits: PlanLimits = {
   partitionsPerTopicMax: 10_000,
-  partitionsMax: 200_000,
-  topicsMax: 20_000,
   replicationFactorDefault: 3,
 };
+
+/** The most that a broker's settings allow for an internal topic. */
+const internalPartitionsMax = 1_000;
 
 export interface CreateTopicPlan {
   readonly name: string;
@@ -75,14 +57,12 @@ export function planCreateTopic(view: MetadataView, plan: CreateTopicPlan, limit
   if (view.topicByName(name) !== undefined) {
     throw new DomainError('TOPIC_ALREADY_EXISTS', `topic ${name} already exists`);
   }
-  if (view.topicCount >= limits.topicsMax) {
-    throw full(`the cluster has reached its limit of ${limits.topicsMax} topics (see limits.topics)`, 'limits.topics');
-  }
+  const internal = isInternalTopic(name);
   const partitionCount = plan.partitionCount ?? (plan.assignments.length || 1);
-  checkPartitionCount(view, partitionCount, 0, limits);
+  checkPartitionCount(partitionCount, Math.max(limits.partitionsPerTopicMax, internal ? internalPartitionsMax : 0));
   const assignments = chooseAssignments(view, plan, partitionCount, limits);
   const config = normalizeTopicConfig(plan.config);
-  if (isInternalTopic(name)) assertSafeForInternal(name, config);
+  if (internal) assertSafeForInternal(name, config);
   validateTopicConfig(config, assignments[0]?.length ?? 0);
   // A restore must not fail because a cluster-wide default has changed since the topic was created.
   if (restoreId === undefined) assertNoConflict(config, view.cluster);
@@ -92,7 +72,7 @@ export function planCreateTopic(view: MetadataView, plan: CreateTopicPlan, limit
     topicId,
     assignments,
     config,
-    internal: isInternalTopic(name),
+    internal,
     ...(restoreId !== undefined && { restoreId }),
   };
 }
@@ -116,13 +96,13 @@ export function planAddPartitions(view: MetadataView, plan: AddPartitionsPlan, l
       `topic ${plan.name} has ${currentCount} partitions and cannot change to ${plan.totalCount}: the count can only increase`,
     );
   }
-  checkPartitionCount(view, plan.totalCount, currentCount, limits);
+  checkPartitionCount(plan.totalCount, limits.partitionsPerTopicMax);
   checkAssignmentCount(plan.assignments, added);
   const assignments =
     plan.assignments.length > 0
       ? plan.assignments
       : placePartitions({
-          brokers: brokerLoads(view),
+          brokers: brokerLoads(view, limits.brokers),
           partitionCount: added,
           replicationFactor: view.replicationFactor(topic.topicId),
         });
@@ -214,7 +194,7 @@ function chooseAssignments(
     checkAssignmentCount(plan.assignments, partitionCount);
     return plan.assignments;
   }
-  const brokers = brokerLoads(view);
+  const brokers = brokerLoads(view, isInternalTopic(plan.name) ? undefined : limits.brokers);
   const activeCount = brokers.filter(({ isActive }) => isActive).length;
   if (activeCount === 0) throw new DomainError('NOT_AVAILABLE', 'no broker is active', { retryAfterMs: 500 });
   const replicationFactor = plan.replicationFactor ?? Math.min(limits.replicationFactorDefault, activeCount);
@@ -227,23 +207,8 @@ function checkAssignmentCount(assignments: readonly Assignment[], expected: numb
   }
 }
 
-function checkPartitionCount(view: MetadataView, count: number, before: number, limits: PlanLimits): void {
-  if (count < 1 || count > limits.partitionsPerTopicMax) {
-    throw new DomainError(
-      'INVALID_REQUEST',
-      `partition count ${count} is outside 1..${limits.partitionsPerTopicMax} (see limits.partitions-per-topic)`,
-    );
-  }
-  const total = view.partitionCount + count - before;
-  if (total > limits.partitionsMax) {
-    throw full(
-      `the cluster would have ${total} partitions; the limit is ${limits.partitionsMax} (see limits.partitions)`,
-      'limits.partitions',
-    );
-  }
-}
-
-/** The error is not retriable, because capacity is freed only when an operator deletes something. */
-function full(text: string, setting: string): DomainError {
-  return new LimitExceeded(text, { retriable: false, setting, isFull: true, subject: 'cluster' });
+function checkPartitionCount(count: number, max: number): void {
+  if (count >= 1 && count <= max) return;
+  const text = `partition count ${count} is outside 1..${max} (see limits.partitions-per-topic)`;
+  throw new DomainError('INVALID_REQUEST', text);
 }

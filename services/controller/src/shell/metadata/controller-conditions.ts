@@ -1,4 +1,5 @@
 /** What is wrong with this controller and, while it leads, with the cluster as a whole. */
+import { usageOf } from '../../domain/planning/capacity.ts';
 import { type MetadataImage, noBroker } from '@fleetmq/metadata';
 import { type Conditions, countOf, type Finding, nearCapacity } from '@fleetmq/shared/internal';
 import { clusterFindings, diskFull } from '@fleetmq/shared/runtime/conditions';
@@ -27,11 +28,9 @@ function* leaderFindings(parts: ControllerParts): Generator<Finding> {
   yield* clusterFindings(cluster);
   if (reserve.freeBytesIfFull !== undefined) yield diskFull('controller', config.node.id, reserve.freeBytesIfFull);
   if (cluster.offlinePartitionCount + cluster.belowMinInsyncPartitionCount > 0) yield* unavailableTopics(image());
-  for (const [what, used] of [
-    ['topics', cluster.topicCount],
-    ['partitions', cluster.partitionCount],
-  ] as const)
-    yield* nearCapacity('cluster', { used, max: config.limits[what], what, setting: `limits.${what}` });
+  const usage = usageOf(image());
+  for (const what of ['topics', 'partitions'] as const)
+    yield* nearCapacity('cluster', { used: usage[what], max: config.limits[what], what, setting: `limits.${what}` });
 }
 
 function* unavailableTopics(image: MetadataImage): Generator<Finding> {

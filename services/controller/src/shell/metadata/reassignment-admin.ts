@@ -11,8 +11,10 @@ import { requireReassignment } from '../../domain/apply/apply-reassignments.ts';
 import type { BrokerLife, CancelledMoves, StartReassignment } from '../../domain/commands.ts';
 import { type CopiedBytes, CopyProgress, type MovingPartition } from '../../domain/copy-progress.ts';
 import { type PlannedMove, planEmptying, planReassignment, type ReassignmentTarget } from '../../domain/planning/plan-reassignment.ts';
+import type { BrokerLimits } from '../../domain/planning/capacity.ts';
 import type { LeadershipState } from '../raft/leadership.ts';
 import type { Proposals } from '../raft/propose.ts';
+import type { CapacityGuard } from './capacity-guard.ts';
 import type { CallOptions, LeaderView } from './leader-view.ts';
 
 export interface ReassignmentAdminOptions {
@@ -20,6 +22,7 @@ export interface ReassignmentAdminOptions {
   readonly appliedIndex: () => LogIndex;
   readonly leadership: LeadershipState;
   readonly proposals: Proposals;
+  readonly capacity: CapacityGuard;
   readonly random: Random;
   readonly timers: Timers;
 }
@@ -36,6 +39,10 @@ export interface WatchedReassignment extends CopiedBytes {
 }
 
 export interface MoveOptions extends CallOptions, Pick<StartReassignment, 'bytesPerSecondMax'> {}
+
+interface PlannedReassignment extends StartReassignment {
+  readonly moves: readonly PlannedMove[];
+}
 
 /** The limit on concurrent watches. */
 const watchersMax = 200;
@@ -68,13 +75,13 @@ export class ReassignmentAdmin {
   }
 
   async start(wishes: readonly ReassignmentTarget[], call: MoveOptions): Promise<StartedReassignment> {
-    return await this.#carryOut(await this.#plan(call, (image) => planReassignment(image, wishes)), call);
+    return await this.#start(call, (image, brokers) => planReassignment(image, wishes, brokers));
   }
 
   /** Moves every replica off the broker. */
   async empty(brokerId: BrokerId, options: Omit<MoveOptions, 'validateOnly'>): Promise<StartedReassignment> {
     const call = { ...options, validateOnly: false };
-    return await this.#carryOut(await this.#plan(call, (image) => planEmptying(image, brokerId)), call);
+    return await this.#start(call, (image, brokers) => planEmptying(image, brokerId, brokers));
   }
 
   /** Records a broker's progress on the partitions that it leads. */
@@ -127,19 +134,27 @@ export class ReassignmentAdmin {
     }
   }
 
-  #plan(call: CallOptions, plan: (image: MetadataImage) => readonly PlannedMove[]): Promise<readonly PlannedMove[]> {
-    return this.#options.leader.plan(call, (image) => {
-      requireLevel(image.cluster.features, { name: 'metadata.version', level: 2, what: 'reassigning replicas' });
-      return plan(image);
-    });
-  }
-
-  async #carryOut(moves: readonly PlannedMove[], call: MoveOptions): Promise<StartedReassignment> {
-    if (moves.length === 0) return { reassignmentId: '', moves };
-    const reassignmentId = randomId(this.#options.random);
+  #start(
+    call: MoveOptions,
+    plan: (image: MetadataImage, brokers: BrokerLimits) => readonly PlannedMove[],
+  ): Promise<StartedReassignment> {
     const { bytesPerSecondMax } = call;
     const throttle = bytesPerSecondMax === undefined ? {} : { bytesPerSecondMax };
-    const command: StartReassignment = { kind: 'start-reassignment', reassignmentId, moves, ...throttle };
+    return this.#options.capacity.run(
+      call,
+      (image, brokers): PlannedReassignment => {
+        requireLevel(image.cluster.features, { name: 'metadata.version', level: 2, what: 'reassigning replicas' });
+        return { kind: 'start-reassignment', reassignmentId: '', moves: plan(image, brokers), ...throttle };
+      },
+      (planned) => this.#carryOut(planned, call),
+    );
+  }
+
+  async #carryOut(planned: PlannedReassignment, call: CallOptions): Promise<StartedReassignment> {
+    const { moves } = planned;
+    if (moves.length === 0) return { reassignmentId: '', moves };
+    const reassignmentId = randomId(this.#options.random);
+    const command = { ...planned, reassignmentId };
     if (call.validateOnly) {
       previewCommand(this.#options.leader.image, command, (this.#options.appliedIndex() + 1) as LogIndex);
       return { reassignmentId: '', moves };

@@ -18,13 +18,13 @@ import { LimitExceeded } from '@fleetmq/shared/internal';
 import type { AlterSchemas } from '../../domain/commands.ts';
 import { requireTopicByName } from '../../domain/planning/plan.ts';
 import { incompatible, planAddSchemas, planDeleteSchema } from '../../domain/planning/plan-schemas.ts';
-import type { Proposals } from '../raft/propose.ts';
 import type { BrokerVersions } from './broker-versions.ts';
+import type { CapacityGuard } from './capacity-guard.ts';
 import type { LeaderView } from './leader-view.ts';
 
 export interface SchemaAdminOptions {
   readonly leader: LeaderView;
-  readonly proposals: Pick<Proposals, 'propose'>;
+  readonly capacity: CapacityGuard;
   readonly brokers: BrokerVersions;
   /** A node without one refuses to check schemas. */
   readonly checker: SchemaChecker | undefined;
@@ -51,7 +51,7 @@ export class SchemaAdmin {
 
   /** Throws every error of `set` other than SCHEMA_INCOMPATIBLE. */
   async check(name: string, candidate: SchemaDefinition, signal: AbortSignal, force = false): Promise<Reviewed> {
-    const { leader, clock } = this.#options;
+    const { leader, capacity, clock } = this.#options;
     const image = await leader.confirmed(signal);
     requireLevel(image.cluster.features, schemasLevel);
     const topic = requireTopicByName(image, name);
@@ -65,7 +65,9 @@ export class SchemaAdmin {
       createdAtMs: Math.floor(clock.wallMs()),
       forced: review.findings.length > 0,
     };
-    return { ...review, topic, schema, command: planAddSchemas(leader.image, topic, [schema]) };
+    const command = planAddSchemas(leader.image, topic, [schema]);
+    capacity.check(command);
+    return { ...review, topic, schema, command };
   }
 
   async set(name: string, candidate: SchemaDefinition, force: boolean, signal: AbortSignal): Promise<Reviewed> {
@@ -85,7 +87,7 @@ export class SchemaAdmin {
 
   /** Waits for the brokers, or one could still refuse a record that the caller writes with the new version. */
   async #apply(command: AlterSchemas | undefined, signal: AbortSignal): Promise<void> {
-    if (command !== undefined) await this.#options.proposals.propose(command, signal);
+    if (command !== undefined) await this.#options.capacity.propose(command, signal);
     await this.#options.brokers.catchUp(signal);
   }
 

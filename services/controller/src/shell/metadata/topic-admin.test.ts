@@ -3,12 +3,14 @@ import { describe, test } from 'node:test';
 import { groupsTopic, supportedFeatures } from '@fleetmq/metadata';
 import { DomainError, type LogIndex, seededRandom, type Term } from '@fleetmq/shared';
 import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
-import type { CreateTopic } from '../../domain/commands.ts';
+import { HandClock } from '@fleetmq/shared/testing';
+import type { CreateTopic, MetadataCommand } from '../../domain/commands.ts';
 import { defaultPlanLimits } from '../../domain/planning/plan.ts';
-import { Machine, topicId, topicOn } from '../../testing/machine.ts';
+import { id, Machine, topicId, topicOn } from '../../testing/machine.ts';
 import { LeadershipState } from '../raft/leadership.ts';
 import { LinearReads } from '../raft/linear-reads.ts';
 import { Proposals } from '../raft/propose.ts';
+import { CapacityGuard } from './capacity-guard.ts';
 import { LeaderView } from './leader-view.ts';
 import { TopicAdmin } from './topic-admin.ts';
 
@@ -37,7 +39,12 @@ class Fixture {
   readonly proposals: Proposals;
   proposed = 0;
 
-  constructor() {
+  readonly commands: MetadataCommand[] = [];
+
+  readonly capacity: CapacityGuard;
+  readonly time = new HandClock();
+
+  constructor({ topicsMax = 100, hasHeartbeat = true } = {}) {
     this.leadership.applied(term);
     this.proposals = new Proposals({
       featuresInUse: () => supportedFeatures,
@@ -48,10 +55,15 @@ class Fixture {
       pendingMax: 10,
       timeoutMs: 10_000,
       commandBytesMax: 10_000,
-      refusal: () => undefined,
+      refusal: (command) => void this.commands.push(command),
     });
+    const leader = new LeaderView({ image: () => this.machine.image, leadership: this.leadership, reads: this.#reads });
+    const { proposals, time } = this;
+    this.capacity = new CapacityGuard({ leader, proposals, timers: time.timers, topicsMax, partitionsMax: 100 });
+    if (hasHeartbeat) this.capacity.onHeartbeat({ brokerId: id(1) });
     this.topics = new TopicAdmin({
-      leader: new LeaderView({ image: () => this.machine.image, leadership: this.leadership, reads: this.#reads }),
+      leader,
+      capacity: this.capacity,
       appliedIndex: () => this.machine.index as LogIndex,
       proposals: this.proposals,
       random: seededRandom(1),
@@ -65,6 +77,15 @@ class Fixture {
 
   confirm(): void {
     for (const context of this.#contexts.splice(0)) this.#reads.confirmed({ index: 1 as LogIndex, context });
+  }
+
+  /** Applies the proposal with this number, or replaces it with another entry, and then confirms the reads. */
+  async commit(number: number, isLost = false): Promise<void> {
+    await new Promise(setImmediate);
+    const outcome = isLost ? undefined : { events: [], result: this.machine.do(this.commands[number]) };
+    this.proposals.settle({ index: (100 + number) as LogIndex, term }, outcome);
+    await new Promise(setImmediate);
+    this.confirm();
   }
 
   depose(): void {
@@ -181,5 +202,69 @@ describe('a topic creation that is retried after a lost response', () => {
       await assert.rejects(asked, hasCode('TOPIC_ALREADY_EXISTS'));
     }
     await assert.rejects(fixture.topics.create(creation('new', 'F0'), call), hasCode('INVALID_REQUEST'));
+  });
+});
+
+describe('concurrent creations with capacity for one topic', () => {
+  const outcomeOf = (fixture: Fixture, name: string, signal = call.signal): Promise<string> =>
+    fixture.topics.create(creation(name), { ...call, signal }).then(
+      () => 'created',
+      ({ code }) => code,
+    );
+
+  test('only one is proposed, and a duplicate learns that its topic exists', async () => {
+    const fixture = new Fixture({ topicsMax: 2 });
+    const outcomes = Promise.all(['a', 'b', 'a'].map((name) => outcomeOf(fixture, name)));
+    await fixture.commit(0);
+    assert.equal(fixture.proposed, 1);
+    assert.deepEqual(await outcomes, ['created', 'LIMIT_EXCEEDED', 'TOPIC_ALREADY_EXISTS']);
+  });
+
+  test('the second succeeds if the first is lost', async () => {
+    const fixture = new Fixture({ topicsMax: 2 });
+    const outcomes = Promise.all(['a', 'b'].map((name) => outcomeOf(fixture, name)));
+    await fixture.commit(0, true);
+    await fixture.commit(1);
+    assert.deepEqual(await outcomes, ['PROPOSAL_DROPPED', 'created']);
+  });
+
+  test('one whose caller has left still counts, because it can commit', async () => {
+    const fixture = new Fixture({ topicsMax: 2 });
+    const leaving = new AbortController();
+    const first = outcomeOf(fixture, 'a', leaving.signal);
+    await new Promise(setImmediate);
+    leaving.abort();
+    assert.equal(await first, 'TIMEOUT');
+    const second = outcomeOf(fixture, 'b');
+    await fixture.commit(0);
+    assert.equal(fixture.proposed, 1);
+    assert.equal(await second, 'LIMIT_EXCEEDED');
+  });
+
+  test("a new leader waits for a broker's limit", async () => {
+    const fixture = new Fixture({ hasHeartbeat: false });
+    const outcomes = Promise.all(['a', 'b'].map((name) => outcomeOf(fixture, name)));
+    await new Promise(setImmediate);
+    assert.equal(fixture.proposed, 0);
+    fixture.capacity.onHeartbeat({ brokerId: id(1), partitionsMax: 2 });
+    await fixture.commit(0);
+    assert.deepEqual(await outcomes, ['created', 'LIMIT_EXCEEDED']);
+  });
+
+  test('a new leader stops waiting for a silent broker', async () => {
+    const fixture = new Fixture({ hasHeartbeat: false });
+    const outcome = outcomeOf(fixture, 'a');
+    await new Promise(setImmediate);
+    fixture.time.moveTo(2_000);
+    await fixture.commit(0);
+    assert.equal(await outcome, 'created');
+  });
+
+  test('one that waits is sent to the next leader', async () => {
+    const fixture = new Fixture({ topicsMax: 2 });
+    const outcomes = Promise.all(['a', 'b'].map((name) => outcomeOf(fixture, name)));
+    await new Promise(setImmediate);
+    fixture.depose();
+    assert.deepEqual(await outcomes, ['TIMEOUT', 'NOT_LEADER']);
   });
 });

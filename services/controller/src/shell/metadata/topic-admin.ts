@@ -4,6 +4,7 @@
  * log and returns what would happen. Dry runs and rejections use metadata that a quorum has confirmed
  * (`leader-view.ts`).
  */
+
 import type { MetadataEvent, MetadataImage, TopicImage } from '@fleetmq/metadata';
 import {
   assert,
@@ -29,6 +30,7 @@ import {
 } from '../../domain/planning/plan.ts';
 import type { ClusterAnswer, TopicAnswer } from '../../domain/view.ts';
 import type { Proposals } from '../raft/propose.ts';
+import type { CapacityGuard } from './capacity-guard.ts';
 import { CreationGuard } from './creation-guard.ts';
 import type { CallOptions, LeaderView } from './leader-view.ts';
 
@@ -36,6 +38,7 @@ export interface TopicAdminOptions {
   readonly leader: LeaderView;
   readonly appliedIndex: () => LogIndex;
   readonly proposals: Proposals;
+  readonly capacity: CapacityGuard;
   readonly random: Random;
   readonly limits: PlanLimits;
 }
@@ -56,11 +59,14 @@ export class TopicAdmin {
     { requestId, ...plan }: Omit<CreateTopicPlan, 'topicId'> & { readonly requestId: string },
     call: CallOptions,
   ): Promise<TopicAnswer> {
-    const { leader, random, limits } = this.#options;
+    const { leader, capacity, random, limits } = this.#options;
     const topicId = newTopicId(requestId, random);
     try {
-      const command = await leader.plan(call, (image) => planCreateTopic(image, { ...plan, topicId }, limits));
-      return await this.#carryOut(command, topicId, call);
+      return await capacity.run(
+        call,
+        (image, brokers) => planCreateTopic(image, { ...plan, topicId }, { ...limits, brokers }),
+        (command) => this.#carryOut(command, topicId, call),
+      );
     } catch (error) {
       if (!isDomainError(error) || error.code !== 'TOPIC_ALREADY_EXISTS' || requestId === '') throw error;
       const existing = leader.image.topicByName(plan.name);
@@ -70,10 +76,12 @@ export class TopicAdmin {
   }
 
   async addPartitions(plan: AddPartitionsPlan, call: CallOptions): Promise<TopicAnswer> {
-    const command = await this.#options.leader.plan(call, (image) =>
-      planAddPartitions(image, plan, this.#options.limits),
+    const { capacity, limits } = this.#options;
+    return await capacity.run(
+      call,
+      (image, brokers) => planAddPartitions(image, plan, { ...limits, brokers }),
+      (command) => this.#carryOut(command, command.topicId, call),
     );
-    return this.#carryOut(command, command.topicId, call);
   }
 
   async alterTopicConfig(

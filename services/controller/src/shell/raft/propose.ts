@@ -13,7 +13,7 @@
 
 import type { FeatureLevels } from '@fleetmq/metadata';
 import { assert, type Clock, DomainError, type LogIndex, type Term, type Timers } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { Waiters, LimitExceeded } from '@fleetmq/shared/internal';
 import type { Outcome } from '../../domain/apply/apply.ts';
 import { requireCommandLevel } from '../../domain/command-levels.ts';
 import type { MetadataCommand, ResultOf } from '../../domain/commands.ts';
@@ -73,6 +73,9 @@ interface Pending {
 export class Proposals {
   readonly #options: ProposalsOptions;
   readonly #pending = new Map<LogIndex, Pending>();
+  /** Unlike `#pending`, this keeps a command whose caller has stopped waiting, because it can still commit. */
+  readonly #unapplied = new Map<LogIndex, MetadataCommand>();
+  readonly #waiters = new Waiters();
   /** The number of `#pending` commands that are in `brokerKinds`. */
   #ofBrokers = 0;
   #suspension: { readonly error: DomainError; readonly untilMs: number } | undefined;
@@ -127,12 +130,7 @@ export class Proposals {
     if (suspension !== undefined) throw suspension;
     requireCommandLevel(this.#options.featuresInUse(), command);
     const waiting = brokerKinds.has(command.kind) ? this.#ofBrokers : this.#pending.size - this.#ofBrokers;
-    if (waiting >= pendingMax) {
-      throw new LimitExceeded(`too many commands are waiting for the quorum (${waiting})`, {
-        retryAfterMs: 100,
-        setting: 'limits.proposals',
-      });
-    }
+    if (waiting >= pendingMax) throw tooMany(waiting);
     const refused = refusal(command);
     if (refused !== undefined) throw refused;
     const bytes = encodeCommand(command);
@@ -145,7 +143,24 @@ export class Proposals {
     const data = joinEntryData({ timestampMs: Math.floor(clock.wallMs()), command: bytes });
     const place = driver.propose(data);
     if (place instanceof DomainError) throw place;
+    this.#unapplied.set(place.index, command);
     return (await this.#wait({ kind: command.kind, place, signal, onDone })) as Outcome<ResultOf<Command>>;
+  }
+
+  /** The commands that this leader has proposed and not applied yet. A leader is ready only after all earlier ones. */
+  unapplied(): Iterable<MetadataCommand> {
+    return this.#unapplied.values();
+  }
+
+  /** Waits until the commands that are unapplied now have left that list. Throws NOT_AVAILABLE or LIMIT_EXCEEDED. */
+  async untilApplied(signal: AbortSignal): Promise<void> {
+    const { timers, timeoutMs, pendingMax } = this.#options;
+    if (this.#waiters.size >= pendingMax) throw tooMany(this.#waiters.size);
+    const last = [...this.#unapplied.keys()].at(-1);
+    const isApplied = (): boolean => last === undefined || !this.#unapplied.has(last);
+    if (await this.#waiters.until(isApplied, { timers, timeoutMs, signal })) return;
+    signal.throwIfAborted();
+    throw new DomainError('NOT_AVAILABLE', `the quorum did not commit earlier commands within ${timeoutMs} ms`);
   }
 
   /** The error with which every command is rejected now, if there is one. */
@@ -161,6 +176,8 @@ export class Proposals {
 
   /** Settles the proposal, if any, at the position of an applied entry. */
   settle(entry: { readonly index: LogIndex; readonly term: Term }, outcome: Outcome<unknown> | undefined): void {
+    this.#unapplied.delete(entry.index);
+    this.#waiters.check();
     const pending = this.#pending.get(entry.index);
     if (pending === undefined) return;
     if (pending.term === entry.term && outcome !== undefined) {
@@ -208,8 +225,15 @@ export class Proposals {
   }
 
   #failAll(why: string): void {
+    this.#unapplied.clear();
+    this.#waiters.check();
     for (const pending of [...this.#pending.values()]) pending.fail(unknownOutcome(pending.kind, why));
   }
+}
+
+function tooMany(waiting: number): DomainError {
+  const text = `too many commands are waiting for the quorum (${waiting})`;
+  return new LimitExceeded(text, { retryAfterMs: 100, setting: 'limits.proposals' });
 }
 
 function unknownOutcome(kind: string, why: string): DomainError {
