@@ -2,6 +2,7 @@
  * Consumer lag of the groups that this broker coordinates, with or without members. It is measured only when the
  * metrics are collected, and reads the coordinators' state without writing to their logs.
  */
+import type { Group } from '@fleetmq/coordinator';
 import { groupsTopic } from '@fleetmq/metadata';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import { isDomainError } from '@fleetmq/shared';
@@ -19,11 +20,12 @@ export interface GroupMetricsParts {
 interface TopicLag extends Lag {
   readonly groupId: string;
   readonly memberCount: number;
+  readonly activeAtMs: number;
   readonly topic: string;
 }
 
 interface Measurement {
-  /** The `seriesMax` entries with the most lag, at most. */
+  /** At most `seriesMax` entries. */
   readonly lags: readonly TopicLag[];
   readonly omitted: number;
 }
@@ -61,16 +63,28 @@ export function observeGroups(registry: MetricsRegistry, parts: GroupMetricsPart
 async function measure(parts: GroupMetricsParts, seriesMax: number): Promise<Measurement> {
   const topics = (name: string) => parts.watch.image.topicByName(name);
   const groups = (await loadHosts(parts)).flatMap(({ coordinator }) =>
-    [...coordinator.groups].map(([groupId, { members }]) => {
-      return { groupId, memberCount: members.size, offsets: coordinator.progress(groupId, topics) };
+    [...coordinator.groups].map(([groupId, group]) => {
+      const activity = { memberCount: group.members.size, activeAtMs: lastActiveMs(group) };
+      return { groupId, ...activity, offsets: coordinator.progress(groupId, topics) };
     }),
   );
   const found = await measureLag(groups, parts.peers.lagLookups(new AbortController().signal));
-  const lags = groups.flatMap(({ groupId, memberCount }, index) =>
-    [...(found[index]?.byTopic ?? [])].map(([topic, lag]) => ({ groupId, memberCount, topic, ...lag })),
+  const lags = groups.flatMap(({ groupId, memberCount, activeAtMs }, index) =>
+    [...(found[index]?.byTopic ?? [])].map(([topic, lag]) => ({ groupId, memberCount, activeAtMs, topic, ...lag })),
   );
-  if (lags.length > seriesMax) lags.sort((a, b) => (b.ms ?? 0) - (a.ms ?? 0) || (b.records ?? 0) - (a.records ?? 0));
+  if (lags.length > seriesMax) lags.sort(compareLags);
   return { lags: lags.slice(0, seriesMax), omitted: Math.max(0, lags.length - seriesMax) };
+}
+
+/** An abandoned group's lag grows forever, so lag decides only among groups that are equally active. */
+function compareLags(a: TopicLag, b: TopicLag): number {
+  return b.activeAtMs - a.activeAtMs || (b.ms ?? 0) - (a.ms ?? 0) || (b.records ?? 0) - (a.records ?? 0);
+}
+
+/** When the group last had a member or a commit. All groups with members get the same, highest value. */
+function lastActiveMs({ members, head, offsets }: Group): number {
+  if (members.size > 0) return Number.MAX_SAFE_INTEGER;
+  return [...offsets.values()].reduce((last, { committedAtMs }) => Math.max(last, committedAtMs), head.emptySinceMs);
 }
 
 /** Loads the partitions that nobody has used since a failover. One that fails to load does not hide the others. */

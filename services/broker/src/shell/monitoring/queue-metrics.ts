@@ -15,8 +15,7 @@ export function observeQueues(registry: MetricsRegistry, queues: Queues, queuesM
   const measure = async (): Promise<Measured[]> => {
     await Promise.resolve();
     pending = undefined;
-    const runners = queues.runners().slice(0, queuesMax);
-    return runners.map((runner) => ({ ...measureQueue(runner), runner }));
+    return mostActive(queues.runners(), queuesMax).map((runner) => ({ ...measureQueue(runner), runner }));
   };
   const family = (
     name: string,
@@ -61,4 +60,17 @@ export function observeQueues(registry: MetricsRegistry, queues: Queues, queuesM
   );
   const help = 'Jobs by outcome: completed, failed, postponed, released, expired, dead, cancelled or duplicate.';
   registry.sampledCounter(...family('outcomes', help, 'outcome', ({ runner }) => runner.events));
+}
+
+/** Prefers the queues that have workers, and then those that got a job most recently. */
+function mostActive(runners: readonly QueueRunner[], count: number): readonly QueueRunner[] {
+  if (runners.length <= count) return runners;
+  const ranked = runners.map((runner) => {
+    const grewAtMs = runner.readers.reduce((last, reader) => Math.max(last, reader.grewAtMs), 0);
+    return { runner, rank: runner.workerCount > 0 ? Number.MAX_SAFE_INTEGER : grewAtMs };
+  });
+  return ranked
+    .sort((left, right) => right.rank - left.rank)
+    .slice(0, count)
+    .map(({ runner }) => runner);
 }

@@ -1,6 +1,9 @@
 /**
  * Counts what producers append and what consumers are sent: as totals for the metrics, and as recent rates for
  * MonitoringService. Memory is bounded by the topics that exist, and the number of series by `seriesMax`.
+ *
+ * Traffic is added to a series only when the metrics are collected. A topic can therefore lose its series to a more active
+ * one, and still every record appears in exactly one counter, and no counter falls.
  */
 import { isInternalTopic } from '@fleetmq/metadata';
 import { FrameCursor } from '@fleetmq/record';
@@ -13,10 +16,14 @@ export const historyMs = 3_600_000;
 /** The label of the topics past the limit. No topic can have this name. */
 export const otherTopics = '(other)';
 
+/** A topic loses its series only to one whose last traffic is this much later, so busy topics keep theirs. */
+const idleMs = 10_000;
+
 interface TopicTraffic {
-  /** Shared by all topics past the limit. */
-  readonly totals: Traffic;
+  /** The traffic since the last collection. */
+  readonly uncollected: Traffic;
   readonly recent: TrafficHistory;
+  activeAtMs: number;
 }
 
 const counters = [
@@ -33,8 +40,9 @@ export class TrafficMeter {
   readonly #seriesMax: number;
   readonly #totals = noTraffic();
   readonly #topics = new Map<string, TopicTraffic>();
-  /** By label. A topic keeps its series until it is deleted, because a counter must never fall. */
+  /** The totals of the topics that have their own series. */
   readonly #series = new Map<string, Traffic>();
+  #others: Traffic | undefined;
 
   constructor(registry: MetricsRegistry, clock: Clock, seriesMax: number) {
     this.#clock = clock;
@@ -43,7 +51,7 @@ export class TrafficMeter {
       registry.observedCounter({ name: `fleetmq_broker_${name}`, help: `${help}.` }, () => this.#totals[field]);
       registry.sampledCounter(
         { name: `fleetmq_topic_${name}`, help: `${help}, by topic.`, labels: ['topic'], seriesMax: seriesMax + 1 },
-        (): Reading[] => [...this.#series].map(([topic, totals]) => ({ labels: [topic], value: totals[field] })),
+        () => this.#collect(field),
       );
     }
   }
@@ -82,8 +90,9 @@ export class TrafficMeter {
   }
 
   forgetDeleted(exists: (topic: string) => boolean): void {
-    for (const topic of this.#topics.keys()) {
+    for (const [topic, { uncollected }] of this.#topics) {
       if (exists(topic)) continue;
+      moveTraffic(uncollected, this.#totalsOf(topic));
       this.#topics.delete(topic);
       this.#series.delete(topic);
     }
@@ -91,18 +100,48 @@ export class TrafficMeter {
 
   #countsOf(topic: string): Traffic[] {
     const wallMs = this.#clock.wallMs();
-    const { totals, recent } = this.#topics.get(topic) ?? this.#add(topic);
-    const counts = [this.#totals, totals, recent.at(wallMs)];
+    const known = this.#topics.get(topic) ?? this.#add(topic);
+    known.activeAtMs = wallMs;
+    const counts = [this.#totals, known.uncollected, known.recent.at(wallMs)];
     if (!isInternalTopic(topic)) counts.push(this.history.at(wallMs));
     return counts;
   }
 
   #add(topic: string): TopicTraffic {
-    const named = this.#series.size - Number(this.#series.has(otherTopics));
-    const label = named < this.#seriesMax ? topic : otherTopics;
-    const added = { totals: this.#series.get(label) ?? noTraffic(), recent: new TrafficHistory(2) };
-    this.#series.set(label, added.totals);
+    if (this.#series.size < this.#seriesMax) this.#series.set(topic, noTraffic());
+    const added = { uncollected: noTraffic(), recent: new TrafficHistory(2), activeAtMs: 0 };
     this.#topics.set(topic, added);
     return added;
+  }
+
+  #collect(field: keyof Traffic): Reading[] {
+    if (this.#topics.size > this.#series.size) this.#reassignSeries();
+    for (const [topic, { uncollected }] of this.#topics) moveTraffic(uncollected, this.#totalsOf(topic));
+    const readings = Array.from(this.#series, ([topic, totals]) => ({ labels: [topic], value: totals[field] }));
+    return this.#others === undefined ? readings : [...readings, { labels: [otherTopics], value: this.#others[field] }];
+  }
+
+  #reassignSeries(): void {
+    const ranked = Array.from(this.#topics, ([topic, { activeAtMs }]) => {
+      return { topic, rank: activeAtMs + (this.#series.has(topic) ? idleMs : 0) };
+    }).sort((left, right) => right.rank - left.rank);
+    for (const [position, { topic }] of ranked.entries()) {
+      if (position >= this.#seriesMax) this.#series.delete(topic);
+      else if (!this.#series.has(topic)) this.#series.set(topic, noTraffic());
+    }
+  }
+
+  #totalsOf(topic: string): Traffic {
+    const own = this.#series.get(topic);
+    if (own !== undefined) return own;
+    this.#others ??= noTraffic();
+    return this.#others;
+  }
+}
+
+function moveTraffic(from: Traffic, to: Traffic): void {
+  for (const [field] of counters) {
+    to[field] += from[field];
+    from[field] = 0;
   }
 }

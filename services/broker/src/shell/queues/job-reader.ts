@@ -69,6 +69,8 @@ export class JobReader {
   problem: string | undefined;
   logStartOffset = 0;
   highWatermark: number;
+  /** The monotonic time at which the reader last saw the high watermark advance, or 0. */
+  grewAtMs = 0;
   /** See `QueueMoment`. */
   readUpToMs = 0;
   readonly #options: JobReaderOptions;
@@ -228,6 +230,7 @@ export class JobReader {
     this.#endOffset = lastStableOffset;
     // A restore or an unclean election can shorten the log. A response that was merely overtaken must not count.
     if (found.highWatermark < knownEnd) queue.cancelledIds.truncate(partition, found.highWatermark);
+    if (found.highWatermark > this.highWatermark) this.grewAtMs = this.#options.clock.monotonicMs();
     this.highWatermark =
       found.highWatermark < knownEnd ? found.highWatermark : Math.max(this.highWatermark, found.highWatermark);
     if (this.unreadCount === 0) this.readUpToMs = sinceMs;
