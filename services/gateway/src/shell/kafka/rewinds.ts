@@ -21,7 +21,7 @@ export interface SentBatch {
 }
 
 export class Rewinds {
-  /** The `retryKeyOf` each partition's last written batch, if that was part of a failed request. */
+  /** The `retryKeyOf` each partition's last written batch, if that was part of a failed request. Oldest first. */
   readonly #written = new Map<string, string>();
 
   onResponse(
@@ -33,7 +33,8 @@ export class Rewinds {
     for (const { key, records, errorCode } of batches()) {
       if (errorCode !== undefined) continue;
       this.#written.delete(key);
-      if (hasFailed && this.#written.size < partitionsMax) this.#written.set(key, retryKeyOf(records));
+      if (hasFailed) this.#written.set(key, retryKeyOf(records));
+      if (this.#written.size > partitionsMax) this.#written.delete(this.#written.keys().next().value as string);
     }
   }
 
