@@ -34,6 +34,8 @@ export interface Heartbeat extends BrokerLife {
   readonly wantShutDown: boolean;
   /** Logs that were closed after an error. */
   readonly failedPartitions: readonly FailedReplica[];
+  /** Set if the next heartbeat continues that list. */
+  readonly hasMoreFailures?: true;
   /** The broker's log ends for leaderless partitions. */
   readonly logEnds: readonly LogEnd[];
   /** The progress of the partitions that the broker leads and that are being reassigned. */

@@ -70,6 +70,7 @@ export function heartbeatFromProto(request: BrokerHeartbeatRequest): Heartbeat {
       reason: reason.slice(0, textMax),
       needsNewEpoch,
     })),
+    ...(request.moreFailedPartitions && { hasMoreFailures: true }),
     logEnds: request.logEnds.map(logEndFromProto),
     moving: moving.map(movingFromProto),
     ...(fullDiskFreeBytes === undefined

@@ -9,7 +9,6 @@
  * cluster or another history say nothing about this registration: the broker reports them and keeps serving.
  */
 
-import { Waiters } from '@fleetmq/shared/internal';
 import {
   type BrokerHeartbeatResponse,
   ControllerBrokerService,
@@ -27,6 +26,7 @@ import {
   type Timers,
   toSafeInteger,
 } from '@fleetmq/shared';
+import { Waiters } from '@fleetmq/shared/internal';
 import { LongList } from '../../domain/long-list.ts';
 import { assertOk } from '../assert-ok.ts';
 import type { FailedLog } from '../partitions/partitions.ts';
@@ -269,6 +269,7 @@ export class ControllerLink implements AsyncDisposable {
           lostPeers: this.#options.peers?.lost() ?? [],
           ...(freeBytes === undefined ? {} : { fullDiskFreeBytes: BigInt(freeBytes) }),
           failedPartitions: this.#failures.part(failures()),
+          moreFailedPartitions: this.#failures.hasMore,
           logEnds: this.#logEnds.part(logEnds()),
           moving: this.#moves.part(moves()).map((move) => ({
             ...move,

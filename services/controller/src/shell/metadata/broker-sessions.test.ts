@@ -219,3 +219,23 @@ test('P14: a process with a copy of the data directory cannot replace a live bro
   await cluster.register(1, false);
   assert.deepEqual(cluster.fenced, []);
 });
+
+test('a failure that is reported in one part of a long list is known until a whole list omits it', async () => {
+  const machine = Machine.at(3, 1, 2);
+  for (const number of [2, 3]) machine.do(topicOn([1, 2], number));
+  using sessions = sessionsOf(machine, async () => undefined);
+  const report = async (topics: number[], hasMoreFailures?: true): Promise<number[]> => {
+    const replicaOf = (topic: number) => ({ topicId: topicId(topic), partition: 0, reason: '', needsNewEpoch: false });
+    const beat = { ...machine.life(2), metadataVersion: machine.index, wantShutDown: false, logEnds: [], moving: [] };
+    const failures = { failedPartitions: topics.map(replicaOf), hasMoreFailures };
+    await sessions.heartbeat({ ...beat, ...failures }, new AbortController().signal);
+    const failed = [1, 2, 3].filter((topic) => sessions.hasFailed(beat.brokerId, replicaOf(topic)));
+    assert.equal(sessions.failedReplicas().length, failed.length);
+    return failed;
+  };
+  assert.deepEqual(await report([1, 2], true), [1, 2]);
+  assert.deepEqual(await report([3]), [1, 2, 3]);
+  assert.deepEqual(await report([2], true), [1, 2, 3]);
+  assert.deepEqual(await report([3]), [2, 3]);
+  assert.deepEqual(await report([]), []);
+});

@@ -7,11 +7,12 @@
  * expired, and `domain/apply/apply-brokers.ts` applies the result.
  */
 
-import { mapConcurrently } from '@fleetmq/shared/internal';
 import type { BrokerImage } from '@fleetmq/metadata';
 import { type BrokerEpoch, type BrokerId, type Clock, DomainError, isDomainError, type Logger, type Timer, type Timers } from '@fleetmq/shared';
+import { mapConcurrently } from '@fleetmq/shared/internal';
 import { type DrainWork, drainWork, requireBroker, requireLife } from '../../domain/apply/apply-brokers.ts';
 import type { BrokerLife, MetadataCommand, RegisterBroker } from '../../domain/commands.ts';
+import { FailureReport } from '../../domain/failure-report.ts';
 import { planGivingUp } from '../../domain/give-up.ts';
 import type { FailedReplica, Heartbeat, HeartbeatAnswer } from '../../domain/heartbeat.ts';
 import { Liveness } from '../../domain/liveness.ts';
@@ -19,7 +20,7 @@ import { lostSince } from '../../domain/lost-logs.ts';
 import { type LogEnd, ProvenLogs } from '../../domain/proven-logs.ts';
 import { type MetadataView, metadataLevel } from '../../domain/view.ts';
 import type { LeadershipState } from '../raft/leadership.ts';
-import { type Proposals, commandsPerTaskMax } from '../raft/propose.ts';
+import { commandsPerTaskMax, type Proposals } from '../raft/propose.ts';
 import { BrokerVersions } from './broker-versions.ts';
 import { CutOffLeaders } from './cut-off-leaders.ts';
 import type { LeaderView } from './leader-view.ts';
@@ -60,11 +61,7 @@ export class BrokerSessions implements Disposable {
   readonly #options: BrokerSessionsOptions;
   readonly #liveness: Liveness;
   readonly #provenLogs = new ProvenLogs((partition, brokerId) => this.cutOff.couldCommit(partition, brokerId));
-  /** The failed replicas that each broker reported in its last heartbeat. */
-  readonly #failures = new Map<
-    BrokerId,
-    { readonly brokerEpoch: BrokerEpoch; readonly replicas: readonly FailedReplica[] }
-  >();
+  readonly #failures = new Map<BrokerId, FailureReport>();
   readonly #fullDisks = new Map<BrokerId, { readonly brokerEpoch: BrokerEpoch; readonly freeBytes: number }>();
   /** The incarnations whose last heartbeat said that retention and compaction are paused. */
   readonly #deletionPaused = new Map<BrokerId, BrokerEpoch>();
@@ -166,8 +163,10 @@ export class BrokerSessions implements Disposable {
    */
   failedReplicas(): readonly (FailedReplica & { readonly brokerId: BrokerId })[] {
     const view = this.#options.view();
-    return [...this.#failures].flatMap(([brokerId, { brokerEpoch, replicas }]) =>
-      view.broker(brokerId)?.brokerEpoch === brokerEpoch ? replicas.map((each) => ({ ...each, brokerId })) : [],
+    return [...this.#failures].flatMap(([brokerId, report]) =>
+      view.broker(brokerId)?.brokerEpoch === report.brokerEpoch
+        ? report.list().map((each) => ({ ...each, brokerId }))
+        : [],
     );
   }
 
@@ -191,9 +190,7 @@ export class BrokerSessions implements Disposable {
   hasFailed(brokerId: BrokerId, { topicId, partition }: Pick<FailedReplica, 'topicId' | 'partition'>): boolean {
     const told = this.#failures.get(brokerId);
     if (told === undefined || told.brokerEpoch !== this.#options.view().broker(brokerId)?.brokerEpoch) return false;
-    return told.replicas.some(
-      (each) => each.partition === partition && each.topicId === topicId && !each.needsNewEpoch,
-    );
+    return told.find({ topicId, partition })?.needsNewEpoch === false;
   }
 
   /**
@@ -250,13 +247,15 @@ export class BrokerSessions implements Disposable {
     }
   }
 
-  #noteFailures({ brokerId, brokerEpoch, failedPartitions, fullDiskFreeBytes, deletionPaused }: Heartbeat): void {
+  #noteFailures(beat: Heartbeat): void {
+    const { brokerId, brokerEpoch, fullDiskFreeBytes, deletionPaused } = beat;
     if (deletionPaused === true) this.#deletionPaused.set(brokerId, brokerEpoch);
     else this.#deletionPaused.delete(brokerId);
     if (fullDiskFreeBytes === undefined) this.#fullDisks.delete(brokerId);
     else this.#fullDisks.set(brokerId, { brokerEpoch, freeBytes: fullDiskFreeBytes });
-    if (failedPartitions.length === 0) this.#failures.delete(brokerId);
-    else this.#failures.set(brokerId, { brokerEpoch, replicas: failedPartitions });
+    if (this.#failures.get(brokerId)?.brokerEpoch !== brokerEpoch)
+      this.#failures.set(brokerId, new FailureReport(brokerEpoch));
+    this.#failures.get(brokerId)?.add(beat);
   }
 
   async #unfence({ brokerId, brokerEpoch }: BrokerImage, signal: AbortSignal): Promise<void> {
