@@ -1,7 +1,9 @@
 /**
  * The group coordinator's requests and responses. Times are monotonic milliseconds unless their name says otherwise.
  */
+
 import { DomainError, isTopicName, type TopicPartitionName } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import type { RackView } from './assign.ts';
 import type { GroupLimits } from './limits.ts';
 import {
@@ -152,7 +154,7 @@ export function subscriptionOf(topics: readonly string[], { topicsMax }: GroupLi
     throw new DomainError('INVALID_REQUEST', `"${wrong.slice(0, 260)}" is not a valid topic name`);
   const names = [...new Set(topics)].sort();
   if (names.length <= topicsMax) return names;
-  throw new DomainError('LIMIT_EXCEEDED', `the subscription has ${names.length} topics; the limit is ${topicsMax}`, {
+  throw new LimitExceeded(`the subscription has ${names.length} topics; the limit is ${topicsMax}`, {
     retriable: false,
   });
 }
@@ -167,7 +169,7 @@ export function kafkaSubscriptionOf(topics: readonly string[], limits: GroupLimi
   const lengthMax = limits.topicsMax * idMax;
   if (length <= lengthMax) return names;
   const text = `the subscription's topic names have ${length} characters in total; the limit is ${lengthMax}`;
-  throw new DomainError('LIMIT_EXCEEDED', text);
+  throw new LimitExceeded(text);
 }
 
 const clientKinds: Readonly<Record<GroupProtocol, string>> = {

@@ -15,10 +15,33 @@
 
 import { createClient, type Transport } from '@connectrpc/connect';
 import { ControllerBrokerService, type WatchMetadataResponse } from '@fleetmq/gen/controller/cluster';
-import { apiVersion, differenceOf, joinSnapshotParts, type MetadataEvent, MetadataImage, type MetadataSnapshotImage, supportedFeatures } from '@fleetmq/metadata';
+import {
+  apiVersion,
+  differenceOf,
+  joinSnapshotParts,
+  type MetadataEvent,
+  MetadataImage,
+  type MetadataSnapshotImage,
+  supportedFeatures,
+} from '@fleetmq/metadata';
 import { eventFromProto, snapshotFromProto } from '@fleetmq/metadata/wire';
-import { assert, type BackoffOptions, backoffMs, type Clock, DomainError, isDomainError, type Logger, type MetadataVersion, pause, type Random, silentLogger, type Timer, type Timers, toSafeInteger } from '@fleetmq/shared';
-import { type Finding, type Subject, LimitExceeded, Waiters } from '@fleetmq/shared/internal';
+import {
+  assert,
+  type BackoffOptions,
+  backoffMs,
+  type Clock,
+  DomainError,
+  isDomainError,
+  type Logger,
+  type MetadataVersion,
+  pause,
+  type Random,
+  silentLogger,
+  type Timer,
+  type Timers,
+  toSafeInteger,
+} from '@fleetmq/shared';
+import { type Finding, LimitExceeded, type Subject, Waiters } from '@fleetmq/shared/internal';
 import { authorityOf, type ControllerAddress, joinAddresses } from './addresses.ts';
 import { errorOf } from './errors.ts';
 

@@ -3,7 +3,9 @@
  * entry of the current term is committed, because until then the commit index may lag what an earlier leader
  * acknowledged (section 6.4).
  */
+
 import { DomainError, type LogIndex } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import { hasCommittedInTerm, type RaftCore } from './core.ts';
 import { hex } from './logger.ts';
 import { emptyBytes, type Message, noNode } from './messages.ts';
@@ -16,7 +18,7 @@ export function readOnLeader(core: RaftCore, request: Message): DomainError | un
   const waiting = core.reads.length + core.readStates.length;
   if (waiting >= maxPendingReads) {
     logger.warn(`${hex(core.id)} has ${waiting} pending reads; dropping index reading msg`);
-    return new DomainError('LIMIT_EXCEEDED', `${waiting} reads are already pending; the limit is ${maxPendingReads}`);
+    return new LimitExceeded(`${waiting} reads are already pending; the limit is ${maxPendingReads}`);
   }
   if (hasCommittedInTerm(core)) confirmOrAnswer(core, request);
   else core.reads.addEarly(request);

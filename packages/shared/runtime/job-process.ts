@@ -10,7 +10,15 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { flushCompileCache } from 'node:module';
 import { createContext, Script } from 'node:vm';
-import { DomainError, type ErrorName, isDomainError, type Logger, type Timer, type Timers, Semaphore } from '@fleetmq/shared';
+import {
+  DomainError,
+  type ErrorName,
+  isDomainError,
+  type Logger,
+  Semaphore,
+  type Timer,
+  type Timers,
+} from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
 import { MemoryGuard } from './memory-guard.ts';
 import { allocatorEnvironment, formatMemoryLimit, memoryLimitBytes, semiSpaceFlag } from './memory-limit.ts';

@@ -104,16 +104,7 @@ export async function createController(
   const allPorts = { ...ports, checksum: nodeChecksum, transportAt, schemaChecker };
   const node = opened.use(await createNode(config, folder, peers, allPorts));
 
-  const metrics = new MetricsRegistry();
-  opened.use(addProcessMetrics(metrics, { service: 'controller', version: releaseVersion }));
-  addRaftMetrics(metrics, node);
-  addClusterMetrics(metrics, node);
-  addDiskMetrics(metrics, config.data.folder);
-  node.gate.addMetrics(metrics);
-  security.addMetrics(metrics);
-  const { conditions } = node;
-  conditions.watch(() => security.findings(conditions.node));
-  opened.use(observeProcess(conditions, metrics, ports.disk === undefined ? config.data.folder : undefined));
+  const metrics = openMonitoring(config, ports, node, security, opened);
   const readiness = new Readiness([joined, serving]);
   const health = createHealthState();
   const stopping = new AbortController();
@@ -129,7 +120,7 @@ export async function createController(
     reflection: true,
     logger,
     onCall: observeCalls(metrics),
-    onLimit: (error) => conditions.noteRefusal(error),
+    onLimit: (error) => node.conditions.noteRefusal(error),
   });
   opened.use(server);
   const { host, port } = server.address;
@@ -174,6 +165,26 @@ export async function createController(
     stop: stopOnce,
     [Symbol.asyncDispose]: () => stopOnce(),
   };
+}
+
+function openMonitoring(
+  config: ControllerConfig,
+  ports: ControllerPorts,
+  node: ControllerNode,
+  security: TransportSecurity,
+  opened: AsyncDisposableStack,
+): MetricsRegistry {
+  const metrics = new MetricsRegistry();
+  opened.use(addProcessMetrics(metrics, { service: 'controller', version: releaseVersion }));
+  addRaftMetrics(metrics, node);
+  addClusterMetrics(metrics, node);
+  addDiskMetrics(metrics, config.data.folder);
+  node.gate.addMetrics(metrics);
+  security.addMetrics(metrics);
+  const { conditions } = node;
+  conditions.watch(() => security.findings(conditions.node));
+  opened.use(observeProcess(conditions, metrics, ports.disk === undefined ? config.data.folder : undefined));
+  return metrics;
 }
 
 async function openFolder(

@@ -49,7 +49,7 @@ import type { GatewayConfig } from './config.ts';
 import { clientListenerOf, openListeners } from './listeners.ts';
 import { gatewayRoutes } from './rpc/routes.ts';
 import type { KeyFeeds } from './shell/keys/key-feeds.ts';
-import { createGatewayNode } from './shell/node.ts';
+import { createGatewayNode, type GatewayNode } from './shell/node.ts';
 import type { Queries } from './shell/query/queries.ts';
 
 /** The gateway's external dependencies. */
@@ -98,13 +98,9 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
   checkOidcSettings(config.security);
   const { logger } = ports;
   await using stack = new AsyncDisposableStack();
+  const clientListener = clientListenerOf(config);
   const security = stack.use(
-    await openTransportSecurity({
-      settings: config.security,
-      node: { role: 'gateway' },
-      clientListener: clientListenerOf(config),
-      logger,
-    }),
+    await openTransportSecurity({ settings: config.security, node: { role: 'gateway' }, clientListener, logger }),
   );
 
   const metrics = new MetricsRegistry();
@@ -139,11 +135,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
       buffers,
     }),
   );
-  addMetadataMetrics(metrics, node.watch);
-  node.gate.addMetrics(metrics);
-  security.addMetrics(metrics);
-  addQueryMetrics(metrics, node.queries, evaluator);
-  addKeyMetrics(metrics, node.keys);
+  addNodeMetrics(metrics, node, security, evaluator);
   node.watch.onSupportChange((error) => {
     if (error === undefined) readiness.pass(metadataSupported);
     else readiness.fail(metadataSupported, error.message);
@@ -152,7 +144,6 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
 
   const hostGuard = security.hostGuard(config.listen.ops.host);
   const ops = stack.use(await startOps({ ...config.listen.ops, readiness, metrics, hostGuard }));
-  observeAnswers(metrics, 'fleetmq_gateway', node.answers);
   const telemetry = stack.use(
     await openTelemetry({ role: 'gateway', version: releaseVersion, config, metrics, logger }),
   );
@@ -190,6 +181,20 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
 /** Gateways have no IDs, so conditions name one by its address, or by its machine if that address says nothing. */
 function subjectOf({ host, port }: Listener): Subject {
   return `gateway ${host === '0.0.0.0' || host === '::' ? hostname() : host}:${port}`;
+}
+
+function addNodeMetrics(
+  metrics: MetricsRegistry,
+  node: GatewayNode,
+  security: TransportSecurity,
+  evaluator: ProcessEvaluator,
+): void {
+  addMetadataMetrics(metrics, node.watch);
+  node.gate.addMetrics(metrics);
+  security.addMetrics(metrics);
+  addQueryMetrics(metrics, node.queries, evaluator);
+  addKeyMetrics(metrics, node.keys);
+  observeAnswers(metrics, 'fleetmq_gateway', node.answers);
 }
 
 function addQueryMetrics(metrics: MetricsRegistry, queries: Queries, evaluator: ProcessEvaluator): void {

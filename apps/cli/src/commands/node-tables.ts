@@ -4,7 +4,7 @@ import type { ControllerStatus } from '@fleetmq/gen/controller/admin';
 import type { Column } from '../output/print.ts';
 
 /** Indexed by `BrokerState`. */
-export const brokerStates: readonly string[] = ['unknown', 'fenced', 'active', 'draining'];
+const brokerStates: readonly string[] = ['unknown', 'fenced', 'active', 'draining'];
 
 export const brokerColumns: Column<BrokerMetadata>[] = [
   { title: 'BROKER', value: ({ broker }) => broker?.id ?? '', align: 'right' },

@@ -2,7 +2,9 @@
  * Converts file system errors to DomainErrors, with the original as the cause. A full disk and too many open files are
  * distinguished from a failing disk.
  */
+
 import { DomainError, type ErrorName, isDomainError } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 
 const names: Readonly<Record<string, ErrorName>> = {
   ENOSPC: 'DISK_FULL',
@@ -14,6 +16,7 @@ const names: Readonly<Record<string, ErrorName>> = {
 export function diskError(operation: string, path: string, cause: unknown): DomainError {
   const detail = cause instanceof Error ? cause.message : String(cause);
   const text = `cannot ${operation} ${path === '' ? 'the data directory' : path}: ${detail}`;
+  if (isOutOfFiles(cause)) return new LimitExceeded(text, { cause, setting: 'LimitNOFILE', isFull: true });
   return new DomainError(names[errnoOf(cause) ?? ''] ?? 'STORAGE_FAILED', text, { cause });
 }
 

@@ -4,7 +4,7 @@
  */
 import type { Clock, Logger, Timers } from '../ports.ts';
 import { conditionCatalogue } from './catalogue.ts';
-import { type Condition, conditionOf, type Finding, type Subject, sortConditions, nameOf } from './condition.ts';
+import { type Condition, conditionOf, type Finding, nameOf, type Subject, sortConditions } from './condition.ts';
 import { LimitExceeded } from './limit-exceeded.ts';
 
 interface Episode {

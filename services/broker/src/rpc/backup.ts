@@ -111,7 +111,7 @@ async function statusOf({
     laggingPartitionCount: coordinator.lagging.length,
     laggingPartitions: coordinator.lagging.slice(0, laggingMax).map(problemMessage),
     unrestored: backup.identity.unrestored,
-    empty: facts.isEmpty,
+    empty: facts.isEmpty ?? false,
     sharesDisk: backup.sharesDisk,
   };
 }

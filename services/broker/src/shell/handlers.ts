@@ -27,7 +27,7 @@ import { RecordAges } from './fetch/record-ages.ts';
 import type { RemovableEnd } from './maintenance/log-ages.ts';
 import type { Partitions } from './partitions/partitions.ts';
 import { AppendConditions } from './produce/append-conditions.ts';
-import { Producer } from './produce/producer.ts';
+import { Producer, type ProducerOptions } from './produce/producer.ts';
 import { ProducerIds } from './produce/producer-ids.ts';
 import { SchemaEnforcer } from './produce/schema-enforcer.ts';
 import { TailKeys } from './produce/tail-keys.ts';
@@ -77,21 +77,7 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
     bounds: defaultProduceBounds,
     batchLimits: defaultBatchLimits,
     assertServing: serving.assertWritable,
-    onWaited: (durationMs) => metrics.writeSeconds.observe(durationMs / 1_000),
-    onProduced(topic, records, bytes) {
-      metrics.traffic.onProduced(topic, records, bytes);
-      metrics.batchesIn.add();
-    },
-    onWrite(code) {
-      metrics.onWrite(code);
-      budgets.disk.onWrite(code, clock);
-    },
-    onRefused(error, topic) {
-      const { code, message: reason } = error;
-      conditions.noteRefusal(error, `topic ${topic}`);
-      metrics.refused.series(code).add();
-      if (code === 'LIMIT_EXCEEDED') limitLog.warn('a write was refused at a limit', { reason });
-    },
+    ...writeObservers(options, budgets, limitLog),
   });
   const fetcher = new Fetcher({
     limitLog,
@@ -133,6 +119,30 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
     producerIds: new ProducerIds({ localId, calls, brokerEpoch, blockSize: 1_000 }),
   };
   return handlers;
+}
+
+function writeObservers(
+  { clock, metrics, conditions }: CoreOptions,
+  budgets: Budgets,
+  limitLog: LimitLog,
+): Pick<ProducerOptions, 'onWaited' | 'onProduced' | 'onWrite' | 'onRefused'> {
+  return {
+    onWaited: (durationMs) => metrics.writeSeconds.observe(durationMs / 1_000),
+    onProduced(topic, records, bytes) {
+      metrics.traffic.onProduced(topic, records, bytes);
+      metrics.batchesIn.add();
+    },
+    onWrite(code) {
+      metrics.onWrite(code);
+      budgets.disk.onWrite(code, clock);
+    },
+    onRefused(error, topic) {
+      const { code, message: reason } = error;
+      conditions.noteRefusal(error, `topic ${topic}`);
+      metrics.refused.series(code).add();
+      if (code === 'LIMIT_EXCEEDED') limitLog.warn('a write was refused at a limit', { reason });
+    },
+  };
 }
 
 interface CoordinatorDependencies {

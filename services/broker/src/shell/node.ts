@@ -42,7 +42,7 @@ import type { Core } from './core-types.ts';
 import type { BatchInflater } from './fetch/inflater.ts';
 import { type BrokerMetrics, createBrokerMetrics, observeBroker } from './metrics.ts';
 import { MetricsHistory } from './metrics-history.ts';
-import { watchBroker } from './monitoring/broker-conditions.ts';
+import { type BrokerParts, watchBroker } from './monitoring/broker-conditions.ts';
 import { openBrokerJournal } from './partitions/broker-journal.ts';
 import { leaveCleanMark, takeCleanMark } from './partitions/clean-marker.ts';
 import { TimedDisk } from './partitions/timed-disk.ts';
@@ -126,7 +126,7 @@ export async function createBrokerNode(
   folder: DataFolder,
   ports: BrokerNodePorts,
 ): Promise<BrokerNode> {
-  const { clock, timers, random, checksum, logger, listener, inflater } = ports;
+  const { clock, timers, random, checksum, logger, listener } = ports;
   await using opened = new AsyncDisposableStack();
   const seriesMax = config.limits['metric-series'];
   const metrics = createBrokerMetrics(ports.metrics, clock, seriesMax);
@@ -159,21 +159,8 @@ export async function createBrokerNode(
   const ending = closeInOrder({ ...core, journal }, disk, checkpoint, opened, previousBrokerEpoch);
   if (ports.freeBytes !== undefined) await watchDisk(core, timers, opened);
   const subscriptions = { count: 0 };
-  observeBroker(ports.metrics, {
-    ...core,
-    clock,
-    seriesMax,
-    traffic: metrics.traffic,
-    pendingBudget: core.budgets.pending,
-    answers: core.budgets.answers,
-    inflater,
-    subscriptions: () => subscriptions.count,
-    deletionGuard,
-    journal,
-    watch: links.watch,
-  });
-  watchBroker(conditions, { ...core, config, clock, watch: links.watch, deletionGuard, subscriptions });
-  opened.use(conditions.sample(timers));
+  const observed = { ...core, config, watch: links.watch, deletionGuard, subscriptions };
+  opened.use(observe(observed, { ...ports, conditions }, metrics, journal));
   const history = opened.use(new MetricsHistory({ clock, timers, registry: ports.metrics }));
   const parts = opened.move();
   return {
@@ -213,6 +200,29 @@ export async function createBrokerNode(
     },
     [Symbol.asyncDispose]: () => parts.disposeAsync(),
   };
+}
+
+/** Registers the metrics and conditions that are read from the node's parts. */
+function observe(
+  parts: Omit<BrokerParts, 'clock'>,
+  { clock, timers, inflater, metrics: registry, conditions }: BrokerNodePorts & { readonly conditions: Conditions },
+  { traffic }: BrokerMetrics,
+  journal: Journal,
+): Disposable {
+  const { config, budgets, subscriptions } = parts;
+  observeBroker(registry, {
+    ...parts,
+    clock,
+    seriesMax: config.limits['metric-series'],
+    traffic,
+    pendingBudget: budgets.pending,
+    answers: budgets.answers,
+    inflater,
+    subscriptions: () => subscriptions.count,
+    journal,
+  });
+  watchBroker(conditions, { ...parts, clock });
+  return conditions.sample(timers);
 }
 
 async function handOverAll({ broker }: BrokerConfig, { backup, link }: Core, logger: Logger): Promise<void> {

@@ -12,7 +12,9 @@
  *
  * Source: Ongaro, dissertation (2014), sections 4.1 and 4.2.
  */
+
 import { DomainError } from '@fleetmq/shared';
+import { LimitExceeded } from '@fleetmq/shared/internal';
 import type { PeerAddress } from './peers.ts';
 
 /** An initial voter has an empty host and port 0 until the membership changes. `quorum.peers` has its address. */
@@ -144,7 +146,7 @@ export function planAddition(
   if (known === undefined) {
     if (membership.members.length < membersMax) return { kind: 'add', next: withMember(membership, member, promote) };
     const text = `the quorum already has the maximum of ${membership.members.length} controllers`;
-    return { kind: 'refused', error: new DomainError('LIMIT_EXCEEDED', text, { retriable: false }) };
+    return { kind: 'refused', error: new LimitExceeded(text, { retriable: false }) };
   }
   if (known.diskId !== diskId) {
     const text = `controller ${controllerId} is already a member, with disk ${known.diskId || '(unknown)'}: remove it first`;

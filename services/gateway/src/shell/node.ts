@@ -92,18 +92,8 @@ export interface GatewayNode extends ClientAccess, AsyncDisposable {
 
 /** The node sends nothing until `start` is called. */
 export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts): GatewayNode {
-  const { clock, timers, random, logger, transportAt, onOtherCluster } = ports;
-  const controllers = parseControllers(config.controllers);
-  const transportOf = (address: ControllerAddress) => transportAt(`http://${authorityOf(address)}`);
-  const toControllers = { controllers, transportOf, clock, timers, random, logger };
-  const watch = new MetadataWatch({ ...toControllers, watcher: 'gateway', onOtherCluster });
-  const calls = new ControllerCalls({
-    ...toControllers,
-    known: () => watch.controllers,
-    leaderId: () => watch.leaderId,
-    foreignError: (address) => watch.foreignError(address),
-  });
-  const latest = new LatestMetadata({ watch, calls, clock, timers, logger });
+  const { clock, timers, random, logger } = ports;
+  const { watch, calls, latest } = linkControllers(config, ports);
   const { gate, logins } = createClientAccess({
     ...ports,
     settings: config.security,
@@ -170,4 +160,23 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
       await Promise.all([reporter.stop(), watch.stop()]);
     },
   };
+}
+
+function linkControllers(
+  config: GatewayConfig,
+  ports: GatewayNodePorts,
+): Pick<GatewayNode, 'watch' | 'calls' | 'latest'> {
+  const { clock, timers, random, logger, transportAt, onOtherCluster } = ports;
+  const controllers = parseControllers(config.controllers);
+  const transportOf = (address: ControllerAddress) => transportAt(`http://${authorityOf(address)}`);
+  const toControllers = { controllers, transportOf, clock, timers, random, logger };
+  const watch = new MetadataWatch({ ...toControllers, watcher: 'gateway', onOtherCluster });
+  const calls = new ControllerCalls({
+    ...toControllers,
+    known: () => watch.controllers,
+    leaderId: () => watch.leaderId,
+    foreignError: (address) => watch.foreignError(address),
+  });
+  const latest = new LatestMetadata({ watch, calls, clock, timers, logger });
+  return { watch, calls, latest };
 }

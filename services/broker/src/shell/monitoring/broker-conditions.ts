@@ -16,7 +16,7 @@ import type { QueueRunner } from '../queues/queue-runner.ts';
 import { tieredTopics, tieringFailureOf } from './tiered-topics.ts';
 import { unfinishedTransactions } from './transaction-metrics.ts';
 
-interface BrokerParts extends Core {
+export interface BrokerParts extends Core {
   readonly config: BrokerConfig;
   readonly clock: Clock;
   readonly watch: MetadataWatch;

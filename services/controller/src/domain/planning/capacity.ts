@@ -5,9 +5,10 @@
  * Internal topics are neither refused nor counted, so a full cluster can still start a group, a transaction or a queue.
  * A command is refused only for something that it increases, so a cluster that is over a limit can shrink.
  */
-import { LimitExceeded, type Subject } from '@fleetmq/shared/internal';
+
 import { groupsTopic, type PartitionImage, schemaBytesOf, schemaLimits, transactionsTopic } from '@fleetmq/metadata';
 import { type BrokerId, type DomainError, queuesTopic, type TopicId } from '@fleetmq/shared';
+import { LimitExceeded, type Subject } from '@fleetmq/shared/internal';
 import type { Assignment, MetadataCommand } from '../commands.ts';
 import type { MetadataView } from '../view.ts';
 
@@ -39,7 +40,8 @@ export function capacityRefusal(
   command: MetadataCommand,
   earlier: Iterable<MetadataCommand> = [],
 ): DomainError | undefined {
-  const [text, setting, subject = 'cluster'] = excessOf(view, limits, command, growthOf(view, [command, ...earlier])) ?? [];
+  const [text, setting, subject = 'cluster'] =
+    excessOf(view, limits, command, growthOf(view, [command, ...earlier])) ?? [];
   return text === undefined ? undefined : new LimitExceeded(text, { retriable: false, isFull: true, setting, subject });
 }
 
@@ -79,14 +81,21 @@ function excessOf(
   }
   const partitions = used.partitions + total.partitions;
   if (own.partitions > 0 && partitions > limits.partitionsMax) {
-    return [`the cluster would have ${partitions} partitions; the limit is ${limits.partitionsMax} (see limits.partitions)`, 'limits.partitions'];
+    return [
+      `the cluster would have ${partitions} partitions; the limit is ${limits.partitionsMax} (see limits.partitions)`,
+      'limits.partitions',
+    ];
   }
   for (const brokerId of own.replicas.keys()) {
     const held = view.holding(brokerId).replicaCount - countOn(internal, brokerId);
     const replicas = held + (total.replicas.get(brokerId) ?? 0) - leavingCount(view, command, brokerId);
     const max = limits.brokers.get(brokerId) ?? Number.POSITIVE_INFINITY;
     if (replicas <= max) continue;
-    return [`broker ${brokerId} would hold ${replicas} partitions; its limit is ${max} (see the broker's limits.partitions)`, 'limits.partitions', `broker ${brokerId}`];
+    return [
+      `broker ${brokerId} would hold ${replicas} partitions; its limit is ${max} (see the broker's limits.partitions)`,
+      'limits.partitions',
+      `broker ${brokerId}`,
+    ];
   }
   const { clusterBytes } = schemaLimits;
   if (own.schemaBytes === 0) return undefined;

@@ -1,5 +1,14 @@
 /** Decides whether versions of a schema may be added or deleted. `capacity.ts` limits the cluster's total. */
-import { applicationsLevel, effectiveTopicConfig, requireLevel, requireSchema, type SchemaVersion, schemaBytesOf, schemaLimits, type TopicImage } from '@fleetmq/metadata';
+import {
+  applicationsLevel,
+  effectiveTopicConfig,
+  requireLevel,
+  requireSchema,
+  type SchemaVersion,
+  schemaBytesOf,
+  schemaLimits,
+  type TopicImage,
+} from '@fleetmq/metadata';
 import { type Review, usesEarlyDraft } from '@fleetmq/schema/jobs';
 import { DomainError } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';

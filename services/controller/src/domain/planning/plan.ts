@@ -6,7 +6,24 @@
  * once, here and in `capacity.ts`, and never when the command is applied.
  */
 
-import { assertNoConflict, assertSafeForInternal, isInternalTopic, isQueue, isTopicSettingName, kafkaSettings, noBroker, normalizeTopicConfig, type PartitionImage, replicationFactorOf, requireLevel, type TopicImage, topicSettings, unknownTopicSetting, validateClusterConfig, validateTopicConfig } from '@fleetmq/metadata';
+import {
+  assertNoConflict,
+  assertSafeForInternal,
+  isInternalTopic,
+  isQueue,
+  isTopicSettingName,
+  kafkaSettings,
+  noBroker,
+  normalizeTopicConfig,
+  type PartitionImage,
+  replicationFactorOf,
+  requireLevel,
+  type TopicImage,
+  topicSettings,
+  unknownTopicSetting,
+  validateClusterConfig,
+  validateTopicConfig,
+} from '@fleetmq/metadata';
 import { type BrokerId, DomainError, isTopicName, type TopicId } from '@fleetmq/shared';
 import { possibleLeaders } from '../apply/apply-proven.ts';
 import { alteredConfig } from '../apply/apply-topics.ts';

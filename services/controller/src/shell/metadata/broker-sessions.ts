@@ -8,7 +8,16 @@
  */
 
 import type { BrokerImage } from '@fleetmq/metadata';
-import { type BrokerEpoch, type BrokerId, type Clock, DomainError, isDomainError, type Logger, type Timer, type Timers } from '@fleetmq/shared';
+import {
+  type BrokerEpoch,
+  type BrokerId,
+  type Clock,
+  DomainError,
+  isDomainError,
+  type Logger,
+  type Timer,
+  type Timers,
+} from '@fleetmq/shared';
 import { mapConcurrently } from '@fleetmq/shared/internal';
 import { type DrainWork, drainWork, requireBroker, requireLife } from '../../domain/apply/apply-brokers.ts';
 import type { BrokerLife, MetadataCommand, RegisterBroker } from '../../domain/commands.ts';

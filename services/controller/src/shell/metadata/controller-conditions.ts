@@ -1,11 +1,12 @@
 /** What is wrong with this controller and, while it leads, with the cluster as a whole. */
-import { usageOf } from '../../domain/planning/capacity.ts';
+
 import { type MetadataImage, noBroker } from '@fleetmq/metadata';
 import { type Conditions, countOf, type Finding, nearCapacity } from '@fleetmq/shared/internal';
 import { clusterFindings, diskFull } from '@fleetmq/shared/runtime/conditions';
 import type { ControllerConfig } from '../../config.ts';
 import { MinInsync } from '../../domain/min-insync.ts';
 import { isBelowMinInsync } from '../../domain/partition-health.ts';
+import { usageOf } from '../../domain/planning/capacity.ts';
 import type { RaftParts } from '../node-raft.ts';
 import type { ServiceParts } from '../node-services.ts';
 import { clusterDescription } from './cluster-description.ts';

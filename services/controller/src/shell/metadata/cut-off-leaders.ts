@@ -1,13 +1,13 @@
 /** Proposes the leader changes that `domain/broker-links.ts` decides. A command that fails is retried at the next heartbeat. */
 import { noBroker, type PartitionImage, partitionKey } from '@fleetmq/metadata';
 import type { BrokerId, Clock, Logger } from '@fleetmq/shared';
+import { mapConcurrently } from '@fleetmq/shared/internal';
 import { BrokerLinks } from '../../domain/broker-links.ts';
 import type { ElectLeader, MetadataCommand } from '../../domain/commands.ts';
 import type { Heartbeat } from '../../domain/heartbeat.ts';
 import type { FailedLogs } from '../../domain/planning/balance.ts';
 import type { MetadataView } from '../../domain/view.ts';
 import { commandsPerTaskMax } from '../raft/propose.ts';
-import { mapConcurrently } from '@fleetmq/shared/internal';
 
 export interface CutOffLeadersOptions {
   readonly view: () => MetadataView;

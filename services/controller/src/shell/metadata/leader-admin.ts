@@ -9,7 +9,14 @@ import { type BrokerId, DomainError, isDomainError, type Logger, type Timers } f
 import { mapConcurrently } from '@fleetmq/shared/internal';
 import { requirePartition } from '../../domain/apply/apply-partitions.ts';
 import type { ElectLeader, ElectUnclean } from '../../domain/commands.ts';
-import { balancingElections, type ElectedLeader, type FailedLogs, type LeaderChoice, preferredElections, requireElectable } from '../../domain/planning/balance.ts';
+import {
+  balancingElections,
+  type ElectedLeader,
+  type FailedLogs,
+  type LeaderChoice,
+  preferredElections,
+  requireElectable,
+} from '../../domain/planning/balance.ts';
 import { requireTopicByName } from '../../domain/planning/plan.ts';
 import { planUnclean } from '../../domain/unclean.ts';
 import type { LeadershipState } from '../raft/leadership.ts';

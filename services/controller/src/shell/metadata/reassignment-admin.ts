@@ -3,15 +3,26 @@
  * the caller. The state is in the metadata, so a new watch can resume where another ended, even on a new leader.
  */
 
-import { Waiters, LimitExceeded } from '@fleetmq/shared/internal';
-import { equalValues, type MetadataEvent, type MetadataImage, type ReassignmentImage, requireLevel } from '@fleetmq/metadata';
+import {
+  equalValues,
+  type MetadataEvent,
+  type MetadataImage,
+  type ReassignmentImage,
+  requireLevel,
+} from '@fleetmq/metadata';
 import { type BrokerId, DomainError, type LogIndex, pause, type Random, randomId, type Timers } from '@fleetmq/shared';
+import { LimitExceeded, Waiters } from '@fleetmq/shared/internal';
 import { previewCommand } from '../../domain/apply/apply.ts';
 import { requireReassignment } from '../../domain/apply/apply-reassignments.ts';
 import type { BrokerLife, CancelledMoves, StartReassignment } from '../../domain/commands.ts';
 import { type CopiedBytes, CopyProgress, type MovingPartition } from '../../domain/copy-progress.ts';
-import { type PlannedMove, planEmptying, planReassignment, type ReassignmentTarget } from '../../domain/planning/plan-reassignment.ts';
 import type { BrokerLimits } from '../../domain/planning/capacity.ts';
+import {
+  type PlannedMove,
+  planEmptying,
+  planReassignment,
+  type ReassignmentTarget,
+} from '../../domain/planning/plan-reassignment.ts';
 import type { LeadershipState } from '../raft/leadership.ts';
 import type { Proposals } from '../raft/propose.ts';
 import type { CapacityGuard } from './capacity-guard.ts';

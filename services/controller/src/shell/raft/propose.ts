@@ -13,7 +13,7 @@
 
 import type { FeatureLevels } from '@fleetmq/metadata';
 import { assert, type Clock, DomainError, type LogIndex, type Term, type Timers } from '@fleetmq/shared';
-import { Waiters, LimitExceeded } from '@fleetmq/shared/internal';
+import { LimitExceeded, Waiters } from '@fleetmq/shared/internal';
 import type { Outcome } from '../../domain/apply/apply.ts';
 import { requireCommandLevel } from '../../domain/command-levels.ts';
 import type { MetadataCommand, ResultOf } from '../../domain/commands.ts';
