@@ -3,6 +3,7 @@ import { catchMutant } from './controllers/catch-mutant.ts';
 import { runControllers } from './controllers/run.ts';
 import { backends } from './fleet/backends/seed.ts';
 import { catchFleetMutant } from './fleet/catch-mutant.ts';
+import { health } from './fleet/health/seed.ts';
 import { illness } from './fleet/illness/seed.ts';
 import { queues } from './fleet/queues/seed.ts';
 import { runFleet } from './fleet/run.ts';
@@ -14,6 +15,7 @@ import { backendMutants } from './mutants/backends.ts';
 import { backupMutants } from './mutants/backup.ts';
 import type { CatchOptions, CatchResult } from './mutants/catch.ts';
 import { fleetMutants } from './mutants/fleet.ts';
+import { healthMutants } from './mutants/health.ts';
 import { kafkaMutants } from './mutants/kafka.ts';
 import { queueFeatureMutants } from './mutants/queue-features.ts';
 import { queueMutants } from './mutants/queues.ts';
@@ -94,6 +96,12 @@ export const scenarios: readonly Scenario[] = [
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...tiering(seed), ...lasting(faultsMs) }, print }),
     mutants: tieringMutants,
     catchMutant: (name, options) => catchFleetMutant(named(tieringMutants, name), options),
+  },
+  {
+    name: 'health',
+    run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...health(seed), ...lasting(faultsMs) }, print }),
+    mutants: healthMutants,
+    catchMutant: (name, options) => catchFleetMutant(named(healthMutants, name), options),
   },
 ];
 

@@ -47,9 +47,9 @@ export class AdminCalls implements CheckMode {
   }
 
   /** Retries freely: the call only reads, or a second attempt changes nothing more. */
-  idempotent<Result>(options: CallBounds, run: Run<Result>): Promise<Result> {
+  idempotent<Result>(options: CallBounds, run: Run<Result>, attemptMinMs = 2_000): Promise<Result> {
     this.#assertGateway();
-    return this.#metadata.call(this.bounds(options), run);
+    return this.#metadata.call({ ...this.bounds(options), attemptMinMs }, run);
   }
 
   /** Makes a change that is not idempotent, as `orDone` describes. */

@@ -26,9 +26,13 @@ export interface Condition {
   readonly unhealthy: boolean;
 }
 
+/** The gateway needs up to 5 s while nodes are down. */
+const attemptMinMs = 6_000;
+
 export async function listConditions(calls: AdminCalls, given: CallBounds): Promise<Condition[]> {
   const { conditions } = await calls.idempotent(checkReadBounds(calls, 'conditions()', given), (channel, call) =>
     channel.unary(ConditionService.method.listConditions, { clientId: calls.clientId }, call),
+    attemptMinMs,
   );
   return conditions.map(
     ({ code, severity, subject, source, startTime, message, remedy, runbook, setting, unhealthy }) => ({

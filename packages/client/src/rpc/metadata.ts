@@ -217,7 +217,7 @@ export class Metadata {
 
   /** Sends an idempotent call to any server, and moves to the next server for each retry. */
   call<Result>(
-    bounds: CallBounds,
+    bounds: CallBounds & { readonly attemptMinMs?: number },
     run: (
       channel: Channel,
       call: { readonly timeoutMs: number; readonly signal: AbortSignal | undefined },
@@ -226,7 +226,7 @@ export class Metadata {
     const timeoutMs = bounds.timeoutMs ?? this.#options.timeoutMs;
     const options = {
       timeoutMs,
-      attemptTimeoutMs: Math.max(2000, timeoutMs / 3),
+      attemptTimeoutMs: Math.max(bounds.attemptMinMs ?? 2000, timeoutMs / 3),
       signal: bounds.signal,
       onRetry: () => this.rotate(),
     };

@@ -122,7 +122,7 @@ const entries = {
   },
   BROKER_UNREACHABLE: {
     severity: 'error',
-    meaning: 'A gateway has been unable to reach a broker in service for several seconds.',
+    meaning: 'A gateway or a broker has been unable to reach a broker in service for several seconds.',
     remedy: "check the network, and the broker's advertised address and certificate",
     runbook: 'a-node-cannot-reach-another',
   },

@@ -39,6 +39,8 @@ import { SimTransactor } from './clients/transactions.ts';
 import { ControllerChanges } from './controller-changes.ts';
 import { FleetFaults } from './faults.ts';
 import { SimGateway } from './gateway.ts';
+import type { HealthSeedPart } from './health/seed.ts';
+import { HealthWorkload } from './health/workload.ts';
 import { IllnessFaults } from './illness/faults.ts';
 import type { IllnessSeedPart } from './illness/seed.ts';
 import { illnessScript } from './illness/trials.ts';
@@ -67,7 +69,7 @@ export interface FleetRunOptions {
   readonly twists?: FleetTwists;
   /** Overrides the values drawn from the seed. */
   readonly fixed?:
-    | Partial<QueuesSeedPart & TablesSeedPart & IllnessSeedPart & TieringSeedPart & BackendsSeedPart>
+    | Partial<QueuesSeedPart & TablesSeedPart & IllnessSeedPart & TieringSeedPart & BackendsSeedPart & HealthSeedPart>
     | undefined;
   /** Replaces the seed's random faults. */
   readonly script?: FleetScript | undefined;
@@ -133,6 +135,7 @@ class FleetRun {
   readonly #queue: QueueWorkload | undefined;
   readonly #table: TableWorkload | undefined;
   readonly #backend: BackendWorkload | undefined;
+  readonly #health: HealthWorkload | undefined;
   readonly #store: SimStore | undefined;
   readonly #backup: BackupWatch | undefined;
   readonly #tiering: TieringWorkload | undefined;
@@ -215,6 +218,7 @@ class FleetRun {
     this.#queue = seed.queue && new QueueWorkload(world, seed.queue, { ...targets, ...checks, deletions });
     this.#table = seed.table && new TableWorkload(world, seed.table, { ...targets, ...checks });
     this.#backend = seed.backend && new BackendWorkload(world, seed.backend, this.#invariants, reference);
+    this.#health = seed.health && new HealthWorkload(world, seed.health);
   }
 
   get #hasGroup(): boolean {
@@ -226,7 +230,7 @@ class FleetRun {
     const watchers = this.#programs.length > 0 ? [this.#programWatcher] : [];
     const clients = [...this.#producers, ...this.#consumers, ...this.#transactors, ...this.#members, ...this.#programs];
     const others = [this.#remade, this.#keyedCaller, this.#lateTopic, this.#resets];
-    const scenarios = [this.#secured, this.#kafka, this.#queue, this.#table, this.#tiering, this.#backend];
+    const scenarios = [this.#secured, this.#kafka, this.#queue, this.#table, this.#tiering, this.#backend, this.#health];
     return [...clients, ...auditors, ...watchers, ...others, ...scenarios].filter((each) => each !== undefined);
   }
 
@@ -258,7 +262,8 @@ class FleetRun {
     }
     Object.assign(seed.network, { lossRate, straggleRate });
     if (this.#script === undefined) {
-      if (!options.fixed?.backend?.isOrderly) for (const each of [this.#faults, ...this.#operators]) each.start();
+      const isFaultless = options.fixed?.backend?.isOrderly || options.fixed?.health?.hasFaults === false;
+      if (!isFaultless) for (const each of [this.#faults, ...this.#operators]) each.start();
       await this.#until(scheduler.time.nowMs + seed.faultsMs, () => false);
     } else {
       await this.#play(this.#script);
@@ -302,6 +307,7 @@ class FleetRun {
     await this.#queue?.prepare();
     await this.#table?.prepare();
     await this.#backend?.prepare();
+    await this.#health?.prepare(this.#deletions);
     if (this.#hasGroup) await this.#operator.createGroup();
     for (const each of this.#load) each.start();
     this.#operator.scheduleUpgrade();
@@ -384,6 +390,7 @@ class FleetRun {
     if (this.#queue !== undefined) yield this.#queue.drainPhase(elapsedMs);
     if (this.#table !== undefined) yield this.#table.settlePhase(elapsedMs);
     if (this.#backend !== undefined) yield this.#backend.settlePhase(elapsedMs);
+    if (this.#health !== undefined) yield this.#health.clearedPhase(elapsedMs, convergence.lost);
   }
 
   #newMoveTrial(): MoveTrial {
@@ -407,6 +414,7 @@ class FleetRun {
     if (this.#queue !== undefined) needed.push('jobs: confirmed');
     if (this.#table !== undefined) needed.push('updates: confirmed');
     if (this.#backend !== undefined) needed.push('messages: handled');
+    if (this.#health !== undefined) needed.push('conditions: readings');
     return resultOf(this.world, needed);
   }
 }

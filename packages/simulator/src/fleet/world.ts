@@ -108,6 +108,7 @@ const others = [
   'backends',
   'node backend',
   'client of two gateways',
+  'prober',
 ] as const;
 const firstOther = 60;
 

@@ -13,6 +13,7 @@ import type { Backup, BackupPorts } from './backup/backup.ts';
 import type { ByteBudget } from './byte-budget.ts';
 import type { ControllerLink, ControllerLinkOptions } from './cluster/controller-link.ts';
 import type { Migrations } from './cluster/migrations.ts';
+import type { PeerProbes } from './cluster/peer-probes.ts';
 import type { SpeedMeter } from './cluster/speed-meter.ts';
 import type { Barriers } from './coordinators/barriers.ts';
 import type { GroupTransactions } from './coordinators/group-transactions.ts';
@@ -73,6 +74,7 @@ export interface Core extends Handlers, Maintenance, ServingChecks {
   /** Registration, heartbeats and controlled shutdown. */
   readonly link: ControllerLink;
   readonly meter: SpeedMeter;
+  readonly probes: PeerProbes;
   /** The leader's side of replication. */
   readonly replicator: Replicator;
   /** The replicas on this broker. */

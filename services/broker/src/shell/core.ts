@@ -100,6 +100,7 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
   const core: Core = {
     link,
     meter,
+    probes: peers,
     replicator,
     partitions,
     budgets,

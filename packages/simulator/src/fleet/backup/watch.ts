@@ -139,7 +139,7 @@ export class BackupWatch implements StoreWatcher {
     if (!coordinator.isHeld || !coordinator.isCoordinator || watch.version < reference.image.version || lost.size > 0)
       return;
     // Only brokers that are down may know the last edition. `catchUpPhase` checks that this hold ends by itself.
-    if (coordinator.problem?.startsWith('the backup continues when broker')) return;
+    if (coordinator.awaitedBrokerId !== undefined) return;
     this.#world.fail('safety', 'ordinary faults never hold the backup', `broker ${id}: ${coordinator.problem}`);
   }
 

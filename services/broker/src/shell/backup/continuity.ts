@@ -33,8 +33,12 @@ export interface Published {
 
 /** The backup waits until the cause is gone, or an administrator resumes it. */
 export class BackupHeld extends DomainError {
-  constructor(message: string) {
+  /** Set if the hold ends without an administrator once this broker is back. */
+  readonly awaitedBrokerId: number | undefined;
+
+  constructor(message: string, awaitedBrokerId?: number) {
     super('BACKUP_STORE_FAILED', message);
+    this.awaitedBrokerId = awaitedBrokerId;
   }
 }
 
@@ -122,6 +126,7 @@ export class Continuity {
     if (absent !== undefined) {
       throw new BackupHeld(
         `the backup continues when broker ${absent.brokerId} is back, because no broker in service can confirm that its last restore point is from this cluster. If that broker is lost, and the cluster was not started from older disks, run "fleetmq backup resume"`,
+        absent.brokerId,
       );
     }
     throw olderData('topics, settings or users that these brokers have never had');

@@ -42,6 +42,8 @@ export class BackupCoordinator {
   problemSinceMs = 0;
   /** Whether `resume` would override the problem. */
   isHeld = false;
+  /** See `BackupHeld`. It has a meaning only during a hold. */
+  awaitedBrokerId: number | undefined;
   /** The partitions that the last round did not complete. */
   lagging: readonly Problem[] = [];
   readonly #options: CoordinatorOptions;
@@ -184,6 +186,7 @@ export class BackupCoordinator {
       return result;
     } catch (error) {
       if (!isDomainError(error)) throw error;
+      if (error instanceof BackupHeld) this.awaitedBrokerId = error.awaitedBrokerId;
       // A broker that does not respond is soon fenced, and callers should wait for that.
       const isPeer = error.code === 'NOT_AVAILABLE' || error.code === 'TIMEOUT';
       if (!isPeer || this.#failures >= flushAttempts) this.#report(error.message, error instanceof BackupHeld);

@@ -3,7 +3,8 @@
  * only reports: the controllers decide, and a broker that they still hear from is never fenced.
  *
  * It also pings the other replicas of a partition that cannot commit, because the controllers then look for a leader that
- * reaches them. A peer that is lost is pinged until it responds or is fenced.
+ * reaches them, and one further broker in turn, so that every cut link becomes a condition. A peer that has not responded is
+ * pinged until it does or is fenced.
  */
 import type { BrokerImage, MetadataImage } from '@fleetmq/metadata';
 import { type BrokerId, type Clock, isDomainError } from '@fleetmq/shared';
@@ -43,6 +44,7 @@ const silentMs = 1_500;
 export class PeerProbes {
   readonly #options: PeerProbesOptions;
   #probes: Probe[] = [];
+  #turn = 0;
   #stalled = { version: 0, replicas: new Set<BrokerId>() };
 
   constructor(options: PeerProbesOptions) {
@@ -52,7 +54,7 @@ export class PeerProbes {
   /** The shortest round trip. One slow peer does not lengthen it, but a slow link of this broker's own does. */
   get roundTripMs(): number | undefined {
     const nowMs = this.#options.clock.monotonicMs();
-    const times = this.#probes.flatMap(({ roundTripMs, waitingSinceMs = nowMs, closedAtMs }) =>
+    const times = this.#probes.slice(0, peersMax).flatMap(({ roundTripMs, waitingSinceMs = nowMs, closedAtMs }) =>
       closedAtMs === undefined ? Math.max(roundTripMs ?? 0, nowMs - waitingSinceMs) : [],
     );
     return times.length > 0 ? Math.min(...times) : undefined;
@@ -78,9 +80,10 @@ export class PeerProbes {
       ...others.filter(({ brokerId }) => brokerId < localId),
     ];
     const stalled = this.#replicasOfStalled();
-    const lost = new Set(this.lost().map(({ brokerId }) => brokerId));
+    const doubtful = this.#probes.filter(({ waitingSinceMs, closedAtMs }) => (waitingSinceMs ?? closedAtMs) !== undefined);
+    const kept = new Set([...doubtful.map(({ peer }) => peer.brokerId), ring[this.#turn++ % ring.length]?.brokerId]);
     this.#probes = ring
-      .filter(({ brokerId }, position) => position < peersMax || stalled.has(brokerId) || lost.has(brokerId))
+      .filter(({ brokerId }, position) => position < peersMax || stalled.has(brokerId) || kept.has(brokerId))
       .map(
         (peer) =>
           this.#probes.find((probe) => probe.peer.brokerEpoch === peer.brokerEpoch) ?? { peer, isInFlight: false },

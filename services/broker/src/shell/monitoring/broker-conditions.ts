@@ -24,11 +24,12 @@ export interface BrokerParts extends Core {
   readonly subscriptions: { readonly count: number };
 }
 
+const lostMaxMs = 10_000;
 const endingMaxMs = 30_000;
 const openMaxMs = 60_000;
 
 export function watchBroker(conditions: Conditions, parts: BrokerParts): void {
-  const sources = [storageFindings, capacityFindings, transactionFindings, coordinatedBackupFindings, tieringFindings];
+  const sources = [storageFindings, peerFindings, capacityFindings, transactionFindings, coordinatedBackupFindings, tieringFindings];
   for (const source of sources) conditions.watch(() => source(parts));
   conditions.watch(() => parts.watch.findings(conditions.node));
   conditions.watch(() => parts.queues.runners().flatMap((runner) => [...queueFindings(runner, parts.config)]));
@@ -50,6 +51,17 @@ function* storageFindings({
     const topic = watch.image.topicById(topicId as TopicId)?.name;
     if (topic !== undefined) yield logFailed(id, formatTopicPartition(topic, partition), reason);
   }
+}
+
+/** Without a controller leader, a dead peer is not fenced, and is reported too. */
+function peerFindings({ config, probes }: BrokerParts): Finding[] {
+  return probes
+    .lost()
+    .filter(({ ageMs }) => ageMs >= lostMaxMs)
+    .map(({ brokerId, ageMs }) => {
+      const message = `broker ${config.node.id} cannot reach broker ${brokerId}`;
+      return { code: 'BROKER_UNREACHABLE', key: String(brokerId), ageMs, message };
+    });
 }
 
 function capacityFindings({ config, partitions, subscriptions, groups }: BrokerParts): Finding[] {

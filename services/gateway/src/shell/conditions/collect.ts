@@ -16,30 +16,31 @@ type Read = Outcome<ReadConditionsResponse>;
 
 /** An election usually ends within this time. */
 const electionMs = 2_500;
+/** The least time between two reads of a node. */
 const retryMs = 250;
 /** Three reports, and the timeout of one. */
 const silenceMs = 17_000;
+
+/** A collection is shared and short, so nothing cancels it. */
+const never = new AbortController().signal;
 
 const leads = ({ controllerIds }: ReadConditionsResponse): boolean => controllerIds.length > 0;
 
 export class ConditionCollector {
   readonly #options: ReporterOptions & { readonly incarnationId: string };
-  #running: Promise<Condition[]> | undefined;
+  #nextAtMs = 0;
   #next: Promise<Condition[]> | undefined;
 
   constructor(options: ReporterOptions & { readonly incarnationId: string }) {
     this.#options = options;
   }
 
-  /** Callers that arrive during a collection share the next one, so their number does not load the nodes. */
+  /** Callers share the next collection, so their number does not load the nodes, and none gets an older state. */
   collect(): Promise<Condition[]> {
-    if (this.#running === undefined) {
-      this.#running = this.#collect().finally(() => (this.#running = undefined));
-      return this.#running;
-    }
-    this.#next ??= Promise.allSettled([this.#running]).then(() => {
-      this.#next = undefined;
-      return this.collect();
+    const { clock, timers } = this.#options;
+    this.#next ??= pause(timers, Math.max(0, this.#nextAtMs - clock.monotonicMs()), never).then(() => {
+      [this.#next, this.#nextAtMs] = [undefined, clock.monotonicMs() + retryMs];
+      return this.#collect();
     });
     return this.#next;
   }
@@ -83,7 +84,7 @@ export class ConditionCollector {
         transport.unary(method, undefined, nodeTimeoutMs, undefined, { version: apiVersion }),
       );
       if (lacksLeader(reads, leads) && clock.monotonicMs() + retryMs < untilMs) {
-        await pause(timers, retryMs, new AbortController().signal);
+        await pause(timers, retryMs, never);
         continue;
       }
       const members = reads.flatMap(({ response }) => response?.controllerIds ?? []).map((id) => `controller ${id}`);
