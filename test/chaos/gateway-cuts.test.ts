@@ -11,7 +11,9 @@ import { connect as connectWeb } from '@fleetmq/client/web';
 import { startFleetProcesses } from '@fleetmq/shared/runtime/fleet';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { mainOf } from '@fleetmq/testkit';
-import { claimSlot, cutBetween, missingRequirement, PrivateNetwork } from '@fleetmq/testkit/chaos';
+import { claimSlot, missingRequirement } from '@fleetmq/testkit/chaos';
+import { cutBetween } from '../../packages/testkit/src/chaos/links.ts';
+import { PrivateNetwork } from '../../packages/testkit/src/chaos/network.ts';
 
 const skip = await missingRequirement();
 const opened = new AsyncDisposableStack();

@@ -1,3 +1,4 @@
 /** Internal to FleetMQ's own packages. Any release may change or remove these names. */
 export { PullCall } from './shell/messages/pull.ts';
 export { PullMember } from './shell/messages/pull-member.ts';
+export { Reachability } from './shell/routing/reachability.ts';

@@ -53,6 +53,5 @@ export { Sender } from '../producer/sender.ts';
 export { InFlightWindow } from '../producer/window.ts';
 export type { CoordinatorCalls } from '../rpc/coordinator.ts';
 export { checkBody } from '../rpc/errors.ts';
-export { GatewayReach } from '../rpc/gateway-reach.ts';
 export { Metadata } from '../rpc/metadata.ts';
 export { LazyAbortController } from '../rpc/signals.ts';

@@ -4,8 +4,6 @@ export { type FleetChaosOptions, runFleetChaos } from './fleet/run.ts';
 export { formatGroupSummary } from './groups/report.ts';
 export { type GroupChaosOptions, runGroupChaos } from './groups/run.ts';
 export type { Summary } from './judge.ts';
-export { cutBetween } from './links.ts';
-export { PrivateNetwork } from './network.ts';
 export { formatSummary } from './report.ts';
 export { missingRequirement } from './requirements.ts';
 export { type ChaosOptions, runChaos } from './run.ts';

@@ -4,7 +4,6 @@
  */
 export { type ControllerConfig, controllerSchema } from '../config.ts';
 export { applyCommand } from '../domain/apply/apply.ts';
-export { BrokerLinks } from '../domain/broker-links.ts';
 export type { MetadataCommand } from '../domain/commands.ts';
 export { Liveness } from '../domain/liveness.ts';
 export { isRetired } from '../domain/membership.ts';

@@ -1,7 +1,9 @@
 /** Mutants of the rules that demote slow brokers, fence dead ones early and work around cut links. */
 import { IsrProposer } from '@fleetmq/broker/sim';
-import { GatewayReach } from '@fleetmq/client/sim';
-import { BrokerLinks, Liveness, MinInsync, Slowness } from '@fleetmq/controller/sim';
+import { Metadata } from '@fleetmq/client/sim';
+import { BrokerLinks } from '@fleetmq/controller/internal';
+import { Liveness, MinInsync, Slowness } from '@fleetmq/controller/sim';
+import { Reachability } from '@fleetmq/gateway/internal';
 import { trial } from '../../fleet/illness/seed.ts';
 import type { FleetMutant } from '../fleet-mutant.ts';
 import { method, patch, together } from '../mutant.ts';
@@ -169,17 +171,29 @@ export const illnessMutants: readonly FleetMutant[] = [
     apply: () => patch(BrokerLinks.prototype, 'couldCommit', () => () => true),
   },
   {
-    name: 'client-stays-at-cut-gateway',
-    about: 'a client ignores what its gateways cannot reach',
+    name: 'gateway-hides-cut',
+    about: 'a gateway reports every node as reachable',
     caughtBy: 'a client leaves a gateway that cannot reach a leader',
     fixed: trial('cut-gateway'),
-    apply: () => patch(GatewayReach.prototype, 'note', () => () => false),
+    apply: () =>
+      patch(Reachability.prototype, 'check', () => async () => ({
+        unreachableBrokerIds: [],
+        controllersUnreachable: false,
+      })),
   },
   {
     name: 'one-gateway-for-all-leaders',
     about: 'a client uses a single gateway although each misses another leader',
     caughtBy: 'a client reaches each leader through the gateway that can',
     fixed: trial('cut-gateway'),
-    apply: () => patch(GatewayReach.prototype, 'detour', () => () => -1),
+    apply: () =>
+      patch(
+        Metadata.prototype,
+        'route',
+        (real) =>
+          function (this: Metadata, ...args) {
+            return this.viaGateway ? this.anyChannel() : Reflect.apply(real, this, args);
+          },
+      ),
   },
 ];
