@@ -64,7 +64,7 @@ export class HealthWorkload {
     this.#repeat('committing a transaction', () =>
       transactor.transaction((each) => each.send(partitions.map((partition) => ({ topic, partition, value: 'a' })))),
     );
-    const jobs = client.queue(queue, { deliveryTimeoutMs: bounds.timeoutMs });
+    const jobs = client.queue(queue);
     this.#repeat('adding a job', () => jobs.add('a'));
     this.#succeededAtMs.set('running a job', this.#nowMs);
     jobs.work(() => void this.#succeededAtMs.set('running a job', this.#nowMs), { onError: () => undefined });
