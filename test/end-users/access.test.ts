@@ -59,6 +59,7 @@ const harmless = {
   ListQueues: /^\{\}$/,
   ListGroups: /^\{\}$/,
   ListTransactions: /^\{\}$/,
+  ListConditions: /^\{\}$/,
   UpdateQuery: /^INVALID_REQUEST/,
   CloseQuery: /^INVALID_REQUEST/,
   GetJob: /^\{\}$|not a queue/,

@@ -30,8 +30,9 @@ export interface Condition {
 const attemptMinMs = 6_000;
 
 export async function listConditions(calls: AdminCalls, given: CallBounds): Promise<Condition[]> {
-  const { conditions } = await calls.idempotent(checkReadBounds(calls, 'conditions()', given), (channel, call) =>
-    channel.unary(ConditionService.method.listConditions, { clientId: calls.clientId }, call),
+  const { conditions } = await calls.idempotent(
+    checkReadBounds(calls, 'conditions()', given),
+    (channel, call) => channel.unary(ConditionService.method.listConditions, { clientId: calls.clientId }, call),
     attemptMinMs,
   );
   return conditions.map(

@@ -143,15 +143,7 @@ class FleetRun {
 
   constructor({ print, twists = {}, logger = silentLogger, ...options }: FleetRunOptions) {
     const seed = seedOf(options);
-    const isSecured = seed.securityMode === 'secured';
-    this.world = newWorld(seed, {
-      connectionOf: isSecured ? simulatedConnections() : undefined,
-      print,
-      keepaliveMs: seed.keepaliveMs,
-      // The timeout of an upload is longer than a run.
-      breaksOnLoss: seed.backup !== undefined,
-      observe: (seen) => this.#controllerInvariants.observeMessage(seen),
-    });
+    this.world = this.#newWorld(seed, print);
     this.#script = options.script ?? (seed.illnessTrial && illnessScript(seed.illnessTrial));
     const { world } = this;
     const memberHistory = new MemberHistory(world);
@@ -211,7 +203,7 @@ class FleetRun {
     // With transforms, a reset would duplicate the output of the records that are read again.
     const hasResets = seed.resetsOffsets && seed.groupMembers > 0 && !seed.transforms;
     this.#resets = hasResets ? new OffsetResets(world, this.#group, this.#members) : undefined;
-    this.#secured = isSecured ? new SecuredWorkload(world, { ...watchers, reference }) : undefined;
+    this.#secured = seed.securityMode === 'secured' ? new SecuredWorkload(world, { ...watchers, reference }) : undefined;
     const checks = { history: this.#history, ledger: this.#group, invariants: this.#invariants };
     this.#kafka =
       seed.kafkaClients && new KafkaWorkload(world, seed.kafkaClients, { ...watchers, ...checks, reference });
@@ -219,6 +211,17 @@ class FleetRun {
     this.#table = seed.table && new TableWorkload(world, seed.table, { ...targets, ...checks });
     this.#backend = seed.backend && new BackendWorkload(world, seed.backend, this.#invariants, reference);
     this.#health = seed.health && new HealthWorkload(world, seed.health);
+  }
+
+  #newWorld(seed: FleetWorld['seed'], print: FleetRunOptions['print']): FleetWorld {
+    return newWorld(seed, {
+      connectionOf: seed.securityMode === 'secured' ? simulatedConnections() : undefined,
+      print,
+      keepaliveMs: seed.keepaliveMs,
+      // The timeout of an upload is longer than a run.
+      breaksOnLoss: seed.backup !== undefined,
+      observe: (seen) => this.#controllerInvariants.observeMessage(seen),
+    });
   }
 
   get #hasGroup(): boolean {
@@ -230,7 +233,15 @@ class FleetRun {
     const watchers = this.#programs.length > 0 ? [this.#programWatcher] : [];
     const clients = [...this.#producers, ...this.#consumers, ...this.#transactors, ...this.#members, ...this.#programs];
     const others = [this.#remade, this.#keyedCaller, this.#lateTopic, this.#resets];
-    const scenarios = [this.#secured, this.#kafka, this.#queue, this.#table, this.#tiering, this.#backend, this.#health];
+    const scenarios = [
+      this.#secured,
+      this.#kafka,
+      this.#queue,
+      this.#table,
+      this.#tiering,
+      this.#backend,
+      this.#health,
+    ];
     return [...clients, ...auditors, ...watchers, ...others, ...scenarios].filter((each) => each !== undefined);
   }
 

@@ -121,7 +121,10 @@ export class HealthWorkload {
         return world.fail('liveness', 'the conditions can always be read', error.message);
       }
       // An activity may have resumed while the conditions were being read.
-      this.#judge(this.#latest, this.#stalled().filter((activity) => stalled.includes(activity)));
+      this.#judge(
+        this.#latest,
+        this.#stalled().filter((activity) => stalled.includes(activity)),
+      );
     }
   }
 

@@ -54,9 +54,11 @@ export class PeerProbes {
   /** The shortest round trip. One slow peer does not lengthen it, but a slow link of this broker's own does. */
   get roundTripMs(): number | undefined {
     const nowMs = this.#options.clock.monotonicMs();
-    const times = this.#probes.slice(0, peersMax).flatMap(({ roundTripMs, waitingSinceMs = nowMs, closedAtMs }) =>
-      closedAtMs === undefined ? Math.max(roundTripMs ?? 0, nowMs - waitingSinceMs) : [],
-    );
+    const times = this.#probes
+      .slice(0, peersMax)
+      .flatMap(({ roundTripMs, waitingSinceMs = nowMs, closedAtMs }) =>
+        closedAtMs === undefined ? Math.max(roundTripMs ?? 0, nowMs - waitingSinceMs) : [],
+      );
     return times.length > 0 ? Math.min(...times) : undefined;
   }
 
@@ -80,7 +82,9 @@ export class PeerProbes {
       ...others.filter(({ brokerId }) => brokerId < localId),
     ];
     const stalled = this.#replicasOfStalled();
-    const doubtful = this.#probes.filter(({ waitingSinceMs, closedAtMs }) => (waitingSinceMs ?? closedAtMs) !== undefined);
+    const doubtful = this.#probes.filter(
+      ({ waitingSinceMs, closedAtMs }) => (waitingSinceMs ?? closedAtMs) !== undefined,
+    );
     const kept = new Set([...doubtful.map(({ peer }) => peer.brokerId), ring[this.#turn++ % ring.length]?.brokerId]);
     this.#probes = ring
       .filter(({ brokerId }, position) => position < peersMax || stalled.has(brokerId) || kept.has(brokerId))

@@ -29,7 +29,14 @@ const endingMaxMs = 30_000;
 const openMaxMs = 60_000;
 
 export function watchBroker(conditions: Conditions, parts: BrokerParts): void {
-  const sources = [storageFindings, peerFindings, capacityFindings, transactionFindings, coordinatedBackupFindings, tieringFindings];
+  const sources = [
+    storageFindings,
+    peerFindings,
+    capacityFindings,
+    transactionFindings,
+    coordinatedBackupFindings,
+    tieringFindings,
+  ];
   for (const source of sources) conditions.watch(() => source(parts));
   conditions.watch(() => parts.watch.findings(conditions.node));
   conditions.watch(() => parts.queues.runners().flatMap((runner) => [...queueFindings(runner, parts.config)]));
