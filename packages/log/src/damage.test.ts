@@ -169,8 +169,11 @@ test('an intact frame at the wrong position is detected by recovery and by reads
   const frames = splitFrames(disk.peek(path)!, tableChecksum);
   const moved = disk.clone();
   moved.put(path, Uint8Array.from([...frames[0]!, ...frames[0]!, ...frames.slice(2).flatMap((frame) => [...frame])]));
-  const found = await opened(moved);
-  assert.equal('code' in found ? found.code : '', 'CORRUPT_LOG');
+  const found = await openTestLog(moved, config);
+  assert.deepEqual(
+    found.damaged.map(({ startOffset, endOffset }) => [startOffset, endOffset]),
+    [[1, 3]],
+  );
 
   const live = disk.clone();
   const log = await openTestLog(live);

@@ -25,7 +25,7 @@ const nameDigits = 20;
 const version = 1;
 const crcBytes = 4;
 
-export type FileKind = 'log' | 'index' | 'producers' | 'cleaned';
+export type FileKind = 'log' | 'index' | 'producers' | 'cleaned' | 'repaired';
 
 /** `00000000000000000042.log` */
 export function fileName(offset: number, kind: FileKind): string {
@@ -87,7 +87,16 @@ export function isOutOfRoom(error: DomainError): boolean {
   return error.code === 'DISK_FULL' || error.code === 'LIMIT_EXCEEDED';
 }
 
-/** Creates a CORRUPT_LOG error that names the file and the byte position at which its content becomes invalid. */
+/** A CORRUPT_LOG error that names the file and the byte position at which its content becomes invalid. */
+export class CorruptFileError extends DomainError {
+  readonly position: number;
+
+  constructor(path: string, position: number, what: string) {
+    super('CORRUPT_LOG', `${path} at byte ${position}: ${what}`);
+    this.position = position;
+  }
+}
+
 export function corruptLog(path: string, position: number, what: string): DomainError {
-  return new DomainError('CORRUPT_LOG', `${path} at byte ${position}: ${what}`);
+  return new CorruptFileError(path, position, what);
 }

@@ -17,6 +17,8 @@ import {
 } from '@fleetmq/record';
 import { type BufferPool, DomainError, type LeaderEpoch, type Lease, type Offset, toOffset } from '@fleetmq/shared';
 import { type LogConfig, logConfig } from './config.ts';
+import type { Damage, OffsetRange } from './damage/damage.ts';
+import { type RepairRequest, replacementFrom } from './damage/repair.ts';
 import type { EpochEnd, EpochEntry } from './epochs.ts';
 import { takeFrames } from './follower.ts';
 import type {
@@ -102,6 +104,11 @@ export class Log implements PartitionLog {
 
   get failure(): DomainError | undefined {
     return this.#state.failure;
+  }
+
+  get damaged(): readonly Damage[] {
+    const { parts, start } = this.#state;
+    return parts.segments.damaged.filter(({ endOffset }) => endOffset > start);
   }
 
   get config(): LogConfig {
@@ -311,6 +318,14 @@ export class Log implements PartitionLog {
 
   compact(request: CompactionRequest): Promise<CompactionReport> {
     return this.#upkeep.compact(request);
+  }
+
+  replacementFrom(range: OffsetRange, copy: Uint8Array): Uint8Array | undefined {
+    return replacementFrom(this.#state.parts, range, copy);
+  }
+
+  repair(request: RepairRequest): Promise<string> {
+    return this.#upkeep.repair(request);
   }
 
   configure(settings: Partial<LogConfig>): void {

@@ -1,8 +1,8 @@
 /**
  * Opens or creates a partition's log. It loads the checkpoint, segments, epochs and producers in that order, and
  * verifies each before trusting it (docs/internals/storage-format.md). When it resolves, everything that the log
- * reports is durable. When it rejects with CORRUPT_LOG, nothing has been truncated, and the replica must be rebuilt
- * from another one.
+ * reports is durable. Corrupt frames do not keep it from opening, and `damaged` lists those that it met. When it
+ * rejects with CORRUPT_LOG, nothing has been truncated, and the replica must be rebuilt from another one.
  */
 import { type LeaderEpoch, type Offset, toOffset } from '@fleetmq/shared';
 import { Bookkeeper } from './bookkeeper.ts';
@@ -25,8 +25,8 @@ import { Gate } from './gate.ts';
 import { Log } from './log.ts';
 import { OpenSegments } from './open-segments.ts';
 import type { LogOptions, PartitionLog } from './partition-log.ts';
-import { replayProducers } from './producers/producer-replay.ts';
-import { decodeProducers, noteFrame, ProducerMemory } from './producers/producer-snapshot.ts';
+import { producerVisitor, replayProducers } from './producers/producer-replay.ts';
+import { decodeProducers, ProducerMemory } from './producers/producer-snapshot.ts';
 import { type DurableSegments, missingCheckpoint, openDurable, readTail } from './recover.ts';
 import type { LogFolder } from './segment.ts';
 import { Segments } from './segments.ts';
@@ -47,11 +47,12 @@ export async function openLog(options: LogOptions): Promise<PartitionLog> {
     timers: options.timers,
     isClosed: false,
     durableWrites: config.flushPolicy === 'fsync',
+    onDamage: options.onDamage,
   };
   const stored = await readOrMakeCheckpoint(folder, options);
   await finishSwap(folder, await folder.disk.list(folder.path));
   const names = await folder.disk.list(folder.path);
-  const durable = await openDurable(folder, stored, names);
+  const durable = await openDurable(folder, stored, names, config.indexIntervalBytes);
   const held = options.openSegments ?? new OpenSegments(openSegmentsOfOneLog);
   const segments = new Segments(folder, config, durable.segments, held);
   try {
@@ -77,6 +78,7 @@ async function openState(options: LogOptions, config: LogConfig, found: FoundFil
   const producers = new ProducerMemory(config);
   await replayProducers({ segments, snapshots }, producers, stored.recovery.offset);
   const { indexIntervalBytes, maxWriteBytes } = config;
+  const { visit, skip } = producerVisitor(producers, folder.checksum);
   const tail = await readTail({
     segments,
     above,
@@ -85,8 +87,9 @@ async function openState(options: LogOptions, config: LogConfig, found: FoundFil
     maxWriteBytes,
     visit(cursor) {
       epochs.note(cursor.trailer.leaderEpoch as LeaderEpoch, toOffset(cursor.trailer.baseOffset));
-      noteFrame(producers, cursor, folder.checksum);
+      visit(cursor);
     },
+    skip,
   });
   epochs.trimTo(stored.startOffset);
   // The untrusted tail has been durably removed. Clear `failed`, so that the next restart trusts new writes.
@@ -174,8 +177,9 @@ async function loadEpochs(segments: Segments, { recovery }: Checkpoint): Promise
   epochs.dirty = below.length !== stored?.length;
   const first = segments.list[0]?.baseOffset ?? recovery.offset;
   if (below.length > 0 || first >= recovery.offset) return epochs;
-  await segments.scan(first, recovery.offset, ({ trailer }) => {
-    epochs.note(trailer.leaderEpoch as LeaderEpoch, toOffset(trailer.baseOffset));
+  await segments.scan(first, recovery.offset, {
+    visit: ({ trailer }) => epochs.note(trailer.leaderEpoch as LeaderEpoch, toOffset(trailer.baseOffset)),
+    skip: () => undefined,
   });
   return epochs;
 }

@@ -5,6 +5,8 @@
 import type { Codecs, EndOfTransaction, ValidatedBatch } from '@fleetmq/record';
 import type { BufferPool, Checksum, Disk, DomainError, LeaderEpoch, Lease, Offset, Timers } from '@fleetmq/shared';
 import type { LogConfig } from './config.ts';
+import type { Damage, OffsetRange } from './damage/damage.ts';
+import type { RepairRequest } from './damage/repair.ts';
 import type { EpochEnd, EpochEntry } from './epochs.ts';
 import type { OpenSegments } from './open-segments.ts';
 import type { ProducedBatch, ProducerState, SequenceCheck } from './producers/producers.ts';
@@ -42,6 +44,8 @@ export interface LogOptions {
   readonly tailMemory?: TailMemory | undefined;
   /** Called once per group commit, with the new durable end. It must not throw. */
   readonly onDurable?: (end: Offset) => void;
+  /** Called when `damaged` may have grown. Check that once the log is open, too. It must not throw. */
+  readonly onDamage?: () => void;
   /** Called once, when the log permanently stops accepting writes (P21). It must not throw. */
   readonly onFailure?: (error: DomainError) => void;
   /**
@@ -118,6 +122,8 @@ export interface PartitionLog {
   readonly pendingBytes: number;
   /** The error that made the log stop accepting writes. Durable records can still be read. */
   readonly failure: DomainError | undefined;
+  /** The corruption found since the log was opened, in order. The other frames can be read, and appends continue. */
+  readonly damaged: readonly Damage[];
   readonly config: LogConfig;
   /** What recovery found when the log was opened. */
   readonly recovery: RecoveryReport;
@@ -160,8 +166,8 @@ export interface PartitionLog {
    * less than is available. It is empty if `from == upTo`. Frames that are not yet durable are served from memory if
    * `upTo` allows, so that a leader can replicate while its own sync is running.
    *
-   * Rejects with OFFSET_OUT_OF_RANGE (below the start or past the end), CORRUPT_LOG, LIMIT_EXCEEDED (too many open
-   * files) or STORAGE_FAILED (a disk read failed).
+   * Rejects with OFFSET_OUT_OF_RANGE (below the start or past the end), LIMIT_EXCEEDED (too many open files),
+   * STORAGE_FAILED (a disk read failed) or CORRUPT_LOG, which is a DamagedRangeError if the offsets are known.
    */
   read(request: ReadRequest): Promise<ReadAnswer>;
   /**
@@ -243,6 +249,19 @@ export interface PartitionLog {
    * compacted file), STORAGE_FAILED or SHUTTING_DOWN. None of these loses a record that the log must keep.
    */
   compact(request: CompactionRequest): Promise<CompactionReport>;
+  /**
+   * Returns the frames that can replace one of the `damaged` ranges, given another copy's frames from its start on.
+   * Returns undefined if that copy is incomplete or corrupt, has diverged, or has records that were compacted away here.
+   * Throws NOT_AVAILABLE unless the range is in `damaged`.
+   */
+  replacementFrom(range: OffsetRange, copy: Uint8Array): Uint8Array | undefined;
+  /**
+   * Durably replaces one of the `damaged` ranges, by copying its segment, and resolves with the path of the file that
+   * keeps the corrupt bytes. Appends and reads continue meanwhile. Rejects with NOT_AVAILABLE (the range is not in
+   * `damaged`), CORRUPT_BATCH (`replacementFrom` refuses the frames), DISK_FULL, LIMIT_EXCEEDED, STORAGE_FAILED or
+   * SHUTTING_DOWN.
+   */
+  repair(request: RepairRequest): Promise<string>;
   /** Applies new settings. If it throws INVALID_CONFIG, the old settings remain. */
   configure(settings: Partial<LogConfig>): void;
   /** Resolves once everything that was appended before the call is durable. */

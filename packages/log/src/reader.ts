@@ -44,8 +44,8 @@ export interface ReadMeans {
 }
 
 /**
- * Reads frames from `segment`, which must contain `from`. The result ends before a corrupt frame. Throws CORRUPT_LOG if
- * it meets one before it has any frame to return.
+ * Reads frames from `segment`, which must contain `from`. The result ends before a corrupt frame. Throws a
+ * DamagedRangeError if `from` is in one.
  */
 export function readSegment(
   segments: Segments,
@@ -77,7 +77,7 @@ async function readFrames(source: Source, request: ReadRequest): Promise<ReadAns
     const lease = source.buffers?.take(wanted);
     const bytes = await source.file.read(place.position, wanted, lease?.bytes);
     const collected = collect(bytes, place, source, request);
-    const isWhole = typeof collected !== 'number';
+    const isWhole = 'bytes' in collected;
     if (request.mustFit && !(isWhole && collected.bytes.length <= request.maxBytes)) {
       lease?.release();
       return emptyAnswer(request.from);
@@ -85,14 +85,25 @@ async function readFrames(source: Source, request: ReadRequest): Promise<ReadAns
     if (isWhole) return { ...collected, lease };
     lease?.release();
     const available = source.segment.size - place.position;
-    if (wanted >= available || collected > available)
-      throw corruptLog(source.segment.path, place.position, 'incomplete frame');
-    wanted = Math.min(available, Math.max(collected, wanted * 2));
+    if (wanted >= available || collected.end > available)
+      throw corruptLog(source.segment.path, place.position + collected.start, 'incomplete frame');
+    wanted = Math.min(available, Math.max(collected.end, wanted * 2));
   }
 }
 
-/** Returns the result or, if `bytes` does not contain the whole first frame, the number of bytes to read instead. */
-function collect(bytes: Uint8Array, place: FramePosition, source: Source, request: ReadRequest): ReadAnswer | number {
+/** Where a frame that was not read in full starts, and up to where to read instead. */
+interface Unfinished {
+  readonly start: number;
+  readonly end: number;
+}
+
+/** Returns the result, unless `bytes` does not contain the whole first frame. */
+function collect(
+  bytes: Uint8Array,
+  place: FramePosition,
+  source: Source,
+  request: ReadRequest,
+): ReadAnswer | Unfinished {
   const cursor = new FrameCursor(bytes);
   const { trailer } = cursor;
   let expected = place.offset;
@@ -105,11 +116,12 @@ function collect(bytes: Uint8Array, place: FramePosition, source: Source, reques
     if (status === 'end' || status === 'partial') {
       if (start >= 0) break;
       // No frame has been found yet, so read more, up to the end of the partial frame if its length is known.
-      return status === 'partial' ? cursor.end : bytes.length;
+      return { start: cursor.position, end: status === 'partial' ? cursor.end : bytes.length };
     }
     if (status === 'bad' || !cursor.hasValidChecksum(source.checksum) || trailer.baseOffset !== expected) {
       if (start >= 0) break;
-      throw corruptLog(source.segment.path, place.position + cursor.position, `no frame at offset ${expected}`);
+      const position = place.position + (status === 'bad' ? cursor.position : cursor.start);
+      throw corruptLog(source.segment.path, position, `no frame at offset ${expected}`);
     }
     expected = trailer.endOffset;
     if (expected <= request.from) continue;

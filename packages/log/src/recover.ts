@@ -1,19 +1,20 @@
 /**
  * Recovers the segments from a log's directory (docs/internals/storage-format.md, "Recovery"). It truncates a torn tail
- * and removes leftover files. If it finds corruption, it changes nothing and fails with a CORRUPT_LOG that names the
- * file and byte.
+ * and removes leftover files. It notes corrupt frames and continues after them. If files or their ends are missing, it
+ * changes nothing and fails with a CORRUPT_LOG that names the file and byte.
  *
  * It never truncates below the recovery point, because of a failed read, or in any segment but the last.
  */
-import { type FrameCursor, readTrailer, trailerBytes } from '@fleetmq/record';
-import { type DiskFile, isDomainError, type Offset, toOffset } from '@fleetmq/shared';
+import { FrameCursor, frameBytesMin, Trailer, trailerBytes } from '@fleetmq/record';
+import { type DiskFile, type Offset, toOffset } from '@fleetmq/shared';
 import type { Checkpoint } from './checkpoint.ts';
+import { type Damage, formerFrame, locateDamage } from './damage/damage.ts';
 import { checkpointName, corruptLog, fileName, offsetsOfKind } from './files.ts';
-import { indexedFrame, scanFrames } from './scan.ts';
+import { indexedFrame, type ScanEnd, scanFrames } from './scan.ts';
 import { type LogFolder, Segment, syncOrFail } from './segment.ts';
-import type { Segments } from './segments.ts';
+import type { HeaderVisitor, Segments } from './segments.ts';
 import { SparseIndex } from './sparse-index.ts';
-import { isTornTail } from './tail.ts';
+import { isLostSectorAt, isTornTail } from './tail.ts';
 
 const copyBytes = 1024 * 1024;
 
@@ -30,6 +31,7 @@ export async function openDurable(
   folder: LogFolder,
   checkpoint: Checkpoint,
   names: readonly string[],
+  intervalBytes: number,
 ): Promise<DurableSegments> {
   const bases = await removeLeftovers(folder, checkpoint, names);
   const { recovery } = checkpoint;
@@ -43,21 +45,20 @@ export async function openDurable(
   }
   const segments: Segment[] = [];
   for (let i = 0; i < recoveryIndex; i++) {
-    segments.push(await openSealed(folder, bases[i] as Offset, bases[i + 1] as Offset));
+    segments.push(await openSealed(folder, bases[i] as Offset, bases[i + 1] as Offset, intervalBytes));
   }
-  segments.push(await openToPoint(folder, checkpoint));
+  segments.push(await openToPoint(folder, checkpoint, intervalBytes));
   return { segments, above: bases.slice(recoveryIndex + 1) };
 }
 
-export interface TailOptions extends Pick<DurableSegments, 'above'> {
+/** The visitor receives everything above the recovery point, in order. */
+export interface TailOptions extends Pick<DurableSegments, 'above'>, HeaderVisitor {
   /** The segments from `openDurable`, which are extended with the tail's frames. */
   readonly segments: Segments;
   readonly checkpoint: Checkpoint;
   readonly indexIntervalBytes: number;
   /** The maximum size of one write, unless it was a single frame. */
   readonly maxWriteBytes: number;
-  /** Receives each valid frame above the recovery point, in order. The cursor is valid only during the call. */
-  readonly visit: (cursor: FrameCursor) => void;
 }
 
 export interface TailEnd {
@@ -122,33 +123,51 @@ async function removeLeftovers(folder: LogFolder, checkpoint: Checkpoint, names:
 /**
  * Opens a segment below the recovery point. It checks only that the last trailer ends where the next segment starts.
  */
-async function openSealed(folder: LogFolder, baseOffset: Offset, nextBase: Offset): Promise<Segment> {
+async function openSealed(
+  folder: LogFolder,
+  baseOffset: Offset,
+  nextBase: Offset,
+  intervalBytes: number,
+): Promise<Segment> {
   const segment = new Segment(folder, { baseOffset, size: 0, endOffset: nextBase });
   try {
     segment.size = await (await segment.file()).size();
-    await checkEnd(segment, segment.size, nextBase);
+    await checkEnd(segment, folder, intervalBytes);
     return segment;
   } finally {
     await segment.close();
   }
 }
 
-/** Checks that the frame that ends at byte `position` has the end offset `endOffset`. */
-async function checkEnd(segment: Segment, position: number, endOffset: Offset): Promise<void> {
-  const at = Math.max(0, position - trailerBytes);
-  const bytes = await (await segment.file()).read(at, position - at);
-  try {
-    const found = readTrailer(bytes).endOffset;
-    if (found === endOffset) return;
-    throw corruptLog(segment.path, at, `the frame ends at offset ${found}, expected ${endOffset}`);
-  } catch (error) {
-    if (!isDomainError(error) || error.code !== 'CORRUPT_BATCH') throw error;
-    throw corruptLog(segment.path, at, `expected a frame that ends here, at offset ${endOffset}`);
-  }
+/** Checks that the segment's last frame ends at its end offset, or else that this frame is there but corrupt. */
+async function checkEnd(segment: Segment, folder: LogFolder, intervalBytes: number): Promise<void> {
+  const { size, endOffset } = segment;
+  const at = Math.max(0, size - trailerBytes);
+  const bytes = await (await segment.file()).read(at, size - at);
+  const trailer = new Trailer();
+  const found = trailer.read(bytes, bytes.length) ? trailer.endOffset : undefined;
+  if (found === endOffset) return;
+  await segment.rebuildIndex(intervalBytes);
+  const last = segment.damaged.at(-1);
+  const isCorrupt = last?.endPosition === size && last.endOffset === endOffset;
+  if (isCorrupt && !(await isCutShort(await segment.file(), last, folder))) return;
+  const what =
+    found === undefined
+      ? `expected a frame that ends here, at offset ${endOffset}`
+      : `the frame ends at offset ${found}, expected ${endOffset}`;
+  throw corruptLog(segment.path, at, what);
+}
+
+/** Whether the corrupt bytes at the end of a file are only the start of a frame, so that the rest of the file is missing. */
+async function isCutShort(file: DiskFile, damage: Damage, { checksum }: LogFolder): Promise<boolean> {
+  const cursor = new FrameCursor(await file.read(damage.position, frameBytesMin));
+  const length = damage.endPosition - damage.position;
+  const isPartial = cursor.next() === 'partial' && (cursor.end === 0 || cursor.end > length);
+  return isPartial && (await formerFrame(file, damage, checksum)) === undefined;
 }
 
 /** Opens the segment that contains the recovery point, up to that point. */
-async function openToPoint(folder: LogFolder, { recovery }: Checkpoint): Promise<Segment> {
+async function openToPoint(folder: LogFolder, { recovery }: Checkpoint, intervalBytes: number): Promise<Segment> {
   const { segment: baseOffset, position, offset } = recovery;
   const segment = new Segment(folder, { baseOffset, size: position, endOffset: offset });
   try {
@@ -156,7 +175,7 @@ async function openToPoint(folder: LogFolder, { recovery }: Checkpoint): Promise
     if (size < position) {
       throw corruptLog(segment.path, size, `the file ends here, but was durable up to byte ${position}`);
     }
-    if (position > 0) await checkEnd(segment, position, offset);
+    if (position > 0) await checkEnd(segment, folder, intervalBytes);
     return segment;
   } catch (error) {
     await segment.close();
@@ -172,13 +191,13 @@ function emptySegment(folder: LogFolder, baseOffset: Offset): Segment {
 }
 
 /**
- * Scans a segment from its current end, and extends it and its index with the valid frames. `nextBase` is undefined for
- * the last segment.
+ * Scans a segment from its current end, and extends it and its index with the frames that it finds. `nextBase` is
+ * undefined for the last segment.
  */
 async function readOn(
   segment: Segment,
   nextBase: Offset | undefined,
-  { segments: { folder }, checkpoint: { clean, failed }, indexIntervalBytes, maxWriteBytes, visit }: TailOptions,
+  { segments: { folder }, checkpoint: { clean, failed }, indexIntervalBytes, maxWriteBytes, visit, skip }: TailOptions,
 ): Promise<Omit<TailEnd, 'endOffset'>> {
   const file = await segment.file();
   const size = await file.size();
@@ -186,21 +205,32 @@ async function readOn(
   const end = failed ? position : size;
   const index = await segment.loadIndex(indexIntervalBytes);
   let lastFrame = position;
-  const scanned = await scanFrames(file, { position, end, offset }, folder.checksum, (cursor, start) => {
-    lastFrame = start;
-    index.note(indexedFrame(cursor), indexIntervalBytes);
-    visit(cursor);
-    return true;
-  });
-  if (nextBase !== undefined && (scanned.fault !== undefined || scanned.offset !== nextBase)) {
-    const what = scanned.fault ?? `the segment ends at offset ${scanned.offset}, but the next starts at ${nextBase}`;
-    throw corruptLog(segment.path, scanned.position, what);
+  const scanFrom = (from: Pick<ScanEnd, 'position' | 'offset' | 'leaderEpoch'>): Promise<ScanEnd> =>
+    scanFrames(file, { ...from, end }, folder.checksum, (cursor, start) => {
+      lastFrame = start;
+      index.note(indexedFrame(cursor), indexIntervalBytes);
+      visit(cursor);
+      return true;
+    });
+  let scanned = await scanFrom({ position, offset, leaderEpoch: 0 });
+  while (scanned.fault !== undefined) {
+    const fileEnd = { path: segment.path, position: end, offset: nextBase ?? Number.POSITIVE_INFINITY };
+    const damage = await locateDamage(file, scanned, fileEnd, folder.checksum);
+    const former = await formerFrame(file, damage, folder.checksum);
+    if (nextBase === undefined && (await isTorn(file, { ...scanned, end }, former, folder))) break;
+    const hasOffsets = damage.endOffset > damage.startOffset && Number.isFinite(damage.endOffset);
+    if (!hasOffsets || (damage.endPosition === end && (await isCutShort(file, damage, folder))))
+      throw corruptLog(segment.path, scanned.position, scanned.fault);
+    if (former === undefined) skip(damage);
+    else visit(former);
+    segment.damaged = [...segment.damaged, damage];
+    folder.hasHadDamage = true;
+    index.skip(damage.endOffset, damage.endPosition);
+    scanned = await scanFrom({ ...scanned, position: damage.endPosition, offset: damage.endOffset });
   }
-  if (scanned.fault !== undefined) {
-    const tail = await file.read(scanned.position, end - scanned.position);
-    if (!isTornTail(tail, scanned, folder.checksum)) {
-      throw corruptLog(segment.path, scanned.position, `${scanned.fault}, followed by intact frames`);
-    }
+  if (nextBase !== undefined && scanned.offset !== nextBase) {
+    const what = `the segment ends at offset ${scanned.offset}, but the next starts at ${nextBase}`;
+    throw corruptLog(segment.path, scanned.position, what);
   }
   segment.size = scanned.position;
   segment.endOffset = toOffset(scanned.offset);
@@ -212,6 +242,19 @@ async function readOn(
     await segment.sync();
   }
   return { cutBytes: size - scanned.position, scannedBytes: scanned.position - position };
+}
+
+/** `former` is the first bad frame without its flipped bit. No incomplete write flips a bit, unless it lost a sector. */
+async function isTorn(
+  file: DiskFile,
+  stop: ScanEnd & { readonly end: number },
+  former: FrameCursor | undefined,
+  { checksum }: LogFolder,
+): Promise<boolean> {
+  const tail = await file.read(stop.position, stop.end - stop.position);
+  const flipped = former?.bytes.findIndex((byte, at) => byte !== tail[at]);
+  if (flipped !== undefined && !isLostSectorAt(tail, stop.position, flipped)) return false;
+  return isTornTail(tail, stop, checksum);
 }
 
 /**

@@ -1,9 +1,12 @@
 /** Computes the ages of a log's segments, for retention. */
 import { isDomainError } from '@fleetmq/shared';
+import { DamagedRangeError } from './damage/damage.ts';
 import { isOutOfRoom } from './files.ts';
 import type { SegmentAge, SegmentTimes } from './retention.ts';
 import type { Segment } from './segment.ts';
 import type { Segments } from './segments.ts';
+
+const unknownTimes: SegmentTimes = { maxTimeMs: Number.POSITIVE_INFINITY, lastAppendMs: Number.POSITIVE_INFINITY };
 
 /** Returns the ages, oldest segment first. */
 export function agesOf(segments: Segments): readonly (SegmentAge & { readonly baseOffset: number })[] {
@@ -16,18 +19,22 @@ export function agesOf(segments: Segments): readonly (SegmentAge & { readonly ba
 }
 
 /**
- * An unreadable segment takes the last append time of the next one, since it cannot be newer than that. Otherwise it
- * would block the deletion of every segment after it.
+ * A segment whose end is unreadable takes the last append time of the next one, since it cannot be newer than that.
+ * Otherwise it would block the deletion of every segment after it.
  */
 async function timesOf(segments: Segments, segment: Segment): Promise<SegmentTimes> {
   if (segment.times !== undefined) return segment.times;
   const isSealed = segment !== segments.active;
   try {
     const times = await segments.with(segment, async (_, { maxTimeMs, lastAppendMs }) => ({ maxTimeMs, lastAppendMs }));
+    const last = segment.damaged.at(-1);
+    if (last?.endPosition === segment.size) throw new DamagedRangeError(last);
     if (isSealed) segment.times = times;
     return times;
   } catch (error) {
     const next = segments.list[segments.list.indexOf(segment) + 1];
+    // The active segment is kept until later records show its age.
+    if (next === undefined && error instanceof DamagedRangeError) return unknownTimes;
     if (next === undefined || !isDomainError(error) || isOutOfRoom(error)) throw error;
     const { lastAppendMs } = await timesOf(segments, next);
     return { maxTimeMs: lastAppendMs, lastAppendMs };

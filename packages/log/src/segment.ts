@@ -12,9 +12,10 @@ import {
   type Offset,
   type Timers,
 } from '@fleetmq/shared';
+import { type Damage, locateDamage } from './damage/damage.ts';
 import { corruptLog, fileName } from './files.ts';
 import type { SegmentTimes } from './retention.ts';
-import { indexedFrame, scanFrames } from './scan.ts';
+import { indexedFrame, type ScanEnd, scanFrames } from './scan.ts';
 import { SparseIndex } from './sparse-index.ts';
 
 /** How long `mustFinish` waits before retrying when too many files are open. */
@@ -31,6 +32,10 @@ export interface LogFolder {
   isClosed: boolean;
   /** Whether files opened from now on make each write durable by itself, if the disk supports that. */
   durableWrites: boolean;
+  /** Set once corruption is found, so that an intact log need not look through its segments for any. */
+  hasHadDamage?: boolean;
+  /** Called when corruption is found in a segment. */
+  readonly onDamage?: (() => void) | undefined;
 }
 
 export interface SegmentExtent {
@@ -49,6 +54,8 @@ export class Segment {
   index: SparseIndex | undefined;
   /** Whether this process built the index from the frames, in which case a failed lookup is not the index's fault. */
   indexIsProven = false;
+  /** The corruption that this process has found, in order. */
+  damaged: readonly Damage[] = [];
   /** Whether the in-memory index covers more than its file does, or has no file. */
   indexIsUnsaved = false;
   /**
@@ -65,6 +72,7 @@ export class Segment {
   isRemoved = false;
   readonly #folder: LogFolder;
   #file: Promise<DiskFile> | undefined;
+  #rebuilding: Promise<SparseIndex> | undefined;
 
   constructor(folder: LogFolder, extent: SegmentExtent) {
     this.#folder = folder;
@@ -110,9 +118,7 @@ export class Segment {
     await (await file)?.close();
   }
 
-  /**
-   * Returns the index from memory or from its file, or rebuilds it. Throws CORRUPT_LOG if a rebuild finds a bad frame.
-   */
+  /** Returns the index from memory or from its file, or rebuilds it. */
   async loadIndex(intervalBytes: number): Promise<SparseIndex> {
     if (this.index !== undefined) return this.index;
     const { disk, checksum } = this.#folder;
@@ -137,31 +143,53 @@ export class Segment {
   }
 
   /**
-   * Rebuilds the index from the frames. At the first bad frame, it throws CORRUPT_LOG and keeps the old index, which is
-   * then known not to be at fault.
+   * Rebuilds the index from the frames, which also finds all the corruption in the segment. Concurrent calls share one
+   * scan. Throws CORRUPT_LOG if some corrupt bytes cannot be attributed to any offset.
    */
-  async rebuildIndex(intervalBytes: number): Promise<SparseIndex> {
+  rebuildIndex(intervalBytes: number): Promise<SparseIndex> {
+    this.#rebuilding ??= this.#rebuild(intervalBytes).finally(() => {
+      this.#rebuilding = undefined;
+    });
+    return this.#rebuilding;
+  }
+
+  async #rebuild(intervalBytes: number): Promise<SparseIndex> {
     const index = new SparseIndex(this.baseOffset);
-    try {
-      // The writer adds new frames to the old index in the meantime, so repeat until this one has caught up.
-      do await this.extendIndex(index, this.size, intervalBytes);
-      while (index.coveredPosition < this.size);
-      this.index = index;
-      return index;
-    } finally {
-      this.indexIsProven = true;
+    const damaged: Damage[] = [];
+    // The writer adds new frames to the old index in the meantime, so repeat until this one has caught up.
+    while (index.coveredPosition < this.size) {
+      const end = { path: this.path, position: this.size, offset: this.endOffset };
+      const scanned = await this.#scanInto(index, end.position, intervalBytes);
+      if (scanned.fault === undefined) continue;
+      const damage = await locateDamage(await this.file(), scanned, end, this.#folder.checksum);
+      if (damage.endOffset <= damage.startOffset) throw corruptLog(this.path, scanned.position, scanned.fault);
+      damaged.push(damage);
+      index.skip(damage.endOffset, damage.endPosition);
     }
+    this.index = index;
+    this.indexIsProven = true;
+    this.damaged = damaged;
+    if (damaged.length > 0) {
+      this.#folder.hasHadDamage = true;
+      this.#folder.onDamage?.();
+    }
+    return index;
   }
 
   /** Adds the frames between the end of `index` and byte `end`. Throws CORRUPT_LOG at a bad frame. */
   async extendIndex(index: SparseIndex, end: number, intervalBytes: number): Promise<void> {
+    const scanned = await this.#scanInto(index, end, intervalBytes);
+    if (scanned.fault !== undefined) throw corruptLog(this.path, scanned.position, scanned.fault);
+  }
+
+  async #scanInto(index: SparseIndex, end: number, intervalBytes: number): Promise<ScanEnd> {
     const range = { position: index.coveredPosition, end, offset: index.coveredOffset };
     const scanned = await scanFrames(await this.file(), range, this.#folder.checksum, (cursor) => {
       index.note(indexedFrame(cursor), intervalBytes);
       return true;
     });
-    if (scanned.fault !== undefined) throw corruptLog(this.path, scanned.position, scanned.fault);
-    this.indexIsUnsaved ||= range.position < end;
+    this.indexIsUnsaved ||= scanned.fault === undefined && range.position < end;
+    return scanned;
   }
 
   async #open(mode: 'read-write' | 'create'): Promise<DiskFile> {

@@ -6,13 +6,20 @@
  * anything in the new segment counts as durable.
  */
 import type { FrameCursor } from '@fleetmq/record';
-import { assert, type DiskFile, isDomainError, type Offset } from '@fleetmq/shared';
+import { assert, type DiskFile, type Offset } from '@fleetmq/shared';
 import type { LogConfig } from './config.ts';
-import { corruptLog } from './files.ts';
+import { type Damage, DamagedRangeError, formerFrame } from './damage/damage.ts';
+import { CorruptFileError, corruptLog } from './files.ts';
 import type { OpenSegments } from './open-segments.ts';
 import { scanFrames } from './scan.ts';
 import { type LogFolder, mustFinish, Segment, syncOrFail } from './segment.ts';
 import { SparseIndex } from './sparse-index.ts';
+
+/** See `Segments.scan`. */
+export interface HeaderVisitor {
+  readonly visit: (cursor: FrameCursor) => void;
+  readonly skip: (damage: Damage) => void;
+}
 
 export class Segments {
   readonly folder: LogFolder;
@@ -49,6 +56,11 @@ export class Segments {
     return total;
   }
 
+  /** The corruption that has been found, in order. */
+  get damaged(): Damage[] {
+    return this.folder.hasHadDamage ? this.#list.flatMap(({ damaged }) => damaged) : [];
+  }
+
   /** Returns the segment that contains `offset`, or undefined if there is none. */
   find(offset: number): Segment | undefined {
     let low = 0;
@@ -63,47 +75,62 @@ export class Segments {
   }
 
   /**
-   * Verifies and visits the frames from the one that contains `from` up to offset `upTo`. Throws CORRUPT_LOG at a bad
-   * frame. The cursor is valid only during each call to `visit`.
+   * Verifies and visits the frames from the one that contains `from` up to offset `upTo`, to rebuild state from their
+   * headers. A frame with one flipped bit is visited as it was, and other corruption is passed to `skip`, which may
+   * throw. The cursor is valid only during each call to `visit`.
    */
-  async scan(from: number, upTo: number, visit: (cursor: FrameCursor) => void): Promise<void> {
+  async scan(from: number, upTo: number, { visit, skip }: HeaderVisitor): Promise<void> {
+    const { checksum } = this.folder;
     for (const segment of [...this.#list]) {
       if (segment.endOffset <= from || segment.baseOffset >= upTo) continue;
       // If a wrong index causes a retry, the scan resumes here, so that each frame is visited only once.
       let next = Math.max(from, segment.baseOffset);
       await this.with(segment, async (file, index) => {
-        const range = { ...index.placeOf(next), end: segment.size };
-        const scanned = await scanFrames(file, range, this.folder.checksum, (cursor) => {
-          const { baseOffset, endOffset } = cursor.trailer;
-          if (baseOffset >= upTo) return false;
-          if (endOffset <= next) return true;
-          visit(cursor);
-          next = endOffset;
-          return true;
-        });
-        if (scanned.fault !== undefined) throw corruptLog(segment.path, scanned.position, scanned.fault);
+        while (next < Math.min(upTo, segment.endOffset)) {
+          const range = { ...index.placeOf(next), end: segment.size };
+          const { fault, position } = await scanFrames(file, range, checksum, (cursor) => {
+            const { baseOffset, endOffset } = cursor.trailer;
+            if (baseOffset >= upTo) return false;
+            if (endOffset <= next) return true;
+            visit(cursor);
+            next = endOffset;
+            return true;
+          });
+          if (fault === undefined || next >= upTo) return;
+          const damage = segment.damaged.find((each) => each.position === position && each.endOffset > next);
+          if (damage === undefined) throw corruptLog(segment.path, position, fault);
+          const former = await formerFrame(file, damage, checksum);
+          if (former === undefined) skip(damage);
+          else visit(former);
+          next = damage.endOffset;
+        }
       });
     }
   }
 
   /**
-   * Runs `use` with the segment's file open and its index loaded. If `use` throws CORRUPT_LOG, either the log is
-   * corrupt or an index loaded from disk is wrong, so it is retried once with an index rebuilt from the frames. Throws
-   * CORRUPT_LOG if the index cannot be rebuilt.
+   * Runs `use` with the segment's file open and its index loaded. If `use` meets a bad frame, either the log is corrupt
+   * or an index loaded from disk is wrong, so it is retried once with an index rebuilt from the frames. That index leads
+   * around the corruption. If `use` still reaches it, this throws a DamagedRangeError.
    */
   async with<Result>(segment: Segment, use: (file: DiskFile, index: SparseIndex) => Promise<Result>): Promise<Result> {
     const { indexIntervalBytes } = this.#config;
     segment.users++;
     try {
-      const index = await segment.loadIndex(indexIntervalBytes);
+      let index = await segment.loadIndex(indexIntervalBytes);
       const file = await segment.file();
-      // Check this before the call, because another reader may rebuild the index in the meantime.
-      const isProven = segment.indexIsProven && segment.index === index;
-      try {
-        return await use(file, index);
-      } catch (error) {
-        if (isProven || !isDomainError(error) || error.code !== 'CORRUPT_LOG') throw error;
-        return await use(file, await segment.rebuildIndex(indexIntervalBytes));
+      for (let isRetry = false; ; isRetry = true) {
+        // Check this before the call, because another reader may rebuild the index in the meantime.
+        const known = segment.indexIsProven && segment.index === index ? segment.damaged : [];
+        try {
+          return await use(file, index);
+        } catch (error) {
+          if (!(error instanceof CorruptFileError)) throw error;
+          const damage = known.find(({ position }) => position === error.position);
+          if (damage !== undefined) throw new DamagedRangeError(damage);
+          if (isRetry) throw error;
+          index = await segment.rebuildIndex(indexIntervalBytes);
+        }
       }
     } finally {
       segment.users--;
@@ -209,7 +236,8 @@ export class Segments {
       await this.removeFiles([newest]);
     }
     this.#held.forget(segment);
-    const index = await this.#indexUpTo(segment, size);
+    // Rewinding an index would lose the entries that lead around corruption.
+    const index = segment.damaged.length > 0 ? undefined : await this.#indexUpTo(segment, size);
     await this.folder.disk.remove(segment.indexPath);
     // A power failure must not restore the old index, because the segment may regrow to that size with other frames.
     await syncOrFail(() => this.folder.disk.syncFolder(this.folder.path), this.folder.path);
@@ -219,13 +247,14 @@ export class Segments {
     segment.times = undefined;
     segment.size = size;
     segment.endOffset = endOffset;
+    if (index === undefined) await segment.rebuildIndex(this.#config.indexIntervalBytes);
   }
 
-  /** Saves a segment's index to its file, for use after a restart. */
+  /** Saves a segment's index to its file, for use after a restart. That of a corrupt segment lacks some times. */
   async saveIndex(segment: Segment): Promise<void> {
     const { disk, checksum } = this.folder;
     await this.with(segment, async (_, index) => {
-      await disk.writeFileAtomic(segment.indexPath, index.encode(checksum));
+      if (segment.damaged.length === 0) await disk.writeFileAtomic(segment.indexPath, index.encode(checksum));
       segment.indexIsUnsaved = false;
     });
   }

@@ -63,6 +63,15 @@ export class SparseIndex {
     this.maxTimeMs = Math.max(this.maxTimeMs, frame.timeMs);
   }
 
+  /** Passes over corrupt bytes that start at `coveredPosition`. Both ends get an entry, so no search has to cross them. */
+  skip(endOffset: number, endPosition: number): void {
+    if (this.count === 0 || this.#positions[this.count - 1] !== this.coveredPosition)
+      this.#push(this.coveredOffset, this.coveredPosition, this.maxTimeMs);
+    this.coveredPosition = endPosition;
+    this.coveredOffset = endOffset;
+    this.#push(endOffset, endPosition, this.maxTimeMs);
+  }
+
   /** Returns the last index entry at or below `offset`. */
   placeOf(offset: number): FramePosition {
     return this.#place(this.#countWhere((i) => (this.#offsets[i] as number) <= offset));

@@ -60,6 +60,12 @@ function hasLostSector(bytes: Uint8Array, position: number): boolean {
   return false;
 }
 
+/** Whether `bytes`, which start at file position `position`, have only zeros in the sector of their byte `at`. */
+export function isLostSectorAt(bytes: Uint8Array, position: number, at: number): boolean {
+  const start = at - ((position + at) % sectorBytes);
+  return isZero(bytes.subarray(Math.max(0, start), start + sectorBytes));
+}
+
 function isZero(bytes: Uint8Array): boolean {
   return bytes.every((byte) => byte === 0);
 }

@@ -5,6 +5,7 @@
  */
 import { type Codecs, type OpenBatch, openBatch, readBatchHeader, viewRecords } from '@fleetmq/record';
 import { isDomainError, type Offset, toOffset } from '@fleetmq/shared';
+import { DamagedRangeError } from './damage/damage.ts';
 import { corruptLog } from './files.ts';
 import type { TimeAnswer } from './partition-log.ts';
 import { indexedFrame, scanFrames } from './scan.ts';
@@ -25,11 +26,19 @@ export interface TimeQuery {
 export async function findByTime(segments: Segments, query: TimeQuery): Promise<TimeAnswer | undefined> {
   for (const segment of [...segments.list]) {
     if (segment.endOffset <= query.from || segment.size === 0) continue;
-    if (segment.baseOffset >= query.upTo) return undefined;
+    if (segment.baseOffset >= query.upTo) break;
     const found = await findInSegment(segments, segment, query);
-    if (found !== undefined) return found;
+    if (found !== undefined) return unlessAfterDamage(segments, query, found);
   }
-  return undefined;
+  return unlessAfterDamage(segments, query, undefined);
+}
+
+/** The index lacks the timestamps of corrupt frames, so those just before the result may hold the right record. */
+function unlessAfterDamage(segments: Segments, query: TimeQuery, found: TimeAnswer | undefined) {
+  const offset = found?.offset ?? query.upTo;
+  const damage = segments.damaged.find(({ endOffset }) => endOffset === offset && endOffset > query.from);
+  if (damage !== undefined) throw new DamagedRangeError(damage);
+  return found;
 }
 
 /** Finds the batch's first record that is at or after both the timestamp and the offset `from`. */

@@ -7,6 +7,7 @@
  */
 import { DomainError, isDomainError, type Offset, type Timer, toOffset } from '@fleetmq/shared';
 import { Compaction } from './compaction/compaction.ts';
+import { findDamage, type RepairRequest, repairSegment } from './damage/repair.ts';
 import { endOfRecordsBefore } from './deleted-end.ts';
 import { endOfExpiredFrames } from './expired-frames.ts';
 import { isOutOfRoom } from './files.ts';
@@ -143,6 +144,21 @@ export class Upkeep {
       this.#compacting = undefined;
     });
     return this.#compacting;
+  }
+
+  /** See `PartitionLog.repair`. */
+  repair(request: RepairRequest): Promise<string> {
+    return this.#change(async () => {
+      const { parts, pending } = this.#state;
+      const [segment] = findDamage(parts, request);
+      if (segment === parts.segments.active) await this.writer.roll();
+      // The recovery point is a byte position, so it must not be in a file that is replaced.
+      if (parts.books.recorded.recovery.segment <= segment.baseOffset)
+        await this.#orFail(() => this.#checkpoint(false));
+      const keptPath = await repairSegment(parts, request, (steps) => this.#orFail(steps));
+      pending.forgetDurable();
+      return keptPath;
+    });
   }
 
   /** Makes everything durable, records a clean shutdown and closes the files. */

@@ -16,7 +16,8 @@ import type { SparseIndex } from '../sparse-index.ts';
 export interface CleanedSegment {
   readonly path: string;
   readonly size: number;
-  readonly index: SparseIndex;
+  /** If it is undefined, the index is built from the file. */
+  readonly index: SparseIndex | undefined;
 }
 
 interface SwapNote {
@@ -38,7 +39,7 @@ export async function swapSegments(
   const { endOffset } = sources.at(-1) as Segment;
   const segment = new Segment(folder, { baseOffset: first.baseOffset, size: cleaned.size, endOffset });
   segment.index = cleaned.index;
-  segment.indexIsProven = true;
+  segment.indexIsProven = cleaned.index !== undefined;
   if (sources.length > 1) await writeNote(folder, { baseOffset: first.baseOffset, endOffset, size: cleaned.size });
   await folder.disk.remove(first.indexPath);
   await sync(folder);
@@ -57,7 +58,7 @@ export async function swapSegments(
 }
 
 /**
- * Completes or rolls back a swap that a crash interrupted, and removes unused compaction output. Call this before
+ * Completes or rolls back a swap that a crash interrupted, and removes unused replacement files. Call this before
  * anything else looks at the segments. Throws CORRUPT_LOG if the swap's note cannot be read.
  */
 export async function finishSwap(folder: LogFolder, names: readonly string[]): Promise<void> {
@@ -75,8 +76,10 @@ export async function finishSwap(folder: LogFolder, names: readonly string[]): P
     }
     await removeNote(folder);
   }
-  const unused = offsetsOfKind(names, 'cleaned');
-  for (const base of unused) await disk.remove(`${path}/${fileName(base, 'cleaned')}`);
+  const unused = (['cleaned', 'repaired'] as const).flatMap((kind) =>
+    offsetsOfKind(names, kind).map((base) => fileName(base, kind)),
+  );
+  for (const name of unused) await disk.remove(`${path}/${name}`);
   if (unused.length > 0) await sync(folder);
 }
 

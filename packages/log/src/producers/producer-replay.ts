@@ -1,7 +1,8 @@
 /** Rebuilds a log's producer state from a snapshot and the frames after it. */
-import type { Offset } from '@fleetmq/shared';
+import type { Checksum, Offset } from '@fleetmq/shared';
+import { DamagedRangeError } from '../damage/damage.ts';
 import { fileName } from '../files.ts';
-import type { Segments } from '../segments.ts';
+import type { HeaderVisitor, Segments } from '../segments.ts';
 import { decodeProducers, noteFrame, type ProducerMemory } from './producer-snapshot.ts';
 
 export interface ProducerSources {
@@ -10,7 +11,7 @@ export interface ProducerSources {
   readonly snapshots: readonly Offset[];
 }
 
-/** Fills `memory` with the producer state as of `upTo`. Throws CORRUPT_LOG if a frame that it needs is corrupt. */
+/** Fills `memory` with the producer state as of `upTo`. Throws the errors of `producerVisitor`. */
 export async function replayProducers(
   { segments, snapshots }: ProducerSources,
   memory: ProducerMemory,
@@ -27,5 +28,19 @@ export async function replayProducers(
     from = offset;
     break;
   }
-  await segments.scan(from, upTo, (cursor) => noteFrame(memory, cursor, checksum));
+  await segments.scan(from, upTo, producerVisitor(memory, checksum));
+}
+
+/**
+ * Notes each frame in `memory`. It throws CORRUPT_LOG for unidentifiable bytes while a transaction is open, because they
+ * may have been its marker, and the transaction would then get the outcome of its producer's next one.
+ */
+export function producerVisitor(memory: ProducerMemory, checksum: Checksum): HeaderVisitor {
+  return {
+    visit: (cursor) => noteFrame(memory, cursor, checksum),
+    skip(damage) {
+      if (memory.transactions.open().next().done) return;
+      throw new DamagedRangeError({ ...damage, reason: `${damage.reason}; they may have ended a transaction` });
+    },
+  };
 }
