@@ -10,6 +10,8 @@ import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegen
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
 import type { ReplicaProgress } from "./replication_pb.ts";
 import { file_broker_replication } from "./replication_pb.ts";
+import type { CorruptRange } from "../client/consumer_pb.ts";
+import { file_client_consumer } from "../client/consumer_pb.ts";
 import type { ErrorCode } from "../common/errors_pb.ts";
 import { file_common_errors } from "../common/errors_pb.ts";
 import type { PartitionMetadata } from "../common/metadata_pb.ts";
@@ -24,7 +26,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file broker/partition.proto.
  */
 export const file_broker_partition: GenFile = /*@__PURE__*/
-  fileDesc("ChZicm9rZXIvcGFydGl0aW9uLnByb3RvEg1ydXN0bXEuYnJva2VyIsACChZBc3NpZ25QYXJ0aXRpb25SZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SGAoQY29udHJvbGxlcl9lcG9jaBgCIAEoBBIYChBtZXRhZGF0YV92ZXJzaW9uGAMgASgEEg0KBXRvcGljGAQgASgJEhAKCHRvcGljX2lkGAUgASgJEjMKCXBhcnRpdGlvbhgGIAEoCzIgLnJ1c3RtcS5jb21tb24uUGFydGl0aW9uTWV0YWRhdGESQQoGY29uZmlnGAcgAygLMjEucnVzdG1xLmJyb2tlci5Bc3NpZ25QYXJ0aXRpb25SZXF1ZXN0LkNvbmZpZ0VudHJ5Gi0KC0NvbmZpZ0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEieAoXQXNzaWduUGFydGl0aW9uUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSGAoQbWV0YWRhdGFfdmVyc2lvbhgDIAEoBCKdAQoWUmVtb3ZlUGFydGl0aW9uUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhgKEGNvbnRyb2xsZXJfZXBvY2gYAiABKAQSGAoQbWV0YWRhdGFfdmVyc2lvbhgDIAEoBBIQCgh0b3BpY19pZBgEIAEoCRIRCglwYXJ0aXRpb24YBSABKA0ieAoXUmVtb3ZlUGFydGl0aW9uUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSGAoQbWV0YWRhdGFfdmVyc2lvbhgDIAEoBCLBAQoXTWlncmF0ZVBhcnRpdGlvblJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhI2Cg90b3BpY19wYXJ0aXRpb24YAiABKAsyHS5ydXN0bXEuY29tbW9uLlRvcGljUGFydGl0aW9uEhEKCXNvdXJjZV9pZBgDIAEoDRIRCgl0YXJnZXRfaWQYBCABKA0SHAoUYnl0ZXNfcGVyX3NlY29uZF9tYXgYBSABKAQixwEKGE1pZ3JhdGVQYXJ0aXRpb25Qcm9ncmVzcxIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRINCgVwaGFzZRgDIAEoCRIUCgxjb3BpZWRfYnl0ZXMYBCABKAQSEwoLdG90YWxfYnl0ZXMYBSABKAQSLAoJcmVtYWluaW5nGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIn4KGEdldFBhcnRpdGlvblN0YXRlUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEjYKD3RvcGljX3BhcnRpdGlvbhgCIAEoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24i3AIKGUdldFBhcnRpdGlvblN0YXRlUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSDAoEcm9sZRgDIAEoCRIzCglwYXJ0aXRpb24YBCABKAsyIC5ydXN0bXEuY29tbW9uLlBhcnRpdGlvbk1ldGFkYXRhEhgKEGxvZ19zdGFydF9vZmZzZXQYBSABKAQSFgoOaGlnaF93YXRlcm1hcmsYBiABKAQSGgoSZHVyYWJsZV9lbmRfb2Zmc2V0GAcgASgEEhIKCmVuZF9vZmZzZXQYCCABKAQSEgoKc2l6ZV9ieXRlcxgJIAEoBBIwCghyZXBsaWNhcxgKIAMoCzIeLnJ1c3RtcS5icm9rZXIuUmVwbGljYVByb2dyZXNzEg8KB2ZhaWx1cmUYCyABKAkimwIKHFVwZGF0ZVBhcnRpdGlvbkNvbmZpZ1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIYChBjb250cm9sbGVyX2Vwb2NoGAIgASgEEhgKEG1ldGFkYXRhX3ZlcnNpb24YAyABKAQSEAoIdG9waWNfaWQYBCABKAkSEQoJcGFydGl0aW9uGAUgASgNEkcKBmNvbmZpZxgGIAMoCzI3LnJ1c3RtcS5icm9rZXIuVXBkYXRlUGFydGl0aW9uQ29uZmlnUmVxdWVzdC5Db25maWdFbnRyeRotCgtDb25maWdFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIn4KHVVwZGF0ZVBhcnRpdGlvbkNvbmZpZ1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEhgKEG1ldGFkYXRhX3ZlcnNpb24YAyABKAQyowQKGlBhcnRpdGlvbk1hbmFnZW1lbnRTZXJ2aWNlEmAKD0Fzc2lnblBhcnRpdGlvbhIlLnJ1c3RtcS5icm9rZXIuQXNzaWduUGFydGl0aW9uUmVxdWVzdBomLnJ1c3RtcS5icm9rZXIuQXNzaWduUGFydGl0aW9uUmVzcG9uc2USYAoPUmVtb3ZlUGFydGl0aW9uEiUucnVzdG1xLmJyb2tlci5SZW1vdmVQYXJ0aXRpb25SZXF1ZXN0GiYucnVzdG1xLmJyb2tlci5SZW1vdmVQYXJ0aXRpb25SZXNwb25zZRJlChBNaWdyYXRlUGFydGl0aW9uEiYucnVzdG1xLmJyb2tlci5NaWdyYXRlUGFydGl0aW9uUmVxdWVzdBonLnJ1c3RtcS5icm9rZXIuTWlncmF0ZVBhcnRpdGlvblByb2dyZXNzMAESZgoRR2V0UGFydGl0aW9uU3RhdGUSJy5ydXN0bXEuYnJva2VyLkdldFBhcnRpdGlvblN0YXRlUmVxdWVzdBooLnJ1c3RtcS5icm9rZXIuR2V0UGFydGl0aW9uU3RhdGVSZXNwb25zZRJyChVVcGRhdGVQYXJ0aXRpb25Db25maWcSKy5ydXN0bXEuYnJva2VyLlVwZGF0ZVBhcnRpdGlvbkNvbmZpZ1JlcXVlc3QaLC5ydXN0bXEuYnJva2VyLlVwZGF0ZVBhcnRpdGlvbkNvbmZpZ1Jlc3BvbnNlYgZwcm90bzM", [file_broker_replication, file_common_errors, file_common_metadata, file_common_types, file_google_protobuf_duration]);
+  fileDesc("ChZicm9rZXIvcGFydGl0aW9uLnByb3RvEg1ydXN0bXEuYnJva2VyIsACChZBc3NpZ25QYXJ0aXRpb25SZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SGAoQY29udHJvbGxlcl9lcG9jaBgCIAEoBBIYChBtZXRhZGF0YV92ZXJzaW9uGAMgASgEEg0KBXRvcGljGAQgASgJEhAKCHRvcGljX2lkGAUgASgJEjMKCXBhcnRpdGlvbhgGIAEoCzIgLnJ1c3RtcS5jb21tb24uUGFydGl0aW9uTWV0YWRhdGESQQoGY29uZmlnGAcgAygLMjEucnVzdG1xLmJyb2tlci5Bc3NpZ25QYXJ0aXRpb25SZXF1ZXN0LkNvbmZpZ0VudHJ5Gi0KC0NvbmZpZ0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEieAoXQXNzaWduUGFydGl0aW9uUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSGAoQbWV0YWRhdGFfdmVyc2lvbhgDIAEoBCKdAQoWUmVtb3ZlUGFydGl0aW9uUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhgKEGNvbnRyb2xsZXJfZXBvY2gYAiABKAQSGAoQbWV0YWRhdGFfdmVyc2lvbhgDIAEoBBIQCgh0b3BpY19pZBgEIAEoCRIRCglwYXJ0aXRpb24YBSABKA0ieAoXUmVtb3ZlUGFydGl0aW9uUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSGAoQbWV0YWRhdGFfdmVyc2lvbhgDIAEoBCLBAQoXTWlncmF0ZVBhcnRpdGlvblJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhI2Cg90b3BpY19wYXJ0aXRpb24YAiABKAsyHS5ydXN0bXEuY29tbW9uLlRvcGljUGFydGl0aW9uEhEKCXNvdXJjZV9pZBgDIAEoDRIRCgl0YXJnZXRfaWQYBCABKA0SHAoUYnl0ZXNfcGVyX3NlY29uZF9tYXgYBSABKAQixwEKGE1pZ3JhdGVQYXJ0aXRpb25Qcm9ncmVzcxIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRINCgVwaGFzZRgDIAEoCRIUCgxjb3BpZWRfYnl0ZXMYBCABKAQSEwoLdG90YWxfYnl0ZXMYBSABKAQSLAoJcmVtYWluaW5nGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIn4KGEdldFBhcnRpdGlvblN0YXRlUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEjYKD3RvcGljX3BhcnRpdGlvbhgCIAEoCzIdLnJ1c3RtcS5jb21tb24uVG9waWNQYXJ0aXRpb24i3AIKGUdldFBhcnRpdGlvblN0YXRlUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSDAoEcm9sZRgDIAEoCRIzCglwYXJ0aXRpb24YBCABKAsyIC5ydXN0bXEuY29tbW9uLlBhcnRpdGlvbk1ldGFkYXRhEhgKEGxvZ19zdGFydF9vZmZzZXQYBSABKAQSFgoOaGlnaF93YXRlcm1hcmsYBiABKAQSGgoSZHVyYWJsZV9lbmRfb2Zmc2V0GAcgASgEEhIKCmVuZF9vZmZzZXQYCCABKAQSEgoKc2l6ZV9ieXRlcxgJIAEoBBIwCghyZXBsaWNhcxgKIAMoCzIeLnJ1c3RtcS5icm9rZXIuUmVwbGljYVByb2dyZXNzEg8KB2ZhaWx1cmUYCyABKAkimwIKHFVwZGF0ZVBhcnRpdGlvbkNvbmZpZ1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIYChBjb250cm9sbGVyX2Vwb2NoGAIgASgEEhgKEG1ldGFkYXRhX3ZlcnNpb24YAyABKAQSEAoIdG9waWNfaWQYBCABKAkSEQoJcGFydGl0aW9uGAUgASgNEkcKBmNvbmZpZxgGIAMoCzI3LnJ1c3RtcS5icm9rZXIuVXBkYXRlUGFydGl0aW9uQ29uZmlnUmVxdWVzdC5Db25maWdFbnRyeRotCgtDb25maWdFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIn4KHVVwZGF0ZVBhcnRpdGlvbkNvbmZpZ1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEhgKEG1ldGFkYXRhX3ZlcnNpb24YAyABKAQifAoUVmVyaWZ5UmVwbGljYVJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIQCgh0b3BpY19pZBgCIAEoCRIRCglwYXJ0aXRpb24YAyABKA0SEwoLZnJvbV9vZmZzZXQYBCABKAQiggEKFVZlcmlmeVJlcGxpY2FSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIPCgdjb3JydXB0GAMgASgIEhMKC25leHRfb2Zmc2V0GAQgASgEInUKElJlYWRSZXBsaWNhUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhAKCHRvcGljX2lkGAIgASgJEhEKCXBhcnRpdGlvbhgDIAEoDRIOCgZvZmZzZXQYBCABKAQigAEKE1JlYWRSZXBsaWNhUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSDwoHYmF0Y2hlcxgDIAEoDBITCgtuZXh0X29mZnNldBgEIAEoBCK9AQoUUmVwYWlyUmVwbGljYVJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIQCgh0b3BpY19pZBgCIAEoCRIRCglwYXJ0aXRpb24YAyABKA0SEwoLZnJvbV9vZmZzZXQYBCABKAQSEQoJdG9fb2Zmc2V0GAUgASgEEg8KB2RyeV9ydW4YBiABKAgSGwoTdW5zYWZlX2xvc2VfcmVjb3JkcxgHIAEoCCKwAQoVUmVwYWlyUmVwbGljYVJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEisKBnJhbmdlcxgDIAMoCzIbLnJ1c3RtcS5jbGllbnQuQ29ycnVwdFJhbmdlEhAKCHdhcm5pbmdzGAQgAygJEhMKC25leHRfb2Zmc2V0GAUgASgEMrEGChpQYXJ0aXRpb25NYW5hZ2VtZW50U2VydmljZRJgCg9Bc3NpZ25QYXJ0aXRpb24SJS5ydXN0bXEuYnJva2VyLkFzc2lnblBhcnRpdGlvblJlcXVlc3QaJi5ydXN0bXEuYnJva2VyLkFzc2lnblBhcnRpdGlvblJlc3BvbnNlEmAKD1JlbW92ZVBhcnRpdGlvbhIlLnJ1c3RtcS5icm9rZXIuUmVtb3ZlUGFydGl0aW9uUmVxdWVzdBomLnJ1c3RtcS5icm9rZXIuUmVtb3ZlUGFydGl0aW9uUmVzcG9uc2USZQoQTWlncmF0ZVBhcnRpdGlvbhImLnJ1c3RtcS5icm9rZXIuTWlncmF0ZVBhcnRpdGlvblJlcXVlc3QaJy5ydXN0bXEuYnJva2VyLk1pZ3JhdGVQYXJ0aXRpb25Qcm9ncmVzczABEmYKEUdldFBhcnRpdGlvblN0YXRlEicucnVzdG1xLmJyb2tlci5HZXRQYXJ0aXRpb25TdGF0ZVJlcXVlc3QaKC5ydXN0bXEuYnJva2VyLkdldFBhcnRpdGlvblN0YXRlUmVzcG9uc2UScgoVVXBkYXRlUGFydGl0aW9uQ29uZmlnEisucnVzdG1xLmJyb2tlci5VcGRhdGVQYXJ0aXRpb25Db25maWdSZXF1ZXN0GiwucnVzdG1xLmJyb2tlci5VcGRhdGVQYXJ0aXRpb25Db25maWdSZXNwb25zZRJaCg1WZXJpZnlSZXBsaWNhEiMucnVzdG1xLmJyb2tlci5WZXJpZnlSZXBsaWNhUmVxdWVzdBokLnJ1c3RtcS5icm9rZXIuVmVyaWZ5UmVwbGljYVJlc3BvbnNlElQKC1JlYWRSZXBsaWNhEiEucnVzdG1xLmJyb2tlci5SZWFkUmVwbGljYVJlcXVlc3QaIi5ydXN0bXEuYnJva2VyLlJlYWRSZXBsaWNhUmVzcG9uc2USWgoNUmVwYWlyUmVwbGljYRIjLnJ1c3RtcS5icm9rZXIuUmVwYWlyUmVwbGljYVJlcXVlc3QaJC5ydXN0bXEuYnJva2VyLlJlcGFpclJlcGxpY2FSZXNwb25zZWIGcHJvdG8z", [file_broker_replication, file_client_consumer, file_common_errors, file_common_metadata, file_common_types, file_google_protobuf_duration]);
 
 /**
  * The request of AssignPartition.
@@ -524,6 +526,286 @@ export const UpdatePartitionConfigResponseSchema: GenMessage<UpdatePartitionConf
   messageDesc(file_broker_partition, 9);
 
 /**
+ * The request of VerifyReplica.
+ *
+ * @generated from message rustmq.broker.VerifyReplicaRequest
+ */
+export type VerifyReplicaRequest = Message<"rustmq.broker.VerifyReplicaRequest"> & {
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 1;
+   */
+  version?: ApiVersion | undefined;
+
+  /**
+   * The topic ID.
+   *
+   * @generated from field: string topic_id = 2;
+   */
+  topicId: string;
+
+  /**
+   * The partition. Fails with NOT_AVAILABLE if the broker has no replica of it.
+   *
+   * @generated from field: uint32 partition = 3;
+   */
+  partition: number;
+
+  /**
+   * The next_offset of the previous response, or 0 in the first call.
+   *
+   * @generated from field: uint64 from_offset = 4;
+   */
+  fromOffset: bigint;
+};
+
+/**
+ * Describes the message rustmq.broker.VerifyReplicaRequest.
+ * Use `create(VerifyReplicaRequestSchema)` to create a new message.
+ */
+export const VerifyReplicaRequestSchema: GenMessage<VerifyReplicaRequest> = /*@__PURE__*/
+  messageDesc(file_broker_partition, 10);
+
+/**
+ * The response of VerifyReplica.
+ *
+ * @generated from message rustmq.broker.VerifyReplicaResponse
+ */
+export type VerifyReplicaResponse = Message<"rustmq.broker.VerifyReplicaResponse"> & {
+  /**
+   * OK, or the cause of the failure.
+   *
+   * @generated from field: rustmq.common.ErrorCode error_code = 1;
+   */
+  errorCode: ErrorCode;
+
+  /**
+   * Describes the failure. Empty if and only if error_code is OK.
+   *
+   * @generated from field: string error_message = 2;
+   */
+  errorMessage: string;
+
+  /**
+   * Whether the replica has failed, or any part of it is known to be corrupt.
+   *
+   * @generated from field: bool corrupt = 3;
+   */
+  corrupt: boolean;
+
+  /**
+   * The from_offset of the next call, or 0 at the end of the log.
+   *
+   * @generated from field: uint64 next_offset = 4;
+   */
+  nextOffset: bigint;
+};
+
+/**
+ * Describes the message rustmq.broker.VerifyReplicaResponse.
+ * Use `create(VerifyReplicaResponseSchema)` to create a new message.
+ */
+export const VerifyReplicaResponseSchema: GenMessage<VerifyReplicaResponse> = /*@__PURE__*/
+  messageDesc(file_broker_partition, 11);
+
+/**
+ * The request of ReadReplica.
+ *
+ * @generated from message rustmq.broker.ReadReplicaRequest
+ */
+export type ReadReplicaRequest = Message<"rustmq.broker.ReadReplicaRequest"> & {
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 1;
+   */
+  version?: ApiVersion | undefined;
+
+  /**
+   * The topic ID.
+   *
+   * @generated from field: string topic_id = 2;
+   */
+  topicId: string;
+
+  /**
+   * The partition. Fails with NOT_AVAILABLE if the broker has no replica of it.
+   *
+   * @generated from field: uint32 partition = 3;
+   */
+  partition: number;
+
+  /**
+   * An offset in the first batch. Fails with OFFSET_OUT_OF_RANGE or CORRUPT_LOG if the replica lacks it.
+   *
+   * @generated from field: uint64 offset = 4;
+   */
+  offset: bigint;
+};
+
+/**
+ * Describes the message rustmq.broker.ReadReplicaRequest.
+ * Use `create(ReadReplicaRequestSchema)` to create a new message.
+ */
+export const ReadReplicaRequestSchema: GenMessage<ReadReplicaRequest> = /*@__PURE__*/
+  messageDesc(file_broker_partition, 12);
+
+/**
+ * The response of ReadReplica.
+ *
+ * @generated from message rustmq.broker.ReadReplicaResponse
+ */
+export type ReadReplicaResponse = Message<"rustmq.broker.ReadReplicaResponse"> & {
+  /**
+   * OK, or the cause of the failure.
+   *
+   * @generated from field: rustmq.common.ErrorCode error_code = 1;
+   */
+  errorCode: ErrorCode;
+
+  /**
+   * Describes the failure. Empty if and only if error_code is OK.
+   *
+   * @generated from field: string error_message = 2;
+   */
+  errorMessage: string;
+
+  /**
+   * Frames as they are stored: up to 1 MiB, or one larger frame. Empty at the end of the log.
+   *
+   * @generated from field: bytes batches = 3;
+   */
+  batches: Uint8Array;
+
+  /**
+   * The offset after the last frame.
+   *
+   * @generated from field: uint64 next_offset = 4;
+   */
+  nextOffset: bigint;
+};
+
+/**
+ * Describes the message rustmq.broker.ReadReplicaResponse.
+ * Use `create(ReadReplicaResponseSchema)` to create a new message.
+ */
+export const ReadReplicaResponseSchema: GenMessage<ReadReplicaResponse> = /*@__PURE__*/
+  messageDesc(file_broker_partition, 13);
+
+/**
+ * The request of RepairReplica.
+ *
+ * @generated from message rustmq.broker.RepairReplicaRequest
+ */
+export type RepairReplicaRequest = Message<"rustmq.broker.RepairReplicaRequest"> & {
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 1;
+   */
+  version?: ApiVersion | undefined;
+
+  /**
+   * The topic ID.
+   *
+   * @generated from field: string topic_id = 2;
+   */
+  topicId: string;
+
+  /**
+   * The partition. Fails with NOT_AVAILABLE if the broker has no replica of it.
+   *
+   * @generated from field: uint32 partition = 3;
+   */
+  partition: number;
+
+  /**
+   * The first offset to verify.
+   *
+   * @generated from field: uint64 from_offset = 4;
+   */
+  fromOffset: bigint;
+
+  /**
+   * The offset before which to stop. With 0, the call covers about 64 MiB.
+   *
+   * @generated from field: uint64 to_offset = 5;
+   */
+  toOffset: bigint;
+
+  /**
+   * See RepairPartitionRequest.
+   *
+   * @generated from field: bool dry_run = 6;
+   */
+  dryRun: boolean;
+
+  /**
+   * See RepairPartitionRequest.
+   *
+   * @generated from field: bool unsafe_lose_records = 7;
+   */
+  unsafeLoseRecords: boolean;
+};
+
+/**
+ * Describes the message rustmq.broker.RepairReplicaRequest.
+ * Use `create(RepairReplicaRequestSchema)` to create a new message.
+ */
+export const RepairReplicaRequestSchema: GenMessage<RepairReplicaRequest> = /*@__PURE__*/
+  messageDesc(file_broker_partition, 14);
+
+/**
+ * The response of RepairReplica.
+ *
+ * @generated from message rustmq.broker.RepairReplicaResponse
+ */
+export type RepairReplicaResponse = Message<"rustmq.broker.RepairReplicaResponse"> & {
+  /**
+   * OK, or the cause of the failure.
+   *
+   * @generated from field: rustmq.common.ErrorCode error_code = 1;
+   */
+  errorCode: ErrorCode;
+
+  /**
+   * Describes the failure. Empty if and only if error_code is OK.
+   *
+   * @generated from field: string error_message = 2;
+   */
+  errorMessage: string;
+
+  /**
+   * The corrupt ranges that start among the requested offsets.
+   *
+   * @generated from field: repeated rustmq.client.CorruptRange ranges = 3;
+   */
+  ranges: CorruptRange[];
+
+  /**
+   * Describes each possible copy that could not be read.
+   *
+   * @generated from field: repeated string warnings = 4;
+   */
+  warnings: string[];
+
+  /**
+   * The offset after the verified batches, or 0 at the end of the log.
+   *
+   * @generated from field: uint64 next_offset = 5;
+   */
+  nextOffset: bigint;
+};
+
+/**
+ * Describes the message rustmq.broker.RepairReplicaResponse.
+ * Use `create(RepairReplicaResponseSchema)` to create a new message.
+ */
+export const RepairReplicaResponseSchema: GenMessage<RepairReplicaResponse> = /*@__PURE__*/
+  messageDesc(file_broker_partition, 15);
+
+/**
  * Served on internal listeners only.
  *
  * @generated from service rustmq.broker.PartitionManagementService
@@ -579,6 +861,36 @@ export const PartitionManagementService: GenService<{
     methodKind: "unary";
     input: typeof UpdatePartitionConfigRequestSchema;
     output: typeof UpdatePartitionConfigResponseSchema;
+  },
+  /**
+   * Reads about 64 MiB of the broker's replica from disk, and reports whether the replica is corrupt.
+   *
+   * @generated from rpc rustmq.broker.PartitionManagementService.VerifyReplica
+   */
+  verifyReplica: {
+    methodKind: "unary";
+    input: typeof VerifyReplicaRequestSchema;
+    output: typeof VerifyReplicaResponseSchema;
+  },
+  /**
+   * Returns verified batches from the broker's replica, whatever its role. They may be uncommitted.
+   *
+   * @generated from rpc rustmq.broker.PartitionManagementService.ReadReplica
+   */
+  readReplica: {
+    methodKind: "unary";
+    input: typeof ReadReplicaRequestSchema;
+    output: typeof ReadReplicaResponseSchema;
+  },
+  /**
+   * Does one replica's part of RepairPartition.
+   *
+   * @generated from rpc rustmq.broker.PartitionManagementService.RepairReplica
+   */
+  repairReplica: {
+    methodKind: "unary";
+    input: typeof RepairReplicaRequestSchema;
+    output: typeof RepairReplicaResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_broker_partition, 0);

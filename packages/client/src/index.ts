@@ -69,6 +69,7 @@ export type {
   StartReassignmentOptions,
   WantedReplicas,
 } from './admin/reassignments.ts';
+export type { PartitionRepair, RepairedRange, RepairOptions } from './admin/repair.ts';
 export type {
   SchemaCheck,
   SchemaFinding,

@@ -110,6 +110,7 @@ const clientRules = [
     subscribe: { ...fetch, needs: [['READ', 'group', (r) => ifSet(r.groupId)]] },
     listOffsets: { ...authenticated, each: describeTopics, nodes: ['broker', 'gateway'], ...byKeyGrant },
     deleteRecords: { ...authenticated, each: [['DELETE', 'topic']] },
+    repairPartition: administrator,
     joinGroup: {
       ...authenticated,
       needs: [
@@ -383,6 +384,9 @@ const nodeRules = [
     updatePartitionConfig: controllers,
     migratePartition: controllers,
     getPartitionState: controllersAndBrokers,
+    verifyReplica: brokers,
+    readReplica: brokers,
+    repairReplica: brokers,
   }),
   ...rulesOf(TransactionService, { enlistInTransaction: brokers, endTransaction: brokers }),
   ...rulesOf(QueuePeerService, { readJobs: brokers, trimJobs: brokers, addJob: brokers }),

@@ -81,13 +81,18 @@ test('P21: a follower whose log fails leaves the ISR and is rebuilt from its lea
   assert.equal(fleet.broker(1).partitions.byName('faulty', 0)?.log?.durableEndOffset, 2);
 });
 
-test('P13, P20: a follower that finds corruption at its truncation point discards its log', async () => {
+test('P13, P20: a follower that finds corruption before its truncation point keeps the later records', async () => {
   await using fleet = await TestFleet.start([]);
   const { replica, send } = await followByHand(fleet);
   assert.equal((await send(1, 0, [frameOf(0, 1), frameOf(1, 1), frameOf(2, 1)])).durableEndOffset, 3n);
   await fleet.damage(1, '0 of 1');
-  assert.equal((await send(2, 2, [frameOf(2, 2)], 1)).errorCode, ErrorCode.CORRUPT_LOG);
-  assert.equal(replica()?.failure?.code, 'CORRUPT_LOG');
+  assert.equal((await send(2, 2, [frameOf(2, 2)], 1)).durableEndOffset, 3n);
+  assert.equal(replica()?.damage?.code, 'CORRUPT_LOG');
+  const ranges = fleet.broker(1).partitions.damagedRanges();
+  assert.deepEqual(
+    ranges.map(({ topic, partition, startOffset, endOffset }) => [topic, partition, startOffset, endOffset]),
+    [[replica()?.topic, 0, 0, 1]],
+  );
 });
 
 /** Makes broker 2 the leader. Broker 1 joins as a follower and scrubs its logs every second. */

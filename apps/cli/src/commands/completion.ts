@@ -105,7 +105,8 @@ async function namesOf(
     }
     if (kind === 'topic') return (await admin.listTopics({ prefix })).map(({ name }) => name);
     if (kind === 'queue') return (await admin.queues.list()).map(({ name }) => name);
-    if (kind === 'group') return (await admin.groups.list({ prefix })).map(({ groupId }) => groupId);
+    if (kind === 'group')
+      return (await admin.groups.list({ prefix, onMissing: () => undefined })).map(({ groupId }) => groupId);
     return (await admin.users.list()).map(({ name }) => name);
   });
 }

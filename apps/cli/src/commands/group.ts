@@ -9,6 +9,7 @@ import {
   GroupSummarySchema,
 } from '@fleetmq/gen/client/consumer';
 import { errorName, formatTopicPartition } from '@fleetmq/shared';
+import { say } from '../output/notices.ts';
 import { type Block, type Column, plainOf, printOne, printRows, table } from '../output/print.ts';
 import { type CommonOptions, ifAvailable, pause, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
@@ -35,9 +36,18 @@ export async function listGroups(
   options: CommonOptions & { readonly prefix?: string },
 ): Promise<void> {
   const { prefix = '' } = options;
-  const groups = await withClient(terminal, options, ({ admin }) => admin.groups.list({ prefix, lag: true }));
+  const missing: string[] = [];
+  const groups = await withClient(terminal, options, ({ admin }) =>
+    admin.groups.list({
+      prefix,
+      lag: true,
+      onMissing: ({ partition, reason }) =>
+        missing.push(`the list lacks the groups of __groups-${partition}: ${reason}`),
+    }),
+  );
   const columns = groups.some(kafkaClientsOf) ? [...groupColumns, clientsColumn] : groupColumns;
   await printRows(terminal, options.output, groups, columns, (group) => plainOf(GroupSummarySchema, group));
+  for (const text of missing) await say(terminal, {}, `warning: ${text}`);
 }
 
 interface DescribeOptions extends CommonOptions {

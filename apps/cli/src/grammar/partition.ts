@@ -15,7 +15,8 @@ import {
 export function addPartition(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/partition.ts'));
   const leaders = lazyActions(terminal, () => import('../commands/leaders.ts'));
-  const partition = program.command('partition').description('reassign replicas and transfer leadership');
+  const repair = lazyActions(terminal, () => import('../commands/partition-repair.ts'));
+  const partition = program.command('partition').description('reassign replicas, transfer leadership and repair logs');
   clusterCommand(partition, 'move <topic>', "reassign a topic's replicas, by default to balance the brokers")
     .addOption(partitionsOption())
     .option('--to <ids>', 'the target brokers, preferred leader first, such as 4,5,6', checked(parseBrokerIds))
@@ -45,6 +46,18 @@ export function addPartition(program: Command, terminal: Terminal): void {
     )
     .addHelpText('after', examples('fleetmq partition lead', 'fleetmq partition lead orders -p 3 --to 2'))
     .action(leaders((m) => m.electLeaders));
+  clusterCommand(partition, 'repair <topic>', 'replace corrupt batches with a copy from another replica or the backup')
+    .addOption(partitionsOption())
+    .option('--dry-run', 'show the corrupt offsets and their copies without changing anything')
+    .option('--unsafe-lose-records', 'if no intact copy is found, give up the corrupt records')
+    .addHelpText(
+      'after',
+      examples(
+        'fleetmq partition repair orders --dry-run',
+        'fleetmq partition repair orders -p 3 --unsafe-lose-records',
+      ),
+    )
+    .action(repair((m) => m.repairPartitions));
   clusterCommand(partition, 'moves', 'list running and recent reassignments')
     .option('--watch', 'keep checking, and print each change')
     .addHelpText('after', examples('fleetmq partition moves --watch'))

@@ -24,6 +24,7 @@ import { adminPart } from './on-demand.ts';
 import type { Queues } from './queues.ts';
 import type { Quotas } from './quotas.ts';
 import type { Reassignments } from './reassignments.ts';
+import type { PartitionRepair, RepairOptions } from './repair.ts';
 import type { Schemas } from './schemas.ts';
 import type { Topics } from './topics.ts';
 import type { Transactions } from './transactions.ts';
@@ -283,5 +284,17 @@ export class Admin {
     options: CallBounds = {},
   ): Promise<readonly OffsetListing[]> {
     return this.#topics.deleteRecords(requests, options);
+  }
+
+  /**
+   * Verifies a partition on every replica, and replaces each corrupt batch with a copy from another replica or the backup.
+   * Without a copy, the batch stays corrupt unless `unsafeLoseRecords` is set. `timeoutMs` applies to each 64 MiB of the log.
+   *
+   * @example
+   * const { ranges } = await client.admin.repairPartition({ topic: 'orders', partition: 0 }, { dryRun: true });
+   * for (const { startOffset, endOffset, outcome } of ranges) console.log(startOffset, endOffset, outcome);
+   */
+  repairPartition(target: PartitionRef, options: RepairOptions = {}): Promise<PartitionRepair> {
+    return this.#topics.repairPartition(target, options);
   }
 }

@@ -38,6 +38,11 @@ export interface ListGroupsOptions extends CallBounds {
    * Default: false.
    */
   readonly lag?: boolean;
+  /**
+   * Called for each corrupt partition of `__groups`, whose groups the list lacks. Throw to reject the call instead.
+   * Default: a warning on the console.
+   */
+  readonly onMissing?: (missing: { readonly partition: number; readonly reason: string }) => void;
 }
 
 export interface ResetOptions extends CallBounds {
@@ -69,16 +74,19 @@ export class Groups {
       prefix: is.string,
       topic: is.string,
       lag: is.boolean,
+      onMissing: is.function,
       ...boundsRules,
     });
     const { clientId } = this.#calls;
     const selection = { prefix: options.prefix ?? '', topic: options.topic ?? '', includeLag: options.lag ?? false };
     const pages = await allPages((pageToken) => {
-      const request = { clientId, ...selection, pageSize, pageToken };
+      const request = { clientId, ...selection, allowMissing: true, pageSize, pageToken };
       return this.#metadata.call(this.#calls.bounds(options), async (channel, call) =>
         checkBody(await channel.unary(ConsumerService.method.listGroups, request, call), 'list groups'),
       );
     });
+    const missing = new Map(pages.flatMap((page) => page.missing.map(({ partition, reason }) => [partition, reason])));
+    for (const [partition, reason] of missing) (options.onMissing ?? warnOfMissing)({ partition, reason });
     return pages.flatMap(({ groups }) => groups);
   }
 
@@ -184,3 +192,7 @@ const checkChange: typeof checkCall = (mode, call, options, rules) =>
   checkCall(mode, call, mode.isStrict || typeof options === 'object' ? options : ({} as never), rules, {
     added: ['timeoutMs', 'signal', 'partitions'],
   });
+
+function warnOfMissing({ partition, reason }: { readonly partition: number; readonly reason: string }): void {
+  console.warn(`fleetmq: the list lacks the groups of __groups-${partition}: ${reason}`);
+}

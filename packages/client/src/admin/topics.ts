@@ -18,6 +18,7 @@ import {
 import type { Run } from '../rpc/or-done.ts';
 import { checkChanges, checkPartitions, createTopicRules, idRule, offsetRule, toSettings } from './arguments.ts';
 import { type AdminCalls, allPages } from './calls.ts';
+import { type PartitionRepair, type RepairOptions, repairPartition } from './repair.ts';
 import type {
   ConfigChanges,
   CreateTopicOptions,
@@ -177,6 +178,15 @@ export class Topics {
     for (const { beforeOffset } of checked) checkArgument('beforeOffset', beforeOffset, offsetRule);
     const offsets = await deleteRecordsBefore(this.#metadata, this.#clientId, checked, this.#calls.bounds(options));
     return requests.map(({ topic, partition }, index) => ({ topic, partition, offset: offsets[index] as Offset }));
+  }
+
+  async repairPartition(target: PartitionRef, given: RepairOptions = {}): Promise<PartitionRepair> {
+    const rules = { dryRun: is.boolean, unsafeLoseRecords: is.boolean };
+    const options = checkCall(this.#calls, 'repairPartition()', given, rules);
+    const [checked] = checkPartitions(this.#calls, 'repairPartition()', [target], {});
+    const { dryRun = false, unsafeLoseRecords = false } = options;
+    const request = { clientId: this.#clientId, dryRun, unsafeLoseRecords };
+    return repairPartition(this.#metadata, checked as PartitionRef, request, this.#calls.bounds(options));
   }
 
   async #createTopic(name: string, options: CreateTopicOptions): Promise<TopicMetadata> {

@@ -11,8 +11,8 @@ import type { BufferedBatch, ConsumedRecord } from './record.ts';
 
 /**
  * A stored batch cannot be decoded. `code` is `CORRUPT_BATCH`, `RECORD_TOO_LARGE` or `UNSUPPORTED_CODEC`, or
- * `BACKUP_CORRUPT` for the batches of a missing or corrupt object in tiered storage, or `INVALID_REQUEST` for an end user's
- * record that the codecs refuse.
+ * `CORRUPT_LOG` for corruption on a broker's disk that no in-sync replica can replace, or `BACKUP_CORRUPT` for the batches
+ * of a missing or corrupt object in tiered storage, or `INVALID_REQUEST` for an end user's record that the codecs refuse.
  */
 export class UnreadableBatchError extends DomainError {
   readonly topic: string;
@@ -41,11 +41,12 @@ const unreadableCodes: readonly ErrorName[] = [
   'RECORD_TOO_LARGE',
   'UNSUPPORTED_CODEC',
   'BACKUP_CORRUPT',
+  'CORRUPT_LOG',
 ];
 
 /**
  * A broker decompresses batches for a client that lacks their codec, as a browser may. If that fails, it reports the
- * end of the batch in `resume_offset`, as it does for a corrupt object in tiered storage.
+ * end of the batch in `resume_offset`, as it does for corruption on its disk or in tiered storage.
  * Returns undefined for any other error.
  */
 export function reportedUnreadable(

@@ -131,7 +131,7 @@ export async function deleteRecordsBefore(
 }
 
 /** Retries the partitions with retriable errors until all have a result. Throws the first permanent error. */
-async function askLeaders<Extra, Result extends WireResult>(
+export async function askLeaders<Extra, Result extends WireResult>(
   metadata: Metadata,
   questions: readonly Question<Extra>[],
   bounds: Bounds,

@@ -78,7 +78,7 @@ export function consumerRoutes(context: RpcContext): ServiceRoutes {
   );
 }
 
-type OffsetCalls = Pick<ServiceImpl<typeof ConsumerService>, 'listOffsets' | 'deleteRecords'>;
+type OffsetCalls = Pick<ServiceImpl<typeof ConsumerService>, 'listOffsets' | 'deleteRecords' | 'repairPartition'>;
 
 function offsetCalls(context: RpcContext, assertCount: (count: number) => void): OffsetCalls {
   const { fetcher, recordAges, tiering, listener } = context;
@@ -130,6 +130,11 @@ function offsetCalls(context: RpcContext, assertCount: (count: number) => void):
         }),
       );
       return create(DeleteRecordsResponseSchema, { partitions });
+    },
+    async repairPartition(request) {
+      const { topic, partition } = targetOf(request.topicPartition);
+      context.assertServing();
+      return context.repairs.repairPartition(context.partitions.leading(topic, partition, listener), request);
     },
   };
 }

@@ -27,6 +27,7 @@ import type { Partitions } from '../shell/partitions/partitions.ts';
 import type { Producer } from '../shell/produce/producer.ts';
 import type { ProducerIds } from '../shell/produce/producer-ids.ts';
 import type { Queues } from '../shell/queues/queues.ts';
+import type { Repairs } from '../shell/repair/repairs.ts';
 import type { ReplicationReceiver } from '../shell/replication/follower.ts';
 import type { Replicator } from '../shell/replication/replicator.ts';
 import type { Tiering } from '../shell/tiering/tiering.ts';
@@ -80,6 +81,7 @@ export interface RpcContext {
   readonly migrations: Migrations;
   readonly backup: Backup;
   readonly tiering: Tiering;
+  readonly repairs: Repairs;
   readonly config: BrokerConfig;
   readonly random: Random;
   readonly metrics: BrokerMetrics;

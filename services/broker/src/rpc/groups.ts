@@ -172,11 +172,12 @@ function overviewCalls({
         const lags = await measureLag(listed, peers.lagLookups(signal));
         return listed.map((summary, index) => summaryToProto(summary, lags[index]?.total));
       };
-      const found = await (coordinatorPartition === undefined
-        ? peers.groups(page, includeLag, rights, signal)
-        : list(coordinatorPartition));
+      const { found, missing } =
+        coordinatorPartition === undefined
+          ? await peers.groups(page, request, rights, signal)
+          : { found: await list(coordinatorPartition), missing: [] };
       const nextPageToken = found.length < page.size ? '' : found.at(-1)?.groupId;
-      return create(ListGroupsResponseSchema, { groups: found, ...(nextPageToken && { nextPageToken }) });
+      return create(ListGroupsResponseSchema, { groups: found, missing, ...(nextPageToken && { nextPageToken }) });
     },
     async describeGroup({ groupId }, call) {
       const host = await groups.hostOf(groupId, listener);

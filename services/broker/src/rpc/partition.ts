@@ -10,7 +10,7 @@ import {
 } from '@fleetmq/gen/broker/partition';
 import { durationToProto, partitionToProto } from '@fleetmq/metadata/wire';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
-import type { BrokerId } from '@fleetmq/shared';
+import { type BrokerId, toOffset } from '@fleetmq/shared';
 import { locatePartition } from '../domain/topics.ts';
 import { Assignments } from '../shell/cluster/assignments.ts';
 import { targetOf } from '../wire/offsets.ts';
@@ -18,7 +18,7 @@ import type { RpcContext } from './context.ts';
 import { replicaProgress } from './replica-progress.ts';
 
 export function partitionRoutes(context: RpcContext): ServiceRoutes {
-  const { image, partitions, replicator, migrations } = context;
+  const { image, partitions, replicator, migrations, repairs } = context;
   const assignments = new Assignments(context);
   return typedRoutes(PartitionManagementService, {
     async assignPartition(request, { signal }) {
@@ -56,6 +56,9 @@ export function partitionRoutes(context: RpcContext): ServiceRoutes {
         failure: replica?.failure?.message ?? '',
       });
     },
+    verifyReplica: (request) => repairs.verify(request, toOffset(request.fromOffset)),
+    readReplica: (request) => repairs.read(request, toOffset(request.offset)),
+    repairReplica: (request) => repairs.repairReplica(request, request),
     async *migratePartition(request, { signal }) {
       const ask = {
         ...targetOf(request.topicPartition),

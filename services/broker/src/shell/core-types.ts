@@ -37,6 +37,7 @@ import type { Producer } from './produce/producer.ts';
 import type { ProducerIds } from './produce/producer-ids.ts';
 import type { Purgatory } from './produce/purgatory.ts';
 import type { Queues } from './queues/queues.ts';
+import type { Repairs } from './repair/repairs.ts';
 import type { ReplicationReceiver } from './replication/follower.ts';
 import type { IsrProposer } from './replication/isr-proposer.ts';
 import type { MoveProgress } from './replication/move-progress.ts';
@@ -83,6 +84,7 @@ export interface Core extends Handlers, Maintenance, ServingChecks {
   readonly migrations: Migrations;
   readonly backup: Backup;
   readonly tiering: Tiering;
+  readonly repairs: Repairs;
   /** Returns the progress of the reassignments of the partitions that this broker leads. */
   readonly moves: () => MoveProgress[];
   /** Opens this broker's replicas, and applies metadata changes from then on. */

@@ -38,6 +38,8 @@ import { Scrubber } from './maintenance/scrubber.ts';
 import { Partitions } from './partitions/partitions.ts';
 import type { ReplicaListener } from './partitions/replica.ts';
 import { Purgatory } from './produce/purgatory.ts';
+import { RebuildCheck } from './repair/rebuild-check.ts';
+import { Repairs } from './repair/repairs.ts';
 import { IsrProposer } from './replication/isr-proposer.ts';
 import { type MoveProgress, moveLimit, moveProgress } from './replication/move-progress.ts';
 import { Replicator } from './replication/replicator.ts';
@@ -96,7 +98,10 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     tiering: () => tiering,
   });
   const tiering: Tiering = createTiering(options, { backup, partitions, reader: remoteReader, isDeletionPaused });
-  const maintenance = createMaintenance(options, { partitions, brokerEpoch }, removableEnd);
+  const stopping = life.ending.signal;
+  const brokers = new BrokerCalls(image, options.transportAt, stopping);
+  const archive = () => (backup.isOn ? backup.archive() : undefined);
+  const maintenance = createMaintenance(options, { partitions, brokerEpoch }, removableEnd, brokers);
   const core: Core = {
     link,
     meter,
@@ -108,6 +113,7 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     moves,
     backup,
     tiering,
+    repairs: new Repairs({ ...options, localId, partitions, brokers, archive, stopping }),
     ...maintenance,
     ...handlers,
     ...serving,
@@ -278,6 +284,7 @@ function createMaintenance(
   { config, clock, timers, random, logger, calls, watch, metrics, conditions }: CoreOptions,
   { partitions, brokerEpoch }: Pick<HandlerDependencies, 'partitions' | 'brokerEpoch'>,
   removableEnd: RemovableEnd,
+  brokers: BrokerCalls,
 ): Maintenance {
   const localId = config.node.id;
   const { image } = watch;
@@ -314,10 +321,14 @@ function createMaintenance(
     },
   });
   const purgatory = new Purgatory({ clock, timers, partitions });
+  const rebuildCheck = new RebuildCheck(partitions, brokers);
   const rebuilding = new Alarm({
     clock,
     timers,
-    onRing: (nowMs) => (partitions.rebuildFailed() ? nowMs + rebuildCheckMs : Number.POSITIVE_INFINITY),
+    onRing: (nowMs) => {
+      const hasDamaged = rebuildCheck.tick();
+      return partitions.rebuildFailed() || hasDamaged ? nowMs + rebuildCheckMs : Number.POSITIVE_INFINITY;
+    },
   });
   const compactor = new Compactor({
     conditions,

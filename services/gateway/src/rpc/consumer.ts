@@ -1,17 +1,19 @@
 /** ConsumerService: routes reads to the partitions' leaders, and group calls to the group's coordinator. */
 import type { DescMethod } from '@bufbuild/protobuf';
-import { ConsumerService } from '@fleetmq/gen/client/consumer';
+import { ConsumerService, RepairPartitionRequestSchema } from '@fleetmq/gen/client/consumer';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import type { Checksum, Random } from '@fleetmq/shared';
 import { type Answers, heldAnswer, heldAnswers } from '../shell/answers.ts';
 import { fetchBatch } from '../shell/fetch/fetch-batch.ts';
 import { fetchRaw } from '../shell/fetch/fetch-calls.ts';
+import { callPartitionLeader } from '../shell/routing/broker-calls.ts';
 import { callCoordinator, callerOf } from '../shell/routing/coordinator-calls.ts';
 import { callOffsets } from '../shell/routing/offset-calls.ts';
 import { watchMembers } from '../shell/routing/suspicions.ts';
 import type { Upstreams } from '../shell/routing/upstreams.ts';
 import type { SharedUpstreams } from '../shell/subscribe/shared-upstream.ts';
 import { subscribe } from '../shell/subscribe/subscribe.ts';
+import { decodeRequest } from '../wire/decode-request.ts';
 import type { FetchBounds } from '../wire/fetch.ts';
 
 export interface ConsumerDeps {
@@ -55,6 +57,13 @@ export function consumerRoutes(deps: ConsumerDeps): ServiceRoutes {
         callOffsets(upstreams, 'listOffsets', request, context, partitionsMax),
       deleteRecords: (request: Uint8Array, context: RawContext) =>
         callOffsets(upstreams, 'deleteRecords', request, context, partitionsMax),
+      repairPartition(request: Uint8Array, context: RawContext) {
+        const { topic = '', partition = 0 } = decodeRequest(RepairPartitionRequestSchema, request).topicPartition ?? {};
+        const target = { topic, partition };
+        const location = upstreams.locate(target);
+        if (location.kind === 'missing') throw location.error;
+        return callPartitionLeader(upstreams, { method: method.repairPartition, request, target }, context);
+      },
       joinGroup: fromMember(method.joinGroup),
       leaveGroup: toCoordinator(method.leaveGroup),
       commitOffsets: toCoordinator(method.commitOffsets),

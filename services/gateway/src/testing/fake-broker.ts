@@ -234,7 +234,10 @@ export class FakeBroker {
         commitOffsets: groupCall,
       },
       Object.fromEntries(
-        ['fetchBatch', 'listGroups', 'describeGroup', 'resetOffsets'].map((name) => [name, notThere]),
+        ['fetchBatch', 'listGroups', 'describeGroup', 'resetOffsets', 'repairPartition'].map((name) => [
+          name,
+          notThere,
+        ]),
       ) as never,
     );
   }

@@ -171,6 +171,6 @@ export const logMutants: readonly FleetMutant[] = [
       sendEveryMs: 500,
       burstMax: 16,
     },
-    apply: () => patch(Replica.prototype, 'onReadFailure', () => () => undefined),
+    apply: () => patchGetter(Replica.prototype, 'damage', () => undefined),
   },
 ];

@@ -93,8 +93,9 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
       });
       return new CoordinatorHost(options, coordinator, endOffset);
     } catch (error) {
-      if (isDomainError(error)) replica.onReadFailure(error);
-      throw error;
+      if (!isDomainError(error)) throw error;
+      replica.onReadFailure(error);
+      throw replica.errorForReaders(error);
     }
   }
 

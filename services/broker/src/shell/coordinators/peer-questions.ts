@@ -8,6 +8,7 @@ import type { GroupPage, OffsetAnswer } from '@fleetmq/coordinator';
 import {
   ConsumerService,
   type GroupSummary,
+  type ListGroupsRequest,
   type ListOffsetsPartitionResponse,
   OffsetBoundary,
   type StartPosition,
@@ -141,14 +142,15 @@ export class PeerQuestions {
 
   /**
    * Returns a page of the groups that the caller may see, ordered by ID. Throws NOT_AVAILABLE if a coordinator is
-   * unreachable.
+   * unreachable, or if its partition is corrupt and `allowMissing` is not set.
    */
   async groups(
     { prefix, after, size, topic = '' }: GroupPage,
-    withLag: boolean,
+    { includeLag: withLag, allowMissing }: Pick<ListGroupsRequest, 'includeLag' | 'allowMissing'>,
     rights: Rights,
     signal: AbortSignal,
-  ): Promise<GroupSummary[]> {
+  ): Promise<{ found: GroupSummary[]; missing: { partition: number; reason: string }[] }> {
+    const missing: { partition: number; reason: string }[] = [];
     const { partitionCount } = this.#options.watch.image.topicByName(groupsTopic) ?? { partitionCount: 0 };
     const request = { version: apiVersion, prefix, topic, pageToken: after };
     const ask = async (partition: number, pageSize: number, includeLag: boolean): Promise<GroupSummary[]> => {
@@ -161,6 +163,10 @@ export class PeerQuestions {
         return message.groups;
       } catch (error) {
         if (!isDomainError(error) || signal.aborted) throw error;
+        if (allowMissing && error.code === 'CORRUPT_LOG') {
+          missing.push({ partition, reason: error.message });
+          return [];
+        }
         const text = `the coordinator of ${groupsTopic}-${partition} is unavailable: ${error.message}`;
         throw new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 100 });
       }
@@ -172,7 +178,7 @@ export class PeerQuestions {
       .flat()
       .sort((a, b) => (a.groupId < b.groupId ? -1 : 1))
       .slice(0, size);
-    if (!withLag) return page;
+    if (!withLag) return { found: page, missing };
     // Every coordinator has returned up to a full page. Lag is costly, so each measures only its share of the merged
     // one.
     const lastId = page.at(-1)?.groupId ?? '';
@@ -181,7 +187,7 @@ export class PeerQuestions {
       return count === 0 ? [] : ask(partition, count, true);
     });
     const measured = new Map((await Promise.all(shares)).flat().map((group) => [group.groupId, group]));
-    return page.map((group) => measured.get(group.groupId) ?? group);
+    return { found: page.map((group) => measured.get(group.groupId) ?? group), missing };
   }
 
   /** Throws TOPIC_NOT_FOUND, PARTITION_NOT_FOUND, or NOT_AVAILABLE while the partition has no leader. */

@@ -66,7 +66,7 @@ export async function readWhole(
     } catch (error) {
       if (!isDomainError(error)) throw error;
       replica.onReadFailure(error);
-      if (!hasLeftDisk(replica, log, from)) throw error;
+      if (!hasLeftDisk(replica, log, from)) throw replica.errorForReaders(error);
     }
   }
   const none = { bytes: new Uint8Array(0), baseOffset: from, nextOffset: from, aborted: noneAborted };

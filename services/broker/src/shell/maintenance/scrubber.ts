@@ -3,7 +3,7 @@
  * while another replica still has the correct data. A corrupt replica is rebuilt from another one, and corruption in
  * the last copy is reported. One read of at most `pieceBytes` is in flight at a time.
  */
-
+import { DamagedRangeError } from '@fleetmq/log/internal';
 import { isDomainError, type Offset, type Random } from '@fleetmq/shared';
 import { SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
 import type { Partitions } from '../partitions/partitions.ts';
@@ -116,5 +116,6 @@ export class Scrubber {
     logger.error({ partition: replica.name, offset, error }, 'the scrubber found a corrupt log');
     onDamage();
     replica.onReadFailure(error);
+    if (error instanceof DamagedRangeError) this.#place = { replica, offset: error.resumeOffset as Offset };
   }
 }

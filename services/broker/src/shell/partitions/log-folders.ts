@@ -21,7 +21,7 @@ export interface LogId {
 
 const logsFolder = 'partitions';
 const straysFolder = 'strays';
-const keptFolder = 'kept';
+export const keptFolder = 'kept';
 const folderName = /^([0-9a-f]{32})-([0-9]{1,10})$/;
 
 export class LogFolders {

@@ -10,7 +10,7 @@
  * eligible, because until then it may be the last copy. The leader must also have confirmed that it no longer counts
  * the failed log, whose confirmations must not let an empty log into the ISR (P14).
  */
-import { isOutOfRoom } from '@fleetmq/log';
+import { isOutOfRoom, type OffsetRange } from '@fleetmq/log';
 import {
   assertRestored,
   type ClusterImage,
@@ -73,6 +73,14 @@ export interface FailedLog {
   readonly reason: string;
   /** Whether the log is intact but accepts no more appends in this leader epoch. */
   readonly needsNewEpoch: boolean;
+}
+
+/** Consecutive offsets of a replica on this broker that cannot be read. */
+export interface DamagedRange extends OffsetRange {
+  readonly topic: string;
+  readonly partition: number;
+  /** Names the file, the byte and the fault. */
+  readonly reason: string;
 }
 
 export class Partitions {
@@ -216,6 +224,18 @@ export class Partitions {
       }
     }
     return failed;
+  }
+
+  /**
+   * Returns the corruption that has been found since the logs were opened, until it is repaired or deleted. It omits the
+   * replicas that have failed, which are rebuilt.
+   */
+  damagedRanges(): DamagedRange[] {
+    return [...this.all()].flatMap(({ topic, partition, log, failure }) =>
+      (failure === undefined ? (log?.damaged ?? []) : []).map(({ startOffset, endOffset, reason }) => {
+        return { topic, partition, startOffset, endOffset, reason };
+      }),
+    );
   }
 
   /** Closes all logs. Returns false if any of them could not be closed cleanly. */

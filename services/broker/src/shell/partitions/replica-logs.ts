@@ -112,6 +112,7 @@ export class ReplicaLogs {
       tailMemory: this.#tailMemory,
       config: this.#logConfig(replica.config),
       onDurable: (end) => replica.onDurable(end),
+      onDamage: () => this.#onDamage(replica),
       onFailure: (error) => this.#onFailure(replica, error),
       onRollback: (end, error) => replica.onRolledBack(end, error),
     });
@@ -144,6 +145,15 @@ export class ReplicaLogs {
     replica.configure(replica.config, replica.replicationFactor);
     const partition = this.#options.image.partition(replica.topicId as TopicId, replica.partition);
     if (partition !== undefined) replica.assign(partition);
+    this.#onDamage(replica);
+  }
+
+  #onDamage(replica: Replica): void {
+    const damaged = replica.log?.damaged ?? [];
+    if (damaged.length === 0) return;
+    const fields = { partition: replica.name, code: 'CORRUPT_LOG', ranges: damaged.length, ...damaged[0] };
+    this.#options.logger.error(fields, 'the log has corrupt batches');
+    replica.onDamage();
   }
 
   #onFailure(replica: Replica, error: DomainError): void {

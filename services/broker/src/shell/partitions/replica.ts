@@ -6,8 +6,9 @@
  * Invariants: a replica whose log has failed is offline; each waiter completes exactly once, through progress, an error
  * or its deadline; an error after the append never claims that nothing was written (P5).
  */
-import type { PartitionLog } from '@fleetmq/log';
+import { DamagedRangeError, type PartitionLog } from '@fleetmq/log';
 import { type RemoteLog, type TopicConfig, type UncleanElection, wholeLogStart } from '@fleetmq/metadata';
+import { UnreadableFrameError } from '@fleetmq/record';
 import { assert, DomainError, formatTopicPartition, isDomainError, type LeaderEpoch } from '@fleetmq/shared';
 import { Exposure } from '../../domain/exposure.ts';
 import { type Assignment, PartitionState, type RoleChange } from '../../domain/partition.ts';
@@ -62,11 +63,14 @@ export class Replica {
   replicationFactor: number;
   /** The log has committed records that its leader lacks, so a rebuild must not discard it. */
   hasLostRecords = false;
+  /** Every other in-sync replica is known to be corrupt too (rebuild-check.ts). */
+  hasNoIntactPeer = false;
   /** The latest state from the controllers. Either field may change while the replica waits for its log. */
   #newest: { readonly assignment: Assignment; readonly minInsyncReplicas: number } | undefined;
   #log: PartitionLog | undefined;
   #failure: DomainError | undefined;
-  #damage: DomainError | undefined;
+  /** A read error that names no offsets, which was found while no other replica was in sync. */
+  #readFailure: DomainError | undefined;
   #rebuildPermit: RebuildPermit | undefined;
   readonly #exposure = new Exposure();
   readonly #pending: PendingBytes;
@@ -119,9 +123,10 @@ export class Replica {
     return this.#failure;
   }
 
-  /** Corruption that was found while no other replica was in sync. The intact records are still served. */
+  /** Corruption that has not made the replica fail. The intact records are still served. */
   get damage(): DomainError | undefined {
-    return this.#damage;
+    const first = this.#log?.damaged[0];
+    return this.#readFailure ?? (first && this.#withRemedy(new DamagedRangeError(first)));
   }
 
   /** Undefined until a leader has confirmed that an empty log may replace the failed one. */
@@ -181,7 +186,7 @@ export class Replica {
     });
     if (change !== undefined) this.#onChange(change);
     // Another replica is now in sync, so it can take over and this corrupt log can be rebuilt from it.
-    if (this.#damage !== undefined && !this.#isLastInSync()) this.onLogFailure(this.#damage);
+    if (this.#readFailure !== undefined && !this.#isLastInSync()) this.onLogFailure(this.#readFailure);
   }
 
   /** Returns the remote log if this replica is about to lead, and its own log does not continue that. */
@@ -304,17 +309,35 @@ export class Replica {
   }
 
   /**
-   * Called when a read fails or finds corruption. If other replicas are in sync, this one fails and is rebuilt. The
-   * last copy keeps serving its intact records (P20).
+   * Called when a read fails. If other replicas are in sync, this one fails and is rebuilt. The last copy keeps serving
+   * its intact records (P20). The log itself reports corrupt frames, to `onDamage`.
    */
   onReadFailure(error: DomainError): void {
     const isOfDisk = error.code === 'CORRUPT_LOG' || error.code === 'STORAGE_FAILED';
-    if (!isOfDisk || this.#failure !== undefined) return;
+    if (!isOfDisk || this.#failure !== undefined || error instanceof DamagedRangeError) return;
     if (!this.#isLastInSync()) this.onLogFailure(error);
-    else if (this.#damage === undefined) {
-      this.#damage = error;
+    else if (this.#readFailure === undefined) {
+      this.#readFailure = error;
       this.#options.listener.onFailure(this);
     }
+  }
+
+  /** Called when the log has found corrupt frames. The controllers then prefer another leader. */
+  onDamage(): void {
+    this.hasNoIntactPeer = false;
+    this.#options.listener.onFailure(this);
+  }
+
+  /** Returns a read's error as clients get it. They may skip corrupt offsets only if no intact replica will take over. */
+  errorForReaders(error: DomainError): DomainError {
+    if (!(error instanceof DamagedRangeError)) return error;
+    if (this.#failure === undefined && (this.hasNoIntactPeer || this.#isLastInSync())) return this.#withRemedy(error);
+    return new DomainError('CORRUPT_LOG', `${error.message}; looking for an intact replica`, { cause: error });
+  }
+
+  #withRemedy(error: DamagedRangeError): DomainError {
+    const text = `${error.message}; run fleetmq partition repair ${this.topic} --partition ${this.partition}`;
+    return new UnreadableFrameError(error.code, text, error.resumeOffset, error);
   }
 
   /** Records that the leader of this epoch no longer counts the failed log. */

@@ -1,0 +1,269 @@
+/** Follows the runbook "A batch is corrupt" for each state in which no in-sync replica is intact. */
+import assert from 'node:assert/strict';
+import { open, readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { pathToFileURL } from 'node:url';
+import { type Client, codec, connect, type UnreadableBatchError } from '@fleetmq/client/node';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { type Fleet, type FleetOptions, startFleet } from '@fleetmq/testkit';
+import { commandsFor } from '../../apps/cli/src/testing/terminal.ts';
+import { temporaryFolder } from '../../packages/testkit/src/temporary-folder.ts';
+
+const topic = 'orders';
+const target = { topic, partition: 0 };
+const limits = { timeout: 180_000 };
+const patiently = { timeoutMs: 60_000, retryErrors: true };
+const everything = { topic, from: 'earliest', until: 'end', value: codec.string } as const;
+
+/** Replaying a journal would undo the corruption. */
+function startIn(folder: string, options: FleetOptions = {}): Promise<Fleet> {
+  const broker = { 'journal.write-bytes': 0, ...options.settings?.broker };
+  return startFleet({ controllers: 1, brokers: 1, ...options, storage: { folder }, settings: { broker } });
+}
+
+/** Writes the offsets from `from` up to `to` in batches of ten, of which six fill a segment. */
+async function fill({ client }: Fleet, from: number, to: number): Promise<void> {
+  await using producer = client.producer({ compression: 'none' });
+  for (let first = from; first < to; first += 10) {
+    await producer.send(offsets(first, first + 10).map((n) => ({ topic, value: `order ${n}:`.padEnd(1000, 'x') })));
+  }
+}
+
+function offsets(from: number, to: number): number[] {
+  return Array.from({ length: to - from }, (_, index) => from + index);
+}
+
+/** Flips a bit where `text` first appears in one of the broker's logs. */
+async function flip(folder: string, brokerId: number, text: string, topicId = ''): Promise<void> {
+  const logs = join(folder, `broker-${brokerId}`, 'partitions');
+  const names = (await readdir(logs, { recursive: true })).filter((name) => name.endsWith('.log'));
+  for (const name of names.filter((each) => each.startsWith(topicId)).sort()) {
+    await using file = await open(join(logs, name), 'r+');
+    const bytes = await file.readFile();
+    const at = bytes.indexOf(text);
+    if (at < 0) continue;
+    await file.write(Uint8Array.of((bytes[at] as number) ^ 1), 0, 1, at);
+    return;
+  }
+  assert.fail(`broker ${brokerId} does not have "${text}"`);
+}
+
+async function read(client: Client, options: { group?: string } = {}): Promise<{ read: number[]; skipped: string[] }> {
+  const found = { read: [] as number[], skipped: [] as string[] };
+  const onUnreadable = ({ code, offset, resumeOffset }: UnreadableBatchError) =>
+    found.skipped.push(`${code} ${offset}-${resumeOffset}`);
+  for await (const { offset, value } of client.consumer({ ...everything, ...options, onUnreadable })) {
+    assert.equal(value, `order ${offset}:`.padEnd(1000, 'x'));
+    found.read.push(offset);
+  }
+  return found;
+}
+
+async function repair(fleet: Fleet, name: string, ...flags: string[]): Promise<{ code: number; rows: string[] }> {
+  const { code, out } = await commandsFor(fleet.url).execute(['partition', 'repair', name, ...flags, '-o', 'json']);
+  const rows = JSON.parse(out).map((row: Record<string, string>) =>
+    `${row.brokerId} ${row.startOffset}-${row.endOffset} ${row.outcome} ${row.source}`.trim(),
+  );
+  return { code, rows: rows.sort() };
+}
+
+function untilFailed({ client }: Fleet, count: number, name = topic): Promise<unknown> {
+  const failed = async () => (await client.admin.describeTopic(name)).failedReplicas.length;
+  return waitFor(`${count} corrupt replicas`, async () => (await failed()) === count, patiently);
+}
+
+function untilInSync({ client }: Fleet, count: number): Promise<unknown> {
+  const inSync = async () => (await client.admin.describeTopic(topic)).topic.partitions[0]?.inSyncReplicas.length;
+  return waitFor(`${count} in-sync replicas`, async () => (await inSync()) === count, patiently);
+}
+
+const orders = (replicationFactor: number, config = {}) => ({
+  [topic]: { partitions: 1, replicationFactor, config: { 'segment.bytes': '65536', ...config } },
+});
+
+for (const ending of ['stop', 'kill'] as const) {
+  test(
+    `after a ${ending}, a single node serves around corrupt batches, and gives them up when told to`,
+    limits,
+    async () => {
+      await using stack = new AsyncDisposableStack();
+      const folder = temporaryFolder(stack);
+      await using fleet = await startIn(folder, { topics: orders(1) });
+      await fill(fleet, 0, 150);
+      await fleet.broker(1)[ending]();
+      for (const text of ['order 25:', 'order 145:']) await flip(folder, 1, text);
+      await fleet.broker(1).start();
+      await fill(fleet, 150, 160);
+
+      const intact = [...offsets(0, 20), ...offsets(30, 140), ...offsets(150, 160)];
+      const around = { read: intact, skipped: ['CORRUPT_LOG 20-30', 'CORRUPT_LOG 140-150'] };
+      await using direct = await connect({ brokers: fleet.brokers });
+      assert.deepEqual(await read(fleet.client), around);
+      assert.deepEqual(await read(direct), around);
+      assert.deepEqual(await read(fleet.client, { group: 'readers' }), around);
+      await assert.rejects(Array.fromAsync(fleet.client.consumer(everything)), {
+        code: 'CORRUPT_LOG',
+        offset: 20,
+        resumeOffset: 30,
+        message: /run fleetmq partition repair orders --partition 0/,
+      });
+      await untilFailed(fleet, 1);
+
+      const rows = ['1 140-150 no-copy', '1 20-30 no-copy'];
+      assert.deepEqual(await repair(fleet, topic, '--dry-run', '--unsafe-lose-records'), { code: 0, rows });
+      assert.deepEqual(await repair(fleet, topic), { code: 1, rows });
+      assert.match(
+        (await commandsFor(fleet.url).execute(['partition', 'repair', topic, '-o', 'table'])).out,
+        /20-29 +no-copy/,
+      );
+      assert.deepEqual(await read(fleet.client), around);
+
+      const { ranges } = await direct.admin.repairPartition(target, { unsafeLoseRecords: true });
+      assert.deepEqual(
+        ranges.map(({ outcome }) => outcome),
+        ['given-up', 'given-up'],
+      );
+      assert.ok((await readFile(join(folder, 'broker-1', ranges[0]?.keptPath ?? ''))).includes('order 29:'));
+      await untilFailed(fleet, 0);
+      assert.deepEqual(await read(fleet.client), { read: intact, skipped: [] });
+      await fleet.broker(1).kill();
+      await fleet.broker(1).start();
+      assert.deepEqual(await repair(fleet, topic), { code: 0, rows: [] });
+      assert.deepEqual(await read(fleet.client), { read: intact, skipped: [] });
+      await assert.rejects(fleet.client.admin.repairPartition({ topic, partition: 1 }), {
+        code: 'PARTITION_NOT_FOUND',
+      });
+    },
+  );
+}
+
+test('three replicas that are corrupt in different places stay in sync, and repair each other', limits, async () => {
+  await using stack = new AsyncDisposableStack();
+  const folder = temporaryFolder(stack);
+  const settings = { broker: { 'broker.scrub-round-ms': 1_000 } };
+  await using fleet = await startIn(folder, { brokers: 3, topics: orders(3), settings });
+  await fill(fleet, 0, 150);
+  await Promise.all([1, 2, 3].map((id) => flip(folder, id, `order ${id * 40}:`)));
+  await untilFailed(fleet, 3);
+  await fill(fleet, 150, 160);
+  await untilInSync(fleet, 3);
+  const plan = ['1 40-50 repairable broker', '2 80-90 repairable broker', '3 120-130 repairable broker'];
+  assert.deepEqual(
+    (await repair(fleet, topic, '--dry-run')).rows.map((row) => row.slice(0, -2)),
+    plan,
+  );
+  assert.equal((await repair(fleet, topic)).code, 0);
+  await untilFailed(fleet, 0);
+  await untilInSync(fleet, 3);
+  assert.deepEqual(await repair(fleet, topic), { code: 0, rows: [] });
+  assert.deepEqual(await read(fleet.client), { read: offsets(0, 160), skipped: [] });
+});
+
+test('the only intact copy is taken from a replica that is out of sync', limits, async () => {
+  await using stack = new AsyncDisposableStack();
+  const folder = temporaryFolder(stack);
+  await using fleet = await startIn(folder, { brokers: 2, topics: orders(2, { 'min.insync.replicas': '1' }) });
+  await fill(fleet, 0, 50);
+  await fleet.broker(2).stop();
+  await fill(fleet, 50, 100);
+  await fleet.broker(1).stop();
+  // The second keeps broker 2 from catching up.
+  for (const text of ['order 25:', 'order 75:']) await flip(folder, 1, text);
+  await fleet.broker(1).start();
+  const { ranges, warnings } = await fleet.client.admin.repairPartition(target);
+  assert.deepEqual(
+    ranges.map(({ outcome }) => outcome),
+    ['no-copy', 'no-copy'],
+  );
+  assert.match(warnings.join(), /broker 2 may have a copy/);
+
+  await fleet.broker(2).start();
+  await fleet.waitForActiveBrokers(2);
+  assert.deepEqual(await repair(fleet, topic), { code: 1, rows: ['1 20-30 repaired broker 2', '1 70-80 no-copy'] });
+  assert.deepEqual(await repair(fleet, topic, '--unsafe-lose-records'), { code: 0, rows: ['1 70-80 given-up'] });
+  await untilInSync(fleet, 2);
+  await fleet.broker(1).stop();
+  assert.deepEqual(await read(fleet.client), { read: [...offsets(0, 70), ...offsets(80, 100)], skipped: [] });
+});
+
+test('a single node takes the batch from its backup', limits, async () => {
+  await using stack = new AsyncDisposableStack();
+  const folder = temporaryFolder(stack);
+  const store = temporaryFolder(stack);
+  const settings = { broker: { 'backup.url': pathToFileURL(store).href } };
+  await using fleet = await startIn(folder, { topics: orders(1), settings });
+  await fill(fleet, 0, 100);
+  await fleet.client.admin.backup.sync();
+  await fleet.broker(1).stop();
+  await flip(folder, 1, 'order 25:');
+  await fleet.broker(1).start();
+  assert.deepEqual(await repair(fleet, topic, '--dry-run'), { code: 0, rows: ['1 20-30 repairable backup'] });
+  assert.deepEqual(await repair(fleet, topic, '--unsafe-lose-records'), { code: 0, rows: ['1 20-30 repaired backup'] });
+  assert.deepEqual(await read(fleet.client), { read: offsets(0, 100), skipped: [] });
+});
+
+test('coordinators and queues resume after a repair, and groups are listed meanwhile', limits, async () => {
+  await using stack = new AsyncDisposableStack();
+  const folder = temporaryFolder(stack);
+  await using fleet = await startIn(folder, { topics: orders(1) });
+  const { client } = fleet;
+  const groups = offsets(0, 8).map((n) => `group-${n}`);
+  await fill(fleet, 0, 10);
+  for (const group of groups) await read(client, { group });
+  const transact = async (): Promise<void> => {
+    await using producer = client.transactionalProducer({ transactionalId: 'payments' });
+    await producer.transaction((transaction) => transaction.send(topic, 'paid'));
+  };
+  await transact();
+  const done: string[] = [];
+  const work = (queue: string) =>
+    client.queue(queue, { value: codec.string }).work(({ value }) => void done.push(value as string));
+  for (const queue of ['mail', 'invoices']) await client.admin.queues.create(queue, { partitions: 1 });
+  {
+    const queue = client.queue('invoices');
+    await queue.add('invoice');
+    await using _ = work('invoices');
+    await fleet.waitForIdleQueue('invoices');
+  }
+  const mail = client.queue('mail');
+  for (const value of ['first mail', 'second mail', 'third mail']) await mail.add(value);
+  const idOf = async (name: string) => (await client.admin.describeTopic(name)).topic.topicId;
+  const corruption = [
+    ['group-0', await idOf('__groups')],
+    ['payments', await idOf('__transactions')],
+    [await idOf('invoices'), await idOf('__queues~state')],
+    ['second mail', await idOf('mail')],
+  ] as const;
+  await fleet.broker(1).stop();
+  for (const [text, topicId] of corruption) await flip(folder, 1, text, topicId);
+  await fleet.broker(1).start();
+
+  const missing: string[] = [];
+  const listed = async () =>
+    (await client.admin.groups.list({ lag: true, onMissing: ({ reason }) => missing.push(reason) })).map(
+      (each) => each.groupId,
+    );
+  const partial = await listed();
+  assert.ok(partial.length > 0 && !partial.includes('group-0'), partial.join());
+  assert.equal(missing.length, 1);
+  const { code, out, err } = await commandsFor(fleet.url).execute(['group', 'list']);
+  assert.deepEqual([code, out.includes(partial[0] as string)], [0, true]);
+  assert.match(err, /lacks the groups of __groups-\d+: .* run fleetmq partition repair __groups/);
+
+  await using _mail = work('mail');
+  await using _invoices = work('invoices');
+  await untilFailed(fleet, 1, 'mail');
+  assert.ok(!done.includes('third mail'));
+  for (const name of ['__groups', '__transactions', '__queues~state', 'mail']) {
+    const { code, rows } = await repair(fleet, name, '--unsafe-lose-records');
+    assert.deepEqual([name, code, rows.length], [name, 0, 1]);
+    await untilFailed(fleet, 0, name);
+  }
+  assert.deepEqual([await listed(), missing.length], [groups, 1]);
+  await transact();
+  const invoices = client.queue('invoices');
+  await invoices.add('next invoice');
+  await waitFor('the jobs', () => done.includes('third mail') && done.includes('next invoice'), patiently);
+  assert.deepEqual(done.filter((value) => value.endsWith('mail')).sort(), ['first mail', 'third mail']);
+});
