@@ -1,5 +1,4 @@
 export { defaultLogConfig, type LogConfig, logConfig } from './config.ts';
-export { DamagedRangeError, type OffsetRange } from './damage/damage.ts';
 export type { EpochEnd, EpochEntry } from './epochs.ts';
 export { isOutOfRoom } from './files.ts';
 export { type Journal, type JournalOptions, openJournal } from './journal/journal.ts';

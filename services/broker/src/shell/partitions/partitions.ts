@@ -10,7 +10,8 @@
  * eligible, because until then it may be the last copy. The leader must also have confirmed that it no longer counts
  * the failed log, whose confirmations must not let an empty log into the ISR (P14).
  */
-import { isOutOfRoom, type OffsetRange } from '@fleetmq/log';
+import { isOutOfRoom } from '@fleetmq/log';
+import type { OffsetRange } from '@fleetmq/log/internal';
 import {
   assertRestored,
   type ClusterImage,

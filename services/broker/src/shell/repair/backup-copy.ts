@@ -1,5 +1,5 @@
 /** Reads the backup's copy of some offsets of a partition, as of the newest restore point. */
-import type { OffsetRange } from '@fleetmq/log';
+import type { OffsetRange } from '@fleetmq/log/internal';
 import { concatBytes } from '@fleetmq/shared';
 import { keyOf, type PartitionRef, rangeOf } from '../../domain/backup/position.ts';
 import type { Archive } from '../backup/archive.ts';

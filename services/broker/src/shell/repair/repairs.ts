@@ -7,7 +7,8 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { PartitionManagementService } from '@fleetmq/gen/broker/partition';
 import { type CorruptRangeSchema, RepairOutcome } from '@fleetmq/gen/client/consumer';
-import type { OffsetRange, PartitionLog } from '@fleetmq/log';
+import type { PartitionLog } from '@fleetmq/log';
+import type { OffsetRange } from '@fleetmq/log/internal';
 import {
   type BrokerId,
   type Clock,
