@@ -9,7 +9,7 @@ groups:
       - alert: FleetMQError
         expr: |
           max by (job, namespace, app_kubernetes_io_instance, code, subject, setting) (
-            fleetmq_conditions{severity="error",code!~"PARTITIONS_OFFLINE|LOG_FAILED|TRANSACTION_STUCK|QUEUE_LIMIT_REACHED|SCHEDULE_FAILING|BACKUP_FAILING|TIERING_FAILING"}
+            fleetmq_conditions{severity="error",code!~"PARTITIONS_OFFLINE|LOG_FAILED|BATCH_CORRUPT|TRANSACTION_STUCK|QUEUE_LIMIT_REACHED|SCHEDULE_FAILING|BACKUP_FAILING|TIERING_FAILING"}
           )
         for: 2m
         labels: { severity: critical }
@@ -37,7 +37,7 @@ groups:
           runbook: docs/reference/conditions.md
 
       - alert: FleetMQLogFailed
-        expr: fleetmq_conditions{code="LOG_FAILED"}
+        expr: fleetmq_conditions{code=~"LOG_FAILED|BATCH_CORRUPT"}
         for: 1m
         labels: { severity: critical }
         annotations:

@@ -73,6 +73,11 @@ function untilFailed({ client }: Fleet, count: number, name = topic): Promise<un
   return waitFor(`${count} corrupt replicas`, async () => (await failed()) === count, patiently);
 }
 
+async function errorsOf({ client }: Fleet): Promise<string[]> {
+  const errors = (await client.admin.conditions()).filter(({ severity }) => severity === 'error');
+  return errors.map(({ code, message }) => `${code}: ${message}`);
+}
+
 function untilInSync({ client }: Fleet, count: number): Promise<unknown> {
   const inSync = async () => (await client.admin.describeTopic(topic)).topic.partitions[0]?.inSyncReplicas.length;
   return waitFor(`${count} in-sync replicas`, async () => (await inSync()) === count, patiently);
@@ -109,6 +114,9 @@ for (const ending of ['stop', 'kill'] as const) {
         message: /run fleetmq partition repair orders --partition 0/,
       });
       await untilFailed(fleet, 1);
+      assert.deepEqual(await errorsOf(fleet), [
+        'BATCH_CORRUPT: offsets 20 to 29, 140 to 149 of orders-0 are corrupt on broker 1',
+      ]);
 
       const rows = ['1 140-150 no-copy', '1 20-30 no-copy'];
       assert.deepEqual(await repair(fleet, topic, '--dry-run', '--unsafe-lose-records'), { code: 0, rows });
@@ -126,6 +134,7 @@ for (const ending of ['stop', 'kill'] as const) {
       );
       assert.ok((await readFile(join(folder, 'broker-1', ranges[0]?.keptPath ?? ''))).includes('order 29:'));
       await untilFailed(fleet, 0);
+      assert.deepEqual(await errorsOf(fleet), []);
       assert.deepEqual(await read(fleet.client), { read: intact, skipped: [] });
       await fleet.broker(1).kill();
       await fleet.broker(1).start();

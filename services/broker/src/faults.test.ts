@@ -88,10 +88,9 @@ test('P13, P20: a follower that finds corruption before its truncation point kee
   await fleet.damage(1, '0 of 1');
   assert.equal((await send(2, 2, [frameOf(2, 2)], 1)).durableEndOffset, 3n);
   assert.equal(replica()?.damage?.code, 'CORRUPT_LOG');
-  const ranges = fleet.broker(1).partitions.damagedRanges();
   assert.deepEqual(
-    ranges.map(({ topic, partition, startOffset, endOffset }) => [topic, partition, startOffset, endOffset]),
-    [[replica()?.topic, 0, 0, 1]],
+    replica()?.log?.damaged.map(({ startOffset, endOffset }) => [startOffset, endOffset]),
+    [[0, 1]],
   );
 });
 

@@ -120,6 +120,12 @@ const entries = {
     remedy: 'check the disk, then restart or replace the broker',
     runbook: 'disk-problems',
   },
+  BATCH_CORRUPT: {
+    severity: 'error',
+    meaning: 'A replica has corrupt batches that no other in-sync replica has replaced yet. Reads of them fail.',
+    remedy: 'run "fleetmq partition repair"',
+    runbook: 'a-batch-is-corrupt',
+  },
   BROKER_UNREACHABLE: {
     severity: 'error',
     meaning: 'A gateway or a broker has been unable to reach a broker in service for several seconds.',

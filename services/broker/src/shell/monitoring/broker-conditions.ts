@@ -1,4 +1,5 @@
 /** What is wrong with this broker and with what it leads or coordinates. Each function only reads the state in memory. */
+import type { OffsetRange } from '@fleetmq/log/internal';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import { type Clock, formatTopicPartition, type TopicId } from '@fleetmq/shared';
 import { backupHealthOf, type Conditions, countOf, type Finding, nearCapacity } from '@fleetmq/shared/internal';
@@ -56,8 +57,24 @@ function* storageFindings({
   if (deletionGuard.problem !== undefined) yield deletionPaused(id);
   for (const { topicId, partition, reason } of partitions.failures()) {
     const topic = watch.image.topicById(topicId as TopicId)?.name;
-    if (topic !== undefined) yield logFailed(id, formatTopicPartition(topic, partition), reason);
+    if (topic === undefined) continue;
+    const replica = partitions.byName(topic, partition);
+    const corrupt = replica?.failure === undefined ? (replica?.log?.damaged ?? []) : [];
+    if (corrupt.length > 0) yield batchCorrupt(id, topic, partition, corrupt);
+    else yield logFailed(id, formatTopicPartition(topic, partition), reason);
   }
+}
+
+function batchCorrupt(brokerId: number, topic: string, partition: number, ranges: readonly OffsetRange[]): Finding {
+  const shown = ranges.slice(0, 3).map(({ startOffset, endOffset }) => `${startOffset} to ${endOffset - 1}`);
+  const offsets = shown.join(', ') + (ranges.length > shown.length ? ` and ${ranges.length - shown.length} more ranges` : '');
+  return {
+    code: 'BATCH_CORRUPT',
+    subject: `topic ${topic}`,
+    key: `${partition} ${brokerId}`,
+    message: `offsets ${offsets} of ${formatTopicPartition(topic, partition)} are corrupt on broker ${brokerId}`,
+    remedy: `run "fleetmq partition repair ${topic} --partition ${partition}"`,
+  };
 }
 
 /** Without a controller leader, a dead peer is not fenced, and is reported too. */

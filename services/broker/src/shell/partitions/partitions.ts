@@ -11,7 +11,6 @@
  * the failed log, whose confirmations must not let an empty log into the ISR (P14).
  */
 import { isOutOfRoom } from '@fleetmq/log';
-import type { OffsetRange } from '@fleetmq/log/internal';
 import {
   assertRestored,
   type ClusterImage,
@@ -74,14 +73,6 @@ export interface FailedLog {
   readonly reason: string;
   /** Whether the log is intact but accepts no more appends in this leader epoch. */
   readonly needsNewEpoch: boolean;
-}
-
-/** Consecutive offsets of a replica on this broker that cannot be read. */
-export interface DamagedRange extends OffsetRange {
-  readonly topic: string;
-  readonly partition: number;
-  /** Names the file, the byte and the fault. */
-  readonly reason: string;
 }
 
 export class Partitions {
@@ -225,18 +216,6 @@ export class Partitions {
       }
     }
     return failed;
-  }
-
-  /**
-   * Returns the corruption that has been found since the logs were opened, until it is repaired or deleted. It omits the
-   * replicas that have failed, which are rebuilt.
-   */
-  damagedRanges(): DamagedRange[] {
-    return [...this.all()].flatMap(({ topic, partition, log, failure }) =>
-      (failure === undefined ? (log?.damaged ?? []) : []).map(({ startOffset, endOffset, reason }) => {
-        return { topic, partition, startOffset, endOffset, reason };
-      }),
-    );
   }
 
   /** Closes all logs. Returns false if any of them could not be closed cleanly. */
