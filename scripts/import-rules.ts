@@ -67,6 +67,12 @@ function clientLayerRules(names: readonly string[], index: number): [string, Ban
   return [files, [portableClient, onlyClientDirectories(clientLayers.slice(0, index).flat())]];
 }
 
+const shell = [
+  ban(`${services} @fleetmq/testkit @fleetmq/cli`, 'A service never imports a service, the test kit or the CLI.'),
+  ban('**/rpc/** !@fleetmq/rpc/internal', 'rpc/ calls the shell, and never the reverse.'),
+  ban('**/stores/** @aws-sdk/**', 'The shell reaches a backup store only through the ObjectStore port.'),
+];
+
 /** The keys are globs of files. Tests and their helpers are exempt. */
 const productRules: Readonly<Record<string, readonly Ban[]>> = {
   'packages/shared/src/**': [ban('@fleetmq/** **/runtime/**', 'Everything else depends on this code.'), noProtobuf],
@@ -117,10 +123,10 @@ const productRules: Readonly<Record<string, readonly Ban[]>> = {
     only(`${server} ${metadata} security security/** telemetry`),
     ban('@connectrpc/connect-node @connectrpc/connect-web fastify', 'Transports belong in the shell.'),
   ],
-  'services/*/src/shell/**': [
-    ban(`${services} @fleetmq/testkit @fleetmq/cli`, 'A service never imports a service, the test kit or the CLI.'),
-    ban('**/rpc/** !@fleetmq/rpc/internal', 'rpc/ calls the shell, and never the reverse.'),
-    ban('**/stores/** @aws-sdk/**', 'The shell reaches a backup store only through the ObjectStore port.'),
+  'services/*/src/shell/**': shell,
+  'services/broker/src/shell/{store,backup,tiering}/**': [
+    ...shell,
+    ban('../backup/** ../tiering/**', 'The backup and tiered storage share only store/, which imports neither.'),
   ],
   'services/*/src/*.ts services/broker/src/stores/** apps/**': [
     ban('@fleetmq/testkit', 'Product code never imports the test kit.'),

@@ -21,7 +21,7 @@ import {
   ObjectFailure,
   type ObjectStore,
   type StoredObject,
-} from '../shell/backup/object-store.ts';
+} from '../shell/store/object-store.ts';
 import { checkedKey, deleteInBatches, isValidKey, StoreCalls } from './store-calls.ts';
 
 const fileMode = 0o600;

@@ -6,7 +6,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { DomainError } from '@fleetmq/shared';
 import type { BrokerConfig } from '../config.ts';
 import type { BackupPorts } from '../shell/backup/backup.ts';
-import type { ObjectStore } from '../shell/backup/object-store.ts';
+import type { ObjectStore } from '../shell/store/object-store.ts';
 import { DirectoryStore } from './directory-store.ts';
 import { S3Store } from './s3-store.ts';
 

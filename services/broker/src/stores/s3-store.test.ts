@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, test } from 'node:test';
 import { s3Environment } from '@fleetmq/shared/testing/seaweed';
-import { ObjectFailure } from '../shell/backup/object-store.ts';
+import { ObjectFailure } from '../shell/store/object-store.ts';
 import { explainFailure } from './s3-failures.ts';
 import { proxyFor } from './s3-proxy.ts';
 import { S3Store } from './s3-store.ts';

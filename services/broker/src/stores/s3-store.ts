@@ -9,7 +9,7 @@ import {
   ObjectFailure,
   type ObjectStore,
   type StoredObject,
-} from '../shell/backup/object-store.ts';
+} from '../shell/store/object-store.ts';
 import { checkedKey, deleteInBatches, StoreCalls } from './store-calls.ts';
 
 export interface S3Options {

@@ -9,7 +9,7 @@ import {
   ListObjectsV2Command,
   PutObjectCommand,
 } from '@aws-sdk/client-s3';
-import { type ByteRange, ObjectFailure } from '../shell/backup/object-store.ts';
+import { type ByteRange, ObjectFailure } from '../shell/store/object-store.ts';
 import { readBody } from './s3-body.ts';
 import { createClient } from './s3-client.ts';
 import { explainFailure, isTransient, type S3Failure, statusOf } from './s3-failures.ts';

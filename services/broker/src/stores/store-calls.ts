@@ -3,7 +3,7 @@
  * rejects at once, but keeps its slot until its work really ends, so work that cannot be cancelled never piles up.
  */
 import { chunksOf, DomainError, Semaphore, whenAborted } from '@fleetmq/shared';
-import { ObjectFailure } from '../shell/backup/object-store.ts';
+import { ObjectFailure } from '../shell/store/object-store.ts';
 
 export interface CallLimits {
   readonly runningMax: number;

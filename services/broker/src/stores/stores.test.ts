@@ -12,7 +12,7 @@ import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { type Seaweed, s3Environment, seaweedSkip, startSeaweed } from '@fleetmq/shared/testing/seaweed';
-import { ObjectFailure } from '../shell/backup/object-store.ts';
+import { ObjectFailure } from '../shell/store/object-store.ts';
 import { DirectoryStore } from './directory-store.ts';
 import { openStore } from './open-store.ts';
 import { S3Store } from './s3-store.ts';

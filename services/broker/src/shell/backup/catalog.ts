@@ -15,8 +15,8 @@ import type { History } from '../../domain/backup/history.ts';
 import { type Lineage, Lineages } from '../../domain/backup/lineage.ts';
 import type { PointName } from '../../domain/backup/names.ts';
 import { toPlain } from '../../wire/backup/numbers.ts';
-import { Archive } from './archive.ts';
-import { ObjectFailure } from './object-store.ts';
+import { Archive } from '../store/archive.ts';
+import { ObjectFailure } from '../store/object-store.ts';
 import { offsetCounts } from './term.ts';
 
 /** This cluster's place in each store that it has. */

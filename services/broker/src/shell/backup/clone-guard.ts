@@ -13,7 +13,7 @@ import { afterStart, awaitsHeartbeat, hasShortenedRetention, type Relocation } f
 import { BoundedWall } from '../../domain/bounded-wall.ts';
 import { parseRemoteDirectory } from '../../domain/tiering/names.ts';
 import { fromPlain, toPlain } from '../../wire/backup/numbers.ts';
-import { ignoreDomainError } from './best-effort.ts';
+import { ignoreDomainError } from '../store/best-effort.ts';
 import { Heartbeats, type HeartbeatsOptions } from './heartbeats.ts';
 import { idlePeriodMs } from './rounds.ts';
 

@@ -12,10 +12,10 @@ import type { MetadataWatch } from '@fleetmq/metadata/link';
 import { DomainError, isDomainError, type Logger } from '@fleetmq/shared';
 import { formatPoint, type PointName } from '../../domain/backup/names.ts';
 import { archiveMetadata, hasSameContent } from '../../wire/backup/metadata.ts';
-import { remoteSpans } from '../tiering/remote-objects.ts';
-import type { Archive, Point } from './archive.ts';
+import type { Archive, Point } from '../store/archive.ts';
+import { prefetch } from '../store/prefetch.ts';
+import { remoteSpans } from '../store/remote-objects.ts';
 import type { BrokerFiles } from './broker-files.ts';
-import { prefetch } from './prefetch.ts';
 
 export interface ContinuityOptions {
   readonly localId: number;

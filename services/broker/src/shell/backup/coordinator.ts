@@ -6,7 +6,7 @@
 import { backupCoordinatorOf } from '@fleetmq/metadata';
 import { backoffMs, DomainError, isDomainError, pause, type Random, whenAborted } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
-import { ignoreDomainError, withDeadline } from './best-effort.ts';
+import { ignoreDomainError, withDeadline } from '../store/best-effort.ts';
 import type { CloneGuard } from './clone-guard.ts';
 import { BackupHeld } from './continuity.ts';
 import type { ExpirySchedule } from './expiry-schedule.ts';

@@ -19,8 +19,8 @@ import { queuesTopic } from '@fleetmq/shared';
 import { Cut, transactionId } from '../../domain/backup/cut.ts';
 import { keyOf } from '../../domain/backup/position.ts';
 import type { Source } from '../../domain/backup/window.ts';
+import { type ReaderOptions, readRanges } from '../store/range-reader.ts';
 import type { Problems } from './problems.ts';
-import { type ReaderOptions, readRanges } from './range-reader.ts';
 
 export interface NamedSource extends Source {
   readonly topic: string;

@@ -4,7 +4,7 @@ import type { MetadataWatch } from '@fleetmq/metadata/link';
 import type { Clock, Logger } from '@fleetmq/shared';
 import { SupervisedTask } from '@fleetmq/shared/internal';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
-import type { Archive } from './archive.ts';
+import type { Archive } from '../store/archive.ts';
 import type { CloneGuard } from './clone-guard.ts';
 import { expire } from './expiry.ts';
 

@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import { ArchivePointSchema } from '@fleetmq/gen/broker/archive';
 import { nodeChecksum } from '@fleetmq/shared/node';
 import { formatChunk, formatPoint, formatStamp, parsePoint } from '../../domain/backup/names.ts';
-import { Archive } from './archive.ts';
+import { Archive } from '../store/archive.ts';
+import { ObjectFailure } from '../store/object-store.ts';
 import { deleteBackup, expire } from './expiry.ts';
-import { ObjectFailure } from './object-store.ts';
 
 const { signal } = new AbortController();
 const topicId = 'a'.repeat(32);

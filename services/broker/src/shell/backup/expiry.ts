@@ -20,9 +20,9 @@ import {
   timeOfRestore,
 } from '../../domain/backup/names.ts';
 import { keyOf, rangeOf } from '../../domain/backup/position.ts';
-import { allRemoteKeys, expiredRemoteKeys, type RemoteReferences } from '../tiering/remote-expiry.ts';
-import type { Archive, Directory, Point } from './archive.ts';
-import { ObjectFailure, type ObjectStore } from './object-store.ts';
+import type { Archive, Directory, Point } from '../store/archive.ts';
+import { ObjectFailure, type ObjectStore } from '../store/object-store.ts';
+import { allRemoteKeys, expiredRemoteKeys, type RemoteReferences } from './remote-expiry.ts';
 
 /** If more expired points than this remain, everything from the oldest of them on is kept. */
 const lockedPointsMax = 16;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DomainError, silentLogger, tableChecksum } from '@fleetmq/shared';
-import { Archive } from './archive.ts';
+import { Archive } from '../store/archive.ts';
 import { Heartbeats } from './heartbeats.ts';
 
 function setUp() {

@@ -5,8 +5,8 @@
 import { HeartbeatNoteSchema } from '@fleetmq/gen/broker/archive';
 import { type Clock, type Logger, type Random, randomId } from '@fleetmq/shared';
 import { formatHeartbeat, type Heartbeat, isNoted, parseHeartbeat } from '../../domain/backup/heartbeats.ts';
-import type { Archive } from './archive.ts';
-import { ignoreDomainError } from './best-effort.ts';
+import type { Archive } from '../store/archive.ts';
+import { ignoreDomainError } from '../store/best-effort.ts';
 import type { BrokerFiles } from './broker-files.ts';
 
 export interface HeartbeatsOptions {

@@ -14,7 +14,7 @@ import {
 import { compareText, type MetadataSnapshotImage } from '@fleetmq/metadata';
 import { type Clock, isDomainError, type Logger } from '@fleetmq/shared';
 import { Lineages } from '../../domain/backup/lineage.ts';
-import type { Archive } from './archive.ts';
+import type { Archive } from '../store/archive.ts';
 import type { BrokerFiles } from './broker-files.ts';
 import { formatBackups, hasTopics, listBackups } from './catalog.ts';
 import type { Term } from './term.ts';

@@ -4,7 +4,7 @@ import { backupCoordinatorOf } from '@fleetmq/metadata';
 import { apiVersion, type Clock, DomainError, isDomainError, pause, type Timers } from '@fleetmq/shared';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
 import type { Partitions } from '../partitions/partitions.ts';
-import { withDeadline } from './best-effort.ts';
+import { withDeadline } from '../store/best-effort.ts';
 import type { BackupCoordinator } from './coordinator.ts';
 
 export interface LastUploadOptions {

@@ -22,11 +22,11 @@ import {
   takeoverDelayMs,
 } from '../../domain/backup/claims.ts';
 import { parseHeartbeat } from '../../domain/backup/heartbeats.ts';
-import { Archive } from './archive.ts';
-import { withDeadline } from './best-effort.ts';
+import { Archive } from '../store/archive.ts';
+import { withDeadline } from '../store/best-effort.ts';
+import type { ListOptions } from '../store/object-store.ts';
 import type { BackupCoordinator } from './coordinator.ts';
 import { deleteBackup } from './expiry.ts';
-import type { ListOptions } from './object-store.ts';
 
 export interface LeaseOptions {
   readonly archive: () => Archive;

@@ -33,10 +33,10 @@ import { DomainError, isTopicName, loadGroupPrefix, type Random, randomId } from
 import { keyOf, neverComplete, type Range } from '../../domain/backup/position.ts';
 import { sourceOf } from '../../domain/backup/window.ts';
 import { rangeToProto } from '../../wire/backup/positions.ts';
+import { type ReaderOptions, readRanges } from '../store/range-reader.ts';
 import { chooseBackup, formatTime, type Stores, summarizeBackup } from './catalog.ts';
 import { findCut, type NamedSource } from './cut-finder.ts';
 import { Problems } from './problems.ts';
-import { type ReaderOptions, readRanges } from './range-reader.ts';
 import { type ChosenPoints, choosePoints } from './restore-points.ts';
 
 export interface RestoreRequest {

@@ -9,7 +9,7 @@ import {
 import { DomainError } from '@fleetmq/shared';
 import { timeOfRestore } from '../../domain/backup/names.ts';
 import { openEnvelope } from '../../wire/backup/envelope.ts';
-import type { Archive } from './archive.ts';
+import type { Archive } from '../store/archive.ts';
 import type { BrokerFiles } from './broker-files.ts';
 
 export class RestorePlans {

@@ -3,7 +3,7 @@ import { equals } from '@bufbuild/protobuf';
 import { type ArchiveMetadata, ArchiveMetadataSchema, type ArchiveTopic } from '@fleetmq/gen/broker/archive';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import type { PointName } from '../../domain/backup/names.ts';
-import type { Point } from './archive.ts';
+import type { Point } from '../store/archive.ts';
 import { type ClusterBackup, formatTime } from './catalog.ts';
 
 export interface ChosenPoints {

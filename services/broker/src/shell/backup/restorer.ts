@@ -26,9 +26,9 @@ import { rangeFromProto } from '../../wire/backup/positions.ts';
 import type { DiskHeadroom } from '../disk-headroom.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
-import type { Archive } from './archive.ts';
+import type { Archive } from '../store/archive.ts';
+import { type Missing, readRanges } from '../store/range-reader.ts';
 import { Problems } from './problems.ts';
-import { type Missing, readRanges } from './range-reader.ts';
 
 /** See `Tiering`. */
 export interface RestoreTiering {

@@ -8,7 +8,7 @@ import type { Reading, Task, Watermark } from '../../domain/backup/round.ts';
 import { toPlain } from '../../wire/backup/numbers.ts';
 import { positionFromProto, positionToProto } from '../../wire/backup/positions.ts';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
-import { ignoreDomainError } from './best-effort.ts';
+import { ignoreDomainError } from '../store/best-effort.ts';
 import type { Term } from './term.ts';
 import { type UploadResult, unchanged } from './upload-batch.ts';
 

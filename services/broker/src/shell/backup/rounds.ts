@@ -10,7 +10,7 @@ import type { Clock, Logger, TopicId } from '@fleetmq/shared';
 import { keyOf, type Position, type Range } from '../../domain/backup/position.ts';
 import { planRound, settle, type Task } from '../../domain/backup/round.ts';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
-import type { Archive } from './archive.ts';
+import type { Archive } from '../store/archive.ts';
 import { type BackupHeld, type Continuity, olderData } from './continuity.ts';
 import type { Identity } from './identity.ts';
 import type { Problem } from './problems.ts';

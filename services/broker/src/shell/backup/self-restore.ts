@@ -11,7 +11,7 @@ import { type Clock, DomainError, type Logger, pause, type Random, type Timers }
 import { hasServed } from '../../domain/backup/claims.ts';
 import { Lineages } from '../../domain/backup/lineage.ts';
 import { timeOfRestore } from '../../domain/backup/names.ts';
-import type { Archive } from './archive.ts';
+import type { Archive } from '../store/archive.ts';
 import { type ClusterBackup, formatBackups, formatTime, hasTopics, listBackups, readBackup } from './catalog.ts';
 import type { BackupCoordinator } from './coordinator.ts';
 import type { Identity } from './identity.ts';

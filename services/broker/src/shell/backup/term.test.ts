@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { emptyCluster } from '@fleetmq/metadata';
 import { DomainError, silentLogger, tableChecksum } from '@fleetmq/shared';
-import { Archive } from './archive.ts';
+import { Archive } from '../store/archive.ts';
 import { Term } from './term.ts';
 
 const { signal } = new AbortController();

@@ -18,7 +18,7 @@ import { formatPoint, type PointName, parsePoint } from '../../domain/backup/nam
 import { firstOffsetOf, keyOf, type Position, type Range } from '../../domain/backup/position.ts';
 import { archiveMetadata } from '../../wire/backup/metadata.ts';
 import { positionToProto } from '../../wire/backup/positions.ts';
-import type { Archive, Point } from './archive.ts';
+import type { Archive, Point } from '../store/archive.ts';
 import type { Continuity, Published } from './continuity.ts';
 
 export interface TermOptions {

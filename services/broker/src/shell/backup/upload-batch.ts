@@ -5,7 +5,7 @@
  */
 import type { PartitionLog } from '@fleetmq/log';
 import { readTrailer } from '@fleetmq/record';
-import { type Clock, DomainError, isDomainError, type Lease, type Offset } from '@fleetmq/shared';
+import { type Clock, type DomainError, isDomainError } from '@fleetmq/shared';
 import { formatChunk, formatStamp, type Stamp } from '../../domain/backup/names.ts';
 import {
   afterBaseChunk,
@@ -16,7 +16,8 @@ import {
   type Uploaded,
 } from '../../domain/backup/position.ts';
 import type { Replica } from '../partitions/replica.ts';
-import type { Archive, Part } from './archive.ts';
+import type { Archive, Part } from '../store/archive.ts';
+import { type Run, readRun } from '../store/runs.ts';
 
 export interface UploadResult {
   position: Position;
@@ -38,14 +39,6 @@ export interface Job {
   readonly limits: ChunkLimits;
   readonly result: UploadResult;
 }
-
-interface Run {
-  readonly parts: Part[];
-  readonly leases: (Lease | undefined)[];
-  bytes: number;
-}
-
-const partBytes = 1024 * 1024;
 
 interface BatchOptions {
   readonly archive: Archive;
@@ -152,38 +145,6 @@ export class UploadBatch {
       bytes: runs.reduce((sum, run) => sum + run.bytes, 0),
     });
   }
-}
-
-/** Reads from `from` until it has reached `upTo` or has at least `bytesMin`. */
-export async function readRun(
-  { replica, log }: Pick<Job, 'replica' | 'log'>,
-  series: number,
-  from: number,
-  upTo: number,
-  bytesMin = Number.POSITIVE_INFINITY,
-): Promise<Run> {
-  const { topicId, partition } = replica;
-  const run: Run = { parts: [], leases: [], bytes: 0 };
-  for (let next = from; next < upTo && run.bytes < bytesMin; ) {
-    const maxBytes = Math.min(partBytes, bytesMin - run.bytes);
-    const read = await log.read({ from: next as Offset, upTo: upTo as Offset, maxBytes }).catch((error: unknown) => {
-      if (isDomainError(error)) replica.onReadFailure(error);
-      throw error;
-    });
-    if (read.nextOffset <= next) throw new DomainError('NOT_AVAILABLE', `its log has no frame at offset ${next}`);
-    run.parts.push({
-      topicId,
-      partition,
-      series,
-      startOffset: read.baseOffset,
-      endOffset: read.nextOffset,
-      frames: read.bytes,
-    });
-    run.leases.push(read.lease);
-    run.bytes += read.bytes.length;
-    next = read.nextOffset;
-  }
-  return run;
 }
 
 /** Frees the memory of a run that has been uploaded, which must not be empty. */

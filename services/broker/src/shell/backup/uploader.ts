@@ -25,7 +25,7 @@ import {
 } from '../../domain/backup/position.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
-import type { Archive } from './archive.ts';
+import type { Archive } from '../store/archive.ts';
 import { type Job, UploadBatch, type UploadResult, unchanged } from './upload-batch.ts';
 
 export interface UploaderOptions {

@@ -15,13 +15,13 @@ import {
 } from '../../domain/backup/names.ts';
 import { type Range, rangeOf, withoutRemote } from '../../domain/backup/position.ts';
 import { openEnvelope } from '../../wire/backup/envelope.ts';
-import { remoteSpans } from '../tiering/remote-objects.ts';
-import type { Archive, Directory } from './archive.ts';
+import type { Archive, Directory } from '../store/archive.ts';
+import { ObjectFailure, type StoredObject } from '../store/object-store.ts';
+import { prefetch } from '../store/prefetch.ts';
+import { intactPrefix, readRanges } from '../store/range-reader.ts';
+import { remoteSpans } from '../store/remote-objects.ts';
 import { type ClusterBackup, unreadable } from './catalog.ts';
-import { ObjectFailure, type StoredObject } from './object-store.ts';
-import { prefetch } from './prefetch.ts';
 import { generalProblem, type Problem, Problems } from './problems.ts';
-import { intactPrefix, readRanges } from './range-reader.ts';
 
 export interface VerifyProgress {
   readonly checkedObjects: number;

@@ -2,8 +2,8 @@
 import type { OffsetRange } from '@fleetmq/log/internal';
 import { concatBytes } from '@fleetmq/shared';
 import { keyOf, type PartitionRef, rangeOf } from '../../domain/backup/position.ts';
-import type { Archive } from '../backup/archive.ts';
-import { readRanges } from '../backup/range-reader.ts';
+import type { Archive } from '../store/archive.ts';
+import { readRanges } from '../store/range-reader.ts';
 
 /** Returns the frames up to the first that is missing or corrupt. Rejects with the store's errors. */
 export async function readBackupCopy(

@@ -20,11 +20,11 @@ import {
   type TopicId,
   toOffset,
 } from '@fleetmq/shared';
-import type { Archive } from '../backup/archive.ts';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
 import { folderOf, keptFolder, type LogId } from '../partitions/log-folders.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
+import type { Archive } from '../store/archive.ts';
 import { readBackupCopy } from './backup-copy.ts';
 import { verifyLog } from './verify-log.ts';
 

@@ -1,8 +1,8 @@
 /** Finds the objects between the remote and the local log, of which controllers with older metadata do not know. */
 import { hasRemoteRecords, type RemoteLog } from '@fleetmq/metadata';
-import type { Archive } from '../backup/archive.ts';
 import type { Replica } from '../partitions/replica.ts';
-import { firstPageSize, objectsPast, type RemoteObject } from './remote-objects.ts';
+import type { Archive } from '../store/archive.ts';
+import { firstPageSize, objectsPast, type RemoteObject } from '../store/remote-objects.ts';
 
 /** Returns the first of them, which may start after the remote log's end. */
 export async function firstForgotten(

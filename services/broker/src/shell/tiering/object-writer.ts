@@ -9,11 +9,11 @@ import { gapFrames } from '../../domain/backup/restamp.ts';
 import { summarize } from '../../domain/tiering/frames.ts';
 import { formatRemote, remoteDirectory } from '../../domain/tiering/names.ts';
 import { continuedSeries, type Extension } from '../../domain/tiering/remote-log.ts';
-import type { Archive, Part } from '../backup/archive.ts';
-import { ignoreDomainError } from '../backup/best-effort.ts';
-import { readRun } from '../backup/upload-batch.ts';
 import type { Replica } from '../partitions/replica.ts';
-import { encodeIndex, objectsPast } from './remote-objects.ts';
+import type { Archive, Part } from '../store/archive.ts';
+import { ignoreDomainError } from '../store/best-effort.ts';
+import { encodeIndex, objectsPast } from '../store/remote-objects.ts';
+import { readRun } from '../store/runs.ts';
 
 export interface ObjectWriterOptions {
   readonly image: MetadataImage;

@@ -16,7 +16,7 @@ import {
   whenAborted,
 } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
-import { withDeadline } from '../backup/best-effort.ts';
+import { withDeadline } from '../store/best-effort.ts';
 
 /** Resolves, within seconds, when it is worth trying again. It never rejects. */
 export type Loading = Promise<void>;

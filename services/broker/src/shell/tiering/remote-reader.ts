@@ -12,13 +12,19 @@ import { LRUCache } from 'lru-cache';
 import { keyOf } from '../../domain/backup/position.ts';
 import { findInFrames, sliceFrames } from '../../domain/tiering/frames.ts';
 import { remoteDirectory } from '../../domain/tiering/names.ts';
-import type { Archive, IndexEntry } from '../backup/archive.ts';
-import { ignoreDomainError } from '../backup/best-effort.ts';
-import { intactPrefix } from '../backup/range-reader.ts';
 import type { Replica } from '../partitions/replica.ts';
+import type { Archive, IndexEntry } from '../store/archive.ts';
+import { ignoreDomainError } from '../store/best-effort.ts';
+import { intactPrefix } from '../store/range-reader.ts';
+import {
+  decodeIndex,
+  firstPageSize,
+  type RemoteIndex,
+  type RemoteObject,
+  remoteSpans,
+} from '../store/remote-objects.ts';
 import { type Demand, type Loading, ReadCache, type ReadCacheOptions } from './read-cache.ts';
 import { ReadProblems } from './read-problems.ts';
-import { decodeIndex, firstPageSize, type RemoteIndex, type RemoteObject, remoteSpans } from './remote-objects.ts';
 import { findTime, type Located, type LookupSource } from './time-lookup.ts';
 
 export interface RemoteReaderOptions extends ReadCacheOptions {

@@ -6,10 +6,10 @@ import { countExpired, type PartitionLog } from '@fleetmq/log';
 import { noRemoteLog } from '@fleetmq/metadata';
 import type { Semaphore } from '@fleetmq/shared';
 import type { RemoteName } from '../../domain/tiering/names.ts';
-import type { Archive } from '../backup/archive.ts';
 import type { LogAge } from '../maintenance/log-ages.ts';
 import type { Replica } from '../partitions/replica.ts';
-import { remoteSpans } from './remote-objects.ts';
+import type { Archive } from '../store/archive.ts';
+import { remoteSpans } from '../store/remote-objects.ts';
 
 interface RetentionPorts {
   readonly backup: { archive(): Archive };

@@ -10,17 +10,17 @@ import { remoteLogToProto } from '@fleetmq/metadata/wire';
 import { apiVersion, DomainError, type Offset, type Semaphore, type Timers, type TopicId } from '@fleetmq/shared';
 import type { LeaderState } from '../../domain/leader.ts';
 import { type Extension, extend, nextOffsetOf, oversizedEnd, trim } from '../../domain/tiering/remote-log.ts';
-import type { Backup } from '../backup/backup.ts';
-import { withDeadline } from '../backup/best-effort.ts';
 import type { LogAge, LogAges } from '../maintenance/log-ages.ts';
 import type { Replica } from '../partitions/replica.ts';
+import { withDeadline } from '../store/best-effort.ts';
+import type { BackupPort } from './backup-port.ts';
 import { evictBefore } from './evict.ts';
 import { firstForgotten } from './forgotten-objects.ts';
 import { ObjectWriter, type ObjectWriterOptions } from './object-writer.ts';
 import { RemoteRetention } from './remote-retention.ts';
 
 export interface TieredLeaderOptions extends ObjectWriterOptions {
-  readonly backup: Pick<Backup, 'archive' | 'writableArchive' | 'removableEnd' | 'uploader'>;
+  readonly backup: BackupPort;
   readonly watch: MetadataWatch;
   readonly calls: ControllerCalls;
   readonly timers: Timers;

@@ -7,7 +7,6 @@ import { hasLevel, hasRemoteRecords, tieringLevel } from '@fleetmq/metadata';
 import { type Clock, DomainError, type Offset, Semaphore } from '@fleetmq/shared';
 import { SupervisedTask } from '@fleetmq/shared/internal';
 import type { LeaderState } from '../../domain/leader.ts';
-import type { Backup } from '../backup/backup.ts';
 import { LogAges } from '../maintenance/log-ages.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
@@ -15,7 +14,6 @@ import type { RemoteReader } from './remote-reader.ts';
 import { TieredLeader, type TieredLeaderOptions } from './tiered-leader.ts';
 
 export interface TieringOptions extends Omit<TieredLeaderOptions, 'workers' | 'localAges' | 'totalAges' | 'signal'> {
-  readonly backup: Backup;
   readonly partitions: Pick<Partitions, 'all'>;
   readonly reader: Pick<RemoteReader, 'problemOf'> & Partial<Pick<RemoteReader, 'lossOf'>>;
   readonly clock: Clock;

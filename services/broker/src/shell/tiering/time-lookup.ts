@@ -3,8 +3,8 @@ import type { TimeAnswer, TimeQuery } from '@fleetmq/log';
 import { UnreadableFrameError } from '@fleetmq/record';
 import type { Offset } from '@fleetmq/shared';
 import type { Span } from '../../domain/backup/coverage.ts';
-import type { IndexEntry } from '../backup/archive.ts';
-import type { RemoteIndex, RemoteObject } from './remote-objects.ts';
+import type { IndexEntry } from '../store/archive.ts';
+import type { RemoteIndex, RemoteObject } from '../store/remote-objects.ts';
 
 export type Located = Span<RemoteObject> & { readonly chunk: RemoteObject };
 

@@ -9,10 +9,10 @@ import { type Span, spansOf } from '../../domain/backup/coverage.ts';
 import type { History } from '../../domain/backup/history.ts';
 import { beforeRound, type ChunkName, parseChunk, parseStamp } from '../../domain/backup/names.ts';
 import { keyOf, type Range, withoutRemote } from '../../domain/backup/position.ts';
-import { remoteSpans } from '../tiering/remote-objects.ts';
 import type { Archive, IndexEntry } from './archive.ts';
 import { type ByteRange, ObjectFailure, type StoredObject } from './object-store.ts';
 import { prefetch } from './prefetch.ts';
+import { remoteSpans } from './remote-objects.ts';
 
 export interface Missing {
   readonly startOffset: number;

@@ -7,8 +7,8 @@ import type { MetadataSnapshotImage } from '@fleetmq/metadata';
 import type { PointName } from '../../domain/backup/names.ts';
 import { keyOf, type PartitionRef } from '../../domain/backup/position.ts';
 import { parseRemoteDirectory, remoteDirectory } from '../../domain/tiering/names.ts';
-import type { Archive, Point } from '../backup/archive.ts';
-import { objectsPast, type RemoteObject } from './remote-objects.ts';
+import type { Archive, Point } from '../store/archive.ts';
+import { objectsPast, type RemoteObject } from '../store/remote-objects.ts';
 
 export interface RemoteReferences {
   /** The metadata from before the points were listed. */

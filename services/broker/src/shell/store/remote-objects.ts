@@ -8,8 +8,8 @@ import { formatRemote, parseRemote, pastOffset, type RemoteName, remoteDirectory
 import { offsetsIn } from '../../domain/tiering/remote-log.ts';
 import { openEnvelope, sealEnvelope } from '../../wire/backup/envelope.ts';
 import { toPlain } from '../../wire/backup/numbers.ts';
-import { type Archive, entriesOf, type IndexEntry, type Part, partMessage } from '../backup/archive.ts';
-import type { StoredObject } from '../backup/object-store.ts';
+import { type Archive, entriesOf, type IndexEntry, type Part, partMessage } from './archive.ts';
+import type { StoredObject } from './object-store.ts';
 
 export type RemoteObject = RemoteName & { readonly object: StoredObject };
 
