@@ -20,7 +20,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file broker/archive.proto.
  */
 export const file_broker_archive: GenFile = /*@__PURE__*/
-  fileDesc("ChRicm9rZXIvYXJjaGl2ZS5wcm90bxINcnVzdG1xLmJyb2tlciKFBAoPQXJjaGl2ZVBvc2l0aW9uEhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIOCgZzZXJpZXMYAyABKAcSFAoMc3RhcnRfb2Zmc2V0GAQgASgEEhIKCmN1dF9vZmZzZXQYBSABKAQSEgoKZW5kX29mZnNldBgGIAEoBBIYChBjaHVua19lbmRfb2Zmc2V0GAcgASgEEhUKDWxhc3RfY2hlY2tzdW0YCCABKAcSFQoNdW5jbGVhbl9lcG9jaBgJIAEoDRISCgp0YWlsX2J5dGVzGAogASgEEhIKCnRhaWxfcm91bmQYCyABKAQSFAoMdGFpbF90aW1lX21zGAwgASgEEhMKC2NodW5rX2J5dGVzGA0gASgEEhMKC2Jhc2Vfc2VyaWVzGA4gASgHEhcKD2Jhc2VfZW5kX29mZnNldBgPIAEoBBIYChBuZXh0X2Jhc2Vfc2VyaWVzGBAgASgHEhgKEG5leHRfYmFzZV9vZmZzZXQYESABKAQSHAoUbmV4dF9iYXNlX2VuZF9vZmZzZXQYEiABKAQSGAoQbmV4dF9jaHVua19ieXRlcxgTIAEoBBIXCg9iZWhpbmRfc2luY2VfbXMYFCABKAQSMQoGcmVtb3RlGBUgASgLMiEucnVzdG1xLmNvbnRyb2xsZXIuUmVtb3RlTG9nU3RhdGUiigEKDEFyY2hpdmVQb2ludBIWCg5jb29yZGluYXRvcl9pZBgBIAEoDRIYChBtZXRhZGF0YV92ZXJzaW9uGAIgASgEEjEKCXBvc2l0aW9ucxgDIAMoCzIeLnJ1c3RtcS5icm9rZXIuQXJjaGl2ZVBvc2l0aW9uEhUKDWVkaXRpb25fbm90ZWQYBCABKAgiWAoMQXJjaGl2ZVRvcGljEiwKBXN0YXRlGAEgASgLMh0ucnVzdG1xLmNvbnRyb2xsZXIuVG9waWNTdGF0ZRIaChJyZXBsaWNhdGlvbl9mYWN0b3IYAiABKA0igAEKD0FyY2hpdmVEZWxldGlvbhIMCgRuYW1lGAEgASgJEhAKCHRvcGljX2lkGAIgASgJEhcKD3BhcnRpdGlvbl9jb3VudBgDIAEoDRIUCgxvZmZzZXRfY291bnQYBCABKAQSDQoFcm91bmQYBSABKAQSDwoHdGltZV9tcxgGIAEoBCKJAwoPQXJjaGl2ZU1ldGFkYXRhEisKBnRvcGljcxgBIAMoCzIbLnJ1c3RtcS5icm9rZXIuQXJjaGl2ZVRvcGljEkkKDmNsdXN0ZXJfY29uZmlnGAIgAygLMjEucnVzdG1xLmJyb2tlci5BcmNoaXZlTWV0YWRhdGEuQ2x1c3RlckNvbmZpZ0VudHJ5EjIKCHNlY3VyaXR5GAMgAygLMiAucnVzdG1xLmNvbnRyb2xsZXIuU2VjdXJpdHlFbnRyeRIUCgxicm9rZXJfY291bnQYBCABKA0SMQoJZGVsZXRpb25zGAUgAygLMh4ucnVzdG1xLmJyb2tlci5BcmNoaXZlRGVsZXRpb24SMAoIaWRlbnRpdHkYBiABKAsyHi5ydXN0bXEuYnJva2VyLkFyY2hpdmVJZGVudGl0eRIZChFzZWdtZW50X3JldGVudGlvbhgHIAEoCBo0ChJDbHVzdGVyQ29uZmlnRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKEAQoPQXJjaGl2ZUlkZW50aXR5EgwKBG5hbWUYASABKAkSDAoEaG9zdBgCIAEoCRISCgpzdGFydGVkX21zGAMgASgEEhMKC2luZGVwZW5kZW50GAQgASgIEiwKBm9yaWdpbhgFIAEoCzIcLnJ1c3RtcS5icm9rZXIuQXJjaGl2ZU9yaWdpbiJbCg1BcmNoaXZlT3JpZ2luEhIKCnJlc3RvcmVfaWQYASABKAkSEgoKY2x1c3Rlcl9pZBgCIAEoCRIPCgd0aW1lX21zGAMgASgEEhEKCWF1dG9tYXRpYxgEIAEoCCJaCgpCYWNrdXBOb3RlEg0KBXN0b3JlGAEgASgJEgwKBHRlcm0YAiABKAQSDwoHZWRpdGlvbhgDIAEoBBINCgVwb2ludBgEIAEoCRIPCgdsYWNraW5nGAUgASgJInwKDUhlYXJ0YmVhdE5vdGUSOwoIdGltZXNfbXMYASADKAsyKS5ydXN0bXEuYnJva2VyLkhlYXJ0YmVhdE5vdGUuVGltZXNNc0VudHJ5Gi4KDFRpbWVzTXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAQ6AjgBIqgBCgxMb2NhdGlvbk5vdGUSEAoIbG9jYXRpb24YASABKAkSFAoMcmV0ZW50aW9uX21zGAIgASgEEhEKCXBlcmlvZF9tcxgDIAEoBBIQCghtb3ZlZF9tcxgEIAEoBBIPCgd3YWl0X21zGAUgASgEEh4KFmluaGVyaXRlZF9yZXRlbnRpb25fbXMYBiABKAQSGgoSaW5oZXJpdGVkX3VudGlsX21zGAcgASgEInwKC0FyY2hpdmVQYXJ0EhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIOCgZzZXJpZXMYAyABKAcSFAoMc3RhcnRfb2Zmc2V0GAQgASgEEhIKCmVuZF9vZmZzZXQYBSABKAQSDgoGbGVuZ3RoGAYgASgNIn0KDEFyY2hpdmVJbmRleBIpCgVwYXJ0cxgBIAMoCzIaLnJ1c3RtcS5icm9rZXIuQXJjaGl2ZVBhcnQSFAoMbWF4X3RpbWVzX21zGAIgAygEEiwKB2Fib3J0ZWQYAyADKAsyGy5ydXN0bXEuYnJva2VyLkFyY2hpdmVBYm9ydCJoCgxBcmNoaXZlQWJvcnQSEwoLcHJvZHVjZXJfaWQYASABKAQSFgoOcHJvZHVjZXJfZXBvY2gYAiABKA0SFAoMZmlyc3Rfb2Zmc2V0GAMgASgEEhUKDW1hcmtlcl9vZmZzZXQYBCABKAQikQIKDEFyY2hpdmVSYW5nZRIQCgh0b3BpY19pZBgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0SDgoGc2VyaWVzGAMgASgHEhQKDHN0YXJ0X29mZnNldBgEIAEoBBISCgplbmRfb2Zmc2V0GAUgASgEEhMKC2Jhc2Vfc2VyaWVzGAYgASgHEhcKD2Jhc2VfZW5kX29mZnNldBgHIAEoBBIYChBjaHVua19lbmRfb2Zmc2V0GAggASgEEhMKC2ZpcnN0X3JvdW5kGAkgASgEEhIKCmxhc3Rfcm91bmQYCiABKAQSMQoGcmVtb3RlGAsgASgLMiEucnVzdG1xLmNvbnRyb2xsZXIuUmVtb3RlTG9nU3RhdGUifAoMUGxhbm5lZFRvcGljEioKBXRvcGljGAEgASgLMhsucnVzdG1xLmJyb2tlci5BcmNoaXZlVG9waWMSKwoGcmFuZ2VzGAIgAygLMhsucnVzdG1xLmJyb2tlci5BcmNoaXZlUmFuZ2USEwoLcXVldWVfc3RhdGUYAyADKAwiZQoNUGxhbm5lZE9mZnNldBIQCghncm91cF9pZBgBIAEoCRINCgV0b3BpYxgCIAEoCRIRCglwYXJ0aXRpb24YAyABKA0SDgoGb2Zmc2V0GAQgASgEEhAKCG1ldGFkYXRhGAUgASgJIqADCgtSZXN0b3JlUGxhbhIuCgdzdW1tYXJ5GAEgASgLMh0ucnVzdG1xLmNsaWVudC5SZXN0b3JlU3VtbWFyeRIrCgZ0b3BpY3MYAiADKAsyGy5ydXN0bXEuYnJva2VyLlBsYW5uZWRUb3BpYxItCgdvZmZzZXRzGAMgAygLMhwucnVzdG1xLmJyb2tlci5QbGFubmVkT2Zmc2V0EhEKCWNvbW1pdHRlZBgEIAMoCRIZChFwcm9kdWNlcl9pZF9zaGlmdBgFIAEoBBIyCghzZWN1cml0eRgGIAMoCzIgLnJ1c3RtcS5jb250cm9sbGVyLlNlY3VyaXR5RW50cnkSRQoOY2x1c3Rlcl9jb25maWcYByADKAsyLS5ydXN0bXEuYnJva2VyLlJlc3RvcmVQbGFuLkNsdXN0ZXJDb25maWdFbnRyeRITCgtmcm9tX3NvdXJjZRgIIAEoCBIRCglhdXRvbWF0aWMYCSABKAgaNAoSQ2x1c3RlckNvbmZpZ0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiigEKDVJlc3RvcmVSZWNvcmQSDwoHcGFydGlhbBgBIAEoCBIXCg9jcmVhdGVkX3ZlcnNpb24YAiABKAQSDgoGY29waWVkGAMgASgIEi0KB3NraXBwZWQYBCADKAsyHC5ydXN0bXEuY2xpZW50LkJhY2t1cFByb2JsZW0SEAoIcmV2aXNpb24YBSABKA1iBnByb3RvMw", [file_client_backup, file_controller_metadata_log, file_controller_remote_log, file_controller_security_state]);
+  fileDesc("ChRicm9rZXIvYXJjaGl2ZS5wcm90bxINcnVzdG1xLmJyb2tlciKFBAoPQXJjaGl2ZVBvc2l0aW9uEhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIOCgZzZXJpZXMYAyABKAcSFAoMc3RhcnRfb2Zmc2V0GAQgASgEEhIKCmN1dF9vZmZzZXQYBSABKAQSEgoKZW5kX29mZnNldBgGIAEoBBIYChBjaHVua19lbmRfb2Zmc2V0GAcgASgEEhUKDWxhc3RfY2hlY2tzdW0YCCABKAcSFQoNdW5jbGVhbl9lcG9jaBgJIAEoDRISCgp0YWlsX2J5dGVzGAogASgEEhIKCnRhaWxfcm91bmQYCyABKAQSFAoMdGFpbF90aW1lX21zGAwgASgEEhMKC2NodW5rX2J5dGVzGA0gASgEEhMKC2Jhc2Vfc2VyaWVzGA4gASgHEhcKD2Jhc2VfZW5kX29mZnNldBgPIAEoBBIYChBuZXh0X2Jhc2Vfc2VyaWVzGBAgASgHEhgKEG5leHRfYmFzZV9vZmZzZXQYESABKAQSHAoUbmV4dF9iYXNlX2VuZF9vZmZzZXQYEiABKAQSGAoQbmV4dF9jaHVua19ieXRlcxgTIAEoBBIXCg9iZWhpbmRfc2luY2VfbXMYFCABKAQSMQoGcmVtb3RlGBUgASgLMiEucnVzdG1xLmNvbnRyb2xsZXIuUmVtb3RlTG9nU3RhdGUivAEKDEFyY2hpdmVQb2ludBIWCg5jb29yZGluYXRvcl9pZBgBIAEoDRIYChBtZXRhZGF0YV92ZXJzaW9uGAIgASgEEjEKCXBvc2l0aW9ucxgDIAMoCzIeLnJ1c3RtcS5icm9rZXIuQXJjaGl2ZVBvc2l0aW9uEhUKDWVkaXRpb25fbm90ZWQYBCABKAgSMAoJd2l0bmVzc2VzGAUgAygLMh0ucnVzdG1xLmJyb2tlci5BcmNoaXZlV2l0bmVzcyJYCg5BcmNoaXZlV2l0bmVzcxIPCgdkaXNrX2lkGAEgASgJEhYKDmNvb3JkaW5hdG9yX2lkGAIgASgNEgwKBHRlcm0YAyABKAQSDwoHZWRpdGlvbhgEIAEoBCJYCgxBcmNoaXZlVG9waWMSLAoFc3RhdGUYASABKAsyHS5ydXN0bXEuY29udHJvbGxlci5Ub3BpY1N0YXRlEhoKEnJlcGxpY2F0aW9uX2ZhY3RvchgCIAEoDSKAAQoPQXJjaGl2ZURlbGV0aW9uEgwKBG5hbWUYASABKAkSEAoIdG9waWNfaWQYAiABKAkSFwoPcGFydGl0aW9uX2NvdW50GAMgASgNEhQKDG9mZnNldF9jb3VudBgEIAEoBBINCgVyb3VuZBgFIAEoBBIPCgd0aW1lX21zGAYgASgEIokDCg9BcmNoaXZlTWV0YWRhdGESKwoGdG9waWNzGAEgAygLMhsucnVzdG1xLmJyb2tlci5BcmNoaXZlVG9waWMSSQoOY2x1c3Rlcl9jb25maWcYAiADKAsyMS5ydXN0bXEuYnJva2VyLkFyY2hpdmVNZXRhZGF0YS5DbHVzdGVyQ29uZmlnRW50cnkSMgoIc2VjdXJpdHkYAyADKAsyIC5ydXN0bXEuY29udHJvbGxlci5TZWN1cml0eUVudHJ5EhQKDGJyb2tlcl9jb3VudBgEIAEoDRIxCglkZWxldGlvbnMYBSADKAsyHi5ydXN0bXEuYnJva2VyLkFyY2hpdmVEZWxldGlvbhIwCghpZGVudGl0eRgGIAEoCzIeLnJ1c3RtcS5icm9rZXIuQXJjaGl2ZUlkZW50aXR5EhkKEXNlZ21lbnRfcmV0ZW50aW9uGAcgASgIGjQKEkNsdXN0ZXJDb25maWdFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIoQBCg9BcmNoaXZlSWRlbnRpdHkSDAoEbmFtZRgBIAEoCRIMCgRob3N0GAIgASgJEhIKCnN0YXJ0ZWRfbXMYAyABKAQSEwoLaW5kZXBlbmRlbnQYBCABKAgSLAoGb3JpZ2luGAUgASgLMhwucnVzdG1xLmJyb2tlci5BcmNoaXZlT3JpZ2luIlsKDUFyY2hpdmVPcmlnaW4SEgoKcmVzdG9yZV9pZBgBIAEoCRISCgpjbHVzdGVyX2lkGAIgASgJEg8KB3RpbWVfbXMYAyABKAQSEQoJYXV0b21hdGljGAQgASgIIloKCkJhY2t1cE5vdGUSDQoFc3RvcmUYASABKAkSDAoEdGVybRgCIAEoBBIPCgdlZGl0aW9uGAMgASgEEg0KBXBvaW50GAQgASgJEg8KB2xhY2tpbmcYBSABKAkifAoNSGVhcnRiZWF0Tm90ZRI7Cgh0aW1lc19tcxgBIAMoCzIpLnJ1c3RtcS5icm9rZXIuSGVhcnRiZWF0Tm90ZS5UaW1lc01zRW50cnkaLgoMVGltZXNNc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoBDoCOAEiqAEKDExvY2F0aW9uTm90ZRIQCghsb2NhdGlvbhgBIAEoCRIUCgxyZXRlbnRpb25fbXMYAiABKAQSEQoJcGVyaW9kX21zGAMgASgEEhAKCG1vdmVkX21zGAQgASgEEg8KB3dhaXRfbXMYBSABKAQSHgoWaW5oZXJpdGVkX3JldGVudGlvbl9tcxgGIAEoBBIaChJpbmhlcml0ZWRfdW50aWxfbXMYByABKAQifAoLQXJjaGl2ZVBhcnQSEAoIdG9waWNfaWQYASABKAkSEQoJcGFydGl0aW9uGAIgASgNEg4KBnNlcmllcxgDIAEoBxIUCgxzdGFydF9vZmZzZXQYBCABKAQSEgoKZW5kX29mZnNldBgFIAEoBBIOCgZsZW5ndGgYBiABKA0ifQoMQXJjaGl2ZUluZGV4EikKBXBhcnRzGAEgAygLMhoucnVzdG1xLmJyb2tlci5BcmNoaXZlUGFydBIUCgxtYXhfdGltZXNfbXMYAiADKAQSLAoHYWJvcnRlZBgDIAMoCzIbLnJ1c3RtcS5icm9rZXIuQXJjaGl2ZUFib3J0ImgKDEFyY2hpdmVBYm9ydBITCgtwcm9kdWNlcl9pZBgBIAEoBBIWCg5wcm9kdWNlcl9lcG9jaBgCIAEoDRIUCgxmaXJzdF9vZmZzZXQYAyABKAQSFQoNbWFya2VyX29mZnNldBgEIAEoBCKRAgoMQXJjaGl2ZVJhbmdlEhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIOCgZzZXJpZXMYAyABKAcSFAoMc3RhcnRfb2Zmc2V0GAQgASgEEhIKCmVuZF9vZmZzZXQYBSABKAQSEwoLYmFzZV9zZXJpZXMYBiABKAcSFwoPYmFzZV9lbmRfb2Zmc2V0GAcgASgEEhgKEGNodW5rX2VuZF9vZmZzZXQYCCABKAQSEwoLZmlyc3Rfcm91bmQYCSABKAQSEgoKbGFzdF9yb3VuZBgKIAEoBBIxCgZyZW1vdGUYCyABKAsyIS5ydXN0bXEuY29udHJvbGxlci5SZW1vdGVMb2dTdGF0ZSJ8CgxQbGFubmVkVG9waWMSKgoFdG9waWMYASABKAsyGy5ydXN0bXEuYnJva2VyLkFyY2hpdmVUb3BpYxIrCgZyYW5nZXMYAiADKAsyGy5ydXN0bXEuYnJva2VyLkFyY2hpdmVSYW5nZRITCgtxdWV1ZV9zdGF0ZRgDIAMoDCJlCg1QbGFubmVkT2Zmc2V0EhAKCGdyb3VwX2lkGAEgASgJEg0KBXRvcGljGAIgASgJEhEKCXBhcnRpdGlvbhgDIAEoDRIOCgZvZmZzZXQYBCABKAQSEAoIbWV0YWRhdGEYBSABKAkioAMKC1Jlc3RvcmVQbGFuEi4KB3N1bW1hcnkYASABKAsyHS5ydXN0bXEuY2xpZW50LlJlc3RvcmVTdW1tYXJ5EisKBnRvcGljcxgCIAMoCzIbLnJ1c3RtcS5icm9rZXIuUGxhbm5lZFRvcGljEi0KB29mZnNldHMYAyADKAsyHC5ydXN0bXEuYnJva2VyLlBsYW5uZWRPZmZzZXQSEQoJY29tbWl0dGVkGAQgAygJEhkKEXByb2R1Y2VyX2lkX3NoaWZ0GAUgASgEEjIKCHNlY3VyaXR5GAYgAygLMiAucnVzdG1xLmNvbnRyb2xsZXIuU2VjdXJpdHlFbnRyeRJFCg5jbHVzdGVyX2NvbmZpZxgHIAMoCzItLnJ1c3RtcS5icm9rZXIuUmVzdG9yZVBsYW4uQ2x1c3RlckNvbmZpZ0VudHJ5EhMKC2Zyb21fc291cmNlGAggASgIEhEKCWF1dG9tYXRpYxgJIAEoCBo0ChJDbHVzdGVyQ29uZmlnRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKKAQoNUmVzdG9yZVJlY29yZBIPCgdwYXJ0aWFsGAEgASgIEhcKD2NyZWF0ZWRfdmVyc2lvbhgCIAEoBBIOCgZjb3BpZWQYAyABKAgSLQoHc2tpcHBlZBgEIAMoCzIcLnJ1c3RtcS5jbGllbnQuQmFja3VwUHJvYmxlbRIQCghyZXZpc2lvbhgFIAEoDWIGcHJvdG8z", [file_client_backup, file_controller_metadata_log, file_controller_remote_log, file_controller_security_state]);
 
 /**
  * How far one partition is backed up.
@@ -216,6 +216,13 @@ export type ArchivePoint = Message<"rustmq.broker.ArchivePoint"> & {
    * @generated from field: bool edition_noted = 4;
    */
   editionNoted: boolean;
+
+  /**
+   * The registered brokers' data directories that have noted an edition. Release 0.4.0 neither writes nor reads it.
+   *
+   * @generated from field: repeated rustmq.broker.ArchiveWitness witnesses = 5;
+   */
+  witnesses: ArchiveWitness[];
 };
 
 /**
@@ -224,6 +231,48 @@ export type ArchivePoint = Message<"rustmq.broker.ArchivePoint"> & {
  */
 export const ArchivePointSchema: GenMessage<ArchivePoint> = /*@__PURE__*/
   messageDesc(file_broker_archive, 1);
+
+/**
+ * The last edition that a broker's data directory is known to have noted.
+ *
+ * @generated from message rustmq.broker.ArchiveWitness
+ */
+export type ArchiveWitness = Message<"rustmq.broker.ArchiveWitness"> & {
+  /**
+   * The ID of the data directory.
+   *
+   * @generated from field: string disk_id = 1;
+   */
+  diskId: string;
+
+  /**
+   * The ID of the broker that wrote the edition.
+   *
+   * @generated from field: uint32 coordinator_id = 2;
+   */
+  coordinatorId: number;
+
+  /**
+   * That broker's term.
+   *
+   * @generated from field: uint64 term = 3;
+   */
+  term: bigint;
+
+  /**
+   * The edition.
+   *
+   * @generated from field: uint64 edition = 4;
+   */
+  edition: bigint;
+};
+
+/**
+ * Describes the message rustmq.broker.ArchiveWitness.
+ * Use `create(ArchiveWitnessSchema)` to create a new message.
+ */
+export const ArchiveWitnessSchema: GenMessage<ArchiveWitness> = /*@__PURE__*/
+  messageDesc(file_broker_archive, 2);
 
 /**
  * A topic in a backup.
@@ -251,7 +300,7 @@ export type ArchiveTopic = Message<"rustmq.broker.ArchiveTopic"> & {
  * Use `create(ArchiveTopicSchema)` to create a new message.
  */
 export const ArchiveTopicSchema: GenMessage<ArchiveTopic> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 2);
+  messageDesc(file_broker_archive, 3);
 
 /**
  * A deleted topic that can still be restored.
@@ -307,7 +356,7 @@ export type ArchiveDeletion = Message<"rustmq.broker.ArchiveDeletion"> & {
  * Use `create(ArchiveDeletionSchema)` to create a new message.
  */
 export const ArchiveDeletionSchema: GenMessage<ArchiveDeletion> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 3);
+  messageDesc(file_broker_archive, 4);
 
 /**
  * The metadata of a run of restore points.
@@ -371,7 +420,7 @@ export type ArchiveMetadata = Message<"rustmq.broker.ArchiveMetadata"> & {
  * Use `create(ArchiveMetadataSchema)` to create a new message.
  */
 export const ArchiveMetadataSchema: GenMessage<ArchiveMetadata> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 4);
+  messageDesc(file_broker_archive, 5);
 
 /**
  * Tells a cluster's backup from the others in its store.
@@ -420,7 +469,7 @@ export type ArchiveIdentity = Message<"rustmq.broker.ArchiveIdentity"> & {
  * Use `create(ArchiveIdentitySchema)` to create a new message.
  */
 export const ArchiveIdentitySchema: GenMessage<ArchiveIdentity> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 5);
+  messageDesc(file_broker_archive, 6);
 
 /**
  * The backup from which a cluster was restored.
@@ -462,7 +511,7 @@ export type ArchiveOrigin = Message<"rustmq.broker.ArchiveOrigin"> & {
  * Use `create(ArchiveOriginSchema)` to create a new message.
  */
 export const ArchiveOriginSchema: GenMessage<ArchiveOrigin> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 6);
+  messageDesc(file_broker_archive, 7);
 
 /**
  * What a coordinator notes on the brokers' disks, so that its successors recognize a lost store and older disks.
@@ -511,7 +560,7 @@ export type BackupNote = Message<"rustmq.broker.BackupNote"> & {
  * Use `create(BackupNoteSchema)` to create a new message.
  */
 export const BackupNoteSchema: GenMessage<BackupNote> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 7);
+  messageDesc(file_broker_archive, 8);
 
 /**
  * The heartbeats that one coordinator has started to write, which it notes on the brokers' disks.
@@ -532,7 +581,7 @@ export type HeartbeatNote = Message<"rustmq.broker.HeartbeatNote"> & {
  * Use `create(HeartbeatNoteSchema)` to create a new message.
  */
 export const HeartbeatNoteSchema: GenMessage<HeartbeatNote> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 8);
+  messageDesc(file_broker_archive, 9);
 
 /**
  * What a broker notes on its own disk when it starts, so that it recognizes a data directory that may have been copied.
@@ -595,7 +644,7 @@ export type LocationNote = Message<"rustmq.broker.LocationNote"> & {
  * Use `create(LocationNoteSchema)` to create a new message.
  */
 export const LocationNoteSchema: GenMessage<LocationNote> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 9);
+  messageDesc(file_broker_archive, 10);
 
 /**
  * A run of consecutive frames of one partition in a chunk or a tail.
@@ -651,7 +700,7 @@ export type ArchivePart = Message<"rustmq.broker.ArchivePart"> & {
  * Use `create(ArchivePartSchema)` to create a new message.
  */
 export const ArchivePartSchema: GenMessage<ArchivePart> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 10);
+  messageDesc(file_broker_archive, 11);
 
 /**
  * The index of a chunk, a tail or a remote log's object. The frames follow it, in the order of the parts.
@@ -686,7 +735,7 @@ export type ArchiveIndex = Message<"rustmq.broker.ArchiveIndex"> & {
  * Use `create(ArchiveIndexSchema)` to create a new message.
  */
 export const ArchiveIndexSchema: GenMessage<ArchiveIndex> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 11);
+  messageDesc(file_broker_archive, 12);
 
 /**
  * An aborted transaction in one partition.
@@ -728,7 +777,7 @@ export type ArchiveAbort = Message<"rustmq.broker.ArchiveAbort"> & {
  * Use `create(ArchiveAbortSchema)` to create a new message.
  */
 export const ArchiveAbortSchema: GenMessage<ArchiveAbort> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 12);
+  messageDesc(file_broker_archive, 13);
 
 /**
  * The offsets of one partition to read from a backup, and where to find them.
@@ -819,7 +868,7 @@ export type ArchiveRange = Message<"rustmq.broker.ArchiveRange"> & {
  * Use `create(ArchiveRangeSchema)` to create a new message.
  */
 export const ArchiveRangeSchema: GenMessage<ArchiveRange> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 13);
+  messageDesc(file_broker_archive, 14);
 
 /**
  * A topic that a restore creates.
@@ -854,7 +903,7 @@ export type PlannedTopic = Message<"rustmq.broker.PlannedTopic"> & {
  * Use `create(PlannedTopicSchema)` to create a new message.
  */
 export const PlannedTopicSchema: GenMessage<PlannedTopic> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 14);
+  messageDesc(file_broker_archive, 15);
 
 /**
  * A group's offset that a restore sets.
@@ -903,7 +952,7 @@ export type PlannedOffset = Message<"rustmq.broker.PlannedOffset"> & {
  * Use `create(PlannedOffsetSchema)` to create a new message.
  */
 export const PlannedOffsetSchema: GenMessage<PlannedOffset> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 15);
+  messageDesc(file_broker_archive, 16);
 
 /**
  * Everything that a restore needs besides the chunks and tails.
@@ -980,7 +1029,7 @@ export type RestorePlan = Message<"rustmq.broker.RestorePlan"> & {
  * Use `create(RestorePlanSchema)` to create a new message.
  */
 export const RestorePlanSchema: GenMessage<RestorePlan> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 16);
+  messageDesc(file_broker_archive, 17);
 
 /**
  * How far a restore has come.
@@ -1029,5 +1078,5 @@ export type RestoreRecord = Message<"rustmq.broker.RestoreRecord"> & {
  * Use `create(RestoreRecordSchema)` to create a new message.
  */
 export const RestoreRecordSchema: GenMessage<RestoreRecord> = /*@__PURE__*/
-  messageDesc(file_broker_archive, 17);
+  messageDesc(file_broker_archive, 18);
 

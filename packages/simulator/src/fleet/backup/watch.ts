@@ -47,7 +47,6 @@ export class BackupWatch implements StoreWatcher {
   readonly #archived = new Map<LedgerLog, number>();
   readonly #series = new Set<number>();
   readonly #brokerTimes: number[] = [];
-  readonly #held: boolean[] = [];
   #reportedMs = 0;
 
   constructor(world: FleetWorld, parts: BackupParts) {
@@ -131,16 +130,12 @@ export class BackupWatch implements StoreWatcher {
     };
   }
 
-  /** A coordinator whose metadata is outdated cannot tell its successor's points from those of a newer copy. */
-  #checkNotHeld(id: number, { backup: { coordinator }, watch }: BrokerNode): void {
-    const { reference, lost } = this.#parts;
-    if (coordinator.isHeld === this.#held[id]) return;
-    this.#held[id] = coordinator.isHeld;
-    if (!coordinator.isHeld || !coordinator.isCoordinator || watch.version < reference.image.version || lost.size > 0)
-      return;
-    // Only brokers that are down may know the last edition. `catchUpPhase` checks that this hold ends by itself.
-    if (coordinator.awaitedBrokerId !== undefined) return;
-    this.#world.fail('safety', 'ordinary faults never hold the backup', `broker ${id}: ${coordinator.problem}`);
+  /** Only a lost disk may leave the cluster without a broker that can confirm the newest point. */
+  #checkNotHeld(id: number, { backup: { coordinator } }: BrokerNode): void {
+    const { hold } = coordinator;
+    if (hold === undefined || this.#parts.lost.size > 0) return;
+    if (hold.awaitsBroker && this.#world.counts.get('disks wiped') > 0) return;
+    this.#world.fail('safety', 'ordinary faults never hold the backup', `broker ${id}: ${hold.message}`);
   }
 
   #onPosition(log: LedgerLog, { series, baseSeries, endOffset }: ArchivePosition): void {

@@ -34,6 +34,22 @@ export interface Task {
   readonly problem: string | undefined;
 }
 
+/** `behind` means that the round made progress without reaching the end. */
+export type Outcome = 'complete' | 'behind' | 'failed';
+
+/** What a leader reports of a task. `problem` is empty if nothing has failed. */
+export interface Progress {
+  readonly position: Position;
+  readonly problem: string;
+}
+
+export interface Settlement {
+  readonly outcome: Outcome;
+  readonly positions: Map<string, Position>;
+  /** The partitions that the round did not complete, with the offsets that are not uploaded. */
+  readonly lagging: readonly { readonly position: Position; readonly endOffset: number; readonly reason: string }[];
+}
+
 /** Returns a task for each partition, except those that are known to be empty and those that are being restored. */
 export function planRound(
   metadata: MetadataSnapshotImage,
@@ -80,4 +96,26 @@ export function settle(task: Task, uploaded: Position, hasFailed: boolean, previ
     cutOffset: Math.min(Math.max(task.cutOffset, startOffset), endOffset),
     behindSinceMs: isComplete ? 0 : behindSinceMs || previousMs,
   };
+}
+
+/** Settles all tasks. One without progress keeps its position. */
+export function settleRound(
+  tasks: readonly Task[],
+  progress: ReadonlyMap<Task, Progress>,
+  previousMs: number,
+): Settlement {
+  const positions = new Map<string, Position>();
+  const lagging: Settlement['lagging'][number][] = [];
+  let outcome: Outcome = 'complete';
+  for (const task of tasks) {
+    const { position: uploaded = task.position, problem = '' } = progress.get(task) ?? {};
+    const position = settle(task, uploaded, problem !== '', previousMs);
+    positions.set(keyOf(position), position);
+    if (position.behindSinceMs === 0) continue;
+    const reason = task.problem ?? problem;
+    if (outcome !== 'failed') outcome = reason === '' ? 'behind' : 'failed';
+    const endOffset = Math.max(position.endOffset, task.targetOffset ?? 0);
+    lagging.push({ position, endOffset, reason: reason || 'they are being uploaded' });
+  }
+  return { outcome, positions, lagging };
 }

@@ -300,7 +300,7 @@ export class Backup implements AsyncDisposable {
   /** Like `archive`, for an object that becomes an only copy. Its write fails unless this is the store that the backup uses. */
   writableArchive(): Archive {
     const archive = this.archive();
-    const problem = this.#lease?.problem ?? (this.coordinator.isHeld ? this.coordinator.problem : undefined);
+    const problem = this.#lease?.problem ?? this.coordinator.hold?.message;
     if (problem !== undefined) throw new DomainError('NOT_AVAILABLE', problem);
     if (this.#coordinated !== undefined) return this.#checked(archive, this.#coordinated);
     // A server that restores itself runs no rounds yet, but its claim is in the store.

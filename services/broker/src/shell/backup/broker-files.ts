@@ -49,16 +49,17 @@ export class BrokerFiles {
     return disk !== undefined && hasLevel(brokers.image.cluster.features, backupHistoryLevel);
   }
 
-  /** Rejects if this broker cannot store the file. Returns whether all others in service have it too. */
+  /** Rejects if this broker cannot store the file. Returns whether all others in service at the call have it too. */
   async write<Schema extends DescMessage>(
     schema: Schema,
     name: string,
     message: MessageInitShape<Schema>,
   ): Promise<boolean> {
     const { brokers, localId, logger } = this.#options;
+    const peers = this.#peers();
     await this.writeLocal(schema, name, message);
     const request = { version: apiVersion, brokerId: localId, name };
-    const copies = this.#peers().map(async (brokerId) => {
+    const copies = peers.map(async (brokerId) => {
       try {
         await brokers.call(brokerId, BackupPeerService.method.copyBackupFile, request, callTimeoutMs);
         return true;

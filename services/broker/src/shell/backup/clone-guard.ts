@@ -10,12 +10,12 @@ import { DomainError, isDomainError } from '@fleetmq/shared';
 import { SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
 import { type Heartbeat, mayBeRunning, silenceMs } from '../../domain/backup/heartbeats.ts';
 import { afterStart, awaitsHeartbeat, hasShortenedRetention, type Relocation } from '../../domain/backup/relocation.ts';
+import { idlePeriodMs } from '../../domain/backup/round-state.ts';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
 import { parseRemoteDirectory } from '../../domain/tiering/names.ts';
 import { fromPlain, toPlain } from '../../wire/backup/numbers.ts';
 import { ignoreDomainError } from '../store/best-effort.ts';
 import { Heartbeats, type HeartbeatsOptions } from './heartbeats.ts';
-import { idlePeriodMs } from './rounds.ts';
 
 export interface CloneGuardOptions extends HeartbeatsOptions, Pick<Supervision, 'conditions'> {
   readonly watch: MetadataWatch;

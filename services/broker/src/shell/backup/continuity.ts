@@ -1,18 +1,27 @@
 /**
- * Decides whether a cluster may continue what its store holds. It may not if the backup has vanished, as it does with an
- * unmounted disk, or if the backup has metadata that these disks never had. The leaders compare the records.
- *
- * Metadata versions alone cannot show the latter, because older disks catch up with every restart. A coordinator therefore
- * notes each edition on the brokers' disks before it writes it to the store.
+ * Collects the evidence by which `domain/backup/holds.ts` decides whether a cluster may continue what its store holds, and keeps
+ * the notes on the brokers' disks. The leaders compare the records.
  */
+
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { type ArchiveMetadata, BackupNoteSchema } from '@fleetmq/gen/broker/archive';
+import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
 import { hasRemoteRecords } from '@fleetmq/metadata';
-import type { MetadataWatch } from '@fleetmq/metadata/link';
-import { DomainError, isDomainError, type Logger } from '@fleetmq/shared';
+import type { ControllerCalls, MetadataWatch } from '@fleetmq/metadata/link';
+import { apiVersion, DomainError, isDomainError, type Logger } from '@fleetmq/shared';
+import {
+  type Edition,
+  type Hold,
+  judgeEdition,
+  lostStore,
+  nextWitnesses,
+  olderData,
+  type Witness,
+} from '../../domain/backup/holds.ts';
 import { formatPoint, type PointName } from '../../domain/backup/names.ts';
-import { archiveMetadata, hasSameContent } from '../../wire/backup/metadata.ts';
+import { archiveMetadata, hasAllContentOf, hasSameContent } from '../../wire/backup/metadata.ts';
 import type { Archive, Point } from '../store/archive.ts';
+import { ignoreDomainError } from '../store/best-effort.ts';
 import { prefetch } from '../store/prefetch.ts';
 import { remoteSpans } from '../store/remote-objects.ts';
 import type { BrokerFiles } from './broker-files.ts';
@@ -23,7 +32,9 @@ export interface ContinuityOptions {
   readonly storeName: string;
   readonly files: BrokerFiles;
   readonly watch: MetadataWatch;
+  readonly calls: ControllerCalls;
   readonly logger: Logger;
+  readonly signal: AbortSignal;
 }
 
 export interface Published {
@@ -31,23 +42,16 @@ export interface Published {
   readonly metadata: ArchiveMetadata;
 }
 
-/** The backup waits until the cause is gone, or an administrator resumes it. */
 export class BackupHeld extends DomainError {
-  /** Set if the hold ends without an administrator once this broker is back. */
-  readonly awaitedBrokerId: number | undefined;
+  readonly hold: Hold;
 
-  constructor(message: string, awaitedBrokerId?: number) {
-    super('BACKUP_STORE_FAILED', message);
-    this.awaitedBrokerId = awaitedBrokerId;
+  constructor(hold: Hold) {
+    super('BACKUP_STORE_FAILED', hold.message);
+    this.hold = hold;
   }
 }
 
-/** `what` completes "the backup has ...". */
-export function olderData(what: string): BackupHeld {
-  return new BackupHeld(
-    `the backup has ${what}, so this cluster does not write to it. If the cluster was started from older disks, restore the backup into an empty cluster. If it is a copy, give it a backup.url of its own. To replace the backup's newest state with this cluster's, run "fleetmq backup resume"`,
-  );
-}
+const controllerTimeoutMs = 3_000;
 
 export class Continuity {
   readonly #options: ContinuityOptions;
@@ -61,13 +65,13 @@ export class Continuity {
   }
 
   /** Throws BackupHeld if the store, which has no restore point of this cluster, has had one. */
-  async assertNew(): Promise<void> {
-    const { files, storeName } = this.#options;
+  async assertNew(archive?: Archive): Promise<void> {
+    const { files, storeName, signal } = this.#options;
     const notes = await files.readAll(BackupNoteSchema, 'store');
     if (this.#published === undefined && !notes.some(({ store }) => store === storeName)) return;
-    throw new BackupHeld(
-      `${storeName} no longer has this cluster's backup. Mount its disk or put the objects back, or run "fleetmq backup resume" to start a new backup there`,
-    );
+    // The note follows the point, so only a listing after it shows that the point is lost.
+    if ((await archive?.history(signal))?.newest === undefined) throw new BackupHeld(lostStore(storeName));
+    throw new DomainError('NOT_AVAILABLE', 'the previous coordinator has just written its first restore point');
   }
 
   /**
@@ -112,27 +116,30 @@ export class Continuity {
   async assertContinues({ point, metadata }: Published): Promise<void> {
     const { files, watch, localId } = this.#options;
     for (const { point: name, lacking } of await files.readAll(BackupNoteSchema, 'divergence'))
-      if (name === formatPoint(point)) throw olderData(lacking);
-    const known = [archiveMetadata(watch.image.snapshot(), []), this.#published];
-    const isKnown = known.some((each) => each !== undefined && hasSameContent(each, metadata));
+      if (name === formatPoint(point)) throw new BackupHeld(olderData(lacking));
+    const current = archiveMetadata(watch.image.snapshot(), []);
+    const isKnown = [current, this.#published].some((each) => each !== undefined && hasSameContent(each, metadata));
     // A copy of this broker has higher versions merely because it started later.
     if (point.metadataVersion > watch.version && !(isKnown && point.coordinatorId === localId))
-      throw olderData(`newer metadata (version ${point.metadataVersion}) than this broker (${watch.version})`);
-    if (isKnown || !point.isEditionNoted) return;
-    const notes = await files.readAll(BackupNoteSchema, `edition-${point.coordinatorId}`);
-    if (notes.some(({ term, edition }) => term > point.term || (term >= point.term && edition >= point.edition)))
-      return;
-    const absent = watch.image.brokers().find(({ state }) => state === 'fenced');
-    if (absent !== undefined) {
-      throw new BackupHeld(
-        `the backup continues when broker ${absent.brokerId} is back, because no broker in service can confirm that its last restore point is from this cluster. If that broker is lost, and the cluster was not started from older disks, run "fleetmq backup resume"`,
-        absent.brokerId,
-      );
-    }
-    throw olderData('topics, settings or users that these brokers have never had');
+      throw await this.#newerMetadata(point.metadataVersion);
+    if (isKnown) return;
+    const brokers = watch.image.brokers();
+    const coordinatorIds = new Set([point, ...point.witnesses].map(({ coordinatorId }) => coordinatorId));
+    const notes = (await Promise.all(Array.from(coordinatorIds, (id) => this.#editionsOf(id)))).flat();
+    const hold = judgeEdition({ point, hasAllContent: hasAllContentOf(current, metadata), brokers, notes });
+    if (hold !== undefined) throw new BackupHeld(hold);
   }
 
-  /** Call this before writing a point. Returns whether all brokers in service have noted its edition. */
+  /** Notes the point's edition, and returns what the point says about that. */
+  async witness(name: PointName, earlier: readonly Witness[]): Promise<Pick<Point, 'isEditionNoted' | 'witnesses'>> {
+    const { watch, localId: coordinatorId } = this.#options;
+    const brokers = watch.image.brokers();
+    const isEditionNoted = await this.noteEdition(name);
+    const noted = isEditionNoted ? { coordinatorId, term: name.term, edition: name.edition } : undefined;
+    return { isEditionNoted, witnesses: nextWitnesses(earlier, brokers, noted) };
+  }
+
+  /** Returns whether all brokers that are in service at the call have noted it. */
   noteEdition({ term, edition }: PointName): Promise<boolean> {
     return this.#note(`edition-${this.#options.localId}`, { term: BigInt(term), edition: BigInt(edition) });
   }
@@ -145,6 +152,23 @@ export class Continuity {
   async notePublished(metadata: ArchiveMetadata): Promise<void> {
     this.#published = metadata;
     await this.#note('store', { store: this.#options.storeName });
+  }
+
+  async #editionsOf(coordinatorId: number): Promise<Edition[]> {
+    const notes = await this.#options.files.readAll(BackupNoteSchema, `edition-${coordinatorId}`);
+    return notes.map(({ term, edition }) => ({ coordinatorId, term: Number(term), edition: Number(edition) }));
+  }
+
+  /** Only the controllers know whether the whole cluster is behind the backup, or merely this broker. */
+  async #newerMetadata(version: number): Promise<DomainError> {
+    const { calls, watch, signal } = this.#options;
+    const what = `newer metadata (version ${version}) than this broker (${watch.version})`;
+    const options = { signal, timeoutMs: controllerTimeoutMs, idempotent: true };
+    const latest = await calls
+      .unary(ControllerBrokerService.method.getClusterConfig, { version: apiVersion }, options)
+      .catch(ignoreDomainError);
+    if (latest && latest.metadataVersion < version) return new BackupHeld(olderData(what));
+    return new DomainError('NOT_AVAILABLE', `the backup has ${what}, and waits for the controllers to send it`);
   }
 
   /** A failure does not stop the backup, because a full disk is freed only by retention, which waits for the backup. */

@@ -1,17 +1,19 @@
 /**
- * The backup coordinator, which runs on the broker in service with the lowest ID. It decides when a round runs, keeps
- * what went wrong for the status, and serves the callers that wait for a round.
+ * The backup coordinator, which runs on the broker in service with the lowest ID. It runs the rounds when
+ * `domain/backup/round-state.ts` says so, and serves the callers that wait for one.
  */
 
 import { backupCoordinatorOf } from '@fleetmq/metadata';
-import { backoffMs, DomainError, isDomainError, pause, type Random, whenAborted } from '@fleetmq/shared';
+import { DomainError, isDomainError, pause, type Random, whenAborted } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
+import { type Hold } from '../../domain/backup/holds.ts';
+import type { Change, Demand, Interruption, RoundState } from '../../domain/backup/round-state.ts';
 import { ignoreDomainError, withDeadline } from '../store/best-effort.ts';
 import type { CloneGuard } from './clone-guard.ts';
 import { BackupHeld } from './continuity.ts';
 import type { ExpirySchedule } from './expiry-schedule.ts';
 import type { Problem } from './problems.ts';
-import { type Demand, type RoundResult, Rounds, type RoundsOptions } from './rounds.ts';
+import { type RoundResult, Rounds, type RoundsOptions } from './rounds.ts';
 import { damagedRanges } from './verifier.ts';
 
 export interface CoordinatorOptions extends RoundsOptions {
@@ -27,37 +29,44 @@ interface Waiter {
 }
 
 const waitersMax = 1_000;
-/** Uploads that the store refuses become the backup's problem after this many failed rounds. */
-const toleratedFailures = 2;
 const flushAttempts = 6;
 const flushRetryMs = 500;
 /** Gateways wait 2 s for a status. */
 const refreshMs = 1_000;
-const logIntervalMs = 60_000;
 
 export class BackupCoordinator {
-  /** Why the backup cannot make progress, or undefined. */
-  problem: string | undefined;
-  /** The monotonic time since which there has been a problem. */
-  problemSinceMs = 0;
-  /** Whether `resume` would override the problem. */
-  isHeld = false;
-  /** See `BackupHeld`. It has a meaning only during a hold. */
-  awaitedBrokerId: number | undefined;
   /** The partitions that the last round did not complete. */
   lagging: readonly Problem[] = [];
   readonly #options: CoordinatorOptions;
   readonly #rounds: Rounds;
+  readonly #state: RoundState;
   readonly #waiters = new Set<Waiter>();
-  /** The number of consecutive failed rounds. */
-  #failures = 0;
-  #loggedAtMs = 0;
   #isUrgent = false;
   #wake: () => void = () => undefined;
 
   constructor(options: CoordinatorOptions) {
     this.#options = options;
     this.#rounds = new Rounds(options);
+    this.#state = this.#rounds.state;
+  }
+
+  /** Why the backup cannot make progress, or undefined. */
+  get problem(): string | undefined {
+    return this.#state.problem?.message;
+  }
+
+  /** The monotonic time since which there has been a problem. */
+  get problemSinceMs(): number {
+    return this.#state.problemSinceMs;
+  }
+
+  /** The problem, if `resume` would override it. Nothing is written to the store or deleted from it meanwhile. */
+  get hold(): Hold | undefined {
+    return this.#state.problem?.cause === 'hold' ? this.#state.problem : undefined;
+  }
+
+  get isHeld(): boolean {
+    return this.hold !== undefined;
   }
 
   get isCoordinator(): boolean {
@@ -67,7 +76,7 @@ export class BackupCoordinator {
 
   /** Runs rounds whenever this broker is the coordinator, until the signal aborts. */
   async run(): Promise<void> {
-    const { clock, timers, random, intervalMs, signal, watch, expiry, clones } = this.#options;
+    const { clock, timers, random, signal, watch, expiry, clones } = this.#options;
     let result: RoundResult | undefined;
     const stopWatching = watch.onChange(() => result === undefined && this.isCoordinator && this.#wake());
     while (!signal.aborted) {
@@ -75,16 +84,12 @@ export class BackupCoordinator {
       const waiters = [...this.#waiters];
       this.#isUrgent = false;
       result = this.isCoordinator ? await this.#tryRound(waiters) : this.#resign();
-      this.#failures = result?.outcome === 'failed' ? this.#failures + 1 : 0;
       if (result !== undefined) clones.task.tick();
       // A full store accepts no point until its old objects are gone, so this does not wait for a round to succeed.
       if (result !== undefined && !this.isHeld) expiry.tick();
       for (const { resolve } of waiters) resolve(result);
-      const delayMs =
-        this.#failures > 0
-          ? backoffMs(this.#failures, { baseMs: 200, maxMs: intervalMs }, random)
-          : startedAtMs + intervalMs - clock.monotonicMs();
-      await pause(timers, this.#isUrgent || result?.outcome === 'behind' ? 0 : Math.max(0, delayMs), signal, (wake) => {
+      const delayMs = this.#state.delayMs(startedAtMs, clock.monotonicMs(), random);
+      await pause(timers, this.#isUrgent ? 0 : delayMs, signal, (wake) => {
         this.#wake = wake;
         return () => undefined;
       });
@@ -142,9 +147,8 @@ export class BackupCoordinator {
 
   /** Has an idle backup check its store, and waits briefly for that, so that a status is not outdated. */
   async refresh(): Promise<void> {
-    const { clock, timers, intervalMs } = this.#options;
-    if (!this.isCoordinator || this.#failures > 0 || clock.monotonicMs() - this.#rounds.checkedAtMs < 2 * intervalMs)
-      return;
+    const { clock, timers } = this.#options;
+    if (!this.isCoordinator || !this.#state.isUnchecked(clock.monotonicMs())) return;
     await withDeadline(timers, refreshMs, (signal) => this.#nextRound('check', true, signal)).catch(ignoreDomainError);
   }
 
@@ -177,43 +181,39 @@ export class BackupCoordinator {
   }
 
   async #tryRound(waiters: readonly Waiter[]): Promise<RoundResult> {
-    // Only a write shows that a problem is over.
-    const mustPublish = this.problem !== undefined || waiters.some(({ demand }) => demand === 'publish');
+    const { clock } = this.#options;
     try {
-      const result = await this.#rounds.run(mustPublish ? 'publish' : waiters[0]?.demand);
+      const result = await this.#rounds.run(this.#state.demandOf(waiters.map(({ demand }) => demand)));
       this.lagging = result.lagging;
-      this.#report(this.#failures >= toleratedFailures ? result.storeFailure : undefined, false);
+      this.#onChange(this.#state.onEnded(result.outcome, result.storeFailure, clock.monotonicMs()));
       return result;
     } catch (error) {
       if (!isDomainError(error)) throw error;
-      if (error instanceof BackupHeld) this.awaitedBrokerId = error.awaitedBrokerId;
-      // A broker that does not respond is soon fenced, and callers should wait for that.
-      const isPeer = error.code === 'NOT_AVAILABLE' || error.code === 'TIMEOUT';
-      if (!isPeer || this.#failures >= flushAttempts) this.#report(error.message, error instanceof BackupHeld);
+      this.#onChange(this.#state.onInterrupted(interruptionOf(error), clock.monotonicMs()));
       return { outcome: 'failed', lagging: this.lagging };
     }
   }
 
-  /** The text of a lasting problem changes with the object that it names, so it is logged once a minute. */
-  #report(problem: string | undefined, isHeld: boolean): void {
-    const { clock, logger, signal } = this.#options;
-    const isNew = this.problem === undefined || isHeld !== this.isHeld;
-    const hasChanged = problem !== this.problem && (isNew || clock.monotonicMs() - this.#loggedAtMs >= logIntervalMs);
-    if (problem === undefined && this.problem !== undefined) {
+  #onChange(change: Change): void {
+    const { logger, expiry, clones, signal } = this.#options;
+    if (change === 'resumed') {
       logger.info({}, 'the backup has resumed');
-      this.#options.expiry.retry();
-    } else if (hasChanged && !signal.aborted) {
-      logger.error({ reason: problem }, 'the backup has stopped');
-      this.#loggedAtMs = clock.monotonicMs();
-    }
-    if (isHeld && !this.isHeld) this.#options.clones.hurry();
-    if (this.problem === undefined) this.problemSinceMs = clock.monotonicMs();
-    [this.problem, this.isHeld] = [problem, isHeld];
+      expiry.retry();
+    } else if (change !== undefined && !signal.aborted)
+      logger.error({ reason: this.problem }, 'the backup has stopped');
+    if (change === 'held') clones.hurry();
   }
 
   #resign(): undefined {
     this.#rounds.reset();
+    this.#state.onResigned();
     this.#options.clones.task.reset();
-    [this.problem, this.isHeld, this.lagging] = [undefined, false, []];
+    this.lagging = [];
   }
+}
+
+function interruptionOf(error: DomainError): Interruption {
+  if (error instanceof BackupHeld) return { ...error.hold, cause: 'hold' };
+  const isPeer = error.code === 'NOT_AVAILABLE' || error.code === 'TIMEOUT';
+  return { message: error.message, cause: isPeer ? 'peer' : 'store' };
 }

@@ -7,7 +7,7 @@ import { Term } from './term.ts';
 
 const { signal } = new AbortController();
 
-const continuity = { assertNew() {}, assertHasRemoteLogs() {}, noteEdition: () => false, notePublished() {} };
+const continuity = { assertNew() {}, assertHasRemoteLogs() {}, witness: () => ({ witnesses: [] }), notePublished() {} };
 
 /** A store whose next write of a point takes effect but fails. */
 function setUp() {

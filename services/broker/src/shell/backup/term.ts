@@ -2,6 +2,7 @@
  * One coordinator's tenure: the positions that it continues from the newest restore point, and the points that it
  * writes. It also notices when something else writes to the same backup.
  */
+
 import { create, equals } from '@bufbuild/protobuf';
 import {
   type ArchiveDeletion,
@@ -10,6 +11,7 @@ import {
   type ArchiveMetadata,
   ArchiveMetadataSchema,
   ArchivePointSchema,
+  ArchiveWitnessSchema,
 } from '@fleetmq/gen/broker/archive';
 import { equalValues, type MetadataSnapshotImage } from '@fleetmq/metadata';
 import { isDomainError, type Logger } from '@fleetmq/shared';
@@ -17,6 +19,7 @@ import type { History } from '../../domain/backup/history.ts';
 import { formatPoint, type PointName, parsePoint } from '../../domain/backup/names.ts';
 import { firstOffsetOf, keyOf, type Position, type Range } from '../../domain/backup/position.ts';
 import { archiveMetadata } from '../../wire/backup/metadata.ts';
+import { fromPlain } from '../../wire/backup/numbers.ts';
 import { positionToProto } from '../../wire/backup/positions.ts';
 import type { Archive, Point } from '../store/archive.ts';
 import type { Continuity, Published } from './continuity.ts';
@@ -93,7 +96,7 @@ export class Term {
       }
     }
     await continuity.assertHasRemoteLogs(archive, isForced && history.newest === undefined, signal);
-    if (!isForced && history.newest === undefined) await continuity.assertNew();
+    if (!isForced && history.newest === undefined) await continuity.assertNew(archive);
     if (!isForced && published !== undefined) await continuity.assertContinues(published);
     // A term that wrote no point, such as that of a copy of this cluster, may still have uploaded objects.
     const announced = new TextDecoder().decode(await archive.store.get(archive.termKey, signal));
@@ -203,16 +206,19 @@ export class Term {
     // A write that fails may still land, and expiry relies on no later point having an older edition.
     this.#hasBreak ||= !isSame;
     if (!isSame) await archive.write(ArchiveMetadataSchema, archive.metadataKey(name), metadata, signal);
-    const isEditionNoted = await continuity.noteEdition(name);
+    // The disks that a forced term finds in the last point are those of the history that it replaces.
+    const isReplacing = this.#options.isForced && this.point === this.#parent;
+    const noted = await continuity.witness(name, isReplacing ? [] : (this.point?.witnesses ?? []));
     const message = {
       coordinatorId,
       metadataVersion: BigInt(metadataVersion),
       positions: Array.from(positions.values(), positionToProto),
-      editionNoted: isEditionNoted,
+      editionNoted: noted.isEditionNoted,
+      witnesses: noted.witnesses.map((each) => fromPlain(ArchiveWitnessSchema, each)),
     };
     this.#attempted = name;
     await archive.write(ArchivePointSchema, archive.keyOf('points', formatPoint(name)), message, signal);
-    this.#published = { point: { ...name, coordinatorId, metadataVersion, positions, isEditionNoted }, metadata };
+    this.#published = { point: { ...name, coordinatorId, metadataVersion, positions, ...noted }, metadata };
     this.#newest = name;
     this.#hasBreak = false;
     await continuity.notePublished(metadata);

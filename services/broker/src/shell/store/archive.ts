@@ -1,4 +1,5 @@
 /** Reads, writes and lists one cluster's objects in the store. docs/internals/backup.md describes them. */
+
 import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import {
   type ArchiveIndex,
@@ -12,6 +13,7 @@ import {
 import type { Checksum } from '@fleetmq/shared';
 import { type Claim, claimsDirectory, parseClaims } from '../../domain/backup/claims.ts';
 import { History } from '../../domain/backup/history.ts';
+import { type Witness } from '../../domain/backup/holds.ts';
 import { formatPoint, formatStamp, type PointName, parsePoint } from '../../domain/backup/names.ts';
 import { keyOf, type Position } from '../../domain/backup/position.ts';
 import { envelopeLength, openEnvelope, sealEnvelope } from '../../wire/backup/envelope.ts';
@@ -34,6 +36,7 @@ export interface Point extends PointName {
   readonly metadataVersion: number;
   /** See `ArchivePoint.edition_noted`. */
   readonly isEditionNoted: boolean;
+  readonly witnesses: readonly Witness[];
   /** Keyed by `keyOf`. */
   readonly positions: ReadonlyMap<string, Position>;
 }
@@ -153,7 +156,8 @@ export class Archive {
     const point = await this.read(ArchivePointSchema, this.keyOf('points', formatPoint(name)), signal);
     const positions = new Map(point.positions.map((position) => [keyOf(position), positionFromProto(position)]));
     const { coordinatorId, editionNoted: isEditionNoted } = point;
-    return { ...name, coordinatorId, isEditionNoted, metadataVersion: Number(point.metadataVersion), positions };
+    const [metadataVersion, witnesses] = [Number(point.metadataVersion), point.witnesses.map(toPlain)];
+    return { ...name, coordinatorId, isEditionNoted, witnesses, metadataVersion, positions };
   }
 
   metadataKey({ term, edition }: Pick<PointName, 'term' | 'edition'>): string {

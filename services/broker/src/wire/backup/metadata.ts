@@ -1,6 +1,13 @@
 /** Converts the cluster's metadata to the form in which a backup stores it. */
-import { create, equals } from '@bufbuild/protobuf';
-import { type ArchiveDeletion, type ArchiveMetadata, ArchiveMetadataSchema } from '@fleetmq/gen/broker/archive';
+
+import { create, equals, toJsonString } from '@bufbuild/protobuf';
+import {
+  type ArchiveDeletion,
+  type ArchiveMetadata,
+  ArchiveMetadataSchema,
+  ArchiveTopicSchema,
+} from '@fleetmq/gen/broker/archive';
+import { SecurityEntrySchema } from '@fleetmq/gen/controller/security_state';
 import { hasLevel, type MetadataSnapshotImage, replicationFactorOf, type SecurityKind } from '@fleetmq/metadata';
 import { recordExpiryLevel } from '@fleetmq/metadata/internal';
 import { securityEntryToProto, topicStateMessage } from '@fleetmq/metadata/wire';
@@ -26,4 +33,15 @@ export function archiveMetadata(metadata: MetadataSnapshotImage, deletions: Arch
 /** Compares the topics, the settings and the security entries. */
 export function hasSameContent(left: ArchiveMetadata, { topics, clusterConfig, security }: ArchiveMetadata): boolean {
   return equals(ArchiveMetadataSchema, left, { ...left, topics, clusterConfig, security });
+}
+
+/** Whether `whole` has every topic, setting and security entry of `part`, unchanged. */
+export function hasAllContentOf(whole: ArchiveMetadata, part: ArchiveMetadata): boolean {
+  const entriesOf = ({ topics, clusterConfig, security }: ArchiveMetadata): string[] => [
+    ...topics.map((topic) => toJsonString(ArchiveTopicSchema, topic)),
+    ...Object.entries(clusterConfig).map((entry) => entry.join('=')),
+    ...security.map((entry) => toJsonString(SecurityEntrySchema, entry)),
+  ];
+  const entries = new Set(entriesOf(whole));
+  return entriesOf(part).every((entry) => entries.has(entry));
 }
