@@ -62,6 +62,8 @@ test('a queue whose partition has no leader is stalled until its broker returns'
   await client.admin.queues.describe('emails');
   const [{ leaderId }] = (await client.admin.describeTopic('__queues~state')).topic.partitions;
   await fleet.broker(3 - leaderId).stop();
+  // Advancing the clock extends the session of a broker that has not unregistered.
+  await raised(client, 'BROKER_FENCED');
   assert.match(
     (await raised(client, 'QUEUE_STALLED', clock)).message,
     /^queue emails is stalled: partition \d cannot be read/,

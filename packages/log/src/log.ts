@@ -303,6 +303,10 @@ export class Log implements PartitionLog {
     return this.#upkeep.advanceStartOffset(offset);
   }
 
+  roll(): Promise<void> {
+    return this.#upkeep.roll();
+  }
+
   segmentAges(): ReturnType<PartitionLog['segmentAges']> {
     const { segments, gate } = this.#state.parts;
     return agesOf(segments).map((age, index) => {

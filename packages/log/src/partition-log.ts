@@ -233,6 +233,8 @@ export interface PartitionLog {
    * rejects with OFFSET_OUT_OF_RANGE if `offset` is past the end.
    */
   advanceStartOffset(offset: Offset): Promise<void>;
+  /** Seals the active segment, unless it is empty. It is optional for the implementations that were written for 0.4.0. */
+  roll?(): Promise<void>;
   /**
    * Deletes whole segments, oldest first, that exceed the age or size limit. It never deletes a record at or above
    * `highWatermark`.

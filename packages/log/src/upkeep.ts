@@ -115,6 +115,11 @@ export class Upkeep {
     });
   }
 
+  /** See `PartitionLog.roll`. */
+  roll(): Promise<void> {
+    return this.#change(() => this.writer.roll());
+  }
+
   /** See `PartitionLog.applyRetention`. */
   applyRetention(at: RetentionRequest): Promise<RetentionReport> {
     return this.#change(async () => {

@@ -94,9 +94,13 @@ describe('three brokers', () => {
     const answer = await pending;
     assert.equal(answer.errorCode, ErrorCode.OK, answer.errorMessage);
     assert.deepEqual([...fleet.controller.partition(topicId).inSyncReplicas], [1, 2]);
-    await fleet.stopBroker(2, { handOver: false });
     // A write that was appended before the ISR shrank is told that it may survive.
+    fleet.controller.onUpdateIsr = () => {
+      if (replicaOf(fleet, 1, 'shrinking')?.log?.endOffset !== 3) throw new Error('the write has not arrived');
+    };
+    await fleet.stopBroker(2, { handOver: false });
     const late = await produce(fleet, 1, 'shrinking', ['c']);
+    fleet.controller.onUpdateIsr = undefined;
     assert.equal(late.errorCode, ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND, late.errorMessage);
     const refused = await produce(fleet, 1, 'shrinking', ['d']);
     assert.equal(refused.errorCode, ErrorCode.NOT_ENOUGH_REPLICAS, refused.errorMessage);

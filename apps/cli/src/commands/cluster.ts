@@ -1,10 +1,12 @@
 /** `fleetmq cluster describe`, `config` and `alter`. */
+
 import { DescribeClusterResponseSchema } from '@fleetmq/gen/controller/admin';
 import { plainOf, printOne, table } from '../output/print.ts';
 import { type CommonOptions, sayIfDryRun, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
 import { failedReplicaFinding } from './health-fallback.ts';
 import { brokerColumns, controllerColumns } from './node-tables.ts';
+import { confirmRemoteLoss, inheritedChanges } from './remote-loss.ts';
 import { type AlterOptions, changesIn, printConfig } from './settings.ts';
 
 export async function describeCluster(terminal: Terminal, options: CommonOptions): Promise<void> {
@@ -36,9 +38,12 @@ export async function showConfig(terminal: Terminal, options: CommonOptions): Pr
 /** Prints all the defaults after the change. */
 export async function alterConfig(terminal: Terminal, options: AlterOptions): Promise<void> {
   const changes = changesIn(options);
-  const { config } = await withClient(terminal, options, ({ admin }) =>
-    admin.clusterConfig.alter(changes, { validateOnly: options.dryRun ?? false }),
-  );
+  const { config } = await withClient(terminal, options, async ({ admin }) => {
+    await confirmRemoteLoss(terminal, options, admin, async () =>
+      inheritedChanges(admin, (await admin.clusterConfig.alter(changes, { validateOnly: true })).config),
+    );
+    return admin.clusterConfig.alter(changes, { validateOnly: options.dryRun ?? false });
+  });
   await printConfig(terminal, options.output, config);
   await sayIfDryRun(terminal, options);
 }

@@ -27,6 +27,7 @@ export interface AlterOptions extends CommonOptions {
   readonly config?: readonly Pair[];
   readonly remove?: readonly string[];
   readonly dryRun?: boolean;
+  readonly yes?: boolean;
 }
 
 export function changesIn({ config = [], remove = [] }: AlterOptions): ConfigChanges {

@@ -1,4 +1,5 @@
 /** `fleetmq topic create`, `list`, `describe`, `alter` and `grow`. */
+
 import { describeTieringProblems } from '@fleetmq/client/formats';
 import { type TopicSummary, TopicSummarySchema } from '@fleetmq/gen/client/metadata';
 import {
@@ -17,6 +18,7 @@ import { countOf, formatBytes } from '../output/words.ts';
 import { type CommonOptions, sayIfDryRun, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
 import { failedReplicaFinding } from './health-fallback.ts';
+import { confirmRemoteLoss } from './remote-loss.ts';
 import { type AlterOptions, changesIn, configColumns, printConfig } from './settings.ts';
 import { describeTotal, isTiered, type LogExtent, measureLogs } from './topic-logs.ts';
 
@@ -156,9 +158,13 @@ function describeUnclean({ partition, uncleanElection }: PartitionMetadata): str
 /** Prints all of the topic's settings after the change. */
 export async function alterTopic(terminal: Terminal, name: string, options: AlterOptions): Promise<void> {
   const changes = changesIn(options);
-  const entries = await withClient(terminal, options, ({ admin }) =>
-    admin.alterTopicConfig(name, changes, { validateOnly: options.dryRun ?? false }),
-  );
+  const entries = await withClient(terminal, options, async ({ admin }) => {
+    await confirmRemoteLoss(terminal, options, admin, async () => {
+      const { topic, config: before } = await admin.describeTopic(name);
+      return [{ topic, before, after: await admin.alterTopicConfig(name, changes, { validateOnly: true }) }];
+    });
+    return admin.alterTopicConfig(name, changes, { validateOnly: options.dryRun ?? false });
+  });
   await printConfig(terminal, options.output, entries);
   await sayIfDryRun(terminal, options);
 }

@@ -121,7 +121,8 @@ export function altering(command: Command, inherited: string): Command {
       repeatable(collectSetting),
     )
     .option('--remove <name>', `return a setting to ${inherited} (repeatable)`, repeatable(collectNames))
-    .option('--dry-run', 'validate the change without applying it');
+    .option('--dry-run', 'validate the change without applying it')
+    .option('--yes', 'on a terminal, do not ask before records are deleted from tiered storage');
 }
 
 /** The text for `addHelpText('after', ...)`. A test checks that every example parses. */

@@ -222,6 +222,12 @@ const entries = {
     remedy: 'enlarge the disk, lower the retention or reassign partitions',
     runbook: 'free-disk-space',
   },
+  OFFLOADING_EARLY: {
+    severity: 'warning',
+    meaning: 'In the last 10 minutes, records moved to tiered storage early, because they did not fit on a disk.',
+    remedy: 'enlarge the disk, or lower the local retention',
+    runbook: 'free-disk-space',
+  },
   DISK_SLOW: {
     severity: 'warning',
     meaning: "A broker's disk is slow, but it is not demoted, because it is busy or its peers are as slow.",

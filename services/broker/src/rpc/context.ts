@@ -30,6 +30,7 @@ import type { Queues } from '../shell/queues/queues.ts';
 import type { Repairs } from '../shell/repair/repairs.ts';
 import type { ReplicationReceiver } from '../shell/replication/follower.ts';
 import type { Replicator } from '../shell/replication/replicator.ts';
+import { type DiskPressure } from '../shell/tiering/disk-pressure.ts';
 import type { Tiering } from '../shell/tiering/tiering.ts';
 
 export interface StreamLimits {
@@ -81,6 +82,7 @@ export interface RpcContext {
   readonly migrations: Migrations;
   readonly backup: Backup;
   readonly tiering: Tiering;
+  readonly pressure: DiskPressure;
   readonly repairs: Repairs;
   readonly config: BrokerConfig;
   readonly random: Random;

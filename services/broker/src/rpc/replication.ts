@@ -46,7 +46,7 @@ export function replicationRoutes(context: RpcContext): ServiceRoutes {
           throw new DomainError('STALE_BROKER_EPOCH', text);
         }
         const answer = { brokerEpoch: BigInt(link.brokerEpoch), metadataVersion: BigInt(watch.version) };
-        return create(HeartbeatResponseSchema, answer);
+        return create(HeartbeatResponseSchema, { ...answer, shortOfSpace: context.pressure.isShort });
       },
       getLeaderEpoch(request) {
         const replica = partitions.find(request.topicId, request.partition);

@@ -42,6 +42,7 @@ import type { ReplicationReceiver } from './replication/follower.ts';
 import type { IsrProposer } from './replication/isr-proposer.ts';
 import type { MoveProgress } from './replication/move-progress.ts';
 import type { Replicator } from './replication/replicator.ts';
+import { type DiskPressure } from './tiering/disk-pressure.ts';
 import type { Tiering } from './tiering/tiering.ts';
 
 export interface CoreOptions extends BackupPorts {
@@ -84,6 +85,7 @@ export interface Core extends Handlers, Maintenance, ServingChecks {
   readonly migrations: Migrations;
   readonly backup: Backup;
   readonly tiering: Tiering;
+  readonly pressure: DiskPressure;
   readonly repairs: Repairs;
   /** Returns the progress of the reassignments of the partitions that this broker leads. */
   readonly moves: () => MoveProgress[];

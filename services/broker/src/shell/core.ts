@@ -43,6 +43,7 @@ import { Repairs } from './repair/repairs.ts';
 import { IsrProposer } from './replication/isr-proposer.ts';
 import { type MoveProgress, moveLimit, moveProgress } from './replication/move-progress.ts';
 import { Replicator } from './replication/replicator.ts';
+import { DiskPressure } from './tiering/disk-pressure.ts';
 import { RemoteReader } from './tiering/remote-reader.ts';
 import { Tiering, type TieringOptions } from './tiering/tiering.ts';
 
@@ -53,7 +54,9 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
   const life = { isStopping: false, ending: new AbortController() };
   const moves = (): MoveProgress[] => moveProgress({ image, partitions, replicator });
   const isDeletionPaused = (): boolean => options.deletionGuard.problem !== undefined;
-  const { peers, meter } = createProbes(options, () => link, life.ending.signal);
+  const headroomBytes = config.limits['disk-headroom-bytes'];
+  const pressure = new DiskPressure({ ...options, localId, headroomBytes, partitions: () => partitions });
+  const { peers, meter } = createProbes(options, () => link, pressure, life.ending.signal);
   const link: ControllerLink = createLink(options, {
     peers,
     meter,
@@ -97,7 +100,13 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     headroom: budgets.disk,
     tiering: () => tiering,
   });
-  const tiering: Tiering = createTiering(options, { backup, partitions, reader: remoteReader, isDeletionPaused });
+  const tiering: Tiering = createTiering(options, {
+    backup,
+    partitions,
+    reader: remoteReader,
+    isDeletionPaused,
+    pressure,
+  });
   const stopping = life.ending.signal;
   const brokers = new BrokerCalls(image, options.transportAt, stopping);
   const archive = () => (backup.isOn ? backup.archive() : undefined);
@@ -113,6 +122,7 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     moves,
     backup,
     tiering,
+    pressure,
     repairs: new Repairs({ ...options, localId, partitions, brokers, archive, stopping }),
     ...maintenance,
     ...handlers,
@@ -233,7 +243,7 @@ function createRemoteReader(options: CoreOptions, backup: () => Backup, signal: 
 
 function createTiering(
   options: CoreOptions,
-  parts: Pick<TieringOptions, 'backup' | 'partitions' | 'reader' | 'isDeletionPaused'>,
+  parts: Pick<TieringOptions, 'backup' | 'partitions' | 'reader' | 'isDeletionPaused' | 'pressure'>,
 ): Tiering {
   const { config, watch } = options;
   // An object is in memory twice while it is verified.
@@ -246,6 +256,7 @@ const pingTimeoutMs = 5_000;
 function createProbes(
   options: CoreOptions,
   link: () => ControllerLink,
+  pressure: DiskPressure,
   stopping: AbortSignal,
 ): { readonly peers: PeerProbes; readonly meter: SpeedMeter } {
   const {
@@ -258,18 +269,19 @@ function createProbes(
   const brokers = new BrokerCalls(image, transportAt, stopping);
   const peers = new PeerProbes({
     ...shared,
-    ping({ brokerId: targetId }) {
+    async ping({ brokerId: targetId }) {
       const sender = {
         clusterId: image.cluster.clusterId,
         brokerId: config.node.id,
         brokerEpoch: BigInt(link().brokerEpoch),
       };
-      return brokers.call(
+      const { shortOfSpace } = await brokers.call(
         targetId,
         BrokerReplicationService.method.sendHeartbeat,
         { version: apiVersion, ...sender, targetId },
         pingTimeoutMs,
       );
+      pressure.onPeer(targetId, shortOfSpace);
     },
     onClosed: () => link().beatSoon(),
     stopping,

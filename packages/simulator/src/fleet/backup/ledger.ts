@@ -109,7 +109,14 @@ export class Ledger {
     if (offset > (starts.at(-1)?.offset ?? 0)) starts.push({ offset, atMs: this.nowMs });
   }
 
-  #read({ memory }: BrokerSeat, replica: Replica, log: LedgerLog): void {
+  /** A leader's segment may be corrupt, and its followers learn the high watermark only later. */
+  #read(seat: BrokerSeat, replica: Replica, log: LedgerLog): void {
+    const inSync: readonly number[] = replica.state.leader?.isr.committed ?? [];
+    for (const each of [seat, ...this.#seats.filter(({ id }) => id !== seat.id && inSync.includes(id))])
+      if (log.endOffset < replica.state.highWatermark) this.#readDisk(each, replica, log);
+  }
+
+  #readDisk({ memory }: BrokerSeat, replica: Replica, log: LedgerLog): void {
     for (const path of segmentsOf(memory, replica, log.endOffset)) {
       const cursor = new FrameCursor(storedSegment(memory, path));
       while (cursor.next() === 'frame' && cursor.trailer.endOffset <= replica.state.highWatermark) {

@@ -69,10 +69,33 @@ export function continuesRemote(remote: RemoteLog, log: FollowerLog): boolean {
   return log.epochAt(remote.endOffset - 1) === remote.lastEpoch;
 }
 
+/** Without a local retention, a tiered topic keeps its new records on the disks. */
+export function mayLeaveDisk({ localRetention }: TopicConfig): boolean {
+  return (localRetention?.ms ?? localRetention?.bytes) !== undefined;
+}
+
+/** Tiered logs may take three quarters of the space that is available to them, which stays below the warning of a low disk. */
+export function isShortOfSpace(tieredBytes: number, spareBytes: number): boolean {
+  return tieredBytes > 3 * Math.max(0, spareBytes);
+}
+
+/**
+ * Returns the offset up to which a log is offloaded for a broker that is short of space: its oldest MiB or more, in whole
+ * segments. A smaller log stays, so that the number of objects follows the bytes.
+ */
+export function earlyEnd(segments: readonly { readonly size: number; readonly endOffset: number }[]): number {
+  let bytes = 0;
+  for (const { size, endOffset } of segments) {
+    bytes += size;
+    if (bytes >= mib) return endOffset;
+  }
+  return 0;
+}
+
 /** Only whole segments leave a disk, so they must be small compared with the local retention. */
 export function withTieredSegments(config: TopicConfig): TopicConfig {
+  if (!mayLeaveDisk(config)) return config;
   const { ms, bytes } = config.localRetention ?? {};
-  if (ms === undefined && bytes === undefined) return config;
   return {
     ...config,
     segmentBytes: Math.min(config.segmentBytes, bytes === undefined ? 64 * mib : Math.max(mib, Math.floor(bytes / 4))),

@@ -43,7 +43,7 @@ async function start() {
     cache,
     checksum,
     peers: { read },
-    clock: { wallMs: () => 1 },
+    clock: { wallMs: () => 1, monotonicMs: () => 1 },
     timers: { after: (_ms, run) => ({ cancel: clearImmediate.bind(undefined, setImmediate(run)) }) },
     logger: { info: note, warn: note },
     signal: new AbortController().signal,

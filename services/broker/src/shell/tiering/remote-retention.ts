@@ -19,15 +19,22 @@ interface RetentionPorts {
 
 type Extent = Pick<RemoteName, 'endOffset' | 'startBytes' | 'endBytes' | 'maxTimeMs' | 'lastAppendMs'>;
 
+interface Start {
+  readonly offset: number;
+  readonly bytes: number;
+}
+
+/** Missing objects may be put back, and must then expire too. */
+const holeValidMs = 3_600_000;
+
 export class RemoteRetention {
-  #oldest: Extent | undefined;
+  /** The result of the last listing, and the first object that it kept. That is undefined if all up to `endOffset` are missing. */
+  #last:
+    | (Start & { readonly oldest: Extent | undefined; readonly endOffset: number; readonly untilMs: number })
+    | undefined;
 
   /** Returns the remote log's new `startOffset` and `startBytes`. */
-  async newStart(
-    replica: Replica,
-    age: LogAge,
-    { backup, workers, signal }: RetentionPorts,
-  ): Promise<{ readonly offset: number; readonly bytes: number }> {
+  async newStart(replica: Replica, age: LogAge, { backup, workers, signal }: RetentionPorts): Promise<Start> {
     const { remote = noRemoteLog } = replica;
     const log = replica.openLog();
     const totalBytes = remote.endBytes + bytesFrom(log, remote.endOffset);
@@ -39,21 +46,24 @@ export class RemoteRetention {
     if (await isExpired({ ...remote, maxTimeMs: remote.peakTimeMs, lastAppendMs: remote.peakTimeMs }))
       return { offset: remote.endOffset, bytes: remote.endBytes };
     let start = { offset: remote.startOffset, bytes: remote.startBytes };
-    if (this.#oldest?.startBytes === start.bytes && !(await isExpired(this.#oldest))) return start;
+    const last = this.#last;
+    if (last?.offset === start.offset && last.bytes <= start.bytes && age.nowMs < last.untilMs) {
+      if (last.oldest ? !(await isExpired(last.oldest)) : last.endOffset === remote.endOffset) return start;
+    }
     return workers.run(async () => {
-      for await (const { chunk, startOffset, endOffset } of remoteSpans(
-        backup.archive(),
-        replica,
-        start.offset,
-        signal,
-      )) {
+      let [oldest, hasHole]: [Extent | undefined, boolean] = [undefined, false];
+      for await (const { chunk, endOffset } of remoteSpans(backup.archive(), replica, start.offset, signal)) {
         // A missing object may be put back, so its offsets expire only with the next one.
-        if (chunk === undefined) continue;
-        this.#oldest = chunk;
-        if (!(await isExpired(chunk)))
-          return startOffset === start.offset ? { ...start, bytes: chunk.startBytes } : start;
-        start = { offset: endOffset, bytes: chunk.endBytes };
+        if (chunk === undefined) hasHole = true;
+        else if (await isExpired(chunk)) [start, hasHole] = [{ offset: endOffset, bytes: chunk.endBytes }, false];
+        else {
+          oldest = chunk;
+          if (!hasHole) start = { ...start, bytes: chunk.startBytes };
+          break;
+        }
       }
+      const untilMs = hasHole ? age.nowMs + holeValidMs : Number.POSITIVE_INFINITY;
+      this.#last = { ...start, oldest, endOffset: remote.endOffset, untilMs };
       return start;
     });
   }

@@ -2,6 +2,7 @@
  * Applies both retentions to one tiered partition, during one leader epoch. Every change is committed by the controllers
  * first, and the local log is then deleted up to the remote log's end, and never further.
  */
+
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
 import { countExpired } from '@fleetmq/log';
 import { hasRemoteRecords, noRemoteLog, type RemoteLog } from '@fleetmq/metadata';
@@ -9,11 +10,20 @@ import type { ControllerCalls, MetadataWatch } from '@fleetmq/metadata/link';
 import { remoteLogToProto } from '@fleetmq/metadata/wire';
 import { apiVersion, DomainError, type Offset, type Semaphore, type Timers, type TopicId } from '@fleetmq/shared';
 import type { LeaderState } from '../../domain/leader.ts';
-import { type Extension, extend, nextOffsetOf, oversizedEnd, trim } from '../../domain/tiering/remote-log.ts';
+import {
+  type Extension,
+  earlyEnd,
+  extend,
+  mayLeaveDisk,
+  nextOffsetOf,
+  oversizedEnd,
+  trim,
+} from '../../domain/tiering/remote-log.ts';
 import type { LogAge, LogAges } from '../maintenance/log-ages.ts';
 import type { Replica } from '../partitions/replica.ts';
 import { withDeadline } from '../store/best-effort.ts';
 import type { BackupPort } from './backup-port.ts';
+import { type DiskPressure } from './disk-pressure.ts';
 import { evictBefore } from './evict.ts';
 import { firstForgotten } from './forgotten-objects.ts';
 import { ObjectWriter, type ObjectWriterOptions } from './object-writer.ts';
@@ -29,6 +39,7 @@ export interface TieredLeaderOptions extends ObjectWriterOptions {
   readonly localAges: LogAges;
   readonly totalAges: LogAges;
   readonly isDeletionPaused: () => boolean;
+  readonly pressure?: DiskPressure | undefined;
 }
 
 const commitTimeoutMs = 15_000;
@@ -118,7 +129,7 @@ export class TieredLeader {
   }
 
   async #writeNext(): Promise<Extension | undefined> {
-    const { backup, localAges, workers } = this.#options;
+    const { backup, localAges, workers, pressure, image } = this.#options;
     const [replica, remote, log] = [this.#replica, this.#remote, this.#replica.openLog()];
     const from = nextOffsetOf(remote, log.startOffset);
     const { ms: retentionMs = -1, bytes: retentionBytes = -1 } = replica.config.localRetention ?? {};
@@ -127,12 +138,25 @@ export class TieredLeader {
     // The backup reads only the local log, and skips topics that are being restored.
     const limit = this.#isRestoring ? stableEnd : Math.min(stableEnd, backup.removableEnd(replica));
     const expiredEnd = await this.#expiredEnd(age, age.highWatermark, { retentionMs, retentionBytes });
+    const { replicas = [] } = image.partition(replica.topicId as TopicId, replica.partition) ?? {};
+    const shortId = mayLeaveDisk(replica.config) ? pressure?.firstShort(replicas) : undefined;
+    const pressedEnd = shortId === undefined ? 0 : await this.#sealOldest(from);
     const segments = log.segmentAges();
-    const dueEnd = Math.max(expiredEnd, oversizedEnd(segments, replica.config));
+    const ordinaryEnd = Math.max(expiredEnd, oversizedEnd(segments, replica.config));
+    const dueEnd = Math.max(ordinaryEnd, pressedEnd);
     backup.uploader.requestChunks(replica, dueEnd);
     const upTo = segments.findLast(({ endOffset }) => endOffset <= Math.min(dueEnd, limit))?.endOffset ?? 0;
     if (upTo <= from) return undefined;
+    if (shortId !== undefined && from >= ordinaryEnd) pressure?.noteOffload(shortId);
     return workers.run(() => this.#writer.copy(backup.writableArchive(), remote, from, upTo));
+  }
+
+  /** Returns the end of the segments that leave early. An active one is sealed, or a busy log would never be backed up to its end. */
+  async #sealOldest(from: number): Promise<number> {
+    const log = this.#replica.openLog();
+    const oldestEnd = (): number => earlyEnd(log.segmentAges().filter(({ endOffset }) => endOffset > from));
+    if (oldestEnd() === log.segmentAges().at(-1)?.endOffset && oldestEnd() > 0) await log.roll?.();
+    return oldestEnd();
   }
 
   /** Returns the end of the local segments before `limit` that exceed the retention. */

@@ -10,6 +10,7 @@ import type { LeaderState } from '../../domain/leader.ts';
 import { LogAges } from '../maintenance/log-ages.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
+import { RemoteAudit } from './remote-audit.ts';
 import type { RemoteReader } from './remote-reader.ts';
 import { TieredLeader, type TieredLeaderOptions } from './tiered-leader.ts';
 
@@ -38,6 +39,7 @@ const workers = 3;
 
 export class Tiering implements AsyncDisposable {
   readonly #options: TieringOptions & TieredLeaderOptions;
+  readonly #audit: RemoteAudit;
   readonly #tasks = new WeakMap<LeaderState, Task>();
   readonly #failingSinceMs = new WeakMap<LeaderState, number>();
   readonly #running = new Set<Promise<void>>();
@@ -51,6 +53,7 @@ export class Tiering implements AsyncDisposable {
       totalAges: new LogAges(options.clock),
       signal: this.#stopping.signal,
     };
+    this.#audit = new RemoteAudit(this.#options);
   }
 
   /** Retention and compaction must leave the replica's records from this offset on. */
@@ -60,6 +63,7 @@ export class Tiering implements AsyncDisposable {
 
   /** Call this periodically, and when the backup has advanced. */
   tick(): void {
+    this.#audit.task.tick();
     for (const replica of this.#options.partitions.all()) {
       if (!this.#isTiered(replica)) continue;
       this.#timeFailure(replica, this.#problemOf(replica));
@@ -93,14 +97,14 @@ export class Tiering implements AsyncDisposable {
     return {
       remoteBytes,
       problem,
-      loss: this.#options.reader.lossOf?.(replica),
+      loss: this.#options.reader.lossOf?.(replica) ?? this.#audit.lossOf(replica),
       failingMs: this.#timeFailure(replica, problem),
     };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stopping.abort(new DomainError('SHUTTING_DOWN', 'the broker is stopping'));
-    await Promise.allSettled(this.#running);
+    await Promise.allSettled([...this.#running, this.#audit.task.stop()]);
   }
 
   async #run(replica: Replica, state: LeaderState, { leader, steps }: Task): Promise<void> {
@@ -139,7 +143,9 @@ export class Tiering implements AsyncDisposable {
     if (!this.#hasLevel) return 'all records stay on the disks until you run "fleetmq cluster upgrade"';
     let cause = state.leader && this.#tasks.get(state.leader)?.steps.problem;
     if (backup.isBehind) cause ??= 'the backup is behind (see "fleetmq backup status")';
-    return reader.problemOf(replica) ?? (cause && `old records stay on the disks: ${cause}`);
+    return (
+      reader.problemOf(replica) ?? (cause && `old records stay on the disks: ${cause}`) ?? this.#audit.lossOf(replica)
+    );
   }
 
   #isTiered({ remote, config }: Replica): boolean {
