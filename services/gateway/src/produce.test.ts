@@ -87,6 +87,8 @@ describe('producing through the gateway', () => {
     await using bench = await benchWithTopic();
     const { cable } = bench.cluster.broker(1);
     cable.cut();
+    // A write that is sent on the connection before the gateway sees it close has an unknown outcome.
+    await bench.producer.produce({ topicPartition: first, records: [record('lost')], timeoutMs: 200 });
     const produced = bench.producer.produce({ topicPartition: first, records: [record('a')] });
     bench.cluster.move(first, 2);
     assert.equal((await produced).errorCode, ErrorCode.OK);

@@ -70,7 +70,7 @@ export function formatReport(report: HealthReport, withRemedies: boolean): strin
   const voters = countOf(controllers.filter(({ voter }) => voter).length, 'voting controller');
   const summary = `${voters}, led by ${leaderId}; ${activeBrokers} of ${countOf(brokers, 'broker')} active`;
   return [
-    `${healthy ? 'healthy' : 'not healthy'}: ${controllers.length === 0 ? 'no controller leader' : summary}`,
+    `${healthy ? 'healthy' : 'not healthy'}: ${controllers.length === 0 ? 'no controller leader is reachable' : summary}`,
     ...problems.map((each) => `  ${each}`),
     ...messagesOf(conditions.filter(({ unhealthy }) => !unhealthy)).map((each) => `warning: ${each}`),
     ...(backup ? [formatBackup(backup)] : []),

@@ -68,9 +68,10 @@ async function check(
     }),
   ]);
   const has = (code: string): boolean => reported?.some((each) => each.code === code) ?? false;
-  const cluster = has('NO_CONTROLLER_LEADER')
-    ? await ifAvailable({ ...options, timeout: leaderlessMs }, (bounds) => admin.describeCluster({ ...bounds, signal }))
-    : await admin.describeCluster(bounds);
+  const describe = (within: { readonly timeoutMs: number }) => admin.describeCluster({ ...within, signal });
+  let cluster: ClusterDescription | undefined;
+  if (has('NO_CONTROLLER_LEADER')) cluster = await ifAvailable({ ...options, timeout: leaderlessMs }, describe);
+  else cluster = await (has('GATEWAY_CUT_OFF') ? ifAvailable(options, describe) : describe(bounds));
   const isComplete = reported !== undefined && !has('CONDITIONS_UNKNOWN');
   const usage =
     isComplete || cluster === undefined

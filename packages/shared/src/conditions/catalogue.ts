@@ -132,6 +132,13 @@ const entries = {
     remedy: "check the network, and the broker's advertised address and certificate",
     runbook: 'a-node-cannot-reach-another',
   },
+  GATEWAY_CUT_OFF: {
+    severity: 'error',
+    meaning:
+      'A gateway reaches no controller leader, although other nodes do. Its own metric shows `NO_CONTROLLER_LEADER`.',
+    remedy: "check that gateway's network, controllers setting and certificate",
+    runbook: 'a-node-cannot-reach-another',
+  },
   LIMIT_REACHED: {
     severity: 'error',
     meaning: 'A capacity that callers share has refused one of them in the last 30 s.',

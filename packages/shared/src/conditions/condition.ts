@@ -65,7 +65,7 @@ export function sortConditions<Each extends { readonly code: string }>(
 }
 
 /** A subject as part of a sentence. */
-export function nameOf(subject: Subject): string {
+function nameOf(subject: Subject): string {
   return subject === 'cluster' ? 'the cluster' : subject;
 }
 

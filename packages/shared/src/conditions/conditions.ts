@@ -4,7 +4,7 @@
  */
 import type { Clock, Logger, Timers } from '../ports.ts';
 import { conditionCatalogue } from './catalogue.ts';
-import { type Condition, conditionOf, type Finding, nameOf, type Subject, sortConditions } from './condition.ts';
+import { type Condition, conditionOf, type Finding, type Subject, sortConditions } from './condition.ts';
 import { LimitExceeded } from './limit-exceeded.ts';
 
 interface Episode {
@@ -60,7 +60,7 @@ export class Conditions {
     if (!(error instanceof LimitExceeded) || this.#counted.has(error)) return;
     this.#counted.add(error);
     const { isFull, setting, remedy, subject = about } = error.limit;
-    const calls = subject === undefined || subject === this.node ? 'calls' : `calls for ${nameOf(subject)}`;
+    const calls = [undefined, 'cluster', this.node].includes(subject) ? 'some calls' : `calls for ${subject}`;
     const message = `${this.node} is refusing ${calls}: ${error.message}`;
     this.note({ code: isFull ? 'LIMIT_REACHED' : 'CALLS_THROTTLED', message, subject, setting, remedy });
   }

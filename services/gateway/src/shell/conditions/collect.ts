@@ -21,6 +21,9 @@ const retryMs = 250;
 /** Three reports, and the timeout of one. */
 const silenceMs = 17_000;
 
+/** By then, every broker has noticed an outage of the controllers. */
+const noticedMs = 20_000;
+
 /** A collection is shared and short, so nothing cancels it. */
 const never = new AbortController().signal;
 
@@ -71,7 +74,11 @@ export class ConditionCollector {
     if (lacksLeader(reads, leads) && !own.some(({ code }) => code === 'NO_CONTROLLER_LEADER'))
       findings.push(noControllerLeader(conditions.node, reads));
     const found = findings.map((each) => conditionOf(each, conditions.node, clock.wallMs() - (each.ageMs ?? 0)));
-    return [...known, ...found.map(conditionToProto)];
+    const isLongLeaderless = own.some(
+      ({ code, startTimeMs }) => code === 'NO_CONTROLLER_LEADER' && clock.wallMs() - startTimeMs >= noticedMs,
+    );
+    const hasLeader = !lacksLeader(reads, leads) || (isLongLeaderless && reads.some(followsControllers));
+    return [...(hasLeader ? known.map(blameGateway) : known), ...found.map(conditionToProto)];
   }
 
   /** Leaves out the controllers that are configured here, but are no longer members. */
@@ -97,6 +104,20 @@ export class ConditionCollector {
       );
     }
   }
+}
+
+function followsControllers({ node, response }: Read): boolean {
+  return node.role === 'broker' && response?.conditions.every(({ code }) => code !== 'METADATA_STALE') === true;
+}
+
+/** A gateway cannot tell by itself whether the controllers are down or merely out of its reach. */
+function blameGateway(condition: Condition): Condition {
+  if (condition.code !== 'NO_CONTROLLER_LEADER') return condition;
+  const subject = condition.subject as Subject;
+  const message = `${subject} cannot reach the controller leader, although other nodes can`;
+  const { startTime } = condition;
+  const cutOff = conditionToProto(conditionOf({ code: 'GATEWAY_CUT_OFF', message }, subject, 0));
+  return { ...cutOff, ...(startTime && { startTime }) };
 }
 
 /** Leaves out the nodes that the controllers already report as down. */
