@@ -264,6 +264,7 @@ export class SimBrokers {
         'retention-ms': backup.retentionMs,
         'chunk-bytes': backup.chunkBytes,
         'chunk-ms': backup.chunkMs,
+        ...(backup.restoresOnStart && { 'restore-on-start': true, 'start-empty': true, 'shutdown-ms': 3_000 }),
       },
       replica: { 'lag-time-max-ms': lagTimeMaxMs },
       groups: { partitions: 1, 'session-timeout-ms': groupSessionMs, 'disconnect-grace-ms': graceMs },

@@ -159,6 +159,8 @@ export interface BackupSeed {
   /** Whether the first such write is damaged whatever the rate, for a run that must not depend on luck. */
   readonly damagesFirst?: boolean;
   readonly restoreFrom: RestoreSource;
+  /** Only for a single broker, whose rounds then wait for `Site.restoreOnStart`. */
+  readonly restoresOnStart?: boolean;
   readonly trial?: HistoryTrial | undefined;
 }
 
@@ -168,7 +170,17 @@ const restoreSources = ['read-only-store', 'own-store', 'restore-url', 'only-res
 type RestoreSource = (typeof restoreSources)[number];
 
 /** Consecutive seeds take these in turn. */
-const historyTrials = ['idle', 'older-records', 'older-metadata', 'lost-store', 'twins', 'fork'] as const;
+const historyTrials = [
+  'idle',
+  'older-records',
+  'older-metadata',
+  'lost-store',
+  'twins',
+  'fork',
+  'clone',
+  'takeover',
+  'relay',
+] as const;
 
 export type HistoryTrial = (typeof historyTrials)[number];
 

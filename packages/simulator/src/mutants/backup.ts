@@ -1,6 +1,7 @@
 /** Mutants of the backup and of restores. */
 import { create } from '@bufbuild/protobuf';
 import {
+  Archive,
   Backup,
   BrokerCalls,
   BrokerFiles,
@@ -170,6 +171,40 @@ export const backupMutants: readonly FleetMutant[] = [
     seed: 4,
     fixed: briefly({ trial: 'twins' }),
     apply: () => method(Term.prototype, 'isCurrent').withAwaited(() => true),
+  },
+  {
+    name: 'ignores-heartbeats',
+    about: "expiry does not see another copy's heartbeats",
+    caughtBy: "a clone never deletes the original's old records",
+    seed: 2,
+    fixed: briefly({ trial: 'clone' }),
+    apply: () =>
+      method(Archive.prototype, 'list').withArguments(([directory, parse, ...rest]) => [
+        directory,
+        directory === 'heartbeats' ? () => undefined : parse,
+        ...rest,
+      ]),
+  },
+  {
+    name: 'replaced-server-writes',
+    about: 'a server accepts writes without a lease',
+    caughtBy: 'only one server accepts writes',
+    fixed: briefly({ trial: 'takeover' }),
+    apply: () => patch(Backup.prototype, 'assertWritable', () => () => undefined),
+  },
+  {
+    name: 'skips-last-upload',
+    about: 'a server that stops or is replaced does not back up its last records',
+    caughtBy: 'a successor has what its predecessor backed up or handed over',
+    fixed: briefly({ trial: 'takeover' }),
+    apply: () => patch(Backup.prototype, 'lastRound', () => async () => true),
+  },
+  {
+    name: 'forgets-witnesses',
+    about: 'a point does not list what the brokers that are down have noted',
+    caughtBy: 'ordinary faults never hold the backup',
+    fixed: briefly({ trial: 'relay' }),
+    apply: () => method(Continuity.prototype, 'witness').withAwaited((noted) => ({ ...noted, witnesses: [] })),
   },
   {
     name: 'forgets-origin',

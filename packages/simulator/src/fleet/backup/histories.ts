@@ -2,33 +2,41 @@
  * Plays the seed's history trial, in which small clusters are copied, rolled back or forked while they share a store.
  * A backup is judged by what the production planner and reader restore from it.
  */
+
 import { Archive, listBackups } from '@fleetmq/broker/sim';
 import { isDomainError, type Random } from '@fleetmq/shared';
 import { nodeChecksum } from '@fleetmq/shared/node';
-import { oneOf } from '../operations.ts';
+import { insist, oneOf } from '../operations.ts';
 import type { BackupSeed, HistoryTrial } from '../seed.ts';
 import { type FleetWorld, topicName } from '../world.ts';
+import { CloneTrial, cloneRetentionMs } from './clone-trial.ts';
 import { rehearse } from './disasters.ts';
 import { Site, type SiteChange, type Snapshot, siteChanges } from './site.ts';
 import { storeOf } from './store.ts';
+import { TakeoverTrial } from './takeover-trial.ts';
 import { playTrial } from './trial.ts';
 
 const intervalMs = 500;
 const idleIntervals = 60;
+const brokerCounts: Partial<Record<HistoryTrial, number>> = { takeover: 1, relay: 3 };
 
 export async function playHistoryTrial(first: FleetWorld, print: ((line: string) => void) | undefined): Promise<void> {
   const backup = first.seed.backup as BackupSeed;
   const { trial } = backup;
   if (trial === undefined) return;
-  const fixed = {
-    brokers: oneOf(first.random('history trial'), [1, 3]),
-    backup: { ...backup, intervalMs, retentionMs: 86_400_000 },
+  const brokers = brokerCounts[trial] ?? oneOf(first.random('history trial'), [1, 3]);
+  const expiring = {
+    retentionMs: cloneRetentionMs,
+    chunkMs: 1_000,
+    latencyMs: 30,
+    restoresOnStart: trial === 'takeover',
   };
-  await playTrial(
-    first,
-    { kind: 'history trial', name: trial, fixed, print },
-    (world, sites) => new Play(world, sites),
-  );
+  const own = trial === 'clone' || trial === 'takeover' ? expiring : { retentionMs: 86_400_000 };
+  const fixed = { brokers, backup: { ...backup, intervalMs, ...own } };
+  await playTrial(first, { kind: 'history trial', name: trial, fixed, print }, (world, sites) => {
+    if (trial === 'clone') return new CloneTrial(world, sites);
+    return trial === 'takeover' ? new TakeoverTrial(world, sites) : new Play(world, sites);
+  });
 }
 
 class Play {
@@ -48,16 +56,17 @@ class Play {
     const original = await this.#open('original');
     await original.change('topic', topicName);
     await this.#backUp(original, 'record');
-    await this.#trials[trial](original);
+    await this.#trials[trial]?.(original);
   }
 
-  readonly #trials: Record<HistoryTrial, (original: Site) => Promise<void>> = {
+  readonly #trials: Partial<Record<HistoryTrial, (original: Site) => Promise<void>>> = {
     'older-records': (original) => this.#rollBack(original, 'record'),
     'older-metadata': (original) => this.#rollBack(original, oneOf(this.#random, ['topic', 'quota'])),
     'lost-store': (original) => this.#loseStore(original),
     twins: (original) => this.#runTwins(original),
     fork: (original) => this.#fork(original),
     idle: (original) => this.#idle(original),
+    relay: (original) => this.#relay(original),
   };
 
   async #rollBack(original: Site, lost: SiteChange): Promise<void> {
@@ -108,6 +117,26 @@ class Play {
     await original.admin.deleteTopic(topicName);
     if (this.#random.next() < 0.5) await original.sync();
     await this.#expectPlans(original, original.clusterId);
+  }
+
+  /** One broker writes a point while it is alone, and dies. The others then find changed metadata. */
+  async #relay(site: Site): Promise<void> {
+    const { brokers } = site;
+    const alone = oneOf(this.#random, brokers.seats);
+    const others = brokers.seats.filter((seat) => seat !== alone);
+    for (const seat of others) await brokers.stop(seat);
+    this.step = 'the only broker writes a point';
+    for (const { points } = site; site.points < points + 2; await this.#pass(4)) await site.change('quota');
+    brokers.crash(alone, 'kill');
+    await insist(this.#world, () => site.admin.alterTopicConfig(topicName, { set: { 'retention.ms': '-1' } }));
+    for (const seat of others) brokers.start(seat);
+    this.step = 'the other brokers continue the backup';
+    for (const { points } = site; site.points === points; await this.#pass(1)) {
+      const hold = others.map(({ life }) => life?.node?.backup.coordinator.hold).find(Boolean);
+      if (hold !== undefined) return this.#world.fail('safety', 'ordinary faults never hold the backup', hold.message);
+    }
+    await site.start();
+    await this.#backUp(site, 'record');
   }
 
   async #idle(site: Site): Promise<void> {

@@ -2,14 +2,16 @@
  * One of several small clusters that share a store. Each has its own network, and knows what its backup should hold.
  * The fleet's invariants do not apply, because a cluster on older disks breaks them by design.
  */
-import type { Client } from '@fleetmq/client';
+
+import { type Client, codec } from '@fleetmq/client';
 import type { MemoryDisk } from '@fleetmq/log/testing';
 import type { PartitionImage } from '@fleetmq/metadata';
 import { silentLogger } from '@fleetmq/shared';
 import { SimCluster } from '../../controllers/cluster.ts';
 import { Reference } from '../../controllers/reference.ts';
 import { withOwnNetwork } from '../../run-world.ts';
-import { SimBrokers } from '../brokers.ts';
+import { type BrokerLife } from '../broker-seat.ts';
+import { type FleetTwists, SimBrokers } from '../brokers.ts';
 import { openClient } from '../clients/open-client.ts';
 import { SimGateway } from '../gateway.ts';
 import { insist, oneOf } from '../operations.ts';
@@ -60,7 +62,8 @@ export class Site implements Disposable {
     this.content = [...(snapshot?.content ?? [])];
     this.#world = world;
     this.#cluster = new SimCluster(world, watcher, plain);
-    this.brokers = new SimBrokers(world, { ...plain, watcher, reference, store: this.store });
+    const twists: FleetTwists = { ports: (ports) => ({ ...ports, location: async () => name }) };
+    this.brokers = new SimBrokers(world, { ...plain, twists, watcher, reference, store: this.store });
     this.#gateway = new SimGateway(world, reference);
     this.client = client;
     for (const [index, seat] of this.#seats.entries()) seat.memory = snapshot?.disks[index] ?? seat.memory;
@@ -124,6 +127,18 @@ export class Site implements Disposable {
     await insist(this.#world, () => this.admin.deleteTopic(topicName), 'TOPIC_NOT_FOUND');
     this.content = this.content.filter((value) => value !== topicName && !value.includes('-record-'));
     await this.change('topic', topicName);
+  }
+
+  /** What `fleetmq server` does before it opens its port. */
+  async restoreOnStart(): Promise<void> {
+    const { node, ending } = this.brokers.seat(1).life as BrokerLife;
+    await node?.backup.restoreOnStart(false, ending.signal);
+  }
+
+  /** Reads the main topic. */
+  values(): Promise<string[]> {
+    const consumer = this.client.consumer({ topic: topicName, from: 'earliest', until: 'end', value: codec.string });
+    return Array.fromAsync(consumer, ({ value }) => value ?? '');
   }
 
   sync(): Promise<void> {

@@ -27,6 +27,8 @@ export class SimStore {
   readonly damaged: Set<string> = new Set();
   watcher: StoreWatcher | undefined;
   isReadOnly = false;
+  /** Fails every request, whatever the seed says. */
+  isCutOff = false;
   /** Replaces the seed's damage to a remote log's objects. It returns what is stored, or undefined to drop the write. */
   alterRemote: ((key: string, bytes: Uint8Array) => Uint8Array | undefined) | undefined;
   readonly #world: FleetWorld;
@@ -105,8 +107,9 @@ export class SimStore {
     const { counts, scheduler } = this.#world;
     const { latencyMs, errorRate, lateRate, retentionMs } = this.#seed;
     const chance = (rate: number): boolean => this.#isFaulty && this.#random.next() < rate;
-    const hasFailed = this.#isDown || chance(errorRate);
-    const hasEffect = !hasFailed || (!this.#isDown && chance(0.5));
+    const isDown = this.#isDown || this.isCutOff;
+    const hasFailed = isDown || chance(errorRate);
+    const hasEffect = !hasFailed || (!isDown && chance(0.5));
     const isLate = chance(hasFailed ? 0.5 : lateRate);
     // A point that lands after the retention has passed may name objects that have expired.
     const effectMs = this.#random.next() * (isLate ? Math.min(lateMaxMs, retentionMs / 2) : latencyMs);
