@@ -148,6 +148,23 @@ test('a new backup.url is refused until it has the old records', async () => {
   assert.deepEqual(await valuesOf(client, topic), [...values, ...later]);
 });
 
+test('after a move, the backup uploads again what the copy missed', async () => {
+  using root = storeDirectory();
+  const [oldStore, newStore, folder] = ['old', 'new', 'data'].map((name) => join(root.path, name));
+  {
+    await using fleet = await startTiered(oldStore, { storage: { folder } });
+    await fleet.client.admin.createTopic('orders', { partitions: 1, config: { 'segment.bytes': '4096' } });
+    await write(fleet.client, 'orders', values);
+    await fill(fleet);
+  }
+  cpSync(oldStore, newStore, { recursive: true, filter: (path) => !path.includes('/chunks/') });
+  await using fleet = await startTiered(newStore, { storage: { folder } });
+  const { backup } = fleet.client.admin;
+  await backup.sync();
+  await restore(fleet.client, { topic: 'orders', as: 'copy' });
+  assert.deepEqual(await valuesOf(fleet.client, 'copy'), values);
+});
+
 /** Writes all values, and then gives the controller the disk that it had after the first `known`. */
 async function withOlderController(root, known) {
   const [store, folder, copy] = ['store', 'data', 'copy'].map((name) => join(root, name));

@@ -1,7 +1,8 @@
 /** The only copy is watched, a small disk is relieved, and nobody deletes the history by accident. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { execute } from '../../apps/cli/src/testing/terminal.ts';
@@ -142,4 +143,27 @@ test('on a terminal, a change that deletes remote records says how many and asks
   assert.equal((await ask(`topic alter ${topic} -c retention.bytes=${30 * 900} --yes`, '')).code, 0);
   assert.equal((await ask(off, 'y\n')).code, 0);
   await waitFor('the deletion', async () => (await startOf(fleet.client)) >= remote, patiently);
+});
+
+test('a deleted topic leaves nothing in the store after the steps that erase it', async () => {
+  using store = storeDirectory();
+  await using fleet = await startTiered(store.path, { broker: { 'backup.retention-ms': '1d' } });
+  const { client, clock } = fleet;
+  await using producer = client.producer({ compression: 'none' });
+  for (const value of values) await producer.send(topic, `secret ${value}`);
+  await untilOffloaded(client);
+  await client.admin.backup.sync();
+  const holders = () =>
+    readdirSync(store.path, { recursive: true, withFileTypes: true }).filter(
+      (each) => each.isFile() && readFileSync(join(each.parentPath, each.name)).includes('secret'),
+    );
+  assert.notEqual(holders().length, 0);
+  await client.admin.deleteTopic(topic);
+  for (let hour = 0; hour < 25; hour++) {
+    await client.admin.backup.sync();
+    clock.advance(hourMs);
+  }
+  await waitFor('the expiry', () => holders().length === 0, patiently);
+  assert.deepEqual(remoteObjects(store.path), []);
+  await assert.rejects(client.admin.backup.plan({ topic }), { code: 'BACKUP_NOT_FOUND' });
 });

@@ -74,6 +74,13 @@ export class Continuity {
     throw new DomainError('NOT_AVAILABLE', 'the previous coordinator has just written its first restore point');
   }
 
+  /** Whether this broker's last point was in another store. */
+  async hasMoved(): Promise<boolean> {
+    const { files, storeName } = this.#options;
+    const note = await files.readLocal(BackupNoteSchema, 'store');
+    return note !== undefined && note.store !== storeName;
+  }
+
   /**
    * Throws if the store lacks the end of a remote log that was written to another one, or with `checksAll`, of any. No
    * `resume` overrides that, because the backup would then claim to have those records.

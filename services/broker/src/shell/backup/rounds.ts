@@ -4,6 +4,7 @@
  *
  * Replicas may remove only what a point in the store covers.
  */
+
 import { backupCoordinatorOf } from '@fleetmq/metadata';
 import type { Clock, Logger, TopicId } from '@fleetmq/shared';
 import { olderData } from '../../domain/backup/holds.ts';
@@ -18,6 +19,7 @@ import type { Problem } from './problems.ts';
 import { type RoundCallOptions, readWatermarks, uploadAll } from './round-calls.ts';
 import { Term } from './term.ts';
 import type { UploadResult } from './upload-batch.ts';
+import { damagedRanges } from './verifier.ts';
 
 export interface RoundsOptions extends RoundCallOptions {
   readonly archive: () => Archive;
@@ -133,7 +135,7 @@ export class Rounds {
   }
 
   async #currentTerm(): Promise<Term> {
-    const { archive, watch, identity, logger, clock, signal, onBackupTime } = this.#options;
+    const { archive, continuity, watch, identity, logger, clock, signal, onBackupTime } = this.#options;
     const last = this.#term;
     if (last !== undefined && (await this.#confirm(last))) return last;
     identity.invalidateOrigin();
@@ -147,7 +149,11 @@ export class Rounds {
       },
       signal,
     );
-    [this.#term, this.#previousTerm] = [term, term.term];
+    this.#previousTerm = term.term;
+    // A copy that was made while the cluster ran has points whose objects it missed.
+    if (term.point !== undefined && (await continuity.hasMoved()))
+      term.repair(await damagedRanges(archive(), signal, true));
+    this.#term = term;
     this.state.onTermBegun(term.point?.isComplete ?? false, clock.monotonicMs());
     onBackupTime(term.completeMs);
     logger.info({ term: term.term }, 'this broker coordinates the backup');

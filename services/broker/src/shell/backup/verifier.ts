@@ -77,7 +77,7 @@ export async function* verifyBackup(backup: ClusterBackup, signal: AbortSignal):
 }
 
 /** Returns the ranges of the newest point that cannot be read completely, or none if the point itself is unreadable. */
-export async function damagedRanges(archive: Archive, signal: AbortSignal): Promise<Range[]> {
+export async function damagedRanges(archive: Archive, signal: AbortSignal, checkOnly = false): Promise<Range[]> {
   const history = await archive.history(signal);
   const point = history.newest && (await archive.readPoint(history.newest, signal).catch(unreadable));
   if (point === undefined || point instanceof DomainError) return [];
@@ -90,6 +90,7 @@ export async function damagedRanges(archive: Archive, signal: AbortSignal): Prom
     history,
     signal,
     isWanted,
+    checkOnly,
     skipsUnreadable: true,
   })) {
     if (missing) damaged.add(range);
