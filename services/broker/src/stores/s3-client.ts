@@ -1,8 +1,9 @@
-/** Configures the AWS SDK's client: its timeouts, proxies and checksums. Only the worker thread may load this module. */
+/** Configures the AWS SDK's client: its timeouts, proxies, credentials and checksums. Only the worker thread may load this module. */
 import { createHash } from 'node:crypto';
 import http, { IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { S3Client } from '@aws-sdk/client-s3';
+import { ReloadingCredentials } from './s3-credentials.ts';
 import { type S3Failure, statusOf } from './s3-failures.ts';
 import { type Destination, proxyFor } from './s3-proxy.ts';
 import type { S3Options } from './s3-store.ts';
@@ -40,8 +41,10 @@ export async function createClient(
     }
     return output;
   };
+  const credentials = new ReloadingCredentials({ region, requestHandler: { handle } });
   const client = new S3Client({
     region,
+    credentials: credentials.provide,
     ...(endpoint !== undefined && { endpoint }),
     forcePathStyle: Boolean(endpoint ?? process.env['AWS_ENDPOINT_URL_S3'] ?? process.env['AWS_ENDPOINT_URL']),
     followRegionRedirects: true,
@@ -51,6 +54,7 @@ export async function createClient(
     maxAttempts: 3,
     requestHandler: { handle },
   });
+  credentials.retryRefusals(client);
   addChecksums(client, 'PutObjectCommand');
   addChecksums(client, 'DeleteObjectsCommand');
   return client;

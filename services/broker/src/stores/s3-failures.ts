@@ -43,6 +43,12 @@ export function isTransient(error: S3Failure): boolean {
   return [200, 408, 429].includes(status) || (status >= 500 && status !== 501 && status !== 507);
 }
 
+/** Whether other credentials may succeed. Stores differ in how they name an unknown, revoked or expired key. */
+export function refusesCredentials(error: S3Failure): boolean {
+  const names = ['ExpiredToken', 'InvalidToken', 'TokenRefreshRequired', 'InvalidAccessKeyId'];
+  return [401, 403].includes(error.$metadata?.httpStatusCode ?? 0) || names.includes(error.name ?? '');
+}
+
 export function explainFailure(error: S3Failure, call: FailedCall): string {
   const problem = credentialsProblem(error.name);
   const cause = problem === undefined ? explainCause(error, call) : `${problem} (${error.name})`;
@@ -56,12 +62,12 @@ function credentialsProblem(name: string | undefined): string | undefined {
     case 'CredentialsProviderError':
       return 'no credentials were found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, or give the machine an IAM role';
     case 'InvalidAccessKeyId':
-      return 'the access key is wrong; check AWS_ACCESS_KEY_ID';
+      return 'the access key is wrong; check AWS_ACCESS_KEY_ID or the credentials file';
     case 'SignatureDoesNotMatch':
-      return 'the secret key is wrong; check AWS_SECRET_ACCESS_KEY';
+      return 'the secret key is wrong; check AWS_SECRET_ACCESS_KEY or the credentials file';
     case 'ExpiredToken':
     case 'InvalidToken':
-      return 'the session token is wrong or has expired; check AWS_SESSION_TOKEN';
+      return 'the session token is wrong or has expired; check AWS_SESSION_TOKEN or the credentials file';
     default:
       return undefined;
   }
