@@ -233,7 +233,7 @@ function createReplicator(
 function createRemoteReader(options: CoreOptions, backup: () => Backup, signal: AbortSignal): RemoteReader {
   return new RemoteReader({
     ...options,
-    archive: () => backup().archive(),
+    archive: () => backup().archive().forReads(),
     storeName: storeNameOf(options.config),
     codecs: nodeCodecs,
     bytesMax: scaleToMemory(48, 8) * 1024 * 1024,

@@ -16,6 +16,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { renameWhenClosed } from '@fleetmq/shared/runtime/rename';
 import {
+  type Budget,
   type ByteRange,
   type ListOptions,
   ObjectFailure,
@@ -57,12 +58,14 @@ export class DirectoryStore implements ObjectStore, AsyncDisposable {
     this.#root = root;
     this.#temporaries = join(root, '.tmp');
     const threads = Number(process.env['UV_THREADPOOL_SIZE']) || 4;
-    const runningMax = Math.max(1, Math.min(4, Math.floor(threads / 2)));
+    // Both budgets together leave half of the threads to the logs.
+    const slots = Math.max(1, Math.min(4, Math.floor(threads / 4)));
+    const runningMax = { reads: slots, uploads: slots };
     this.#calls = new StoreCalls(pathToFileURL(root).href, { runningMax, waitMs: timeoutMs, runMs: timeoutMs });
   }
 
   put(key: string, pieces: readonly Uint8Array[], signal: AbortSignal): Promise<void> {
-    return this.#run(`write ${key}`, signal, async (abandoned) => {
+    return this.#run(`write ${key}`, signal, 'uploads', async (abandoned) => {
       const path = this.#pathOf(key);
       await this.#createDirectories(key);
       await this.#sweep();
@@ -81,8 +84,13 @@ export class DirectoryStore implements ObjectStore, AsyncDisposable {
     });
   }
 
-  get(key: string, signal: AbortSignal, range?: ByteRange): Promise<Uint8Array | undefined> {
-    return this.#run(`read ${key}`, signal, async (abandoned) => {
+  get(
+    key: string,
+    signal: AbortSignal,
+    range?: ByteRange,
+    budget: Budget = 'uploads',
+  ): Promise<Uint8Array | undefined> {
+    return this.#run(`read ${key}`, signal, budget, async (abandoned) => {
       const read = (): Promise<Uint8Array> => withFile(this.#pathOf(key), 'r', (file) => readRange(file, range));
       const bytes = await retried(read, abandoned).catch(ignoreAbsent).catch(blameFile);
       if (bytes !== undefined) this.#notice(key);
@@ -91,12 +99,17 @@ export class DirectoryStore implements ObjectStore, AsyncDisposable {
     });
   }
 
-  async list(prefix: string, signal: AbortSignal, options: ListOptions = {}): Promise<StoredObject[]> {
+  async list(
+    prefix: string,
+    signal: AbortSignal,
+    options: ListOptions = {},
+    budget: Budget = 'uploads',
+  ): Promise<StoredObject[]> {
     const { after = '', limit = Infinity } = options;
     const action = `list ${prefix || 'its contents'}`;
     const parent = prefix.slice(0, prefix.lastIndexOf('/') + 1);
     const keys: string[] = [];
-    await this.#run(action, signal, async (abandoned) => {
+    await this.#run(action, signal, budget, async (abandoned) => {
       const entries = await this.#openDirectory(parent, abandoned, (path) => readdir(path, { withFileTypes: true }));
       for (const entry of entries ?? []) {
         const name = parent + entry.name;
@@ -114,7 +127,7 @@ export class DirectoryStore implements ObjectStore, AsyncDisposable {
     for (let next = 0; next < keys.length && objects.length < limit; ) {
       const batch = keys.slice(next, next + Math.min(filesPerCall, limit - objects.length));
       next += batch.length;
-      await this.#run(action, signal, async (abandoned) => {
+      await this.#run(action, signal, budget, async (abandoned) => {
         for (const key of batch) {
           const size = key.endsWith('/') ? 0 : await sizeOf(this.#pathOf(key), abandoned);
           if (size !== undefined) objects.push({ key, size });
@@ -128,14 +141,14 @@ export class DirectoryStore implements ObjectStore, AsyncDisposable {
     const action = `list ${directory}`;
     const opened = Promise.withResolvers<Dir | undefined>();
     try {
-      const entries = await this.#run(action, signal, (abandoned) => {
+      const entries = await this.#run(action, signal, 'uploads', (abandoned) => {
         opened.resolve(
           this.#openDirectory(directory, abandoned, (path) => opendir(path, { bufferSize: filesPerCall })),
         );
         return opened.promise;
       });
       while (entries !== undefined) {
-        const keys = await this.#run(action, signal, () => readPage(entries, directory));
+        const keys = await this.#run(action, signal, 'uploads', () => readPage(entries, directory));
         if (keys.length === 0) return;
         yield keys;
       }
@@ -147,7 +160,7 @@ export class DirectoryStore implements ObjectStore, AsyncDisposable {
 
   delete(keys: readonly string[], signal: AbortSignal): Promise<void> {
     return deleteInBatches(keys, filesPerCall, (batch) =>
-      this.#run('delete objects', signal, (abandoned) =>
+      this.#run('delete objects', signal, 'uploads', (abandoned) =>
         deleteInBatches(batch, 1, ([key = '']) => {
           abandoned.throwIfAborted();
           const path = this.#pathOf(key);
@@ -166,14 +179,20 @@ export class DirectoryStore implements ObjectStore, AsyncDisposable {
     return join(this.#root, checkedKey(key));
   }
 
-  #run<Result>(action: string, signal: AbortSignal, work: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
-    return this.#calls.run(action, signal, async (abandoned) => {
+  #run<Result>(
+    action: string,
+    signal: AbortSignal,
+    budget: Budget,
+    work: (signal: AbortSignal) => Promise<Result>,
+  ): Promise<Result> {
+    const explained = async (abandoned: AbortSignal): Promise<Result> => {
       try {
         return await work(abandoned);
       } catch (error) {
         throw error instanceof ObjectFailure ? error : new Error(explain(error as Error));
       }
-    });
+    };
+    return this.#calls.run(action, signal, explained, budget);
   }
 
   #notice(key: string): void {

@@ -2,13 +2,14 @@
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { mkdtempDisposableSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, test } from 'node:test';
 import { s3Environment } from '@fleetmq/shared/testing/seaweed';
-import { ObjectFailure } from '../shell/store/object-store.ts';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { forReads, ObjectFailure } from '../shell/store/object-store.ts';
 import { explainFailure } from './s3-failures.ts';
 import { proxyFor } from './s3-proxy.ts';
 import { S3Store } from './s3-store.ts';
@@ -215,4 +216,152 @@ test('a web page is not taken for an object', async (t) => {
     response.writeHead(200, { 'content-type': 'text/html' }).end('<p>Back soon'),
   );
   await assert.rejects(store.get('a', signal, { start: 0, length: 3 }), /web page instead of the object/);
+});
+
+for (const stalled of ['reads', 'uploads']) {
+  test(`stalled ${stalled} leave the other budget free`, async (t) => {
+    let held = 0;
+    const handle = ({ key, query, response }) => {
+      if ((key || query.get('prefix')) === 'stalled') held++;
+      else response.end(key ? bytes : listing(['a']));
+    };
+    const store = await mock(t, handle, { idleMs: 600_000 });
+    const [stuck, free] = stalled === 'reads' ? [forReads(store), store] : [store, forReads(store)];
+    const stop = new AbortController();
+    const calls = Array.from({ length: 50 }, () => [
+      stuck.list('stalled', stop.signal),
+      stalled === 'reads' ? stuck.get('stalled', stop.signal) : stuck.put('stalled', [bytes], stop.signal),
+    ]);
+    const ended = Promise.allSettled(calls.flat());
+    const slots = stalled === 'reads' ? 32 : 16;
+    await waitFor('the budget to fill', () => held >= slots, { timeoutMs: 60_000 });
+    assert.deepEqual(await free.get('a', signal), bytes);
+    assert.equal((await free.list('', signal)).length, 1);
+    if (stalled === 'reads') await free.put('a', [bytes], signal);
+    assert.equal(held, slots);
+    stop.abort();
+    await ended;
+  });
+}
+
+/** A store that accepts the keys in `valid`. `used` has the key of each request. */
+async function guarded(t, refusal = [403, 'InvalidAccessKeyId']) {
+  const [valid, used] = [new Set(['old']), []];
+  const store = await mock(t, ({ request, response, refuse }) => {
+    used.push(/Credential=(\w+)/.exec(request.headers.authorization)[1]);
+    if (valid.has(used.at(-1))) response.end();
+    else refuse(...refusal);
+  });
+  return { valid, used, put: () => store.put('a', [bytes], signal) };
+}
+
+function scratchFile(t) {
+  const directory = mkdtempDisposableSync(join(tmpdir(), 'fleetmq-credentials-'));
+  t.after(() => directory.remove());
+  return join(directory.path, 'file');
+}
+
+const profile = (key) => `[default]\naws_access_key_id=${key}\naws_secret_access_key=secret\n`;
+const temporary = (AccessKeyId) => {
+  return { AccessKeyId, SecretAccessKey: 's', Token: 't', SessionToken: 't', Expiration: '2999-01-01T00:00:00Z' };
+};
+
+function stsResult(action, key) {
+  const fields = Object.entries(temporary(key)).map(([name, value]) => `<${name}>${value}</${name}>`);
+  return `<Response><${action}Result><Credentials>${fields.join('')}</Credentials></${action}Result></Response>`;
+}
+
+/** Each source sets the environment, and returns the function that changes its key. */
+const credentialSources = {
+  'a credentials file': (_t, path) => {
+    process.env.AWS_SHARED_CREDENTIALS_FILE = path;
+    return (key) => writeFileSync(path, profile(key));
+  },
+  'a link to a credentials file': (_t, path) => {
+    process.env.AWS_SHARED_CREDENTIALS_FILE = path;
+    return (key) => {
+      writeFileSync(`${path}-${key}`, profile(key));
+      symlinkSync(`${path}-${key}`, `${path}-link`);
+      renameSync(`${path}-link`, path);
+    };
+  },
+  credential_process: (_t, path) => {
+    process.env.AWS_CONFIG_FILE = `${path}-config`;
+    writeFileSync(`${path}-config`, `[default]\ncredential_process=cat ${path}\n`);
+    return (AccessKeyId) => writeFileSync(path, JSON.stringify({ Version: 1, AccessKeyId, SecretAccessKey: 's' }));
+  },
+  'a container': async (t) => {
+    let current: string;
+    const url = await serve(t, ({ response }) => response.end(JSON.stringify(temporary(current))));
+    process.env.AWS_CONTAINER_CREDENTIALS_FULL_URI = url;
+    return (key) => {
+      current = key;
+    };
+  },
+  'a web identity': async (t, path) => {
+    const url = await serve(t, ({ response, body }) =>
+      response.end(stsResult('AssumeRoleWithWebIdentity', new URLSearchParams(String(body)).get('WebIdentityToken'))),
+    );
+    const role = { AWS_WEB_IDENTITY_TOKEN_FILE: path, AWS_ROLE_ARN: 'arn:aws:iam::1:role/r' };
+    Object.assign(process.env, role, { AWS_ENDPOINT_URL_STS: url });
+    return (key) => writeFileSync(path, key);
+  },
+  'an assumed role': async (t, path) => {
+    const url = await serve(t, ({ request, response }) =>
+      response.end(stsResult('AssumeRole', /Credential=(\w+)/.exec(request.headers.authorization)[1])),
+    );
+    const files = { AWS_SHARED_CREDENTIALS_FILE: path, AWS_CONFIG_FILE: `${path}-config` };
+    Object.assign(process.env, files, { AWS_PROFILE: 'r', AWS_ENDPOINT_URL_STS: url });
+    writeFileSync(`${path}-config`, '[profile r]\nrole_arn=arn:aws:iam::1:role/r\nsource_profile=default\n');
+    return (key) => writeFileSync(path, profile(key));
+  },
+};
+
+for (const [name, source] of Object.entries(credentialSources)) {
+  test(`a request that is refused succeeds with the new key from ${name}`, async (t) => {
+    process.env.AWS_ACCESS_KEY_ID = '';
+    const setKey = await source(t, scratchFile(t));
+    setKey('old');
+    const { valid, used, put } = await guarded(t, name === 'a container' ? [400, 'ExpiredToken'] : undefined);
+    await put();
+    valid.add('new').delete('old');
+    setKey('new');
+    await put();
+    assert.deepEqual([used[0], used.at(-1)], ['old', 'new']);
+  });
+}
+
+test('a credentials file may appear late, be half written, and change before or after its key is revoked', async (t) => {
+  const path = scratchFile(t);
+  Object.assign(process.env, { AWS_ACCESS_KEY_ID: '', AWS_SHARED_CREDENTIALS_FILE: path });
+  const { valid, used, put } = await guarded(t);
+  await assert.rejects(put(), /no credentials were found/);
+  writeFileSync(path, profile('old'));
+  await put();
+
+  writeFileSync(path, '[default]\naws_access');
+  valid.delete('old');
+  await assert.rejects(put(), /access key is wrong/);
+  valid.add('old');
+  await put();
+
+  valid.add('second');
+  writeFileSync(path, profile('second'));
+  await waitFor('the second key', async () => (await put()) ?? used.at(-1) === 'second');
+
+  valid.clear();
+  await assert.rejects(put(), /access key is wrong/);
+  valid.add('third');
+  writeFileSync(path, profile('third'));
+  await put();
+});
+
+test('refusals do not flood the source of the credentials', async (t) => {
+  let loads = 0;
+  const url = await serve(t, ({ response }) => response.end(JSON.stringify(temporary(`refused${++loads}`))));
+  Object.assign(process.env, { AWS_ACCESS_KEY_ID: '', AWS_CONTAINER_CREDENTIALS_FULL_URI: url });
+  const { put } = await guarded(t);
+  const startMs = performance.now();
+  for (let call = 0; call < 30; call++) await assert.rejects(put(), /access key is wrong/);
+  assert.ok(loads <= 2 + (performance.now() - startMs) / 5_000, `${loads} loads`);
 });

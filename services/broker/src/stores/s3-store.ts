@@ -4,6 +4,7 @@
  */
 import { Worker } from 'node:worker_threads';
 import {
+  type Budget,
   type ByteRange,
   type ListOptions,
   ObjectFailure,
@@ -57,8 +58,11 @@ export interface S3Response {
   readonly isObjectFailure?: boolean;
 }
 
-/** The idle timeout detects a dead store. `runMs` only ends a transfer that trickles, or a credential source that hangs. */
-const limits = { runningMax: 48, waitMs: 60_000, runMs: 30 * 60_000 };
+/**
+ * The slots fit in the SDK's 50 connections. The idle timeout detects a dead store, so `runMs` only ends a transfer that
+ * trickles, or a credential source that hangs.
+ */
+const limits = { runningMax: { reads: 32, uploads: 16 }, waitMs: 60_000, runMs: 30 * 60_000 };
 /** S3 accepts 1,000, but a slow store must delete them all within the idle timeout. */
 const keysPerDelete = 250;
 /** Even the smallest page is large enough to show whether the store sorts its listings. */
@@ -82,11 +86,11 @@ export class S3Store implements ObjectStore, AsyncDisposable {
     return this.#call(`write ${key}`, signal, () => ({ kind: 'put', key: checkedKey(key), bytes: joinPieces(pieces) }));
   }
 
-  get(key: string, signal: AbortSignal, range?: ByteRange): Promise<Uint8Array | undefined> {
-    return this.#call(`read ${key}`, signal, () => ({ kind: 'get', key: checkedKey(key), range }));
+  get(key: string, signal: AbortSignal, range?: ByteRange, budget?: Budget): Promise<Uint8Array | undefined> {
+    return this.#call(`read ${key}`, signal, () => ({ kind: 'get', key: checkedKey(key), range }), budget);
   }
 
-  async list(prefix: string, signal: AbortSignal, options: ListOptions = {}): Promise<StoredObject[]> {
+  async list(prefix: string, signal: AbortSignal, options: ListOptions = {}, budget?: Budget): Promise<StoredObject[]> {
     const { after = '', limit = Infinity } = options;
     const isSorted = this.#isSorted;
     const size = Math.min(Math.max(limit, pageSizes.min), pageSizes.max);
@@ -95,6 +99,7 @@ export class S3Store implements ObjectStore, AsyncDisposable {
     for await (const page of this.#pages(
       isSorted ? { prefix, after, size } : { prefix, size: pageSizes.max },
       signal,
+      budget,
     )) {
       for (const object of page) {
         if (object.key > after) objects.set(object.key, object);
@@ -102,7 +107,7 @@ export class S3Store implements ObjectStore, AsyncDisposable {
         this.#isSorted &&= object.key >= previous;
         previous = object.key;
       }
-      if (isSorted !== this.#isSorted) return this.list(prefix, signal, options);
+      if (isSorted !== this.#isSorted) return this.list(prefix, signal, options, budget);
       if (isSorted && objects.size >= limit) break;
     }
     return [...objects.values()].sort((left, right) => (left.key < right.key ? -1 : 1)).slice(0, limit);
@@ -125,19 +130,19 @@ export class S3Store implements ObjectStore, AsyncDisposable {
     await this.#worker?.terminate();
   }
 
-  async *#pages(request: PageRequest, signal: AbortSignal): AsyncGenerator<readonly StoredObject[]> {
+  async *#pages(request: PageRequest, signal: AbortSignal, budget?: Budget): AsyncGenerator<readonly StoredObject[]> {
     let token: string | undefined;
     const buildJob = (): S3Job => ({ ...request, kind: 'list', prefix: checkedKey(request.prefix), token });
     do {
-      const page = await this.#call<S3Page>(`list ${request.prefix || 'its contents'}`, signal, buildJob);
+      const page = await this.#call<S3Page>(`list ${request.prefix || 'its contents'}`, signal, buildJob, budget);
       yield page.objects;
       token = page.token;
     } while (token !== undefined);
   }
 
   /** The job is built only once the call has a slot, so a waiting put holds no copy. */
-  #call<Result>(action: string, signal: AbortSignal, buildJob: () => S3Job): Promise<Result> {
-    return this.#calls.run(action, signal, async (abandoned) => {
+  #call<Result>(action: string, signal: AbortSignal, buildJob: () => S3Job, budget?: Budget): Promise<Result> {
+    const work = async (abandoned: AbortSignal): Promise<Result> => {
       const job = buildJob();
       const id = this.#nextId++;
       this.#worker ??= this.#start();
@@ -150,7 +155,8 @@ export class S3Store implements ObjectStore, AsyncDisposable {
       this.#inFlight.delete(id);
       if (failure !== undefined) throw isObjectFailure ? new ObjectFailure(failure) : new Error(failure);
       return result as Result;
-    });
+    };
+    return this.#calls.run(action, signal, work, budget);
   }
 
   #start(): Worker {

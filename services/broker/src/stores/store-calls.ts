@@ -1,12 +1,13 @@
 /**
  * Limits the number and duration of a store's calls, and words their failures. A call that times out or is aborted
  * rejects at once, but keeps its slot until its work really ends, so work that cannot be cancelled never piles up.
+ * The budgets never lend each other slots, because a stalled call would keep one.
  */
 import { chunksOf, DomainError, Semaphore, whenAborted } from '@fleetmq/shared';
-import { ObjectFailure } from '../shell/store/object-store.ts';
+import { type Budget, ObjectFailure } from '../shell/store/object-store.ts';
 
 export interface CallLimits {
-  readonly runningMax: number;
+  readonly runningMax: Readonly<Record<Budget, number>>;
   /** How long a call may wait for a slot. */
   readonly waitMs: number;
   /** How long it may then run. */
@@ -17,12 +18,12 @@ export class StoreCalls {
   readonly #store: string;
   readonly #limits: CallLimits;
   readonly #closing = new AbortController();
-  readonly #slots: Semaphore;
+  readonly #slots: Readonly<Record<Budget, Semaphore>>;
 
   constructor(store: string, limits: CallLimits) {
     this.#store = store;
     this.#limits = limits;
-    this.#slots = new Semaphore(limits.runningMax);
+    this.#slots = { reads: new Semaphore(limits.runningMax.reads), uploads: new Semaphore(limits.runningMax.uploads) };
   }
 
   /** `action` completes "cannot ...". The signal of `work` aborts when the call is abandoned. */
@@ -30,6 +31,7 @@ export class StoreCalls {
     action: string,
     signal: AbortSignal,
     work: (signal: AbortSignal) => Promise<Result>,
+    budget: Budget = 'uploads',
   ): Promise<Result> {
     const signals = [signal, this.#closing.signal];
     for (const each of signals) each.throwIfAborted();
@@ -50,7 +52,7 @@ export class StoreCalls {
       return work(abandoned.signal);
     };
     const subscriptions = signals.map((each) => whenAborted(each, () => abandon(each.reason)));
-    void this.#slots.run(start, this, abandoned.signal).then(resolve, (error: Error) => {
+    void this.#slots[budget].run(start, this, abandoned.signal).then(resolve, (error: Error) => {
       if (abandoned.signal.aborted) return;
       const failure = this.#failure(action, error.message);
       reject(error instanceof ObjectFailure ? new ObjectFailure(failure.message) : failure);

@@ -217,6 +217,28 @@ describe('a directory', () => {
     syncBuiltinESMExports();
   });
 
+  for (const [stalled, other] of [
+    ['reads', 'uploads'],
+    ['uploads', 'reads'],
+  ]) {
+    test(`whose ${stalled} hang still serves ${other}`, async () => {
+      const fifo = join(scratch, `fifo-${stalled}`);
+      execFileSync('mkfifo', [fifo]);
+      await using store = new DirectoryStore(scratch);
+      const stop = new AbortController();
+      const hung = Array.from({ length: 20 }, () => store.get(`fifo-${stalled}`, stop.signal, undefined, stalled));
+      try {
+        assert.equal(await store.get('absent', signal, undefined, other), undefined);
+        assert.deepEqual(await store.list('absent', signal, {}, other), []);
+      } finally {
+        stop.abort();
+        const writer = fs.openSync(fifo, 'r+');
+        after(() => fs.closeSync(writer));
+        await Promise.allSettled(hung);
+      }
+    });
+  }
+
   test('that hangs fails its calls and leaves threads for others', async () => {
     // Opening a FIFO blocks a thread until the FIFO has a writer.
     const fifo = join(scratch, 'fifo');

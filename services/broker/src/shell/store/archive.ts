@@ -19,7 +19,7 @@ import { keyOf, type Position } from '../../domain/backup/position.ts';
 import { envelopeLength, openEnvelope, sealEnvelope } from '../../wire/backup/envelope.ts';
 import { fromPlain, type Plain, toPlain } from '../../wire/backup/numbers.ts';
 import { positionFromProto } from '../../wire/backup/positions.ts';
-import type { ByteRange, ListOptions, ObjectStore, StoredObject } from './object-store.ts';
+import { type ByteRange, forReads, type ListOptions, type ObjectStore, type StoredObject } from './object-store.ts';
 
 export type Directory =
   | 'points'
@@ -60,6 +60,11 @@ export class Archive {
     this.store = store;
     this.clusterId = clusterId;
     this.checksum = checksum;
+  }
+
+  /** Returns the same archive for a caller that may read a lot, and so must not use the budget of uploads. */
+  forReads(): Archive {
+    return new Archive(forReads(this.store), this.clusterId, this.checksum);
   }
 
   keyOf(directory: Directory, name: string): string {

@@ -31,7 +31,13 @@ export interface ByteRange {
   readonly length: number;
 }
 
-/** Keys are relative to the store's URL, and consist of ASCII names that are separated by `/`. */
+/**
+ * Each budget has its own slots. `reads` is for consumers, restores and verification, and `uploads` for everything that the
+ * backup and offloading need to make progress, including their own listings and reads.
+ */
+export type Budget = 'reads' | 'uploads';
+
+/** Keys are relative to the store's URL, and consist of ASCII names that are separated by `/`. The default budget is `uploads`. */
 export interface ObjectStore {
   /** Stores the pieces as one object, durably and atomically. They must stay unchanged until the promise settles. */
   put(key: string, pieces: readonly Uint8Array[], signal: AbortSignal): Promise<void>;
@@ -39,9 +45,9 @@ export interface ObjectStore {
    * Returns undefined if there is no such object, and fewer bytes than the range, or none, if the object ends earlier.
    * The caller owns the result's whole buffer, and may free it.
    */
-  get(key: string, signal: AbortSignal, range?: ByteRange): Promise<Uint8Array | undefined>;
+  get(key: string, signal: AbortSignal, range?: ByteRange, budget?: Budget): Promise<Uint8Array | undefined>;
   /** Lists the objects and directories whose keys start with `prefix`, in ascending order. It does not descend. */
-  list(prefix: string, signal: AbortSignal, options?: ListOptions): Promise<StoredObject[]>;
+  list(prefix: string, signal: AbortSignal, options?: ListOptions, budget?: Budget): Promise<StoredObject[]>;
   /** Yields the keys of a directory's objects in pages, in any order. Without it, callers page through `list`. */
   scan?(directory: string, signal: AbortSignal): AsyncIterable<readonly string[]>;
   /**
@@ -49,4 +55,14 @@ export interface ObjectStore {
    * means that some objects remain, and that the others were deleted.
    */
   delete(keys: readonly string[], signal: AbortSignal): Promise<void>;
+}
+
+/** Returns the same store, with its reads and listings in the readers' budget. */
+export function forReads(store: ObjectStore): ObjectStore {
+  return {
+    put: (...args) => store.put(...args),
+    get: (key, signal, range) => store.get(key, signal, range, 'reads'),
+    list: (prefix, signal, options) => store.list(prefix, signal, options, 'reads'),
+    delete: (...args) => store.delete(...args),
+  };
 }
