@@ -76,7 +76,7 @@ class RangeReader {
   #unreadableTail: string | undefined;
 
   constructor(options: ReaderOptions) {
-    this.#options = options;
+    this.#options = { ...options, archive: options.archive.forReads() };
   }
 
   async *read(ranges: readonly Range[]): AsyncGenerator<RangeEvent> {
