@@ -62,6 +62,16 @@ export function offsetsIn(
   return { startOffset, endOffset: Math.min(span.endOffset, name.endOffset) };
 }
 
+/** Adds the object's earlier offsets to `offsets` if it counts for those too, so that reading backward needs no new listing. */
+export function widened<Offsets extends { readonly startOffset: number; readonly endOffset: number }>(
+  remote: RemoteLog | undefined,
+  name: RemoteName,
+  offsets: Offsets,
+): Offsets {
+  const all = offsetsIn(remote ?? noRemoteLog, name, name.startOffset);
+  return all?.endOffset === offsets.endOffset ? { ...offsets, ...all } : offsets;
+}
+
 /** Whether a log may lead as it is. Otherwise it would assign offsets that the remote log already has. */
 export function continuesRemote(remote: RemoteLog, log: FollowerLog): boolean {
   if (log.endOffset < remote.endOffset) return false;

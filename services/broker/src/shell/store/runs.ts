@@ -10,8 +10,6 @@ export interface Run {
   bytes: number;
 }
 
-const partBytes = 1024 * 1024;
-
 /** Reads from `from` until it has reached `upTo` or has at least `bytesMin`. */
 export async function readRun(
   { replica, log }: { readonly replica: Replica; readonly log: PartitionLog },
@@ -19,6 +17,7 @@ export async function readRun(
   from: number,
   upTo: number,
   bytesMin = Number.POSITIVE_INFINITY,
+  partBytes = 1024 * 1024,
 ): Promise<Run> {
   const { topicId, partition } = replica;
   const run: Run = { parts: [], leases: [], bytes: 0 };

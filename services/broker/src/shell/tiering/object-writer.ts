@@ -30,6 +30,9 @@ interface Contents {
   readonly aborted: readonly EndedTransaction[];
 }
 
+/** A read that starts within a part downloads it from its start, so smaller parts make seeks and backward queries cheaper. */
+const partBytes = 128 * 1024;
+
 export class ObjectWriter {
   readonly #replica: Replica;
   readonly #options: ObjectWriterOptions;
@@ -51,7 +54,7 @@ export class ObjectWriter {
     const hasStrays = stray !== undefined || this.#unverified !== undefined;
     const series = continuedSeries(remote, this.#uncleanEpoch, hasStrays) ?? this.#randomId();
     const log = replica.openLog();
-    const { parts, leases } = await readRun({ replica, log }, series, from, upTo, objectBytes);
+    const { parts, leases } = await readRun({ replica, log }, series, from, upTo, objectBytes, partBytes);
     const aborted = [...log.abortedTransactions(from, (parts.at(-1) as Part).endOffset)];
     const extension = await this.#write(archive, remote, { from, parts, aborted });
     for (const lease of leases) lease?.release();

@@ -13,22 +13,27 @@ function setUp(capacity: number) {
   const stopping = new AbortController();
   const cache = new ReadCache({ ...time, bytesMax: capacity * size, signal: stopping.signal });
   const loads = [];
-  const read = (key, demand = {}) =>
-    cache.part(String(key), size, { owner: {}, window: 0, ...demand }, () => {
+  /** Returns the piece if it has been loaded. */
+  const read = (key, demand = {}) => {
+    const [piece] = cache.piecesOf(String(key));
+    if (piece !== undefined) return piece.frames === undefined ? cache.whenEnded(piece.key) : piece;
+    const plan = { key: String(key), partition: String(key), startOffset: 0, endOffset: 10, bytes: size };
+    return cache.load(plan, { owner: {}, ...demand }, () => {
       loads.push({ ...Promise.withResolvers(), bytes: new Uint8Array(size) });
       return loads.at(-1).promise;
     });
+  };
   /** Returns the number of requests so far. */
   const readMany = (count, demand = {}) => {
     for (let key = 0; key < count; key++) void read(key, demand);
     return loads.length;
   };
   const respond = () => {
-    for (const { resolve, bytes } of loads) resolve(bytes);
+    for (const { resolve, bytes } of loads) resolve({ frames: bytes, endOffset: 10, aborted: [] });
     return nextTurn();
   };
-  const partsInMemory = () => loads.filter(({ bytes }) => bytes.length > 0).length;
-  return { time, stopping, cache, loads, read, readMany, respond, partsInMemory };
+  const piecesInMemory = () => loads.filter(({ bytes }) => bytes.length > 0).length;
+  return { time, stopping, cache, loads, read, readMany, respond, piecesInMemory };
 }
 
 test('readers share a request, and those beyond 16 requests are woken when one ends', async () => {
@@ -39,29 +44,43 @@ test('readers share a request, and those beyond 16 requests are woken when one e
   assert.equal(readMany(100), 32);
 });
 
-test('one call gets 16 unread parts, and reading ahead gets half of the memory', async () => {
-  const { readMany, respond } = setUp(40);
+test('a call gets a third of the memory, reading ahead half, and optional reads three quarters', async () => {
+  const { time, readMany, respond } = setUp(24);
   const owner = {};
-  readMany(100, { owner });
+  assert.equal(readMany(100, { owner }), 8);
   await respond();
-  assert.equal(readMany(100, { owner, window: 2 }), 16);
-  assert.equal(readMany(100, { window: 2 }), 20);
+  assert.equal(readMany(100, { urgency: 'ahead' }), 8, 'a reader is waiting');
+  time.moveTo(250);
+  assert.equal(readMany(100, { urgency: 'ahead' }), 12);
+  assert.equal(readMany(100, { urgency: 'optional' }), 18);
+  time.moveTo(1_000);
+  assert.equal(readMany(100, { owner }), 19, 'a call that has its share still advances');
 });
 
-test('a full cache evicts finished parts at once, and unread ones after a second', async () => {
-  const { time, cache, loads, read, readMany, respond, partsInMemory } = setUp(2);
+test('pieces that were abandoned stop counting against the others', async () => {
+  const { time, cache, readMany, respond } = setUp(16);
+  readMany(12);
+  await respond();
+  assert.equal(cache.fairBytes(), size / 2);
+  time.moveTo(15_000);
+  assert.equal(cache.fairBytes(), Number.POSITIVE_INFINITY);
+  assert.equal(readMany(100, { urgency: 'ahead' }), 20);
+});
+
+test('a full cache evicts served pieces at once, and unread ones after a second', async () => {
+  const { time, cache, loads, read, readMany, respond, piecesInMemory } = setUp(2);
   readMany(3);
   await respond();
   assert.equal(readMany(3), 2);
-  cache.finish('1');
+  cache.onRead(read(1), 0, 10);
   assert.equal(readMany(4), 3);
   time.moveTo(1_000);
   void read(3);
-  assert.deepEqual([loads.length, partsInMemory()], [4, 2]);
+  assert.deepEqual([loads.length, piecesInMemory()], [4, 2]);
 });
 
-test('an idle cache frees every part, but not while a response uses it', async () => {
-  const { time, read, readMany, respond, partsInMemory } = setUp(4);
+test('an idle cache frees every piece, but not while a response uses it', async () => {
+  const { time, read, readMany, respond, piecesInMemory } = setUp(4);
   for (const count of [1, 3]) {
     readMany(count);
     await respond();
@@ -69,10 +88,10 @@ test('an idle cache frees every part, but not while a response uses it', async (
   }
   const { frames } = read(0);
   frames.retain();
-  for (const nowMs of [15_000, 30_000]) time.moveTo(nowMs);
-  assert.deepEqual([partsInMemory(), frames.bytes.length, time.timerCount], [1, size, 0]);
+  for (const nowMs of [15_000, 305_000]) time.moveTo(nowMs);
+  assert.deepEqual([piecesInMemory(), frames.bytes.length, time.timerCount], [1, size, 0]);
   frames.release();
-  assert.equal(partsInMemory(), 0);
+  assert.equal(piecesInMemory(), 0);
 });
 
 test('an overdue request fails its readers, but its result serves their retries', async () => {

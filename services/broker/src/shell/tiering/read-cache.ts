@@ -1,10 +1,14 @@
 /**
- * Runs the store's requests for readers, and caches the frames that they return. Nothing here waits or queues: a reader
- * that cannot be served gets a promise, and tries again when that resolves. A reader that has left therefore costs nothing.
+ * Runs the store's requests for readers, and caches the pieces of objects that they return. Nothing here waits or queues: a
+ * reader that cannot be served gets a promise, and tries again when that resolves. A reader that has left therefore costs nothing.
  *
- * Invariant: the frames that are cached or being loaded fit into `bytesMax`, unless there is only one part. An evicted
- * part is freed as soon as no response uses it, because the garbage collector would take much more time and memory.
+ * A piece that is evicted before it has been read is downloaded twice. Pieces therefore shrink as the unread ones fill the
+ * cache, and only a reader that has nothing else to return may evict one that is in use.
+ *
+ * Invariant: the frames that are cached or being loaded fit into `bytesMax`, unless there is only one piece. An evicted
+ * piece is freed as soon as no response uses it, because the garbage collector would take much more time and memory.
  */
+import type { EndedTransaction } from '@fleetmq/log';
 import {
   type Clock,
   CountedLease,
@@ -31,46 +35,99 @@ export interface ReadCacheOptions {
 export interface Demand {
   /** Identifies the call that reads. */
   readonly owner: object;
-  /** The number of parts being read ahead, or 0 if the reader needs this one now. */
-  readonly window: number;
+  /** `optional` means that the response has other records, and `ahead` that no reader waits yet. Default: `needed`. */
+  readonly urgency?: keyof typeof unreadShares;
 }
 
-export interface CachedPart extends Demand {
+export interface PiecePlan {
+  /** Identifies the piece among all others. */
+  readonly key: string;
+  readonly partition: string;
+  readonly object: string;
+  readonly startOffset: number;
+  /** The piece may turn out to end earlier and to be smaller. */
+  readonly endOffset: number;
   readonly bytes: number;
+  /** The size of its reader's read-ahead. */
+  readonly window: number;
+  /** Whether it continues a piece that has been read. */
+  readonly isSequential: boolean;
+}
+
+export interface PieceContent {
+  readonly frames: Uint8Array;
+  readonly endOffset: number;
+  readonly aborted: readonly EndedTransaction[];
+}
+
+/** Consecutive frames of one object. */
+export interface Piece extends PiecePlan {
+  readonly call: CallShare;
+  endOffset: number;
+  bytes: number;
+  /** Undefined while they are being loaded. A caller must retain them to use them after it has yielded or called again. */
   frames: Lease | undefined;
+  aborted: readonly EndedTransaction[];
+  state: (typeof evictionOrder)[number] | undefined;
+  /** The lowest and highest offsets that reads have reached. */
+  readFrom: number;
+  readUpTo: number;
+  loadedAtMs: number;
+  usedAtMs: number;
+}
+
+interface CallShare {
+  unreadBytes: number;
   loadedAtMs: number;
 }
 
-/** With the reader's two caches, a third of the S3 store's slots stays free for uploads. */
+/**
+ * A `served` piece has been read entirely, but a gateway may drop the response and read it again. It is `passed` once the
+ * next piece is read. An `idle` piece is unread, and has not been used for `idleMs`.
+ */
+const evictionOrder = ['passed', 'served', 'idle', 'unread'] as const;
+/** A load starts only if the unread pieces then take at most this share of the memory. */
+const unreadShares = { needed: Number.POSITIVE_INFINITY, optional: 3 / 4, ahead: 1 / 2 };
+/** Pieces shrink when the unread ones take more than this. */
+const targetShare = 3 / 8;
+const callShare = 1 / 3;
+/** With the reader's two caches, this fills the S3 store's budget for reads. */
 const requestsMax = 16;
 /** Readers then get an error. The request continues, so that a retry can succeed however slow the store is. */
 const overdueMs = 5_000;
 const requestTimeoutMs = 60_000;
 /** A failed request is not repeated for this long. */
 const failureMs = 1_000;
-/** A part that has not been read to its end is not evicted for this long. */
+/** An unread piece is not evicted for this long after it was loaded or used. */
 const pinnedMs = 1_000;
-/** It counts against its call and against reading ahead for this long. */
-const reservedMs = 5_000;
-/** Any part is evicted after once or twice this time, so the cache of an idle broker is empty. */
-const expiryMs = 15_000;
-const unreadPerCallMax = 16;
+export const idleMs = 15_000;
+/** An unread piece is evicted after this time, and any other after `idleMs`, so the cache of an idle broker is empty. */
+const expiryMs = 300_000;
 const recheckMs = 250;
-/** This also limits the number of parts. */
-const partBytesMin = 64 * 1024;
+/** This also limits the number of pieces. */
+export const pieceBytesMin = 16 * 1024;
 
 export class ReadCache {
   readonly #options: ReadCacheOptions;
   /** The requests in flight. An overdue one has no promise. */
   readonly #requests = new Map<string, Loading | undefined>();
   readonly #failures = new LRUCache<string, { readonly error: DomainError; readonly untilMs: number }>({ max: 1_000 });
-  /** Both are ordered by age. */
-  readonly #unread = new Map<string, CachedPart>();
-  readonly #finished = new Map<string, CachedPart>();
+  /** Each set is ordered by the time of last use. */
+  readonly #byState = {
+    passed: new Set<Piece>(),
+    served: new Set<Piece>(),
+    idle: new Set<Piece>(),
+    unread: new Set<Piece>(),
+  };
+  readonly #byPartition = new Map<string, Piece[]>();
+  readonly #calls = new WeakMap<object, CallShare>();
   #bytes = 0;
+  #unreadBytes = 0;
   #expiry: Timer | undefined;
   /** Set while readers wait for a slot or for memory. */
   #capacity: { readonly freed: Loading; readonly wake: () => void } | undefined;
+  /** Reading ahead leaves what has been freed to the readers that have waited for it. */
+  #contendedUntilMs = 0;
 
   constructor(options: ReadCacheOptions) {
     this.#options = options;
@@ -79,49 +136,75 @@ export class ReadCache {
 
   /** Starts `work` unless it is running or there is no capacity. Throws its recent failure, or NOT_AVAILABLE if it is overdue. */
   request(key: string, demand: Demand, work: (signal: AbortSignal) => Promise<void>, admit = () => true): Loading {
+    const nowMs = this.#options.clock.monotonicMs();
     const failure = this.#failures.get(key);
-    if (failure !== undefined && this.#options.clock.monotonicMs() < failure.untilMs) throw failure.error;
-    if (this.#requests.has(key)) return this.#requests.get(key) ?? overdue();
-    const mayStart = this.#requests.size < requestsMax && (demand.window === 0 || this.#capacity === undefined);
+    if (failure !== undefined && nowMs < failure.untilMs) throw failure.error;
+    if (this.#requests.has(key)) return this.whenEnded(key);
+    const isAhead = demand.urgency === 'ahead';
+    const mayStart = this.#requests.size < requestsMax && (!isAhead || nowMs >= this.#contendedUntilMs);
     if (mayStart && admit()) return this.#start(key, work);
-    if (demand.window > 0) return Promise.resolve();
+    if (isAhead) return Promise.resolve();
     if (this.#requests.size > 1 && ![...this.#requests.values()].some(Boolean)) overdue();
+    this.#contendedUntilMs = nowMs + recheckMs;
     return this.#whenFreed();
   }
 
-  /** Like `request`, for frames of this size. A caller must retain them to use them after it has yielded or called again. */
-  part(
-    key: string,
-    size: number,
-    demand: Demand,
-    load: (signal: AbortSignal) => Promise<Uint8Array>,
-  ): { readonly frames: Lease; readonly window: number } | Loading {
-    const cached = this.#unread.get(key) ?? this.#finished.get(key);
-    if (cached?.frames !== undefined) return { frames: cached.frames, window: cached.window };
-    const bytes = Math.max(size, partBytesMin);
-    const part: CachedPart = { ...demand, bytes, frames: undefined, loadedAtMs: Number.POSITIVE_INFINITY };
-    const fill = async (signal: AbortSignal): Promise<void> => {
-      this.#unread.set(key, part);
-      this.#bytes += bytes;
-      try {
-        const frames = await load(signal);
-        part.frames = new CountedLease(frames, () => (frames.buffer as ArrayBuffer).transfer(0));
-        part.loadedAtMs = this.#options.clock.monotonicMs();
-        this.#expireLater();
-      } finally {
-        if (part.frames === undefined) this.#evict(key, part);
-      }
-    };
-    return this.request(key, demand, fill, () => this.#isWithinShare(part) && this.#makeRoom(bytes));
+  /** Waits for a request in flight. Throws NOT_AVAILABLE if it is overdue. */
+  whenEnded(key: string): Loading {
+    return this.#requests.get(key) ?? overdue();
   }
 
-  /** Call this when a reader has no more use for a part. */
-  finish(key: string): void {
-    const part = this.#unread.get(key);
-    if (part?.frames === undefined) return;
-    this.#unread.delete(key);
-    this.#finished.set(key, part);
-    this.#capacity?.wake();
+  /** Returns the partition's pieces, including those that are being loaded. */
+  piecesOf(partition: string): readonly Piece[] {
+    return this.#byPartition.get(partition) ?? [];
+  }
+
+  /** Returns the size up to which every reader can have an unread piece. It is unlimited while there are few. */
+  fairBytes(): number {
+    const targetBytes = targetShare * this.#options.bytesMax;
+    return this.#unreadBytes < targetBytes ? Number.POSITIVE_INFINITY : targetBytes / this.#byState.unread.size;
+  }
+
+  /** Like `request`, for a piece. */
+  load(plan: PiecePlan, demand: Demand, download: (signal: AbortSignal) => Promise<PieceContent>): Loading {
+    const { clock } = this.#options;
+    const call = this.#calls.get(demand.owner) ?? { unreadBytes: 0, loadedAtMs: 0 };
+    this.#calls.set(demand.owner, call);
+    const bytes = Math.max(plan.bytes, pieceBytesMin);
+    const fill = async (signal: AbortSignal): Promise<void> => {
+      const piece = this.#add({ ...plan, bytes }, call);
+      try {
+        const { frames, endOffset, aborted } = await download(signal);
+        this.#move(piece, undefined);
+        piece.frames = new CountedLease(frames, () => (frames.buffer as ArrayBuffer).transfer(0));
+        [piece.endOffset, piece.aborted] = [endOffset, aborted];
+        piece.bytes = Math.min(bytes, Math.max(frames.buffer.byteLength, pieceBytesMin));
+        piece.loadedAtMs = piece.usedAtMs = clock.monotonicMs();
+        this.#move(piece, 'unread');
+        this.#expireLater();
+      } finally {
+        if (piece.frames === undefined) this.#evict(piece);
+      }
+    };
+    return this.request(
+      plan.key,
+      demand,
+      fill,
+      () => this.#isWithinShares(call, demand, bytes) && this.#makeRoom(bytes),
+    );
+  }
+
+  /** Notes that a reader has taken these offsets, which may be none. */
+  onRead(piece: Piece, from: number, upTo: number): void {
+    const wasRead = isRead(piece);
+    piece.readFrom = Math.min(piece.readFrom, from);
+    piece.readUpTo = wasRead ? upTo : Math.max(piece.readUpTo, upTo);
+    piece.usedAtMs = this.#options.clock.monotonicMs();
+    const isUnread = piece.readFrom > piece.startOffset || piece.readUpTo < piece.endOffset;
+    this.#move(piece, isUnread ? 'unread' : 'served');
+    for (const other of this.piecesOf(piece.partition))
+      if (other.state === 'served' && other.endOffset === piece.startOffset) this.#move(other, 'passed');
+    if (!isUnread && !wasRead) this.#capacity?.wake();
   }
 
   #start(key: string, work: (signal: AbortSignal) => Promise<void>): Loading {
@@ -146,25 +229,21 @@ export class ReadCache {
     return promise;
   }
 
-  #isWithinShare({ owner, window, bytes }: CachedPart): boolean {
+  #isWithinShares(call: CallShare, { urgency = 'needed' }: Demand, bytes: number): boolean {
     const { clock, bytesMax } = this.#options;
-    const sinceMs = clock.monotonicMs() - reservedMs;
-    let [ownParts, reservedBytes] = [0, bytes];
-    for (const part of this.#unread.values()) {
-      if (part.loadedAtMs < sinceMs) continue;
-      reservedBytes += part.bytes;
-      if (part.owner === owner) ownParts++;
-    }
-    return ownParts < unreadPerCallMax && (window === 0 || reservedBytes <= bytesMax / 2);
+    // The call may never read its unread pieces, for example after a change of their leader.
+    const isExempt = urgency === 'needed' && call.loadedAtMs + pinnedMs <= clock.monotonicMs();
+    if (call.unreadBytes > 0 && call.unreadBytes + bytes > callShare * bytesMax && !isExempt) return false;
+    return this.#unreadBytes === 0 || this.#unreadBytes + bytes <= unreadShares[urgency] * bytesMax;
   }
 
   #makeRoom(bytes: number): boolean {
     const { clock, bytesMax } = this.#options;
     const fits = (): boolean => this.#bytes === 0 || this.#bytes + bytes <= bytesMax;
-    for (const parts of [this.#finished, this.#unread]) {
-      for (const [key, part] of parts) {
+    for (const state of evictionOrder) {
+      for (const piece of this.#byState[state]) {
         if (fits()) return true;
-        if (parts === this.#finished || part.loadedAtMs + pinnedMs <= clock.monotonicMs()) this.#evict(key, part);
+        if (state !== 'unread' || piece.usedAtMs + pinnedMs <= clock.monotonicMs()) this.#evict(piece);
       }
     }
     return fits();
@@ -173,19 +252,56 @@ export class ReadCache {
   #expireLater(): void {
     const { clock, timers, signal } = this.#options;
     if (this.#bytes === 0 || signal.aborted) return;
-    this.#expiry ??= timers.after(expiryMs, () => {
-      for (const [key, part] of [...this.#finished, ...this.#unread])
-        if (part.loadedAtMs + expiryMs <= clock.monotonicMs()) this.#evict(key, part);
+    this.#expiry ??= timers.after(idleMs / 3, () => {
+      for (const piece of [...this.#byPartition.values()].flat()) {
+        const unusedMs = clock.monotonicMs() - piece.usedAtMs;
+        if (unusedMs >= (isRead(piece) ? idleMs : expiryMs)) this.#evict(piece);
+        else if (unusedMs >= idleMs && piece.state === 'unread') this.#move(piece, 'idle');
+      }
       this.#expiry = undefined;
       this.#expireLater();
     });
   }
 
-  #evict(key: string, { bytes, frames }: CachedPart): void {
-    frames?.release();
-    this.#unread.delete(key);
-    this.#finished.delete(key);
-    this.#bytes -= bytes;
+  #add(plan: PiecePlan, call: CallShare): Piece {
+    const never = Number.POSITIVE_INFINITY;
+    const piece: Piece = {
+      ...plan,
+      call,
+      frames: undefined,
+      aborted: [],
+      state: undefined,
+      readFrom: never,
+      readUpTo: 0,
+      loadedAtMs: never,
+      usedAtMs: never,
+    };
+    call.loadedAtMs = this.#options.clock.monotonicMs();
+    this.#byPartition.set(plan.partition, [...this.piecesOf(plan.partition), piece]);
+    this.#move(piece, 'unread');
+    return piece;
+  }
+
+  #evict(piece: Piece): void {
+    piece.frames?.release();
+    this.#move(piece, undefined);
+    const others = this.piecesOf(piece.partition).filter((each) => each !== piece);
+    if (others.length > 0) this.#byPartition.set(piece.partition, others);
+    else this.#byPartition.delete(piece.partition);
+  }
+
+  /** Makes the piece the newest of its state. A piece without a state is not counted. */
+  #move(piece: Piece, state: Piece['state']): void {
+    const count = (bytes: number): void => {
+      this.#bytes += bytes;
+      if (piece.state === 'unread') this.#unreadBytes += bytes;
+      if (!isRead(piece)) piece.call.unreadBytes += bytes;
+    };
+    if (piece.state !== undefined && this.#byState[piece.state].delete(piece)) count(-piece.bytes);
+    piece.state = state;
+    if (state === undefined) return;
+    this.#byState[state].add(piece);
+    count(piece.bytes);
   }
 
   #whenFreed(): Loading {
@@ -205,4 +321,8 @@ export class ReadCache {
 
 function overdue(): never {
   throw new DomainError('NOT_AVAILABLE', `the store has not responded within ${overdueMs / 1_000} s`);
+}
+
+export function isRead({ state }: Piece): boolean {
+  return state === 'served' || state === 'passed';
 }

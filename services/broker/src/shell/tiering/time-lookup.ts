@@ -3,16 +3,17 @@ import type { TimeAnswer, TimeQuery } from '@fleetmq/log';
 import { UnreadableFrameError } from '@fleetmq/record';
 import type { Offset } from '@fleetmq/shared';
 import type { Span } from '../../domain/backup/coverage.ts';
-import type { IndexEntry } from '../store/archive.ts';
-import type { RemoteIndex, RemoteObject } from '../store/remote-objects.ts';
+import type { MappedPart, ObjectMap } from '../../domain/tiering/object-map.ts';
+import type { RemoteObject } from '../store/remote-objects.ts';
 
 export type Located = Span<RemoteObject> & { readonly chunk: RemoteObject };
 
 /** Each method rejects with `UnreadableFrameError` if an object is missing or corrupt. */
 export interface LookupSource {
   spanAt(offset: number): Promise<Located>;
-  indexOf(span: Located): Promise<RemoteIndex>;
-  search(span: Located, entry: IndexEntry, query: TimeQuery): Promise<TimeAnswer | undefined>;
+  indexOf(span: Located): Promise<ObjectMap>;
+  /** Searches from the start of a part or from `query.from`, and returns the offset to continue at if it finds nothing. */
+  search(part: MappedPart, query: TimeQuery): Promise<TimeAnswer | number>;
 }
 
 export async function findTime(source: LookupSource, query: TimeQuery): Promise<TimeAnswer | undefined> {
@@ -23,9 +24,12 @@ export async function findTime(source: LookupSource, query: TimeQuery): Promise<
     next = span.endOffset;
     if (span.chunk.maxTimeMs < timestampMs) continue;
     const { parts } = await source.indexOf(span);
-    for (const entry of parts.filter((each) => each.maxTimeMs >= timestampMs && each.endOffset > inSpan.from)) {
-      const found = await source.search(span, entry, inSpan);
-      if (found !== undefined) return found;
+    for (const part of parts.filter(({ maxTimeMs }) => maxTimeMs >= timestampMs)) {
+      for (let { from } = inSpan; Math.max(from, part.startOffset) < Math.min(part.endOffset, inSpan.upTo); ) {
+        const found = await source.search(part, { ...inSpan, from });
+        if (typeof found !== 'number') return found;
+        from = found as Offset;
+      }
     }
   }
   return undefined;
