@@ -1,21 +1,20 @@
 /**
- * Reads a leader's remote log, by offset or by time. It finds the object in a listing and the part in the object's index,
- * and serves only frames whose checksums and offsets it has verified. A sequential reader's next parts are read ahead.
+ * Reads a leader's remote log, by offset or by time. It finds the object in a listing and loads the object's index,
+ * and `piece-reader.ts` reads the frames.
  *
  * Its only errors are BACKUP_CORRUPT, which names the lost offsets, and the retriable NOT_AVAILABLE.
  */
-import type { EndedTransaction, ReadAnswer, ReadRequest, TimeAnswer } from '@fleetmq/log';
+import type { ReadRequest, TimeAnswer } from '@fleetmq/log';
 import { noRemoteLog } from '@fleetmq/metadata';
 import { type Codecs, UnreadableFrameError } from '@fleetmq/record';
 import { DomainError, isDomainError, type Logger, type Offset, pause } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
 import { keyOf } from '../../domain/backup/position.ts';
-import { findInFrames, sliceFrames } from '../../domain/tiering/frames.ts';
 import { remoteDirectory } from '../../domain/tiering/names.ts';
+import { ObjectMap } from '../../domain/tiering/object-map.ts';
+import { widened } from '../../domain/tiering/remote-log.ts';
 import type { Replica } from '../partitions/replica.ts';
 import type { Archive, IndexEntry } from '../store/archive.ts';
-import { ignoreDomainError } from '../store/best-effort.ts';
-import { intactPrefix } from '../store/range-reader.ts';
 import {
   decodeIndex,
   firstPageSize,
@@ -23,6 +22,7 @@ import {
   type RemoteObject,
   remoteSpans,
 } from '../store/remote-objects.ts';
+import { PieceReader, type PieceSource, type RemoteRead, withSecondAttempt } from './piece-reader.ts';
 import { type Demand, type Loading, ReadCache, type ReadCacheOptions } from './read-cache.ts';
 import { ReadProblems } from './read-problems.ts';
 import { findTime, type Located, type LookupSource } from './time-lookup.ts';
@@ -34,22 +34,15 @@ export interface RemoteReaderOptions extends ReadCacheOptions {
   readonly logger: Logger;
 }
 
-/** Frames, and the aborted transactions that overlap them. */
-export interface RemoteRead extends ReadAnswer {
-  readonly aborted: readonly EndedTransaction[];
-}
-
 type Offsets = Pick<IndexEntry, 'startOffset' | 'endOffset'>;
 
-/** The read-ahead doubles with each part, up to this many. */
-const windowMax = 16;
 const spansPerPartitionMax = 4_096;
 /** The caller then learns that it waits for the store. Its retry continues with what has been cached. */
 const lookupTimeoutMs = 5_000;
 
 export class RemoteReader {
   readonly #options: RemoteReaderOptions;
-  readonly #cache: ReadCache;
+  readonly #pieces: PieceReader;
   /** Runs listings and reads of indexes, so that a lookup in many partitions does not hold up the readers of frames. */
   readonly #lookups: Pick<ReadCache, 'request'>;
   /** The last time that was found in each partition, because a client that times out requests them all again. */
@@ -59,42 +52,26 @@ export class RemoteReader {
     maxSize: 32_768,
     sizeCalculation: ({ length }) => length,
   });
-  readonly #indexes = new LRUCache<string, RemoteIndex>({
-    maxSize: 65_536,
-    sizeCalculation: ({ parts, aborted }) => Math.min(8 + parts.length + aborted.length, 16_384),
+  readonly #indexes = new LRUCache<string, ObjectMap>({
+    maxSize: 16 * 1024 * 1024,
+    // The indexes that are loaded together must not evict each other.
+    sizeCalculation: ({ bytes }) => Math.min(bytes, 512 * 1024),
   });
   readonly #problems: ReadProblems;
 
   constructor(options: RemoteReaderOptions) {
     this.#options = options;
-    this.#cache = new ReadCache(options);
+    this.#pieces = new PieceReader(options);
     this.#lookups = new ReadCache(options);
     this.#problems = new ReadProblems(options);
   }
 
   /** Like `PartitionLog.read`, but it never waits. `owner` identifies the call. */
   read(replica: Replica, request: ReadRequest, owner: object): RemoteRead | Loading {
-    const { from } = request;
-    const demand = { owner, window: 0 };
     try {
-      const span = this.#span(replica, from, demand);
-      if (span instanceof Promise) return span;
-      const index = this.#index(replica, span, demand);
-      if (index instanceof Promise) return index;
-      const entry = entryAt(index, from);
-      const part = this.#part(replica, span, entry, demand);
-      if (part instanceof Promise) return part;
-      const upTo = Math.min(request.upTo, span.endOffset, entry.endOffset) as Offset;
-      const read = sliceFrames(part.frames.bytes, { ...request, upTo });
-      const lease = read.bytes.buffer === part.frames.bytes.buffer ? part.frames : undefined;
-      lease?.retain();
-      this.#problems.onRead(replica, read);
-      if (read.nextOffset === upTo) {
-        this.#cache.finish(partKey(span, entry));
-        this.#readAhead(replica, upTo, { owner, window: Math.min(windowMax, 2 * part.window || 2) });
-      }
-      const aborted = index.aborted.filter((each) => each.firstOffset < read.nextOffset && each.markerOffset >= from);
-      return { ...read, lease, aborted };
+      const read = this.#pieces.read(this.#sourceOf(replica), request, owner);
+      if (!(read instanceof Promise)) this.#problems.onRead(replica, read);
+      return read;
     } catch (error) {
       throw this.#failure(replica, error);
     }
@@ -106,19 +83,14 @@ export class RemoteReader {
     if (peakTimeMs < timestampMs) return undefined;
     const [query, last] = [`${timestampMs} ${from}`, this.#found.get(replica)];
     if (last?.query === query) return last.answer;
-    const demand = { owner: {}, window: 0 };
+    const demand = { owner: {} };
     const { clock, codecs } = this.#options;
     const deadlineMs = clock.monotonicMs() + lookupTimeoutMs;
     const source: LookupSource = {
       spanAt: (offset) => this.wait(() => this.#span(replica, offset, demand), deadlineMs),
       indexOf: (span) => this.wait(() => this.#index(replica, span, demand), deadlineMs),
-      search: (span, entry, inSpan) =>
-        this.wait(() => {
-          const part = this.#part(replica, span, entry, demand);
-          if (part instanceof Promise) return part;
-          this.#cache.finish(partKey(span, entry));
-          return findInFrames(part.frames.bytes, inSpan);
-        }, deadlineMs),
+      search: (part, inSpan) =>
+        this.wait(() => this.#pieces.search(this.#sourceOf(replica), part, inSpan, demand.owner), deadlineMs),
     };
     try {
       const answer = await findTime(source, { timestampMs, from: from as Offset, upTo: endOffset as Offset, codecs });
@@ -151,19 +123,16 @@ export class RemoteReader {
     return this.#problems.lossOf(replica);
   }
 
-  #readAhead(replica: Replica, from: number, demand: Demand): void {
-    try {
-      for (let next = from, left = demand.window; left > 0 && next < (replica.remote?.endOffset ?? 0); left--) {
-        const span = this.#span(replica, next, demand);
-        if (span instanceof Promise) return;
-        const index = this.#index(replica, span, demand);
-        const entry = index instanceof Promise ? undefined : entryAt(index, next);
-        if (entry !== undefined) void this.#part(replica, span, entry, demand);
-        next = Math.min(span.endOffset, entry?.endOffset ?? span.endOffset);
-      }
-    } catch (error) {
-      ignoreDomainError(error);
-    }
+  #sourceOf(replica: Replica): PieceSource {
+    return {
+      partition: keyOf(replica),
+      endOffset: replica.remote?.endOffset ?? 0,
+      checksum: this.#options.archive().checksum,
+      spanAt: (offset, demand) => this.#span(replica, offset, demand),
+      mapOf: (span, demand) => this.#index(replica, span, demand),
+      fetch: ({ chunk }, range, signal) => this.#fetch(replica, chunk, range, signal),
+      lost: (offsets, reason) => lost(replica, offsets, reason),
+    };
   }
 
   #span(replica: Replica, offset: number, demand: Demand): Located | Loading {
@@ -195,13 +164,14 @@ export class RemoteReader {
         const advice = store === storeName ? 'mount its disk or put the objects back' : `they were written to ${store}`;
         throw new DomainError('NOT_AVAILABLE', `${storeName} does not have them: ${advice}`);
       }
-      if (chunk === undefined || found.push({ ...offsets, chunk }) === firstPageSize) break;
+      if (chunk === undefined || found.push({ ...widened(replica.remote, chunk, offsets), chunk }) === firstPageSize)
+        break;
     }
     if (found.length === 0) throw new DomainError('NOT_AVAILABLE', `the remote log does not include offset ${offset}`);
     return found;
   }
 
-  #index(replica: Replica, span: Located, demand: Demand): RemoteIndex | Loading {
+  #index(replica: Replica, span: Located, demand: Demand): ObjectMap | Loading {
     const { object, size, startBytes, endBytes } = span.chunk;
     const load = async (signal: AbortSignal): Promise<void> => {
       const bytes = await this.#fetch(
@@ -214,7 +184,7 @@ export class RemoteReader {
         const index = decodeIndex(this.#options.archive(), object.key, bytes);
         if (!isIndexOf(replica, span.chunk, index))
           throw new DomainError('BACKUP_CORRUPT', `${object.key} has other records`);
-        this.#indexes.set(object.key, index);
+        this.#indexes.set(object.key, new ObjectMap(index));
       } catch (error) {
         throw isDomainError(error) ? lost(replica, span, error.message) : error;
       }
@@ -222,18 +192,6 @@ export class RemoteReader {
     return (
       this.#indexes.get(object.key) ??
       this.#lookups.request(object.key, demand, (signal) => withSecondAttempt(() => load(signal)))
-    );
-  }
-
-  #part(replica: Replica, span: Located, entry: IndexEntry, demand: Demand): ReturnType<ReadCache['part']> {
-    const { key } = span.chunk.object;
-    const load = async (signal: AbortSignal): Promise<Uint8Array> => {
-      const frames = await this.#fetch(replica, span.chunk, entry, signal);
-      if (intactPrefix(frames, entry, this.#options.archive().checksum).endOffset === entry.endOffset) return frames;
-      throw lost(replica, entry, `${key} is ${frames.length < entry.length ? 'truncated' : 'corrupt'}`);
-    };
-    return this.#cache.part(partKey(span, entry), entry.length, demand, (signal) =>
-      withSecondAttempt(() => load(signal)),
     );
   }
 
@@ -270,14 +228,6 @@ export function stillLoading(): DomainError {
   return new DomainError('NOT_AVAILABLE', 'the records are still being read from the store', { retryAfterMs: 100 });
 }
 
-/** One bad response must not stop a consumer, or make it skip intact records. */
-function withSecondAttempt<Result>(load: () => Promise<Result>): Promise<Result> {
-  return load().catch((error: unknown) => {
-    if (!(error instanceof UnreadableFrameError)) throw error;
-    return load();
-  });
-}
-
 function lost({ name }: Replica, { startOffset, endOffset }: Offsets, reason: string): UnreadableFrameError {
   const text = `cannot read offsets ${startOffset} to ${endOffset - 1} of ${name}: ${reason}; put an intact copy there, or to skip them, resume from offset ${endOffset}`;
   return new UnreadableFrameError('BACKUP_CORRUPT', text, endOffset);
@@ -291,12 +241,4 @@ function isIndexOf(
   const [first, last] = [parts[0], parts.at(-1)];
   if (first === undefined || keyOf(first) !== keyOf(replica)) return false;
   return first.series === series && first.startOffset === startOffset && last?.endOffset === endOffset;
-}
-
-function entryAt({ parts }: RemoteIndex, offset: number): IndexEntry {
-  return parts.find(({ endOffset }) => endOffset > offset) as IndexEntry;
-}
-
-function partKey({ chunk }: Located, { position }: IndexEntry): string {
-  return `${chunk.object.key} ${position}`;
 }
