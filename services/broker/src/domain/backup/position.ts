@@ -88,19 +88,20 @@ export function emptyPosition({ topicId, partition }: PartitionRef, series = 0, 
   };
 }
 
-/** Retention and compaction wait for chunks, so a topic's own limits apply if they are lower than the broker's. */
+/** Below this size, a chunk or a remote object costs more in requests than in storage, so tiered topics avoid them. */
+export const smallObjectBytes: number = 512 * 1024;
+
+/**
+ * Retention and compaction wait for chunks, so a topic's own limits apply if they are lower than the broker's. Offloading
+ * instead requests chunks when it needs them.
+ */
 export function chunkLimitsOf(limits: ChunkLimits, topic: TopicConfig): ChunkLimits {
+  const isOffloaded = (topic.localRetention?.ms ?? topic.localRetention?.bytes) !== undefined;
   const retentionMs = (topic.deletes ? topic.retentionMs : undefined) ?? Number.POSITIVE_INFINITY;
   const compactionLagMs = (topic.compacts ? topic.maxCompactionLagMs : undefined) ?? Number.POSITIVE_INFINITY;
   return {
-    bytes: Math.min(limits.bytes, topic.segmentBytes),
-    ageMs: Math.min(
-      limits.ageMs,
-      topic.segmentMs,
-      retentionMs,
-      compactionLagMs,
-      topic.localRetention?.ms ?? limits.ageMs,
-    ),
+    bytes: Math.min(limits.bytes, Math.max(topic.segmentBytes, isOffloaded ? smallObjectBytes : 0)),
+    ageMs: Math.min(limits.ageMs, isOffloaded ? limits.ageMs : topic.segmentMs, retentionMs, compactionLagMs),
   };
 }
 
