@@ -248,7 +248,8 @@ function createTiering(
   const { config, watch } = options;
   // An object is in memory twice while it is verified.
   const objectBytes = Math.ceil(config.backup['chunk-bytes'] / 2);
-  return new Tiering({ ...options, ...parts, image: watch.image, storeName: storeNameOf(config), objectBytes });
+  const [storeName, intervalMs] = [storeNameOf(config), config.backup['interval-ms']];
+  return new Tiering({ ...options, ...parts, image: watch.image, storeName, objectBytes, intervalMs });
 }
 
 const pingTimeoutMs = 5_000;

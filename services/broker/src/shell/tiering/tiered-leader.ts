@@ -27,9 +27,10 @@ import { type DiskPressure } from './disk-pressure.ts';
 import { evictBefore } from './evict.ts';
 import { firstForgotten } from './forgotten-objects.ts';
 import { ObjectWriter, type ObjectWriterOptions } from './object-writer.ts';
+import { OffloadPace, type OffloadPaceOptions } from './offload-pace.ts';
 import { RemoteRetention } from './remote-retention.ts';
 
-export interface TieredLeaderOptions extends ObjectWriterOptions {
+export interface TieredLeaderOptions extends ObjectWriterOptions, OffloadPaceOptions {
   readonly backup: BackupPort;
   readonly watch: MetadataWatch;
   readonly calls: ControllerCalls;
@@ -49,6 +50,7 @@ export class TieredLeader {
   readonly #leader: LeaderState;
   readonly #options: TieredLeaderOptions;
   readonly #writer: ObjectWriter;
+  readonly #pace: OffloadPace;
   readonly #retention = new RemoteRetention();
   /** An object that waits for the controllers, so that their outage does not fill the store with copies. */
   #uncommitted: Extension | undefined;
@@ -60,6 +62,7 @@ export class TieredLeader {
     this.#leader = leader;
     this.#options = options;
     this.#writer = new ObjectWriter(replica, options);
+    this.#pace = new OffloadPace(options);
   }
 
   /** Makes the next change that is due, and returns false if there is none. Calls must not overlap. */
@@ -142,12 +145,14 @@ export class TieredLeader {
     const shortId = mayLeaveDisk(replica.config) ? pressure?.firstShort(replicas) : undefined;
     const pressedEnd = shortId === undefined ? 0 : await this.#sealOldest(from);
     const segments = log.segmentAges();
-    const ordinaryEnd = Math.max(expiredEnd, oversizedEnd(segments, replica.config));
+    const backlog = { segments, from, age, retention: { retentionMs, retentionBytes } };
+    const pacedEnd = this.#isRestoring ? expiredEnd : await this.#pace.admit(expiredEnd, backlog);
+    const ordinaryEnd = Math.max(pacedEnd, oversizedEnd(segments, replica.config));
     const dueEnd = Math.max(ordinaryEnd, pressedEnd);
     backup.uploader.requestChunks(replica, dueEnd);
     const upTo = segments.findLast(({ endOffset }) => endOffset <= Math.min(dueEnd, limit))?.endOffset ?? 0;
     if (upTo <= from) return undefined;
-    if (shortId !== undefined && from >= ordinaryEnd) pressure?.noteOffload(shortId);
+    if (shortId !== undefined && from >= Math.max(expiredEnd, ordinaryEnd)) pressure?.noteOffload(shortId);
     return workers.run(() => this.#writer.copy(backup.writableArchive(), remote, from, upTo));
   }
 
