@@ -24,6 +24,8 @@ export interface PlannedRange {
   readonly wantedLength: number;
 }
 
+/** Only a single part can be larger. */
+export const pieceBytesMax: number = 1024 * 1024;
 /** The distance between learned positions. */
 const markBytes = 16 * 1024;
 
@@ -62,7 +64,7 @@ export class ObjectMap {
     const target = skipped / 2 + bytes;
     let last = first + 1;
     while ((this.#offsets[last + 1] ?? Number.POSITIVE_INFINITY) <= upTo) {
-      if (lengthTo(last + 1) - target >= target - lengthTo(last)) break;
+      if (lengthTo(last + 1) >= Math.min(2 * target - lengthTo(last), pieceBytesMax)) break;
       last++;
     }
     const length = lengthTo(last);

@@ -20,8 +20,11 @@ export interface FetchRange extends TopicPartitionName {
   readonly maxBytes: number;
 }
 
-/** Reads start small, so that a query with a low limit is cheap, and double in size each time one is fully consumed. */
-const readBytes = { first: 64 * 1024, max: 1024 * 1024 };
+/**
+ * Reads start small, so that a query with a low limit is cheap, and double in size each time one is fully consumed. They
+ * stop growing where their matches would not fit, because the rest would be fetched again, perhaps from tiered storage.
+ */
+const readBytes = { min: 8 * 1024, first: 64 * 1024, max: 1024 * 1024 };
 const firstBackwardSpan = 64;
 
 export class PartitionScan implements OffsetRange {
@@ -38,8 +41,10 @@ export class PartitionScan implements OffsetRange {
   readonly #bytesMax: number;
   /** The next match is the last element. */
   #matches: Match[] = [];
-  #targetBytes = readBytes.first;
-  #backward = { span: firstBackwardSpan, maxBytes: readBytes.first };
+  #targetBytes: number;
+  #backward: { readonly span: number; readonly maxBytes: number };
+  /** The size of the largest batch in the last chunk. */
+  #batchBytes = 0;
 
   constructor(
     { topic, topicId, partition, low, high }: OffsetRange,
@@ -53,6 +58,8 @@ export class PartitionScan implements OffsetRange {
     this.high = Math.max(low, high);
     this.#isBackward = isBackward;
     this.#bytesMax = bytesMax;
+    this.#targetBytes = Math.min(readBytes.first, bytesMax);
+    this.#backward = { span: firstBackwardSpan, maxBytes: this.#targetBytes };
   }
 
   get hasMatches(): boolean {
@@ -103,29 +110,33 @@ export class PartitionScan implements OffsetRange {
       largestBytes = Math.max(largestBytes, cursor.end - cursor.start);
     }
     if (this.#isBackward && high < this.high) {
-      const span = Math.min(this.high - high, Math.ceil((this.high - fetchOffset) / 2));
+      const fitting = Math.floor(((high - low) * this.#backward.maxBytes) / (1.125 * Math.max(1, end)));
+      const span = Math.min(this.high - high, Math.ceil((this.high - fetchOffset) / 2), Math.max(1, fitting));
       this.#backward = { ...this.#backward, span };
       return undefined;
     }
-    if (this.#isBackward) {
-      const bytesPerOffset = end / (high - low);
-      // A long gap left by compaction says little about the records before it, so the span grows gradually.
-      const span = Math.ceil(Math.min(4 * (high - low), this.#targetBytes / bytesPerOffset));
-      this.#backward = { span, maxBytes: Math.ceil(1.125 * span * bytesPerOffset) + largestBytes };
-    }
+    this.#batchBytes = largestBytes;
     return { topic, partition, frames: frames.subarray(0, end), low, high };
   }
 
   /** Applies the evaluator's result for a chunk. All earlier matches must have been taken. */
-  advance(chunk: Chunk, { matches, position, lastTimestampMs }: ChunkResult): void {
+  advance(chunk: Chunk, { matches, position, lastTimestampMs }: ChunkResult, matchBytesMax: number): void {
     if (this.#isBackward) this.high = position;
     else this.low = position;
     this.#matches = matches.toReversed();
     this.bufferedBytes = matches.reduce((sum, { bytes }) => sum + bytes, 0);
     this.lastTimestampMs = lastTimestampMs ?? this.lastTimestampMs;
-    const isUsedUp = position === (this.#isBackward ? chunk.low : chunk.high);
-    const targetBytes = isUsedUp ? 2 * this.#targetBytes : this.#targetBytes / 2;
-    this.#targetBytes = Math.min(this.#bytesMax, Math.max(readBytes.first, targetBytes));
+    const offsets = chunk.high - chunk.low;
+    const scanned = this.#isBackward ? chunk.high - position : position - chunk.low;
+    const bytesPerOffset = chunk.frames.length / offsets;
+    const paced = scanned === offsets ? 2 * this.#targetBytes : this.#targetBytes / 2;
+    const fitting = this.bufferedBytes > 0 ? (0.9 * scanned * bytesPerOffset * matchBytesMax) / this.bufferedBytes : Infinity;
+    const targetBytes = Math.min(Math.max(readBytes.first, paced), Math.max(readBytes.min, Math.floor(fitting)));
+    this.#targetBytes = Math.min(this.#bytesMax, targetBytes);
+    if (!this.#isBackward) return;
+    // A long gap left by compaction says little about the records before it, so the span grows gradually.
+    const span = Math.max(1, Math.floor(Math.min(4 * offsets, this.#targetBytes / bytesPerOffset)));
+    this.#backward = { span, maxBytes: Math.ceil(1.125 * span * bytesPerOffset) + this.#batchBytes };
   }
 
   /** Skips the offsets before the log start offset, and returns how many it skipped. */

@@ -5,7 +5,7 @@
  * History and live data differ only in how they are fetched. Both advance the same offsets, so no record can be missed
  * or duplicated between them, and a failed fetch, as in a leader change, is simply retried from those offsets.
  */
-import { newestSchema } from '@fleetmq/metadata';
+import { isTiered, newestSchema } from '@fleetmq/metadata';
 import type { Chunk, Evaluator, Match, QueryPlan, QueryText, ScanResult } from '@fleetmq/query';
 import { DomainError, isDomainError, whenAborted } from '@fleetmq/shared';
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
@@ -40,6 +40,8 @@ export interface ReadOptions {
 const matchBytes = { partition: 4 * 1024 * 1024, total: 16 * 1024 * 1024 };
 /** Every open query and subscription can be fetching at once, for example after a burst of records. */
 const fetchBytesMax = scaleToMemory(1024, 128) * 1024;
+/** The fetches of a scan's tiered partitions share this, so that a broker's cache can hold what each is reading. */
+const tieredBytes = { total: scaleToMemory(12 * 1024, 2 * 1024) * 1024, min: 16 * 1024 };
 /** A scanner that is keeping up waits this long between fetches, so that frequent small writes are read together. */
 const lingerMs = 20;
 /** How long a fetch of the history waits for records that the leader is loading from tiered storage. */
@@ -101,7 +103,10 @@ export class Scanner {
   static async open(deps: ScannerDeps, call: ScannerCall, query: QueryText, params: SelectionParams): Promise<Scanner> {
     const selection = await Selection.of(deps, params, call.context);
     const isBackward = params.mode === 'backward';
-    const scans = (await selection.initialRanges()).map((range) => new PartitionScan(range, isBackward, fetchBytesMax));
+    const ranges = await selection.initialRanges();
+    const tiered = new Set(ranges.filter(({ topic }) => isTiered(deps.upstreams.image.topicByName(topic)?.config ?? new Map())));
+    const shareBytes = Math.min(fetchBytesMax, Math.max(tieredBytes.min, Math.floor(tieredBytes.total / tiered.size)));
+    const scans = ranges.map((range) => new PartitionScan(range, isBackward, tiered.has(range) ? shareBytes : fetchBytesMax));
     // Equal timestamps are ordered by partition, and a backward scan reverses that too.
     return new Scanner(deps, call, query, selection, isBackward ? scans.reverse() : scans);
   }
@@ -202,6 +207,7 @@ export class Scanner {
   async #evaluate(chunks: ReadonlyMap<PartitionScan, Chunk>, options: ReadOptions): Promise<ScanResult> {
     const { image } = this.#deps.upstreams;
     const sharers = this.isLive ? 1 : this.#scans.length;
+    const matchBytesMax = Math.min(matchBytes.partition, matchBytes.total / sharers);
     const result = await this.#deps.evaluator.run('scan', {
       query: this.#query,
       chunks: [...chunks.values()].map((chunk) => ({ ...chunk, schema: newestSchema(image.topicByName(chunk.topic)) })),
@@ -209,11 +215,11 @@ export class Scanner {
       isBackward: this.#selection.params.mode === 'backward',
       matchesMax: options.matchesMax(),
       skipsExcess: options.skipsExcess === true,
-      matchBytesMax: Math.min(matchBytes.partition, matchBytes.total / sharers),
+      matchBytesMax,
     });
     for (const [index, [scan, chunk]] of [...chunks].entries()) {
       const scanned = result.chunks[index];
-      if (scanned !== undefined) scan.advance(chunk, scanned);
+      if (scanned !== undefined) scan.advance(chunk, scanned, matchBytesMax);
     }
     const { totals } = this;
     totals.scannedRecords += result.scannedRecords;
