@@ -34,7 +34,7 @@ export const extendedTests: readonly string[] = [
   'services/broker/src/{catch-up,faults,full-disk,named-cases}',
   'test/backup/{histories,status}',
   'test/{backup,liveness,queues,tiering}/faults',
-  'test/tiering/{clones,readers,kafka,status}',
+  'test/tiering/{clones,costs,readers,kafka,status}',
   'test/deploy/{server,windows}',
   'test/fleet/{all-brokers,bad-start,exactly-once,hostile,kill,last-copy,lost-metadata,membership,memory,moves}',
   'test/fleet/{controlled-shutdown,group-transactions,quorum-lost,rolling-restart,scale,table-counters,transactions-kill}',

@@ -9,7 +9,13 @@ import type { EndedTransaction, ReadAnswer, ReadRequest, TimeAnswer, TimeQuery }
 import { UnreadableFrameError } from '@fleetmq/record';
 import { type Checksum, type Clock, concatBytes, type Offset } from '@fleetmq/shared';
 import { findInFrames, sliceFrames } from '../../domain/tiering/frames.ts';
-import { type MappedPart, missingBytes, type ObjectMap, type PlannedRange, pieceBytesMax } from '../../domain/tiering/object-map.ts';
+import {
+  type MappedPart,
+  missingBytes,
+  type ObjectMap,
+  type PlannedRange,
+  pieceBytesMax,
+} from '../../domain/tiering/object-map.ts';
 import { ignoreDomainError } from '../store/best-effort.ts';
 import { intactPrefix } from '../store/range-reader.ts';
 import {

@@ -104,9 +104,13 @@ export class Scanner {
     const selection = await Selection.of(deps, params, call.context);
     const isBackward = params.mode === 'backward';
     const ranges = await selection.initialRanges();
-    const tiered = new Set(ranges.filter(({ topic }) => isTiered(deps.upstreams.image.topicByName(topic)?.config ?? new Map())));
+    const tiered = new Set(
+      ranges.filter(({ topic }) => isTiered(deps.upstreams.image.topicByName(topic)?.config ?? new Map())),
+    );
     const shareBytes = Math.min(fetchBytesMax, Math.max(tieredBytes.min, Math.floor(tieredBytes.total / tiered.size)));
-    const scans = ranges.map((range) => new PartitionScan(range, isBackward, tiered.has(range) ? shareBytes : fetchBytesMax));
+    const scans = ranges.map(
+      (range) => new PartitionScan(range, isBackward, tiered.has(range) ? shareBytes : fetchBytesMax),
+    );
     // Equal timestamps are ordered by partition, and a backward scan reverses that too.
     return new Scanner(deps, call, query, selection, isBackward ? scans.reverse() : scans);
   }
