@@ -896,6 +896,13 @@ export type PlannedTopic = Message<"rustmq.broker.PlannedTopic"> & {
    * @generated from field: repeated bytes queue_state = 3;
    */
   queueState: Uint8Array[];
+
+  /**
+   * The partitions whose remote logs are borrowed at first, and copied once the topic is open.
+   *
+   * @generated from field: repeated uint32 borrowed_partitions = 4;
+   */
+  borrowedPartitions: number[];
 };
 
 /**
@@ -1052,7 +1059,7 @@ export type RestoreRecord = Message<"rustmq.broker.RestoreRecord"> & {
   createdVersion: bigint;
 
   /**
-   * Whether it has copied all records.
+   * Whether it has copied all records, apart from the borrowed ones.
    *
    * @generated from field: bool copied = 3;
    */

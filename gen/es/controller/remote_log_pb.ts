@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file controller/remote_log.proto.
  */
 export const file_controller_remote_log: GenFile = /*@__PURE__*/
-  fileDesc("Chtjb250cm9sbGVyL3JlbW90ZV9sb2cucHJvdG8SEXJ1c3RtcS5jb250cm9sbGVyIq4CCg5SZW1vdGVMb2dTdGF0ZRIQCghyZXZpc2lvbhgBIAEoBBIUCgxzdGFydF9vZmZzZXQYAiABKAQSEgoKZW5kX29mZnNldBgDIAEoBBITCgtzdGFydF9ieXRlcxgEIAEoBBIRCgllbmRfYnl0ZXMYBSABKAQSFAoMcGVha190aW1lX21zGAYgASgEEhIKCmxhc3RfZXBvY2gYByABKA0SFQoNdW5jbGVhbl9lcG9jaBgIIAEoDRINCgVzdG9yZRgJIAEoCRIsCgVzcGFucxgKIAMoCzIdLnJ1c3RtcS5jb250cm9sbGVyLlJlbW90ZVNwYW4SOgoMdHJhbnNhY3Rpb25zGAsgAygLMiQucnVzdG1xLmNvbnRyb2xsZXIuUmVtb3RlVHJhbnNhY3Rpb24iMAoKUmVtb3RlU3BhbhIOCgZzZXJpZXMYASABKAcSEgoKZW5kX29mZnNldBgCIAEoBCJRChFSZW1vdGVUcmFuc2FjdGlvbhITCgtwcm9kdWNlcl9pZBgBIAEoBBIWCg5wcm9kdWNlcl9lcG9jaBgCIAEoDRIPCgdhYm9ydGVkGAMgASgIIoQBChVBbHRlclJlbW90ZUxvZ0NvbW1hbmQSEAoIdG9waWNfaWQYASABKAkSEQoJcGFydGl0aW9uGAIgASgNEhQKDGxlYWRlcl9lcG9jaBgDIAEoDRIwCgVzdGF0ZRgEIAEoCzIhLnJ1c3RtcS5jb250cm9sbGVyLlJlbW90ZUxvZ1N0YXRlYgZwcm90bzM");
+  fileDesc("Chtjb250cm9sbGVyL3JlbW90ZV9sb2cucHJvdG8SEXJ1c3RtcS5jb250cm9sbGVyIq4CCg5SZW1vdGVMb2dTdGF0ZRIQCghyZXZpc2lvbhgBIAEoBBIUCgxzdGFydF9vZmZzZXQYAiABKAQSEgoKZW5kX29mZnNldBgDIAEoBBITCgtzdGFydF9ieXRlcxgEIAEoBBIRCgllbmRfYnl0ZXMYBSABKAQSFAoMcGVha190aW1lX21zGAYgASgEEhIKCmxhc3RfZXBvY2gYByABKA0SFQoNdW5jbGVhbl9lcG9jaBgIIAEoDRINCgVzdG9yZRgJIAEoCRIsCgVzcGFucxgKIAMoCzIdLnJ1c3RtcS5jb250cm9sbGVyLlJlbW90ZVNwYW4SOgoMdHJhbnNhY3Rpb25zGAsgAygLMiQucnVzdG1xLmNvbnRyb2xsZXIuUmVtb3RlVHJhbnNhY3Rpb24ilwEKClJlbW90ZVNwYW4SDgoGc2VyaWVzGAEgASgHEhIKCmVuZF9vZmZzZXQYAiABKAQSHgoRcHJvZHVjZXJfaWRfc2hpZnQYAyABKARIAIgBARIvCgZzb3VyY2UYBCABKAsyHy5ydXN0bXEuY29udHJvbGxlci5SZW1vdGVTb3VyY2VCFAoSX3Byb2R1Y2VyX2lkX3NoaWZ0IlcKDFJlbW90ZVNvdXJjZRISCgpyZXN0b3JlX2lkGAEgASgJEhIKCmNsdXN0ZXJfaWQYAiABKAkSEAoIdG9waWNfaWQYAyABKAkSDQoFc3RvcmUYBCABKAkiUQoRUmVtb3RlVHJhbnNhY3Rpb24SEwoLcHJvZHVjZXJfaWQYASABKAQSFgoOcHJvZHVjZXJfZXBvY2gYAiABKA0SDwoHYWJvcnRlZBgDIAEoCCKEAQoVQWx0ZXJSZW1vdGVMb2dDb21tYW5kEhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIUCgxsZWFkZXJfZXBvY2gYAyABKA0SMAoFc3RhdGUYBCABKAsyIS5ydXN0bXEuY29udHJvbGxlci5SZW1vdGVMb2dTdGF0ZWIGcHJvdG8z");
 
 /**
  * The extent of a partition's records that are in the store, and need not be on any disk.
@@ -124,6 +124,20 @@ export type RemoteSpan = Message<"rustmq.controller.RemoteSpan"> & {
    * @generated from field: uint64 end_offset = 2;
    */
   endOffset: bigint;
+
+  /**
+   * Set if the records were restored: readers shift their producer IDs by this. It needs metadata.version 20.
+   *
+   * @generated from field: optional uint64 producer_id_shift = 3;
+   */
+  producerIdShift?: bigint | undefined;
+
+  /**
+   * Set while the objects are borrowed from the partition that was restored. It needs metadata.version 20.
+   *
+   * @generated from field: rustmq.controller.RemoteSource source = 4;
+   */
+  source?: RemoteSource | undefined;
 };
 
 /**
@@ -132,6 +146,48 @@ export type RemoteSpan = Message<"rustmq.controller.RemoteSpan"> & {
  */
 export const RemoteSpanSchema: GenMessage<RemoteSpan> = /*@__PURE__*/
   messageDesc(file_controller_remote_log, 1);
+
+/**
+ * The remote log that holds the objects of a borrowed span. Its partition number is that of the borrower.
+ *
+ * @generated from message rustmq.controller.RemoteSource
+ */
+export type RemoteSource = Message<"rustmq.controller.RemoteSource"> & {
+  /**
+   * The restore that copies the objects.
+   *
+   * @generated from field: string restore_id = 1;
+   */
+  restoreId: string;
+
+  /**
+   * The cluster that wrote them.
+   *
+   * @generated from field: string cluster_id = 2;
+   */
+  clusterId: string;
+
+  /**
+   * The topic's ID in that cluster.
+   *
+   * @generated from field: string topic_id = 3;
+   */
+  topicId: string;
+
+  /**
+   * The store that has them. Empty if it is the store of the borrower's own objects.
+   *
+   * @generated from field: string store = 4;
+   */
+  store: string;
+};
+
+/**
+ * Describes the message rustmq.controller.RemoteSource.
+ * Use `create(RemoteSourceSchema)` to create a new message.
+ */
+export const RemoteSourceSchema: GenMessage<RemoteSource> = /*@__PURE__*/
+  messageDesc(file_controller_remote_log, 2);
 
 /**
  * A finished transaction that has records in the remote log.
@@ -166,7 +222,7 @@ export type RemoteTransaction = Message<"rustmq.controller.RemoteTransaction"> &
  * Use `create(RemoteTransactionSchema)` to create a new message.
  */
 export const RemoteTransactionSchema: GenMessage<RemoteTransaction> = /*@__PURE__*/
-  messageDesc(file_controller_remote_log, 2);
+  messageDesc(file_controller_remote_log, 3);
 
 /**
  * Replaces a partition's remote log. It has no effect unless the new state has the next revision.
@@ -208,5 +264,5 @@ export type AlterRemoteLogCommand = Message<"rustmq.controller.AlterRemoteLogCom
  * Use `create(AlterRemoteLogCommandSchema)` to create a new message.
  */
 export const AlterRemoteLogCommandSchema: GenMessage<AlterRemoteLogCommand> = /*@__PURE__*/
-  messageDesc(file_controller_remote_log, 3);
+  messageDesc(file_controller_remote_log, 4);
 

@@ -38,7 +38,7 @@ export const features = {
       'queues have rate limits, schedules and results, and schemas can use draft-04',
       'brokers replicate many partitions in one message',
       'tiered storage',
-      'Pull in groups, tokens for end users, the setting retention.granularity, and millions of producers per partition',
+      'Pull in groups, tokens for end users, the setting retention.granularity, millions of producers per partition, and restores that open tiered topics early',
     ],
   },
 } as const satisfies Record<string, Feature>;
@@ -100,6 +100,13 @@ export const endUsersLevel = {
 
 /** The level at which a log may track millions of producers and keys. An older broker would keep them all on its heap. */
 export const manyProducersLevel = { name: 'metadata.version', level: 20 } as const;
+
+/** The level at which a remote log can have restored objects. An older node would drop their source and producer ID shift. */
+export const borrowingLevel = {
+  name: 'metadata.version',
+  level: 20,
+  what: 'reading restored records in place',
+} as const;
 
 export const unchangedKeysLevel = {
   name: 'metadata.version',

@@ -1,5 +1,11 @@
 /** Internal to FleetMQ's own packages. Any release may change or remove these names. */
-export { endUsersLevel, manyProducersLevel, sessionTimeoutLevel, unchangedKeysLevel } from './features.ts';
+export {
+  borrowingLevel,
+  endUsersLevel,
+  manyProducersLevel,
+  sessionTimeoutLevel,
+  unchangedKeysLevel,
+} from './features.ts';
 export {
   granularityLevel,
   hasSegmentMarker,

@@ -14,7 +14,17 @@ export interface RemoteLog {
   readonly lastEpoch: number;
   readonly uncleanEpoch: number;
   readonly store: string;
-  readonly spans: readonly { readonly series: number; readonly endOffset: number }[];
+  readonly spans: readonly {
+    readonly series: number;
+    readonly endOffset: number;
+    readonly producerIdShift?: bigint;
+    readonly source?: {
+      readonly restoreId: string;
+      readonly clusterId: string;
+      readonly topicId: string;
+      readonly store: string;
+    };
+  }[];
   readonly transactions: readonly RemoteTransaction[];
 }
 

@@ -75,11 +75,12 @@ function formatStatus(status: BackupStatus, health: string): Block[] {
 
 function formatRestore(id: string, progress: RestoreProgress | undefined): string[] {
   if (progress === undefined) return ['', `restore ${id} is unfinished`];
-  const { plan, state, restoredOffsets, totalOffsets, retrying } = progress;
+  const { plan, state, isOpen, restoredOffsets, totalOffsets, retrying } = progress;
   const topics = listOf(plan.topics.map(({ name }) => name));
   return [
     '',
     `restore ${id} is ${state}: ${restoredOffsets} of ${countOf(totalOffsets, 'offset')} of ${topics}`,
+    ...(isOpen ? ['  the topics are open, and their old records are being copied'] : []),
     ...(retrying === undefined ? [] : [`  retrying: ${retrying}`]),
     `  to attach: ${attachCommand(plan)}`,
   ];

@@ -157,11 +157,14 @@ async function watch(
 ): Promise<RestoreProgress> {
   const bar = await startProgress(terminal, options, 1);
   let hasStarted = false;
+  let wasOpen = false;
   let lastRetried: string | undefined;
-  const onProgress = ({ state, restoredOffsets, totalOffsets, retrying }: RestoreProgress): void => {
+  const onProgress = ({ state, isOpen = false, restoredOffsets, totalOffsets, retrying }: RestoreProgress): void => {
     if (!hasStarted && state === 'running')
       bar.say(`restore ${plan.restoreId} runs in the cluster; Ctrl-C only stops watching it`);
-    hasStarted = true;
+    if (isOpen && !wasOpen && state === 'running')
+      bar.say('the topics are open; their old records are read from the backup until they have been copied');
+    [hasStarted, wasOpen] = [true, isOpen];
     if (retrying !== undefined && retrying !== lastRetried) bar.say(`retrying: ${retrying}`);
     lastRetried = retrying ?? lastRetried;
     bar.update(restoredOffsets / (totalOffsets || 1), `${restoredOffsets} of ${countOf(totalOffsets, 'offset')}`);
@@ -180,7 +183,7 @@ async function watch(
 }
 
 async function report(terminal: Terminal, options: RestoreOptions, progress: RestoreProgress): Promise<void> {
-  const { plan, state, problems } = progress;
+  const { plan, state, isOpen, problems } = progress;
   const gaps = problems.length + plan.problems.length > 0 ? ', without what was missing or corrupt' : '';
   await printOne(terminal, options.output, progress, () =>
     state === 'done'
@@ -189,8 +192,11 @@ async function report(terminal: Terminal, options: RestoreOptions, progress: Res
   );
   if (state === 'inactive') throw new Cancelled('the restore was cancelled, because its topics were deleted');
   if (state !== 'blocked') return;
+  const effect = isOpen
+    ? 'so it still needs the backup; its topics are open, but those records cannot be read'
+    : 'and its topics cannot be used until it finishes';
   throw incomplete(
-    `the restore is blocked by ${countOf(problems.length, 'problem')}, and its topics cannot be used until it finishes`,
+    `the restore is blocked by ${countOf(problems.length, 'problem')}, ${effect}`,
     `put the objects back and run this again, or add --partial to skip them; for an earlier --at, first cancel the restore with ${cancellationOf(plan)}`,
   );
 }

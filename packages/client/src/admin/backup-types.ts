@@ -143,7 +143,7 @@ export interface RestorePlan {
   readonly quotaCount: number;
   /** Sentences that describe what was adjusted, and what else to know first. */
   readonly notes: readonly string[];
-  /** What is known to be missing. Corrupt records are found only when they are read. */
+  /** What is known to be missing. Corrupt records, and most missing objects of tiered storage, are found only when they are read. */
   readonly problems: readonly BackupProblem[];
 }
 
@@ -158,10 +158,12 @@ export interface RestoreOptions extends CallBounds {
 export interface RestoreProgress {
   readonly plan: RestorePlan;
   /**
-   * `inactive` means that it was never started, or that all its topics were deleted. While it is `running` or
-   * `blocked`, its topics exist but cannot be read or written.
+   * `inactive` means that it was never started, or that all its topics were deleted. `done` means that the
+   * cluster no longer needs the backup that it was restored from.
    */
   readonly state: 'inactive' | 'running' | 'blocked' | 'done';
+  /** Whether the topics can be read and written. With tiered topics, that is before their old records have been copied. */
+  readonly isOpen?: boolean;
   readonly restoredOffsets: number;
   readonly totalOffsets: number;
   /** What blocks the restore or, if it is partial, what it has skipped. */

@@ -209,7 +209,8 @@ export class Backup {
   /**
    * Starts or resumes a planned restore, and waits until it is no longer running. The restore runs in the cluster, so
    * it continues if this call is aborted. Check the result's `state`: a restore that finds missing or corrupt objects
-   * is `blocked`, and can be resumed with `partial`. `timeoutMs` applies to each request.
+   * is `blocked`, and can be resumed with `partial`. Tiered topics open before that, which `onProgress` reports as
+   * `isOpen`. `timeoutMs` applies to each request.
    *
    * @throws BACKUP_CORRUPT if the plan has problems and `partial` is not set.
    */
@@ -245,6 +246,7 @@ export class Backup {
     return {
       plan: planOf(response.summary),
       state: states[response.state] ?? 'running',
+      isOpen: response.topicsOpen || states[response.state] === 'done',
       restoredOffsets: Number(response.restoredOffsets),
       totalOffsets: Number(response.totalOffsets),
       problems: response.problems.map(problemOf),

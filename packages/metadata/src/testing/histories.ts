@@ -237,7 +237,16 @@ function remoteLog(value: number): RemoteLog {
     lastEpoch: 5,
     uncleanEpoch: 6,
     store: 's3://bucket',
-    spans: [{ series: 7, endOffset: 2 ** 40 }],
+    spans: [
+      { series: 9, endOffset: 10, producerIdShift: 0n },
+      {
+        series: 11,
+        endOffset: 12,
+        producerIdShift: 13n,
+        source: { restoreId: 'r', clusterId: 'c', topicId: 't', store: 's' },
+      },
+      { series: 7, endOffset: 2 ** 40 },
+    ],
     transactions: [{ producerId: 2n ** 62n + 1n, producerEpoch: 8, isAborted: true }],
   };
 }

@@ -64,7 +64,16 @@ export function backupRoutes(context: RpcContext): ServiceRoutes {
     },
     async planRestore({ time, config: settings, ...request }, { signal }) {
       const wanted = { ...request, timeMs: time && timestampMs(time), config: new Map(Object.entries(settings)) };
-      const plan = await planRestore(wanted, { ...coordinated(), image, random, nowMs: clock.wallMs(), signal });
+      const stores = coordinated();
+      const localBytesMax = await backup.localHistoryBytesMax();
+      const plan = await planRestore(wanted, {
+        ...stores,
+        localBytesMax,
+        image,
+        random,
+        nowMs: clock.wallMs(),
+        signal,
+      });
       await backup.plans.savePlan(plan, signal);
       return { ...(plan.summary && { summary: plan.summary }) };
     },
@@ -157,7 +166,12 @@ export function backupPeerRoutes({
       const progress = restorer
         .poll(request)
         .map((each) => ({ ...each, restoredOffsets: BigInt(each.restoredOffsets) }));
-      return { partitions: progress, problems: restorer.problems.toMessages(), retrying: restorer.retrying };
+      const copies = restorer.pollCopies(request);
+      return {
+        partitions: progress,
+        problems: [restorer.problems, copies.problems].flatMap((each) => each.toMessages()),
+        retrying: restorer.retrying || copies.retrying,
+      };
     },
     readBackupFile: ({ name, firstByte }) => backup.files.readPart(name, firstByte),
     async copyBackupFile({ brokerId, name }) {

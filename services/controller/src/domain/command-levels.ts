@@ -16,6 +16,7 @@ import {
   tieringLevel,
   topicSettingLevel,
 } from '@fleetmq/metadata';
+import { borrowingLevel } from '@fleetmq/metadata/internal';
 import { queuesTopic, unreachable } from '@fleetmq/shared';
 import type { MetadataCommand } from './commands.ts';
 
@@ -62,7 +63,10 @@ function requirementsOf(command: MetadataCommand): readonly Requirement[] {
     case 'finish-restore':
       return [{ level: 10, what: 'a restore' }];
     case 'alter-remote-log':
-      return [tieringLevel];
+      return [
+        tieringLevel,
+        ...(command.remote.spans.some(({ producerIdShift }) => producerIdShift !== undefined) ? [borrowingLevel] : []),
+      ];
     case 'demote-broker':
       return [demotionLevel];
     case 'alter-schemas':

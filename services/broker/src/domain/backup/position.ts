@@ -5,6 +5,7 @@
  * Invariants: `startOffset <= endOffset`, `chunkEndOffset <= endOffset`, and a base never ends after `chunkEndOffset`.
  */
 import { type RemoteLog, type TopicConfig, wholeLogStart } from '@fleetmq/metadata';
+import { withLaterCopies } from '../tiering/borrowing.ts';
 
 export interface PartitionRef {
   readonly topicId: string;
@@ -177,6 +178,12 @@ export function rangeOf(position: Position, round: number): Range {
     ...rounds,
     ...(remote && { remote }),
   };
+}
+
+/** Has a range of an earlier point read the copies of borrowed objects that the newest point has. */
+export function withNewestCopies(range: Range, newest: ReadonlyMap<string, Position>): Range {
+  const { remote } = range;
+  return remote ? { ...range, remote: withLaterCopies(remote, newest.get(keyOf(range))?.remote) } : range;
 }
 
 /** Returns the part of a range that is in chunks and tails. */

@@ -23,9 +23,16 @@ export interface Restamp {
   readonly checksum: Checksum;
 }
 
+const producerIdMax = 2n ** 63n - 1n;
+
 /** Kafka's protocol needs producer IDs below 2^63, and 0 means that a batch has none. */
 export function shiftProducerId(producerId: bigint, shift: bigint): bigint {
-  return ((producerId + shift) % (2n ** 63n - 1n)) + 1n;
+  return ((producerId + shift) % producerIdMax) + 1n;
+}
+
+/** Returns the shift that has the effect of both. */
+export function combineShifts(first: bigint | undefined, second: bigint): bigint {
+  return first === undefined ? second : (first + second + 1n) % producerIdMax;
 }
 
 /** `frames` must have been verified, because they get new checksums. */

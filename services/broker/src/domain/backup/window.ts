@@ -40,6 +40,8 @@ export function sourceOf(before: PositionAt, after: PositionAt, isLatest: boolea
     isLatest || earlier?.series !== later.series
       ? own
       : { ...rangeOf(earlier, before.round), endOffset: own.endOffset, lastRound: own.lastRound };
-  const windowOffset = Math.max(range.startOffset, Math.min(earlier?.cutOffset ?? 0, cutOffset));
+  // A restored partition's first point has its whole history, but the remote log's transactions ended before that round.
+  const settledOffset = earlier?.cutOffset || (isLatest ? (later.remote?.endOffset ?? 0) : 0);
+  const windowOffset = Math.max(range.startOffset, Math.min(settledOffset, cutOffset));
   return { position: later, range, windowOffset, cutOffset };
 }

@@ -47,12 +47,14 @@ export function trim(remote: RemoteLog, offset: number, bytes: number = remote.s
 
 /** Returns the series that the next object continues, or undefined if objects of another history could have it too. */
 export function continuedSeries(remote: RemoteLog, uncleanEpoch: number, hasStrays: boolean): number | undefined {
-  return hasStrays || uncleanEpoch !== remote.uncleanEpoch ? undefined : remote.spans.at(-1)?.series;
+  const last = remote.spans.at(-1);
+  const isRestored = last?.producerIdShift !== undefined;
+  return hasStrays || isRestored || uncleanEpoch !== remote.uncleanEpoch ? undefined : last?.series;
 }
 
 /** Returns the offsets from `from` on for which the object counts, or undefined if there are none. */
 export function offsetsIn(
-  { spans }: RemoteLog,
+  { spans }: Pick<RemoteLog, 'spans'>,
   name: RemoteName,
   from: number,
 ): { readonly startOffset: number; readonly endOffset: number } | undefined {

@@ -347,6 +347,12 @@ export class Backup implements AsyncDisposable {
     }
   }
 
+  /** See `PlannerOptions.localBytesMax`. */
+  async localHistoryBytesMax(): Promise<number> {
+    await this.refresh();
+    return this.problem === undefined ? 0 : this.#options.headroom.freeBytes / 2;
+  }
+
   /** Returns this broker's part in a restore. */
   async restorerOf(restoreId: string, signal: AbortSignal): Promise<Restorer> {
     const {
@@ -355,10 +361,10 @@ export class Backup implements AsyncDisposable {
     const known = this.#restorers.get(restoreId);
     if (known !== undefined) return known;
     const { plan } = await this.plans.readPlan(restoreId, signal);
-    const { store, checksum } = plan.fromSource
+    const inStore = plan.fromSource
       ? this.#archiveIn(this.#options.restoreStore, 'backup.restore-url')
       : this.archive();
-    const archive = new Archive(store, plan.summary?.clusterId ?? '', checksum);
+    const archive = inStore.of(plan.summary?.clusterId ?? '');
     const restorer =
       this.#restorers.get(restoreId) ??
       new Restorer({ ...this.#options, plan, archive, image, signal: this.#stopping.signal });
@@ -390,7 +396,8 @@ export class Backup implements AsyncDisposable {
     if (store === undefined)
       throw new DomainError('INVALID_CONFIG', `broker ${localId} has no ${setting}: set it on every broker`);
     requireLevel(watch.image.cluster.features, backupLevel);
-    return new Archive(store, watch.image.cluster.clusterId, checksum);
+    const otherStore = store === this.#store ? this.#options.restoreStore : this.#store;
+    return new Archive(store, watch.image.cluster.clusterId, checksum, otherStore);
   }
 
   /** Returns an archive whose first write checks that it is in the coordinator's store. */
@@ -452,6 +459,7 @@ function sharedOptions(options: BackupOptions, archive: () => Archive, signal: A
     brokers: new BrokerCalls(options.watch.image, options.transportAt, signal),
     name: backup.name ?? '',
     storeName: storeNameOf(options.config),
+    sourceName: backup['restore-url'] ?? '',
     intervalMs: backup['interval-ms'],
     retentionMs: backup['retention-ms'],
     shutdownMs: backup['shutdown-ms'] ?? fallbackShutdownMs,

@@ -17,6 +17,7 @@ import {
   Semaphore,
 } from '@fleetmq/shared';
 import { planMinMs, timeOfRestore } from '../../domain/backup/names.ts';
+import { borrowedOffsets } from '../../domain/tiering/borrowing.ts';
 import { openEnvelope, sealEnvelope } from '../../wire/backup/envelope.ts';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
 
@@ -157,7 +158,10 @@ export class BrokerFiles {
   /** Deletes the files of old restores, unless they are unfinished. */
   async #prune(disk: Disk, nowMs: number): Promise<void> {
     const { brokers, retentionMs, logger } = this.#options;
-    const unfinished = new Set(brokers.image.topics().map(({ restoreId }) => restoreId));
+    const unfinished = new Set([
+      ...brokers.image.topics().map(({ restoreId }) => restoreId),
+      ...borrowedOffsets(brokers.image).keys(),
+    ]);
     const restores = [...Map.groupBy(await disk.list(directory), restoreIdOf)].filter(
       ([restoreId]) => timeOfRestore(restoreId) !== undefined && !unfinished.has(restoreId),
     );

@@ -15,7 +15,7 @@ import type { History } from '../../domain/backup/history.ts';
 import { type Lineage, Lineages } from '../../domain/backup/lineage.ts';
 import type { PointName } from '../../domain/backup/names.ts';
 import { toPlain } from '../../wire/backup/numbers.ts';
-import { Archive } from '../store/archive.ts';
+import type { Archive } from '../store/archive.ts';
 import { ObjectFailure } from '../store/object-store.ts';
 import { offsetCounts } from './term.ts';
 
@@ -91,7 +91,7 @@ export async function readBackup(
   clusterId: string,
   signal: AbortSignal,
 ): Promise<ClusterBackup | undefined> {
-  const archive = new Archive(own.store, clusterId, own.checksum);
+  const archive = own.of(clusterId);
   const history = await archive.history(signal);
   const { newest, lastComplete, points } = history;
   if (newest === undefined) return undefined;

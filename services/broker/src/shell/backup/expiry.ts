@@ -70,7 +70,7 @@ export async function expire(
     const locked = remaining.filter(({ round }) => round < floor.round);
     const read = (name: PointName): Promise<Point> => archive.readPoint(name, signal);
     const anchors = locked.length > lockedPointsMax ? [read(locked[0] as PointName)] : [...locked.map(read), floor];
-    const references = { oldest: await Promise.all(anchors), newest: history.newest as PointName };
+    const references = { oldest: await Promise.all(anchors), newest: history.newest as PointName, kept: [...kept] };
     await deleteUnneeded(deletion, history, references.oldest);
     if (remote !== undefined) {
       // A full store gets no new point, so remote logs that had to wait must be tried again with this one.

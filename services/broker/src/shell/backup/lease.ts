@@ -2,6 +2,7 @@
  * A single node's claim on its history (`domain/backup/claims.ts`). The server accepts writes only while a recent listing
  * has shown that its claim is the newest, so a successor that waits for that long never writes at the same time.
  */
+import type { MetadataWatch } from '@fleetmq/metadata/link';
 import {
   type Clock,
   DomainError,
@@ -22,16 +23,18 @@ import {
   takeoverDelayMs,
 } from '../../domain/backup/claims.ts';
 import { parseHeartbeat } from '../../domain/backup/heartbeats.ts';
-import { Archive } from '../store/archive.ts';
+import type { Archive } from '../store/archive.ts';
 import { withDeadline } from '../store/best-effort.ts';
 import type { ListOptions } from '../store/object-store.ts';
 import type { BackupCoordinator } from './coordinator.ts';
 import { deleteBackup } from './expiry.ts';
+import { loansOf, loansOfPoints } from './loans.ts';
 
 export interface LeaseOptions {
   readonly archive: () => Archive;
   /** The cluster's `backup.name`, or empty. */
   readonly name: string;
+  readonly watch: Pick<MetadataWatch, 'image'>;
   readonly leaseMs: number;
   readonly shutdownMs: number;
   readonly coordinator: Pick<BackupCoordinator, 'problem' | 'problemSinceMs'>;
@@ -151,18 +154,21 @@ export class Lease {
   /** Deletes the claims and backups of the servers that had been replaced by `oldestMs`, and have been silent since. */
   async expire(oldestMs: number): Promise<void> {
     const { archive, logger, signal } = this.#options;
-    const { store, checksum } = archive();
+    const { store } = archive();
     const claims = await this.claims(signal);
     if (claims[0]?.id !== this.#id) return;
     const expired = expiredClaims(claims, oldestMs);
     const kept = new Set(claims.slice(0, claims.length - expired.length).map(({ clusterId }) => clusterId));
+    let lenders: ReadonlySet<string> | undefined;
     for (const { id, clusterId, states } of expired) {
       if (!kept.has(clusterId)) {
-        const replaced = new Archive(store, clusterId, checksum);
+        const replaced = archive().of(clusterId);
         if (((await replaced.history(signal)).newest?.timeMs ?? 0) >= oldestMs) continue;
         // A copy of that server whose backup is held writes no points, but still reads its remote logs.
         const heartbeats = await replaced.list('heartbeats', parseHeartbeat, signal);
         if (heartbeats.some(({ timeMs }) => timeMs >= oldestMs)) continue;
+        lenders ??= await this.#lendersTo(kept, oldestMs);
+        if (lenders.has(clusterId)) continue;
         await deleteBackup(replaced, signal);
         logger.info({ clusterId }, 'deleted the expired backup of a replaced server');
       }
@@ -171,6 +177,17 @@ export class Lease {
         signal,
       );
     }
+  }
+
+  /** Returns the clusters whose objects this server needs, or a restore of these clusters to a time from `oldestMs` on. */
+  async #lendersTo(clusterIds: ReadonlySet<string>, oldestMs: number): Promise<Set<string>> {
+    const { archive, watch, signal } = this.#options;
+    const lenders = new Set(loansOf(watch.image.snapshot().partitions).map(({ clusterId }) => clusterId));
+    for (const borrower of Array.from(clusterIds, (clusterId) => archive().of(clusterId))) {
+      const points = (await borrower.history(signal)).kept(oldestMs, oldestMs);
+      for (const { clusterId } of await loansOfPoints(borrower, points, signal)) lenders.add(clusterId);
+    }
+    return lenders;
   }
 
   async #keepRenewing(): Promise<void> {

@@ -16,6 +16,7 @@ import {
 import {
   compareText,
   effectiveTopicConfig,
+  hasLevel,
   isInternalTopic,
   isQueue,
   isTiered,
@@ -27,17 +28,20 @@ import {
   type TopicImage,
   validateTopicConfig,
 } from '@fleetmq/metadata';
-import { segmentSettingAt } from '@fleetmq/metadata/internal';
+import { borrowingLevel, segmentSettingAt } from '@fleetmq/metadata/internal';
 import { securityEntryFromProto, topicFromMessage, topicStateMessage } from '@fleetmq/metadata/wire';
 import { DomainError, isTopicName, loadGroupPrefix, type Random, randomId } from '@fleetmq/shared';
-import { keyOf, neverComplete, type Range } from '../../domain/backup/position.ts';
+import { keyOf, neverComplete, type Range, withNewestCopies, withoutRemote } from '../../domain/backup/position.ts';
 import { sourceOf } from '../../domain/backup/window.ts';
+import { borrowedSpans } from '../../domain/tiering/borrowing.ts';
 import { rangeToProto } from '../../wire/backup/positions.ts';
 import { type ReaderOptions, readRanges } from '../store/range-reader.ts';
-import { chooseBackup, formatTime, type Stores, summarizeBackup } from './catalog.ts';
+import { borrowableRanges, missingAtEnds } from './borrowed-ranges.ts';
+import { type ClusterBackup, chooseBackup, formatTime, type Stores, summarizeBackup, unreadable } from './catalog.ts';
 import { findCut, type NamedSource } from './cut-finder.ts';
 import { Problems } from './problems.ts';
 import { type ChosenPoints, choosePoints } from './restore-points.ts';
+import { type Retention, retainedRanges } from './retained-ranges.ts';
 
 export interface RestoreRequest {
   readonly clusterId: string;
@@ -51,6 +55,11 @@ export interface RestoreRequest {
 }
 
 export interface PlannerOptions extends Stores {
+  /**
+   * Remote logs of up to this size in total are restored through the disks, instead of being borrowed. It is for a cluster
+   * whose own store fails, and may never accept the copies. Default 0.
+   */
+  readonly localBytesMax?: number;
   readonly image: MetadataImage;
   readonly random: Random;
   readonly nowMs: number;
@@ -80,7 +89,11 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
   const archived = [...points.metadata.topics, ...points.newTopics].filter(
     ({ state }) => isWhole || state?.internal || state?.name === request.topic,
   );
-  const sources = archived.flatMap((topic) => sourcesOf(imageOf(topic), points));
+  const sources = await withCopies(
+    archived.flatMap((topic) => sourcesOf(imageOf(topic), points)),
+    backup,
+    signal,
+  );
   const problems = new Problems();
   const reader = { ...backup, signal };
   const { cut, completedCount, groups, queues } = await findCut(sources, points.timeMs, problems, reader);
@@ -88,7 +101,7 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
     notes.push(`Records from just after that time are included to complete ${completedCount} transactions.`);
 
   const byTopic = Map.groupBy(sources, ({ range }) => range.topicId);
-  const topics = archived
+  const whole = archived
     .flatMap((topic): Restored[] => {
       const source = imageOf(topic);
       const ranges = (byTopic.get(source.topicId) ?? [])
@@ -100,7 +113,9 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
       ];
     })
     .sort((a, b) => compareText(a.name, b.name));
-  await addMissing(topics, problems, reader);
+  const topics = await withinRetention(whole, request, options, notes, reader);
+  const borrowed = await chooseBorrowed(topics, options, notes, reader);
+  await addMissing(topics, borrowed, problems, reader);
   const complete = backup.history.points.findLast(({ isComplete, round }) => isComplete && round < points.after.round);
   if (addLagging(sources, problems) && complete !== undefined) {
     notes.push(
@@ -118,7 +133,7 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
     : { security: [], clusterConfig: {} };
   const timeMs = Math.min(points.timeMs, points.after.timeMs);
   warnOfRetention(topics, new Map([...Object.entries(clusterConfig), ...image.cluster.config]), nowMs - timeMs, notes);
-  warnOfTiering(topics, options, notes);
+  warnOfTiering(topics, borrowed, options, notes);
   const countOf = (kind: string): number => security.filter(({ entry }) => entry.case === kind).length;
   return create(RestorePlanSchema, {
     summary: {
@@ -138,6 +153,7 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
     topics: topics.map(({ source, name, config, replicationFactor, ranges }) => ({
       topic: { state: topicStateMessage({ ...source, name, config }), replicationFactor },
       ranges: ranges.map(rangeToProto),
+      borrowedPartitions: ranges.filter((range) => borrowed.has(range)).map(({ partition }) => partition),
       queueState: isQueue({ config }) ? queues.snapshot(source.topicId, endOffsetsOf(source, ranges)) : [],
     })),
     offsets,
@@ -169,9 +185,78 @@ function summaryOf({ name, source, replicationFactor, ranges }: Restored) {
   return { name, sourceName: source.name, partitionCount: source.partitionCount, replicationFactor, offsetCount };
 }
 
-async function addMissing(topics: readonly Restored[], problems: Problems, reader: ReaderOptions): Promise<void> {
-  const names = new Map<string, string>(topics.map(({ source }) => [source.topicId, source.name]));
+/** A point from the time when the backup's cluster was itself being restored should not need that restore's source. */
+async function withCopies(
+  sources: readonly NamedSource[],
+  { archive, newest }: ClusterBackup,
+  signal: AbortSignal,
+): Promise<readonly NamedSource[]> {
+  if (sources.every(({ range }) => borrowedSpans(range.remote).length === 0)) return sources;
+  const point = await archive.readPoint(newest, signal).catch(unreadable);
+  if (point instanceof DomainError) return sources;
+  return sources.map((source) => ({ ...source, range: withNewestCopies(source.range, point.positions) }));
+}
+
+/** Only the request's own settings count, so a restore that does not name a retention leaves nothing out. */
+async function withinRetention(
+  topics: readonly Restored[],
+  request: RestoreRequest,
+  { image, nowMs }: PlannerOptions,
+  notes: string[],
+  reader: ReaderOptions & ClusterBackup,
+): Promise<Restored[]> {
+  const requested = normalizeTopicConfig(request.config);
+  const retentions = new Map<string, Retention>();
+  const defaults = reader.metadata instanceof DomainError ? [] : Object.entries(reader.metadata.clusterConfig);
+  const config = new Map([...(request.topic === '' ? defaults : []), ...image.cluster.config]);
+  for (const topic of topics) {
+    const { deletes, compacts, ...limits } = effectiveTopicConfig(topic, { config }, topic.replicationFactor);
+    const bytes = (requested.has('retention.bytes') ? limits.retentionBytes : undefined) ?? Number.POSITIVE_INFINITY;
+    const ageMs = (requested.has('retention.ms') ? limits.retentionMs : undefined) ?? Number.POSITIVE_INFINITY;
+    if (deletes && !compacts && !isQueue(topic) && Number.isFinite(Math.min(bytes, ageMs)))
+      retentions.set(topic.source.topicId, { bytes, oldestMs: nowMs - ageMs });
+  }
   const all = topics.flatMap(({ ranges }) => ranges);
+  const retained = await retainedRanges(all, ({ topicId }) => retentions.get(topicId), reader);
+  const byTopic = Map.groupBy(retained, ({ topicId }) => topicId);
+  const shortened = new Set(retained.filter((range, index) => range !== all[index]).map(({ topicId }) => topicId));
+  const names = topics.filter(({ source }) => shortened.has(source.topicId)).map(({ name }) => name);
+  if (names.length > 0)
+    notes.push(
+      `The oldest records of ${listed(names)} are left out, because the requested retention would delete them.`,
+    );
+  return topics.map((topic) => ({ ...topic, ranges: byTopic.get(topic.source.topicId) ?? [] }));
+}
+
+async function chooseBorrowed(
+  topics: readonly Restored[],
+  { own, image, localBytesMax = 0 }: PlannerOptions,
+  notes: string[],
+  reader: ReaderOptions,
+): Promise<ReadonlySet<Range>> {
+  if (own === undefined || !hasLevel(image.cluster.features, borrowingLevel)) return new Set();
+  const tiered = topics.flatMap(({ config, ranges }) => (isTiered(config) ? ranges : []));
+  const ranges = await borrowableRanges(tiered, reader);
+  const bytes = ranges.reduce((sum, { remote }) => sum + (remote ? remote.endBytes - remote.startBytes : 0), 0);
+  if (bytes === 0 || bytes > localBytesMax) return new Set(ranges);
+  notes.push(
+    `This cluster's backup is failing, so the old records of tiered topics are restored to the disks before the topics open. To open them sooner, first repair what "fleetmq backup status" names.`,
+  );
+  return new Set();
+}
+
+async function addMissing(
+  topics: readonly Restored[],
+  borrowed: ReadonlySet<Range>,
+  problems: Problems,
+  reader: ReaderOptions,
+): Promise<void> {
+  const names = new Map<string, string>(topics.map(({ source }) => [source.topicId, source.name]));
+  for await (const [{ topicId, partition }, missing] of missingAtEnds([...borrowed], reader))
+    problems.add({ topic: names.get(topicId) ?? '', partition, ...missing });
+  const all = topics.flatMap(({ ranges }) =>
+    ranges.map((range) => (borrowed.has(range) ? withoutRemote(range) : range)),
+  );
   for await (const { range, missing } of readRanges(all, { ...reader, checkOnly: true, skipsUnreadable: true })) {
     if (missing) problems.add({ topic: names.get(range.topicId) ?? '', partition: range.partition, ...missing });
   }
@@ -212,7 +297,12 @@ function warnOfRetention(
   );
 }
 
-function warnOfTiering(topics: readonly Restored[], { own }: Stores, notes: string[]): void {
+function warnOfTiering(
+  topics: readonly Restored[],
+  borrowed: ReadonlySet<Range>,
+  { own }: Stores,
+  notes: string[],
+): void {
   const names = topics.filter(({ config }) => isTiered(config)).map(({ name }) => name);
   if (names.length === 0) return;
   notes.push(
@@ -220,6 +310,8 @@ function warnOfTiering(topics: readonly Restored[], { own }: Stores, notes: stri
       ? `This cluster has no backup.url, so these tiered topics must fit on its disks: ${listed(names)}.`
       : `The old records of these tiered topics are copied to this cluster's backup.url, which needs space for them: ${listed(names)}.`,
   );
+  if (borrowed.size > 0)
+    notes.push('The topics open before those records have been copied, so keep this backup until the restore is done.');
 }
 
 function checkRequest({ topic, newName, config, replicationFactor }: RestoreRequest, image: MetadataImage): void {

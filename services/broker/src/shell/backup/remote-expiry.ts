@@ -9,6 +9,7 @@ import { keyOf, type PartitionRef } from '../../domain/backup/position.ts';
 import { parseRemoteDirectory, remoteDirectory } from '../../domain/tiering/names.ts';
 import type { Archive, Point } from '../store/archive.ts';
 import { objectsPast, type RemoteObject } from '../store/remote-objects.ts';
+import { lentStarts, loansOf, loansOfPoints } from './loans.ts';
 
 export interface RemoteReferences {
   /** The metadata from before the points were listed. */
@@ -17,6 +18,8 @@ export interface RemoteReferences {
   readonly isAllowed: () => Promise<boolean>;
   readonly oldest: readonly Point[];
   readonly newest: PointName;
+  /** The kept points, oldest first. Those of a restored topic may refer to the objects of another one. */
+  readonly kept?: readonly PointName[];
 }
 
 const keysPerPage = 1_000;
@@ -24,7 +27,7 @@ const keysPerPage = 1_000;
 /** Yields pages of keys to delete. */
 export async function* expiredRemoteKeys(
   archive: Archive,
-  { live, isAllowed, oldest, newest }: RemoteReferences,
+  { live, isAllowed, oldest, newest, kept = [] }: RemoteReferences,
   signal: AbortSignal,
 ): AsyncGenerator<string[]> {
   const partitions = await archive.list('remote', parseRemoteDirectory, signal);
@@ -33,15 +36,21 @@ export async function* expiredRemoteKeys(
   const latest = await archive.readPoint(newest, signal);
   const { deletions } = await archive.readMetadata(newest, signal);
   const restorable = new Set(deletions.map(({ topicId }) => topicId));
+  const loans = [
+    ...loansOf([...live.partitions, ...oldest.flatMap(({ positions }) => [...positions.values()])]),
+    ...(await loansOfPoints(archive, kept, signal)),
+  ];
+  const lent = lentStarts(loans, archive.clusterId);
   for (const partition of partitions) {
     const key = keyOf(partition);
     const earlier = oldest.map(({ positions }) => positions.get(key));
     const later = [latest.positions.get(key), current.get(key)].filter((each) => each !== undefined);
-    if (later.length === 0 && !earlier.some(Boolean) && !restorable.has(partition.topicId)) {
+    if (later.length === 0 && !earlier.some(Boolean) && !restorable.has(partition.topicId) && !lent.has(key)) {
       yield* keysWhile(archive, partition, ({ metadataVersion }) => metadataVersion <= live.version, signal);
       continue;
     }
-    const start = Math.min(...[...earlier, ...later].map((each) => each?.remote?.startOffset ?? 0));
+    const starts = [...earlier, ...later].map((each) => each?.remote?.startOffset ?? 0);
+    const start = Math.min(...starts, lent.get(key) ?? Number.POSITIVE_INFINITY);
     if (start > 0) yield* keysWhile(archive, partition, ({ endOffset }) => endOffset <= start, signal);
   }
 }

@@ -1,13 +1,14 @@
 /**
  * The leader's part in a restore: it appends a plan's frames to the partitions that it leads, and they replicate as
- * usual. A partition's progress is simply its log end, so a new leader continues where the old one stopped.
+ * usual. A partition's progress is simply its log end, so a new leader continues where the old one stopped. If the plan
+ * borrows a partition's remote log, only the later frames are appended.
  *
  * It never skips an offset unless the restore is partial, and it reports a partition as done only once everything in it
  * is committed and no transaction is open.
  */
 import type { RestorePlan } from '@fleetmq/gen/broker/archive';
 import type { PartitionLog } from '@fleetmq/log';
-import type { MetadataImage } from '@fleetmq/metadata';
+import type { MetadataImage, RemoteLog } from '@fleetmq/metadata';
 import { FrameCursor } from '@fleetmq/record';
 import {
   type Checksum,
@@ -18,10 +19,12 @@ import {
   type Logger,
   type TopicId,
 } from '@fleetmq/shared';
+import { mapConcurrently } from '@fleetmq/shared/internal';
 import { transactionId } from '../../domain/backup/cut.ts';
-import { keyOf, type Range } from '../../domain/backup/position.ts';
+import { keyOf, type Range, withoutRemote } from '../../domain/backup/position.ts';
 import { gapFrames, restamp, shiftProducerId } from '../../domain/backup/restamp.ts';
 import { ackLevel, ackRule } from '../../domain/custom-acks.ts';
+import { borrow, borrowedSpans } from '../../domain/tiering/borrowing.ts';
 import { rangeFromProto } from '../../wire/backup/positions.ts';
 import type { DiskHeadroom } from '../disk-headroom.ts';
 import type { Partitions } from '../partitions/partitions.ts';
@@ -34,12 +37,28 @@ import { Problems } from './problems.ts';
 export interface RestoreTiering {
   catchUp(replica: Replica): Promise<void>;
   deleteBefore(replica: Replica, offset: number): Promise<void>;
+  borrow?(replica: Replica, borrowed: RemoteLog): Promise<void>;
+  readonly copies?: { of(replica: Replica): BorrowedCopy | undefined };
+}
+
+/** See `HistoryCopy`. */
+interface BorrowedCopy {
+  readonly problem: string | undefined;
+  poll(request: PollRequest): readonly Missing[];
+}
+
+interface PollRequest {
+  readonly partial: boolean;
+  readonly retry: boolean;
 }
 
 export interface RestorerOptions {
   readonly plan: RestorePlan;
   /** The backup that the plan reads. */
   readonly archive: Archive;
+  readonly storeName: string;
+  /** Names the store at `backup.restore-url`. */
+  readonly sourceName: string;
   readonly image: MetadataImage;
   readonly partitions: Pick<Partitions, 'all'>;
   readonly headroom: Pick<DiskHeadroom, 'admit' | 'freeBytes'>;
@@ -57,12 +76,15 @@ export interface PartitionProgress {
   readonly done: boolean;
 }
 
+/** The offsets to append, and the remote log that has the earlier ones if those are borrowed. */
+type PlannedRange = Range & { readonly borrowed?: RemoteLog };
+
 /** A partition that this broker is filling, in one leader epoch. */
 interface Target {
   readonly replica: Replica;
   readonly log: PartitionLog;
   readonly leaderEpoch: LeaderEpoch;
-  readonly range: Range;
+  readonly range: PlannedRange;
   /** Where the log must end. It ends elsewhere if an append was rolled back. */
   endOffset: number;
   isDropped: boolean;
@@ -71,6 +93,7 @@ interface Target {
 /** The bytes that may wait for the disks and the followers. */
 const windowBytes = 8 * 1024 * 1024;
 const commitTimeoutMs = 30_000;
+const borrowsMax = 32;
 const committed = ackRule(ackLevel.all, 0, 1);
 
 export class Restorer {
@@ -79,7 +102,7 @@ export class Restorer {
   retrying = '';
   readonly #options: RestorerOptions;
   /** Keyed by the topic's name in this cluster, and then by partition. */
-  readonly #ranges = new Map<string, ReadonlyMap<number, Range>>();
+  readonly #ranges = new Map<string, ReadonlyMap<number, PlannedRange>>();
   readonly #sourceNames: ReadonlyMap<string, string>;
   readonly #committed: ReadonlySet<string>;
   /** The partitions that wait for the operator, by name. */
@@ -95,11 +118,12 @@ export class Restorer {
   constructor(options: RestorerOptions) {
     this.#options = options;
     const { topics, summary, producerIdShift } = options.plan;
-    for (const { topic, ranges } of topics) {
-      this.#ranges.set(
-        topic?.state?.name ?? '',
-        new Map(ranges.map((range) => [range.partition, rangeFromProto(range)])),
-      );
+    for (const { topic, ranges, borrowedPartitions } of topics) {
+      const borrowed = new Set(borrowedPartitions);
+      const planned = ranges
+        .map(rangeFromProto)
+        .map((range) => (borrowed.has(range.partition) ? this.#borrowing(range) : range));
+      this.#ranges.set(topic?.state?.name ?? '', new Map(planned.map((range) => [range.partition, range])));
     }
     this.#sourceNames = new Map(summary?.topics.map(({ name, sourceName }) => [name, sourceName]));
     this.#committed = new Set(
@@ -116,7 +140,7 @@ export class Restorer {
   }
 
   /** Returns the progress, and starts a pass over the partitions that need one unless a pass is running. */
-  poll({ partial, retry }: { readonly partial: boolean; readonly retry: boolean }): PartitionProgress[] {
+  poll({ partial, retry }: PollRequest): PartitionProgress[] {
     const { partitions, image, plan } = this.#options;
     if (this.#blocked.size > 0 && (retry || partial)) {
       this.#blocked.clear();
@@ -142,7 +166,7 @@ export class Restorer {
       if (range === undefined) return [{ topicId, partition, restoredOffsets: 0, done: true }];
       const isWritten =
         log.endOffset >= range.endOffset &&
-        replica.startOffset >= range.startOffset &&
+        (range.borrowed ? log.startOffset : replica.startOffset) >= range.startOffset &&
         [...log.openTransactions()].length === 0;
       if (!isWritten && !this.#blocked.has(replica.name)) {
         targets.push({
@@ -165,11 +189,44 @@ export class Restorer {
     return progress;
   }
 
+  /** Returns what holds up the copies of borrowed objects, which start when the topics are open. */
+  pollCopies(request: PollRequest): { readonly problems: Problems; readonly retrying: string } {
+    const { plan, tiering } = this.#options;
+    const problems = new Problems();
+    let retrying = '';
+    for (const replica of this.#replicas) {
+      if (borrowedSpans(replica.remote)[0]?.source.restoreId !== plan.summary?.restoreId) continue;
+      const copy = tiering().copies?.of(replica);
+      const lost = copy?.poll(request) ?? [];
+      const topic = this.#sourceNames.get(replica.topic) ?? '';
+      for (const missing of lost) problems.add({ topic, partition: replica.partition, ...missing });
+      if (lost.length === 0 && copy?.problem !== undefined) retrying ||= `${replica.name}: ${copy.problem}`;
+    }
+    return { problems, retrying };
+  }
+
+  #borrowing(range: Range): PlannedRange {
+    const { plan, archive, storeName: ownStore, sourceName } = this.#options;
+    const { summary, fromSource, producerIdShift } = plan;
+    const source = {
+      restoreId: summary?.restoreId ?? '',
+      clusterId: archive.clusterId,
+      topicId: range.topicId,
+      store: fromSource ? sourceName : '',
+    };
+    return {
+      ...withoutRemote(range),
+      borrowed: borrow(range.remote as RemoteLog, { source, producerIdShift, ownStore }),
+    };
+  }
+
   async #run(targets: readonly Target[]): Promise<void> {
     const { archive, signal } = this.#options;
     const byKey = new Map(targets.map((target) => [keyOf(target.range), target]));
     const targetOf = (range: Range): Target => byKey.get(keyOf(range)) as Target;
     try {
+      // This comes before any append, or the gaps that stand for the borrowed offsets could be offloaded.
+      await mapConcurrently(targets, borrowsMax, (target) => this.#step(target, () => this.#borrow(target)));
       await this.#offload(this.#replicas.filter(({ config }) => config.localRetention !== undefined));
       const ranges = targets.map(({ range, endOffset }) => ({
         ...range,
@@ -246,6 +303,10 @@ export class Restorer {
     return [...this.#options.partitions.all()].filter(({ topic }) => this.#ranges.has(topic));
   }
 
+  async #borrow({ replica, range: { borrowed } }: Target): Promise<void> {
+    if (borrowed !== undefined) await this.#options.tiering().borrow?.(replica, borrowed);
+  }
+
   #copy(target: Target, frames: Uint8Array): void {
     const {
       plan: { producerIdShift },
@@ -281,7 +342,7 @@ export class Restorer {
   /** The offsets before the first record were filled with gaps, which is how the followers learned of them. */
   async #moveStart({ replica, range }: Target): Promise<void> {
     if (replica.state.highWatermark < range.startOffset) return;
-    await this.#options.tiering().deleteBefore(replica, range.startOffset);
+    await this.#options.tiering().deleteBefore(replica, range.borrowed?.startOffset ?? range.startOffset);
   }
 
   #fillTo(target: Target, endOffset: number, appendTimeMs: number = this.#timeMs): void {

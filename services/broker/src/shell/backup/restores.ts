@@ -1,6 +1,7 @@
 /**
  * The coordinator's part in a restore. It creates the topics, polls their leaders until all records are committed,
- * stores the groups' offsets and the queues' state, and then opens all topics at once.
+ * stores the groups' offsets and the queues' state, and then opens all topics at once. The restore is done when the
+ * leaders have also copied the objects that tiered topics have borrowed.
  *
  * The plan and a record of the finished steps are stored, and the topics name their restore, so any later
  * coordinator continues it. Every step is safe to repeat.
@@ -10,10 +11,11 @@ import type { RestorePlan, RestoreRecord } from '@fleetmq/gen/broker/archive';
 import { BackupPeerService } from '@fleetmq/gen/broker/backup';
 import { type GetRestoreResponseSchema, RestoreState } from '@fleetmq/gen/client/backup';
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
-import type { TopicImage } from '@fleetmq/metadata';
+import type { PartitionImage, TopicImage } from '@fleetmq/metadata';
 import type { ControllerCalls } from '@fleetmq/metadata/link';
 import { apiVersion, chunksOf, DomainError, isDomainError, type Logger, pause, type Timers } from '@fleetmq/shared';
 import { keyOf } from '../../domain/backup/position.ts';
+import { borrowedOffsets, borrowedSpans } from '../../domain/tiering/borrowing.ts';
 import { toPlain } from '../../wire/backup/numbers.ts';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
 import { type CoordinatorStateOptions, restoreOffsets, restoreQueue } from './coordinator-state.ts';
@@ -43,6 +45,8 @@ interface Restore {
   /** Whether the leaders should read the missing objects again. */
   isResumed: boolean;
   leaderlessPolls: number;
+  /** Whether its topics have borrowed objects, or had some and the restore's outcome has not been recorded yet. */
+  isBorrowing: boolean;
 }
 
 const pollMs = 200;
@@ -70,8 +74,13 @@ export class Restores {
     return (await this.#options.plans.readPlan(restoreId, signal)).plan;
   }
 
-  /** The restores that have topics in the metadata. */
+  /** The restores whose topics are closed, or still have borrowed objects. */
   get unfinished(): string[] {
+    return [...new Set([...this.closed, ...borrowedOffsets(this.#options.watch.image).keys()])];
+  }
+
+  /** The restores that have not opened their topics yet. */
+  get closed(): string[] {
     return [...new Set(this.#options.watch.image.topics().flatMap(({ restoreId }) => restoreId ?? []))];
   }
 
@@ -99,7 +108,7 @@ export class Restores {
     const { image } = this.#options.watch;
     const restore = await this.#find(restoreId, signal);
     const { plan, record } = restore;
-    const isRunning = this.#topicsOf(restoreId).length > 0;
+    const isRunning = this.#isRunning(restore);
     if (record.copied && !isRunning) return;
     const [problem] = plan.summary?.problems ?? [];
     if (problem !== undefined && !partial && !record.partial) {
@@ -130,19 +139,25 @@ export class Restores {
   }
 
   async describe(restoreId: string, signal: AbortSignal): Promise<MessageInitShape<typeof GetRestoreResponseSchema>> {
-    const isRunning = this.#topicsOf(restoreId).length > 0;
-    const metadataVersion = BigInt(this.#options.watch.version);
+    const { watch } = this.#options;
+    const isClosed = this.#topicsOf(restoreId).length > 0;
+    const borrowed = borrowedOffsets(watch.image).get(restoreId) ?? 0;
+    const metadataVersion = BigInt(watch.version);
     const {
       plan: { summary },
       record,
       progress,
       problems,
       retrying,
+      isBorrowing,
     } = await this.#find(restoreId, signal);
+    const isRunning = isClosed || borrowed > 0 || isBorrowing;
     const totalOffsets = summary?.topics.reduce((sum, { offsetCount }) => sum + offsetCount, 0n) ?? 0n;
-    const restoredOffsets = record.copied
-      ? totalOffsets
-      : BigInt([...progress.values()].reduce((sum, each) => sum + each, 0));
+    const topicsOpen = !isClosed && (isRunning || record.copied);
+    const restoredOffsets =
+      topicsOpen || record.copied
+        ? totalOffsets - BigInt(borrowed)
+        : BigInt([...progress.values()].reduce((sum, each) => sum + each, 0));
     let state: RestoreState = record.copied ? RestoreState.DONE : RestoreState.INACTIVE;
     if (isRunning) state = isBlocked(record, problems) ? RestoreState.BLOCKED : RestoreState.RUNNING;
     return {
@@ -153,6 +168,7 @@ export class Restores {
       problems: problems.toMessages(),
       retrying,
       metadataVersion,
+      topicsOpen,
     };
   }
 
@@ -174,6 +190,7 @@ export class Restores {
       retrying: '',
       isResumed: false,
       leaderlessPolls: 0,
+      isBorrowing: false,
     };
   }
 
@@ -183,7 +200,7 @@ export class Restores {
     do {
       try {
         restore = await loading;
-        await this.#step(restore);
+        await (this.#topicsOf(restore.restoreId).length > 0 ? this.#step(restore) : this.#awaitCopies(restore));
         await pause(timers, pollMs, signal);
       } catch (error) {
         if (!isDomainError(error)) throw error;
@@ -194,12 +211,7 @@ export class Restores {
         if (restore !== undefined) restore.retrying = error.message;
         await pause(timers, retryMs, signal);
       }
-    } while (
-      restore !== undefined &&
-      this.#topicsOf(restore.restoreId).length > 0 &&
-      isCoordinator() &&
-      !signal.aborted
-    );
+    } while (restore !== undefined && this.#isRunning(restore) && isCoordinator() && !signal.aborted);
   }
 
   async #step(restore: Restore): Promise<void> {
@@ -224,7 +236,38 @@ export class Restores {
       options,
     );
     await watch.waitForVersion(Number(metadataVersion), signal);
-    logger.info({ restoreId, topics: plan.topics.length, skipped: restore.problems.size }, 'the restore has finished');
+    restore.isBorrowing = borrowedOffsets(watch.image).has(restoreId);
+    if (restore.isBorrowing)
+      logger.info({ restoreId }, 'the restored topics are open, and their old records are being copied');
+    else this.#logEnd(restore);
+  }
+
+  /** The leaders copy the borrowed objects without being asked. The polls collect their problems. */
+  async #awaitCopies(restore: Restore): Promise<void> {
+    const { watch, signal } = this.#options;
+    if (borrowedOffsets(watch.image).has(restore.restoreId)) {
+      restore.isBorrowing = true;
+      // The brokers that had the record may have been replaced since.
+      if (!restore.record.copied) await this.#save(restore, { copied: true }, signal);
+      await this.#poll(restore);
+    } else if (restore.isBorrowing) {
+      const isCancelled = !restore.plan.summary?.topics.some(({ name }) => watch.image.topicByName(name));
+      if (isCancelled) await this.#save(restore, { copied: false }, signal);
+      if (!restore.record.partial) restore.problems = new Problems();
+      [restore.isBorrowing, restore.retrying] = [false, ''];
+      if (!isCancelled) this.#logEnd(restore);
+    }
+  }
+
+  #logEnd({ restoreId, plan, problems }: Restore): void {
+    this.#options.logger.info(
+      { restoreId, topics: plan.topics.length, skipped: problems.size },
+      'the restore has finished',
+    );
+  }
+
+  #isRunning({ restoreId, isBorrowing }: Restore): boolean {
+    return isBorrowing || this.unfinished.includes(restoreId);
   }
 
   /** The cluster's settings and security entries come first, so that no topic exists without its defaults and ACLs. */
@@ -318,8 +361,13 @@ export class Restores {
   /** Names a partition that no leader has reported for a while, or returns an empty string. */
   #leaderless(restore: Restore, reported: ReadonlySet<string>): string {
     const { image } = this.#options.watch;
-    const [name] = this.#topicsOf(restore.restoreId).flatMap(({ name, topicId }) =>
-      image.partitions(topicId).flatMap((each) => (reported.has(keyOf(each)) ? [] : `${name}-${each.partition}`)),
+    const isWaiting = (each: PartitionImage): boolean =>
+      restore.isBorrowing
+        ? each.leaderId === 0 && borrowedSpans(each.remote)[0]?.source.restoreId === restore.restoreId
+        : !reported.has(keyOf(each));
+    const topics = restore.isBorrowing ? image.topics() : this.#topicsOf(restore.restoreId);
+    const [name] = topics.flatMap(({ name, topicId }) =>
+      image.partitions(topicId).flatMap((each) => (isWaiting(each) ? `${name}-${each.partition}` : [])),
     );
     restore.leaderlessPolls = name === undefined ? 0 : restore.leaderlessPolls + 1;
     return restore.leaderlessPolls * pollMs < failoverMs

@@ -56,12 +56,12 @@ export async function restoreOnStart(options: SelfRestoreOptions): Promise<void>
   // A server that cannot start must not stop the one that is running, so everything is checked before the claim too.
   const expected = await findSource(options);
   if (expected === undefined) await backUp(options);
-  else if (backup.restores.unfinished.length === 0) await plan(expected, options);
+  else if (backup.restores.closed.length === 0) await plan(expected, options);
   await lease.acquire(signal);
 
   const source = await findSource(options);
   if (source !== undefined) {
-    await restore(backup.restores.unfinished[0] ?? (await start(source, options)), options);
+    await restore(backup.restores.closed[0] ?? (await start(source, options)), options);
     // A restore that an earlier process began may be outdated by now.
     await findSource(options);
   }
@@ -82,7 +82,7 @@ async function findSource(options: SelfRestoreOptions): Promise<ClusterBackup | 
   const origin = await backup.identity.loadOrigin();
   const hasData =
     served.includes(own.clusterId) ||
-    (origin !== undefined && !backup.restores.unfinished.includes(origin.restoreId)) ||
+    (origin !== undefined && !backup.restores.closed.includes(origin.restoreId)) ||
     watch.image.topics().some(({ internal, restoreId }) => !internal && restoreId === undefined);
   const [last] = served;
   if (last === undefined) return hasData ? undefined : findUnclaimed(options);
@@ -163,6 +163,7 @@ async function start(source: ClusterBackup, options: SelfRestoreOptions): Promis
   return restoreId;
 }
 
+/** Resolves once the topics are open. The old records of tiered topics are copied while the server runs. */
 async function restore(
   restoreId: string,
   { backup, clock, timers, logger, signal }: SelfRestoreOptions,
@@ -171,11 +172,11 @@ async function restore(
   let last = { offsets: 0, atMs: loggedAtMs };
   for (;;) {
     signal.throwIfAborted();
-    const { state, restoredOffsets, totalOffsets, problems, retrying } = await backup.restores.describe(
+    const { state, restoredOffsets, totalOffsets, problems, retrying, topicsOpen } = await backup.restores.describe(
       restoreId,
       signal,
     );
-    if (state === RestoreState.DONE) return;
+    if (topicsOpen) return;
     if (state !== RestoreState.RUNNING) throw incomplete(problems?.[0]?.reason ?? 'the restore was cancelled');
     const [offsets, nowMs] = [Number(restoredOffsets), clock.monotonicMs()];
     if (offsets !== last.offsets) last = { offsets, atMs: nowMs };

@@ -13,9 +13,9 @@ import {
   parseStamp,
   type Stamp,
 } from '../../domain/backup/names.ts';
-import { type Range, rangeOf, withoutRemote } from '../../domain/backup/position.ts';
+import { type Range, rangeOf, withNewestCopies, withoutRemote } from '../../domain/backup/position.ts';
 import { openEnvelope } from '../../wire/backup/envelope.ts';
-import type { Archive, Directory } from '../store/archive.ts';
+import type { Archive, Directory, Point } from '../store/archive.ts';
 import { ObjectFailure, type StoredObject } from '../store/object-store.ts';
 import { prefetch } from '../store/prefetch.ts';
 import { intactPrefix, readRanges } from '../store/range-reader.ts';
@@ -32,7 +32,12 @@ export interface VerifyProgress {
   readonly problems: readonly Problem[];
 }
 
-type Listed = Partial<ChunkName> & { readonly directory: Directory; readonly object: StoredObject };
+type Listed = Partial<ChunkName> & {
+  readonly directory: Directory;
+  readonly object: StoredObject;
+  /** Set for a remote log's object, which may be borrowed from another store. */
+  readonly holder?: Archive;
+};
 
 const parsers: readonly (readonly [Directory, (name: string) => Stamp | undefined])[] = [
   ['points', parsePoint],
@@ -65,7 +70,7 @@ export async function* verifyBackup(backup: ClusterBackup, signal: AbortSignal):
   for await (const [listed, bytes] of prefetch(
     objects,
     ({ object }) => object.size,
-    ({ object }) => readListed(archive, object.key, signal),
+    ({ object, holder = archive }) => readListed(holder, object.key, signal),
   )) {
     checked.checkedObjects++;
     checked.checkedBytes += listed.object.size;
@@ -104,7 +109,8 @@ async function* remoteObjects({ archive, newest }: ClusterBackup, signal: AbortS
   for (const position of point instanceof DomainError ? [] : point.positions.values()) {
     const { topicId, partition, remote } = position;
     for await (const { chunk, ...offsets } of remoteSpans(archive, position, remote?.startOffset ?? 0, signal))
-      if (chunk !== undefined) yield { topicId, partition, ...offsets, object: chunk.object, directory: 'remote' };
+      if (chunk !== undefined)
+        yield { topicId, partition, ...offsets, object: chunk.object, holder: chunk.archive, directory: 'remote' };
   }
 }
 
@@ -156,7 +162,7 @@ function checkObject(
       const reason = `${key} is ${frames.length < entry.length ? 'truncated' : 'corrupt'}`;
       return [
         {
-          topic: nameOf(entry.topicId),
+          topic: nameOf(topicId ?? entry.topicId),
           partition: entry.partition,
           startOffset: intactOffset,
           endOffset: entry.endOffset,
@@ -181,13 +187,15 @@ async function checkContinuity(
   if (history.newest === undefined)
     return [generalProblem('the backup disappeared from the store during the verification')];
   const problems: (readonly [PointName, Problem])[] = [];
+  let newest: Point['positions'] = new Map();
   const check = async (name: PointName | undefined, topicId?: string): Promise<void> => {
     if (name === undefined) return;
     try {
       const { positions, round } = await archive.readPoint(name, signal);
+      if (name === history.newest) newest = positions;
       const ranges = [...positions.values()]
         .filter((each) => (topicId ?? each.topicId) === each.topicId)
-        .map((each) => rangeOf(each, round));
+        .map((each) => withNewestCopies(rangeOf(each, round), newest));
       for await (const { range, missing } of readRanges(ranges, {
         archive,
         history,

@@ -43,6 +43,7 @@ export interface ReplicaOptions {
   readonly uncleanElection?: UncleanElection | undefined;
   /** Returns the partition's remote log from the current metadata. */
   readonly remote?: () => RemoteLog | undefined;
+  readonly isRestoring?: () => boolean;
   /** The high watermark that an earlier incarnation stored. */
   readonly highWatermark: number;
   readonly waitersMax: number;
@@ -195,7 +196,10 @@ export class Replica {
     const { remote, state } = this;
     const { leaderId, leaderEpoch = 0 } = this.#newest?.assignment ?? {};
     const beginsToLead = leaderId === state.localId && leaderEpoch >= state.leaderEpoch && state.leader === undefined;
-    return beginsToLead && remote !== undefined && needsRestart(log, remote) ? remote : undefined;
+    if (!beginsToLead || remote === undefined) return undefined;
+    // A restore appends the markers itself, at their original offsets.
+    const ahead = this.#options.isRestoring?.() ? { ...remote, transactions: [] } : remote;
+    return needsRestart(log, ahead) ? ahead : undefined;
   }
 
   async #restartLog(log: PartitionLog): Promise<void> {

@@ -16,6 +16,7 @@ import { History } from '../../domain/backup/history.ts';
 import { type Witness } from '../../domain/backup/holds.ts';
 import { formatPoint, formatStamp, type PointName, parsePoint } from '../../domain/backup/names.ts';
 import { keyOf, type Position } from '../../domain/backup/position.ts';
+import type { RemoteSource } from '../../domain/tiering/borrowing.ts';
 import { envelopeLength, openEnvelope, sealEnvelope } from '../../wire/backup/envelope.ts';
 import { fromPlain, type Plain, toPlain } from '../../wire/backup/numbers.ts';
 import { positionFromProto } from '../../wire/backup/positions.ts';
@@ -55,11 +56,25 @@ export class Archive {
   readonly store: ObjectStore;
   readonly clusterId: string;
   readonly checksum: Checksum;
+  /** The broker's other store, if it has both `backup.url` and `backup.restore-url`. */
+  readonly #otherStore: ObjectStore | undefined;
 
-  constructor(store: ObjectStore, clusterId: string, checksum: Checksum) {
+  constructor(store: ObjectStore, clusterId: string, checksum: Checksum, otherStore?: ObjectStore) {
     this.store = store;
     this.clusterId = clusterId;
     this.checksum = checksum;
+    this.#otherStore = otherStore;
+  }
+
+  /** Returns another cluster's archive in the same store. */
+  of(clusterId: string): Archive {
+    return new Archive(this.store, clusterId, this.checksum, this.#otherStore);
+  }
+
+  /** Returns the archive that has the objects of a borrowed span, or undefined if the broker lacks its store. */
+  lender({ clusterId, store }: RemoteSource): Archive | undefined {
+    if (store === '') return this.of(clusterId);
+    return this.#otherStore && new Archive(this.#otherStore, clusterId, this.checksum, this.store);
   }
 
   /** Returns the same archive for a caller that may read a lot, and so must not use the budget of uploads. */

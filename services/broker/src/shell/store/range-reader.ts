@@ -9,10 +9,11 @@ import { type Span, spansOf } from '../../domain/backup/coverage.ts';
 import type { History } from '../../domain/backup/history.ts';
 import { beforeRound, type ChunkName, parseChunk, parseStamp } from '../../domain/backup/names.ts';
 import { keyOf, type Range, withoutRemote } from '../../domain/backup/position.ts';
+import { sourceAt } from '../../domain/tiering/borrowing.ts';
 import type { Archive, IndexEntry } from './archive.ts';
 import { type ByteRange, ObjectFailure, type StoredObject } from './object-store.ts';
 import { prefetch } from './prefetch.ts';
-import { remoteSpans } from './remote-objects.ts';
+import { absenceFrom, asRestored, type CountedObject, remoteSpans } from './remote-objects.ts';
 
 export interface Missing {
   readonly startOffset: number;
@@ -38,10 +39,9 @@ export interface ReaderOptions {
 }
 
 /** A chunk, or an object of a remote log. */
-interface Chunk {
-  readonly size: number;
-  readonly object: StoredObject;
-}
+type Chunk = ListedChunk | CountedObject;
+
+export type ListedChunk = ChunkName & { readonly object: StoredObject };
 
 interface Progress {
   readonly range: Range;
@@ -70,6 +70,29 @@ export function intactPrefix(
   return { length, endOffset };
 }
 
+/** Returns the chunks of the ranges' topics. */
+export async function listChunks(
+  ranges: readonly Range[],
+  { archive, history, signal }: ReaderOptions,
+): Promise<ListedChunk[]> {
+  const topicIds = new Set(ranges.map(({ topicId }) => topicId));
+  // A few topics are listed singly, because the others may have far more chunks.
+  const prefixes = topicIds.size <= 3 ? [...topicIds] : [''];
+  const lists = await Promise.all(prefixes.map((prefix) => archive.list('chunks', parseChunk, signal, { prefix })));
+  return lists.flat().filter((chunk) => topicIds.has(chunk.topicId) && history.includes(chunk));
+}
+
+/** Says why a listing has no object for an offset of a remote log. */
+export function remoteAbsence(archive: Archive, { remote, partition }: Range, offset: number): string {
+  const source = sourceAt(remote, offset);
+  return source ? absenceFrom(archive, source, partition) : 'the object of tiered storage that held them is missing';
+}
+
+/** Returns undefined if the object is listed with the size that its name says. */
+export function wrongSize({ object, size }: Chunk): string | undefined {
+  return object.size === size ? undefined : `${object.key} has ${object.size} bytes instead of ${size}`;
+}
+
 class RangeReader {
   readonly #options: ReaderOptions;
   /** Why a tail was skipped. It probably held whatever turns out to be missing. */
@@ -80,7 +103,7 @@ class RangeReader {
   }
 
   async *read(ranges: readonly Range[]): AsyncGenerator<RangeEvent> {
-    const chunks = Map.groupBy(await this.#listChunks(ranges), keyOf);
+    const chunks = Map.groupBy(await listChunks(ranges, this.#options), keyOf);
     const first: [Progress, Span<Chunk>][] = [];
     const all = ranges.map((range): Progress => {
       const spans = spansOf(withoutRemote(range), chunks.get(keyOf(range)) ?? []);
@@ -94,15 +117,6 @@ class RangeReader {
     const open = all.filter(({ rest }) => rest.length > 0);
     if (open.length > 0) yield* this.#readTails(open);
     for (const progress of open) yield* this.#advanceTo(progress, progress.range.endOffset);
-  }
-
-  async #listChunks(ranges: readonly Range[]): Promise<(Chunk & ChunkName)[]> {
-    const { archive, history, signal } = this.#options;
-    const topicIds = new Set(ranges.map(({ topicId }) => topicId));
-    // A few topics are listed singly, because the others may have far more chunks.
-    const prefixes = topicIds.size <= 3 ? [...topicIds] : [''];
-    const lists = await Promise.all(prefixes.map((prefix) => archive.list('chunks', parseChunk, signal, { prefix })));
-    return lists.flat().filter((chunk) => topicIds.has(chunk.topicId) && history.includes(chunk));
   }
 
   async *#remoteSpans(all: readonly Progress[]): AsyncGenerator<[Progress, Span<Chunk>]> {
@@ -126,15 +140,19 @@ class RangeReader {
     const fetched = prefetch(
       wanted(),
       ([, { chunk }]) => (checkOnly ? 0 : (chunk?.size ?? 0)),
-      async ([, { chunk }]) => (checkOnly || chunk === undefined ? undefined : this.#fetch(chunk.object.key)),
+      async ([, { chunk }]) => (checkOnly || chunk === undefined ? undefined : this.#fetch(chunk)),
     );
     for await (const [[progress, { chunk, endOffset }], bytes] of fetched) {
       if (chunk === undefined) yield* miss(progress, endOffset, this.#absence(progress));
       else if (bytes instanceof ObjectFailure) yield* miss(progress, endOffset, bytes.message);
-      else if (!checkOnly) yield* this.#readChunk(progress, chunk.object.key, bytes, endOffset);
-      else if (chunk.object.size === chunk.size) progress.next = Math.max(progress.next, endOffset);
-      else
-        yield* miss(progress, endOffset, `${chunk.object.key} has ${chunk.object.size} bytes instead of ${chunk.size}`);
+      else if (checkOnly) {
+        const reason = wrongSize(chunk);
+        if (reason === undefined) progress.next = Math.max(progress.next, endOffset);
+        else yield* miss(progress, endOffset, reason);
+      } else {
+        for (const event of this.#readChunk(progress, chunk.object.key, bytes, endOffset))
+          yield event.missing || !('span' in chunk) ? event : { ...event, frames: asRestored(chunk, event.frames) };
+      }
     }
   }
 
@@ -186,7 +204,7 @@ class RangeReader {
     const fetched = prefetch(
       this.#tailsFor(open),
       ({ length }) => (checkOnly ? 0 : length),
-      async ({ object, start, length }) => (checkOnly ? undefined : this.#fetch(object.key, { start, length })),
+      async ({ object, start, length }) => (checkOnly ? undefined : this.#fetch({ object }, { start, length })),
     );
     for await (const [{ object, start, entries }, bytes] of fetched) {
       for (const [progress, entry] of entries) {
@@ -233,8 +251,11 @@ class RangeReader {
     }
   }
 
-  #fetch(key: string, range?: ByteRange): Promise<Uint8Array | ObjectFailure | undefined> {
-    return this.#options.archive.fetch(key, this.#options.signal, range).catch((error) => this.#skipped(error));
+  #fetch(
+    { object, archive = this.#options.archive }: { readonly object: StoredObject; readonly archive?: Archive },
+    range?: ByteRange,
+  ): Promise<Uint8Array | ObjectFailure | undefined> {
+    return archive.fetch(object.key, this.#options.signal, range).catch((error) => this.#skipped(error));
   }
 
   #skipped(error: unknown): ObjectFailure {
@@ -265,7 +286,7 @@ class RangeReader {
   }
 
   #absence({ next, range }: Progress): string {
-    if (next < (range.remote?.endOffset ?? 0)) return 'the object of tiered storage that held them is missing';
+    if (next < (range.remote?.endOffset ?? 0)) return remoteAbsence(this.#options.archive, range, next);
     if (next < range.chunkEndOffset) return 'the chunk that held them is missing';
     return this.#unreadableTail ?? 'the tail that held them is missing';
   }

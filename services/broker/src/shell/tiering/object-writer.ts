@@ -24,7 +24,7 @@ export interface ObjectWriterOptions {
   readonly signal: AbortSignal;
 }
 
-interface Contents {
+export interface Contents {
   readonly from: number;
   readonly parts: readonly Part[];
   readonly aborted: readonly EndedTransaction[];
@@ -32,6 +32,7 @@ interface Contents {
 
 /** A read that starts within a part downloads it from its start, so smaller parts make seeks and backward queries cheaper. */
 const partBytes = 128 * 1024;
+export type Preceding = Pick<RemoteLog, 'endBytes' | 'peakTimeMs' | 'transactions'>;
 
 export class ObjectWriter {
   readonly #replica: Replica;
@@ -80,7 +81,13 @@ export class ObjectWriter {
     return extension;
   }
 
-  async #write(archive: Archive, remote: RemoteLog, { from, parts, aborted }: Contents): Promise<Extension> {
+  /** Writes frames that were read from a borrowed object. `earlier` describes the remote log before them. */
+  async rewrite(archive: Archive, earlier: Preceding, contents: Contents): Promise<void> {
+    await this.#deleteUnverified(archive);
+    await this.#write(archive, earlier, contents);
+  }
+
+  async #write(archive: Archive, remote: Preceding, { from, parts, aborted }: Contents): Promise<Extension> {
     const { image, storeName, signal } = this.#options;
     const summary = summarize(parts, aborted, remote.transactions);
     const index = encodeIndex(archive, parts, summary.maxTimesMs, aborted);

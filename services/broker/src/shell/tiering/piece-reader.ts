@@ -5,6 +5,7 @@
  * read ahead. If it takes only a little at a time, as from each of many partitions, the window is limited to its share of the
  * cache, so that what it has not read yet is still there when it returns.
  */
+import { asRestored } from '../store/remote-objects.ts';
 import type { EndedTransaction, ReadAnswer, ReadRequest, TimeAnswer, TimeQuery } from '@fleetmq/log';
 import { UnreadableFrameError } from '@fleetmq/record';
 import { type Checksum, type Clock, concatBytes, type Offset } from '@fleetmq/shared';
@@ -155,7 +156,7 @@ export class PieceReader {
       if (startOffset > from) upTo = Math.min(upTo, startOffset);
     const range = map.plan(from, upTo, Math.min(window, pieceBytesMax));
     const { startOffset, endOffset, length: bytes } = range;
-    const plan = { key: `${object} ${from}`, partition, object, startOffset, endOffset, bytes, window, isSequential };
+    const plan = { key: `${partition} ${object} ${from}`, partition, object, startOffset, endOffset, bytes, window, isSequential };
     return this.#cache.load(plan, want, (signal) =>
       withSecondAttempt(() => download(source, span, map, { ...range, from }, signal)),
     );
@@ -183,7 +184,7 @@ async function download(
   }
   const frames = bytes.subarray(0, intactLength);
   map.learn(position, frames);
-  return { frames, endOffset, aborted: map.abortedIn(range.startOffset, endOffset) };
+  return { frames: asRestored(span.chunk, frames), endOffset, aborted: map.abortedIn(range.startOffset, endOffset) };
 }
 
 /** One bad response must not stop a consumer, or make it skip intact records. */

@@ -2,8 +2,9 @@
  * Finds the objects that are missing from the remote logs that this broker leads, while a lifecycle rule can still be stopped
  * or undone. It only lists, one partition at a time: when the broker begins to lead it, and then every few hours.
  */
+import { borrowedSpans } from '../../domain/tiering/borrowing.ts';
 import { hasRemoteRecords } from '@fleetmq/metadata';
-import type { Clock, Logger } from '@fleetmq/shared';
+import { type Clock, DomainError, type Logger } from '@fleetmq/shared';
 import { SupervisedTask } from '@fleetmq/shared/internal';
 import type { LeaderState } from '../../domain/leader.ts';
 import { remoteDirectory } from '../../domain/tiering/names.ts';
@@ -79,7 +80,8 @@ export class RemoteAudit {
   #isDue({ state: { leader }, remote }: Replica): boolean {
     const { backup, clock } = this.#options;
     if (!backup.isOn || !leader?.servable || !hasRemoteRecords(remote)) return false;
-    return clock.monotonicMs() >= (this.#audits.get(leader)?.dueAtMs ?? 0);
+    // A restore's copy reports the borrowed objects that are missing.
+    return clock.monotonicMs() >= (this.#audits.get(leader)?.dueAtMs ?? 0) && borrowedSpans(remote).length === 0;
   }
 
   async #audit(replica: Replica): Promise<void> {
@@ -90,9 +92,10 @@ export class RemoteAudit {
     const lastFullMs = this.#audits.get(leader)?.fullAtMs ?? Number.NEGATIVE_INFINITY;
     const isFull = nowMs - lastFullMs >= periodMs;
     const from = isFull ? replica.startOffset : (known[0]?.startOffset ?? Number.POSITIVE_INFINITY);
+    const archive = backup.archive().forReads();
     const holes: Hole[] = [];
     let objects = 0;
-    for await (const { chunk, startOffset, endOffset } of remoteSpans(backup.archive(), replica, from, signal)) {
+    for await (const { chunk, startOffset, endOffset } of remoteSpans(archive, replica, from, signal)) {
       if (!isFull && startOffset >= (known.at(-1)?.endOffset ?? 0)) break;
       this.task.progressed();
       objects++;
@@ -100,6 +103,8 @@ export class RemoteAudit {
       const isMerged = holes.length === holesMax || holes.at(-1)?.endOffset === startOffset;
       holes.push({ startOffset: isMerged ? (holes.pop() as Hole).startOffset : startOffset, endOffset });
     }
+    if (holes.length > 0 && (await archive.store.get(archive.termKey, signal)) === undefined)
+      throw new DomainError('NOT_AVAILABLE', 'the store does not have this cluster, so its disk may be unmounted');
     const fullAtMs = isFull ? nowMs : lastFullMs;
     const recheckAtMs = nowMs + recheckMs * (isFull ? 1 : Math.ceil((objects + 1) / objectsPerListing));
     const dueAtMs = holes.length > 0 ? Math.min(recheckAtMs, fullAtMs + periodMs) : fullAtMs + periodMs;

@@ -10,16 +10,21 @@ import { type Codecs, UnreadableFrameError } from '@fleetmq/record';
 import { DomainError, isDomainError, type Logger, type Offset, pause } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
 import { keyOf } from '../../domain/backup/position.ts';
+import { shiftProducerId } from '../../domain/backup/restamp.ts';
+import { sourceAt } from '../../domain/tiering/borrowing.ts';
 import { remoteDirectory } from '../../domain/tiering/names.ts';
 import { ObjectMap } from '../../domain/tiering/object-map.ts';
 import { widened } from '../../domain/tiering/remote-log.ts';
 import type { Replica } from '../partitions/replica.ts';
 import type { Archive, IndexEntry } from '../store/archive.ts';
 import {
+  absenceFrom,
+  type CountedObject,
   decodeIndex,
   firstPageSize,
+  isIndexOf,
+  isLenderMounted,
   type RemoteIndex,
-  type RemoteObject,
   remoteSpans,
 } from '../store/remote-objects.ts';
 import { PieceReader, type PieceSource, type RemoteRead, withSecondAttempt } from './piece-reader.ts';
@@ -140,7 +145,8 @@ export class RemoteReader {
     const known = this.#spans
       .get(key)
       ?.find(({ startOffset, endOffset }) => startOffset <= offset && offset < endOffset);
-    if (known !== undefined) return known;
+    // The source of a borrowed object may be deleted as soon as it has been copied.
+    if (known !== undefined && (!known.chunk.span.source || sourceAt(replica.remote, offset))) return known;
     return this.#lookups.request(`${key} ${offset}`, demand, async (signal) => {
       const found = await withSecondAttempt(() => this.#list(replica, offset, signal));
       this.#spans.set(key, [...found, ...(this.#spans.get(key) ?? [])].slice(0, spansPerPartitionMax));
@@ -150,11 +156,18 @@ export class RemoteReader {
   /** Returns the spans of one listing, starting with that of the offset. */
   async #list(replica: Replica, offset: number, signal: AbortSignal): Promise<Located[]> {
     const { storeName } = this.#options;
-    const { store } = replica.remote ?? noRemoteLog;
+    const { remote = noRemoteLog } = replica;
+    const { store } = remote;
     const archive = this.#options.archive();
     const found: Located[] = [];
     for await (const { chunk, ...offsets } of remoteSpans(archive, replica, offset, signal)) {
       if (chunk === undefined && found.length === 0 && offset >= replica.startOffset) {
+        const source = sourceAt(remote, offset);
+        if (source !== undefined) {
+          const reason = absenceFrom(archive, source, replica.partition);
+          const isLost = (await isLenderMounted(archive, source, signal)) && sourceAt(replica.remote, offset);
+          throw isLost ? lost(replica, offsets, reason) : new DomainError('NOT_AVAILABLE', reason);
+        }
         if (store === storeName && (await archive.store.get(archive.termKey, signal)) !== undefined)
           throw lost(
             replica,
@@ -184,24 +197,24 @@ export class RemoteReader {
         const index = decodeIndex(this.#options.archive(), object.key, bytes);
         if (!isIndexOf(replica, span.chunk, index))
           throw new DomainError('BACKUP_CORRUPT', `${object.key} has other records`);
-        this.#indexes.set(object.key, new ObjectMap(index));
+        this.#indexes.set(objectKey(span), new ObjectMap(withShiftedAborts(index, span.chunk)));
       } catch (error) {
         throw isDomainError(error) ? lost(replica, span, error.message) : error;
       }
     };
     return (
-      this.#indexes.get(object.key) ??
-      this.#lookups.request(object.key, demand, (signal) => withSecondAttempt(() => load(signal)))
+      this.#indexes.get(objectKey(span)) ??
+      this.#lookups.request(objectKey(span), demand, (signal) => withSecondAttempt(() => load(signal)))
     );
   }
 
   async #fetch(
     replica: Replica,
-    { object: { key, size: listedSize } }: RemoteObject,
+    { archive, object: { key, size: listedSize } }: CountedObject,
     { position: start, length }: Pick<IndexEntry, 'position' | 'length'>,
     signal: AbortSignal,
   ): Promise<Uint8Array> {
-    const bytes = await this.#options.archive().fetch(key, signal, { start, length });
+    const bytes = await archive.fetch(key, signal, { start, length });
     if (bytes?.length !== Math.min(length, Math.max(0, listedSize - start))) {
       // The next listing shows whether the offsets are in another object, or really missing or truncated.
       this.#spans.delete(keyOf(replica));
@@ -233,12 +246,16 @@ function lost({ name }: Replica, { startOffset, endOffset }: Offsets, reason: st
   return new UnreadableFrameError('BACKUP_CORRUPT', text, endOffset);
 }
 
-function isIndexOf(
-  replica: Replica,
-  { series, startOffset, endOffset }: RemoteObject,
-  { parts }: RemoteIndex,
-): boolean {
-  const [first, last] = [parts[0], parts.at(-1)];
-  if (first === undefined || keyOf(first) !== keyOf(replica)) return false;
-  return first.series === series && first.startOffset === startOffset && last?.endOffset === endOffset;
+function withShiftedAborts(index: RemoteIndex, { span: { producerIdShift } }: CountedObject): RemoteIndex {
+  if (producerIdShift === undefined) return index;
+  const aborted = index.aborted.map((each) => ({
+    ...each,
+    producerId: shiftProducerId(each.producerId, producerIdShift),
+  }));
+  return { ...index, aborted };
+}
+
+/** A topic and its restored copies can share an object, but each has its own producer IDs. */
+function objectKey({ chunk: { object, span } }: Located): string {
+  return span.source === undefined ? object.key : `${object.key} ${span.producerIdShift}`;
 }

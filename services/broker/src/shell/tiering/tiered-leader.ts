@@ -85,6 +85,11 @@ export class TieredLeader {
     await this.#evict();
   }
 
+  /** Commits a change that a restore has decided on. It may overlap with `step`. */
+  alter(change: (remote: RemoteLog) => RemoteLog | undefined): Promise<void> {
+    return this.#commit(change);
+  }
+
   /** Extends a remote log that ends before the local one starts, and returns false if there is no need. */
   async #join(): Promise<boolean> {
     const { backup, workers, storeName: store, logger, signal } = this.#options;

@@ -3,7 +3,7 @@
  * wrong. Each partition has its own task, so one that fails or has a large backlog does not hold up the others.
  */
 
-import { hasLevel, hasRemoteRecords, tieringLevel } from '@fleetmq/metadata';
+import { hasLevel, hasRemoteRecords, type RemoteLog, tieringLevel } from '@fleetmq/metadata';
 import { type Clock, DomainError, type Offset, Semaphore } from '@fleetmq/shared';
 import { SupervisedTask } from '@fleetmq/shared/internal';
 import type { LeaderState } from '../../domain/leader.ts';
@@ -11,6 +11,7 @@ import { LogAges } from '../maintenance/log-ages.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
 import { RemoteAudit } from './remote-audit.ts';
+import { HistoryCopies } from './history-copies.ts';
 import type { RemoteReader } from './remote-reader.ts';
 import { TieredLeader, type TieredLeaderOptions } from './tiered-leader.ts';
 
@@ -38,6 +39,7 @@ interface Task {
 const workers = 3;
 
 export class Tiering implements AsyncDisposable {
+  readonly copies: HistoryCopies;
   readonly #options: TieringOptions & TieredLeaderOptions;
   readonly #audit: RemoteAudit;
   readonly #tasks = new WeakMap<LeaderState, Task>();
@@ -54,6 +56,10 @@ export class Tiering implements AsyncDisposable {
       signal: this.#stopping.signal,
     };
     this.#audit = new RemoteAudit(this.#options);
+    this.copies = new HistoryCopies({
+      ...this.#options,
+      alter: (replica, leader, change) => this.#taskOf(replica, leader).leader.alter(change),
+    });
   }
 
   /** Retention and compaction must leave the replica's records from this offset on. */
@@ -64,8 +70,10 @@ export class Tiering implements AsyncDisposable {
   /** Call this periodically, and when the backup has advanced. */
   tick(): void {
     this.#audit.task.tick();
+    this.copies.prune();
     for (const replica of this.#options.partitions.all()) {
       if (!this.#isTiered(replica)) continue;
+      this.copies.of(replica)?.task.tick();
       this.#timeFailure(replica, this.#problemOf(replica));
       const { leader } = replica.state;
       if (leader?.servable) this.#taskOf(replica, leader).steps.tick();
@@ -88,6 +96,13 @@ export class Tiering implements AsyncDisposable {
     replica.onLogStartMoved();
   }
 
+  /** Gives a partition that is being restored its first remote log, unless it has one already. */
+  async borrow(replica: Replica, borrowed: RemoteLog): Promise<void> {
+    const { leader } = replica.state;
+    if (leader === undefined) throw new DomainError('NOT_AVAILABLE', `${replica.name} is changing its leader`);
+    await this.#taskOf(replica, leader).leader.alter(({ endOffset }) => (endOffset === 0 ? borrowed : undefined));
+  }
+
   /** Returns undefined unless the topic asks for tiered storage. Only a leader knows of all problems. */
   statusOf(replica: Replica): TieringStatus | undefined {
     const { remote, config } = replica;
@@ -97,14 +112,14 @@ export class Tiering implements AsyncDisposable {
     return {
       remoteBytes,
       problem,
-      loss: this.#options.reader.lossOf?.(replica) ?? this.#audit.lossOf(replica),
+      loss: this.#options.reader.lossOf?.(replica) ?? this.copies.of(replica)?.loss ?? this.#audit.lossOf(replica),
       failingMs: this.#timeFailure(replica, problem),
     };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stopping.abort(new DomainError('SHUTTING_DOWN', 'the broker is stopping'));
-    await Promise.allSettled([...this.#running, this.#audit.task.stop()]);
+    await Promise.allSettled([...this.#running, this.#audit.task.stop(), this.copies.stop()]);
   }
 
   async #run(replica: Replica, state: LeaderState, { leader, steps }: Task): Promise<void> {
@@ -144,7 +159,10 @@ export class Tiering implements AsyncDisposable {
     let cause = state.leader && this.#tasks.get(state.leader)?.steps.problem;
     if (backup.isBehind) cause ??= 'the backup is behind (see "fleetmq backup status")';
     return (
-      reader.problemOf(replica) ?? (cause && `old records stay on the disks: ${cause}`) ?? this.#audit.lossOf(replica)
+      reader.problemOf(replica) ??
+      (cause && `old records stay on the disks: ${cause}`) ??
+      this.copies.of(replica)?.problem ??
+      this.#audit.lossOf(replica)
     );
   }
 

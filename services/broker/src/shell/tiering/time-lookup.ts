@@ -4,9 +4,9 @@ import { UnreadableFrameError } from '@fleetmq/record';
 import type { Offset } from '@fleetmq/shared';
 import type { Span } from '../../domain/backup/coverage.ts';
 import type { MappedPart, ObjectMap } from '../../domain/tiering/object-map.ts';
-import type { RemoteObject } from '../store/remote-objects.ts';
+import type { CountedObject } from '../store/remote-objects.ts';
 
-export type Located = Span<RemoteObject> & { readonly chunk: RemoteObject };
+export type Located = Span<CountedObject> & { readonly chunk: CountedObject };
 
 /** Each method rejects with `UnreadableFrameError` if an object is missing or corrupt. */
 export interface LookupSource {

@@ -1,0 +1,81 @@
+/**
+ * Leaves out of a restore the oldest objects, if the retention that it was asked for would delete them anyway. It judges by
+ * names alone, and keeps an object unless all its records have expired.
+ */
+import type { RemoteLog } from '@fleetmq/metadata';
+import { mapConcurrently } from '@fleetmq/shared/internal';
+import { spansOf } from '../../domain/backup/coverage.ts';
+import { keyOf, type Range, withoutRemote } from '../../domain/backup/position.ts';
+import { trim } from '../../domain/tiering/remote-log.ts';
+import { type ListedChunk, listChunks, type ReaderOptions } from '../store/range-reader.ts';
+import { type CountedObject, remoteSpans } from '../store/remote-objects.ts';
+
+export interface Retention {
+  /** The bytes to keep of each partition. */
+  readonly bytes: number;
+  /** Records from before this time have expired. */
+  readonly oldestMs: number;
+}
+
+const searchesMax = 16;
+
+/** Returns the ranges in the same order. Those without a retention stay as they are. */
+export async function retainedRanges(
+  ranges: readonly Range[],
+  retentionOf: (range: Range) => Retention | undefined,
+  reader: ReaderOptions,
+): Promise<Range[]> {
+  const chunks = Map.groupBy(await listChunks(ranges.filter(retentionOf), reader), keyOf);
+  const retain = async (range: Range): Promise<Range> => {
+    const retention = retentionOf(range);
+    return retention ? retained(range, chunks.get(keyOf(range)) ?? [], retention, reader) : range;
+  };
+  return mapConcurrently(ranges, searchesMax, retain);
+}
+
+async function retained(
+  range: Range,
+  chunks: readonly ListedChunk[],
+  { bytes, oldestMs }: Retention,
+  reader: ReaderOptions,
+): Promise<Range> {
+  // A chunk's records were appended before the next round began.
+  const expiredRound = reader.history.points.findLast(({ timeMs }) => timeMs < oldestMs)?.round ?? 0;
+  let laterBytes = 0;
+  for (const { chunk, startOffset, endOffset } of spansOf(withoutRemote(range), chunks).toReversed()) {
+    if (chunk === undefined) continue;
+    if (laterBytes >= bytes || chunk.round < expiredRound) return startingAt(range, endOffset);
+    if (chunk.startOffset === startOffset && chunk.endOffset === endOffset) laterBytes += chunk.size;
+  }
+  const { remote } = range;
+  if (remote === undefined || remote.endOffset > range.endOffset) return range;
+  const isExpired = ({ endBytes, peakTimeMs, lastAppendMs }: CountedObject): boolean =>
+    laterBytes + remote.endBytes - endBytes >= bytes || Math.min(peakTimeMs, lastAppendMs) < oldestMs;
+  const last = await lastExpired({ ...range, remote }, isExpired, reader);
+  return last === undefined ? range : startingAt(range, Math.min(last.endOffset, last.span.endOffset), last.endBytes);
+}
+
+/** A binary search, which takes one listing per step. */
+async function lastExpired(
+  range: Range & { readonly remote: RemoteLog },
+  isExpired: (object: CountedObject) => boolean,
+  { archive, signal }: ReaderOptions,
+): Promise<CountedObject | undefined> {
+  let last: CountedObject | undefined;
+  let [low, high] = [range.startOffset, range.remote.endOffset];
+  for (let probe = low; low < high; probe = Math.floor((low + high) / 2)) {
+    let found: CountedObject | undefined;
+    for await (const { chunk } of remoteSpans(archive, range, probe, signal)) {
+      found = chunk;
+      if (found !== undefined) break;
+    }
+    if (found !== undefined && isExpired(found)) [last, low] = [found, found.endOffset];
+    else high = Math.min(probe, found?.startOffset ?? probe);
+  }
+  return last;
+}
+
+function startingAt(range: Range, startOffset: number, startBytes?: number): Range {
+  const remote = range.remote && trim(range.remote, startOffset, startBytes);
+  return { ...range, startOffset, ...(remote && { remote }) };
+}
