@@ -209,7 +209,7 @@ test('a server refuses writes that it cannot back up, and its successor says tha
   await waitFor('the error', () => next.stderr().includes('did not finish its last upload'));
 });
 
-test("a tiered topic comes back, and outlives the previous server's objects", async (t) => {
+test('a tiered topic comes back, even if a server dies during its copy, and outlives the first objects', async (t) => {
   const { store, start } = hosts(t, '--backup.retention-ms=2s');
   const values = numbered(0, 100, 60_000);
   const first = await start('first', startEmpty);
@@ -217,8 +217,21 @@ test("a tiered topic comes back, and outlives the previous server's objects", as
   await write(first.client, 'orders', values);
   await untilOffloaded(first.client, 'orders');
   await first.stop('SIGTERM');
-  const oldCluster = join(remoteObjects(store)[0], '../../..');
+  // A corrupt object stalls the copy, but keeps no port closed.
+  const [oldest] = remoteObjects(store);
+  const intact = readFileSync(oldest);
+  writeFileSync(oldest, intact.with(-100, intact.at(-100) ^ 1));
   const second = await start('second');
-  await waitFor('the old backup to be deleted', () => !existsSync(oldCluster), patience);
-  assert.deepEqual(await valuesOf(second.client, 'orders'), values);
+  await write(second.client, 'orders', ['second']);
+  await second.client.admin.backup.sync();
+  const { clusterId } = (await second.client.admin.backup.list()).find(({ isOwn }) => isOwn);
+  await second.stop('SIGKILL');
+
+  const { client } = await start('third');
+  await waitFor('the second backup to be deleted', () => !existsSync(join(store, clusterId)), patience);
+  assert.equal((await client.admin.backup.status()).blockedRestoreIds.length, 1);
+  assert.ok(existsSync(oldest));
+  writeFileSync(oldest, intact);
+  await waitFor('the first backup to be deleted', () => !existsSync(join(oldest, '../../..')), patience);
+  assert.deepEqual(await valuesOf(client, 'orders'), [...values, 'second']);
 });

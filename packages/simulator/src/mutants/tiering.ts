@@ -7,14 +7,17 @@ import {
   RemoteReader,
   RemoteRetention,
   Replica,
+  Restores,
   TieredLeader,
   Tiering,
 } from '@fleetmq/broker/sim';
+import { RestoreState } from '@fleetmq/gen/client/backup';
 import { Log } from '@fleetmq/log/sim';
 import { MetadataImage, type RemoteLog } from '@fleetmq/metadata';
 import { concatBytes, type Offset } from '@fleetmq/shared';
 import type { FleetTwists } from '../fleet/brokers.ts';
 import type { BackupSeed } from '../fleet/seed.ts';
+import { doneMeansCopied } from '../fleet/tiering/borrowing.ts';
 import type { TieringSeedPart, TieringTrial } from '../fleet/tiering/seed.ts';
 import { backup, ignoreArchive } from './backup.ts';
 import type { FleetMutant } from './fleet-mutant.ts';
@@ -47,9 +50,30 @@ const beforeLeading = (change: (remote: RemoteLog) => RemoteLog | undefined) => 
     remote && !replica.state.leader ? change(remote) : remote,
   );
 
-function startingLocally<Holder extends { readonly remote?: RemoteLog }>(holder: Holder): Holder {
-  const { remote } = holder;
-  return remote ? { ...holder, remote: { ...remote, startOffset: remote.endOffset } } : holder;
+/** Changes the remote logs that expiry sees, in the restore points and in the metadata. */
+function inExpiry(change: (remote: RemoteLog) => RemoteLog): () => () => void {
+  const changed = <Holder extends { readonly remote?: RemoteLog }>(holder: Holder): Holder =>
+    holder.remote ? { ...holder, remote: change(holder.remote) } : holder;
+  return () =>
+    together(
+      method(Archive.prototype, 'readPoint').withAwaited((point) => ({
+        ...point,
+        positions: new Map(Array.from(point.positions, ([key, each]) => [key, changed(each)])),
+      })),
+      patch(
+        ExpirySchedule.prototype,
+        'tick',
+        (real) =>
+          function tick(this: ExpirySchedule) {
+            const undo = method(MetadataImage.prototype, 'snapshot').withAnswer((image) => ({
+              ...image,
+              partitions: image.partitions.map(changed),
+            }));
+            Reflect.apply(real, this, []);
+            undo();
+          },
+      ),
+    );
 }
 
 /** Gives a patch the leader of the only tiered partition, which an object writer keeps private. */
@@ -114,25 +138,23 @@ export const tieringMutants: readonly FleetMutant[] = [
     about: 'expiry deletes objects up to the start of the local log, as it does with chunks',
     caughtBy: staysInStore,
     fixed: short,
+    apply: inExpiry((remote) => ({ ...remote, startOffset: remote.endOffset })),
+  },
+  {
+    name: 'expires-borrowed-objects',
+    about: "expiry deletes a deleted topic's objects while its restored copy still reads them",
+    caughtBy: 'borrowed objects never expire',
+    fixed: inTrial('repair'),
+    apply: inExpiry((remote) => ({ ...remote, spans: remote.spans.map(({ source: _source, ...span }) => span) })),
+  },
+  {
+    name: 'done-once-open',
+    about: 'a restore is reported as done while its topics still borrow objects',
+    caughtBy: doneMeansCopied,
+    fixed: inTrial('repair'),
     apply: () =>
-      together(
-        method(Archive.prototype, 'readPoint').withAwaited((point) => ({
-          ...point,
-          positions: new Map(Array.from(point.positions, ([key, each]) => [key, startingLocally(each)])),
-        })),
-        patch(
-          ExpirySchedule.prototype,
-          'tick',
-          (real) =>
-            function tick(this: ExpirySchedule) {
-              const undo = method(MetadataImage.prototype, 'snapshot').withAnswer((image) => ({
-                ...image,
-                partitions: image.partitions.map(startingLocally),
-              }));
-              Reflect.apply(real, this, []);
-              undo();
-            },
-        ),
+      method(Restores.prototype, 'describe').withAwaited((progress) =>
+        progress.topicsOpen ? Object.assign(progress, { state: RestoreState.DONE }) : progress,
       ),
   },
   {

@@ -14,7 +14,7 @@ import { wallStartMs } from '../../process.ts';
 import type { BrokerSeat } from '../broker-seat.ts';
 import { segmentsOf } from '../checks/committed.ts';
 import { storedSegment } from '../checks/stored-segment.ts';
-import type { FleetWorld, PartitionId } from '../world.ts';
+import { type FleetWorld, type PartitionId, partitionName } from '../world.ts';
 
 export interface LedgerRecord {
   readonly offset: number;
@@ -59,6 +59,8 @@ export class Ledger {
   readonly #reference: Reference;
   /** Each broker's turn count at the last check. */
   readonly #turns: number[] = [];
+  /** The frames that restored partitions borrow, by partition name. */
+  readonly #borrowed = new Map<string, readonly Frame[]>();
   #version = 0;
 
   constructor(world: FleetWorld, seats: readonly BrokerSeat[], reference: Reference) {
@@ -81,6 +83,11 @@ export class Ledger {
   /** Returns the remote log that the controllers have committed. */
   remoteOf({ topicId, partition }: LedgerLog): RemoteLog | undefined {
     return this.#reference.image.partitions(topicId as TopicId)[partition]?.remote;
+  }
+
+  /** Has a partition that is about to be restored start with these frames, which never reach its disks. */
+  borrow(partition: PartitionId, frames: readonly Frame[]): void {
+    this.#borrowed.set(partitionName(partition), frames);
   }
 
   /** Call it after every event. `visit` receives the replicas that may have changed. */
@@ -121,12 +128,15 @@ export class Ledger {
       const cursor = new FrameCursor(storedSegment(memory, path));
       while (cursor.next() === 'frame' && cursor.trailer.endOffset <= replica.state.highWatermark) {
         if (cursor.trailer.baseOffset !== log.endOffset || !cursor.hasValidChecksum(nodeChecksum)) continue;
-        const frame = frameAt(cursor);
-        log.frames.push({ ...frame, committedAtMs: this.nowMs });
-        log.endOffset = frame.endOffset;
-        for (const { offset, content } of frame.records) log.contents.set(offset, content);
+        this.#add(log, frameAt(cursor));
       }
     }
+  }
+
+  #add(log: LedgerLog, frame: Frame): void {
+    log.frames.push({ ...frame, committedAtMs: this.nowMs });
+    log.endOffset = frame.endOffset;
+    for (const { offset, content } of frame.records) log.contents.set(offset, content);
   }
 
   #logOf({ topicId, topic, partition }: Replica): LedgerLog {
@@ -135,6 +145,7 @@ export class Ledger {
     if (log === undefined) {
       log = { topicId, topic, partition, frames: [], contents: new Map(), endOffset: 0, starts: [] };
       this.logs.set(key, log);
+      for (const frame of this.#borrowed.get(partitionName(log)) ?? []) this.#add(log, frame);
     }
     return log;
   }

@@ -2,7 +2,7 @@
  * Restores a backup into a new, empty cluster through the admin API, while faults hit that cluster and the store. The
  * fleet's invariants apply to it too.
  */
-import { openEnvelope } from '@fleetmq/broker/sim';
+import { borrowedSpans, openEnvelope } from '@fleetmq/broker/sim';
 import type { Client } from '@fleetmq/client';
 import { type RestorePlan, RestorePlanSchema } from '@fleetmq/gen/broker/archive';
 import { silentLogger } from '@fleetmq/shared';
@@ -22,6 +22,7 @@ import { SimGateway } from '../gateway.ts';
 import { insist } from '../operations.ts';
 import { FleetOperator } from '../operator.ts';
 import type { BackupSeed, FleetFaultKind, FleetSeed } from '../seed.ts';
+import { doneMeansCopied, expectBorrowed } from '../tiering/borrowing.ts';
 import { OldReader } from '../tiering/reader.ts';
 import { RemoteWatch, type TieringParts } from '../tiering/watch.ts';
 import { clientNumberOf, type FleetWorld, partitionName } from '../world.ts';
@@ -168,6 +169,9 @@ class SecondCluster {
     const { world } = this;
     const { backup } = openClient(world, clientNumberOf('backup operator'), true).admin;
     const plan = await this.#plan(backup);
+    await expectBorrowed(this.#ledger, plan, this.#order.objects);
+    const reader = this.#tiering && new OldReader(world, this.#tiering);
+    let readInPlace: Promise<void> | undefined;
     const faults = new FleetFaults(world, this.#parts);
     faults.start();
     this.#store.start();
@@ -180,16 +184,27 @@ class SecondCluster {
       const { state, problems } = await backup.restore(plan.summary?.restoreId ?? '', {
         partial: plan.summary?.problems.length !== 0,
         timeoutMs: 10_000,
-        onProgress: ({ retrying }) => {
+        onProgress: ({ state, isOpen, retrying }) => {
           this.#state = `running (${retrying})`;
+          if (state !== 'running' || !isOpen || readInPlace !== undefined) return;
+          world.counts.add('tiering: topics opened before their copy');
+          readInPlace = reader?.readAll();
         },
       });
       if (state === 'done' && problems.length === 0) return;
       world.fail('safety', 'a restore of an intact backup succeeds', `${state}: ${JSON.stringify(problems)}`);
     });
+    for (const log of this.#ledger.logs.values()) {
+      const [span] = borrowedSpans(this.#ledger.remoteOf(log));
+      if (span !== undefined)
+        world.fail('safety', doneMeansCopied, `${partitionName(log)} borrows ${span.startOffset}`);
+    }
     await this.#checkOrigin(backup);
     this.#state = 'done, but not readable';
-    if (this.#tiering !== undefined) await new OldReader(world, this.#tiering).readAll();
+    await readInPlace;
+    const { objects } = this.#store;
+    for (const key of objects.keys()) if (key.startsWith(`${this.#order.clusterId}/remote/`)) objects.delete(key);
+    await reader?.readAll();
     const logs = Array.from(this.#ledger.logs.values(), (log) => {
       return [partitionName(log), { startOffset: startAt(log, this.#ledger.nowMs), frames: log.frames }] as const;
     });

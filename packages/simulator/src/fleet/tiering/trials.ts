@@ -8,8 +8,10 @@ import type { Random } from '@fleetmq/shared';
 import { Site } from '../backup/site.ts';
 import { playTrial } from '../backup/trial.ts';
 import type { BrokerSeat } from '../broker-seat.ts';
+import { insist } from '../operations.ts';
 import type { BackupSeed } from '../seed.ts';
 import { type FleetWorld, topicName } from '../world.ts';
+import { doneMeansCopied } from './borrowing.ts';
 import { writePoints } from './points.ts';
 import { type TieringTrial, tieredConfig } from './seed.ts';
 
@@ -55,7 +57,7 @@ class Play {
   }
 
   async run(trial: TieringTrial): Promise<void> {
-    const { admin, store } = await this.#site.start();
+    const { admin } = await this.#site.start();
     const sizes = { 'min.insync.replicas': '1', 'segment.bytes': '4096', 'max.message.bytes': '4096' };
     const config = { ...sizes, ...tieredConfig({ bytes: 4_096 }) };
     await admin.createTopic(topicName, { partitions: 1, replicationFactor: 2, config });
@@ -63,17 +65,41 @@ class Play {
     await (trial === 'repair' ? this.#repair() : this.#electUnclean(trial));
     await this.#world.scheduler.time.pass(2 * retentionMs);
     await this.#expectRecords(topicName);
+    await this.#restore();
+  }
 
-    this.step = 'the topic is restored';
-    await this.#site.sync();
-    await admin.backup.restore((await admin.backup.plan({ topic: topicName, as: 'copy' })).restoreId);
+  /** The store drops the copies until the deleted original would have expired, and the coordinator has restarted. */
+  async #restore(): Promise<void> {
+    const { admin, store } = this.#site;
     const directory = `/remote/${this.#partition.topicId}`;
+    const countOriginals = (): number => [...store.objects.keys()].filter((key) => key.includes(directory)).length;
+    this.step = 'the restored topic opens';
+    await this.#site.sync();
+    store.alterRemote = () => undefined;
+    const { restoreId } = await admin.backup.plan({ topic: topicName, as: 'copy' });
+    const opened = Promise.withResolvers<void>();
+    let isDone = false;
+    const restoring = insist(this.#world, async () => {
+      const { state } = await admin.backup.restore(restoreId, {
+        onProgress: ({ isOpen }) => isOpen && opened.resolve(),
+      });
+      isDone = state === 'done';
+    });
+    await opened.promise;
+    const originals = countOriginals();
     await admin.deleteTopic(topicName);
     void writePoints(this.#world, admin);
-    await this.#until(
-      "a deleted topic's objects expire",
-      () => ![...store.objects.keys()].some((key) => key.includes(directory)),
-    );
+    await this.#world.scheduler.time.pass(4 * retentionMs);
+    if (isDone) this.#world.fail('safety', doneMeansCopied, 'the store has dropped every copy');
+    if (countOriginals() < originals)
+      this.#world.fail('safety', 'borrowed objects never expire', `${countOriginals()} of ${originals} are left`);
+    await this.#expectRecords('copy');
+
+    this.step = 'the borrowed objects are copied';
+    await this.#site.restartCoordinator();
+    store.alterRemote = undefined;
+    await restoring;
+    await this.#until("a deleted topic's objects expire", () => isDone && countOriginals() === 0);
     await this.#expectRecords('copy');
   }
 

@@ -2,7 +2,7 @@
  * Checks the remote logs in the controllers' metadata against the ledger and the store, and tells `Deletions` how far
  * they allow the local logs to be deleted.
  */
-import { parseRemote, type RemoteName } from '@fleetmq/broker/sim';
+import { borrowedSpans, parseRemote, type RemoteName } from '@fleetmq/broker/sim';
 import type { RemoteLog } from '@fleetmq/metadata';
 import type { Reference } from '../../controllers/reference.ts';
 import { type Ledger, type LedgerLog, stableEndOf } from '../backup/ledger.ts';
@@ -65,8 +65,10 @@ export class RemoteWatch {
     this.#fail('only retention and DeleteRecords move the start of a tiered log', log, text);
   }
 
-  #checkEnd(log: LedgerLog, { startOffset, endOffset }: RemoteLog): void {
-    const from = Math.max(startOffset, this.#ends.get(log) ?? 0);
+  #checkEnd(log: LedgerLog, { startOffset, endOffset, spans }: RemoteLog): void {
+    // A restore appends the markers of borrowed records later.
+    const restoredEnd = spans.findLast(({ producerIdShift }) => producerIdShift !== undefined)?.endOffset ?? 0;
+    const from = Math.max(startOffset, restoredEnd, this.#ends.get(log) ?? 0);
     if (endOffset <= from) return;
     this.#ends.set(log, endOffset);
     this.#world.counts.add('tiering: objects committed');
@@ -75,11 +77,13 @@ export class RemoteWatch {
       this.#fail('a remote log ends by the last stable offset', log, `${endOffset} is past ${stableEnd}`);
   }
 
-  #checkStored(log: LedgerLog, { startOffset, endOffset }: RemoteLog): void {
+  #checkStored(log: LedgerLog, remote: RemoteLog): void {
     const { store } = this.#parts;
+    const { startOffset, endOffset } = remote;
+    const intact = objectsOf(store, log).filter(({ key }) => !store.damaged.has(key));
     let next = startOffset;
-    for (const object of objectsOf(store, log)) {
-      if (object.startOffset <= next && !store.damaged.has(object.key)) next = Math.max(next, object.endOffset);
+    for (const each of [...intact, ...borrowedSpans(remote)].sort((a, b) => a.endOffset - b.endOffset)) {
+      if (each.startOffset <= next) next = Math.max(next, each.endOffset);
     }
     if (next < endOffset) this.#fail('the store has all of a remote log intact', log, `it lacks offset ${next}`);
   }

@@ -107,6 +107,7 @@ const fallbackShutdownMs = 5_000;
 const noTiering: BackupTiering = {
   tick: () => undefined,
   catchUp: async () => undefined,
+  borrow: () => Promise.reject(new DomainError('INVALID_CONFIG', 'this broker does not run tiered storage')),
   async deleteBefore(replica, offset) {
     await replica.openLog().advanceStartOffset(offset as Offset);
     replica.onLogStartMoved();

@@ -293,7 +293,7 @@ function warnOfRetention(
   if (expiring.length === 0) return;
   const names = listed(expiring.map(({ name }) => name));
   notes.push(
-    `Retention applies as soon as the restore ends, and may delete the oldest records of ${names}. To keep them, restore with retention.ms=-1.`,
+    `Retention applies as soon as the topics open, and may delete the oldest records of ${names}. To keep them, restore with retention.ms=-1.`,
   );
 }
 

@@ -7,7 +7,8 @@ const objects = [10, 20, 30].map((endOffset) => ({ endOffset, metadataVersion: 5
 
 /** Returns the end offsets of the expired objects. A start is undefined where the topic does not exist. */
 async function expired({ oldest, newest, live, version = 5, deletions = [] }) {
-  const logs = (startOffset) => (startOffset === undefined ? [] : [{ ...partition, remote: { startOffset } }]);
+  const logs = (startOffset) =>
+    startOffset === undefined ? [] : [{ ...partition, remote: { startOffset, spans: [] } }];
   const point = (start) => ({ positions: new Map(logs(start).map((log) => ['a:0', log])) });
   const archive = {
     list: async (directory) => (directory === 'remote' ? [partition] : objects),

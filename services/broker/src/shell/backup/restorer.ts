@@ -37,7 +37,7 @@ import { Problems } from './problems.ts';
 export interface RestoreTiering {
   catchUp(replica: Replica): Promise<void>;
   deleteBefore(replica: Replica, offset: number): Promise<void>;
-  borrow?(replica: Replica, borrowed: RemoteLog): Promise<void>;
+  borrow(replica: Replica, borrowed: RemoteLog): Promise<void>;
   readonly copies?: { of(replica: Replica): BorrowedCopy | undefined };
 }
 
@@ -304,7 +304,7 @@ export class Restorer {
   }
 
   async #borrow({ replica, range: { borrowed } }: Target): Promise<void> {
-    if (borrowed !== undefined) await this.#options.tiering().borrow?.(replica, borrowed);
+    if (borrowed !== undefined) await this.#options.tiering().borrow(replica, borrowed);
   }
 
   #copy(target: Target, frames: Uint8Array): void {

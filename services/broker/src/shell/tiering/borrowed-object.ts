@@ -17,6 +17,8 @@ export interface BorrowedObject extends Pick<Contents, 'aborted'> {
   /** The lost offsets are filled with gaps. */
   readonly parts: readonly { readonly startOffset: number; readonly endOffset: number; readonly frames: Uint8Array }[];
   readonly missing: readonly Missing[];
+  /** The download that the parts are views of. */
+  readonly buffer?: ArrayBuffer;
 }
 
 export interface BorrowedRead {
@@ -85,7 +87,7 @@ function partsOf(
     return { ...entry, frames: concatBytes([frames.subarray(0, intact.length), gap]) };
   });
   const earlier = { endBytes: startBytes, peakTimeMs, transactions: [] };
-  return { endOffset, earlier, parts, aborted: index.aborted, missing };
+  return { endOffset, earlier, parts, aborted: index.aborted, missing, buffer: bytes.buffer as ArrayBuffer };
 }
 
 function gapBetween({ checksum }: Archive, baseOffset: number, endOffset: number, appendTimeMs: number): Uint8Array {

@@ -120,6 +120,8 @@ export class HistoryCopy {
     this.#last = undefined;
     const parts = read.parts.map((part) => ({ ...part, topicId, partition, series }));
     await this.#writer.rewrite(target, earlier, { from: span.startOffset, parts, aborted });
+    // The garbage collector would let many of these pile up.
+    read.buffer?.transfer(0);
     this.#last = { series, spanEnd: span.endOffset };
     for (const each of missing)
       this.#options.logger.error({ partition: this.#replica.name, ...each }, 'the restore skips offsets');
