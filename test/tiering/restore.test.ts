@@ -23,7 +23,7 @@ import {
 
 const stack = new AsyncDisposableStack();
 after(() => stack.disposeAsync());
-const values = numbered(0, 120, 3_000);
+const values = numbered(0, 60, 3_000);
 const startMs = Date.now() - 3_600_000;
 
 /** The backup of a lost cluster. `mixed` has two transactions that span its objects, and end in its recent records. */
@@ -34,7 +34,7 @@ const lost = await (async () => {
   for (const name of ['short', 'mixed']) await client.admin.createTopic(name, { partitions: 1, config: tiered });
   await client.admin.createTopic('plain', { partitions: 1 });
   await write(client, topic, values);
-  await write(client, 'short', values.slice(0, 12));
+  await write(client, 'short', values.slice(0, 6));
   await write(client, 'plain', values.slice(0, 40));
   await using commits = client.transactionalProducer({ transactionalId: 'commits' });
   await using aborts = client.transactionalProducer({ transactionalId: 'aborts' });
@@ -257,10 +257,23 @@ test('a failing copy is a condition, retention still applies, and deleting the t
     patiently,
   );
   await client.admin.alterTopicConfig(topic, { set: { 'retention.bytes': '60000' } });
-  await waitFor('retention', async () => (await startOf(client)) > 90, patiently);
+  await waitFor('retention', async () => (await startOf(client)) > 30, patiently);
   await client.admin.deleteTopic(topic);
   await until('the cancellation', ({ state }) => state === 'inactive');
   assert.ok(oldObjects(store.path).every(existsSync));
+});
+
+test("an idle cluster's copy continues after a deposed coordinator has announced its term", async (t) => {
+  using store = copyOfBackup();
+  await using fleet = await startEmpty(store.path);
+  const { backup } = fleet.client.admin;
+  using full = refuseWrites(t);
+  const { until } = await open(fleet.client, { topic: 'short' });
+  await backup.sync();
+  const { clusterId } = (await backup.list()).find(({ isOwn }) => isOwn);
+  writeFileSync(join(store.path, clusterId, 'term'), '1');
+  full[Symbol.dispose]();
+  await until('the copy', ({ state }) => state === 'done');
 });
 
 test('a cluster whose store is read-only restores a history that fits to its disks', async (t) => {

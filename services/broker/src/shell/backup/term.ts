@@ -18,6 +18,7 @@ import { isDomainError, type Logger } from '@fleetmq/shared';
 import type { History } from '../../domain/backup/history.ts';
 import { formatPoint, type PointName, parsePoint } from '../../domain/backup/names.ts';
 import { firstOffsetOf, keyOf, type Position, type Range } from '../../domain/backup/position.ts';
+import { borrowedSpans } from '../../domain/tiering/borrowing.ts';
 import { archiveMetadata } from '../../wire/backup/metadata.ts';
 import { fromPlain } from '../../wire/backup/numbers.ts';
 import { positionToProto } from '../../wire/backup/positions.ts';
@@ -155,7 +156,10 @@ export class Term {
     }
     this.#newest = listed;
     // An earlier coordinator's announcement may have replaced this one's, and the other brokers then refuse to upload.
-    if ([...this.positions.values()].some(({ behindSinceMs }) => behindSinceMs !== 0)) await this.#announce(signal);
+    // So do the leaders that copy borrowed objects, even if the cluster is idle.
+    const isUploading = ({ behindSinceMs, remote }: Position): boolean =>
+      behindSinceMs !== 0 || borrowedSpans(remote).length > 0;
+    if ([...this.positions.values()].some(isUploading)) await this.#announce(signal);
     return true;
   }
 
