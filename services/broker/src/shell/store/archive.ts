@@ -79,7 +79,12 @@ export class Archive {
 
   /** Returns the same archive for a caller that may read a lot, and so must not use the budget of uploads. */
   forReads(): Archive {
-    return new Archive(forReads(this.store), this.clusterId, this.checksum, this.#otherStore && forReads(this.#otherStore));
+    return new Archive(
+      forReads(this.store),
+      this.clusterId,
+      this.checksum,
+      this.#otherStore && forReads(this.#otherStore),
+    );
   }
 
   keyOf(directory: Directory, name: string): string {

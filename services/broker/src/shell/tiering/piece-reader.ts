@@ -5,7 +5,7 @@
  * read ahead. If it takes only a little at a time, as from each of many partitions, the window is limited to its share of the
  * cache, so that what it has not read yet is still there when it returns.
  */
-import { asRestored } from '../store/remote-objects.ts';
+
 import type { EndedTransaction, ReadAnswer, ReadRequest, TimeAnswer, TimeQuery } from '@fleetmq/log';
 import { UnreadableFrameError } from '@fleetmq/record';
 import { type Checksum, type Clock, concatBytes, type Offset } from '@fleetmq/shared';
@@ -19,6 +19,7 @@ import {
 } from '../../domain/tiering/object-map.ts';
 import { ignoreDomainError } from '../store/best-effort.ts';
 import { intactPrefix } from '../store/range-reader.ts';
+import { asRestored } from '../store/remote-objects.ts';
 import {
   type Demand,
   idleMs,
@@ -156,7 +157,16 @@ export class PieceReader {
       if (startOffset > from) upTo = Math.min(upTo, startOffset);
     const range = map.plan(from, upTo, Math.min(window, pieceBytesMax));
     const { startOffset, endOffset, length: bytes } = range;
-    const plan = { key: `${partition} ${object} ${from}`, partition, object, startOffset, endOffset, bytes, window, isSequential };
+    const plan = {
+      key: `${partition} ${object} ${from}`,
+      partition,
+      object,
+      startOffset,
+      endOffset,
+      bytes,
+      window,
+      isSequential,
+    };
     return this.#cache.load(plan, want, (signal) =>
       withSecondAttempt(() => download(source, span, map, { ...range, from }, signal)),
     );

@@ -2,11 +2,12 @@
  * Finds the objects that are missing from the remote logs that this broker leads, while a lifecycle rule can still be stopped
  * or undone. It only lists, one partition at a time: when the broker begins to lead it, and then every few hours.
  */
-import { borrowedSpans } from '../../domain/tiering/borrowing.ts';
+
 import { hasRemoteRecords } from '@fleetmq/metadata';
 import { type Clock, DomainError, type Logger } from '@fleetmq/shared';
 import { SupervisedTask } from '@fleetmq/shared/internal';
 import type { LeaderState } from '../../domain/leader.ts';
+import { borrowedSpans } from '../../domain/tiering/borrowing.ts';
 import { remoteDirectory } from '../../domain/tiering/names.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';

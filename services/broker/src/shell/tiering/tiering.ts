@@ -10,8 +10,8 @@ import type { LeaderState } from '../../domain/leader.ts';
 import { LogAges } from '../maintenance/log-ages.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
-import { RemoteAudit } from './remote-audit.ts';
 import { HistoryCopies } from './history-copies.ts';
+import { RemoteAudit } from './remote-audit.ts';
 import type { RemoteReader } from './remote-reader.ts';
 import { TieredLeader, type TieredLeaderOptions } from './tiered-leader.ts';
 
