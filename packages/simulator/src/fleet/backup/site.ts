@@ -136,9 +136,11 @@ export class Site implements Disposable {
   }
 
   /** Reads the main topic. */
-  values(): Promise<string[]> {
+  async values(): Promise<string[]> {
     const consumer = this.client.consumer({ topic: topicName, from: 'earliest', until: 'end', value: codec.string });
-    return Array.fromAsync(consumer, ({ value }) => value ?? '');
+    const values: string[] = [];
+    for await (const { value } of consumer) values.push(value ?? '');
+    return values;
   }
 
   sync(): Promise<void> {

@@ -4,9 +4,12 @@ import { runFleet } from '../run.ts';
 import { tables } from './seed.ts';
 
 test('a tables seed has conflicts, and is deterministic', async () => {
-  const options = { seed: 1, fixed: { ...tables(1), faultsMs: 10_000 } };
-  const { failure, counts, traceHash } = await runFleet(options);
-  assert.equal(failure, undefined, JSON.stringify(failure));
-  assert.ok(counts.get('updates: conflicts') > 0);
-  assert.equal((await runFleet(options)).traceHash, traceHash);
+  // What one seed shows changes with the services' timing.
+  for (let seed = 1; seed <= 12; seed++) {
+    const options = { seed, fixed: { ...tables(seed), faultsMs: 10_000 } };
+    const { failure, counts, traceHash } = await runFleet(options);
+    assert.equal(failure, undefined, JSON.stringify(failure));
+    if (counts.get('updates: conflicts') > 0) return assert.equal((await runFleet(options)).traceHash, traceHash);
+  }
+  assert.fail('no seed has had a conflict');
 });
