@@ -31,3 +31,12 @@ for (const isBackward of [false, true]) {
     assert.deepEqual([scanned, offered, shortFetches], [count, count, isBackward ? 1 : 0]);
   });
 }
+
+test('a fetch has a whole number of bytes, also after a chunk that was not used up', () => {
+  const scan = new PartitionScan({ topic: 't', partition: 0, low: 0, high: count }, false, 200_001);
+  for (const taken of [2, 2, 1]) {
+    const chunk = scan.chunkOf(concatBytes(frames.slice(scan.low, scan.low + 2)));
+    scan.advance(chunk, { matches: [], position: chunk.low + taken }, matchBytesMax);
+  }
+  assert.equal(scan.nextFetch().maxBytes, 100_000);
+});

@@ -129,7 +129,7 @@ export class PartitionScan implements OffsetRange {
     const offsets = chunk.high - chunk.low;
     const scanned = this.#isBackward ? chunk.high - position : position - chunk.low;
     const bytesPerOffset = chunk.frames.length / offsets;
-    const paced = scanned === offsets ? 2 * this.#targetBytes : this.#targetBytes / 2;
+    const paced = scanned === offsets ? 2 * this.#targetBytes : Math.floor(this.#targetBytes / 2);
     const fitting =
       this.bufferedBytes > 0 ? (0.9 * scanned * bytesPerOffset * matchBytesMax) / this.bufferedBytes : Infinity;
     const targetBytes = Math.min(Math.max(readBytes.first, paced), Math.max(readBytes.min, Math.floor(fitting)));
