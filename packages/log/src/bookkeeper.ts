@@ -155,6 +155,16 @@ export class Bookkeeper {
     memory.replaceWith(found);
   }
 
+  /** Like `rebuildProducers`, but it ignores the snapshots above `from`, and then removes them. */
+  async rebuildProducersFrom(memory: ProducerMemory, from: number, upTo: Offset): Promise<void> {
+    const found = memory.emptyCopy();
+    const snapshots = this.#snapshots.filter((snapshot) => snapshot <= from);
+    await replayProducers({ segments: this.#segments, snapshots }, found, upTo);
+    memory.replaceWith(found);
+    await this.dropSnapshotsAbove(from);
+    await this.saveProducers(upTo, this.encodeProducers(memory, upTo));
+  }
+
   async #saveEpochs(): Promise<void> {
     if (!this.#epochs.dirty) return;
     const bytes = encodeEpochs(this.#epochs.entries, this.#folder.checksum);

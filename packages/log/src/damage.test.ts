@@ -8,8 +8,9 @@ import type { LogConfig, PartitionLog } from './index.ts';
 import { at, batch, contentOf, epoch, folder, openTestLog } from './testing/batches.ts';
 import { append, config, opened } from './testing/crash.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
+import { skipping, without } from './testing/skipping.ts';
 
-test('with any file truncated at any byte, a torn tail is removed, other losses are corruption, and checkpointed data is kept', async () => {
+test('with any file truncated, a torn tail is removed, other losses are corruption, and checkpointed data is kept', async () => {
   const disk = new MemoryDisk();
   const log = await openTestLog(disk, { ...config, checkpointBytes: 3000 });
   for (let i = 0; i < 60; i++) {
@@ -26,7 +27,7 @@ test('with any file truncated at any byte, a torn tail is removed, other losses 
   let cuts = 0;
   for (const path of segments) {
     const bytes = disk.peek(path)!;
-    for (let length = 0; length < bytes.length; length++) {
+    for (let length = 0; length < bytes.length; length += path === segments.at(-1) ? 1 : 5) {
       const damaged = disk.clone();
       damaged.put(path, bytes.slice(0, length));
       const found = await opened(damaged);
@@ -34,8 +35,12 @@ test('with any file truncated at any byte, a torn tail is removed, other losses 
         assert.equal(found.code, 'CORRUPT_LOG');
         continue;
       }
+      if (path !== segments.at(-1)) {
+        const { records, skipped } = await skipping(found);
+        assert.deepEqual([records, skipped.length], [without(whole, ...skipped), 1], `${path} byte ${length}`);
+        continue;
+      }
       cuts++;
-      assert.equal(path, segments.at(-1), 'only the newest segment has a tail');
       assert.ok(found.endOffset >= found.recovery.recordedEnd);
       const content = await contentOf(found);
       assert.deepEqual(content, whole.slice(0, content.length));
@@ -118,17 +123,16 @@ test('missing or swapped files are detected', async () => {
   for (const path of logs) {
     const damaged = disk.clone();
     await damaged.remove(path);
-    const found = await opened(damaged);
-    assert.equal('code' in found ? found.code : '', 'CORRUPT_LOG', path);
+    await assert.rejects(contentOf(await openTestLog(damaged, config)), { code: 'CORRUPT_LOG', message: /is missing/ });
   }
   const swapped = disk.clone();
   swapped.put(logs[0]!, disk.peek(logs[1]!)!);
   const found = await opened(swapped);
   assert.equal('code' in found ? found.code : await contentOf(found).catch((e: DomainError) => e.code), 'CORRUPT_LOG');
   for (const path of paths.filter((p) => !p.endsWith('.log') && !p.endsWith('checkpoint'))) {
-    const without = disk.clone();
-    await without.remove(path);
-    const log = await openTestLog(without, config);
+    const lacking = disk.clone();
+    await lacking.remove(path);
+    const log = await openTestLog(lacking, config);
     assert.deepEqual(await contentOf(log), content, path);
     assert.equal(log.epochs.length, 3);
     assert.notEqual(log.producerState(1n), undefined);

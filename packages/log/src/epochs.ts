@@ -48,6 +48,14 @@ export class EpochCache {
     this.dirty = true;
   }
 
+  /** Records that a repaired frame of `epoch` starts at `offset`, where the epoch was not known to have begun. */
+  backdate(epoch: LeaderEpoch, offset: Offset): void {
+    if (this.#entries.some((entry) => entry.epoch === epoch && entry.startOffset <= offset)) return;
+    const others = this.#entries.filter((entry) => entry.epoch !== epoch);
+    this.#entries = [...others, { epoch, startOffset: offset }].sort((a, b) => a.epoch - b.epoch);
+    this.dirty = true;
+  }
+
   /** Returns the largest epoch that is not above `asked`, and its end offset (KIP-101). */
   endOf(asked: number, bounds: { readonly startOffset: Offset; readonly endOffset: Offset }): EpochEnd {
     let index = this.#entries.length - 1;

@@ -21,6 +21,8 @@ export const compactionName = 'compaction';
 export const swapName = 'swap';
 /** This file holds the producer state that a log starts with after a reset. */
 export const seedName = 'seed';
+/** An operator creates this file to open a log that has lost its checkpoint or its end. */
+export const salvageName = 'salvage';
 const nameDigits = 20;
 const version = 1;
 const crcBytes = 4;
@@ -80,6 +82,11 @@ export function openEnvelope<Value>(
     if (isDomainError(error)) return undefined;
     throw error;
   }
+}
+
+/** The way out for a log that does not open, although it has intact records. */
+export function salvageAdvice({ path }: { readonly path: string }): string {
+  return `if no other replica has the log, create the file ${path}/${salvageName} and restart the broker`;
 }
 
 /** Whether the disk is full or too many files are open. Nothing is then corrupt, and the operation can be undone. */

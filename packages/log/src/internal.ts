@@ -1,2 +1,2 @@
 /** What only our own packages share. Any release may change it. */
-export { DamagedRangeError, type OffsetRange } from './damage/damage.ts';
+export { type Damage, DamagedRangeError, type OffsetRange } from './damage/damage.ts';

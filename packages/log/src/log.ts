@@ -324,8 +324,8 @@ export class Log implements PartitionLog {
     return this.#upkeep.compact(request);
   }
 
-  replacementFrom(range: OffsetRange, copy: Uint8Array): Uint8Array | undefined {
-    return replacementFrom(this.#state.parts, range, copy);
+  replacementFrom(range: OffsetRange, copy: Uint8Array, isCommitted = false): Uint8Array | undefined {
+    return replacementFrom(this.#state.parts, range, copy, isCommitted);
   }
 
   repair(request: RepairRequest): Promise<string> {

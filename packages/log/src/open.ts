@@ -1,15 +1,17 @@
 /**
  * Opens or creates a partition's log. It loads the checkpoint, segments, epochs and producers in that order, and
  * verifies each before trusting it (docs/internals/storage-format.md). When it resolves, everything that the log
- * reports is durable. Corrupt frames do not keep it from opening, and `damaged` lists those that it met. When it
- * rejects with CORRUPT_LOG, nothing has been truncated, and the replica must be rebuilt from another one.
+ * reports is durable. Corrupt frames and missing segments do not keep it from opening, and `damaged` lists those that
+ * it met. When it rejects with CORRUPT_LOG, nothing has been truncated, and the replica must be rebuilt or salvaged.
  */
+import type { FrameCursor } from '@fleetmq/record';
 import { type LeaderEpoch, type Offset, toOffset } from '@fleetmq/shared';
 import { Bookkeeper } from './bookkeeper.ts';
 import { type Checkpoint, decodeCheckpoint, encodeCheckpoint } from './checkpoint.ts';
 import { type CompactionState, cutState, decodeCompaction, nothingCompacted } from './compaction/compaction-state.ts';
 import { finishSwap } from './compaction/swap.ts';
 import { defaultLogConfig, type LogConfig, logConfig } from './config.ts';
+import { addMissing } from './damage/missing.ts';
 import { decodeEpochs, EpochCache } from './epochs.ts';
 import {
   checkpointName,
@@ -18,11 +20,13 @@ import {
   epochsName,
   fileName,
   offsetsOfKind,
+  salvageName,
   seedName,
   swapName,
 } from './files.ts';
 import { Gate } from './gate.ts';
 import { Log } from './log.ts';
+import { type LogParts, recordDurableEnd } from './maintain.ts';
 import { OpenSegments } from './open-segments.ts';
 import type { LogOptions, PartitionLog } from './partition-log.ts';
 import { producerVisitor, replayProducers } from './producers/producer-replay.ts';
@@ -56,14 +60,20 @@ export async function openLog(options: LogOptions): Promise<PartitionLog> {
   const held = options.openSegments ?? new OpenSegments(openSegmentsOfOneLog);
   const segments = new Segments(folder, config, durable.segments, held);
   try {
-    return await openState(options, config, { segments, above: durable.above, stored, names });
+    return await openState(options, config, {
+      segments,
+      above: durable.above,
+      recovery: durable.recovery,
+      stored,
+      names,
+    });
   } catch (error) {
     await segments.close();
     throw error;
   }
 }
 
-interface FoundFiles extends Pick<DurableSegments, 'above'> {
+interface FoundFiles extends Pick<DurableSegments, 'above' | 'recovery'> {
   readonly segments: Segments;
   readonly stored: Checkpoint;
   readonly names: readonly string[];
@@ -71,41 +81,56 @@ interface FoundFiles extends Pick<DurableSegments, 'above'> {
 
 /** Loads the epochs and producer state, and recovers the frames above the recovery point. */
 async function openState(options: LogOptions, config: LogConfig, found: FoundFiles): Promise<Log> {
-  const { segments, above, stored, names } = found;
+  const { segments, above, recovery, stored, names } = found;
   const { folder } = segments;
   const snapshots = offsetsOfKind(names, 'producers');
   const epochs = await loadEpochs(segments, stored);
+  const noteEpoch = ({ trailer }: FrameCursor): void =>
+    epochs.note(trailer.leaderEpoch as LeaderEpoch, toOffset(trailer.baseOffset));
+  if (recovery.offset > stored.recovery.offset)
+    await segments.scan(stored.recovery.offset, recovery.offset, { visit: noteEpoch, skip: () => undefined });
   const producers = new ProducerMemory(config);
-  await replayProducers({ segments, snapshots }, producers, stored.recovery.offset);
+  await replayProducers({ segments, snapshots }, producers, recovery.offset);
   const { indexIntervalBytes, maxWriteBytes } = config;
-  const { visit, skip } = producerVisitor(producers, folder.checksum);
+  const { visit, skip } = producerVisitor(producers, folder);
   const tail = await readTail({
     segments,
     above,
-    checkpoint: stored,
+    checkpoint: { ...stored, recovery },
     indexIntervalBytes,
     maxWriteBytes,
     visit(cursor) {
-      epochs.note(cursor.trailer.leaderEpoch as LeaderEpoch, toOffset(cursor.trailer.baseOffset));
+      noteEpoch(cursor);
       visit(cursor);
     },
     skip,
   });
+  const knownEnds = folder.isSalvaging
+    ? [options.committedEnd, ...snapshots]
+    : [options.isOnlyCopy ? options.committedEnd : 0];
+  const endOffset = toOffset(Math.max(tail.endOffset, ...knownEnds.map((end) => end ?? 0)));
+  if (endOffset > tail.endOffset) {
+    await addMissing(segments, tail.endOffset, endOffset);
+    await segments.roll(endOffset);
+    folder.producersLackFrom ??= tail.endOffset;
+  }
   epochs.trimTo(stored.startOffset);
   // The untrusted tail has been durably removed. Clear `failed`, so that the next restart trusts new writes.
   const checkpoint = stored.failed ? await writeCheckpoint(folder, { ...stored, failed: false }) : stored;
-  const compaction = await loadCompaction(folder, tail.endOffset);
+  const compaction = await loadCompaction(folder, endOffset);
   // The last snapshot may list transactions whose records have since been deleted or compacted away.
   producers.transactions.forgetBelow(Math.max(stored.startOffset, compaction.cleanedTo));
   const books = new Bookkeeper({ folder, segments, epochs }, { checkpoint, compaction }, snapshots);
   // A leftover seed file belongs to a reset that is no longer pending, for example because a crash preceded it.
   if (names.includes(seedName)) await books.saveSeed(undefined);
-  await books.dropSnapshotsAbove(tail.endOffset);
+  await books.dropSnapshotsAbove(endOffset);
+  const parts = { segments, epochs, producers, books, gate: new Gate() };
+  if (folder.isSalvaging || endOffset > tail.endOffset) await recordSalvage(parts, endOffset);
   return new Log(options, {
-    parts: { segments, epochs, producers, books, gate: new Gate() },
+    parts,
     config,
     startOffset: checkpoint.startOffset,
-    endOffset: tail.endOffset,
+    endOffset,
     unrecordedBytes: books.hasSnapshots ? tail.scannedBytes : segments.sizeBytes,
     recovery: {
       wasClean: checkpoint.clean && tail.scannedBytes === 0 && tail.cutBytes === 0,
@@ -115,14 +140,31 @@ async function openState(options: LogOptions, config: LogConfig, found: FoundFil
   });
 }
 
+/** Saves the state that was accepted with its gaps, so that the next restart does not need the lost bytes either. */
+async function recordSalvage(parts: LogParts, endOffset: Offset): Promise<void> {
+  const {
+    books,
+    producers,
+    segments: { folder },
+  } = parts;
+  await books.saveProducers(endOffset, books.encodeProducers(producers, endOffset));
+  await recordDurableEnd(parts, false);
+  await folder.disk.remove(`${folder.path}/${salvageName}`);
+  await folder.disk.syncFolder(folder.path);
+  folder.isSalvaging = false;
+}
+
 async function readOrMakeCheckpoint(folder: LogFolder, options: LogOptions): Promise<Checkpoint> {
   const { disk, path, checksum } = folder;
-  const { mustExist = false, startOffset = toOffset(0) } = options;
+  const { mustExist = false } = options;
   const names = await disk.list(path);
+  folder.isSalvaging = names.includes(salvageName);
   const stored = decodeCheckpoint(await disk.readFile(`${path}/${checkpointName}`), checksum);
   if (stored !== undefined) return stored.discard ? finishReset(folder, stored, names) : stored;
-  const isNew = !mustExist && !names.includes(checkpointName) && offsetsOfKind(names, 'log').length === 0;
-  if (!isNew) throw missingCheckpoint(folder);
+  const [firstBase] = offsetsOfKind(names, 'log');
+  const isNew = !mustExist && !names.includes(checkpointName) && firstBase === undefined;
+  if (!isNew && !folder.isSalvaging) throw missingCheckpoint(folder, names);
+  const startOffset = firstBase ?? options.startOffset ?? toOffset(0);
   await disk.makeFolder(path);
   const recovery = { segment: startOffset, position: 0, offset: startOffset };
   return writeCheckpoint(folder, {

@@ -33,6 +33,10 @@ export interface LogOptions {
   readonly startOffset?: Offset;
   /** The log has existed before, so if it is missing, report corruption instead of creating it. Default false. */
   readonly mustExist?: boolean | undefined;
+  /** An offset below which records were committed. A salvaged log reports those that it lacks as corrupt. Default 0. */
+  readonly committedEnd?: number | undefined;
+  /** The log must have had everything below `committedEnd`, so it always reports what it lacks. Default false. */
+  readonly isOnlyCopy?: boolean | undefined;
   /** The pool that provides memory for read results. By default, each read allocates its own. */
   readonly buffers?: BufferPool | undefined;
   /** Limits the open sealed segments across all the logs that share it. By default, this log has its own limit of 8. */
@@ -252,14 +256,15 @@ export interface PartitionLog {
    */
   compact(request: CompactionRequest): Promise<CompactionReport>;
   /**
-   * Returns the frames that can replace one of the `damaged` ranges, given another copy's frames from its start on.
+   * Returns the frames that can replace `range`, given another copy's frames from its start on, or from the log start.
    * Returns undefined if that copy is incomplete or corrupt, has diverged, or has records that were compacted away here.
-   * Throws NOT_AVAILABLE unless the range is in `damaged`.
+   * `isCommitted` says that the copy cannot have diverged. Throws NOT_AVAILABLE unless the range is in `damaged`.
    */
-  replacementFrom(range: OffsetRange, copy: Uint8Array): Uint8Array | undefined;
+  replacementFrom(range: OffsetRange, copy: Uint8Array, isCommitted?: boolean): Uint8Array | undefined;
   /**
-   * Durably replaces one of the `damaged` ranges, by copying its segment, and resolves with the path of the file that
-   * keeps the corrupt bytes. Appends and reads continue meanwhile. Rejects with NOT_AVAILABLE (the range is not in
+   * Durably replaces all or part of a `damaged` range, by copying its segment, and resolves with the path of the file that
+   * keeps the corrupt bytes, or '' if the segment was missing.
+   * Appends and reads continue meanwhile. Rejects with NOT_AVAILABLE (the range is not in
    * `damaged`), CORRUPT_BATCH (`replacementFrom` refuses the frames), DISK_FULL, LIMIT_EXCEEDED, STORAGE_FAILED or
    * SHUTTING_DOWN.
    */

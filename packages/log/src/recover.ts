@@ -1,15 +1,16 @@
 /**
  * Recovers the segments from a log's directory (docs/internals/storage-format.md, "Recovery"). It truncates a torn tail
- * and removes leftover files. It notes corrupt frames and continues after them. If files or their ends are missing, it
- * changes nothing and fails with a CORRUPT_LOG that names the file and byte.
+ * and removes leftover files. It notes corrupt frames and missing offsets, and continues after them. If the end of the
+ * log is lost, so that acknowledged offsets could be reused, it fails with a CORRUPT_LOG that names the file.
  *
  * It never truncates below the recovery point, because of a failed read, or in any segment but the last.
  */
-import { FrameCursor, frameBytesMin, Trailer, trailerBytes } from '@fleetmq/record';
-import { type DiskFile, type Offset, toOffset } from '@fleetmq/shared';
-import type { Checkpoint } from './checkpoint.ts';
-import { type Damage, formerFrame, locateDamage } from './damage/damage.ts';
-import { checkpointName, corruptLog, fileName, offsetsOfKind } from './files.ts';
+import { type FrameCursor, Trailer, trailerBytes } from '@fleetmq/record';
+import { type DiskFile, DomainError, type Offset, toOffset } from '@fleetmq/shared';
+import type { Checkpoint, RecoveryPoint } from './checkpoint.ts';
+import { formerFrame, locateDamage } from './damage/damage.ts';
+import { addMissing, missingSegment } from './damage/missing.ts';
+import { checkpointName, corruptLog, fileName, offsetsOfKind, salvageAdvice } from './files.ts';
 import { indexedFrame, type ScanEnd, scanFrames } from './scan.ts';
 import { type LogFolder, Segment, syncOrFail } from './segment.ts';
 import type { HeaderVisitor, Segments } from './segments.ts';
@@ -24,6 +25,8 @@ export interface DurableSegments {
   readonly segments: readonly Segment[];
   /** The base offsets of the segments after the one that contains the recovery point. */
   readonly above: readonly Offset[];
+  /** The checkpoint's recovery point or, if its file no longer reaches it, the start of the next segment. */
+  readonly recovery: RecoveryPoint;
 }
 
 /** Opens the log's segments up to the recovery point in `checkpoint`, without examining anything above it. */
@@ -34,21 +37,52 @@ export async function openDurable(
   intervalBytes: number,
 ): Promise<DurableSegments> {
   const bases = await removeLeftovers(folder, checkpoint, names);
-  const { recovery } = checkpoint;
+  let { recovery } = checkpoint;
+  // Only a log that never had a segment, or was just reset, has none where the recovery point is.
+  if (bases.length === 0 && recovery.position === 0 && checkpoint.startOffset === recovery.offset)
+    return { segments: [], above: [], recovery };
+  const loss = await lossAt(folder, recovery, bases);
+  if (loss !== undefined) {
+    const next = bases.find((base) => base > recovery.segment) ?? (await restartAtEnd(folder, checkpoint, loss));
+    if (!bases.includes(next)) bases.push(next);
+    recovery = { segment: next, position: 0, offset: next };
+  }
   const recoveryIndex = bases.indexOf(recovery.segment);
-  if (recoveryIndex < 0) {
-    // Only a log that never had a segment, or was just reset, has none where the recovery point is.
-    const isEmpty = bases.length === 0 && recovery.position === 0 && checkpoint.startOffset === recovery.offset;
-    if (!isEmpty)
-      throw corruptLog(pathOf(folder, recovery.segment), 0, 'the segment that holds the recovery point is missing');
-    return { segments: [], above: [] };
-  }
   const segments: Segment[] = [];
+  const [first = recovery.segment] = bases;
+  if (first > checkpoint.startOffset)
+    segments.push(await missingSegment(folder, firstBase(names, checkpoint.startOffset), first));
   for (let i = 0; i < recoveryIndex; i++) {
-    segments.push(await openSealed(folder, bases[i] as Offset, bases[i + 1] as Offset, intervalBytes));
+    segments.push(...(await openSealed(folder, bases[i] as Offset, bases[i + 1] as Offset, intervalBytes)));
   }
-  segments.push(await openToPoint(folder, checkpoint, intervalBytes));
-  return { segments, above: bases.slice(recoveryIndex + 1) };
+  segments.push(await openToPoint(folder, recovery, intervalBytes));
+  return { segments, above: bases.slice(recoveryIndex + 1), recovery };
+}
+
+/** Says why the segment of the recovery point does not reach that point, or returns undefined if it does. */
+async function lossAt(folder: LogFolder, { segment, position }: RecoveryPoint, bases: readonly Offset[]) {
+  const path = pathOf(folder, segment);
+  if (!bases.includes(segment)) return `${path} is missing`;
+  const file = await folder.disk.open(path, 'read');
+  try {
+    const size = await file.size();
+    return size < position ? `${path} is truncated: it has ${size} of at least ${position} bytes` : undefined;
+  } finally {
+    await file.close();
+  }
+}
+
+/** Creates an empty segment after the lost end of a log, if that end is known, and returns its base offset. */
+async function restartAtEnd(folder: LogFolder, { recovery, clean, failed }: Checkpoint, loss: string): Promise<Offset> {
+  if (!clean && !failed && !folder.isSalvaging) throw unknownEnd(folder, loss);
+  await folder.disk.writeFileAtomic(pathOf(folder, recovery.offset), new Uint8Array(0));
+  return recovery.offset;
+}
+
+/** Returns the base offset of a missing first segment, or else an earlier offset at which a frame started. */
+function firstBase(names: readonly string[], startOffset: Offset): Offset {
+  const last = (kind: 'index' | 'producers') => offsetsOfKind(names, kind).findLast((each) => each <= startOffset);
+  return last('index') ?? last('producers') ?? toOffset(0);
 }
 
 /** The visitor receives everything above the recovery point, in order. */
@@ -81,6 +115,10 @@ export async function readTail(options: TailOptions): Promise<TailEnd> {
   for (let next = 0; next <= above.length && segments.active !== undefined; next++) {
     const found = await readOn(segments.active, above[next], options);
     endOffset = segments.active.endOffset;
+    if (endOffset < (above[next] ?? endOffset)) {
+      await addMissing(segments, endOffset, above[next] as Offset);
+      for (const damage of segments.active.damaged) options.skip(damage);
+    }
     cutBytes += found.cutBytes;
     scannedBytes += found.scannedBytes;
     if (next < above.length) await segments.adopt(emptySegment(segments.folder, above[next] as Offset));
@@ -102,13 +140,6 @@ async function removeLeftovers(folder: LogFolder, checkpoint: Checkpoint, names:
   // are the only source of producer state.
   const snapshots = new Set(offsetsOfKind(names, 'producers'));
   while (first > 0 && !snapshots.has(bases[first] as Offset)) first--;
-  if (first < 0 && bases.length > 0) {
-    throw corruptLog(
-      pathOf(folder, bases[0] as Offset),
-      0,
-      `the segment that holds the log start ${startOffset} is missing`,
-    );
-  }
   const kept = bases.slice(Math.max(0, first)).filter((base) => !failed || base <= recovery.segment);
   for (const base of bases) {
     if (kept.includes(base)) continue;
@@ -121,61 +152,45 @@ async function removeLeftovers(folder: LogFolder, checkpoint: Checkpoint, names:
 }
 
 /**
- * Opens a segment below the recovery point. It checks only that the last trailer ends where the next segment starts.
+ * Opens a segment below the recovery point, followed by a missing one if its frames end before the next segment. It
+ * reads only the last trailer, unless that does not end where the next segment starts.
  */
 async function openSealed(
   folder: LogFolder,
   baseOffset: Offset,
   nextBase: Offset,
   intervalBytes: number,
-): Promise<Segment> {
+): Promise<Segment[]> {
   const segment = new Segment(folder, { baseOffset, size: 0, endOffset: nextBase });
   try {
     segment.size = await (await segment.file()).size();
-    await checkEnd(segment, folder, intervalBytes);
-    return segment;
+    segment.endOffset = await endOfFrames(segment, intervalBytes);
   } finally {
     await segment.close();
   }
+  if (segment.endOffset === nextBase) return [segment];
+  return [...(segment.size > 0 ? [segment] : []), await missingSegment(folder, segment.endOffset, nextBase)];
 }
 
-/** Checks that the segment's last frame ends at its end offset, or else that this frame is there but corrupt. */
-async function checkEnd(segment: Segment, folder: LogFolder, intervalBytes: number): Promise<void> {
+/** Returns the offset at which the segment's frames end, corrupt ones included. Throws if that is past its end offset. */
+async function endOfFrames(segment: Segment, intervalBytes: number): Promise<Offset> {
   const { size, endOffset } = segment;
   const at = Math.max(0, size - trailerBytes);
   const bytes = await (await segment.file()).read(at, size - at);
   const trailer = new Trailer();
-  const found = trailer.read(bytes, bytes.length) ? trailer.endOffset : undefined;
-  if (found === endOffset) return;
-  await segment.rebuildIndex(intervalBytes);
-  const last = segment.damaged.at(-1);
-  const isCorrupt = last?.endPosition === size && last.endOffset === endOffset;
-  if (isCorrupt && !(await isCutShort(await segment.file(), last, folder))) return;
-  const what =
-    found === undefined
-      ? `expected a frame that ends here, at offset ${endOffset}`
-      : `the frame ends at offset ${found}, expected ${endOffset}`;
-  throw corruptLog(segment.path, at, what);
-}
-
-/** Whether the corrupt bytes at the end of a file are only the start of a frame, so that the rest of the file is missing. */
-async function isCutShort(file: DiskFile, damage: Damage, { checksum }: LogFolder): Promise<boolean> {
-  const cursor = new FrameCursor(await file.read(damage.position, frameBytesMin));
-  const length = damage.endPosition - damage.position;
-  const isPartial = cursor.next() === 'partial' && (cursor.end === 0 || cursor.end > length);
-  return isPartial && (await formerFrame(file, damage, checksum)) === undefined;
+  if (trailer.read(bytes, bytes.length) && trailer.endOffset === endOffset) return endOffset;
+  const { coveredOffset } = await segment.rebuildIndex(intervalBytes);
+  if (coveredOffset <= endOffset) return toOffset(coveredOffset);
+  throw corruptLog(segment.path, at, `the frame ends at offset ${coveredOffset}, expected ${endOffset}`);
 }
 
 /** Opens the segment that contains the recovery point, up to that point. */
-async function openToPoint(folder: LogFolder, { recovery }: Checkpoint, intervalBytes: number): Promise<Segment> {
+async function openToPoint(folder: LogFolder, recovery: RecoveryPoint, intervalBytes: number): Promise<Segment> {
   const { segment: baseOffset, position, offset } = recovery;
   const segment = new Segment(folder, { baseOffset, size: position, endOffset: offset });
   try {
-    const size = await (await segment.file()).size();
-    if (size < position) {
-      throw corruptLog(segment.path, size, `the file ends here, but was durable up to byte ${position}`);
-    }
-    if (position > 0) await checkEnd(segment, folder, intervalBytes);
+    if (position > 0 && (await endOfFrames(segment, intervalBytes)) !== offset)
+      throw corruptLog(segment.path, position, `expected a frame that ends here, at offset ${offset}`);
     return segment;
   } catch (error) {
     await segment.close();
@@ -218,8 +233,7 @@ async function readOn(
     const damage = await locateDamage(file, scanned, fileEnd, folder.checksum);
     const former = await formerFrame(file, damage, folder.checksum);
     if (nextBase === undefined && (await isTorn(file, { ...scanned, end }, former, folder))) break;
-    const hasOffsets = damage.endOffset > damage.startOffset && Number.isFinite(damage.endOffset);
-    if (!hasOffsets || (damage.endPosition === end && (await isCutShort(file, damage, folder))))
+    if (!Number.isFinite(damage.endOffset) || damage.endOffset <= damage.startOffset)
       throw corruptLog(segment.path, scanned.position, scanned.fault);
     if (former === undefined) skip(damage);
     else visit(former);
@@ -228,7 +242,7 @@ async function readOn(
     index.skip(damage.endOffset, damage.endPosition);
     scanned = await scanFrom({ ...scanned, position: damage.endPosition, offset: damage.endOffset });
   }
-  if (nextBase !== undefined && scanned.offset !== nextBase) {
+  if (nextBase !== undefined && scanned.offset > nextBase) {
     const what = `the segment ends at offset ${scanned.offset}, but the next starts at ${nextBase}`;
     throw corruptLog(segment.path, scanned.position, what);
   }
@@ -273,6 +287,14 @@ function pathOf(folder: LogFolder, baseOffset: Offset): string {
 }
 
 /** Creates the CORRUPT_LOG error for an existing log that has no valid checkpoint. */
-export function missingCheckpoint(folder: LogFolder): Error {
-  return corruptLog(`${folder.path}/${checkpointName}`, 0, 'missing or corrupt, so the durable end is unknown');
+export function missingCheckpoint(folder: LogFolder, names: readonly string[]): Error {
+  if (names.length === 0) return unknownEnd(folder, `${folder.path} is missing or empty`);
+  return unknownEnd(
+    folder,
+    `${folder.path}/${checkpointName} is ${names.includes(checkpointName) ? 'corrupt' : 'missing'}`,
+  );
+}
+
+function unknownEnd(folder: LogFolder, what: string): Error {
+  return new DomainError('CORRUPT_LOG', `${what}, so the end of the log is unknown; ${salvageAdvice(folder)}`);
 }

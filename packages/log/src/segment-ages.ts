@@ -33,8 +33,8 @@ async function timesOf(segments: Segments, segment: Segment): Promise<SegmentTim
     return times;
   } catch (error) {
     const next = segments.list[segments.list.indexOf(segment) + 1];
-    // The active segment is kept until later records show its age.
-    if (next === undefined && error instanceof DamagedRangeError) return unknownTimes;
+    // The newest records are kept until later ones show their age.
+    if (!next?.size && error instanceof DamagedRangeError) return unknownTimes;
     if (next === undefined || !isDomainError(error) || isOutOfRoom(error)) throw error;
     const { lastAppendMs } = await timesOf(segments, next);
     return { maxTimeMs: lastAppendMs, lastAppendMs };

@@ -34,6 +34,10 @@ export interface LogFolder {
   durableWrites: boolean;
   /** Set once corruption is found, so that an intact log need not look through its segments for any. */
   hasHadDamage?: boolean;
+  /** Set while the log opens at an operator's request, with whatever it still has. */
+  isSalvaging?: boolean;
+  /** The first corrupt offset that this process had to leave out of the producer state. */
+  producersLackFrom?: number;
   /** Called when corruption is found in a segment. */
   readonly onDamage?: (() => void) | undefined;
 }
@@ -56,6 +60,8 @@ export class Segment {
   indexIsProven = false;
   /** The corruption that this process has found, in order. */
   damaged: readonly Damage[] = [];
+  /** Says what is wrong with the file, if it is missing or empty (damage/missing.ts). */
+  absence: string | undefined;
   /** Whether the in-memory index covers more than its file does, or has no file. */
   indexIsUnsaved = false;
   /**
@@ -163,7 +169,7 @@ export class Segment {
       if (scanned.fault === undefined) continue;
       const damage = await locateDamage(await this.file(), scanned, end, this.#folder.checksum);
       if (damage.endOffset <= damage.startOffset) throw corruptLog(this.path, scanned.position, scanned.fault);
-      damaged.push(damage);
+      damaged.push(this.absence === undefined ? damage : { ...damage, reason: this.absence });
       index.skip(damage.endOffset, damage.endPosition);
     }
     this.index = index;

@@ -7,7 +7,8 @@
  */
 import { DomainError, isDomainError, type Offset, type Timer, toOffset } from '@fleetmq/shared';
 import { Compaction } from './compaction/compaction.ts';
-import { findDamage, type RepairRequest, repairSegment } from './damage/repair.ts';
+import { DamagedRangeError } from './damage/damage.ts';
+import { findDamage, hasTransactions, type RepairRequest, repairSegment } from './damage/repair.ts';
 import { endOfRecordsBefore } from './deleted-end.ts';
 import { endOfExpiredFrames } from './expired-frames.ts';
 import { isOutOfRoom } from './files.ts';
@@ -128,7 +129,9 @@ export class Upkeep {
       // remember them forever.
       const stableEnd = state.parts.producers.transactions.lastStableOffset(at.highWatermark);
       const ages = agesOf(state.parts.segments);
-      const count = await countExpired(ages, { ...at, startOffset: state.start }, state.config);
+      // The caller's limit protects records, and those below the log start are already deleted.
+      const limit = toOffset(Math.max(at.highWatermark, state.start));
+      const count = await countExpired(ages, { ...at, highWatermark: limit, startOffset: state.start }, state.config);
       let end = Math.max(ages[count - 1]?.endOffset ?? 0, state.start);
       if (at.expiresFrames) {
         const highWatermark = toOffset(Math.min(stableEnd, state.durable));
@@ -152,8 +155,8 @@ export class Upkeep {
   }
 
   /** See `PartitionLog.repair`. */
-  repair(request: RepairRequest): Promise<string> {
-    return this.#change(async () => {
+  async repair(request: RepairRequest): Promise<string> {
+    const path = await this.#change(async () => {
       const { parts, pending } = this.#state;
       const [segment] = findDamage(parts, request);
       if (segment === parts.segments.active) await this.writer.roll();
@@ -164,6 +167,27 @@ export class Upkeep {
       pending.forgetDurable();
       return keptPath;
     });
+    const { producersLackFrom = Number.POSITIVE_INFINITY } = this.#state.parts.segments.folder;
+    if (producersLackFrom < request.endOffset && request.frames !== undefined && hasTransactions(request.frames))
+      await this.#changeWithoutAppends(() => this.#relearnProducers(producersLackFrom));
+    return path;
+  }
+
+  /** Without the repaired frames, the producer state would not hide the records of their aborted transactions. */
+  async #relearnProducers(from: number): Promise<void> {
+    const { parts, start, end } = this.#state;
+    try {
+      await parts.segments.active?.syncRest();
+      await parts.books.rebuildProducersFrom(
+        parts.producers,
+        Math.max(from, parts.segments.list[0]?.baseOffset ?? 0),
+        end,
+      );
+      parts.producers.transactions.forgetBelow(Math.max(start, parts.books.compaction.cleanedTo));
+    } catch (error) {
+      // The repair of the other range will try again.
+      if (!(error instanceof DamagedRangeError)) throw error;
+    }
   }
 
   /** Makes everything durable, records a clean shutdown and closes the files. */

@@ -4,7 +4,15 @@
  * A record's value can hold bytes that look like a frame, so the search starts after the corrupt frame's own trailer or
  * declared length, and tries every position only if both are lost.
  */
-import { FrameCursor, frameBytesMax, frameTag, Trailer, trailerBytes, UnreadableFrameError } from '@fleetmq/record';
+import {
+  FrameCursor,
+  frameBytesMax,
+  frameBytesMin,
+  frameTag,
+  Trailer,
+  trailerBytes,
+  UnreadableFrameError,
+} from '@fleetmq/record';
 import type { Checksum, DiskFile } from '@fleetmq/shared';
 import type { ScanEnd } from '../scan.ts';
 import { withoutFlippedBit } from './flipped-bit.ts';
@@ -21,6 +29,8 @@ export interface Damage extends OffsetRange {
   readonly endPosition: number;
   /** Names the file, the byte and the fault. */
   readonly reason: string;
+  /** Whether the file, or the rest of it, is gone. */
+  readonly isMissing?: boolean;
 }
 
 /** The CORRUPT_LOG error of a read that has reached corrupt frames. The frames from `resumeOffset` on can be read. */
@@ -58,7 +68,11 @@ export async function locateDamage(file: DiskFile, stop: ScanEnd, end: FileEnd, 
     const window = { bytes, stop, endOffset: end.offset, checksum };
     const found = at === position ? afterFirstFrame(window) : firstIntact(window, 0);
     if (found !== undefined) return { ...start, endPosition: at + found.position, endOffset: found.offset };
-    if (bytes.length < size) return { ...start, endPosition: end.position, endOffset: end.offset };
+    if (bytes.length < size) {
+      const damage = { ...start, endPosition: end.position, endOffset: end.offset };
+      if (!(await isCutShort(file, damage, checksum))) return damage;
+      return { ...damage, reason: `${end.path} is truncated after byte ${position}`, isMissing: true };
+    }
     if (size === windowBytesMax) at += frameBytesMax;
   }
 }
@@ -74,6 +88,15 @@ export async function formerFrame(
   const frame = withoutFlippedBit(await file.read(damage.position, length), checksum);
   const isSame = frame?.trailer.baseOffset === damage.startOffset && frame.trailer.endOffset === damage.endOffset;
   return isSame ? frame : undefined;
+}
+
+/** Whether the corrupt bytes at the end of a file are only the start of a frame, so that the rest of the file is missing. */
+async function isCutShort(file: DiskFile, damage: Damage, checksum: Checksum): Promise<boolean> {
+  const cursor = new FrameCursor(await file.read(damage.position, frameBytesMin));
+  const status = cursor.next();
+  if (status !== 'partial') return status === 'end';
+  const isPartial = cursor.end === 0 || cursor.end > damage.endPosition - damage.position;
+  return isPartial && (await formerFrame(file, damage, checksum)) === undefined;
 }
 
 interface Window {

@@ -4,10 +4,11 @@ import { test } from 'node:test';
 import { FrameCursor, frameSize, splitFrames } from '@fleetmq/record';
 import { concatBytes, tableChecksum, toOffset } from '@fleetmq/shared';
 import type { PartitionLog } from '../index.ts';
-import { DamagedRangeError, type OffsetRange } from '../internal.ts';
-import { at, batch, contentOf, folder, openTestLog, readAll, recordsOf } from '../testing/batches.ts';
+import { DamagedRangeError } from '../internal.ts';
+import { at, batch, contentOf, folder, openTestLog, readAll } from '../testing/batches.ts';
 import { append, config } from '../testing/crash.ts';
 import { MemoryDisk } from '../testing/memory-disk.ts';
+import { skipping, without } from '../testing/skipping.ts';
 
 const settings = { ...config, segmentBytes: 400, checkpointBytes: 1e6 };
 const firstSegment = `${folder}/${'0'.repeat(20)}.log`;
@@ -34,27 +35,6 @@ function* framesOf(disk: MemoryDisk) {
       yield { path, start, end, range, frame: cursor.bytes.subarray(start, end) };
     }
   }
-}
-
-/** Reads the whole log as a consumer that skips corruption does. */
-async function skipping(log: PartitionLog): Promise<{ records: string[]; skipped: OffsetRange[] }> {
-  const [records, skipped] = [[] as string[], [] as OffsetRange[]];
-  for (let from = log.startOffset; from < log.endOffset; ) {
-    try {
-      const { bytes, nextOffset } = await log.read({ from, upTo: log.endOffset, maxBytes: 200, fromDisk: true });
-      records.push(...recordsOf(bytes));
-      from = nextOffset;
-    } catch (error) {
-      if (!(error instanceof DamagedRangeError)) throw error;
-      skipped.push({ startOffset: error.startOffset, endOffset: error.resumeOffset });
-      from = toOffset(error.resumeOffset);
-    }
-  }
-  return { records, skipped };
-}
-
-function without(content: readonly string[], ...ranges: OffsetRange[]): string[] {
-  return content.filter((_, offset) => !ranges.some((each) => offset >= each.startOffset && offset < each.endOffset));
 }
 
 function producersOf(log: PartitionLog) {

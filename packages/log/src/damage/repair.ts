@@ -4,8 +4,8 @@
  *
  * It never changes an offset or a leader epoch, and never removes bytes before a copy of them is durable elsewhere.
  */
-import { emptiedFrame, FrameCursor, gapFrame, gapOffsetsMax, isGap, readBatchHeader } from '@fleetmq/record';
-import { type Checksum, concatBytes, type DiskFile, DomainError } from '@fleetmq/shared';
+import { attribute, emptiedFrame, FrameCursor, gapFrame, gapOffsetsMax, isGap, readBatchHeader } from '@fleetmq/record';
+import { type Checksum, concatBytes, type DiskFile, DomainError, type LeaderEpoch, toOffset } from '@fleetmq/shared';
 import { swapSegments } from '../compaction/swap.ts';
 import type { EpochEntry } from '../epochs.ts';
 import { fileName } from '../files.ts';
@@ -27,18 +27,26 @@ export interface RepairRequest extends OffsetRange {
 type ByteRange = Pick<Damage, 'position' | 'endPosition'>;
 
 const copyBytes = 1024 * 1024;
+/** Stands for the offsets that stay corrupt when only a part of a range is repaired. No frame starts with a zero. */
+const unrepaired = new Uint8Array(8);
 
-/** Returns the known corruption with exactly these offsets. Throws NOT_AVAILABLE if there is none. */
+/** Returns the known corruption that includes these offsets. Throws NOT_AVAILABLE if there is none. */
 export function findDamage({ segments }: LogParts, { startOffset, endOffset }: OffsetRange): [Segment, Damage] {
   const segment = segments.find(startOffset);
-  const damage = segment?.damaged.find((each) => each.startOffset === startOffset && each.endOffset === endOffset);
+  const damage = segment?.damaged.find((each) => each.startOffset <= startOffset && endOffset <= each.endOffset);
   if (segment !== undefined && damage !== undefined) return [segment, damage];
   throw new DomainError('NOT_AVAILABLE', `offsets ${startOffset} to ${endOffset - 1} have changed during the repair`);
 }
 
 /** See `PartitionLog.replacementFrom`. */
-export function replacementFrom(parts: LogParts, range: OffsetRange, copy: Uint8Array): Uint8Array | undefined {
-  const [, { startOffset, endOffset, position, endPosition }] = findDamage(parts, range);
+export function replacementFrom(
+  parts: LogParts,
+  range: OffsetRange,
+  copy: Uint8Array,
+  isCommitted: boolean,
+): Uint8Array | undefined {
+  const [, damage] = findDamage(parts, range);
+  const { startOffset, endOffset } = range;
   const { checksum } = parts.segments.folder;
   const cursor = new FrameCursor(copy);
   const pieces: Uint8Array[] = [];
@@ -46,9 +54,13 @@ export function replacementFrom(parts: LogParts, range: OffsetRange, copy: Uint8
     if (cursor.next() !== 'frame' || !cursor.hasValidChecksum(checksum)) return undefined;
     const { trailer } = cursor;
     const end = Math.min(trailer.endOffset, endOffset);
-    // The same offset in the same leader epoch is the same record. Any other belongs to a log that has diverged.
-    const isSame = [next, end - 1].every((offset) => epochAt(parts.epochs.entries, offset) === trailer.leaderEpoch);
-    if (!isSame || trailer.baseOffset > next || end <= next) return undefined;
+    if (next < trailer.baseOffset && trailer.baseOffset <= parts.books.recorded.startOffset) {
+      // No copy has the records that were deleted, and nobody can read them.
+      pieces.push(gapFrame({ ...trailer, baseOffset: next, endOffset: trailer.baseOffset }, checksum));
+      next = trailer.baseOffset;
+    }
+    const fits = (offset: number) => mayHaveEpoch(parts, damage, offset, trailer.leaderEpoch, isCommitted);
+    if (!fits(next) || !fits(end - 1) || trailer.baseOffset > next || end <= next) return undefined;
     if (isGap(cursor)) pieces.push(gapFrame({ ...trailer, baseOffset: next, endOffset: end }, checksum));
     else if (trailer.baseOffset === next && trailer.endOffset === end)
       pieces.push(copy.subarray(cursor.start, cursor.end));
@@ -58,7 +70,30 @@ export function replacementFrom(parts: LogParts, range: OffsetRange, copy: Uint8
   const frames = concatBytes(pieces);
   // A less compacted copy would bring back records whose tombstones and abort markers this log may have dropped.
   const isCompacted = startOffset < parts.books.compaction.cleanedTo;
-  return isCompacted && frames.length > endPosition - position ? undefined : frames;
+  const isWhole = startOffset === damage.startOffset && endOffset === damage.endOffset;
+  const isSameSize = isWhole && frames.length <= damage.endPosition - damage.position;
+  return isCompacted && !isSameSize ? undefined : frames;
+}
+
+/** The same offset in the same leader epoch is the same record. Any other belongs to a log that has diverged. */
+function mayHaveEpoch(parts: LogParts, damage: Damage, offset: number, epoch: number, isCommitted: boolean): boolean {
+  const epochs = parts.epochs.entries;
+  if (epochAt(epochs, offset) === epoch) return true;
+  // An epoch that began among lost frames seems to begin at the first frame after them, or not at all.
+  const following = epochs.find(({ startOffset }) => startOffset > offset);
+  if ((following?.startOffset ?? parts.segments.active?.endOffset) !== damage.endOffset) return false;
+  if (!isCommitted) return following?.epoch === epoch;
+  const least = epochs.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? 0;
+  return least <= epoch && epoch <= (following?.epoch ?? epoch);
+}
+
+/** Whether any of these verified frames belongs to a transaction. */
+export function hasTransactions(frames: Uint8Array): boolean {
+  const cursor = new FrameCursor(frames);
+  while (cursor.next() === 'frame') {
+    if (readBatchHeader(frames, cursor.batchStart, cursor.end).attributes & attribute.transactional) return true;
+  }
+  return false;
 }
 
 /**
@@ -73,21 +108,27 @@ export async function repairSegment(
   const [segment, damage] = findDamage(parts, request);
   const { segments } = parts;
   const { disk, checksum, path: folder } = segments.folder;
-  const copy = request.frames && replacementFrom(parts, damage, request.frames);
+  const copy = request.frames && replacementFrom(parts, request, request.frames, true);
   if (request.frames !== undefined && copy === undefined)
-    throw new DomainError('CORRUPT_BATCH', `the frames cannot replace those from offset ${damage.startOffset}`);
+    throw new DomainError('CORRUPT_BATCH', `the frames cannot replace those from offset ${request.startOffset}`);
   const path = `${folder}/${fileName(segment.baseOffset, 'repaired')}`;
-  const keptPath = `${request.keep.folder}/${request.keep.name}`;
+  const keptPath = segment.absence === undefined ? `${request.keep.folder}/${request.keep.name}` : '';
   try {
     const size = await segments.with(segment, async (file) => {
-      const frames = copy ?? withoutRecords(parts, damage, await formerFrame(file, damage, checksum), request.nowMs);
-      await disk.makeFolder(request.keep.folder);
-      await writeFile(parts, keptPath, file, [damage]);
-      await disk.syncFolder(request.keep.folder);
+      const head = request.startOffset > damage.startOffset ? [unrepaired] : [];
+      const rest = request.endOffset < damage.endOffset ? [unrepaired] : [];
+      const former = head.length + rest.length === 0 ? await formerFrame(file, damage, checksum) : undefined;
+      const frames = copy ?? withoutRecords(parts, request, former);
+      if (keptPath !== '') {
+        await disk.makeFolder(request.keep.folder);
+        await writeFile(parts, keptPath, file, [damage]);
+        await disk.syncFolder(request.keep.folder);
+      }
       const before = { position: 0, endPosition: damage.position };
       const after = { position: damage.endPosition, endPosition: segment.size };
-      return writeFile(parts, path, file, [before, frames, after]);
+      return writeFile(parts, path, file, [before, ...head, frames, ...rest, after]);
     });
+    if (copy !== undefined) await noteEpochs(parts, copy);
     await swap(() => swapSegments(parts, [segment], { path, size, index: undefined }));
     return keptPath;
   } finally {
@@ -95,15 +136,26 @@ export async function repairSegment(
   }
 }
 
+async function noteEpochs({ epochs, books }: LogParts, frames: Uint8Array): Promise<void> {
+  const before = epochs.entries;
+  const cursor = new FrameCursor(frames);
+  const { trailer } = cursor;
+  while (cursor.next() === 'frame') {
+    if (trailer.endOffset > books.recorded.startOffset)
+      epochs.backdate(trailer.leaderEpoch as LeaderEpoch, toOffset(trailer.baseOffset));
+  }
+  if (epochs.entries !== before) await books.record({});
+}
+
 /** Returns frames that keep the offsets and, if it is known, whatever the producer state is rebuilt from. */
-function withoutRecords(parts: LogParts, damage: Damage, former: FrameCursor | undefined, nowMs: number): Uint8Array {
+function withoutRecords(parts: LogParts, range: RepairRequest, former: FrameCursor | undefined): Uint8Array {
   const { checksum } = parts.segments.folder;
-  if (former === undefined) return gapsOver(damage, parts.epochs.entries, nowMs, checksum);
+  if (former === undefined) return gapsOver(range, parts.epochs.entries, range.nowMs, checksum);
   const { bytes, batchStart, end, trailer } = former;
   if (trailer.recordCount === 0) return bytes;
   const header = readBatchHeader(bytes, batchStart, end);
   return header.producerId === noProducer
-    ? gapsOver(damage, parts.epochs.entries, trailer.appendTimeMs, checksum)
+    ? gapsOver(range, parts.epochs.entries, trailer.appendTimeMs, checksum)
     : emptiedFrame(header, trailer, checksum);
 }
 

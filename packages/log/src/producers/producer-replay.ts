@@ -1,7 +1,8 @@
 /** Rebuilds a log's producer state from a snapshot and the frames after it. */
-import type { Checksum, Offset } from '@fleetmq/shared';
+import type { Offset } from '@fleetmq/shared';
 import { DamagedRangeError } from '../damage/damage.ts';
-import { fileName } from '../files.ts';
+import { fileName, salvageAdvice } from '../files.ts';
+import type { LogFolder } from '../segment.ts';
 import type { HeaderVisitor, Segments } from '../segments.ts';
 import { decodeProducers, noteFrame, type ProducerMemory } from './producer-snapshot.ts';
 
@@ -28,19 +29,22 @@ export async function replayProducers(
     from = offset;
     break;
   }
-  await segments.scan(from, upTo, producerVisitor(memory, checksum));
+  await segments.scan(from, upTo, producerVisitor(memory, segments.folder));
 }
 
 /**
  * Notes each frame in `memory`. It throws CORRUPT_LOG for unidentifiable bytes while a transaction is open, because they
  * may have been its marker, and the transaction would then get the outcome of its producer's next one.
  */
-export function producerVisitor(memory: ProducerMemory, checksum: Checksum): HeaderVisitor {
+export function producerVisitor(memory: ProducerMemory, folder: LogFolder): HeaderVisitor {
   return {
-    visit: (cursor) => noteFrame(memory, cursor, checksum),
+    visit: (cursor) => noteFrame(memory, cursor, folder.checksum),
     skip(damage) {
-      if (memory.transactions.open().next().done) return;
-      throw new DamagedRangeError({ ...damage, reason: `${damage.reason}; they may have ended a transaction` });
+      if (!memory.transactions.open().next().done && !folder.isSalvaging) {
+        const reason = `${damage.reason}; they may have ended a transaction; ${salvageAdvice(folder)}`;
+        throw new DamagedRangeError({ ...damage, reason });
+      }
+      folder.producersLackFrom = Math.min(damage.startOffset, folder.producersLackFrom ?? damage.startOffset);
     },
   };
 }

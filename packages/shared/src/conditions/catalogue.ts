@@ -117,12 +117,13 @@ const entries = {
   LOG_FAILED: {
     severity: 'error',
     meaning: 'An error has closed the log of a replica.',
-    remedy: 'check the disk, then restart or replace the broker',
-    runbook: 'disk-problems',
+    remedy: 'check the disk and restart the broker; if the log stays closed and has no other replica, salvage it',
+    runbook: 'a-log-does-not-open',
   },
   BATCH_CORRUPT: {
     severity: 'error',
-    meaning: 'A replica has corrupt batches that no other in-sync replica has replaced yet. Reads of them fail.',
+    meaning:
+      'A replica has corrupt or missing batches that no other in-sync replica has replaced yet. Reads of them fail.',
     remedy: 'run "fleetmq partition repair"',
     runbook: 'a-batch-is-corrupt',
   },

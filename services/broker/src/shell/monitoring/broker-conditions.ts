@@ -1,5 +1,5 @@
 /** What is wrong with this broker and with what it leads or coordinates. Each function only reads the state in memory. */
-import type { OffsetRange } from '@fleetmq/log/internal';
+import type { Damage } from '@fleetmq/log/internal';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import { type Clock, formatTopicPartition, type TopicId } from '@fleetmq/shared';
 import { backupHealthOf, type Conditions, countOf, type Finding, nearCapacity } from '@fleetmq/shared/internal';
@@ -65,14 +65,16 @@ function* storageFindings({
   }
 }
 
-function batchCorrupt(brokerId: number, topic: string, partition: number, ranges: readonly OffsetRange[]): Finding {
+function batchCorrupt(brokerId: number, topic: string, partition: number, ranges: readonly Damage[]): Finding {
+  const missing = ranges.find(({ isMissing }) => isMissing);
   const shown = ranges.slice(0, 3).map(({ startOffset, endOffset }) => `${startOffset} to ${endOffset - 1}`);
-  const offsets = shown.join(', ') + (ranges.length > shown.length ? ` and ${ranges.length - shown.length} more ranges` : '');
+  const offsets =
+    shown.join(', ') + (ranges.length > shown.length ? ` and ${ranges.length - shown.length} more ranges` : '');
   return {
     code: 'BATCH_CORRUPT',
     subject: `topic ${topic}`,
     key: `${partition} ${brokerId}`,
-    message: `offsets ${offsets} of ${formatTopicPartition(topic, partition)} are corrupt on broker ${brokerId}`,
+    message: `offsets ${offsets} of ${formatTopicPartition(topic, partition)} are corrupt on broker ${brokerId}${missing ? `: ${missing.reason}` : ''}`,
     remedy: `run "fleetmq partition repair ${topic} --partition ${partition}"`,
   };
 }

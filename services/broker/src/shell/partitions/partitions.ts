@@ -208,7 +208,8 @@ export class Partitions {
     for (const { topicId, partition, failure, damage, isSpoilt, isStuck, log, state } of this.all()) {
       const error = failure ?? damage;
       const add = (reason: string, needsNewEpoch = false) => failed.push({ topicId, partition, reason, needsNewEpoch });
-      if (error !== undefined) add(error.message);
+      // The report names the log, so it needs only the cause of a failure.
+      if (error !== undefined) add((isDomainError(failure?.cause) ? failure.cause : error).message);
       else if (isSpoilt) add('append rolled back: out of disk space or file descriptors', true);
       else if (isStuck) add('disk not responding; writes are stalled');
       else if (state.leader !== undefined && (log?.lastEpoch ?? 0) > state.leaderEpoch) {

@@ -104,6 +104,8 @@ export class ReplicaLogs {
       disk,
       folder: path,
       mustExist: this.#wasThere(replica),
+      committedEnd: replica.state.highWatermark,
+      isOnlyCopy: this.#isOnlyCopy(replica),
       checksum,
       codecs: nodeCodecs,
       timers,
@@ -126,6 +128,12 @@ export class ReplicaLogs {
     const { image, localId } = this.#options;
     const partition = image.partition(topicId as TopicId, number);
     return state.highWatermark > 0 && partition !== undefined && mayLead(partition, localId);
+  }
+
+  /** Whether every committed record was durable in this log, and no other replica can bring one back. */
+  #isOnlyCopy(replica: Replica): boolean {
+    const partition = this.#options.image.partition(replica.topicId as TopicId, replica.partition);
+    return partition?.replicas.length === 1 && replica.config.flushPolicy === 'fsync' && this.#wasThere(replica);
   }
 
   #report(replica: Replica, { recovery }: PartitionLog): void {
