@@ -156,7 +156,9 @@ export class Uploader {
     else result.position = { ...emptyPosition(position, this.#newSeries(), log.startOffset), uncleanEpoch };
     const limits = chunkLimitsOf(this.#options.limits, replica.config);
     const isRequested = (this.#requested.get(replica) ?? 0) > result.position.chunkEndOffset;
-    return { replica, log, leaderEpoch, result, limits: isRequested ? { ...limits, ageMs: 0 } : limits };
+    // A follower's segments end at other offsets, so it may wait for these tails although the leader does not.
+    const isInExcess = log.config.retentionBytes >= 0 && result.position.tailBytes > log.config.retentionBytes;
+    return { replica, log, leaderEpoch, result, limits: isRequested || isInExcess ? { ...limits, ageMs: 0 } : limits };
   }
 
   /** Uploads the compacted log as a new base. Compaction pauses meanwhile, so that all its chunks fit together. */
