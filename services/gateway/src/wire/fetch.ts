@@ -142,14 +142,22 @@ export function summarize(content: Uint8Array): FetchSummary {
 }
 
 /** Returns the summary of a FetchPartitionResponse, with its log start offset and its encoded batches. */
-export function readFetchResult(content: Uint8Array): FetchSummary & { logStartOffset: number; batches: Uint8Array[] } {
-  let logStartOffset = 0;
+export function readFetchResult(
+  content: Uint8Array,
+): FetchSummary & { logStartOffset: number; resumeOffset: number; batches: Uint8Array[] } {
+  let [logStartOffset, resumeOffset] = [0, 0];
   const batches: Uint8Array[] = [];
   visitFields(new WireReader(content), (field, reader) => {
     if (field === 5) logStartOffset = readUint53(reader, 'log_start_offset');
     else if (field === 6) batches.push(readBytes(reader, 'batches'));
+    else if (field === 12) resumeOffset = readUint53(reader, 'resume_offset');
   });
-  return { ...summarize(content), logStartOffset, batches };
+  return { ...summarize(content), logStartOffset, resumeOffset, batches };
+}
+
+/** Adds to a failed result the offset after the batches that cannot be read. */
+export function withResumeOffset(content: Uint8Array, resumeOffset: number): Uint8Array {
+  return WireWriter.transient(128).raw(content).varintField(12, resumeOffset).finish();
 }
 
 /** Returns the result without its batches, with `offset` as the next offset so that the consumer fetches them again. */

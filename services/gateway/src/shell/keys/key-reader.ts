@@ -6,6 +6,7 @@ import { DomainError, isDomainError } from '@fleetmq/shared';
 import type { KeySelection } from '@fleetmq/shared/internal';
 import type { Block, OpenBlock } from '../../domain/keys/block.ts';
 import type { Borrower, KeyIndex } from './key-index.ts';
+import { isTransient } from './log-reads.ts';
 import type { PartitionFeed } from './partition-feed.ts';
 
 export interface ReaderOwner extends Borrower {
@@ -27,7 +28,7 @@ export class KeyReader {
   readonly feed: PartitionFeed;
   /** The position that the caller was last sent. */
   reported: number;
-  /** Why the last load failed. Unless that is retriable, the reader has ended. */
+  /** Why the last load failed. Unless that is transient, the reader has ended. */
   failure: DomainError | undefined;
   readonly #owner: ReaderOwner;
   readonly #awaited: number;
@@ -51,6 +52,10 @@ export class KeyReader {
     return this.#state === 'live' ? Math.max(this.#next, this.feed.tail?.to ?? 0) : this.#next;
   }
 
+  get hasEnded(): boolean {
+    return this.failure !== undefined && !isTransient(this.failure);
+  }
+
   /** Whether the caller is waiting to learn of this position. */
   get isAwaited(): boolean {
     return this.reported < this.#awaited && this.position >= this.#awaited;
@@ -69,8 +74,7 @@ export class KeyReader {
   read(allowance: Allowance): Uint8Array[] {
     const records: Uint8Array[] = [];
     const { tail } = this.feed;
-    if (this.#state === 'behind' && tail !== undefined && this.failure?.retriable !== false)
-      this.#catchUp(tail, allowance, records);
+    if (this.#state === 'behind' && tail !== undefined && !this.hasEnded) this.#catchUp(tail, allowance, records);
     if (this.#state === 'live' && this.position < this.#awaited) {
       this.#waiter ??= () => this.#owner.schedule(this);
       this.feed.waiters.add(this.#waiter);
@@ -128,8 +132,8 @@ export class KeyReader {
     } catch (error) {
       if (!isDomainError(error)) logger.error({ err: error, ...this.feed.log }, 'reading keys failed');
       const cause = isDomainError(error) ? error : new DomainError('UNKNOWN_ERROR', 'internal error');
-      this.failure = cause.retriable ? new DomainError('NOT_AVAILABLE', cause.message) : cause;
-      if (cause.retriable) await upstreams.pause(retryMs, signal);
+      this.failure = isTransient(cause) ? new DomainError('NOT_AVAILABLE', cause.message) : cause;
+      if (isTransient(cause)) await upstreams.pause(retryMs, signal);
     }
     this.#state = 'behind';
     this.#owner.schedule(this);

@@ -4,12 +4,14 @@
  */
 
 import type { TopicImage } from '@fleetmq/metadata';
+import { UnreadableFrameError } from '@fleetmq/record';
 import type { RawContext, RawMessage } from '@fleetmq/rpc';
 import { isThrottled, rightsOf } from '@fleetmq/security/gate';
 import { isScoped } from '@fleetmq/security/internal';
 import { DomainError, type Timer, whenAborted } from '@fleetmq/shared';
 import type { KeySelection } from '@fleetmq/shared/internal';
 import { errorResult, fetchLayout, joinAnswer } from '../../wire/entries.ts';
+import { withResumeOffset } from '../../wire/fetch.ts';
 import { encodePartitionCount, encodeResultHead, type KeySubscriptionRequest } from '../../wire/keys.ts';
 import { nextHeartbeatAtMs, type Pacer } from '../pacer.ts';
 import type { KeyFeeds } from './key-feeds.ts';
@@ -149,7 +151,8 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
       const before = allowance.bytes;
       const records = reader.read(allowance);
       if (records.length > 0 || reader.isAwaited) pieces.push(...report(reader, before - allowance.bytes), ...records);
-      if (reader.failure === undefined || reader.failure.retriable) continue;
+      if (!reader.hasEnded) continue;
+      if (reader.position > reader.reported) pieces.push(...report(reader, 0));
       pieces.push(...failureOf(reader));
       reader.close();
       this.#readers.delete(reader.feed.log.partition);
@@ -176,5 +179,8 @@ function report(reader: KeyReader, recordBytes: number): Uint8Array[] {
 }
 
 function failureOf({ feed, failure = feed.failure }: KeyReader): readonly Uint8Array[] {
-  return failure === undefined ? [] : joinAnswer([errorResult(feed.log, failure, fetchLayout)], fetchLayout);
+  if (failure === undefined) return [];
+  const result = errorResult(feed.log, failure, fetchLayout);
+  const canSkip = failure instanceof UnreadableFrameError;
+  return joinAnswer([canSkip ? withResumeOffset(result, failure.resumeOffset) : result], fetchLayout);
 }

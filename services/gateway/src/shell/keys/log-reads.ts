@@ -3,7 +3,7 @@ import { create, toBinary } from '@bufbuild/protobuf';
 import { FetchRequestSchema, IsolationLevel, OffsetBoundary, StartPositionSchema } from '@fleetmq/gen/client/consumer';
 import type { CompressionType } from '@fleetmq/gen/common/types';
 import { durationToProto } from '@fleetmq/metadata/wire';
-import { openBatch } from '@fleetmq/record';
+import { openBatch, UnreadableFrameError } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { ownCallValues } from '@fleetmq/security/gate';
 import { DomainError, type TopicId, type TopicPartitionName, topicReplaced } from '@fleetmq/shared';
@@ -41,6 +41,11 @@ export interface FetchedRecords {
 const timeoutMs = 5_000;
 const own = { values: ownCallValues(), header: (): undefined => undefined };
 
+/** Whether reading the same offset again may succeed without an operator. */
+export function isTransient(error: DomainError): boolean {
+  return error.retriable && !(error instanceof UnreadableFrameError);
+}
+
 export async function readLog(upstreams: Upstreams, log: Log, read: LogRead): Promise<FetchedRecords> {
   const { topic, partition } = log;
   const { offset, maxBytes, waitMs, signal } = read;
@@ -54,7 +59,9 @@ export async function readLog(upstreams: Upstreams, log: Log, read: LogRead): Pr
   const params = readFetch(toBinary(FetchRequestSchema, request), fetchBounds);
   const context = { ...own, signal, draining: signal, deadlineMs: waitMs + timeoutMs };
   const { results, release } = await fetchPartitions(upstreams, params, context, 0);
-  const { code, message, batches, nextOffset, logStartOffset, dataBytes } = readFetchResult(results[0] as Uint8Array);
+  const result = readFetchResult(results[0] as Uint8Array);
+  const { code, message, batches, nextOffset, logStartOffset, resumeOffset, dataBytes } = result;
+  if (code !== 'OK' && resumeOffset > offset) throw new UnreadableFrameError(code, message, resumeOffset);
   if (code !== 'OK') throw new DomainError(code, message);
   if (upstreams.image.topicByName(topic)?.topicId !== log.topicId) throw topicReplaced(topic);
   function* records(): Generator<KeyedRecord> {

@@ -7,7 +7,7 @@ import type { KeySelection } from '@fleetmq/shared/internal';
 import { OpenBlock } from '../../domain/keys/block.ts';
 import type { SubscriberMap } from '../../domain/keys/subscriber-map.ts';
 import { blockBytesMax, type KeyIndex } from './key-index.ts';
-import { findRanges, type Log, readLog } from './log-reads.ts';
+import { findRanges, isTransient, type Log, readLog } from './log-reads.ts';
 
 export interface Subscriber {
   readonly selection: KeySelection;
@@ -83,7 +83,7 @@ export class PartitionFeed {
         if (!isDomainError(error)) logger.error({ err: error, ...this.log }, 'following a partition failed');
         this.failure = new DomainError('NOT_AVAILABLE', isDomainError(error) ? error.message : 'internal error');
         // Subscribers that need the skipped offsets read them themselves, and get this error.
-        mustRestart ||= !isDomainError(error) || !error.retriable;
+        mustRestart ||= !isDomainError(error) || !isTransient(error);
         await upstreams.beforeRetry(++failures, pollMs, this.#polling.signal);
       }
     }
