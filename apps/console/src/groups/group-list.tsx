@@ -8,7 +8,7 @@ import { href } from '../state/route.ts';
 import { Sparkline } from '../ui/chart.tsx';
 import { SearchBox, useSearch } from '../ui/form.tsx';
 import { Card, Page } from '../ui/layout.tsx';
-import { Empty, Loaded, NoneVisible, Snippet } from '../ui/states.tsx';
+import { Empty, Loaded, NoneVisible, Notice, Snippet } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { catchUpText, GroupState, KafkaClients, trendText } from './group-status.tsx';
 import { type LagSample, trendOf, withSample } from './lag-trend.ts';
@@ -73,11 +73,19 @@ const columns: Column<Row>[] = [
   },
 ];
 
+interface Groups extends Resource<Row[]> {
+  /** The partitions of `__groups` whose groups the list lacks. */
+  readonly missing: readonly { readonly partition: number; readonly reason: string }[];
+}
+
 /** Polls all groups, or those of one topic with their lag in it. */
-export function useGroups(topic = ''): Resource<Row[]> {
+export function useGroups(topic = ''): Groups {
   const history = useRef(new Map<string, readonly LagSample[]>());
-  return useResource(`groups ${topic}`, async ({ admin }, signal) => {
-    const list = await admin.groups.list({ topic, lag: true, signal });
+  const missing = useRef<Groups['missing']>([]);
+  const groups = useResource(`groups ${topic}`, async ({ admin }, signal) => {
+    const lacking: Groups['missing'][number][] = [];
+    const list = await admin.groups.list({ topic, lag: true, signal, onMissing: (each) => lacking.push(each) });
+    missing.current = lacking;
     const atMs = Date.now();
     const rows = list.map((group) => ({
       ...group,
@@ -86,6 +94,19 @@ export function useGroups(topic = ''): Resource<Row[]> {
     history.current = new Map(rows.map(({ groupId, samples }) => [groupId, samples]));
     return rows;
   });
+  return { ...groups, missing: missing.current };
+}
+
+export function MissingGroups({ missing }: Pick<Groups, 'missing'>) {
+  return (
+    <>
+      {missing.map(({ partition, reason }) => (
+        <Notice key={partition} tone="warning">
+          The list lacks the groups of __groups-{partition}: {reason}
+        </Notice>
+      ))}
+    </>
+  );
 }
 
 export function GroupTable({ rows, empty }: { rows: readonly Row[]; empty: ComponentChildren }) {
@@ -110,6 +131,7 @@ export function GroupList() {
       summary={groups.value && plural(groups.value.length, mayBeHidden ? 'visible group' : 'consumer group')}
     >
       <SearchBox label="Search groups" />
+      <MissingGroups missing={groups.missing} />
       <Card>
         <Loaded resource={groups}>
           {(rows) => (

@@ -1,4 +1,4 @@
-import { GroupTable, useGroups } from '../groups/group-list.tsx';
+import { GroupTable, MissingGroups, useGroups } from '../groups/group-list.tsx';
 import { useIsAllowed } from '../state/permissions.ts';
 import { Card } from '../ui/layout.tsx';
 import { Empty, Loaded, NoneVisible } from '../ui/states.tsx';
@@ -13,6 +13,7 @@ export function GroupsTab({ topic }: { topic: string }) {
   );
   return (
     <Card title="Consumer groups" aside="Lag in this topic">
+      <MissingGroups missing={groups.missing} />
       <Loaded resource={groups}>{(rows) => <GroupTable rows={rows} empty={none} />}</Loaded>
     </Card>
   );
