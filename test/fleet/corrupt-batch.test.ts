@@ -1,7 +1,7 @@
 /** Follows the runbook "A batch is corrupt" for each state in which no in-sync replica is intact. */
 import assert from 'node:assert/strict';
-import { open, readdir, readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { mkdir, open, readdir, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { type Client, codec, connect, type UnreadableBatchError } from '@fleetmq/client/node';
@@ -26,7 +26,9 @@ function startIn(folder: string, options: FleetOptions = {}): Promise<Fleet> {
 async function fill({ client }: Fleet, from: number, to: number): Promise<void> {
   await using producer = client.producer({ compression: 'none' });
   for (let first = from; first < to; first += 10) {
-    await producer.send(offsets(first, first + 10).map((n) => ({ topic, value: `order ${n}:`.padEnd(1000, 'x') })));
+    await producer.send(
+      offsets(first, first + 10).map((n) => ({ topic, key: 'order', value: `order ${n}:`.padEnd(1000, 'x') })),
+    );
   }
 }
 
@@ -49,7 +51,22 @@ async function flip(folder: string, brokerId: number, text: string, topicId = ''
   assert.fail(`broker ${brokerId} does not have "${text}"`);
 }
 
-async function read(client: Client, options: { group?: string } = {}): Promise<{ read: number[]; skipped: string[] }> {
+/** Returns the path of the segment of `orders` that starts at this offset. */
+async function segmentAt(fleet: Fleet, folder: string, baseOffset: number, brokerId = 1): Promise<string> {
+  const { topicId } = (await fleet.client.admin.describeTopic(topic)).topic;
+  return join(
+    folder,
+    `broker-${brokerId}`,
+    'partitions',
+    `${topicId}-0`,
+    `${String(baseOffset).padStart(20, '0')}.log`,
+  );
+}
+
+async function read(
+  client: Client,
+  options: { group: string } | { onlyKeys?: string[] } = {},
+): Promise<{ read: number[]; skipped: string[] }> {
   const found = { read: [] as number[], skipped: [] as string[] };
   const onUnreadable = ({ code, offset, resumeOffset }: UnreadableBatchError) =>
     found.skipped.push(`${code} ${offset}-${resumeOffset}`);
@@ -106,6 +123,12 @@ for (const ending of ['stop', 'kill'] as const) {
       await using direct = await connect({ brokers: fleet.brokers });
       assert.deepEqual(await read(fleet.client), around);
       assert.deepEqual(await read(direct), around);
+      assert.deepEqual(await read(fleet.client, { onlyKeys: ['order'] }), around);
+      await assert.rejects(Array.fromAsync(fleet.client.consumer({ ...everything, onlyKeys: ['other'] })), {
+        code: 'CORRUPT_LOG',
+        offset: 20,
+        resumeOffset: 30,
+      });
       assert.deepEqual(await read(fleet.client, { group: 'readers' }), around);
       await assert.rejects(Array.fromAsync(fleet.client.consumer(everything)), {
         code: 'CORRUPT_LOG',
@@ -180,10 +203,10 @@ test('the only intact copy is taken from a replica that is out of sync', limits,
   // The second keeps broker 2 from catching up.
   for (const text of ['order 25:', 'order 75:']) await flip(folder, 1, text);
   await fleet.broker(1).start();
-  const { ranges, warnings } = await fleet.client.admin.repairPartition(target);
+  const { ranges, warnings } = await fleet.client.admin.repairPartition(target, { unsafeLoseRecords: true });
   assert.deepEqual(
     ranges.map(({ outcome }) => outcome),
-    ['no-copy', 'no-copy'],
+    ['source-down', 'source-down'],
   );
   assert.match(warnings.join(), /broker 2 may have a copy/);
 
@@ -210,6 +233,141 @@ test('a single node takes the batch from its backup', limits, async () => {
   assert.deepEqual(await repair(fleet, topic, '--dry-run'), { code: 0, rows: ['1 20-30 repairable backup'] });
   assert.deepEqual(await repair(fleet, topic, '--unsafe-lose-records'), { code: 0, rows: ['1 20-30 repaired backup'] });
   assert.deepEqual(await read(fleet.client), { read: offsets(0, 100), skipped: [] });
+});
+
+test('records are not given up while the backup is unmounted, unless it is declared gone', limits, async () => {
+  await using stack = new AsyncDisposableStack();
+  const folder = temporaryFolder(stack);
+  const store = join(temporaryFolder(stack), 'store');
+  await mkdir(store);
+  const settings = { broker: { 'backup.url': pathToFileURL(store).href } };
+  await using fleet = await startIn(folder, { topics: orders(1), settings });
+  await fill(fleet, 0, 100);
+  await fleet.client.admin.backup.sync();
+  // A restart empties the broker's cache, which is a copy too.
+  await fleet.broker(1).stop();
+  await fleet.broker(1).start();
+  const { execute } = commandsFor(fleet.url);
+  const unmount = async (text: string) => {
+    await flip(folder, 1, text);
+    await rename(store, `${store}.off`);
+    await mkdir(store);
+    const { code, err } = await execute(['partition', 'repair', topic, '--unsafe-lose-records']);
+    assert.equal(code, 1);
+    return /the backup may have a copy of 1 range, .* bring it back .* with (--.*)/.exec(err)?.[1] ?? assert.fail(err);
+  };
+  await unmount('order 25:');
+  await rm(store, { recursive: true });
+  await rename(`${store}.off`, store);
+  assert.deepEqual(await repair(fleet, topic), { code: 0, rows: ['1 20-30 repaired backup'] });
+  const flags = await unmount('order 45:');
+  assert.deepEqual(await repair(fleet, topic, ...flags.split(' ')), { code: 0, rows: ['1 40-50 given-up'] });
+  await untilFailed(fleet, 0);
+});
+
+test('records that no replica has are reported as given up on each', limits, async () => {
+  await using stack = new AsyncDisposableStack();
+  const folder = temporaryFolder(stack);
+  await using fleet = await startIn(folder, { brokers: 3, topics: orders(3) });
+  await fill(fleet, 0, 100);
+  for (const id of [1, 2, 3]) {
+    await fleet.broker(id).stop();
+    await fleet.broker(id).start();
+    await untilInSync(fleet, 3);
+  }
+  for (const id of [1, 2, 3]) await flip(folder, id, 'order 25:');
+  const { out, err } = await commandsFor(fleet.url).execute([
+    'partition',
+    'repair',
+    topic,
+    '--unsafe-lose-records',
+    '-o',
+    'table',
+  ]);
+  assert.equal(out.match(/20-29 +given-up +- /g)?.length, 3, out);
+  assert.match(err, /repaired 0 ranges and gave up 1 range/);
+  await untilFailed(fleet, 0);
+});
+
+test('a single node serves around lost segments, and takes them from its backup', limits, async () => {
+  await using stack = new AsyncDisposableStack();
+  const folder = temporaryFolder(stack);
+  const store = temporaryFolder(stack);
+  const settings = { broker: { 'backup.url': pathToFileURL(store).href } };
+  await using fleet = await startIn(folder, { topics: orders(1), settings });
+  await fill(fleet, 0, 210);
+  await fleet.client.admin.backup.sync();
+  const [first, third, last] = await Promise.all([0, 120, 180].map((base) => segmentAt(fleet, folder, base)));
+  await fleet.broker(1).stop();
+  await rm(first as string);
+  await truncate(third as string, 25_000);
+  await rm(last as string);
+  await fleet.broker(1).start();
+  await fill(fleet, 210, 220);
+  assert.deepEqual((await read(fleet.client)).read, [...offsets(60, 140), ...offsets(210, 220)]);
+  await untilFailed(fleet, 1);
+  assert.match((await errorsOf(fleet)).join(), /BATCH_CORRUPT: offsets 0 to 59, 140 to 209 .*0\.log is missing/);
+  assert.deepEqual(await repair(fleet, topic), {
+    code: 0,
+    rows: ['1 0-60 repaired backup', '1 140-210 repaired backup'],
+  });
+  await untilFailed(fleet, 0);
+  assert.deepEqual(await read(fleet.client), { read: offsets(0, 220), skipped: [] });
+});
+
+test('a missing segment is pieced together from a replica that has only a part of it', limits, async () => {
+  await using stack = new AsyncDisposableStack();
+  const folder = temporaryFolder(stack);
+  await using fleet = await startIn(folder, { brokers: 2, topics: orders(2, { 'min.insync.replicas': '1' }) });
+  await fill(fleet, 0, 90);
+  await fleet.broker(2).stop();
+  await fill(fleet, 90, 150);
+  const path = await segmentAt(fleet, folder, 60);
+  await fleet.broker(1).stop();
+  await rm(path);
+  await fleet.broker(1).start();
+  await fleet.broker(2).start();
+  await fleet.waitForActiveBrokers(2);
+  assert.deepEqual(await repair(fleet, topic), { code: 1, rows: ['1 60-90 repaired broker 2', '1 90-120 no-copy'] });
+  assert.deepEqual(await repair(fleet, topic, '--unsafe-lose-records'), { code: 0, rows: ['1 90-120 given-up'] });
+  await untilInSync(fleet, 2);
+  assert.deepEqual(await read(fleet.client), { read: [...offsets(0, 90), ...offsets(120, 150)], skipped: [] });
+});
+
+test('a replica that has lost its newest segment is rebuilt from an intact one', limits, async () => {
+  await using stack = new AsyncDisposableStack();
+  const folder = temporaryFolder(stack);
+  await using fleet = await startIn(folder, { brokers: 2, topics: orders(2, { 'min.insync.replicas': '1' }) });
+  await fill(fleet, 0, 90);
+  const path = await segmentAt(fleet, folder, 60);
+  await fleet.broker(1).stop();
+  await rm(path);
+  await fleet.broker(1).start();
+  await waitFor('the rebuild', async () => (await readFile(path)).includes('order 89:'), patiently);
+  await untilInSync(fleet, 2);
+  await fleet.broker(2).stop();
+  assert.deepEqual(await read(fleet.client), { read: offsets(0, 90), skipped: [] });
+});
+
+test('a single node whose checkpoint is corrupt keeps its records when it is salvaged', limits, async () => {
+  await using stack = new AsyncDisposableStack();
+  const folder = temporaryFolder(stack);
+  await using fleet = await startIn(folder, { topics: orders(1) });
+  await fill(fleet, 0, 100);
+  const log = dirname(await segmentAt(fleet, folder, 0));
+  await fleet.broker(1).stop();
+  await truncate(join(log, 'checkpoint'), 5);
+  await fleet.broker(1).start();
+  await untilFailed(fleet, 1);
+  const advice =
+    /LOG_FAILED: the log of orders-0 on broker 1 has failed: \S+checkpoint is corrupt.* create the file (\S+)/;
+  const errors = (await errorsOf(fleet)).join();
+  await writeFile(join(folder, 'broker-1', advice.exec(errors)?.[1] ?? assert.fail(errors)), '');
+  await fleet.broker(1).stop();
+  await fleet.broker(1).start();
+  await fill(fleet, 100, 110);
+  assert.deepEqual(await read(fleet.client), { read: offsets(0, 110), skipped: [] });
+  await waitFor('the conditions to clear', async () => (await errorsOf(fleet)).length === 0, patiently);
 });
 
 test('coordinators and queues resume after a repair, and groups are listed meanwhile', limits, async () => {
@@ -259,6 +417,10 @@ test('coordinators and queues resume after a repair, and groups are listed meanw
   const { code, out, err } = await commandsFor(fleet.url).execute(['group', 'list']);
   assert.deepEqual([code, out.includes(partial[0] as string)], [0, true]);
   assert.match(err, /lacks the groups of __groups-\d+: .* run fleetmq partition repair __groups/);
+
+  const listing = await commandsFor(fleet.url).execute(['txn', 'list']);
+  assert.equal(listing.code, 0);
+  assert.match(listing.err, /lacks the transactional IDs of __transactions-\d+: .* run fleetmq partition repair/);
 
   await using _mail = work('mail');
   await using _invoices = work('invoices');

@@ -53,5 +53,6 @@ test('a broker refuses a corrupt journal, and starts once its advice is followed
   await fleet.processes.restart('broker', 1);
   await using producer = fleet.client.producer();
   await producer.send(topic, 'afterward');
+  await fleet.client.admin.repairPartition({ topic, partition: 0 }, { unsafeLoseRecords: true });
   assert.deepEqual(await readAll(fleet), ['afterward']);
 });

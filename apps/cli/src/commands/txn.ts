@@ -5,6 +5,7 @@ import {
   TransactionSummarySchema,
 } from '@fleetmq/gen/client/producer';
 import { confirm, type DestructiveOptions, requireConfirmable } from '../confirm.ts';
+import { say } from '../output/notices.ts';
 import { type Column, plainOf, printOne, printRows } from '../output/print.ts';
 import { countOf } from '../output/words.ts';
 import { type CommonOptions, withClient } from '../session.ts';
@@ -26,8 +27,17 @@ const columns: Column<TransactionSummary>[] = [
 
 export async function listTransactions(terminal: Terminal, options: ListOptions): Promise<void> {
   const { prefix = '', open = false } = options;
-  const found = await withClient(terminal, options, ({ admin }) => admin.transactions.list({ prefix, openOnly: open }));
+  const missing: string[] = [];
+  const found = await withClient(terminal, options, ({ admin }) =>
+    admin.transactions.list({
+      prefix,
+      openOnly: open,
+      onMissing: ({ partition, reason }) =>
+        missing.push(`the list lacks the transactional IDs of __transactions-${partition}: ${reason}`),
+    }),
+  );
   await printRows(terminal, options.output, found, columns, (each) => plainOf(TransactionSummarySchema, each));
+  for (const text of missing) await say(terminal, {}, `warning: ${text}`);
 }
 
 export async function describeTransaction(terminal: Terminal, id: string, options: CommonOptions): Promise<void> {

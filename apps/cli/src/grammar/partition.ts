@@ -1,6 +1,6 @@
 /** The options and help of `fleetmq partition`. */
 import { type Command, Option } from 'commander';
-import { parseBrokerIds, parseNodeId, parsePositive } from '../arguments/parse.ts';
+import { collectNames, parseBrokerIds, parseNodeId, parsePositive } from '../arguments/parse.ts';
 import type { Terminal } from '../terminal.ts';
 import {
   checked,
@@ -9,8 +9,13 @@ import {
   examples,
   lazyActions,
   partitionsOption,
+  repeatable,
   throttleOption,
 } from './options.ts';
+
+function collectSources(text: string, before: readonly string[] = []): string[] {
+  return [...before, ...collectNames(text).map((name) => (name === 'backup' ? name : `broker ${parseNodeId(name)}`))];
+}
 
 export function addPartition(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/partition.ts'));
@@ -50,6 +55,11 @@ export function addPartition(program: Command, terminal: Terminal): void {
     .addOption(partitionsOption())
     .option('--dry-run', 'show the corrupt offsets and their copies without changing anything')
     .option('--unsafe-lose-records', 'if no intact copy is found, give up the corrupt records')
+    .option(
+      '--gone <sources>',
+      'do not wait for these unreadable sources: broker IDs or "backup" (repeatable)',
+      repeatable(collectSources),
+    )
     .addHelpText(
       'after',
       examples(

@@ -1,6 +1,7 @@
 /** Repairs a partition's corrupt batches, in as many calls to its leader as the size of its log needs. */
 import { ConsumerService, type CorruptRange, RepairOutcome } from '@fleetmq/gen/client/consumer';
 import type { CallBounds } from '../options/call-bounds.ts';
+import { is, type Rule } from '../options/check-options.ts';
 import type { Metadata } from '../rpc/metadata.ts';
 import { askLeaders, type PartitionRef } from '../rpc/offsets.ts';
 
@@ -9,6 +10,11 @@ export interface RepairOptions extends CallBounds {
   readonly dryRun?: boolean;
   /** Permanently gives up the records of which no intact copy is found. Default: false. */
   readonly unsafeLoseRecords?: boolean;
+  /**
+   * The sources that will never be readable again, such as `broker 2` or `backup`. Records are not given up while any other
+   * source that may have them is unreadable. Default: none.
+   */
+  readonly goneSources?: readonly string[];
 }
 
 /** Consecutive offsets that are corrupt on one replica. */
@@ -17,11 +23,13 @@ export interface RepairedRange {
   readonly startOffset: number;
   /** The first offset after the range. */
   readonly endOffset: number;
-  /** With `repairable`, which only a dry run reports, and with `no-copy`, the range is still corrupt. */
-  readonly outcome: 'repaired' | 'given-up' | 'repairable' | 'no-copy';
+  /** Except with `repaired` and `given-up`, the range is still corrupt. Only a dry run reports `repairable`. */
+  readonly outcome: 'repaired' | 'given-up' | 'repairable' | 'no-copy' | 'source-down';
+  /** With `source-down`, the sources that may have a copy but cannot be read now. */
+  readonly unreadableSources: readonly string[];
   /** Where the intact copy is, such as `broker 2` or `backup`. Empty if there is none. */
   readonly source: string;
-  /** The file in the broker's data directory that keeps the corrupt bytes. Empty if the log was not changed. */
+  /** The file in the broker's data directory that keeps the corrupt bytes. Empty if none were replaced. */
   readonly keptPath: string;
 }
 
@@ -32,17 +40,29 @@ export interface PartitionRepair extends PartitionRef {
   readonly warnings: readonly string[];
 }
 
+export const sourceRule: Rule = is.rule(
+  '"backup", or a name such as "broker 2"',
+  (value) => typeof value === 'string' && /^(backup|broker [1-9]\d*)$/.test(value),
+);
+
 const outcomes: Readonly<Record<number, RepairedRange['outcome']>> = {
   [RepairOutcome.REPAIRED]: 'repaired',
   [RepairOutcome.GIVEN_UP]: 'given-up',
   [RepairOutcome.REPAIRABLE]: 'repairable',
+  [RepairOutcome.SOURCE_DOWN]: 'source-down',
 };
 
 /** `bounds` applies to each call. */
 export async function repairPartition(
   metadata: Metadata,
   { topic, partition }: PartitionRef,
-  request: { readonly clientId: string; readonly dryRun: boolean; readonly unsafeLoseRecords: boolean },
+  request: {
+    readonly clientId: string;
+    readonly dryRun: boolean;
+    readonly unsafeLoseRecords: boolean;
+    readonly goneSources: string[];
+    readonly repairId: string;
+  },
   bounds: Parameters<typeof askLeaders>[2],
 ): Promise<PartitionRepair> {
   const ranges: RepairedRange[] = [];
@@ -64,7 +84,8 @@ export async function repairPartition(
   return { topic, partition, ranges, warnings: [...warnings] };
 }
 
-function rangeOf({ brokerId, startOffset, endOffset, outcome, source, keptPath }: CorruptRange): RepairedRange {
+function rangeOf(range: CorruptRange): RepairedRange {
+  const { brokerId, startOffset, endOffset, outcome, source, keptPath, unreadableSources } = range;
   return {
     brokerId,
     startOffset: Number(startOffset),
@@ -72,5 +93,6 @@ function rangeOf({ brokerId, startOffset, endOffset, outcome, source, keptPath }
     outcome: outcomes[outcome] ?? 'no-copy',
     source,
     keptPath,
+    unreadableSources,
   };
 }

@@ -18,7 +18,7 @@ import {
 import type { Run } from '../rpc/or-done.ts';
 import { checkChanges, checkPartitions, createTopicRules, idRule, offsetRule, toSettings } from './arguments.ts';
 import { type AdminCalls, allPages } from './calls.ts';
-import { type PartitionRepair, type RepairOptions, repairPartition } from './repair.ts';
+import { type PartitionRepair, type RepairOptions, repairPartition, sourceRule } from './repair.ts';
 import type {
   ConfigChanges,
   CreateTopicOptions,
@@ -181,11 +181,12 @@ export class Topics {
   }
 
   async repairPartition(target: PartitionRef, given: RepairOptions = {}): Promise<PartitionRepair> {
-    const rules = { dryRun: is.boolean, unsafeLoseRecords: is.boolean };
+    const rules = { dryRun: is.boolean, unsafeLoseRecords: is.boolean, goneSources: is.listOf(sourceRule) };
     const options = checkCall(this.#calls, 'repairPartition()', given, rules);
     const [checked] = checkPartitions(this.#calls, 'repairPartition()', [target], {});
-    const { dryRun = false, unsafeLoseRecords = false } = options;
-    const request = { clientId: this.#clientId, dryRun, unsafeLoseRecords };
+    const { dryRun = false, unsafeLoseRecords = false, goneSources = [] } = options;
+    const repairId = randomId(this.#metadata.ports.random, 8);
+    const request = { clientId: this.#clientId, repairId, dryRun, unsafeLoseRecords, goneSources: [...goneSources] };
     return repairPartition(this.#metadata, checked as PartitionRef, request, this.#calls.bounds(options));
   }
 

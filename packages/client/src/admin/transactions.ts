@@ -17,6 +17,8 @@ export interface ListTransactionsOptions extends CallBounds {
   readonly prefix?: string;
   /** Lists only IDs whose transaction is open or completing. Default false. */
   readonly openOnly?: boolean;
+  /** Called for each corrupt partition of `__transactions`, whose IDs the list lacks. By default, the call fails instead. */
+  readonly onMissing?: (missing: { readonly partition: number; readonly reason: string }) => void;
 }
 
 const pageSize = 1_000;
@@ -35,24 +37,30 @@ export class Transactions {
    * mislead.
    */
   async list(options: ListTransactionsOptions = {}): Promise<TransactionSummary[]> {
-    const rules = { prefix: is.string, openOnly: is.boolean };
+    const rules = { prefix: is.string, openOnly: is.boolean, onMissing: is.function };
     const {
       prefix = '',
       openOnly = false,
+      onMissing,
       ...bounds
     } = checkCall(this.#calls, 'transactions.list()', options, rules, readSettings);
+    const allowMissing = onMissing !== undefined;
     const lists = await this.#metadata.call(this.#calls.bounds(bounds), async (_any, call) => {
       const channels = await this.#metadata.everyPart(call);
       return Promise.all(
         channels.map((channel) =>
           allPages(async (pageToken) => {
-            const request = { clientId: this.#calls.clientId, prefix, openOnly, pageSize, pageToken };
+            const request = { clientId: this.#calls.clientId, prefix, openOnly, allowMissing, pageSize, pageToken };
             const page = await channel.unary(ProducerService.method.listTransactions, request, call);
             return checkBody(page, 'list transactions');
           }),
         ),
       );
     });
+    const missing = new Map(
+      lists.flat().flatMap((page) => page.missing.map(({ partition, reason }) => [partition, reason])),
+    );
+    for (const [partition, reason] of missing) onMissing?.({ partition, reason });
     // During a coordinator failover, two brokers may report the same ID.
     const byId = new Map<string, TransactionSummary>();
     for (const { transactions } of lists.flat()) for (const each of transactions) byId.set(each.transactionalId, each);

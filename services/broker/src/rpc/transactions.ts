@@ -63,12 +63,14 @@ export function transactionCalls({ transactions, producerIds, listener, assertSe
     async listTransactions(request, call) {
       assertServing();
       const rights = rightsOf(call);
-      const all = await transactions.list();
+      const missing: { partition: number; reason: string }[] = [];
+      const onCorrupt = (partition: number, reason: string) => missing.push({ partition, reason });
+      const all = await transactions.list(request.allowMissing ? onCorrupt : undefined);
       const visible = all.filter(({ producer }) =>
         rights.allows('DESCRIBE', 'transactional_id', producer.transactionalId),
       );
       const { page, nextPageToken } = pageOf(visible, request);
-      return create(ListTransactionsResponseSchema, { transactions: page.map(summaryToProto), nextPageToken });
+      return create(ListTransactionsResponseSchema, { transactions: page.map(summaryToProto), nextPageToken, missing });
     },
     async describeTransaction(request, call) {
       const rights = rightsOf(call);

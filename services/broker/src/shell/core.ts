@@ -33,7 +33,7 @@ import { DiskHeadroom } from './disk-headroom.ts';
 import { createHandlers, type HandlerDependencies } from './handlers.ts';
 import { Compactor } from './maintenance/compactor.ts';
 import type { RemovableEnd } from './maintenance/log-ages.ts';
-import { Retention } from './maintenance/retention.ts';
+import { type RequestBackup, Retention } from './maintenance/retention.ts';
 import { Scrubber } from './maintenance/scrubber.ts';
 import { Partitions } from './partitions/partitions.ts';
 import type { ReplicaListener } from './partitions/replica.ts';
@@ -110,7 +110,9 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
   const stopping = life.ending.signal;
   const brokers = new BrokerCalls(image, options.transportAt, stopping);
   const archive = () => (backup.isOn ? backup.archive() : undefined);
-  const maintenance = createMaintenance(options, { partitions, brokerEpoch }, removableEnd, brokers);
+  const backupHold = () => backup.coordinator.hold?.message;
+  const requestBackup: RequestBackup = (replica, offset) => backup.uploader.requestChunks(replica, offset);
+  const maintenance = createMaintenance(options, { partitions, brokerEpoch }, { removableEnd, requestBackup }, brokers);
   const core: Core = {
     link,
     meter,
@@ -123,7 +125,7 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     backup,
     tiering,
     pressure,
-    repairs: new Repairs({ ...options, localId, partitions, brokers, archive, stopping }),
+    repairs: new Repairs({ ...options, localId, partitions, brokers, archive, backupHold, stopping }),
     ...maintenance,
     ...handlers,
     ...serving,
@@ -296,11 +298,12 @@ const rebuildCheckMs = 1_000;
 function createMaintenance(
   { config, clock, timers, random, logger, calls, watch, metrics, conditions }: CoreOptions,
   { partitions, brokerEpoch }: Pick<HandlerDependencies, 'partitions' | 'brokerEpoch'>,
-  removableEnd: RemovableEnd,
+  backup: { readonly removableEnd: RemovableEnd; readonly requestBackup: RequestBackup },
   brokers: BrokerCalls,
 ): Maintenance {
   const localId = config.node.id;
   const { image } = watch;
+  const { removableEnd } = backup;
   const isrProposer = new IsrProposer({
     localId,
     partitions,
@@ -315,7 +318,7 @@ function createMaintenance(
     periodMs: 250,
     onChange: (kind) => metrics.isrChanges.series(kind).add(),
   });
-  const retention = new Retention({ partitions, clock, logger, conditions, removableEnd });
+  const retention = new Retention({ partitions, clock, logger, conditions, ...backup });
   const scrubber = new Scrubber({
     partitions,
     clock,

@@ -105,14 +105,16 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
    * Returns all of this broker's coordinators. It waits for them to load, so that one that has just moved here is
    * included. Rejects like `hostAt`.
    */
-  async all(): Promise<CoordinatorHost<Machine, Record>[]> {
+  async all(onCorrupt?: (partition: number, reason: string) => void): Promise<CoordinatorHost<Machine, Record>[]> {
     const count = this.#options.watch.image.topicByName(this.#kind.topic)?.partitionCount ?? 0;
     const hosts = Array.from({ length: count }, async (_, partition) => {
       try {
         return [await this.hostAt(partition, 'internal')];
       } catch (error) {
         if (isDomainError(error) && error.code === 'NOT_LEADER') return [];
-        throw error;
+        if (onCorrupt === undefined || !isDomainError(error) || error.code !== 'CORRUPT_LOG') throw error;
+        onCorrupt(partition, error.message);
+        return [];
       }
     });
     return (await Promise.all(hosts)).flat();

@@ -143,8 +143,8 @@ export class Transactions implements Disposable {
   }
 
   /** Returns the producers that this broker coordinates, in no particular order. */
-  async list(): Promise<ProducerView[]> {
-    const lists = (await this.#coordinators.all()).map((host) =>
+  async list(onCorrupt?: (partition: number, reason: string) => void): Promise<ProducerView[]> {
+    const lists = (await this.#coordinators.all(onCorrupt)).map((host) =>
       host.call((coordinator, { nowMs }) => {
         const answer = [...coordinator.producers.keys()].map((transactionalId) => {
           const producer = coordinator.producerOf(transactionalId);

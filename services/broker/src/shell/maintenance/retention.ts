@@ -2,14 +2,20 @@
  * Deletes old segments, one partition at a time, so that retention has at most one disk request in flight. Nothing at
  * or above the high watermark is deleted, and nothing that a backup still needs to upload.
  */
+import { countExpired, type PartitionLog } from '@fleetmq/log';
+import type { Offset } from '@fleetmq/shared';
 import { SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
-import { LogAges, type RemovableEnd } from './log-ages.ts';
+import { type LogAge, LogAges, type RemovableEnd } from './log-ages.ts';
+
+/** Asks the backup to take the records before the offset without further delay, so that they become removable. */
+export type RequestBackup = (replica: Replica, offset: number) => void;
 
 export interface RetentionOptions extends Supervision {
   readonly partitions: Partitions;
   readonly removableEnd?: RemovableEnd;
+  readonly requestBackup?: RequestBackup;
 }
 
 /** Keys with a shorter lifetime than this are checked ten times in it, but at most once a second. */
@@ -79,6 +85,7 @@ export class Retention {
     const { startOffset } = log;
     const age = this.#ages.of(replica, log, log.config.retentionMs);
     const report = await log.applyRetention({ ...age, expiresFrames: replica.config.expiresRecords === true });
+    await this.#hurryBackup(replica, log, age);
     if (report.deletedSegments === 0 && log.startOffset <= startOffset) return;
     replica.onLogStartMoved();
     if (report.deletedSegments > 0) {
@@ -88,6 +95,16 @@ export class Retention {
       const fromOffset = this.#expired.get(replica)?.fromOffset ?? startOffset;
       this.#expired.set(replica, { fromOffset, beforeOffset: log.startOffset });
     }
+  }
+
+  /** The backup would otherwise hold expired segments for up to `backup.chunk-ms`. Tiered storage makes its own requests. */
+  async #hurryBackup(replica: Replica, log: PartitionLog, age: LogAge): Promise<void> {
+    const highWatermark = replica.state.leader?.highWatermark as Offset | undefined;
+    if (highWatermark === undefined || highWatermark <= age.highWatermark || replica.config.localRetention) return;
+    const segments = log.segmentAges();
+    const count = await countExpired(segments, { ...age, highWatermark, startOffset: log.startOffset }, log.config);
+    const end = segments[count - 1]?.endOffset;
+    if (end !== undefined) this.#options.requestBackup?.(replica, end);
   }
 
   #logExpired(): void {

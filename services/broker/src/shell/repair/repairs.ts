@@ -2,13 +2,13 @@
  * Repairs corrupt frames at an operator's request. The leader has each replica verify a part of its log, and each replica
  * replaces its own corrupt frames with the first intact copy: its own memory, another replica's log or the backup.
  *
- * Records are given up only if the request allows it and no copy was found. The corrupt bytes are always kept.
+ * Records are given up only if the request allows it, no copy was found, and every source was read or declared gone. The
+ * corrupt bytes are always kept.
  */
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { PartitionManagementService } from '@fleetmq/gen/broker/partition';
 import { type CorruptRangeSchema, RepairOutcome } from '@fleetmq/gen/client/consumer';
-import type { PartitionLog } from '@fleetmq/log';
-import type { OffsetRange } from '@fleetmq/log/internal';
+import { DamagedRangeError, type OffsetRange } from '@fleetmq/log/internal';
 import {
   type BrokerId,
   type Clock,
@@ -17,6 +17,7 @@ import {
   isDomainError,
   type Logger,
   type Offset,
+  Semaphore,
   type TopicId,
   toOffset,
 } from '@fleetmq/shared';
@@ -26,6 +27,7 @@ import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
 import type { Archive } from '../store/archive.ts';
 import { readBackupCopy } from './backup-copy.ts';
+import { backupSource, type Copy, copyBytesMax, firstPiece, noFrames, type Piece, type Source } from './copies.ts';
 import { verifyLog } from './verify-log.ts';
 
 export interface RepairsOptions {
@@ -34,6 +36,8 @@ export interface RepairsOptions {
   readonly brokers: BrokerCalls;
   /** Returns undefined if backup is off. */
   readonly archive: () => Archive | undefined;
+  /** Returns why the backup is held, in which case its store may not be the right one. */
+  readonly backupHold: () => string | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly stopping: AbortSignal;
@@ -45,6 +49,8 @@ export interface RepairStep {
   readonly toOffset: bigint;
   readonly dryRun: boolean;
   readonly unsafeLoseRecords: boolean;
+  readonly goneSources: string[];
+  readonly repairId: string;
 }
 
 type CorruptRange = MessageInitShape<typeof CorruptRangeSchema>;
@@ -56,6 +62,14 @@ export interface RepairReport {
   readonly nextOffset: bigint;
 }
 
+/** The latest repair of a replica. Its steps run one at a time. */
+interface Attempts {
+  readonly steps: Semaphore;
+  repairId: string;
+  /** The ranges that it has changed. */
+  done: CorruptRange[];
+}
+
 const readBytes = 1024 * 1024;
 const readTimeoutMs = 5_000;
 /** A follower that takes longer continues on its own. */
@@ -63,6 +77,8 @@ const followerTimeoutMs = 20_000;
 
 export class Repairs {
   readonly #options: RepairsOptions;
+  /** Finding corruption moves the leadership, so a step is often retried, and must still report what it has given up. */
+  readonly #attempts = new WeakMap<Replica, Attempts>();
 
   constructor(options: RepairsOptions) {
     this.#options = options;
@@ -71,10 +87,10 @@ export class Repairs {
   /** Runs one step on every replica of a partition that this broker leads. */
   async repairPartition(leader: Replica, step: Omit<RepairStep, 'toOffset'>): Promise<RepairReport> {
     const { topicId, partition } = leader;
-    const { fromOffset, dryRun, unsafeLoseRecords } = step;
+    const { fromOffset, dryRun, unsafeLoseRecords, goneSources, repairId } = step;
     const report = await this.repairReplica(leader, { ...step, toOffset: 0n });
     const end = report.nextOffset || BigInt(Number.MAX_SAFE_INTEGER);
-    const request = { topicId, partition, fromOffset, toOffset: end, dryRun, unsafeLoseRecords };
+    const request = { topicId, partition, fromOffset, toOffset: end, dryRun, unsafeLoseRecords, goneSources, repairId };
     const { repairReplica } = PartitionManagementService.method;
     const followers = this.#peersOf(leader).map((brokerId) =>
       orWarn(report.warnings, `broker ${brokerId} was not checked to the end`, () =>
@@ -85,19 +101,41 @@ export class Repairs {
       report.ranges.push(...(found?.ranges ?? []));
       report.warnings.push(...(found?.warnings ?? []));
     }
-    return { ...report, warnings: [...new Set(report.warnings)] };
+    const ranges = report.ranges.map((range) => withTrueOutcome(range, report.ranges));
+    return { ...report, ranges, warnings: [...new Set(report.warnings)] };
   }
 
   /** Runs one step on this broker's replica. */
   async repairReplica(id: LogId, step: RepairStep): Promise<RepairReport> {
     const replica = this.#replicaOf(id);
+    const attempts = this.#attempts.get(replica) ?? { steps: new Semaphore(1), repairId: '', done: [] };
+    this.#attempts.set(replica, attempts);
+    return attempts.steps.run(() => {
+      if (step.repairId === '' || step.repairId !== attempts.repairId) attempts.done = [];
+      attempts.repairId = step.repairId;
+      return this.#runStep(replica, step, attempts.done);
+    });
+  }
+
+  async #runStep(replica: Replica, step: RepairStep, done: CorruptRange[]): Promise<RepairReport> {
     const log = replica.openLog();
     const [from, to] = [toOffset(step.fromOffset), toOffset(step.toOffset)];
     const next = await verifyLog(log, from, to);
     const end = to || next || Number.POSITIVE_INFINITY;
-    const report: RepairReport = { ranges: [], warnings: [], nextOffset: BigInt(next) };
-    for (const range of log.damaged.filter(({ startOffset }) => startOffset >= from && startOffset < end))
-      report.ranges.push(await this.#repair(replica, range, step, report.warnings));
+    const ranges = done.filter(({ startOffset = 0n }) => startOffset >= from && startOffset < end);
+    const report: RepairReport = { ranges, warnings: [], nextOffset: BigInt(next) };
+    const sources = this.#sourcesOf(replica);
+    for (const { startOffset: first, endOffset } of log.damaged) {
+      if (first < from || first >= end) continue;
+      for (let startOffset = first; startOffset < endOffset; ) {
+        const piece = await firstPiece(log, { startOffset, endOffset }, sources, replica.config.compacts);
+        const range = await this.#repair(replica, piece, step);
+        if (range.keptPath !== undefined) done.push(range);
+        ranges.push(range);
+        report.warnings.push(...piece.warnings);
+        startOffset = piece.endOffset;
+      }
+    }
     return report;
   }
 
@@ -109,77 +147,75 @@ export class Repairs {
     return { corrupt: isCorrupt(), nextOffset: BigInt(next) };
   }
 
-  /** Returns verified frames from `offset` on. A log that has failed can still be read. */
+  /** See `ReadReplicaResponse`. A log that has failed can still be read. */
   async read(id: LogId, offset: number): Promise<{ readonly batches: Uint8Array; readonly nextOffset: bigint }> {
     const replica = this.#replicaOf(id);
     const log = replica.log ?? replica.openLog();
-    const { bytes, nextOffset } = await log.read({
-      from: offset as Offset,
-      upTo: log.durableEndOffset,
-      maxBytes: readBytes,
-    });
-    return { batches: bytes, nextOffset: BigInt(nextOffset) };
+    const upTo = log.durableEndOffset;
+    if (offset < log.startOffset || offset >= upTo)
+      return { batches: noFrames, nextOffset: BigInt(Math.max(offset, log.startOffset)) };
+    try {
+      const { bytes, nextOffset } = await log.read({ from: offset as Offset, upTo, maxBytes: readBytes });
+      return { batches: bytes, nextOffset: BigInt(nextOffset) };
+    } catch (error) {
+      if (!(error instanceof DamagedRangeError)) throw error;
+      return { batches: noFrames, nextOffset: BigInt(error.resumeOffset) };
+    }
   }
 
-  async #repair(replica: Replica, range: OffsetRange, step: RepairStep, warnings: string[]): Promise<CorruptRange> {
+  async #repair(replica: Replica, piece: Piece, step: RepairStep): Promise<CorruptRange> {
     const { localId: brokerId, clock, logger } = this.#options;
-    const { startOffset, endOffset } = range;
+    const { startOffset, endOffset, copy } = piece;
     const log = replica.openLog();
-    const { source = '', frames } = (await this.#findCopy(replica, log, range, warnings)) ?? {};
-    const found = { brokerId, startOffset: BigInt(startOffset), endOffset: BigInt(endOffset), source };
-    if (frames === undefined && (step.dryRun || !step.unsafeLoseRecords))
-      return { ...found, outcome: RepairOutcome.NO_COPY };
+    const isIntact = copy?.isGivenUp === false;
+    const source = isIntact ? copy.source : '';
+    const first = BigInt(Math.max(startOffset, log.startOffset));
+    const found = { brokerId, startOffset: first, endOffset: BigInt(endOffset), source };
+    const unreadableSources = piece.unreadable.filter((name) => !step.goneSources.includes(name));
+    if (unreadableSources.length > 0) return { ...found, unreadableSources, outcome: RepairOutcome.SOURCE_DOWN };
+    if (!isIntact && (step.dryRun || !step.unsafeLoseRecords)) return { ...found, outcome: RepairOutcome.NO_COPY };
     if (step.dryRun) return { ...found, outcome: RepairOutcome.REPAIRABLE };
     const nowMs = Math.floor(clock.wallMs());
     const keep = { folder: keptFolder, name: `${folderOf(replica)}.${startOffset}-${endOffset - 1}.${nowMs}.corrupt` };
-    const keptPath = await log.repair({ startOffset, endOffset, frames, keep, nowMs });
+    const keptPath = await log.repair({ startOffset, endOffset, frames: copy?.frames, keep, nowMs });
     const fields = { partition: replica.name, startOffset, endOffset, keptPath };
-    if (frames === undefined) logger.warn(fields, 'gave up corrupt records at the request of an operator');
-    else logger.info({ ...fields, source }, 'repaired corrupt records');
-    return { ...found, keptPath, outcome: frames === undefined ? RepairOutcome.GIVEN_UP : RepairOutcome.REPAIRED };
+    if (isIntact) logger.info({ ...fields, source }, 'repaired corrupt records');
+    else logger.warn(fields, 'gave up corrupt records at the request of an operator');
+    return { ...found, keptPath, outcome: isIntact ? RepairOutcome.REPAIRED : RepairOutcome.GIVEN_UP };
   }
 
-  async #findCopy(replica: Replica, log: PartitionLog, range: OffsetRange, warnings: string[]) {
-    const { localId, archive, stopping } = this.#options;
-    const sources = new Map<string, () => Promise<Uint8Array | undefined>>();
-    // The log may have only the end of a range whose start has been deleted.
-    const wanted = { ...range, startOffset: Math.max(range.startOffset, log.startOffset) };
-    for (const brokerId of [localId as BrokerId, ...this.#peersOf(replica)])
-      sources.set(`broker ${brokerId}`, () => this.#readCopy(brokerId, replica, wanted));
-    sources.set('backup', async () => {
+  #sourcesOf(replica: Replica): Source[] {
+    const { localId, archive, backupHold, stopping } = this.#options;
+    const replicas = [localId as BrokerId, ...this.#peersOf(replica)].map(
+      (brokerId): Source => ({
+        name: `broker ${brokerId}`,
+        read: (wanted) => this.#readCopy(brokerId, replica, wanted),
+      }),
+    );
+    const read = async (wanted: OffsetRange): Promise<Copy> => {
       const backup = archive();
-      return backup && readBackupCopy(backup, replica, wanted, stopping);
-    });
-    const failures: string[] = [];
-    for (const [source, read] of sources) {
-      const copy = await orWarn(failures, `${source} may have a copy, but could not be read`, read);
-      const frames = copy && log.replacementFrom(range, copy);
-      if (frames !== undefined) return { source, frames };
-    }
-    warnings.push(...failures);
-    return undefined;
+      if (backup === undefined) return { frames: noFrames };
+      const copy = await readBackupCopy(backup, replica, wanted, stopping);
+      return { ...copy, problem: copy.problem ?? backupHold() };
+    };
+    return [...replicas, { name: backupSource, read }];
   }
 
-  /** Returns undefined if the replica does not have these offsets intact. */
-  async #readCopy(brokerId: BrokerId, replica: Replica, range: OffsetRange): Promise<Uint8Array | undefined> {
+  async #readCopy(brokerId: BrokerId, replica: Replica, range: OffsetRange): Promise<Copy> {
     const { topicId, partition } = replica;
     const { readReplica } = PartitionManagementService.method;
     const pieces: Uint8Array[] = [];
-    try {
-      for (let offset = BigInt(range.startOffset); offset < range.endOffset; ) {
-        const { batches, nextOffset } = await (brokerId === this.#options.localId
-          ? this.read(replica, Number(offset))
-          : this.#inService(brokerId).call(brokerId, readReplica, { topicId, partition, offset }, readTimeoutMs));
-        if (nextOffset <= offset) return undefined;
-        pieces.push(batches);
-        offset = nextOffset;
-      }
-    } catch (error) {
-      if (isDomainError(error) && (error.code === 'CORRUPT_LOG' || error.code === 'OFFSET_OUT_OF_RANGE'))
-        return undefined;
-      throw error;
+    for (let offset = BigInt(range.startOffset), bytes = 0; offset < range.endOffset && bytes < copyBytesMax; ) {
+      const { batches, nextOffset } = await (brokerId === this.#options.localId
+        ? this.read(replica, Number(offset))
+        : this.#inService(brokerId).call(brokerId, readReplica, { topicId, partition, offset }, readTimeoutMs));
+      if (batches.length === 0 && bytes === 0) return { frames: noFrames, resumeOffset: Number(nextOffset) };
+      if (batches.length === 0) break;
+      pieces.push(batches);
+      bytes += batches.length;
+      offset = nextOffset;
     }
-    return concatBytes(pieces);
+    return { frames: concatBytes(pieces) };
   }
 
   #peersOf({ topicId, partition }: LogId): BrokerId[] {
@@ -199,6 +235,18 @@ export class Repairs {
     if (replica !== undefined) return replica;
     throw new DomainError('NOT_AVAILABLE', `this broker has no replica of partition ${partition} of topic ${topicId}`);
   }
+}
+
+/** A replica of a compacted topic cannot tell that the frames which it took stand for records that their source gave up. */
+function withTrueOutcome(range: CorruptRange, all: readonly CorruptRange[]): CorruptRange {
+  const isLost = all.some(
+    ({ outcome, brokerId, startOffset, endOffset }) =>
+      outcome === RepairOutcome.GIVEN_UP &&
+      range.source === `broker ${brokerId}` &&
+      range.startOffset === startOffset &&
+      range.endOffset === endOffset,
+  );
+  return isLost ? { ...range, outcome: RepairOutcome.GIVEN_UP, source: '' } : range;
 }
 
 /** Adds a failure of `run` to `warnings`, and returns undefined then. */

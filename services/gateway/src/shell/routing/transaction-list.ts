@@ -44,7 +44,8 @@ export async function listTransactions(
   const transactions = distinct.slice(0, pageSize === 0 ? pageSizeDefault : pageSize);
   const hasMore = distinct.length > transactions.length || pages.some(({ nextPageToken }) => nextPageToken !== '');
   const nextPageToken = hasMore ? (transactions.at(-1)?.transactionalId ?? '') : '';
-  const answer = create(ListTransactionsResponseSchema, { transactions, nextPageToken });
+  const missing = pages.flatMap((page) => page.missing);
+  const answer = create(ListTransactionsResponseSchema, { transactions, nextPageToken, missing });
   return toBinary(ListTransactionsResponseSchema, answer);
 }
 
