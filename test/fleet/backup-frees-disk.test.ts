@@ -11,7 +11,7 @@ import { temporaryFolder } from '../../packages/testkit/src/temporary-folder.ts'
 
 const remedies = {
   deleted: 'delete-records deleted --before latest --yes',
-  large: 'alter large -c retention.bytes=0',
+  large: 'alter large -c retention.bytes=1',
   old: 'alter old -c retention.ms=1h',
 };
 
@@ -26,7 +26,7 @@ test('deleted, excess and expired records leave every replica', { timeout: 180_0
     'journal.write-bytes': 0,
   };
   const topics = Object.fromEntries(
-    Object.keys(remedies).map((name) => [name, { partitions: 1, replicationFactor: 2 }]),
+    Object.keys(remedies).map((name) => [name, { partitions: 1, replicationFactor: 2, config: { 'segment.bytes': '65536' } }]),
   );
   await using fleet = await startFleet({
     controllers: 1,
@@ -36,7 +36,7 @@ test('deleted, excess and expired records leave every replica', { timeout: 180_0
     settings: { broker },
   });
   const { client } = fleet;
-  await using producer = client.producer();
+  await using producer = client.producer({ compression: 'none' });
   const bytesOf = async (topic: string): Promise<number> => {
     const { topicId } = (await client.admin.describeTopic(topic)).topic;
     let bytes = 0;
@@ -46,11 +46,17 @@ test('deleted, excess and expired records leave every replica', { timeout: 180_0
     return bytes;
   };
   for (const [topic, remedy] of Object.entries(remedies)) {
-    await producer.send([{ topic, value: 'record', timestamp: Date.now() - 2 * 3_600_000 }]);
-    await client.admin.backup.sync();
-    assert.ok((await bytesOf(topic)) > 0);
-    assert.equal((await commandsFor(fleet.url).execute(['topic', ...remedy.split(' ')])).code, 0);
-    await waitFor(`${topic} to be empty`, async () => (await bytesOf(topic)) === 0, {
+    // The second record completes a chunk, so the end of the second segment is only in a tail.
+    for (const size of [40_000, 40_000, 10_000, 20_000]) {
+      await producer.send([{ topic, value: 'x'.repeat(size), timestamp: Date.now() - 2 * 3_600_000 }]);
+      await client.admin.backup.sync();
+    }
+    // With retention.bytes, each replica keeps its newest segment.
+    const bytesMax = topic === 'large' ? 2 * 21_000 : 0;
+    assert.ok((await bytesOf(topic)) > bytesMax);
+    const { code, err } = await commandsFor(fleet.url).execute(['topic', ...remedy.split(' ')]);
+    assert.equal(code, 0, err);
+    await waitFor(`${topic} to shrink`, async () => (await bytesOf(topic)) <= bytesMax, {
       timeoutMs: 30_000,
       retryErrors: true,
     });

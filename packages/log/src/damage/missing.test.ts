@@ -135,7 +135,7 @@ test('a transaction whose marker was missing is aborted again after a salvage an
   intact.appendAsLeader(batch(['aborted'], { ...producer, baseSequence: 0, transactional: true }), at(1000));
   await intact.flush();
   await intact.roll();
-  intact.endTransaction({ ...producer, isAborted: true }, at(1001));
+  intact.endTransaction({ ...producer, producerEpoch: 1, isAborted: true }, at(1001));
   await intact.flush();
   await intact.roll();
   const damaged = disk.clone();
