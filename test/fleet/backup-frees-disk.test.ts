@@ -26,7 +26,10 @@ test('deleted, excess and expired records leave every replica', { timeout: 180_0
     'journal.write-bytes': 0,
   };
   const topics = Object.fromEntries(
-    Object.keys(remedies).map((name) => [name, { partitions: 1, replicationFactor: 2, config: { 'segment.bytes': '65536' } }]),
+    Object.keys(remedies).map((name) => [
+      name,
+      { partitions: 1, replicationFactor: 2, config: { 'segment.bytes': '65536' } },
+    ]),
   );
   await using fleet = await startFleet({
     controllers: 1,

@@ -203,7 +203,8 @@ class FleetRun {
     // With transforms, a reset would duplicate the output of the records that are read again.
     const hasResets = seed.resetsOffsets && seed.groupMembers > 0 && !seed.transforms;
     this.#resets = hasResets ? new OffsetResets(world, this.#group, this.#members) : undefined;
-    this.#secured = seed.securityMode === 'secured' ? new SecuredWorkload(world, { ...watchers, reference }) : undefined;
+    this.#secured =
+      seed.securityMode === 'secured' ? new SecuredWorkload(world, { ...watchers, reference }) : undefined;
     const checks = { history: this.#history, ledger: this.#group, invariants: this.#invariants };
     this.#kafka =
       seed.kafkaClients && new KafkaWorkload(world, seed.kafkaClients, { ...watchers, ...checks, reference });

@@ -30,7 +30,7 @@ import type { Queues } from '../shell/queues/queues.ts';
 import type { Repairs } from '../shell/repair/repairs.ts';
 import type { ReplicationReceiver } from '../shell/replication/follower.ts';
 import type { Replicator } from '../shell/replication/replicator.ts';
-import { type DiskPressure } from '../shell/tiering/disk-pressure.ts';
+import type { DiskPressure } from '../shell/tiering/disk-pressure.ts';
 import type { Tiering } from '../shell/tiering/tiering.ts';
 
 export interface StreamLimits {

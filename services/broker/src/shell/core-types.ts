@@ -42,7 +42,7 @@ import type { ReplicationReceiver } from './replication/follower.ts';
 import type { IsrProposer } from './replication/isr-proposer.ts';
 import type { MoveProgress } from './replication/move-progress.ts';
 import type { Replicator } from './replication/replicator.ts';
-import { type DiskPressure } from './tiering/disk-pressure.ts';
+import type { DiskPressure } from './tiering/disk-pressure.ts';
 import type { Tiering } from './tiering/tiering.ts';
 
 export interface CoreOptions extends BackupPorts {

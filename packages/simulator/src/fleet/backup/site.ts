@@ -10,7 +10,7 @@ import { silentLogger } from '@fleetmq/shared';
 import { SimCluster } from '../../controllers/cluster.ts';
 import { Reference } from '../../controllers/reference.ts';
 import { withOwnNetwork } from '../../run-world.ts';
-import { type BrokerLife } from '../broker-seat.ts';
+import type { BrokerLife } from '../broker-seat.ts';
 import { type FleetTwists, SimBrokers } from '../brokers.ts';
 import { openClient } from '../clients/open-client.ts';
 import { SimGateway } from '../gateway.ts';

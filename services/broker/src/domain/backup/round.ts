@@ -88,7 +88,7 @@ function doubtAbout({ brokers, version }: MetadataSnapshotImage, { versions }: R
  * Returns the position to store after the leader has reached `uploaded`. `previousMs` is the time of the previous round,
  * at which a partition that was not behind was last complete.
  */
-export function settle(task: Task, uploaded: Position, hasFailed: boolean, previousMs: number): Position {
+function settle(task: Task, uploaded: Position, hasFailed: boolean, previousMs: number): Position {
   const { startOffset, endOffset, behindSinceMs } = uploaded;
   const isComplete = !hasFailed && task.problem === undefined && endOffset >= (task.targetOffset ?? 0);
   return {

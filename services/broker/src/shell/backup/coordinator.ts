@@ -6,7 +6,7 @@
 import { backupCoordinatorOf } from '@fleetmq/metadata';
 import { DomainError, isDomainError, pause, type Random, whenAborted } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
-import { type Hold } from '../../domain/backup/holds.ts';
+import type { Hold } from '../../domain/backup/holds.ts';
 import type { Change, Demand, Interruption, RoundState } from '../../domain/backup/round-state.ts';
 import { ignoreDomainError, withDeadline } from '../store/best-effort.ts';
 import type { CloneGuard } from './clone-guard.ts';

@@ -13,7 +13,7 @@ import {
 import type { Checksum } from '@fleetmq/shared';
 import { type Claim, claimsDirectory, parseClaims } from '../../domain/backup/claims.ts';
 import { History } from '../../domain/backup/history.ts';
-import { type Witness } from '../../domain/backup/holds.ts';
+import type { Witness } from '../../domain/backup/holds.ts';
 import { formatPoint, formatStamp, type PointName, parsePoint } from '../../domain/backup/names.ts';
 import { keyOf, type Position } from '../../domain/backup/position.ts';
 import type { RemoteSource } from '../../domain/tiering/borrowing.ts';

@@ -23,7 +23,7 @@ import type { LogAge, LogAges } from '../maintenance/log-ages.ts';
 import type { Replica } from '../partitions/replica.ts';
 import { withDeadline } from '../store/best-effort.ts';
 import type { BackupPort } from './backup-port.ts';
-import { type DiskPressure } from './disk-pressure.ts';
+import type { DiskPressure } from './disk-pressure.ts';
 import { evictBefore } from './evict.ts';
 import { firstForgotten } from './forgotten-objects.ts';
 import { ObjectWriter, type ObjectWriterOptions } from './object-writer.ts';
