@@ -158,7 +158,11 @@ export class Upkeep {
   async repair(request: RepairRequest): Promise<string> {
     const path = await this.#change(async () => {
       const { parts, pending } = this.#state;
-      const [segment] = findDamage(parts, request);
+      const [segment, { isMissing }] = findDamage(parts, request);
+      const { folder } = parts.segments;
+      // An earlier process may have saved a producer state without the missing frames.
+      if (isMissing)
+        folder.producersLackFrom = Math.min(request.startOffset, folder.producersLackFrom ?? request.startOffset);
       if (segment === parts.segments.active) await this.writer.roll();
       // The recovery point is a byte position, so it must not be in a file that is replaced.
       if (parts.books.recorded.recovery.segment <= segment.baseOffset)

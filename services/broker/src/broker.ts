@@ -47,7 +47,7 @@ import {
   type ServiceContext,
   startOps,
 } from '@fleetmq/shared/node';
-import { observeProcess } from '@fleetmq/shared/runtime/conditions';
+import { observeProcess } from '@fleetmq/shared/runtime/internal';
 import { openTelemetry } from '@fleetmq/telemetry';
 import { type BrokerConfig, brokerSchema } from './config.ts';
 import { brokerRoutes } from './rpc/routes.ts';

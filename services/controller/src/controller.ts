@@ -35,7 +35,7 @@ import {
   Readiness,
   startOps,
 } from '@fleetmq/shared/node';
-import { observeProcess } from '@fleetmq/shared/runtime/conditions';
+import { observeProcess } from '@fleetmq/shared/runtime/internal';
 import { openTelemetry } from '@fleetmq/telemetry';
 import type { ControllerConfig } from './config.ts';
 import { type PartitionHealth, partitionHealth } from './domain/partition-health.ts';

@@ -43,7 +43,7 @@ import {
   type ServiceContext,
   startOps,
 } from '@fleetmq/shared/node';
-import { observeProcess } from '@fleetmq/shared/runtime/conditions';
+import { observeProcess } from '@fleetmq/shared/runtime/internal';
 import { openTelemetry } from '@fleetmq/telemetry';
 import type { GatewayConfig } from './config.ts';
 import { clientListenerOf, openListeners } from './listeners.ts';

@@ -9,7 +9,7 @@ import {
   diskFull,
   logFailed,
   tieringFailing,
-} from '@fleetmq/shared/runtime/conditions';
+} from '@fleetmq/shared/runtime/internal';
 import type { BackupReport } from './health-report.ts';
 
 export function derivedConditions(

@@ -142,8 +142,14 @@ test('a transaction whose marker was missing is aborted again after a salvage an
   damaged.lose(disk.paths().filter((path) => path.endsWith('.log'))[1] as string);
   await assert.rejects(openTestLog(damaged, settings), { message: /may have ended a transaction.*salvage/ });
   damaged.put(salvage, new Uint8Array(0));
-  const log = await openTestLog(damaged, settings);
-  await repair(log, { startOffset: 1, endOffset: 2 }, intact);
-  for (const each of [log, await openTestLog(damaged.clone(), settings)])
-    assert.deepEqual([[...each.openTransactions()], each.abortedTransactions(0, 2).length], [[], 1]);
+  const salvaged = await openTestLog(damaged, settings);
+  const restarted = damaged.clone();
+  for (const [log, own] of [
+    [salvaged, damaged],
+    [await openTestLog(restarted, settings), restarted],
+  ] as const) {
+    await repair(log, { startOffset: 1, endOffset: 2 }, intact);
+    for (const each of [log, await openTestLog(own.clone(), settings)])
+      assert.deepEqual([[...each.openTransactions()], each.abortedTransactions(0, 2).length], [[], 1]);
+  }
 });

@@ -81,9 +81,9 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
   });
   const serving = servingChecks(localId, link, life, () => backup.assertWritable());
   const removableEnd: RemovableEnd = (replica) => tiering.removableEnd(replica);
-  const remoteReader = createRemoteReader(options, () => backup, life.ending.signal);
+  const reader = createRemoteReader(options, () => backup, life.ending.signal);
   const handlers = createHandlers(options, {
-    remoteReader,
+    remoteReader: reader,
     partitions,
     budgets,
     serving,
@@ -93,26 +93,10 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     removableEnd,
     isDeletionPaused,
   });
-  const backup: Backup = new Backup({
-    ...options,
-    ...handlers,
-    partitions,
-    headroom: budgets.disk,
-    tiering: () => tiering,
-  });
-  const tiering: Tiering = createTiering(options, {
-    backup,
-    partitions,
-    reader: remoteReader,
-    isDeletionPaused,
-    pressure,
-  });
-  const stopping = life.ending.signal;
-  const brokers = new BrokerCalls(image, options.transportAt, stopping);
-  const archive = () => (backup.isOn ? backup.archive() : undefined);
-  const backupHold = () => backup.coordinator.hold?.message;
-  const requestBackup: RequestBackup = (replica, offset) => backup.uploader.requestChunks(replica, offset);
-  const maintenance = createMaintenance(options, { partitions, brokerEpoch }, { removableEnd, requestBackup }, brokers);
+  const headroom = budgets.disk;
+  const backup: Backup = new Backup({ ...options, ...handlers, partitions, headroom, tiering: () => tiering });
+  const tiering: Tiering = createTiering(options, { backup, partitions, reader, isDeletionPaused, pressure });
+  const maintenance = createUpkeep(options, { partitions, brokerEpoch, backup, removableEnd }, life.ending.signal);
   const core: Core = {
     link,
     meter,
@@ -125,7 +109,6 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     backup,
     tiering,
     pressure,
-    repairs: new Repairs({ ...options, localId, partitions, brokers, archive, backupHold, stopping }),
     ...maintenance,
     ...handlers,
     ...serving,
@@ -136,6 +119,27 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     },
   };
   return core;
+}
+
+/** The background tasks and the repairs, which both depend on the backup. */
+function createUpkeep(
+  options: CoreOptions,
+  {
+    backup,
+    removableEnd,
+    ...parts
+  }: Pick<HandlerDependencies, 'partitions' | 'brokerEpoch' | 'removableEnd'> & { readonly backup: Backup },
+  stopping: AbortSignal,
+): ReturnType<typeof createMaintenance> & Pick<Core, 'repairs'> {
+  const brokers = new BrokerCalls(options.watch.image, options.transportAt, stopping);
+  const archive = () => (backup.isOn ? backup.archive() : undefined);
+  const backupHold = () => backup.coordinator.hold?.message;
+  const requestBackup: RequestBackup = (replica, offset) => backup.uploader.requestChunks(replica, offset);
+  const localId = options.config.node.id;
+  return {
+    ...createMaintenance(options, parts, { removableEnd, requestBackup }, brokers),
+    repairs: new Repairs({ ...options, ...parts, localId, brokers, archive, backupHold, stopping }),
+  };
 }
 
 function replicaListener(core: () => Core): ReplicaListener {

@@ -3,13 +3,7 @@ import type { Damage } from '@fleetmq/log/internal';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import { type Clock, formatTopicPartition, type TopicId } from '@fleetmq/shared';
 import { backupHealthOf, type Conditions, countOf, type Finding, nearCapacity } from '@fleetmq/shared/internal';
-import {
-  backupFindings,
-  deletionPaused,
-  diskFull,
-  logFailed,
-  tieringFailing,
-} from '@fleetmq/shared/runtime/conditions';
+import { backupFindings, deletionPaused, diskFull, logFailed, tieringFailing } from '@fleetmq/shared/runtime/internal';
 import type { BrokerConfig } from '../../config.ts';
 import type { DeletionGuard } from '../cluster/deletion-guard.ts';
 import type { Core } from '../core-types.ts';

@@ -2,7 +2,7 @@
 
 import { type MetadataImage, noBroker } from '@fleetmq/metadata';
 import { type Conditions, countOf, type Finding, nearCapacity } from '@fleetmq/shared/internal';
-import { clusterFindings, diskFull } from '@fleetmq/shared/runtime/conditions';
+import { clusterFindings, diskFull } from '@fleetmq/shared/runtime/internal';
 import type { ControllerConfig } from '../../config.ts';
 import { MinInsync } from '../../domain/min-insync.ts';
 import { isBelowMinInsync } from '../../domain/partition-health.ts';
