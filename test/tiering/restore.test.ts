@@ -96,10 +96,15 @@ test('ten times the history takes no more requests before the first write', asyn
   const { client } = fleet;
   const calls = ['get', 'list'].map((name) => t.mock.method(DirectoryStore.prototype, name).mock);
   const counts = [];
+  const listed = [];
   // This is the last step before the topics open.
   t.mock.method(Identity.prototype, 'recordOrigin', async () => {
     const keys = calls.flatMap((mock) => mock.calls).map(({ arguments: [key] }) => key);
     counts.push(keys.filter((key) => key.startsWith(`${lost.clusterId}/remote/`)).length);
+    const lists = calls[1].calls.filter(({ arguments: [key] }) =>
+      key.startsWith(`${lost.clusterId}/chunks/${lost.topicId}`),
+    );
+    listed.push(...(await Promise.all(lists.map(({ result }) => result))).map(({ length }) => length));
   });
   for (const name of ['short', topic]) {
     for (const mock of calls) mock.resetCalls();
@@ -109,6 +114,7 @@ test('ten times the history takes no more requests before the first write', asyn
   }
   const [short, long] = [counts[0], counts.at(-1)];
   assert.ok(short > 0 && long <= short + 1 && long < 5, `${short} and ${long} requests for old objects`);
+  assert.ok(Math.max(...listed) < 20, `listings of ${listed} chunks`);
   removeLost(store.path);
   assert.deepEqual(await valuesOf(client, topic), [...values, 'new']);
 });

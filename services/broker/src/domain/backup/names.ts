@@ -54,6 +54,15 @@ export function formatChunk(chunk: ChunkName): string {
   return `${topicId}-${partition}-${series}-${offset(startOffset)}-${offset(endOffset)}-${round}-${term}-${size}`;
 }
 
+/** Returns the listing options for the chunks of one series that start at or after the offset. */
+export function chunksFrom(
+  { topicId, partition, series }: Pick<ChunkName, 'topicId' | 'partition' | 'series'>,
+  startOffset: number,
+): { readonly prefix: string; readonly after: string } {
+  const prefix = `${topicId}-${partition}-${series}-`;
+  return { prefix, after: prefix + offset(startOffset) };
+}
+
 export function parseChunk(name: string): ChunkName | undefined {
   const match = /^([0-9a-f]{32})-(\d+)-(\d+)-(\d{16})-(\d{16})-(\d+)-(\d+)-(\d+)$/.exec(name);
   if (match === null) return undefined;

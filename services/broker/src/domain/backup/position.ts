@@ -190,3 +190,8 @@ export function withNewestCopies(range: Range, newest: ReadonlyMap<string, Posit
 export function withoutRemote({ remote, ...range }: Range): Range {
   return { ...range, startOffset: Math.max(range.startOffset, Math.min(remote?.endOffset ?? 0, range.endOffset)) };
 }
+
+/** Like `withoutRemote`, but the result is still known to be tiered. */
+export function afterRemote(range: Range): Range {
+  return { ...range, startOffset: withoutRemote(range).startOffset };
+}

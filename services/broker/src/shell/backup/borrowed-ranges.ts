@@ -4,7 +4,7 @@
  */
 import { hasRemoteRecords, type RemoteLog } from '@fleetmq/metadata';
 import { attribute, FrameCursor, readBatchHeader } from '@fleetmq/record';
-import { keyOf, type Range, withoutRemote } from '../../domain/backup/position.ts';
+import { afterRemote, keyOf, type Range } from '../../domain/backup/position.ts';
 import { borrowedSpans } from '../../domain/tiering/borrowing.ts';
 import { prefetch } from '../store/prefetch.ts';
 import { type Missing, type ReaderOptions, readRanges, remoteAbsence, wrongSize } from '../store/range-reader.ts';
@@ -22,7 +22,7 @@ export async function borrowableRanges(ranges: readonly Range[], reader: ReaderO
     whole.map((range) => [keyOf(range), new Set(range.remote?.transactions.map(({ producerId }) => producerId))]),
   );
   const isWanted = (range: Range): boolean => open.get(keyOf(range))?.size !== 0;
-  const recent = whole.filter(isWanted).map(withoutRemote);
+  const recent = whole.filter(isWanted).map(afterRemote);
   for await (const event of readRanges(recent, { ...reader, isWanted, skipsUnreadable: true })) {
     if (event.missing !== undefined) continue;
     for (const cursor = new FrameCursor(event.frames); cursor.next() === 'frame'; ) {

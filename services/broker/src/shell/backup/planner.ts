@@ -31,7 +31,7 @@ import {
 import { borrowingLevel, segmentSettingAt } from '@fleetmq/metadata/internal';
 import { securityEntryFromProto, topicFromMessage, topicStateMessage } from '@fleetmq/metadata/wire';
 import { DomainError, isTopicName, loadGroupPrefix, type Random, randomId } from '@fleetmq/shared';
-import { keyOf, neverComplete, type Range, withNewestCopies, withoutRemote } from '../../domain/backup/position.ts';
+import { afterRemote, keyOf, neverComplete, type Range, withNewestCopies } from '../../domain/backup/position.ts';
 import { sourceOf } from '../../domain/backup/window.ts';
 import { borrowedSpans } from '../../domain/tiering/borrowing.ts';
 import { rangeToProto } from '../../wire/backup/positions.ts';
@@ -254,9 +254,7 @@ async function addMissing(
   const names = new Map<string, string>(topics.map(({ source }) => [source.topicId, source.name]));
   for await (const [{ topicId, partition }, missing] of missingAtEnds([...borrowed], reader))
     problems.add({ topic: names.get(topicId) ?? '', partition, ...missing });
-  const all = topics.flatMap(({ ranges }) =>
-    ranges.map((range) => (borrowed.has(range) ? withoutRemote(range) : range)),
-  );
+  const all = topics.flatMap(({ ranges }) => ranges.map((range) => (borrowed.has(range) ? afterRemote(range) : range)));
   for await (const { range, missing } of readRanges(all, { ...reader, checkOnly: true, skipsUnreadable: true })) {
     if (missing) problems.add({ topic: names.get(range.topicId) ?? '', partition: range.partition, ...missing });
   }

@@ -21,7 +21,7 @@ import {
 } from '@fleetmq/shared';
 import { mapConcurrently } from '@fleetmq/shared/internal';
 import { transactionId } from '../../domain/backup/cut.ts';
-import { keyOf, type Range, withoutRemote } from '../../domain/backup/position.ts';
+import { afterRemote, keyOf, type Range } from '../../domain/backup/position.ts';
 import { gapFrames, restamp, shiftProducerId } from '../../domain/backup/restamp.ts';
 import { ackLevel, ackRule } from '../../domain/custom-acks.ts';
 import { borrow, borrowedSpans } from '../../domain/tiering/borrowing.ts';
@@ -215,7 +215,7 @@ export class Restorer {
       store: fromSource ? sourceName : '',
     };
     return {
-      ...withoutRemote(range),
+      ...afterRemote(range),
       borrowed: borrow(range.remote as RemoteLog, { source, producerIdShift, ownStore }),
     };
   }

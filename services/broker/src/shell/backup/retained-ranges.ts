@@ -7,7 +7,8 @@ import { mapConcurrently } from '@fleetmq/shared/internal';
 import { spansOf } from '../../domain/backup/coverage.ts';
 import { keyOf, type Range, withoutRemote } from '../../domain/backup/position.ts';
 import { trim } from '../../domain/tiering/remote-log.ts';
-import { type ListedChunk, listChunks, type ReaderOptions } from '../store/range-reader.ts';
+import { type ListedChunk, listChunks } from '../store/chunk-listing.ts';
+import type { ReaderOptions } from '../store/range-reader.ts';
 import { type CountedObject, remoteSpans } from '../store/remote-objects.ts';
 
 export interface Retention {

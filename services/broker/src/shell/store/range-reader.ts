@@ -7,10 +7,11 @@ import { FrameCursor } from '@fleetmq/record';
 import { type Checksum, isDomainError } from '@fleetmq/shared';
 import { type Span, spansOf } from '../../domain/backup/coverage.ts';
 import type { History } from '../../domain/backup/history.ts';
-import { beforeRound, type ChunkName, parseChunk, parseStamp } from '../../domain/backup/names.ts';
+import { beforeRound, parseStamp } from '../../domain/backup/names.ts';
 import { keyOf, type Range, withoutRemote } from '../../domain/backup/position.ts';
 import { sourceAt } from '../../domain/tiering/borrowing.ts';
 import type { Archive, IndexEntry } from './archive.ts';
+import { type ListedChunk, listChunks } from './chunk-listing.ts';
 import { type ByteRange, ObjectFailure, type StoredObject } from './object-store.ts';
 import { prefetch } from './prefetch.ts';
 import { absenceFrom, asRestored, type CountedObject, remoteSpans } from './remote-objects.ts';
@@ -41,8 +42,6 @@ export interface ReaderOptions {
 /** A chunk, or an object of a remote log. */
 type Chunk = ListedChunk | CountedObject;
 
-export type ListedChunk = ChunkName & { readonly object: StoredObject };
-
 interface Progress {
   readonly range: Range;
   /** The next offset to report. */
@@ -68,18 +67,6 @@ export function intactPrefix(
     [length, endOffset] = [cursor.end, cursor.trailer.endOffset];
   }
   return { length, endOffset };
-}
-
-/** Returns the chunks of the ranges' topics. */
-export async function listChunks(
-  ranges: readonly Range[],
-  { archive, history, signal }: ReaderOptions,
-): Promise<ListedChunk[]> {
-  const topicIds = new Set(ranges.map(({ topicId }) => topicId));
-  // A few topics are listed singly, because the others may have far more chunks.
-  const prefixes = topicIds.size <= 3 ? [...topicIds] : [''];
-  const lists = await Promise.all(prefixes.map((prefix) => archive.list('chunks', parseChunk, signal, { prefix })));
-  return lists.flat().filter((chunk) => topicIds.has(chunk.topicId) && history.includes(chunk));
 }
 
 /** Says why a listing has no object for an offset of a remote log. */
