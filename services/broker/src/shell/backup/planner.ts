@@ -116,17 +116,7 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
   const topics = await withinRetention(whole, request, options, notes, reader);
   const borrowed = await chooseBorrowed(topics, options, notes, reader);
   await addMissing(topics, borrowed, problems, reader);
-  const complete = backup.history.points.findLast(({ isComplete, round }) => isComplete && round < points.after.round);
-  if (addLagging(sources, problems) && complete !== undefined) {
-    notes.push(
-      `Some partitions were not fully backed up at that time, so transactions that wrote to them may be incomplete. The backup was last complete at ${formatTime(complete.timeMs)}.`,
-    );
-  }
-  if (points.before !== undefined && sources.some(({ isInterrupted }) => isInterrupted)) {
-    notes.push(
-      `The backup of some partitions restarted around that time. That does not affect a restore to ${formatTime(points.before.timeMs)}.`,
-    );
-  }
+  warnOfLag(sources, backup, points, problems, notes);
   const offsets = offsetsOf(groups, topics, notes);
   const { security, clusterConfig } = isWhole
     ? clusterEntriesOf(points.metadata, image, notes)
@@ -163,6 +153,26 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
     clusterConfig,
     fromSource: backup.isSource,
   });
+}
+
+function warnOfLag(
+  sources: readonly NamedSource[],
+  { history }: ClusterBackup,
+  points: ChosenPoints,
+  problems: Problems,
+  notes: string[],
+): void {
+  const complete = history.points.findLast(({ isComplete, round }) => isComplete && round < points.after.round);
+  if (addLagging(sources, problems) && complete !== undefined) {
+    notes.push(
+      `Some partitions were not fully backed up at that time, so transactions that wrote to them may be incomplete. The backup was last complete at ${formatTime(complete.timeMs)}.`,
+    );
+  }
+  if (points.before !== undefined && sources.some(({ isInterrupted }) => isInterrupted)) {
+    notes.push(
+      `The backup of some partitions restarted around that time. That does not affect a restore to ${formatTime(points.before.timeMs)}.`,
+    );
+  }
 }
 
 function warnOfChanges(points: ChosenPoints, notes: string[]): void {
