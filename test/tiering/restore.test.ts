@@ -6,7 +6,9 @@ import { after, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { DomainError } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
+import { borrowingLevel } from '../../packages/metadata/src/features.ts';
 import { Identity } from '../../services/broker/src/shell/backup/identity.ts';
+import { Archive } from '../../services/broker/src/shell/store/archive.ts';
 import { DirectoryStore } from '../../services/broker/src/stores/directory-store.ts';
 import { numbered, readAll, restore, storeDirectory, valuesOf, write } from '../backup/cluster.ts';
 import { connectWire } from '../kafka/testing/wire-client.ts';
@@ -290,6 +292,30 @@ test('a cluster whose store is read-only restores a history that fits to its dis
   assert.equal(state, 'done');
   assert.match(plan.notes.join(), /backup is failing/);
   assert.deepEqual(await valuesOf(fleet.client, topic), values);
+});
+
+test('a restore that ends before a commit hides its records in the store too', async (t) => {
+  using store = copyOfBackup();
+  await using fleet = await startEmpty(store.path);
+  const { readPoint } = Archive.prototype;
+  t.mock.method(Archive.prototype, 'readPoint', async function (...args) {
+    const point = await readPoint.apply(this, args);
+    // The commit marker of `mixed` is at offset 17.
+    for (const position of point.positions.values())
+      if (position.remote && position.cutOffset === 18) Object.assign(position, { cutOffset: 17, endOffset: 17 });
+    return point;
+  });
+  assert.equal((await restore(fleet.client, { topic: 'mixed' })).state, 'done');
+  assert.deepEqual(await readAll(fleet.client, 'mixed'), []);
+});
+
+test('below the feature level, a restore borrows nothing', async (t) => {
+  using store = copyOfBackup();
+  await using fleet = await startEmpty(store.path);
+  t.mock.property(borrowingLevel, 'level', borrowingLevel.level + 1);
+  assert.equal((await restore(fleet.client, { topic: 'mixed' })).state, 'done');
+  removeLost(store.path);
+  assert.deepEqual(await readAll(fleet.client, 'mixed'), lost.mixed);
 });
 
 test('a drill with a shorter retention downloads only what that keeps', async (t) => {
