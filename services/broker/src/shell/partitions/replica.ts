@@ -196,10 +196,9 @@ export class Replica {
     const { remote, state } = this;
     const { leaderId, leaderEpoch = 0 } = this.#newest?.assignment ?? {};
     const beginsToLead = leaderId === state.localId && leaderEpoch >= state.leaderEpoch && state.leader === undefined;
-    if (!beginsToLead || remote === undefined) return undefined;
-    // A restore appends the markers itself, at their original offsets.
-    const ahead = this.#options.isRestoring?.() ? { ...remote, transactions: [] } : remote;
-    return needsRestart(log, ahead) ? ahead : undefined;
+    // A restore itself fills the log up to the end of the borrowed records, and appends their markers.
+    if (remote?.spans.at(-1)?.source !== undefined && this.#options.isRestoring?.()) return undefined;
+    return beginsToLead && remote !== undefined && needsRestart(log, remote) ? remote : undefined;
   }
 
   async #restartLog(log: PartitionLog): Promise<void> {
