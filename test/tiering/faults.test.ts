@@ -148,6 +148,16 @@ test('a new backup.url is refused until it has the old records', async () => {
   assert.deepEqual(await valuesOf(client, topic), [...values, ...later]);
 });
 
+test('offloading continues after a deposed coordinator has announced its term', async () => {
+  using store = storeDirectory();
+  await using fleet = await startTiered(store.path);
+  const { backup } = fleet.client.admin;
+  await backup.sync();
+  writeFileSync(join(store.path, (await backup.list())[0].clusterId, 'term'), '1');
+  await fill(fleet);
+  assert.deepEqual(await valuesOf(fleet.client, topic), values);
+});
+
 test('after a move, the backup uploads again what the copy missed', async () => {
   using root = storeDirectory();
   const [oldStore, newStore, folder] = ['old', 'new', 'data'].map((name) => join(root.path, name));

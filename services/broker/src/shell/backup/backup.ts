@@ -402,15 +402,13 @@ export class Backup implements AsyncDisposable {
   }
 
   /** Returns an archive whose first write checks that it is in the coordinator's store. */
-  #checked(
-    { store, termKey, clusterId, checksum }: Archive,
-    { term, brokerId }: Pick<UploadRequest, 'brokerId' | 'term'>,
-  ): Archive {
+  #checked(archive: Archive, { term, brokerId }: Pick<UploadRequest, 'brokerId' | 'term'>): Archive {
     const { localId, storeName } = this.#options;
-    let announced: Promise<Uint8Array | undefined> | undefined;
+    const { store, clusterId, checksum } = archive;
+    let isChecked: Promise<boolean> | undefined;
     const put: ObjectStore['put'] = async (key, pieces, signal) => {
-      announced ??= store.get(termKey, signal);
-      if (new TextDecoder().decode(await announced) === String(term)) return store.put(key, pieces, signal);
+      isChecked ??= archive.showsTerm(term, signal);
+      if (await isChecked) return store.put(key, pieces, signal);
       const text = `on broker ${localId}, ${storeName} is not the store that broker ${brokerId} writes to: all brokers need the same backup.url, and a directory must be on a shared file system`;
       throw new DomainError('BACKUP_STORE_FAILED', text);
     };

@@ -96,6 +96,13 @@ export class Archive {
     return `${this.clusterId}/term`;
   }
 
+  /** Whether this is the store of the term's coordinator. A deposed one may have overwritten the term's announcement. */
+  async showsTerm(term: number, signal: AbortSignal): Promise<boolean> {
+    if (new TextDecoder().decode(await this.store.get(this.termKey, signal)) === String(term)) return true;
+    const [newest] = await this.list('points', parsePoint, signal, { prefix: '9', limit: 1 });
+    return newest?.term === term;
+  }
+
   /** Lists the objects whose names `parse` accepts. The options refer to those names, not to keys. */
   async list<Name extends object>(
     directory: Directory,
