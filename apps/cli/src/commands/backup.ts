@@ -46,11 +46,13 @@ export async function showStatus(terminal: Terminal, options: CommonOptions): Pr
 
 const restoreAdvice = 'fleetmq backup restore, or fleetmq backup resume if this cluster does not replace that one';
 
-function adviceFor(state: string, { isHeld, coordinatorId }: BackupStatus): string {
+function adviceFor(state: string, { isHeld, problem, expiryProblem, coordinatorId }: BackupStatus): string {
   if (state === 'unrestored') return restoreAdvice;
   if (state === 'blocked')
     return 'put the objects back and run the restore again, or run it with --partial to skip them';
   if (isHeld) return 'fleetmq backup list to see what the store has';
+  if (state === 'failing' && problem === undefined && expiryProblem !== undefined)
+    return 'do what the message says, and deleting resumes within an hour';
   return `correct the cause, and the backup resumes automatically; see the log of broker ${coordinatorId}`;
 }
 
@@ -80,7 +82,7 @@ function formatRestore(id: string, progress: RestoreProgress | undefined): strin
   return [
     '',
     `restore ${id} is ${state}: ${restoredOffsets} of ${countOf(totalOffsets, 'offset')} of ${topics}`,
-    ...(isOpen ? ['  the topics are open, and their old records are being copied'] : []),
+    ...(isOpen ? ['  the topics are open, but some of their old records have not been copied yet'] : []),
     ...(retrying === undefined ? [] : [`  retrying: ${retrying}`]),
     `  to attach: ${attachCommand(plan)}`,
   ];

@@ -70,7 +70,7 @@ function adviceFor({ topic }: RestoreOptions): Advice {
     topic === undefined ? '--topic NAME to restore one topic' : '--as NAME to restore under another name';
   return {
     ...choiceAdvice,
-    TOPIC_ALREADY_EXISTS: `add ${otherName}; fleetmq backup status shows any unfinished restore`,
+    TOPIC_ALREADY_EXISTS: `if you have started this restore before, it is done and needs nothing more; otherwise add ${otherName}`,
     BACKUP_CORRUPT: 'put the object back and run this again, or choose an earlier time with --at',
   };
 }

@@ -188,7 +188,7 @@ const entries = {
   REMOTE_RECORDS_MISSING: {
     severity: 'error',
     meaning: 'Objects of a tiered topic are missing from the store, or corrupt.',
-    remedy: 'put the objects back, or give up their offsets with "fleetmq topic delete-records"',
+    remedy: 'put the objects back, or give up those and all earlier records with "fleetmq topic delete-records"',
     runbook: 'tiered-storage-is-failing',
   },
   NODE_OUTDATED: {

@@ -342,7 +342,7 @@ function checkRequest({ topic, newName, config, replicationFactor }: RestoreRequ
   if (existing.length === 0) return;
   const text =
     topic === ''
-      ? `restoring a whole cluster needs one without topics, but this one has ${listed(existing.map(({ name }) => name))}: delete them, or restore single topics`
+      ? `restoring a whole cluster needs one without topics, but this one has ${listed(existing.map(({ name }) => name))}: restore into an empty cluster, or restore single topics`
       : `topic ${newName || topic} already exists, and a restore never overwrites it: restore under another name, or delete it first`;
   throw new DomainError('TOPIC_ALREADY_EXISTS', text);
 }

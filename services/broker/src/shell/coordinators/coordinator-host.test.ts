@@ -66,7 +66,7 @@ test('a log whose tail is rolled back during loading, as on a full disk, is load
       return { bytes: new Uint8Array(0), nextOffset: 0 };
     },
   };
-  const replica = { openLog: () => log, onReadFailure: () => undefined };
+  const replica = { openLog: () => log, onReadFailure: () => undefined, errorForReaders: (error) => error };
   const options = { kind: { create: () => new Machine() }, replica, checksum: nodeChecksum };
   const loading = CoordinatorHost.load(options as unknown as HostOptions<Machine, number>);
   await assert.rejects(loading, { code: 'NOT_AVAILABLE', retriable: true });

@@ -19,6 +19,7 @@ export interface BrokerParts extends Core {
   readonly subscriptions: { readonly count: number };
 }
 
+const partialRemedy = 'put the objects back, or run the restore again with --partial to skip only those offsets';
 const lostMaxMs = 10_000;
 const endingMaxMs = 30_000;
 const openMaxMs = 60_000;
@@ -144,7 +145,8 @@ function coordinatedBackupFindings({ backup }: BrokerParts): Finding[] {
 function* tieringFindings(parts: BrokerParts): Generator<Finding> {
   for (const [topic, status] of tieredTopics(parts)) {
     const [{ loss, problem, failingMs: ageMs }, subject] = [status, `topic ${topic}` as const];
-    if (loss !== undefined) yield { code: 'REMOTE_RECORDS_MISSING', subject, message: loss };
+    const remedy = status.isBorrowing ? partialRemedy : undefined;
+    if (loss !== undefined) yield { code: 'REMOTE_RECORDS_MISSING', subject, message: loss, remedy };
     const failure = tieringFailureOf(status);
     if (failure !== undefined && problem !== loss) yield { ...tieringFailing(topic, failure), ageMs };
   }

@@ -20,6 +20,7 @@ export function tieredTopics({ partitions, tiering }: TieredParts): Map<string, 
     topics.set(replica.topic, {
       ...worst,
       loss: others?.loss ?? status.loss,
+      isBorrowing: (others?.loss === undefined ? status : others).isBorrowing,
       remoteBytes: status.remoteBytes + (others?.remoteBytes ?? 0),
     });
   }

@@ -3,6 +3,7 @@
  * wrong. Each partition has its own task, so one that fails or has a large backlog does not hold up the others.
  */
 
+import { borrowedSpans } from '../../domain/tiering/borrowing.ts';
 import { hasLevel, hasRemoteRecords, type RemoteLog, tieringLevel } from '@fleetmq/metadata';
 import { type Clock, DomainError, type Offset, Semaphore } from '@fleetmq/shared';
 import { SupervisedTask } from '@fleetmq/shared/internal';
@@ -27,6 +28,8 @@ export interface TieringStatus {
   readonly problem: string | undefined;
   /** Describes records that are missing from the store. It may be the `problem`. */
   readonly loss?: string | undefined;
+  /** Whether a restore has yet to copy some of its records. */
+  readonly isBorrowing?: boolean | undefined;
   /** How long there has been a problem. It is 0 if tiered storage has merely not been set up. */
   readonly failingMs: number;
 }
@@ -113,6 +116,7 @@ export class Tiering implements AsyncDisposable {
       remoteBytes,
       problem,
       loss: this.#options.reader.lossOf?.(replica) ?? this.copies.of(replica)?.loss ?? this.#audit.lossOf(replica),
+      isBorrowing: borrowedSpans(remote).length > 0,
       failingMs: this.#timeFailure(replica, problem),
     };
   }
