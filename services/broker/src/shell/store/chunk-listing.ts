@@ -35,14 +35,17 @@ export async function listChunks(ranges: readonly Range[], listing: Listing): Pr
   return [...ofTopics.flat().filter((chunk) => keys.has(keyOf(chunk)) && history.includes(chunk)), ...recent.flat()];
 }
 
-/** Names sort by their start offsets, so it goes further back until it has the chunk that contains the range's start. */
+/**
+ * Names sort by their start offsets, so it goes further back until it has a chunk that reaches the range's start. Even a
+ * series' first chunk can begin before that, because a log may start within a frame.
+ */
 async function recentChunks(range: Range, { archive, history, signal }: Listing): Promise<ListedChunk[]> {
   const start = Math.min(withoutRemote(range).startOffset, range.chunkEndOffset);
-  for (let margin = range.chunkEndOffset - start; ; margin *= 8) {
+  for (let margin = Math.max(1, range.chunkEndOffset - start); ; margin *= 8) {
     const from = Math.max(0, start - margin);
     const listed = await archive.list('chunks', parseChunk, signal, chunksFrom(range, from));
     const chunks = listed.filter((chunk) => history.includes(chunk));
-    const hasStart = chunks.some(({ startOffset, endOffset }) => startOffset <= start && start < endOffset);
-    if (hasStart || margin === 0 || from === 0) return chunks;
+    const hasStart = chunks.some(({ startOffset, endOffset }) => startOffset <= start && start <= endOffset);
+    if (hasStart || start >= range.endOffset || from === 0) return chunks;
   }
 }
