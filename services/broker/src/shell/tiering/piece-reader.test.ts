@@ -44,7 +44,7 @@ function setUp({ partitions = 40, frameBytes = 10 * kib, partBytes = mib, bytesM
       partition: String(partition),
       endOffset,
       checksum,
-      spanAt: () => ({ startOffset: 0, endOffset, chunk: { object: { key: `object-${partition}` } } }),
+      spanAt: () => ({ startOffset: 0, endOffset, chunk: { object: { key: `object-${partition}` }, span: {} } }),
       mapOf: () => map,
       async fetch(_span, { position, length }) {
         totals.requests++;
