@@ -90,10 +90,10 @@ class Play {
     await admin.deleteTopic(topicName);
     void writePoints(this.#world, admin);
     await this.#world.scheduler.time.pass(4 * retentionMs);
-    if (isDone) this.#world.fail('safety', doneMeansCopied, 'the store has dropped every copy');
-    if (countOriginals() < originals)
+    if (!isDone && countOriginals() < originals)
       this.#world.fail('safety', 'borrowed objects never expire', `${countOriginals()} of ${originals} are left`);
     await this.#expectRecords('copy');
+    if (isDone) this.#world.fail('safety', doneMeansCopied, 'the store has dropped every copy');
 
     this.step = 'the borrowed objects are copied';
     await this.#site.restartCoordinator();
