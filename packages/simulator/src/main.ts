@@ -7,7 +7,7 @@
  * - `--faults-ms T` sets the length of the fault phase, in virtual milliseconds.
  * - `--trace` prints every event.
  * - `--mutants [name,...]` applies each mutant in turn and runs seeds until the failure that it names occurs. Without
- *   `--from`, the search starts at the mutant's own seed. The exit code is 1 if a mutant is not caught.
+ *   `--from`, the search starts at the mutant's own seed. The exit code is 1 if a mutant survives `--seeds` seeds.
  * - `--journal FILE` records each seed and skips those that have already passed, so an interrupted run can resume.
  * - `--workers N` uses N threads, `--seconds T` starts no seed after that time, and `--keep-going` continues after a failure.
  * - `-o json` prints one JSON value instead of text.
@@ -42,8 +42,6 @@ const { values, positionals } = readArguments('sim', {
   allowPositionals: true,
 });
 
-/** A mutant that survives this many seeds is not caught. */
-const mutantSeedsMax = 2_000;
 /** The interval between progress lines when stderr is not a terminal. */
 const progressEveryMs = 30_000;
 
@@ -122,7 +120,7 @@ async function catchMutants({ name: scenario, mutants }: Scenario): Promise<bool
   const chosen = mutants.filter(({ name }) => names.length === 0 || names.includes(name));
   const tasks = chosen.map(({ name, seed = 1 }): MutantTask => {
     const first = chosenFrom === undefined ? seed : from;
-    return { kind: 'mutant', scenario, name, from: first, seedsMax: mutantSeedsMax, untilMs };
+    return { kind: 'mutant', scenario, name, from: first, seedsMax: seeds, untilMs };
   });
   const results: MutantDone[] = [];
   await performAll(tasks, {

@@ -9,7 +9,6 @@ import {
   Replica,
   Restores,
   TieredLeader,
-  Tiering,
 } from '@fleetmq/broker/sim';
 import { RestoreState } from '@fleetmq/gen/client/backup';
 import { Log } from '@fleetmq/log/sim';
@@ -79,9 +78,9 @@ function inExpiry(change: (remote: RemoteLog) => RemoteLog): () => () => void {
 /** Gives a patch the leader of the only tiered partition, which an object writer keeps private. */
 function withLeader(apply: (leader: () => Replica | undefined) => () => void): () => void {
   let leader: Replica | undefined;
-  const undo = method(Tiering.prototype, 'catchUp').withArguments(([replica]) => {
+  const undo = patchGetter(Replica.prototype, 'remote', (remote, replica) => {
     if (replica.state.leader) leader = replica;
-    return [replica];
+    return remote;
   });
   return together(
     undo,
