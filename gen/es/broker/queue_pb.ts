@@ -2,7 +2,7 @@
 // @generated from file broker/queue.proto (package rustmq.broker, syntax proto3)
 /* eslint-disable */
 
-// Calls from a queue's coordinator to the leaders of the queue's partitions.
+// Calls from a queue's coordinator to the replicas of the queue's partitions.
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file broker/queue.proto.
  */
 export const file_broker_queue: GenFile = /*@__PURE__*/
-  fileDesc("ChJicm9rZXIvcXVldWUucHJvdG8SDXJ1c3RtcS5icm9rZXIirwEKD1JlYWRKb2JzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhAKCHRvcGljX2lkGAIgASgJEhEKCXBhcnRpdGlvbhgDIAEoDRIOCgZvZmZzZXQYBCABKAQSEQoJbWF4X2J5dGVzGAUgASgNEhMKC21heF93YWl0X21zGAYgASgNEhMKC3VuY29tbWl0dGVkGAcgASgIIoYBChBSZWFkSm9ic1Jlc3BvbnNlEg8KB2JhdGNoZXMYASABKAwSEwoLbmV4dF9vZmZzZXQYAiABKAQSGAoQbG9nX3N0YXJ0X29mZnNldBgDIAEoBBIaChJsYXN0X3N0YWJsZV9vZmZzZXQYBCABKAQSFgoOaGlnaF93YXRlcm1hcmsYBSABKAQieQoPVHJpbUpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEAoIdG9waWNfaWQYAiABKAkSEQoJcGFydGl0aW9uGAMgASgNEhUKDWJlZm9yZV9vZmZzZXQYBCABKAQiEgoQVHJpbUpvYnNSZXNwb25zZSJvCg1BZGRKb2JSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEAoIdG9waWNfaWQYAiABKAkSEQoJcGFydGl0aW9uGAMgASgNEg0KBWJhdGNoGAQgASgMIhAKDkFkZEpvYlJlc3BvbnNlMvMBChBRdWV1ZVBlZXJTZXJ2aWNlEksKCFJlYWRKb2JzEh4ucnVzdG1xLmJyb2tlci5SZWFkSm9ic1JlcXVlc3QaHy5ydXN0bXEuYnJva2VyLlJlYWRKb2JzUmVzcG9uc2USSwoIVHJpbUpvYnMSHi5ydXN0bXEuYnJva2VyLlRyaW1Kb2JzUmVxdWVzdBofLnJ1c3RtcS5icm9rZXIuVHJpbUpvYnNSZXNwb25zZRJFCgZBZGRKb2ISHC5ydXN0bXEuYnJva2VyLkFkZEpvYlJlcXVlc3QaHS5ydXN0bXEuYnJva2VyLkFkZEpvYlJlc3BvbnNlYgZwcm90bzM", [file_common_types]);
+  fileDesc("ChJicm9rZXIvcXVldWUucHJvdG8SDXJ1c3RtcS5icm9rZXIirwEKD1JlYWRKb2JzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhAKCHRvcGljX2lkGAIgASgJEhEKCXBhcnRpdGlvbhgDIAEoDRIOCgZvZmZzZXQYBCABKAQSEQoJbWF4X2J5dGVzGAUgASgNEhMKC21heF93YWl0X21zGAYgASgNEhMKC3VuY29tbWl0dGVkGAcgASgIIoYBChBSZWFkSm9ic1Jlc3BvbnNlEg8KB2JhdGNoZXMYASABKAwSEwoLbmV4dF9vZmZzZXQYAiABKAQSGAoQbG9nX3N0YXJ0X29mZnNldBgDIAEoBBIaChJsYXN0X3N0YWJsZV9vZmZzZXQYBCABKAQSFgoOaGlnaF93YXRlcm1hcmsYBSABKAQieQoPVHJpbUpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEAoIdG9waWNfaWQYAiABKAkSEQoJcGFydGl0aW9uGAMgASgNEhUKDWJlZm9yZV9vZmZzZXQYBCABKAQiEgoQVHJpbUpvYnNSZXNwb25zZSKIAQoRUmV0YWluSm9ic1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIQCgh0b3BpY19pZBgCIAEoCRIRCglwYXJ0aXRpb24YAyABKA0SFAoMbGVhZGVyX2Vwb2NoGAQgASgNEgwKBHJ1bnMYBSABKAwiFAoSUmV0YWluSm9ic1Jlc3BvbnNlIm8KDUFkZEpvYlJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIQCgh0b3BpY19pZBgCIAEoCRIRCglwYXJ0aXRpb24YAyABKA0SDQoFYmF0Y2gYBCABKAwiEAoOQWRkSm9iUmVzcG9uc2UyxgIKEFF1ZXVlUGVlclNlcnZpY2USSwoIUmVhZEpvYnMSHi5ydXN0bXEuYnJva2VyLlJlYWRKb2JzUmVxdWVzdBofLnJ1c3RtcS5icm9rZXIuUmVhZEpvYnNSZXNwb25zZRJLCghUcmltSm9icxIeLnJ1c3RtcS5icm9rZXIuVHJpbUpvYnNSZXF1ZXN0Gh8ucnVzdG1xLmJyb2tlci5UcmltSm9ic1Jlc3BvbnNlElEKClJldGFpbkpvYnMSIC5ydXN0bXEuYnJva2VyLlJldGFpbkpvYnNSZXF1ZXN0GiEucnVzdG1xLmJyb2tlci5SZXRhaW5Kb2JzUmVzcG9uc2USRQoGQWRkSm9iEhwucnVzdG1xLmJyb2tlci5BZGRKb2JSZXF1ZXN0Gh0ucnVzdG1xLmJyb2tlci5BZGRKb2JSZXNwb25zZWIGcHJvdG8z", [file_common_types]);
 
 /**
  * The request of ReadJobs.
@@ -186,6 +186,70 @@ export const TrimJobsResponseSchema: GenMessage<TrimJobsResponse> = /*@__PURE__*
   messageDesc(file_broker_queue, 3);
 
 /**
+ * The request of RetainJobs.
+ *
+ * @generated from message rustmq.broker.RetainJobsRequest
+ */
+export type RetainJobsRequest = Message<"rustmq.broker.RetainJobsRequest"> & {
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 1;
+   */
+  version?: ApiVersion | undefined;
+
+  /**
+   * The queue's topic ID.
+   *
+   * @generated from field: string topic_id = 2;
+   */
+  topicId: string;
+
+  /**
+   * The partition number.
+   *
+   * @generated from field: uint32 partition = 3;
+   */
+  partition: number;
+
+  /**
+   * A replica in another leader epoch ignores the request, because the offsets may have been reused.
+   *
+   * @generated from field: uint32 leader_epoch = 4;
+   */
+  leaderEpoch: number;
+
+  /**
+   * Varints with the lengths of alternating runs of finished and unfinished offsets, from 0. All later offsets are kept.
+   *
+   * @generated from field: bytes runs = 5;
+   */
+  runs: Uint8Array;
+};
+
+/**
+ * Describes the message rustmq.broker.RetainJobsRequest.
+ * Use `create(RetainJobsRequestSchema)` to create a new message.
+ */
+export const RetainJobsRequestSchema: GenMessage<RetainJobsRequest> = /*@__PURE__*/
+  messageDesc(file_broker_queue, 4);
+
+/**
+ * The response of RetainJobs.
+ *
+ * @generated from message rustmq.broker.RetainJobsResponse
+ */
+export type RetainJobsResponse = Message<"rustmq.broker.RetainJobsResponse"> & {
+};
+
+/**
+ * Describes the message rustmq.broker.RetainJobsResponse.
+ * Use `create(RetainJobsResponseSchema)` to create a new message.
+ */
+export const RetainJobsResponseSchema: GenMessage<RetainJobsResponse> = /*@__PURE__*/
+  messageDesc(file_broker_queue, 5);
+
+/**
  * The request of AddJob.
  *
  * @generated from message rustmq.broker.AddJobRequest
@@ -225,7 +289,7 @@ export type AddJobRequest = Message<"rustmq.broker.AddJobRequest"> & {
  * Use `create(AddJobRequestSchema)` to create a new message.
  */
 export const AddJobRequestSchema: GenMessage<AddJobRequest> = /*@__PURE__*/
-  messageDesc(file_broker_queue, 4);
+  messageDesc(file_broker_queue, 6);
 
 /**
  * The response of AddJob.
@@ -240,7 +304,7 @@ export type AddJobResponse = Message<"rustmq.broker.AddJobResponse"> & {
  * Use `create(AddJobResponseSchema)` to create a new message.
  */
 export const AddJobResponseSchema: GenMessage<AddJobResponse> = /*@__PURE__*/
-  messageDesc(file_broker_queue, 5);
+  messageDesc(file_broker_queue, 7);
 
 /**
  * Served on internal listeners only. Requires metadata.version 11.
@@ -267,6 +331,16 @@ export const QueuePeerService: GenService<{
     methodKind: "unary";
     input: typeof TrimJobsRequestSchema;
     output: typeof TrimJobsResponseSchema;
+  },
+  /**
+   * Tells a replica which jobs are unfinished, so that its compaction removes the others. Requires metadata.version 20.
+   *
+   * @generated from rpc rustmq.broker.QueuePeerService.RetainJobs
+   */
+  retainJobs: {
+    methodKind: "unary";
+    input: typeof RetainJobsRequestSchema;
+    output: typeof RetainJobsResponseSchema;
   },
   /**
    * Appends a schedule's job, and responds when it is committed. Requires metadata.version 17.

@@ -18,7 +18,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file client/queue.proto.
  */
 export const file_client_queue: GenFile = /*@__PURE__*/
-  fileDesc("ChJjbGllbnQvcXVldWUucHJvdG8SDXJ1c3RtcS5jbGllbnQiMAoLSm9iUG9zaXRpb24SEQoJcGFydGl0aW9uGAEgASgNEg4KBm9mZnNldBgCIAEoBCLNAgoDSm9iEhEKCXBhcnRpdGlvbhgBIAEoDRIOCgZvZmZzZXQYAiABKAQSJQoGcmVjb3JkGAMgASgLMhUucnVzdG1xLmNvbW1vbi5SZWNvcmQSJgoFc3RhdGUYBCABKA4yFy5ydXN0bXEuY2xpZW50LkpvYlN0YXRlEg8KB2F0dGVtcHQYBSABKA0SFgoOZXhwaXJlZF9sZWFzZXMYBiABKA0SLAoIYWRkX3RpbWUYByABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiwKCGR1ZV90aW1lGAggASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBINCgVlcnJvchgJIAEoCRIRCgl3b3JrZXJfaWQYCiABKAkSDQoFc3RhY2sYCyABKAkSEwoGcmVzdWx0GAwgASgMSACIAQFCCQoHX3Jlc3VsdCKFAgoJSm9iUmVwb3J0EhEKCXBhcnRpdGlvbhgBIAEoDRIOCgZvZmZzZXQYAiABKAQSGAoQbGVhc2VfcmVxdWVzdF9pZBgDIAEoDRIqCgdvdXRjb21lGAQgASgOMhkucnVzdG1xLmNsaWVudC5Kb2JPdXRjb21lEg0KBWVycm9yGAUgASgJEi4KC3JldHJ5X2FmdGVyGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCXBvc3Rwb25lZBgHIAEoCBIOCgZqaXR0ZXIYCCABKAISDQoFc3RhY2sYCSABKAkSEwoGcmVzdWx0GAogASgMSACIAQFCCQoHX3Jlc3VsdCKgAgoPUG9sbEpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEhEKCXdvcmtlcl9pZBgEIAEoCRISCgpyZXF1ZXN0X2lkGAUgASgNEikKB3JlcG9ydHMYBiADKAsyGC5ydXN0bXEuY2xpZW50LkpvYlJlcG9ydBIQCghtYXhfam9icxgHIAEoDRIrCghtYXhfd2FpdBgIIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIUCgxzdG9wX3dhaXRpbmcYCSABKAgSGAoQc2VuZHNfaGVhcnRiZWF0cxgKIAEoCCLUAgoQUG9sbEpvYnNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIgCgRqb2JzGAMgAygLMhIucnVzdG1xLmNsaWVudC5Kb2ISKAoFbGVhc2UYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFwoPcmVmdXNlZF9yZXBvcnRzGAUgAygNEjUKEmhlYXJ0YmVhdF9pbnRlcnZhbBgGIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIVCg1rZWVwc19yZXN1bHRzGAcgASgIEjIKDmNhbmNlbGxlZF9qb2JzGAggAygLMhoucnVzdG1xLmNsaWVudC5Kb2JQb3NpdGlvbhIUCgxkZWFkX3JlcG9ydHMYCSADKA0iUgoRTGlzdFF1ZXVlc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkiaQoSTGlzdFF1ZXVlc1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEg4KBnF1ZXVlcxgDIAMoCSJkChREZXNjcmliZVF1ZXVlUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCSLvBQoVRGVzY3JpYmVRdWV1ZVJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEhQKDHdhaXRpbmdfam9icxgDIAEoBBIUCgxkZWxheWVkX2pvYnMYBCABKAQSFAoMcnVubmluZ19qb2JzGAUgASgEEhEKCWRlYWRfam9icxgGIAEoBBITCgt1bnJlYWRfam9icxgHIAEoBBIvCgxsb25nZXN0X3dhaXQYCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLQoKb2xkZXN0X2FnZRgJIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIPCgd3b3JrZXJzGAogASgNEg8KB3Byb2JsZW0YCyABKAkSFgoOY29vcmRpbmF0b3JfaWQYDCABKA0SFwoPcGFydGl0aW9uX2NvdW50GA0gASgNEg4KBnBhdXNlZBgOIAEoCBIQCghhdHRlbXB0cxgPIAEoDRIqCgdiYWNrb2ZmGBAgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi4KC21heF9iYWNrb2ZmGBEgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEigKBWxlYXNlGBIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEjAKDWRlZHVwbGljYXRpb24YEyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SEAoIcmF0ZV9tYXgYFCABKA0SLgoLcmF0ZV93aW5kb3cYFSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLwoMa2VlcF9yZXN1bHRzGBYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCXNjaGVkdWxlcxgXIAEoDRIUCgxyYXRlX2xpbWl0ZWQYGCABKAgi1wEKD0xpc3RKb2JzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCRImCgVzdGF0ZRgEIAEoDjIXLnJ1c3RtcS5jbGllbnQuSm9iU3RhdGUSKQoFc3RhcnQYBSABKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uEg0KBWxpbWl0GAYgASgNEhQKDG9taXRfcmVjb3JkcxgHIAEoCCKjAQoQTGlzdEpvYnNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIgCgRqb2JzGAMgAygLMhIucnVzdG1xLmNsaWVudC5Kb2ISKAoEbmV4dBgEIAEoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24inAEKEFJldHJ5Sm9ic1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkSKAoEam9icxgEIAMoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24SEAoIYWxsX2RlYWQYBSABKAgilAEKEVJldHJ5Sm9ic1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEg0KBWNvdW50GAMgASgNEisKB3NraXBwZWQYBCADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uItcBChJEaXNjYXJkSm9ic1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkSKAoEam9icxgEIAMoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24SEAoIYWxsX2RlYWQYBSABKAgSNwoTam9ic191bmxlc3NfcnVubmluZxgGIAMoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24ilgEKE0Rpc2NhcmRKb2JzUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSDQoFY291bnQYAyABKA0SKwoHc2tpcHBlZBgEIAMoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24iyAEKDUdldEpvYlJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkSJwoDam9iGAQgASgLMhoucnVzdG1xLmNsaWVudC5Kb2JQb3NpdGlvbhIOCgZqb2JfaWQYBSABKAkSMAoLc3ViamVjdF9qb2IYBiABKAsyGy5ydXN0bXEuY2xpZW50LlN1YmplY3RKb2JJZCIrCgxTdWJqZWN0Sm9iSWQSDwoHc3ViamVjdBgBIAEoCRIKCgJpZBgCIAEoCSJ2Cg5HZXRKb2JSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIfCgNqb2IYAyABKAsyEi5ydXN0bXEuY2xpZW50LkpvYiLKAQoQQXdhaXRKb2JzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCRIoCgRqb2JzGAQgAygLMhoucnVzdG1xLmNsaWVudC5Kb2JQb3NpdGlvbhIrCghtYXhfd2FpdBgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIRCgl3YWl0ZXJfaWQYBiABKAkiegoRQXdhaXRKb2JzUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSIAoEam9icxgDIAMoCzISLnJ1c3RtcS5jbGllbnQuSm9iIssBCgtKb2JTY2hlZHVsZRIKCgJpZBgBIAEoCRIMCgRjcm9uGAIgASgJEhEKCXRpbWVfem9uZRgDIAEoCRIoCgVldmVyeRgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIlCgZyZWNvcmQYBSABKAsyFS5ydXN0bXEuY29tbW9uLlJlY29yZBItCgluZXh0X3RpbWUYBiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg8KB3Byb2JsZW0YByABKAkikAEKElNldFNjaGVkdWxlUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCRIsCghzY2hlZHVsZRgEIAEoCzIaLnJ1c3RtcS5jbGllbnQuSm9iU2NoZWR1bGUiiAEKE1NldFNjaGVkdWxlUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSLAoIc2NoZWR1bGUYAyABKAsyGi5ydXN0bXEuY2xpZW50LkpvYlNjaGVkdWxlImQKFExpc3RTY2hlZHVsZXNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJIosBChVMaXN0U2NoZWR1bGVzUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSLQoJc2NoZWR1bGVzGAMgAygLMhoucnVzdG1xLmNsaWVudC5Kb2JTY2hlZHVsZSJxChVEZWxldGVTY2hlZHVsZVJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkSCgoCaWQYBCABKAkibgoWRGVsZXRlU2NoZWR1bGVSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIPCgdkZWxldGVkGAMgASgIKrABCghKb2JTdGF0ZRIZChVKT0JfU1RBVEVfVU5TUEVDSUZJRUQQABIVChFKT0JfU1RBVEVfV0FJVElORxABEhUKEUpPQl9TVEFURV9ERUxBWUVEEAISFQoRSk9CX1NUQVRFX1JVTk5JTkcQAxISCg5KT0JfU1RBVEVfREVBRBAEEhcKE0pPQl9TVEFURV9DT01QTEVURUQQBRIXChNKT0JfU1RBVEVfQ0FOQ0VMTEVEEAYqqQEKCkpvYk91dGNvbWUSGwoXSk9CX09VVENPTUVfVU5TUEVDSUZJRUQQABIXChNKT0JfT1VUQ09NRV9SVU5OSU5HEAESGQoVSk9CX09VVENPTUVfQ09NUExFVEVEEAISFgoSSk9CX09VVENPTUVfRkFJTEVEEAMSGAoUSk9CX09VVENPTUVfUkVKRUNURUQQBBIYChRKT0JfT1VUQ09NRV9SRUxFQVNFRBAFMr4HCgxRdWV1ZVNlcnZpY2USSwoIUG9sbEpvYnMSHi5ydXN0bXEuY2xpZW50LlBvbGxKb2JzUmVxdWVzdBofLnJ1c3RtcS5jbGllbnQuUG9sbEpvYnNSZXNwb25zZRJWCgpMaXN0UXVldWVzEiAucnVzdG1xLmNsaWVudC5MaXN0UXVldWVzUmVxdWVzdBohLnJ1c3RtcS5jbGllbnQuTGlzdFF1ZXVlc1Jlc3BvbnNlIgOQAgESXwoNRGVzY3JpYmVRdWV1ZRIjLnJ1c3RtcS5jbGllbnQuRGVzY3JpYmVRdWV1ZVJlcXVlc3QaJC5ydXN0bXEuY2xpZW50LkRlc2NyaWJlUXVldWVSZXNwb25zZSIDkAIBElAKCExpc3RKb2JzEh4ucnVzdG1xLmNsaWVudC5MaXN0Sm9ic1JlcXVlc3QaHy5ydXN0bXEuY2xpZW50Lkxpc3RKb2JzUmVzcG9uc2UiA5ACARJOCglSZXRyeUpvYnMSHy5ydXN0bXEuY2xpZW50LlJldHJ5Sm9ic1JlcXVlc3QaIC5ydXN0bXEuY2xpZW50LlJldHJ5Sm9ic1Jlc3BvbnNlElQKC0Rpc2NhcmRKb2JzEiEucnVzdG1xLmNsaWVudC5EaXNjYXJkSm9ic1JlcXVlc3QaIi5ydXN0bXEuY2xpZW50LkRpc2NhcmRKb2JzUmVzcG9uc2USSgoGR2V0Sm9iEhwucnVzdG1xLmNsaWVudC5HZXRKb2JSZXF1ZXN0Gh0ucnVzdG1xLmNsaWVudC5HZXRKb2JSZXNwb25zZSIDkAIBEk4KCUF3YWl0Sm9icxIfLnJ1c3RtcS5jbGllbnQuQXdhaXRKb2JzUmVxdWVzdBogLnJ1c3RtcS5jbGllbnQuQXdhaXRKb2JzUmVzcG9uc2USVAoLU2V0U2NoZWR1bGUSIS5ydXN0bXEuY2xpZW50LlNldFNjaGVkdWxlUmVxdWVzdBoiLnJ1c3RtcS5jbGllbnQuU2V0U2NoZWR1bGVSZXNwb25zZRJfCg1MaXN0U2NoZWR1bGVzEiMucnVzdG1xLmNsaWVudC5MaXN0U2NoZWR1bGVzUmVxdWVzdBokLnJ1c3RtcS5jbGllbnQuTGlzdFNjaGVkdWxlc1Jlc3BvbnNlIgOQAgESXQoORGVsZXRlU2NoZWR1bGUSJC5ydXN0bXEuY2xpZW50LkRlbGV0ZVNjaGVkdWxlUmVxdWVzdBolLnJ1c3RtcS5jbGllbnQuRGVsZXRlU2NoZWR1bGVSZXNwb25zZWIGcHJvdG8z", [file_common_errors, file_common_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
+  fileDesc("ChJjbGllbnQvcXVldWUucHJvdG8SDXJ1c3RtcS5jbGllbnQiMAoLSm9iUG9zaXRpb24SEQoJcGFydGl0aW9uGAEgASgNEg4KBm9mZnNldBgCIAEoBCL9AgoDSm9iEhEKCXBhcnRpdGlvbhgBIAEoDRIOCgZvZmZzZXQYAiABKAQSJQoGcmVjb3JkGAMgASgLMhUucnVzdG1xLmNvbW1vbi5SZWNvcmQSJgoFc3RhdGUYBCABKA4yFy5ydXN0bXEuY2xpZW50LkpvYlN0YXRlEg8KB2F0dGVtcHQYBSABKA0SFgoOZXhwaXJlZF9sZWFzZXMYBiABKA0SLAoIYWRkX3RpbWUYByABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiwKCGR1ZV90aW1lGAggASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBINCgVlcnJvchgJIAEoCRIRCgl3b3JrZXJfaWQYCiABKAkSDQoFc3RhY2sYCyABKAkSEwoGcmVzdWx0GAwgASgMSACIAQESCgoCaWQYDSABKAkSEAoIcHJvZ3Jlc3MYDiABKAkSEAoIcHJpb3JpdHkYDyABKA1CCQoHX3Jlc3VsdCKXAgoJSm9iUmVwb3J0EhEKCXBhcnRpdGlvbhgBIAEoDRIOCgZvZmZzZXQYAiABKAQSGAoQbGVhc2VfcmVxdWVzdF9pZBgDIAEoDRIqCgdvdXRjb21lGAQgASgOMhkucnVzdG1xLmNsaWVudC5Kb2JPdXRjb21lEg0KBWVycm9yGAUgASgJEi4KC3JldHJ5X2FmdGVyGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCXBvc3Rwb25lZBgHIAEoCBIOCgZqaXR0ZXIYCCABKAISDQoFc3RhY2sYCSABKAkSEwoGcmVzdWx0GAogASgMSACIAQESEAoIcHJvZ3Jlc3MYCyABKAlCCQoHX3Jlc3VsdCKgAgoPUG9sbEpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEhEKCXdvcmtlcl9pZBgEIAEoCRISCgpyZXF1ZXN0X2lkGAUgASgNEikKB3JlcG9ydHMYBiADKAsyGC5ydXN0bXEuY2xpZW50LkpvYlJlcG9ydBIQCghtYXhfam9icxgHIAEoDRIrCghtYXhfd2FpdBgIIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIUCgxzdG9wX3dhaXRpbmcYCSABKAgSGAoQc2VuZHNfaGVhcnRiZWF0cxgKIAEoCCLtAgoQUG9sbEpvYnNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIgCgRqb2JzGAMgAygLMhIucnVzdG1xLmNsaWVudC5Kb2ISKAoFbGVhc2UYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFwoPcmVmdXNlZF9yZXBvcnRzGAUgAygNEjUKEmhlYXJ0YmVhdF9pbnRlcnZhbBgGIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIVCg1rZWVwc19yZXN1bHRzGAcgASgIEjIKDmNhbmNlbGxlZF9qb2JzGAggAygLMhoucnVzdG1xLmNsaWVudC5Kb2JQb3NpdGlvbhIUCgxkZWFkX3JlcG9ydHMYCSADKA0SFwoPaGFzX2xvbmdfZGVsYXlzGAogASgIIlIKEUxpc3RRdWV1ZXNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJImkKEkxpc3RRdWV1ZXNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIOCgZxdWV1ZXMYAyADKAkiZAoURGVzY3JpYmVRdWV1ZVJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkinAcKFURlc2NyaWJlUXVldWVSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIUCgx3YWl0aW5nX2pvYnMYAyABKAQSFAoMZGVsYXllZF9qb2JzGAQgASgEEhQKDHJ1bm5pbmdfam9icxgFIAEoBBIRCglkZWFkX2pvYnMYBiABKAQSEwoLdW5yZWFkX2pvYnMYByABKAQSLwoMbG9uZ2VzdF93YWl0GAggASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi0KCm9sZGVzdF9hZ2UYCSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHd29ya2VycxgKIAEoDRIPCgdwcm9ibGVtGAsgASgJEhYKDmNvb3JkaW5hdG9yX2lkGAwgASgNEhcKD3BhcnRpdGlvbl9jb3VudBgNIAEoDRIOCgZwYXVzZWQYDiABKAgSEAoIYXR0ZW1wdHMYDyABKA0SKgoHYmFja29mZhgQIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIuCgttYXhfYmFja29mZhgRIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIoCgVsZWFzZRgSIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIwCg1kZWR1cGxpY2F0aW9uGBMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhAKCHJhdGVfbWF4GBQgASgNEi4KC3JhdGVfd2luZG93GBUgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi8KDGtlZXBfcmVzdWx0cxgWIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIRCglzY2hlZHVsZXMYFyABKA0SFAoMcmF0ZV9saW1pdGVkGBggASgIEiwKCWtlZXBfZGVhZBgZIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIXCg9wcmlvcml0eV9sZXZlbHMYGiABKA0SEwoLcnVubmluZ19tYXgYGyABKA0SFgoOY29tcGxldGVkX2pvYnMYHCABKAQSHAoUY29tcGxldGVkX3Blcl9zZWNvbmQYHSABKAESGQoRZmFpbGVkX3Blcl9zZWNvbmQYHiABKAEi1wEKD0xpc3RKb2JzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCRImCgVzdGF0ZRgEIAEoDjIXLnJ1c3RtcS5jbGllbnQuSm9iU3RhdGUSKQoFc3RhcnQYBSABKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uEg0KBWxpbWl0GAYgASgNEhQKDG9taXRfcmVjb3JkcxgHIAEoCCKjAQoQTGlzdEpvYnNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIgCgRqb2JzGAMgAygLMhIucnVzdG1xLmNsaWVudC5Kb2ISKAoEbmV4dBgEIAEoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24inAEKEFJldHJ5Sm9ic1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkSKAoEam9icxgEIAMoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24SEAoIYWxsX2RlYWQYBSABKAgilAEKEVJldHJ5Sm9ic1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEg0KBWNvdW50GAMgASgNEisKB3NraXBwZWQYBCADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uItcBChJEaXNjYXJkSm9ic1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkSKAoEam9icxgEIAMoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24SEAoIYWxsX2RlYWQYBSABKAgSNwoTam9ic191bmxlc3NfcnVubmluZxgGIAMoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24ilgEKE0Rpc2NhcmRKb2JzUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSDQoFY291bnQYAyABKA0SKwoHc2tpcHBlZBgEIAMoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24i4QEKDUdldEpvYlJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkSJwoDam9iGAQgASgLMhoucnVzdG1xLmNsaWVudC5Kb2JQb3NpdGlvbhIOCgZqb2JfaWQYBSABKAkSMAoLc3ViamVjdF9qb2IYBiABKAsyGy5ydXN0bXEuY2xpZW50LlN1YmplY3RKb2JJZBIXCg9jaGVja19kdXBsaWNhdGUYByABKAgiKwoMU3ViamVjdEpvYklkEg8KB3N1YmplY3QYASABKAkSCgoCaWQYAiABKAkinAEKDkdldEpvYlJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEh8KA2pvYhgDIAEoCzISLnJ1c3RtcS5jbGllbnQuSm9iEhYKCWR1cGxpY2F0ZRgEIAEoCEgAiAEBQgwKCl9kdXBsaWNhdGUiygEKEEF3YWl0Sm9ic1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkSKAoEam9icxgEIAMoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24SKwoIbWF4X3dhaXQYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SEQoJd2FpdGVyX2lkGAYgASgJInoKEUF3YWl0Sm9ic1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEiAKBGpvYnMYAyADKAsyEi5ydXN0bXEuY2xpZW50LkpvYiLkAQoLSm9iU2NoZWR1bGUSCgoCaWQYASABKAkSDAoEY3JvbhgCIAEoCRIRCgl0aW1lX3pvbmUYAyABKAkSKAoFZXZlcnkYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SJQoGcmVjb3JkGAUgASgLMhUucnVzdG1xLmNvbW1vbi5SZWNvcmQSLQoJbmV4dF90aW1lGAYgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIPCgdwcm9ibGVtGAcgASgJEhcKD3NraXBfaWZfcGVuZGluZxgIIAEoCCKQAQoSU2V0U2NoZWR1bGVSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEiwKCHNjaGVkdWxlGAQgASgLMhoucnVzdG1xLmNsaWVudC5Kb2JTY2hlZHVsZSKIAQoTU2V0U2NoZWR1bGVSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIsCghzY2hlZHVsZRgDIAEoCzIaLnJ1c3RtcS5jbGllbnQuSm9iU2NoZWR1bGUiZAoUTGlzdFNjaGVkdWxlc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkiiwEKFUxpc3RTY2hlZHVsZXNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRItCglzY2hlZHVsZXMYAyADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlNjaGVkdWxlInEKFURlbGV0ZVNjaGVkdWxlUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCRIKCgJpZBgEIAEoCSJuChZEZWxldGVTY2hlZHVsZVJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEg8KB2RlbGV0ZWQYAyABKAgqsAEKCEpvYlN0YXRlEhkKFUpPQl9TVEFURV9VTlNQRUNJRklFRBAAEhUKEUpPQl9TVEFURV9XQUlUSU5HEAESFQoRSk9CX1NUQVRFX0RFTEFZRUQQAhIVChFKT0JfU1RBVEVfUlVOTklORxADEhIKDkpPQl9TVEFURV9ERUFEEAQSFwoTSk9CX1NUQVRFX0NPTVBMRVRFRBAFEhcKE0pPQl9TVEFURV9DQU5DRUxMRUQQBiqpAQoKSm9iT3V0Y29tZRIbChdKT0JfT1VUQ09NRV9VTlNQRUNJRklFRBAAEhcKE0pPQl9PVVRDT01FX1JVTk5JTkcQARIZChVKT0JfT1VUQ09NRV9DT01QTEVURUQQAhIWChJKT0JfT1VUQ09NRV9GQUlMRUQQAxIYChRKT0JfT1VUQ09NRV9SRUpFQ1RFRBAEEhgKFEpPQl9PVVRDT01FX1JFTEVBU0VEEAUyvgcKDFF1ZXVlU2VydmljZRJLCghQb2xsSm9icxIeLnJ1c3RtcS5jbGllbnQuUG9sbEpvYnNSZXF1ZXN0Gh8ucnVzdG1xLmNsaWVudC5Qb2xsSm9ic1Jlc3BvbnNlElYKCkxpc3RRdWV1ZXMSIC5ydXN0bXEuY2xpZW50Lkxpc3RRdWV1ZXNSZXF1ZXN0GiEucnVzdG1xLmNsaWVudC5MaXN0UXVldWVzUmVzcG9uc2UiA5ACARJfCg1EZXNjcmliZVF1ZXVlEiMucnVzdG1xLmNsaWVudC5EZXNjcmliZVF1ZXVlUmVxdWVzdBokLnJ1c3RtcS5jbGllbnQuRGVzY3JpYmVRdWV1ZVJlc3BvbnNlIgOQAgESUAoITGlzdEpvYnMSHi5ydXN0bXEuY2xpZW50Lkxpc3RKb2JzUmVxdWVzdBofLnJ1c3RtcS5jbGllbnQuTGlzdEpvYnNSZXNwb25zZSIDkAIBEk4KCVJldHJ5Sm9icxIfLnJ1c3RtcS5jbGllbnQuUmV0cnlKb2JzUmVxdWVzdBogLnJ1c3RtcS5jbGllbnQuUmV0cnlKb2JzUmVzcG9uc2USVAoLRGlzY2FyZEpvYnMSIS5ydXN0bXEuY2xpZW50LkRpc2NhcmRKb2JzUmVxdWVzdBoiLnJ1c3RtcS5jbGllbnQuRGlzY2FyZEpvYnNSZXNwb25zZRJKCgZHZXRKb2ISHC5ydXN0bXEuY2xpZW50LkdldEpvYlJlcXVlc3QaHS5ydXN0bXEuY2xpZW50LkdldEpvYlJlc3BvbnNlIgOQAgESTgoJQXdhaXRKb2JzEh8ucnVzdG1xLmNsaWVudC5Bd2FpdEpvYnNSZXF1ZXN0GiAucnVzdG1xLmNsaWVudC5Bd2FpdEpvYnNSZXNwb25zZRJUCgtTZXRTY2hlZHVsZRIhLnJ1c3RtcS5jbGllbnQuU2V0U2NoZWR1bGVSZXF1ZXN0GiIucnVzdG1xLmNsaWVudC5TZXRTY2hlZHVsZVJlc3BvbnNlEl8KDUxpc3RTY2hlZHVsZXMSIy5ydXN0bXEuY2xpZW50Lkxpc3RTY2hlZHVsZXNSZXF1ZXN0GiQucnVzdG1xLmNsaWVudC5MaXN0U2NoZWR1bGVzUmVzcG9uc2UiA5ACARJdCg5EZWxldGVTY2hlZHVsZRIkLnJ1c3RtcS5jbGllbnQuRGVsZXRlU2NoZWR1bGVSZXF1ZXN0GiUucnVzdG1xLmNsaWVudC5EZWxldGVTY2hlZHVsZVJlc3BvbnNlYgZwcm90bzM", [file_common_errors, file_common_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
  * Identifies a job in a queue by the position of its record.
@@ -137,6 +137,27 @@ export type Job = Message<"rustmq.client.Job"> & {
    * @generated from field: optional bytes result = 12;
    */
   result?: Uint8Array | undefined;
+
+  /**
+   * In ListJobs: the ID by which GetJob finds the job. Empty if it has none, or a newer job has taken it.
+   *
+   * @generated from field: string id = 13;
+   */
+  id: string;
+
+  /**
+   * The last progress that a running job has reported. Empty if there is none.
+   *
+   * @generated from field: string progress = 14;
+   */
+  progress: string;
+
+  /**
+   * The job's priority. 0 if it has the queue's lowest.
+   *
+   * @generated from field: uint32 priority = 15;
+   */
+  priority: number;
 };
 
 /**
@@ -188,7 +209,7 @@ export type JobReport = Message<"rustmq.client.JobReport"> & {
   error: string;
 
   /**
-   * For FAILED: the time until the retry, at most 30 days. Default: the queue's backoff.
+   * For FAILED: the time until the retry, at most 30 days, or 366 if has_long_delays is set. Default: the queue's backoff.
    *
    * @generated from field: google.protobuf.Duration retry_after = 6;
    */
@@ -221,6 +242,13 @@ export type JobReport = Message<"rustmq.client.JobReport"> & {
    * @generated from field: optional bytes result = 10;
    */
   result?: Uint8Array | undefined;
+
+  /**
+   * For RUNNING: the job's progress, as up to 4,096 bytes of JSON. Repeat it in later reports, because a failover forgets it.
+   *
+   * @generated from field: string progress = 11;
+   */
+  progress: string;
 };
 
 /**
@@ -386,6 +414,13 @@ export type PollJobsResponse = Message<"rustmq.client.PollJobsResponse"> & {
    * @generated from field: repeated uint32 dead_reports = 9;
    */
   deadReports: number[];
+
+  /**
+   * Whether retry_after can be up to 366 days.
+   *
+   * @generated from field: bool has_long_delays = 10;
+   */
+  hasLongDelays: boolean;
 };
 
 /**
@@ -557,7 +592,7 @@ export type DescribeQueueResponse = Message<"rustmq.client.DescribeQueueResponse
   longestWait?: Duration | undefined;
 
   /**
-   * The age of the oldest unfinished job in any state, which keeps later records on disk. Absent if there is none.
+   * The age of the oldest unfinished job in any state. Absent if there is none.
    *
    * @generated from field: google.protobuf.Duration oldest_age = 9;
    */
@@ -667,6 +702,48 @@ export type DescribeQueueResponse = Message<"rustmq.client.DescribeQueueResponse
    * @generated from field: bool rate_limited = 24;
    */
   rateLimited: boolean;
+
+  /**
+   * The setting queue.dead.ms. Absent if dead jobs are kept.
+   *
+   * @generated from field: google.protobuf.Duration keep_dead = 25;
+   */
+  keepDead?: Duration | undefined;
+
+  /**
+   * The setting queue.priority.levels. 0 without priorities.
+   *
+   * @generated from field: uint32 priority_levels = 26;
+   */
+  priorityLevels: number;
+
+  /**
+   * The setting queue.running.max.
+   *
+   * @generated from field: uint32 running_max = 27;
+   */
+  runningMax: number;
+
+  /**
+   * The number of jobs that have completed. A failover loses the last second's or, below metadata.version 20, all of them.
+   *
+   * @generated from field: uint64 completed_jobs = 28;
+   */
+  completedJobs: bigint;
+
+  /**
+   * The jobs that completed per second, over about the last minute.
+   *
+   * @generated from field: double completed_per_second = 29;
+   */
+  completedPerSecond: number;
+
+  /**
+   * The attempts that failed per second, over about the last minute.
+   *
+   * @generated from field: double failed_per_second = 30;
+   */
+  failedPerSecond: number;
 };
 
 /**
@@ -1006,7 +1083,7 @@ export type GetJobRequest = Message<"rustmq.client.GetJobRequest"> & {
   job?: JobPosition | undefined;
 
   /**
-   * The job's ID. Up to 256 MiB of the backlog are searched for it.
+   * The job's ID. If several jobs have had it, this means the newest that is not a dropped duplicate.
    *
    * @generated from field: string job_id = 5;
    */
@@ -1018,6 +1095,13 @@ export type GetJobRequest = Message<"rustmq.client.GetJobRequest"> & {
    * @generated from field: rustmq.client.SubjectJobId subject_job = 6;
    */
   subjectJob?: SubjectJobId | undefined;
+
+  /**
+   * With job: returns duplicate instead of the job. Ask within a minute of adding it. Requires metadata.version 20.
+   *
+   * @generated from field: bool check_duplicate = 7;
+   */
+  checkDuplicate: boolean;
 };
 
 /**
@@ -1081,6 +1165,13 @@ export type GetJobResponse = Message<"rustmq.client.GetJobResponse"> & {
    * @generated from field: rustmq.client.Job job = 3;
    */
   job?: Job | undefined;
+
+  /**
+   * With check_duplicate: whether the job is dropped because of an earlier one with its ID.
+   *
+   * @generated from field: optional bool duplicate = 4;
+   */
+  duplicate?: boolean | undefined;
 };
 
 /**
@@ -1237,6 +1328,13 @@ export type JobSchedule = Message<"rustmq.client.JobSchedule"> & {
    * @generated from field: string problem = 7;
    */
   problem: string;
+
+  /**
+   * Skips an occurrence while the last job is waiting or delayed. Requires metadata.version 20.
+   *
+   * @generated from field: bool skip_if_pending = 8;
+   */
+  skipIfPending: boolean;
 };
 
 /**
@@ -1506,7 +1604,7 @@ export const JobState = {
   RUNNING: 3,
 
   /**
-   * The job has used its attempts or failed permanently. It stays until it is retried or discarded.
+   * The job has used its attempts or failed permanently. It stays until it is retried or discarded, or queue.dead.ms ends.
    *
    * @generated from enum value: JOB_STATE_DEAD = 4;
    */
@@ -1605,9 +1703,17 @@ export const JobOutcomeSchema: GenEnum<JobOutcome> = /*@__PURE__*/
 
 /**
  * A queue is a topic with cleanup.policy=queue, and each committed record of it is a job. AdminService creates,
- * configures, pauses and deletes it, and any producer adds jobs. Two optional headers hold UTF-8 text:
- * `fleetmq-delay-ms` is the delay after the append, in decimal digits and at most 30 days, and `fleetmq-job-id` is an
- * ID of 1 to 200 bytes by which duplicates are dropped. A job with an invalid header is dead from the start.
+ * configures, pauses and deletes it, and any producer adds jobs. These optional headers hold UTF-8 text, and a job with an
+ * invalid one is dead from the start:
+ *
+ *     fleetmq-delay-ms        the delay after the append, up to 366 days (below metadata.version 20, 30 days)
+ *     fleetmq-job-id          1 to 200 bytes by which duplicates are dropped
+ *     fleetmq-job-if-pending  `keep` or `replace`: the ID conflicts only with a waiting or delayed job, which stays or is cancelled
+ *     fleetmq-job-priority    from 1, which runs first, to the setting queue.priority.levels, which is also the default
+ *     fleetmq-job-attempts    replaces the setting queue.attempts
+ *     fleetmq-job-backoff     `fixed:MS` or `exponential:MS`, which replaces the setting queue.backoff.ms
+ *
+ * The last four are ignored below metadata.version 20.
  *
  * A gateway forwards these calls to the queue's coordinator. They fail with TOPIC_NOT_FOUND if there is no such topic,
  * and with INVALID_CONFIG if it is not a queue. All of them are safe to retry. Requires metadata.version 11.

@@ -153,8 +153,16 @@ export { QueryRecord } from './query/record.ts';
 export { compareValues, type QueryColumn, type QueryRow } from './query/row.ts';
 export { InvalidExpressionError, type QueryShape } from './query/shape.ts';
 export type { QueryValidation } from './query/validate.ts';
-export { type Job, type JobDelay, JobError, LeaseLostError, PostponeError, RetryLaterError } from './queue/job.ts';
-export type { AddOptions, JobOptions, NewJob } from './queue/job-options.ts';
+export {
+  type Job,
+  type JobDelay,
+  JobError,
+  LeaseLostError,
+  PostponeError,
+  RetryLaterError,
+  type RunningJob,
+} from './queue/job.ts';
+export type { AddOptions, JobOptions, JobReceipt, NewJob } from './queue/job-options.ts';
 export type { JobRef, JobStatus } from './queue/job-status.ts';
 export type { Queue, QueueOptions } from './queue/queue.ts';
 export type { WorkerEvents } from './queue/run-job.ts';

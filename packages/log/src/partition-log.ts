@@ -290,6 +290,10 @@ export interface CompactionRequest extends MaintenanceTime {
   readonly dirtyRatioMin?: number;
   /** The key map's memory limit. The default and minimum is 16 MiB, which always holds one batch's keys. */
   readonly keyBytesMax?: number;
+  /** Replaces the keys: a record is kept only if this holds for its offset. `endOffset` is exclusive. */
+  readonly isNeeded?: (startOffset: number, endOffset: number) => boolean;
+  /** Runs a pass even if nothing is new, because fewer records are needed than in the last one. */
+  readonly isForced?: boolean;
   /** By default there are none, and compressed batches are left unchanged. */
   readonly codecs?: Codecs;
   /** Called after each chunk with its size. Compaction continues when it resolves, or by default immediately. */

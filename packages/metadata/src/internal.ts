@@ -2,6 +2,7 @@
 export {
   borrowingLevel,
   endUsersLevel,
+  jobOptionsLevel,
   manyProducersLevel,
   sessionTimeoutLevel,
   unchangedKeysLevel,

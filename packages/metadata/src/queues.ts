@@ -11,12 +11,19 @@ export interface QueueConfig {
   readonly rateLimit: { readonly max: number; readonly perMs: number } | undefined;
   readonly keepResultsMs: number;
   readonly isPaused: boolean;
+  /** These three are absent unless they are in use. */
+  readonly keepDeadMs?: number;
+  readonly priorityLevels?: number;
+  readonly runningLimit?: number;
 }
 
 /** The `config` values must already have been validated. */
 export function effectiveQueueConfig({ config }: Pick<TopicImage, 'config'>): QueueConfig {
   const text = (name: TopicSettingName): string => config.get(name) ?? topicSettings[name].defaultValue;
   const max = Number(text('queue.rate.max'));
+  const keepDeadMs = Number(text('queue.dead.ms'));
+  const priorityLevels = Number(text('queue.priority.levels'));
+  const runningLimit = Number(text('queue.running.max'));
   return {
     attempts: Number(text('queue.attempts')),
     backoffMs: Number(text('queue.backoff.ms')),
@@ -26,5 +33,8 @@ export function effectiveQueueConfig({ config }: Pick<TopicImage, 'config'>): Qu
     rateLimit: max === 0 ? undefined : { max, perMs: Number(text('queue.rate.ms')) },
     keepResultsMs: Number(text('queue.results.ms')),
     isPaused: text('queue.paused') === 'true',
+    ...(keepDeadMs >= 0 && { keepDeadMs }),
+    ...(priorityLevels > 1 && { priorityLevels }),
+    ...(runningLimit > 0 && { runningLimit }),
   };
 }

@@ -8,6 +8,7 @@
  * read. A topic's own min.insync.replicas never exceeds its replication factor, and a cluster-wide one is capped at it,
  * so that a topic with one replica stays writable.
  */
+
 import {
   DomainError,
   isDomainError,
@@ -17,7 +18,15 @@ import {
   parseDuration,
   suggestion,
 } from '@fleetmq/shared';
-import { applicationsLevel, hasLevel, kafkaParityLevel, queuesLevel, schemasLevel } from './features.ts';
+import { jobAttemptsMax, jobPriorityLevelsMax, longJobDelayMaxMs } from '@fleetmq/shared/internal';
+import {
+  applicationsLevel,
+  hasLevel,
+  jobOptionsLevel,
+  kafkaParityLevel,
+  queuesLevel,
+  schemasLevel,
+} from './features.ts';
 import { safeInternalValue } from './internal-settings.ts';
 import { isInternalTopic } from './internal-topics.ts';
 import { flushDemandOf, kafkaSettings, localRetentionOf, longMax } from './kafka-settings.ts';
@@ -208,7 +217,7 @@ export const topicSettings = {
   'queue.attempts': {
     kind: 'count',
     min: 1,
-    max: 1_000_000,
+    max: jobAttemptsMax,
     defaultValue: '3',
     level: queuesLevel.level,
     description: 'How many times a job may fail before it is dead.',
@@ -268,6 +277,31 @@ export const topicSettings = {
     defaultValue: '0',
     level: applicationsLevel.level,
     description: "How long a finished job's result is kept, in milliseconds. 0 keeps none.",
+  },
+  'queue.dead.ms': {
+    kind: 'duration',
+    min: 0,
+    max: longJobDelayMaxMs,
+    unlimited: -1,
+    defaultValue: '-1',
+    level: jobOptionsLevel.level,
+    description: 'A dead job is removed after this many milliseconds. -1 keeps it until it is retried or discarded.',
+  },
+  'queue.priority.levels': {
+    kind: 'count',
+    min: 1,
+    max: jobPriorityLevelsMax,
+    defaultValue: '1',
+    level: jobOptionsLevel.level,
+    description: 'How many priorities jobs can have, up to 8. Priority 1 runs first, and a job without one runs last.',
+  },
+  'queue.running.max': {
+    kind: 'count',
+    min: 0,
+    max: 100_000,
+    defaultValue: '0',
+    level: jobOptionsLevel.level,
+    description: 'How many jobs all workers together may run at once. 0 means no limit.',
   },
   'queue.paused': {
     kind: 'choice',

@@ -2,6 +2,7 @@
  * Converts image values to the messages that clients see (`common/metadata.proto`). Also holds small conversions that
  * all services share.
  */
+
 import { create } from '@bufbuild/protobuf';
 import { type Duration, DurationSchema } from '@bufbuild/protobuf/wkt';
 import {
@@ -14,15 +15,20 @@ import {
   TopicMetadataSchema,
 } from '@fleetmq/gen/common/metadata';
 import type { ApiVersion } from '@fleetmq/gen/common/types';
-import type {
-  BrokerImage,
-  ListenerName,
-  MetadataImage,
-  PartitionImage,
-  TopicConfigEntry,
-  TopicImage,
+import {
+  assertMajor,
+  type BrokerImage,
+  effectiveTopicConfig,
+  endpointOf,
+  hasLevel,
+  isQueue,
+  type ListenerName,
+  type MetadataImage,
+  type PartitionImage,
+  type TopicConfigEntry,
+  type TopicImage,
 } from '@fleetmq/metadata';
-import { assertMajor, effectiveTopicConfig, endpointOf } from '@fleetmq/metadata';
+import { jobOptionsLevel } from '@fleetmq/metadata/internal';
 import { DomainError } from '@fleetmq/shared';
 import { newestSchemaToProto } from './schemas.ts';
 import { brokerStateToProto, endpointToProto, partitionToProto } from './values.ts';
@@ -45,6 +51,7 @@ export function topicToProto(image: MetadataImage, topic: TopicImage): TopicMeta
     maxMessageBytes,
     cleanupPolicy: [...(compacts ? ['compact'] : []), ...(deletes ? ['delete'] : [])].join(','),
     deleteRetentionMs: BigInt(deleteRetentionMs),
+    hasJobOptions: isQueue(topic) && hasLevel(image.cluster.features, jobOptionsLevel),
   });
 }
 

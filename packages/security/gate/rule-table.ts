@@ -389,7 +389,7 @@ const nodeRules = [
     repairReplica: brokers,
   }),
   ...rulesOf(TransactionService, { enlistInTransaction: brokers, endTransaction: brokers }),
-  ...rulesOf(QueuePeerService, { readJobs: brokers, trimJobs: brokers, addJob: brokers }),
+  ...rulesOf(QueuePeerService, { readJobs: brokers, trimJobs: brokers, retainJobs: brokers, addJob: brokers }),
   ...rulesOf(SuspicionService, { suspectMember: gateways, suspectWorker: gateways }),
   ...rulesOf(NodeConditionService, { readConditions: gateways, reportConditions: gateways }),
   ...rulesOf(HealthService, { getHealth: anyNode, getMetrics: anyNode }),

@@ -8,6 +8,7 @@ export * from './conditions/limit-exceeded.ts';
 export * from './conditions/supervised-task.ts';
 export * from './count-of.ts';
 export * from './end-users.ts';
+export * from './job-options.ts';
 export * from './latin1.ts';
 export * from './leased-slabs.ts';
 export * from './limit-log.ts';

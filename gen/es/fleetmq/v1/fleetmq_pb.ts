@@ -116,7 +116,7 @@ export type Message = Message$1<"fleetmq.v1.Message"> & {
   jobId: string;
 
   /**
-   * Only for a queue: how long the job waits before it runs. At most 30 days.
+   * Only for a queue: how long the job waits before it runs. At most 366 days, or 30 below metadata.version 20.
    *
    * @generated from field: google.protobuf.Duration delay = 8;
    */

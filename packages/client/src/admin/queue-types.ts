@@ -30,6 +30,12 @@ interface QueueFeatures {
   readonly rateLimit?: RateLimit | false | undefined;
   /** How long `queue.result` and `queue.job` know a finished job, up to 30 days. Default 0. */
   readonly keepResultsMs?: number | undefined;
+  /** A dead job is removed after this time, up to 366 days. The default, `false`, keeps it until it is retried or discarded. */
+  readonly keepDeadMs?: number | false | undefined;
+  /** How many values a job's `priority` can have, up to 8. Default 1. */
+  readonly priorityLevels?: number | undefined;
+  /** How many jobs all workers together may run at once. `false` removes the limit. */
+  readonly runningLimit?: number | false | undefined;
 }
 
 export interface CreateQueueOptions extends QueueSettings, QueueFeatures, CreateTopicOptions {}
@@ -47,7 +53,7 @@ export interface QueueDescription {
   /** Jobs that wait for the end of their initial delay or of their backoff. */
   readonly delayed: number;
   readonly running: number;
-  /** Jobs that have used their attempts or failed permanently. They stay until they are retried or discarded. */
+  /** Jobs that have used their attempts or failed permanently. They stay until they are retried or discarded, or `keepDeadMs` ends. */
   readonly dead: number;
   /**
    * The number of offsets past the coordinator's look-ahead, which `jobs()` does not list. Some may prove to be delayed
@@ -56,7 +62,7 @@ export interface QueueDescription {
   readonly unread: number;
   /** How long the longest-waiting job has been due. Undefined if no job waits. */
   readonly longestWaitMs: number | undefined;
-  /** The age of the oldest unfinished job, which keeps later records on disk. Undefined if there is none. */
+  /** The age of the oldest unfinished job. Undefined if there is none. */
   readonly oldestAgeMs: number | undefined;
   /** The number of workers that hold a lease or wait for a job. */
   readonly workers: number;
@@ -70,10 +76,19 @@ export interface QueueDescription {
   readonly schedules: number;
   /** Whether jobs are waiting for the rate limit. */
   readonly rateLimited: boolean;
-  /** `rateLimit` and `keepResultsMs` are absent unless they are in use. */
+  /** How many jobs have completed, and the rates of about the last minute. Absent until a job completes or fails. */
+  readonly throughput?: {
+    readonly completed: number;
+    readonly completedPerSecond: number;
+    readonly failedPerSecond: number;
+  };
+  /** The optional ones are absent unless they are in use. */
   readonly settings: { readonly [Name in keyof QueueSettings]-?: number } & {
     readonly rateLimit?: RateLimit;
     readonly keepResultsMs?: number;
+    readonly keepDeadMs?: number;
+    readonly priorityLevels?: number;
+    readonly runningLimit?: number;
   };
 }
 
@@ -114,6 +129,12 @@ export interface JobDescription extends JobPosition {
   readonly stack?: string;
   /** The worker that runs the job, if it is running. */
   readonly workerId: string | undefined;
+  /** The ID by which `queue.job` finds the job, if it has one. */
+  readonly id?: string | undefined;
+  /** What the handler of a running job last passed to `job.updateProgress`. */
+  readonly progress?: unknown;
+  /** Absent if the job has the queue's lowest priority. */
+  readonly priority?: number;
 }
 
 /** `timeoutMs` applies to each page. */

@@ -55,6 +55,13 @@ export function queueOf(name: string, response: DescribeQueueResponse): QueueDes
     coordinatorId: response.coordinatorId,
     schedules: response.schedules,
     rateLimited: response.rateLimited,
+    ...((response.completedJobs > 0n || response.failedPerSecond > 0) && {
+      throughput: {
+        completed: Number(response.completedJobs),
+        completedPerSecond: response.completedPerSecond,
+        failedPerSecond: response.failedPerSecond,
+      },
+    }),
     settings: {
       attempts: response.attempts,
       backoffMs: wholeMs(response.backoff) ?? 0,
@@ -63,6 +70,9 @@ export function queueOf(name: string, response: DescribeQueueResponse): QueueDes
       deduplicationMs: wholeMs(response.deduplication) ?? 0,
       ...(perMs && { rateLimit: { max: response.rateMax, perMs } }),
       ...(keepResultsMs && { keepResultsMs }),
+      ...(response.keepDead && { keepDeadMs: wholeMs(response.keepDead) ?? 0 }),
+      ...(response.priorityLevels > 0 && { priorityLevels: response.priorityLevels }),
+      ...(response.runningMax > 0 && { runningLimit: response.runningMax }),
     },
   };
 }
@@ -82,7 +92,19 @@ export function jobOf(job: Job): JobDescription {
     error: job.error || undefined,
     ...(job.stack !== '' && { stack: job.stack }),
     workerId: job.workerId || undefined,
+    ...(job.id !== '' && { id: job.id }),
+    ...(job.progress !== '' && { progress: progressOf(job.progress) }),
+    ...(job.priority > 0 && { priority: job.priority }),
   };
+}
+
+/** A worker with generated stubs may report plain text. */
+function progressOf(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return text;
+  }
 }
 
 function wholeMs(time: Parameters<typeof durationMs>[0] | undefined): number | undefined {

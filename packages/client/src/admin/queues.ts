@@ -50,7 +50,7 @@ interface TopicCalls {
 
 /** Each topic setting, with the option that stands for it and its value. */
 function settingsOf(options: ConfigureQueueOptions): [name: string, option: string, value: number | undefined][] {
-  const { rateLimit } = options;
+  const { rateLimit, keepDeadMs, runningLimit } = options;
   return [
     ['queue.attempts', 'attempts', options.attempts],
     ['queue.backoff.ms', 'backoffMs', options.backoffMs],
@@ -58,6 +58,9 @@ function settingsOf(options: ConfigureQueueOptions): [name: string, option: stri
     ['queue.lease.ms', 'leaseMs', options.leaseMs],
     ['queue.deduplication.ms', 'deduplicationMs', options.deduplicationMs],
     ['queue.results.ms', 'keepResultsMs', options.keepResultsMs],
+    ['queue.dead.ms', 'keepDeadMs', keepDeadMs === false ? -1 : keepDeadMs],
+    ['queue.priority.levels', 'priorityLevels', options.priorityLevels],
+    ['queue.running.max', 'runningLimit', runningLimit === false ? 0 : runningLimit],
     ['queue.rate.max', 'rateLimit', rateLimit === false ? 0 : rateLimit?.max],
     ['queue.rate.ms', 'rateLimit', rateLimit === false ? undefined : rateLimit?.perMs],
   ];
@@ -70,16 +73,22 @@ const settingRules = {
   leaseMs: wholeRule,
   deduplicationMs: wholeRule,
   keepResultsMs: wholeRule,
+  keepDeadMs: is.rule(`${wholeRule.expected}, or false`, (value) => value === false || wholeRule.accepts(value)),
+  priorityLevels: wholeRule,
+  runningLimit: is.rule(
+    'a whole number above 0, or false',
+    (value) => value === false || (value !== 0 && wholeRule.accepts(value)),
+  ),
   rateLimit: is.rule('{ max, perMs } with whole numbers above 0, or false', (value) => {
     const { max, perMs } = value as RateLimit;
     return value === false || [max, perMs].every(is.integer(1, Number.MAX_SAFE_INTEGER).accepts);
   }),
   config: objectRule,
 };
-const added = ['rateLimit', 'keepResultsMs'];
+const added = ['rateLimit', 'keepResultsMs', 'keepDeadMs', 'priorityLevels', 'runningLimit'];
 const warnings = {
   limiter: 'use rateLimit',
-  defaultJobOptions: 'use attempts, backoffMs and keepResultsMs',
+  defaultJobOptions: 'use attempts, backoffMs, deduplicationMs, keepDeadMs and keepResultsMs',
   jitter: 'it is an option of queue.work()',
 };
 const selectionRule = is.rule(
@@ -120,12 +129,14 @@ export class Queues {
       { ...createTopicRules, ...settingRules },
       { added, warnings },
     );
-    // A new queue has no limit to remove, and a cluster without rate limits would refuse the setting.
-    const settings = configOf(this.#calls, { ...options, rateLimit: options.rateLimit || undefined });
+    // A new queue has no limit to remove, and an older cluster would refuse the setting.
+    const settings = configOf(
+      this.#calls,
+      pick(options, (value) => value !== false),
+    );
     const config = { 'cleanup.policy': 'queue', 'segment.bytes': String(segmentBytes), ...settings };
     checkArgument('cleanup.policy', config['cleanup.policy'], is.oneOf('queue'));
-    const { attempts, backoffMs, maxBackoffMs, leaseMs, deduplicationMs, rateLimit, keepResultsMs, ...topicOptions } =
-      options;
+    const topicOptions = pick(options, (_, name) => !Object.hasOwn(settingRules, name));
     const bounds = this.#calls.bounds(options);
     let topic: TopicMetadata;
     try {
@@ -391,4 +402,11 @@ function configOf(mode: CheckMode, options: ConfigureQueueOptions): Record<strin
     config[name] = String(value);
   }
   return config;
+}
+
+function pick<Options extends object>(
+  options: Options,
+  keeps: (value: unknown, name: string) => boolean,
+): Partial<Options> {
+  return Object.fromEntries(Object.entries(options).filter(([name, value]) => keeps(value, name))) as Partial<Options>;
 }

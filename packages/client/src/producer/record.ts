@@ -1,9 +1,11 @@
 /**
  * Validates and encodes a caller's record, once. No record is larger than `recordBytesMax`, whatever its topic allows.
  */
+
 import type { RecordHeader } from '@fleetmq/record';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { show } from '../options/check-options.ts';
+import { type TopicView } from '../rpc/metadata.ts';
 import { isBytes, type Plain, preferReceived, type Serde } from '../values/serde.ts';
 import type { OutgoingRecord } from './batch.ts';
 import { type Forwarded, original } from './forwarding.ts';
@@ -53,6 +55,9 @@ export type RecordInput<Key, Value> = ProducerRecord<Key, Value> | ForwardedReco
  */
 export const jobSerdes: unique symbol = Symbol.for('fleetmq.job');
 
+/** Returns why a queue cannot take a job, if it cannot. It is the property `check` of `jobSerdes`. */
+export type JobCheck = (queue: TopicView) => DomainError | undefined;
+
 /** A validated record, with its cost in the budget. */
 export interface Accepted extends OutgoingRecord {
   readonly topic: string;
@@ -61,6 +66,7 @@ export interface Accepted extends OutgoingRecord {
   /** Present if the call that sends it is traced. */
   readonly trace: SendTrace | undefined;
   readonly isJob?: boolean;
+  readonly checkJob?: JobCheck | undefined;
 }
 
 /** Bookkeeping per record, on top of its bytes. */
@@ -111,6 +117,7 @@ export function acceptRecord<Key, Value>(
     cost,
     trace: undefined,
     isJob,
+    checkJob: isJob ? (serdes as { check?: JobCheck }).check : undefined,
   };
 }
 

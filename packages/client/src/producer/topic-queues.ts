@@ -107,9 +107,9 @@ export class TopicQueues {
       this.#awaitTopic(record.topic, { record: keepRecord(record), onPlaced });
     } else {
       const state = this.#stateOf(view);
-      // The topic may have been recreated as a queue.
+      // The topic may have been recreated as a queue, or reconfigured.
       const isStale =
-        this.#isExpired(state) || isMisplacedJob(record, view) || this.#deps.ports.gatewayClock?.isStaleFor(record);
+        this.#isExpired(state) || jobRefusalOf(record, view) || this.#deps.ports.gatewayClock?.isStaleFor(record);
       if (isStale) this.#awaitTopic(record.topic, { record: keepRecord(record), onPlaced }, true);
       else this.#place(state, record, onPlaced);
     }
@@ -306,7 +306,7 @@ export class TopicQueues {
 
   #publish(publisher: Publisher, view: TopicView, record: Accepted, onPlaced: TellPlaced | undefined): void {
     try {
-      if (isMisplacedJob(record, view)) throw notAQueue(record.topic);
+      assertJobFits(record, view);
       publisher.enter(view, record, onPlaced);
     } catch (thrown) {
       this.#deps.reports.refuse(record, isDomainError(thrown) ? thrown : unplaced(record, thrown), onPlaced);
@@ -318,7 +318,7 @@ export class TopicQueues {
     const { metadata, partitioner, budget, sender, reports } = this.#deps;
     try {
       if (this.#ended !== undefined) throw this.#ended;
-      if (isMisplacedJob(record, state.view)) throw notAQueue(record.topic);
+      assertJobFits(record, state.view);
       const number =
         fixedPartition(state.view, record, partitioner) ??
         state.sticky.choose(
@@ -364,13 +364,16 @@ export class TopicQueues {
   }
 }
 
-function isMisplacedJob({ isJob }: Accepted, { cleanupPolicy }: TopicView): boolean {
-  return isJob === true && cleanupPolicy !== 'queue';
+function jobRefusalOf({ isJob, checkJob }: Accepted, view: TopicView): DomainError | undefined {
+  if (isJob !== true) return undefined;
+  if (view.cleanupPolicy === 'queue') return checkJob?.(view);
+  const text = `the topic ${view.name} is not a queue: create one under another name with admin.queues.create()`;
+  return new DomainError('INVALID_CONFIG', text);
 }
 
-function notAQueue(topic: string): DomainError {
-  const text = `the topic ${topic} is not a queue: create one under another name with admin.queues.create()`;
-  return new DomainError('INVALID_CONFIG', text);
+function assertJobFits(record: Accepted, view: TopicView): void {
+  const refusal = jobRefusalOf(record, view);
+  if (refusal !== undefined) throw refusal;
 }
 
 /** Returns the error for records whose topic lookup failed. TIMEOUT would wrongly suggest that they were sent. */

@@ -1,6 +1,8 @@
 /** Looks up, cancels and awaits the jobs of one queue. `Queue` documents these calls. */
 
 import { type Job as JobMessage, JobState } from '@fleetmq/gen/client/queue';
+import { DomainError } from '@fleetmq/shared';
+import { mapConcurrently } from '@fleetmq/shared/internal';
 import { type QueueCall, queueCalls } from '../admin/queue-calls.ts';
 import type { JobPosition } from '../admin/queue-types.ts';
 import { finishedStates, positionOf, positionRule, toWirePosition } from '../admin/queue-wire.ts';
@@ -9,11 +11,12 @@ import { checkArgument, checkBounds, checkReadBounds } from '../options/call-bou
 import { is, show } from '../options/check-options.ts';
 import { toClientError } from '../rpc/errors.ts';
 import { JobError } from './job.ts';
-import { jobRules } from './job-options.ts';
+import { type JobReceipt, jobRules } from './job-options.ts';
 import { errorOf, hasReplaced, type JobRef, type JobStatus, type QueueSerdes, statusOf } from './job-status.ts';
 import { awaitJob, type ResultDeps } from './result-waiter.ts';
 
 const resultTimeoutMs = 300_000;
+const checksInFlightMax = 16;
 
 export class JobCalls<Key, Value, Result> {
   readonly call: QueueCall;
@@ -68,6 +71,20 @@ export class JobCalls<Key, Value, Result> {
       throw new JobError('unknown', `queue ${this.#name} was recreated or restored without this job`);
     if (ended.result === undefined) throw errorOf(this.#name, ended);
     return this.#serdes.result.decode(ended.result);
+  }
+
+  async checkDuplicates(receipts: JobReceipt[], hasIds: readonly boolean[], bounds: CallBounds): Promise<JobReceipt[]> {
+    try {
+      return await mapConcurrently([...receipts.entries()], checksInFlightMax, async ([index, receipt]) => {
+        const request = { job: toWirePosition(receipt), checkDuplicate: true };
+        const isDuplicate = hasIds[index] === true && (await this.call('getJob', request, bounds)).duplicate === true;
+        return { ...receipt, isDuplicate };
+      });
+    } catch (thrown) {
+      const cause = toClientError(thrown);
+      const text = `every job was added, but checkDuplicate failed: ${cause.message}`;
+      throw new DomainError(cause.code, text, { cause, retriable: cause.retriable });
+    }
   }
 
   async #find(job: JobRef, bounds: CallBounds): Promise<JobMessage | undefined> {

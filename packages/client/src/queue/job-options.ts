@@ -1,20 +1,36 @@
 /** The options of new jobs, and their validation. */
+
 import { DomainError, jobIdBytesMax } from '@fleetmq/shared';
-import { type CheckMode, type CheckSettings, checkOptions, is, type Rules, show } from '../options/check-options.ts';
+import {
+  type CheckMode,
+  type CheckSettings,
+  checkOptions,
+  is,
+  type Rule,
+  type Rules,
+  show,
+} from '../options/check-options.ts';
 import { warnOfIgnored } from '../options/ignored-keys.ts';
+import { type Receipt } from '../producer/receipts.ts';
 import type { HeaderInput } from '../producer/record.ts';
 import type { Transaction } from '../transaction/transactional.ts';
 import { encodeText } from '../values/serde.ts';
 import { delayRules, type JobDelay } from './job.ts';
+import { type RunOptions, runRules } from './run-options.ts';
 
-export interface JobOptions<Key = string> extends JobDelay {
+export interface JobOptions<Key = string> extends JobDelay, RunOptions {
   /** Jobs with the same key run one at a time and in order. Default: no key. */
   readonly key?: Key | null | undefined;
   /**
    * 1 to 200 bytes. The queue drops the job if an unfinished one has the same ID, or one that completed within
-   * `queue.deduplication.ms`. `add` still resolves.
+   * `queue.deduplication.ms`. `add` still resolves, and `checkDuplicate` tells you.
    */
   readonly jobId?: string | undefined;
+  /**
+   * With a `jobId`: only a waiting or delayed job with that ID conflicts with this one. `keep` drops this job, and `replace`
+   * cancels that one, which together with a delay debounces.
+   */
+  readonly ifPending?: 'keep' | 'replace' | undefined;
   readonly headers?: HeaderInput | undefined;
 }
 
@@ -28,13 +44,20 @@ export interface AddOptions {
   readonly transaction?: Pick<Transaction<never, never>, 'send'> | undefined;
   /** Makes the call reject with CANCELLED. Unless it had aborted before the call, the job may still be added. */
   readonly signal?: AbortSignal | undefined;
+  /** Sets the receipt's `isDuplicate`. It takes another call for each job with a `jobId`, and needs READ on the queue. */
+  readonly checkDuplicate?: boolean | undefined;
 }
 
-const addRules: Rules<AddOptions> = {
+export interface JobReceipt extends Receipt {
+  /** With `checkDuplicate`: whether the job is dropped because of an earlier one with its `jobId`. */
+  readonly isDuplicate?: boolean;
+}
+
+const addRules: Rules<Omit<AddOptions, 'checkDuplicate'>> = {
   transaction: is.objectWith('the transaction that producer.transaction() passes to its work', 'send'),
   signal: is.signal,
 };
-export const jobRules: Rules<JobOptions> = {
+export const jobRules: Rules<Omit<JobOptions, keyof RunOptions | 'ifPending'>> = {
   ...delayRules,
   key: is.anything,
   headers: is.anything,
@@ -43,6 +66,9 @@ export const jobRules: Rules<JobOptions> = {
     (value) => is.string.accepts(value) && value !== '' && encodeText(value as string).length <= jobIdBytesMax,
   ),
 };
+const laterJobRules = { ...runRules, ifPending: is.oneOf('keep', 'replace') };
+const laterAddRules = { checkDuplicate: is.boolean };
+const laterRules = { ...laterJobRules, ...laterAddRules };
 const oneJobRules = { ...jobRules, ...addRules };
 const listedJobRules = { ...jobRules, value: is.anything };
 
@@ -50,11 +76,8 @@ export const queueSetting = 'it is a setting of the queue, so pass it to admin.q
 /** Mostly BullMQ's options, which would otherwise be ignored as the application's own keys. */
 export const hints = {
   id: "use jobId, and pass the job's data as its value",
-  deduplication: 'use jobId',
+  deduplication: 'use jobId, with ifPending to keep or replace a waiting job',
   delay: 'use delayMs',
-  attempts: queueSetting,
-  backoff: queueSetting,
-  priority: 'queues have no priorities, so use a queue for each',
   repeat: 'use queue.schedule()',
 };
 export const advice = {
@@ -62,29 +85,58 @@ export const advice = {
   expiry: 'jobs do not expire, so check job.addedAtMs in the handler',
   timeout: "pass timeoutMs to queue.work() to limit a job's attempts, or a signal to limit this call",
 };
+const warnings = {
+  removeOnComplete: `a jobId is remembered for deduplicationMs after its job has completed: ${queueSetting}, or use ifPending`,
+  removeOnFail: `use keepDeadMs: ${queueSetting}`,
+};
+const added = ['ifPending', 'checkDuplicate'];
 const demands = { role: 'write', advice } as const;
-const oneJobSettings: CheckSettings = { code: 'INVALID_REQUEST', demands, hints };
+const oneJobSettings: CheckSettings = { code: 'INVALID_REQUEST', demands, hints, warnings, added };
 const listedJobSettings: CheckSettings = {
   code: 'INVALID_REQUEST',
   demands: { role: 'record', advice },
   hints: { ...hints, transaction: 'pass it in the second argument of addMany()' },
+  warnings: { ...warnings, checkDuplicate: 'pass it in the second argument of addMany()' },
+  added,
 };
 const listSettings: CheckSettings = {
   code: 'INVALID_REQUEST',
   demands,
-  hints: { ...hints, ...Object.fromEntries(Object.keys(jobRules).map((name) => [name, 'put it in each job'])) },
+  hints: {
+    ...hints,
+    ...Object.fromEntries(Object.keys({ ...jobRules, ...runRules }).map((name) => [name, 'put it in each job'])),
+  },
+  warnings: { ...warnings, ifPending: 'put it in each job' },
+  added,
 };
 
 export function checkOneJob<Key>(mode: CheckMode, options: JobOptions<Key> & AddOptions): JobOptions<Key> & AddOptions {
-  return checkOptions(mode, 'add()', options, oneJobRules, oneJobSettings);
+  return checkOptions(mode, 'add()', options, withGiven(oneJobRules, laterRules, options), oneJobSettings);
 }
 
 export function checkListedJob<Key, Value>(mode: CheckMode, job: NewJob<Key, Value>): NewJob<Key, Value> {
-  return checkOptions(mode, 'addMany()', job, listedJobRules, listedJobSettings);
+  return checkOptions(mode, 'addMany()', job, withGiven(listedJobRules, laterJobRules, job), listedJobSettings);
 }
 
 export function checkList(mode: CheckMode, options: AddOptions): AddOptions {
-  return checkOptions(mode, 'addMany()', options, addRules, listSettings);
+  return checkOptions(mode, 'addMany()', options, withGiven(addRules, laterAddRules, options), listSettings);
+}
+
+/**
+ * Adds the rules of the `later` options that are given. Releases before 0.5.0 ignored their names if they were inherited or
+ * false, and any similar name, so those must stay unread.
+ */
+export function withGiven<Options extends object>(
+  rules: object,
+  later: Record<string, Rule>,
+  options: Options,
+): Rules<Options> {
+  let all = rules;
+  for (const name of Object.keys(Object(options))) {
+    if (Object.hasOwn(later, name) && (options[name as keyof Options] !== false || name === 'checkDuplicate'))
+      all = { ...all, [name]: later[name] };
+  }
+  return all as Rules<Options>;
 }
 
 /**
@@ -92,7 +144,9 @@ export function checkList(mode: CheckMode, options: AddOptions): AddOptions {
  * like a text job whose options include the application's own keys, so it only gets a warning.
  */
 export function checkNameFirst(name: string, options: object, third: unknown): void {
-  const ignored = Object.keys(options).find((key) => !Object.hasOwn(oneJobRules, key));
+  const ignored = Object.keys(options).find(
+    (key) => !Object.hasOwn(oneJobRules, key) && !Object.hasOwn(laterRules, key),
+  );
   const advice = "it takes the job's value and then its options, but no name, so use add({ name, ...data }, options)";
   if (typeof third === 'object' && third !== null && (ignored !== undefined || Object.keys(third).length > 0)) {
     throw new DomainError('INVALID_REQUEST', `add() would store only ${show(name)}: ${advice}`);

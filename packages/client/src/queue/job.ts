@@ -1,6 +1,8 @@
 /** Jobs as a handler sees them, and the errors that a handler throws to control a job's outcome. */
+
 import type { RecordHeader } from '@fleetmq/record';
-import { DomainError, jobDelayMaxMs, type Occurrence, type Offset } from '@fleetmq/shared';
+import { DomainError, type Occurrence, type Offset } from '@fleetmq/shared';
+import { longJobDelayMaxMs } from '@fleetmq/shared/internal';
 import { checkArgument } from '../options/call-bounds.ts';
 import { is, type Rules } from '../options/check-options.ts';
 
@@ -9,7 +11,7 @@ export interface Job<Key = string, Value = Uint8Array> {
   readonly value: Value;
   /** Null if the job has no key. */
   readonly key: Key | null;
-  /** The job's headers, without those that hold its delay and its ID. `headerText` reads one by name. */
+  /** The job's headers, without those that hold its delay, its ID and its other options. `headerText` reads one by name. */
   readonly headers: readonly RecordHeader[];
   /** The `jobId` with which the job was added, if any. */
   readonly id: string | undefined;
@@ -34,11 +36,20 @@ export interface Job<Key = string, Value = Uint8Array> {
   readonly signal: AbortSignal;
 }
 
+/** A job while its handler runs. */
+export interface RunningJob<Key = string, Value = Uint8Array> extends Job<Key, Value> {
+  /**
+   * Publishes any JSON value of up to 4 KiB as the `progress` of `queue.job()`, until this attempt ends. It resolves once the
+   * cluster has this or a later value, or the lease is lost. It never rejects: an invalid value goes to the worker's `onError`.
+   */
+  readonly updateProgress: (value: unknown) => Promise<void>;
+}
+
 /** When a job should run. Give at most one of the two. */
 export interface JobDelay {
-  /** The delay in milliseconds, at most 30 days. */
+  /** The delay in milliseconds, at most 366 days. */
   readonly delayMs?: number | undefined;
-  /** A time at most 30 days ahead, which the client's clock turns into a delay. A time in the past means no delay. */
+  /** A time at most 366 days ahead, which the client's clock turns into a delay. A time in the past means no delay. */
   readonly at?: Date | undefined;
 }
 
@@ -103,7 +114,7 @@ export class LeaseLostError extends DomainError {
 }
 
 export const delayRules: Rules<JobDelay> = {
-  delayMs: is.rule(`0 to ${jobDelayMaxMs} (30 days)`, is.number(0, jobDelayMaxMs).accepts),
+  delayMs: is.rule(`0 to ${longJobDelayMaxMs} (366 days)`, is.number(0, longJobDelayMaxMs).accepts),
   at: is.rule(
     'a valid Date',
     (value) => Object.prototype.toString.call(value) === '[object Date]' && !Number.isNaN(Number(value)),
@@ -120,6 +131,6 @@ export function delayOf({ delayMs, at }: JobDelay, nowMs: number): number | unde
   if (delayMs !== undefined) throw new DomainError('INVALID_REQUEST', 'give either delayMs or at, not both');
   checkArgument('at', at, delayRules.at);
   const untilMs = Math.max(0, Math.ceil(at.getTime() - nowMs));
-  if (untilMs <= jobDelayMaxMs) return untilMs;
-  throw new DomainError('INVALID_REQUEST', `at is ${at.toISOString()}, which is more than 30 days ahead`);
+  if (untilMs <= longJobDelayMaxMs) return untilMs;
+  throw new DomainError('INVALID_REQUEST', `at is ${at.toISOString()}, which is more than 366 days ahead`);
 }

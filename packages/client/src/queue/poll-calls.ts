@@ -22,6 +22,8 @@ export interface LeasedJob extends JobPlace {
   readonly addedAtMs: number;
   readonly error: string;
   readonly keepsResult: boolean;
+  /** Whether a retry can be delayed by more than 30 days. */
+  readonly hasLongDelays: boolean;
 }
 
 export interface PollCallsOptions {
@@ -109,18 +111,21 @@ export class PollCalls {
       queue,
       workerId: this.#workerId,
       requestId,
-      reports: reports.map(({ lease, outcome, error = '', retryAfterMs, jitter = 0, stack = '', result }) => ({
-        partition: lease.job.partition,
-        offset: BigInt(lease.job.offset),
-        leaseRequestId: lease.requestId,
-        outcome: outcomes[outcome],
-        error,
-        postponed: outcome === 'postponed',
-        jitter,
-        stack,
-        ...(result !== undefined && { result }),
-        ...(retryAfterMs !== undefined && { retryAfter: toDuration(retryAfterMs) }),
-      })),
+      reports: reports.map(
+        ({ lease, outcome, error = '', retryAfterMs, jitter = 0, stack = '', result, progress = '' }) => ({
+          partition: lease.job.partition,
+          offset: BigInt(lease.job.offset),
+          leaseRequestId: lease.requestId,
+          outcome: outcomes[outcome],
+          error,
+          postponed: outcome === 'postponed',
+          jitter,
+          stack,
+          progress,
+          ...(result !== undefined && { result }),
+          ...(retryAfterMs !== undefined && { retryAfter: toDuration(retryAfterMs) }),
+        }),
+      ),
       maxJobs,
       ...(maxWaitMs > 0 && { maxWait: toDuration(maxWaitMs) }),
       stopWaiting: stopsWaiting,
@@ -131,10 +136,8 @@ export class PollCalls {
 }
 
 function decode(bytes: Uint8Array, queue: string): Omit<Polled<LeasedJob>, 'sentAtMs' | 'isRetry'> {
-  const { jobs, lease, refusedReports, deadReports, cancelledJobs, keepsResults, heartbeatInterval } = checkBody(
-    fromBinary(PollJobsResponseSchema, bytes),
-    `queue ${queue}`,
-  );
+  const { jobs, lease, refusedReports, deadReports, cancelledJobs, keepsResults, hasLongDelays, heartbeatInterval } =
+    checkBody(fromBinary(PollJobsResponseSchema, bytes), `queue ${queue}`);
   return {
     jobs: jobs.map(({ partition, offset, record, attempt, addTime, error }) => ({
       partition,
@@ -146,6 +149,7 @@ function decode(bytes: Uint8Array, queue: string): Omit<Polled<LeasedJob>, 'sent
       addedAtMs: addTime === undefined ? 0 : durationMs(addTime),
       error,
       keepsResult: keepsResults,
+      hasLongDelays,
     })),
     leaseMs: lease === undefined ? 0 : durationMs(lease),
     heartbeatMs: heartbeatInterval && durationMs(heartbeatInterval),

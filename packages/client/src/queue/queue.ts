@@ -1,17 +1,17 @@
 /**
- * A queue's public API. Jobs are records with two optional headers. They go through a producer before `add` returns, so
+ * A queue's public API. Jobs are records with their options in headers. They go through a producer before `add` returns, so
  * they keep their order, and a flush or a transaction's commit covers them.
  */
+
 import type { JobSchedule } from '@fleetmq/gen/client/queue';
 import type { RecordHeader } from '@fleetmq/record';
-import { DomainError, isTopicName, jobDelayHeader, jobIdHeader } from '@fleetmq/shared';
+import { DomainError, isTopicName, jobDelayHeader, jobDelayMaxMs, jobIdHeader } from '@fleetmq/shared';
 import type { QueueCall } from '../admin/queue-calls.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../options/call-bounds.ts';
 import { type CheckSettings, checkOptions, is } from '../options/check-options.ts';
 import { producerRules } from '../producer/options.ts';
 import type { Producer } from '../producer/producer.ts';
-import type { Receipt } from '../producer/receipts.ts';
 import { jobSerdes, type ProducerRecord, withContext } from '../producer/record.ts';
 import { toHeaders } from '../producer/record-fields.ts';
 import { cancelled } from '../rpc/errors.ts';
@@ -19,7 +19,7 @@ import type { Parts } from '../rpc/parts.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import { codec, encodeText, plainSerde, type Serde } from '../values/serde.ts';
-import { delayOf, type Job } from './job.ts';
+import { delayOf, type Job, type RunningJob } from './job.ts';
 import type { JobCalls } from './job-calls.ts';
 import {
   type AddOptions,
@@ -30,12 +30,15 @@ import {
   checkOneJob,
   hints,
   type JobOptions,
+  type JobReceipt,
   type NewJob,
   queueSetting,
+  withGiven,
 } from './job-options.ts';
 import type { JobRef, JobStatus, QueueSerdes } from './job-status.ts';
 import { type QueueCode, queuePart } from './on-demand.ts';
 import type { ResultDeps } from './result-waiter.ts';
+import { checkFor, runHeadersOf, runRules } from './run-options.ts';
 import {
   type ScheduleDescription,
   type ScheduleOptions,
@@ -66,10 +69,17 @@ export interface QueueDeps extends ResultDeps {
 
 const nameRule = is.rule('a valid queue name', (value) => typeof value === 'string' && isTopicName(value));
 const valueRule = is.rule("a value for the queue's codec", (value) => value !== undefined && value !== null);
+const jobOrQueue = 'pass it to add(), or set it for all jobs with admin.queues.create() or configure()';
 const queueSettings: CheckSettings = {
-  hints,
+  hints: { ...hints, attempts: jobOrQueue, backoff: jobOrQueue, priority: 'pass it to add()' },
   added: ['result'],
-  warnings: { rateLimit: queueSetting, keepResultsMs: queueSetting },
+  warnings: {
+    rateLimit: queueSetting,
+    keepResultsMs: queueSetting,
+    keepDeadMs: queueSetting,
+    priorityLevels: queueSetting,
+    runningLimit: queueSetting,
+  },
   // It may be meant for work().
   shared: ['signal'],
   demands: { role: 'settings', advice },
@@ -115,12 +125,14 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
    * @example
    * await emails.add({ to: 'a@example.com' }, { key: 'customer-7', delayMs: 60_000 });
    */
-  add(value: Input, options: JobOptions<Key> & AddOptions = {}, none?: undefined): Promise<Receipt> {
+  add(value: Input, options: JobOptions<Key> & AddOptions = {}, none?: undefined): Promise<JobReceipt> {
     try {
       const checked = checkOneJob(this.#deps, options);
       if (typeof value === 'string') checkNameFirst(value, options, none);
-      const record = this.#recordOf(value, checked);
-      return this.#send(checked, (producer) => producer.send(record));
+      const record = this.#recordOf(value, checked, checked);
+      const sent = this.#send(checked, (producer) => producer.send(record));
+      if (!checked.checkDuplicate) return sent;
+      return sent.then(async (receipt) => (await this.#checkDuplicates([receipt], [record], checked))[0] as JobReceipt);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -134,19 +146,20 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
    * @example
    * await emails.addMany(users.map((user) => ({ value: { to: user.email }, jobId: `welcome-${user.id}` })));
    */
-  addMany(jobs: readonly NewJob<Key, Input>[], options: AddOptions = {}): Promise<Receipt[]> {
+  addMany(jobs: readonly NewJob<Key, Input>[], options: AddOptions = {}): Promise<JobReceipt[]> {
     try {
       checkArgument('jobs', jobs, is.rule('a list of { value }', Array.isArray));
       const checked = checkList(this.#deps, options);
       const records = Array.from(jobs, (job, index) => {
         try {
           const fields = checkListedJob(this.#deps, job);
-          return this.#recordOf(fields.value, fields);
+          return this.#recordOf(fields.value, fields, checked);
         } catch (error) {
           throw withContext(`jobs[${index}]`, error);
         }
       });
-      return this.#send(checked, (producer) => producer.send(records));
+      const sent = this.#send(checked, (producer) => producer.send(records));
+      return checked.checkDuplicate ? sent.then((receipts) => this.#checkDuplicates(receipts, records, checked)) : sent;
     } catch (error) {
       return Promise.reject(error);
     }
@@ -162,7 +175,7 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
    * await using worker = emails.work((job) => send(job.value, job.signal), { concurrency: 64 });
    * await worker.done;
    */
-  work(handler: (job: Job<Key, Value>) => unknown, options: WorkOptions = {}): Worker<Key, Value> {
+  work(handler: (job: RunningJob<Key, Value>) => unknown, options: WorkOptions = {}): Worker<Key, Value> {
     checkArgument('handler', handler, is.function);
     const task = {
       queue: this.name,
@@ -215,23 +228,23 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
   ): Promise<ScheduleDescription<Key, Value>> {
     checkArgument('id', id, is.string);
     checkArgument('value', value, valueRule);
-    const checked = checkCall(
-      this.#deps,
-      'schedule()',
-      options,
-      { key: is.anything, headers: is.anything },
-      scheduleSettings,
-    );
+    const rules = { key: is.anything, headers: is.anything, skipIfPending: is.boolean };
+    const checked = checkCall(this.#deps, 'schedule()', options, withGiven(rules, runRules, options), scheduleSettings);
+    const { skipIfPending = false } = checked;
+    const runHeaders = runHeadersOf(checked);
     const record = {
       ...(checked.key !== undefined && { key: this.#serdes.key.encode(checked.key as Key) }),
       value: this.#serdes.value.encode(value as never),
-      headers: toHeaders(checked.headers ?? []),
+      headers: [...toHeaders(checked.headers ?? []), ...runHeaders],
     };
-    const { schedule } = await this.#call(
-      'setSchedule',
-      { schedule: { id, ...toWireTiming(this.#deps, timing), record } },
-      checked,
-    );
+    const wanted = { id, ...toWireTiming(this.#deps, timing), record, skipIfPending };
+    if (skipIfPending || runHeaders.length > 0) {
+      const { metadata } = this.#deps;
+      const queue = await metadata.refresh(this.name, checked);
+      const refusal = queue.cleanupPolicy === 'queue' ? checkFor(checked)(queue) : undefined;
+      if (refusal !== undefined) throw refusal;
+    }
+    const { schedule } = await this.#call('setSchedule', { schedule: wanted }, checked);
     return scheduleOf(schedule as JobSchedule, this.#serdes);
   }
 
@@ -255,8 +268,30 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
     return this.#calls;
   }
 
-  #recordOf(value: Input, options: JobOptions<Key>): ProducerRecord<never, never> {
+  #checkDuplicates(
+    receipts: JobReceipt[],
+    records: readonly ProducerRecord<never, never>[],
+    { signal }: AddOptions,
+  ): Promise<JobReceipt[]> {
+    const hasIds = records.map(({ headers }) => (headers as RecordHeader[]).some(({ key }) => key === jobIdHeader));
+    return this.#deps.parts.call(queuePart, [{ signal }], (part, [bounds]) =>
+      this.#callsOf(part).checkDuplicates(receipts, hasIds, bounds),
+    );
+  }
+
+  #recordOf(
+    value: Input,
+    options: JobOptions<Key>,
+    { checkDuplicate, transaction }: AddOptions,
+  ): ProducerRecord<never, never> {
     checkArgument('value', value, valueRule);
+    if (options.ifPending !== undefined && options.jobId === undefined)
+      throw new DomainError('INVALID_REQUEST', 'ifPending needs a jobId');
+    if (checkDuplicate && transaction !== undefined)
+      throw new DomainError(
+        'INVALID_REQUEST',
+        'checkDuplicate cannot be used in a transaction, whose jobs are read only after its commit',
+      );
     const headers: RecordHeader[] = options.headers === undefined ? [] : toHeaders(options.headers);
     const reserved = headers.find(({ key }) => key === jobDelayHeader || key === jobIdHeader);
     if (reserved !== undefined) {
@@ -265,7 +300,11 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
     const delayMs = delayOf(options, this.#deps.ports.clock.wallMs()) ?? 0;
     if (delayMs > 0) headers.push({ key: jobDelayHeader, value: encodeText(String(delayMs)) });
     if (options.jobId !== undefined) headers.push({ key: jobIdHeader, value: encodeText(options.jobId) });
-    const record = { topic: this.name, key: options.key, value, headers, [jobSerdes]: this.#serdes };
+    const runHeaders = runHeadersOf(options, options.ifPending);
+    headers.push(...runHeaders);
+    const isPlain = runHeaders.length === 0 && delayMs <= jobDelayMaxMs && !checkDuplicate;
+    const serdes = isPlain ? this.#serdes : { ...this.#serdes, check: checkFor(options) };
+    const record = { topic: this.name, key: options.key, value, headers, [jobSerdes]: serdes };
     return record as ProducerRecord<never, never>;
   }
 

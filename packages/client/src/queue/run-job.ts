@@ -4,22 +4,31 @@ import {
   boundText,
   DomainError,
   jobDelayHeader,
+  jobDelayMaxMs,
   jobIdHeader,
   jobResultBytesMax,
   jobStackBytesMax,
   occurrenceOf,
   type Timers,
 } from '@fleetmq/shared';
-import { scopedIdHeader, subjectHeader } from '@fleetmq/shared/internal';
+import {
+  jobAttemptsHeader,
+  jobBackoffHeader,
+  jobIfPendingHeader,
+  jobPriorityHeader,
+  jobProgressBytesMax,
+  scopedIdHeader,
+  subjectHeader,
+} from '@fleetmq/shared/internal';
 import type { Emitter } from '../consumer/emitter.ts';
 import { NonRetriableError } from '../consumer/non-retriable-error.ts';
 import type { Serdes } from '../consumer/record.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
 import type { LazyAbortController } from '../rpc/signals.ts';
 import { headerText } from '../values/headers.ts';
-import { isBytes, type Serde } from '../values/serde.ts';
+import { encodeText, isBytes, type Serde } from '../values/serde.ts';
 import { describeThrown, propertyOf } from '../values/thrown.ts';
-import { delayOf, type Job, PostponeError, RetryLaterError } from './job.ts';
+import { delayOf, type Job, PostponeError, RetryLaterError, type RunningJob } from './job.ts';
 import type { LeasedJob } from './poll-calls.ts';
 import type { Outcome, WorkerPorts } from './worker-loop.ts';
 
@@ -48,6 +57,15 @@ interface RunOptions {
 }
 
 const completed: Outcome = { outcome: 'completed' };
+const optionHeaders = new Set([
+  jobDelayHeader,
+  jobIdHeader,
+  scopedIdHeader,
+  jobPriorityHeader,
+  jobAttemptsHeader,
+  jobBackoffHeader,
+  jobIfPendingHeader,
+]);
 
 export function jobRunner(
   { queue, serdes, handler }: Task,
@@ -57,10 +75,17 @@ export function jobRunner(
   const traced = tracing?.handler((_record, job: Job<unknown, unknown>) => handler(job));
   const warn = ({ partition, offset }: LeasedJob, text: string, cause?: unknown): void =>
     onError(new DomainError('INVALID_REQUEST', `job ${partition}:${offset} of queue ${queue} ${text}`, { cause }));
-  return async (leased, abort) => {
+  return async (leased, abort, report) => {
+    const updateProgress = async (value: unknown): Promise<void> => {
+      try {
+        await report(progressOf(value));
+      } catch (thrown) {
+        warn(leased, `has an invalid progress, which is ignored: ${describeThrown(thrown)}`);
+      }
+    };
     let job: Job<unknown, unknown>;
     try {
-      job = new RunningJob(leased, serdes, abort);
+      job = new DecodedJob(leased, serdes, abort, updateProgress);
     } catch (thrown) {
       const { message, cause } = thrown as Error;
       warn(leased, `is dead: ${message}`, cause);
@@ -76,7 +101,7 @@ export function jobRunner(
       if (!events.hasListeners('completed')) return outcome;
       return { ...outcome, onConfirmed: () => void events.emit('completed', job, value).catch(onError) };
     } catch (thrown) {
-      const failure = failureOf(thrown, clock.wallMs(), (text) => warn(leased, text));
+      const failure = failureOf(thrown, clock.wallMs(), leased.hasLongDelays, (text) => warn(leased, text));
       const onConfirmed = (isDead: boolean): void => {
         if (failure.outcome !== 'postponed') events.emit('failed', job, thrown).catch(onError);
         if (isDead) events.emit('dead', job, thrown).catch(onError);
@@ -116,8 +141,16 @@ function resultOf(value: unknown, serde: Serde<unknown>): Outcome {
   }
 }
 
+function progressOf(value: unknown): string {
+  const text: string | undefined = JSON.stringify(value);
+  if (text === undefined) throw new Error('it is not a JSON value');
+  const bytes = encodeText(text).length;
+  if (bytes > jobProgressBytesMax) throw new Error(`it has ${bytes} bytes, and the limit is ${jobProgressBytesMax}`);
+  return text;
+}
+
 /** A class, because an object literal with a getter is slow to create. */
-class RunningJob implements Job<unknown, unknown> {
+class DecodedJob implements RunningJob<unknown, unknown> {
   readonly value: unknown;
   readonly key: unknown;
   readonly headers: Job['headers'];
@@ -128,14 +161,18 @@ class RunningJob implements Job<unknown, unknown> {
   readonly addedAtMs: number;
   readonly lastError: string | undefined;
   readonly #abort: LazyAbortController;
+  readonly #updateProgress: RunningJob['updateProgress'];
 
-  constructor(job: LeasedJob, serdes: Task['serdes'], abort: LazyAbortController) {
+  constructor(
+    job: LeasedJob,
+    serdes: Task['serdes'],
+    abort: LazyAbortController,
+    updateProgress: RunningJob['updateProgress'],
+  ) {
     if (job.value === undefined) throw new Error('its record has no value');
     this.value = decode(serdes.value, job.value, 'value');
     this.key = job.key === undefined ? null : decode(serdes.key, job.key, 'key');
-    this.headers = job.headers.filter(
-      ({ key }) => key !== jobDelayHeader && key !== jobIdHeader && key !== scopedIdHeader,
-    );
+    this.headers = job.headers.filter(({ key }) => !optionHeaders.has(key));
     this.id = headerText(job, jobIdHeader);
     this.partition = job.partition;
     this.offset = job.offset;
@@ -143,6 +180,12 @@ class RunningJob implements Job<unknown, unknown> {
     this.addedAtMs = job.addedAtMs;
     this.lastError = job.error === '' ? undefined : job.error;
     this.#abort = abort;
+    this.#updateProgress = updateProgress;
+  }
+
+  /** A getter, so that a handler can destructure it, and can still clone the job. */
+  get updateProgress(): RunningJob['updateProgress'] {
+    return this.#updateProgress;
   }
 
   get schedule(): Job['schedule'] {
@@ -166,10 +209,11 @@ function decode(serde: Serde<unknown>, bytes: Uint8Array, field: string): unknow
   }
 }
 
-function failureOf(thrown: unknown, nowMs: number, warn: (text: string) => void): Outcome {
+function failureOf(thrown: unknown, nowMs: number, hasLongDelays: boolean, warn: (text: string) => void): Outcome {
   try {
     const error = describeThrown(thrown) || 'the handler threw an empty string';
-    const retryAfterMs = thrown instanceof RetryLaterError ? retryDelayOf(thrown, nowMs, warn) : undefined;
+    const retryAfterMs =
+      thrown instanceof RetryLaterError ? retryDelayOf(thrown, nowMs, hasLongDelays, warn) : undefined;
     if (thrown instanceof PostponeError) return { outcome: 'postponed', error, retryAfterMs };
     return {
       outcome: thrown instanceof NonRetriableError ? 'rejected' : 'failed',
@@ -184,10 +228,16 @@ function failureOf(thrown: unknown, nowMs: number, warn: (text: string) => void)
 }
 
 /** A delay often comes from another service's header, so an invalid one must not cost the job. */
-function retryDelayOf(retry: RetryLaterError, nowMs: number, warn: (text: string) => void): number | undefined {
+function retryDelayOf(
+  retry: RetryLaterError,
+  nowMs: number,
+  hasLongDelays: boolean,
+  warn: (text: string) => void,
+): number | undefined {
   try {
     const delayMs = delayOf(retry, nowMs);
     if (delayMs === undefined) throw new Error('it has neither delayMs nor at');
+    if (delayMs > jobDelayMaxMs && !hasLongDelays) throw new Error('a delay over 30 days needs metadata.version 20');
     return delayMs;
   } catch (invalid) {
     warn(`gets the queue's backoff, because its ${retry.name} is invalid: ${(invalid as Error).message}`);

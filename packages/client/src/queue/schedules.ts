@@ -1,4 +1,5 @@
 /** The options and descriptions of a queue's schedules. The coordinator validates their timing. */
+
 import type { JobSchedule } from '@fleetmq/gen/client/queue';
 import type { RecordHeader } from '@fleetmq/record';
 import type { Serdes } from '../consumer/record.ts';
@@ -7,6 +8,7 @@ import { type CheckMode, type CheckSettings, checkOptions, is } from '../options
 import type { HeaderInput } from '../producer/record.ts';
 import { durationMs, toDuration } from '../rpc/errors.ts';
 import { hints as jobHints } from './job-options.ts';
+import { type RunOptions } from './run-options.ts';
 
 /** When a schedule adds jobs. Give either `cron` or `everyMs`. */
 export interface ScheduleTiming {
@@ -18,10 +20,12 @@ export interface ScheduleTiming {
   readonly everyMs?: number | undefined;
 }
 
-export interface ScheduleOptions<Key = string> extends CallBounds {
+export interface ScheduleOptions<Key = string> extends CallBounds, RunOptions {
   /** With a key, the schedule's jobs never overlap. */
   readonly key?: Key | null | undefined;
   readonly headers?: HeaderInput | undefined;
+  /** Skips an occurrence while the schedule's last job is still waiting or delayed, so that jobs do not pile up. */
+  readonly skipIfPending?: boolean | undefined;
 }
 
 export interface ScheduleDescription<Key = string, Value = Uint8Array> extends ScheduleTiming {
@@ -33,6 +37,8 @@ export interface ScheduleDescription<Key = string, Value = Uint8Array> extends S
   readonly nextAtMs: number;
   /** Why a job that is due cannot be added. Usually undefined. */
   readonly problem: string | undefined;
+  /** Absent unless it is set. */
+  readonly skipIfPending?: boolean;
 }
 
 const timingRules = { cron: is.string, timeZone: is.string, everyMs: is.integer(100, 366 * 86_400_000) };
@@ -49,6 +55,7 @@ const hints = {
 /** For the fourth argument of `schedule`. */
 export const scheduleSettings: CheckSettings = {
   demands: { role: 'write', refusesAll: true },
+  added: ['skipIfPending'],
   hints: {
     ...jobHints,
     ...hints,
@@ -66,6 +73,7 @@ export function toWireTiming(mode: CheckMode, timing: ScheduleTiming) {
     code: 'INVALID_REQUEST',
     demands: { role: 'write', refusesAll: true, advice: { delay: unbounded, expiry: unbounded } },
     hints,
+    warnings: { skipIfPending: 'pass it in the fourth argument' },
   });
   return { cron, timeZone, ...(everyMs !== undefined && { every: toDuration(everyMs) }) };
 }
@@ -83,5 +91,6 @@ export function scheduleOf<Key, Value>(
     headers: record?.headers.map(({ key, value }) => ({ key, value })) ?? [],
     nextAtMs: nextTime === undefined ? 0 : durationMs(nextTime),
     problem: problem || undefined,
+    ...(schedule.skipIfPending && { skipIfPending: true }),
   };
 }

@@ -10,6 +10,7 @@
 import { type Clock, type DomainError, jobsPerCallMax, type Offset, type Timer, type Timers } from '@fleetmq/shared';
 import type { Later } from '../producer/budget.ts';
 import { LazyAbortController } from '../rpc/signals.ts';
+import { JobProgress } from './job-progress.ts';
 
 export interface JobPlace {
   readonly partition: number;
@@ -23,6 +24,7 @@ export interface Outcome {
   readonly jitter?: number;
   readonly stack?: string;
   readonly result?: Uint8Array;
+  readonly progress?: string | undefined;
   /** The attempt counts although its signal has aborted. */
   readonly isTimeout?: boolean | undefined;
   readonly onConfirmed?: (isDead: boolean) => void;
@@ -63,8 +65,8 @@ export interface WorkerPorts<Job> {
   readonly later: Later;
   /** Retries until the call succeeds. A rejection ends the loop. */
   poll(request: Poll): Promise<Polled<Job>>;
-  /** Runs the handler, and never rejects. */
-  run(job: Job, abort: LazyAbortController): Promise<Outcome>;
+  /** Runs the handler, and never rejects. `report` resolves when the progress has been sent, or no longer can be. */
+  run(job: Job, abort: LazyAbortController, report: (progress: string) => Promise<void>): Promise<Outcome>;
   /** Announces a lost lease, and returns the reason for the job's signal. */
   onLost(job: Job, why: Loss): unknown;
   /** Called once: without an error when `stop` has finished, and otherwise with the reason. */
@@ -81,6 +83,8 @@ interface Lease<Job> {
   isExtending: boolean;
   confirmedAtMs: number;
   durationMs: number;
+  /** Present once the handler has reported progress. */
+  progress: JobProgress | undefined;
 }
 
 interface LeaseReport<Job> extends Outcome {
@@ -151,6 +155,7 @@ export class WorkerLoop<Job extends JobPlace> {
     this.#isEnded = true;
     this.#alarm?.cancel();
     this.abort(error);
+    for (const { progress } of this.#leases) progress?.end();
     this.#ports.onEnd(error);
   }
 
@@ -206,10 +211,10 @@ export class WorkerLoop<Job extends JobPlace> {
 
   #sendReports(): void {
     let [count, size] = [0, 0];
-    for (const { outcome, error = '', stack = '', result } of this.#reports) {
+    for (const { outcome, error = '', stack = '', result, progress = '' } of this.#reports) {
       if (count === this.#reportsPerCall || size >= reportSizeMax) break;
       count++;
-      size += error.length + stack.length + (result?.length ?? 0);
+      size += error.length + stack.length + progress.length + (result?.length ?? 0);
       if (outcome !== 'running') this.#freeSlots++;
     }
     this.#reportCalls++;
@@ -275,6 +280,7 @@ export class WorkerLoop<Job extends JobPlace> {
       isExtending: false,
       confirmedAtMs: 0,
       durationMs: 0,
+      progress: undefined,
     };
     this.#leases.add(lease);
     if (this.#stoppedAtMs === undefined) this.#renew(lease, polled);
@@ -286,13 +292,15 @@ export class WorkerLoop<Job extends JobPlace> {
     lease.isExtending = false;
     lease.confirmedAtMs = sentAtMs;
     lease.durationMs = leaseMs;
+    if (lease.progress?.confirm()) this.#extend(lease);
     if (lease.state === 'unconfirmed') {
       if (this.#ports.clock.monotonicMs() > sentAtMs + (2 * leaseMs) / 3) {
         this.#extend(lease);
         return;
       }
       lease.state = 'running';
-      void this.#ports.run(lease.job, lease.abort).then((outcome) => {
+      const report = (progress: string): Promise<void> => this.#report(lease, progress);
+      void this.#ports.run(lease.job, lease.abort, report).then((outcome) => {
         // A handler that has used its signal may have returned early, without doing the job.
         const { isAborted, isSeenAborted } = lease.abort;
         const isCutShort = outcome.outcome === 'completed' ? isSeenAborted : isAborted && !outcome.isTimeout;
@@ -302,14 +310,23 @@ export class WorkerLoop<Job extends JobPlace> {
     this.#wakeAt(sentAtMs + leaseMs / 3);
   }
 
+  #report(lease: Lease<Job>, progress: string): Promise<void> {
+    if (lease.state !== 'running' || lease.loss || this.#isEnded) return Promise.resolve();
+    lease.progress ??= new JobProgress();
+    const sent = lease.progress.set(progress);
+    if (!lease.isExtending) this.#extend(lease);
+    return sent;
+  }
+
   #extend(lease: Lease<Job>): void {
     lease.isExtending = true;
-    this.#reports.push({ lease, outcome: 'running' });
+    this.#reports.push({ lease, outcome: 'running', ...(lease.progress && { progress: lease.progress.take() }) });
     this.#schedule();
   }
 
   #finish(lease: Lease<Job>, outcome: Outcome): void {
     lease.state = 'finished';
+    lease.progress?.end();
     this.#leases.delete(lease);
     this.#reports.push({ lease, ...outcome });
     this.#schedule();
@@ -319,6 +336,7 @@ export class WorkerLoop<Job extends JobPlace> {
   #lose(lease: Lease<Job>, why: Loss): void {
     if (lease.loss) return;
     lease.loss = why;
+    lease.progress?.end();
     if (lease.state === 'unconfirmed') this.#finish(lease, released);
     else lease.abort.abort(this.#ports.onLost(lease.job, why));
   }

@@ -58,6 +58,8 @@ export interface TopicView {
   readonly cleanupPolicy: string;
   /** The topic's `delete.retention.ms`. */
   readonly deleteRetentionMs: number;
+  /** Present for a queue whose cluster knows the options of jobs. */
+  readonly jobOptions?: { readonly priorityLevels: number };
 }
 
 /** After this long without a response, the client stops letting other partitions wait for it. */
@@ -305,6 +307,9 @@ export class Metadata {
       // Brokers of 0.2.0 report only a policy that is set on the topic itself.
       cleanupPolicy: result.topic.cleanupPolicy || (result.topic.config['cleanup.policy'] ?? 'delete'),
       deleteRetentionMs: Number(result.topic.deleteRetentionMs ?? result.topic.config['delete.retention.ms'] ?? dayMs),
+      ...(result.topic.hasJobOptions && {
+        jobOptions: { priorityLevels: Number(result.topic.config['queue.priority.levels'] ?? 1) },
+      }),
     };
     this.#remember(view);
     return view;

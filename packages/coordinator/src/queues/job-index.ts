@@ -18,6 +18,9 @@ export class JobIndex {
   /** The characters of the errors and IDs of unfinished jobs. */
   textLength = 0;
   stackLength = 0;
+  progressLength = 0;
+  /** The waiting, delayed and running jobs that have `ifPending`. */
+  debouncedCount = 0;
   /** The estimated heap of unfinished jobs, and of the completed ones that are kept for their IDs. */
   unfinishedBytes = 0;
   rememberedBytes = 0;
@@ -77,6 +80,8 @@ export class JobIndex {
       this.unfinishedBytes += sign * bytesOfJob(job);
     } else if (!isTombstone(job)) this.rememberedBytes += sign * bytesOfJob(job);
     this.stackLength += sign * stack.length;
+    this.progressLength += sign * (job.lease?.progress?.length ?? 0);
+    if (job.ifPending && (state === 'available' || state === 'acquired')) this.debouncedCount += sign;
   }
 }
 

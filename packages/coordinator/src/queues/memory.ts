@@ -9,14 +9,24 @@ import type { Job, QueueLimits } from './values.ts';
 /** Measured on Node 24: a delayed job takes 180 bytes, and with a key and an ID 265 plus the ID's length. */
 const jobBytes = 192;
 const idBytes = 80;
+/** Properties that are added later are stored outside the object. */
+const optionBytes = 48;
 /** Under load, a broker with long IDs takes more memory than their heap alone. */
 const idCharacterBytes = 1.5;
 /** From this `memoryBytes` upward, results and stack traces have their full limits. */
 const ampleBytes = 368 * 2 ** 20;
 
-export function bytesOfJob({ id, error, stack = '', keyText }: Job): number {
+export function bytesOfJob({ id, error, stack = '', keyText, priority, attemptsMax, backoff, ifPending }: Job): number {
   const keyBytes = keyText === undefined ? 0 : idBytes + keyText.length;
-  return jobBytes + keyBytes + (id === '' ? 0 : idBytes + idCharacterBytes * id.length) + error.length + stack.length;
+  const optionsBytes = (priority || attemptsMax || ifPending ? optionBytes : 0) + (backoff ? 2 * optionBytes : 0);
+  return (
+    jobBytes +
+    keyBytes +
+    optionsBytes +
+    (id === '' ? 0 : idBytes + idCharacterBytes * id.length) +
+    error.length +
+    stack.length
+  );
 }
 
 /** The IDs of completed jobs get what unfinished jobs leave, and the newest are always kept. */
@@ -27,7 +37,12 @@ export function rememberedBytesMax(
   return Math.max(memoryBytes - unfinishedBytes, memoryBytes / 16);
 }
 
-/** The fraction of their limits that results and stack traces may use. */
+/** A queue that reads its whole backlog leaves the other half to delayed jobs and IDs. */
+export function backlogBytesMax({ memoryBytes = Number.POSITIVE_INFINITY }: QueueLimits): number {
+  return Math.floor(memoryBytes / 2);
+}
+
+/** The fraction of their limits that results, stack traces and progress may use. */
 export function keptShare({ memoryBytes = ampleBytes }: QueueLimits): number {
   return Math.min(1, memoryBytes / ampleBytes);
 }

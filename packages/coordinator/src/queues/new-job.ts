@@ -3,9 +3,17 @@
  * been acknowledged, so a record that makes no sense becomes a dead job with the reason as its error.
  */
 
-import { jobDelayHeader, jobDelayMaxMs, jobIdBytesMax, jobIdHeader } from '@fleetmq/shared';
-import { scopedIdHeader } from '@fleetmq/shared/internal';
-import type { NewJob } from './values.ts';
+import { jobDelayHeader, jobDelayMaxMs, jobIdBytesMax, jobIdHeader, occurrenceOf } from '@fleetmq/shared';
+import {
+  jobAttemptsHeader,
+  jobAttemptsMax,
+  jobBackoffHeader,
+  jobIfPendingHeader,
+  jobPriorityHeader,
+  longJobDelayMaxMs,
+  scopedIdHeader,
+} from '@fleetmq/shared/internal';
+import { type JobOptions, type NewJob } from './values.ts';
 
 export interface JobRecord {
   readonly offset: number;
@@ -13,28 +21,71 @@ export interface JobRecord {
   readonly headers: readonly { readonly key: string; readonly value: Uint8Array }[];
 }
 
+export interface JobRules {
+  /** Whether the cluster is at metadata.version 20. */
+  readonly hasJobOptions?: boolean;
+  readonly priorityLevels?: number | undefined;
+}
+
+type Header = JobRecord['headers'][number];
+
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-export function jobOfRecord(partition: number, record: JobRecord, addedMs: number): NewJob {
+export function jobOfRecord(partition: number, record: JobRecord, addedMs: number, rules: JobRules = {}): NewJob {
   const { offset, key, headers } = record;
   let [id, delayMs, error] = ['', 0, ''];
+  const options: JobOptions = {};
   for (const header of headers) {
-    if (header.key === jobDelayHeader) {
-      const text = textOf(header.value, 20);
-      delayMs = /^\d+$/.test(text) ? Number(text) : Number.POSITIVE_INFINITY;
-    } else if (header.key === jobIdHeader) {
+    if (header.key === jobDelayHeader) delayMs = numberOf(textOf(header.value, 20));
+    else if (header.key === jobIdHeader) {
       id = textOf(header.value, jobIdBytesMax);
       if (id === '') error = `invalid header ${jobIdHeader}: expected 1 to ${jobIdBytesMax} bytes of UTF-8`;
+    } else if (rules.hasJobOptions) {
+      const expected = readOption(header, options, rules);
+      if (expected !== undefined) error = `invalid header ${header.key}: expected ${expected}`;
     }
+  }
+  if (options.ifPending && (id === '' || occurrenceOf(id) !== undefined)) {
+    error ||= `invalid header ${jobIfPendingHeader}: the job needs its own ${jobIdHeader}`;
   }
   const scoped = id === '' ? undefined : headers.find((header) => header.key === scopedIdHeader);
   if (scoped !== undefined) id = textOf(scoped.value, jobIdBytesMax) || id;
-  if (delayMs > jobDelayMaxMs) {
-    error = `invalid header ${jobDelayHeader}: expected decimal digits, from 0 to ${jobDelayMaxMs} (30 days)`;
-  }
+  const [maxMs, days] = rules.hasJobOptions ? [longJobDelayMaxMs, 366] : [jobDelayMaxMs, 30];
+  if (delayMs > maxMs)
+    error = `invalid header ${jobDelayHeader}: expected decimal digits, from 0 to ${maxMs} (${days} days)`;
+  // With its ID, a job that is dead from the start could be dropped as a duplicate, and its error would not be seen.
+  if (options.ifPending && error !== '') id = '';
   // Append times are rounded down to a millisecond.
   const dueMs = error !== '' ? addedMs : delayMs === 0 ? 0 : addedMs + delayMs + 1;
-  return { partition, offset, key: key === undefined ? 0 : hashKey(key), id, addedMs, dueMs, error };
+  const job = { partition, offset, key: key === undefined ? 0 : hashKey(key), id, addedMs, dueMs, error };
+  return headers.length === 0 || error !== '' ? job : Object.assign(job, options);
+}
+
+/** Sets the header's option, if it is one. Returns what was expected if its value is invalid. */
+function readOption({ key, value }: Header, options: JobOptions, { priorityLevels }: JobRules): string | undefined {
+  if (key === jobPriorityHeader && priorityLevels !== undefined) {
+    const priority = numberOf(textOf(value, 20));
+    if (priority < 1 || !Number.isFinite(priority)) return `1 to ${priorityLevels}`;
+    // A priority above the levels runs last, because the queue may have had more when the job was added.
+    if (priority < priorityLevels) options.priority = priority;
+  } else if (key === jobAttemptsHeader) {
+    options.attemptsMax = numberOf(textOf(value, 20));
+    if (options.attemptsMax < 1 || options.attemptsMax > jobAttemptsMax) return `1 to ${jobAttemptsMax}`;
+  } else if (key === jobBackoffHeader) {
+    const [, type, digits = ''] = /^(fixed|exponential):(.*)$/.exec(textOf(value, 40)) ?? [];
+    options.backoff = { delayMs: numberOf(digits), isFixed: type === 'fixed' };
+    if (options.backoff.delayMs > jobDelayMaxMs) return `fixed:MS or exponential:MS, with MS up to ${jobDelayMaxMs}`;
+  } else if (key === jobIfPendingHeader) {
+    const text = textOf(value, 20);
+    if (text !== 'keep' && text !== 'replace') return 'keep or replace';
+    options.ifPending = text;
+  }
+  return undefined;
+}
+
+/** Returns infinity for anything but decimal digits. */
+function numberOf(text: string): number {
+  return /^\d+$/.test(text) ? Number(text) : Number.POSITIVE_INFINITY;
 }
 
 /** Returns an empty string if the bytes are too many or are not UTF-8. */

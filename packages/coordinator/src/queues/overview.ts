@@ -31,7 +31,8 @@ export function fateOf(queue: Queue, at: JobPosition, moment: QueueMoment): Fate
   const result = queue.results.get(at, moment);
   if (job === undefined && result === undefined)
     return { kind: at.offset < queue.table.cursor(at.partition) ? 'unknown' : 'unread', at };
-  if (result?.original !== undefined) return fateOf(queue, result.original, moment);
+  if (result?.original !== undefined)
+    return moment.settings.keepResultsMs > 0 ? fateOf(queue, result.original, moment) : { kind: 'unknown', at };
   return { kind: job?.isCancelled || result?.kind === 'cancelled' ? 'cancelled' : 'completed', at, result };
 }
 

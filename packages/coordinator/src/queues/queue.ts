@@ -6,15 +6,17 @@
  */
 
 import { jobErrorLengthMax, occurrenceOf } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { jobPriorityLevelsMax, LimitExceeded } from '@fleetmq/shared/internal';
 import { CancelledIds } from './cancelled-ids.ts';
+import { Capacity } from './capacity.ts';
 import type { Heap } from './heap.ts';
 import { JobIndex } from './job-index.ts';
 import type { JobTable } from './job-table.ts';
 import { keptShare, rememberedBytesMax } from './memory.ts';
 import { RateWindow } from './rate-window.ts';
-import { type JobResult, Results } from './results.ts';
-import { isSuspect, type Schedule } from './schedule.ts';
+import { type JobResult, noticeMs, Results } from './results.ts';
+import { isSuspect, rankOf, type Schedule } from './schedule.ts';
+import { Tally } from './tally.ts';
 import { Timetable } from './timetable.ts';
 import {
   attemptsOf,
@@ -41,6 +43,8 @@ export interface JobReport extends JobPosition {
   readonly stack?: string;
   /** If a completed job has none, `error` may say why. */
   readonly result?: Uint8Array | undefined;
+  /** For a running job. Empty keeps the last one. */
+  readonly progress?: string;
 }
 
 export const jobEvents = [
@@ -75,14 +79,17 @@ export class Queue {
   readonly results: Results;
   readonly timetable: Timetable;
   readonly cancelledIds: CancelledIds;
-  /** The IDs that were forgotten early, at a limit. The caller resets it. */
+  readonly capacity: Capacity;
+  readonly tally: Tally;
+  /** The IDs that were forgotten early, and the progress that was not kept, at a limit. The caller resets them. */
   evictedIdCount = 0;
+  droppedProgressCount = 0;
   readonly #limits: QueueLimits;
   readonly #onEvent: OnEvent;
   /** From the last `advance`. */
   #moment: QueueMoment;
-  /** The partition whose turn it is. */
-  #turn = 0;
+  /** The index in `schedule.lines` of the one that had the last turn. */
+  #turn = 1;
 
   constructor(table: JobTable, limits: Partial<QueueLimits>, moment: QueueMoment, onEvent: OnEvent) {
     this.table = table;
@@ -95,6 +102,8 @@ export class Queue {
     this.results = new Results(table, this.#limits);
     this.timetable = new Timetable(table);
     this.cancelledIds = new CancelledIds(table);
+    this.capacity = new Capacity(this.index, this.#limits, () => this.#moment.settings);
+    this.tally = new Tally(table, moment.nowMs);
   }
 
   /** @deprecated Use `index.workers`. */
@@ -104,28 +113,14 @@ export class Queue {
 
   /** Describes the limit that stops the queue from reading or leasing more jobs, if it has reached one. */
   get limitReached(): string | undefined {
-    const { runningMax } = this.#limits;
-    const isBusy = this.schedule.running.size >= runningMax;
-    return this.#readLimit() ?? (isBusy ? `no more jobs are leased while ${runningMax} are running` : undefined);
+    return this.capacity.readLimit ?? this.capacity.leaseLimit;
   }
 
   /** Whether the partition should be read further. */
   wantsJobs(partition: number, partitionCount: number): boolean {
-    const runnable = this.schedule.runnable[partition]?.size ?? 0;
-    return runnable < this.#limits.runnableMax / partitionCount && this.#readLimit() === undefined;
-  }
-
-  #readLimit(): string | undefined {
-    const { delayed, dead, blockedCount } = this.schedule;
-    const { parkedMax, blockedMax, textMax, memoryBytes = Number.POSITIVE_INFINITY } = this.#limits;
-    const advice = 'new jobs are kept but not read until some have run or are discarded';
-    if (delayed.size + dead.size >= parkedMax) return `${parkedMax} jobs are delayed or dead: ${advice}`;
-    if (this.index.unfinishedBytes >= memoryBytes)
-      return `the jobs take ${memoryBytes} bytes of memory (see queues.memory-bytes): ${advice}`;
-    if (blockedCount >= blockedMax) return `${blockedMax} jobs wait for their keys: ${advice}`;
-    return this.index.textLength >= textMax
-      ? `the jobs' errors and IDs have ${textMax} characters: ${advice}`
-      : undefined;
+    const { capacity } = this;
+    const hasRoom = !capacity.isLookAheadFull(partition, partitionCount) || capacity.readsBacklog;
+    return hasRoom && capacity.readLimit === undefined;
   }
 
   /** Adds a job that was read at or after the cursor. Returns undefined if it is cancelled or a duplicate. */
@@ -143,7 +138,7 @@ export class Queue {
     // The log has lost the cancelled job, and this is another one.
     if (tombstone !== undefined) this.index.delete(tombstone);
     const known = this.index.ids.get(fields.id);
-    if (known !== undefined && this.originalOf(fields) === undefined) this.index.delete(known);
+    if (known !== undefined && this.originalOf(fields) === undefined) this.#supersede(known, fields);
     else if (known !== undefined) {
       this.#keep(job, 'duplicate', this.#moment, noBytes, { partition: known.partition, offset: known.offset });
       this.#onEvent('duplicate', job);
@@ -155,11 +150,25 @@ export class Queue {
   }
 
   /** Returns the job for which this one would be dropped as a duplicate. */
-  originalOf({ id, addedMs }: NewJob): Job | undefined {
+  originalOf({ id, addedMs, ifPending }: NewJob): Job | undefined {
     const known = this.index.ids.get(id);
-    const isForgotten =
-      known?.state === 'acknowledged' && known.dueMs + this.#moment.settings.deduplicationMs <= addedMs;
-    return isForgotten ? undefined : known;
+    if (known === undefined) return undefined;
+    if (ifPending !== undefined) return ifPending === 'keep' && known.state === 'available' ? known : undefined;
+    const { deduplicationMs, keepDeadMs } = this.#moment.settings;
+    const keptMs =
+      known.state === 'acknowledged' ? deduplicationMs : known.state === 'archived' ? keepDeadMs : undefined;
+    return keptMs !== undefined && known.dueMs + keptMs <= addedMs ? undefined : known;
+  }
+
+  /** Frees the ID of a job for a newer one. */
+  #supersede(known: Job, { ifPending }: NewJob): void {
+    if (known.state === 'available') this.discard(known, this.#moment.settings.keepResultsMs > 0);
+    else if (known.state === 'acknowledged' || ifPending === undefined) this.index.delete(known);
+    else {
+      this.index.remove(known);
+      known.id = '';
+      this.index.update(known);
+    }
   }
 
   /** Drops the unfinished jobs in this range of offsets, whose records no longer exist, and returns their number. */
@@ -176,13 +185,17 @@ export class Queue {
 
   /** Applies what has happened because time has passed. */
   advance(moment: QueueMoment): void {
-    const { running, remembered } = this.schedule;
+    const { running, remembered, dead } = this.schedule;
     this.schedule.advance(moment.wallMs);
     while ((running.first?.lease?.expiresAtMs ?? Number.POSITIVE_INFINITY) <= moment.nowMs) {
       this.#expire(running.first as Job, moment);
     }
     this.#moment = moment;
     this.results.advance(moment);
+    // Callers that wait for a result must be able to learn of the error.
+    const { keepDeadMs = Number.POSITIVE_INFINITY, keepResultsMs } = moment.settings;
+    const diedMs = moment.wallMs - Math.max(keepDeadMs, Math.min(keepResultsMs, noticeMs));
+    while ((dead.first?.dueMs ?? Number.NaN) <= diedMs) this.index.delete(dead.first as Job);
     // An ID must outlast its duplicates that are still in the backlog.
     const forgottenMs = Math.min(moment.wallMs, moment.readUpToMs ?? moment.wallMs) - moment.settings.deduplicationMs;
     while ((remembered.first?.dueMs ?? Number.NaN) <= forgottenMs) this.index.delete(remembered.first as Job);
@@ -212,7 +225,7 @@ export class Queue {
       if (report.outcome !== 'running') this.#finish(job, moment);
       return false;
     }
-    if (report.outcome === 'running') this.#extend(job, moment);
+    if (report.outcome === 'running') this.#extend(job, moment, report.progress);
     else if (report.outcome === 'completed') this.#complete(job, report, moment);
     else if (report.outcome === 'released') this.#release(job);
     else this.#fail(job, report, moment);
@@ -228,26 +241,37 @@ export class Queue {
     return jobs;
   }
 
-  /** The jobs that would be leased next: at most one of each partition, and one suspect. */
+  /** The jobs that would be leased next: the first of each line, and one suspect. */
   nextJobs(): Job[] {
-    return [this.schedule.suspects, ...this.schedule.runnable].flatMap(({ first }) => first ?? []);
+    return [this.schedule.suspects, ...this.schedule.lines].flatMap(({ first }) => first ?? []);
   }
 
   /** Returns how many jobs could start now. */
   readyCount(moment: QueueMoment): number {
-    const { suspects, runnable } = this.schedule;
-    const count = runnable.reduce((sum, { size }) => sum + size, suspects.size);
-    return moment.settings.isPaused ? 0 : Math.min(count, this.rate.allowance(moment));
+    const { suspects, lines } = this.schedule;
+    return Math.min(
+      lines.reduce((sum, { size }) => sum + size, suspects.size),
+      this.#allowance(moment),
+    );
   }
 
-  /** Leases up to `wanted` jobs, from the partitions in turn. A worker holds at most one suspect. */
-  lease({ workerId, requestId }: Lessee, wanted: number, moment: QueueMoment, sizeOf: SizeOfJob): Job[] {
-    const { suspects, runnable, running } = this.schedule;
+  /**
+   * Leases up to `wanted` jobs by priority, and from the lines in turn. A worker holds at most one suspect. A job whose record
+   * `isLoading` holds up those with a lower priority.
+   */
+  lease(
+    { workerId, requestId }: Lessee,
+    wanted: number,
+    moment: QueueMoment,
+    sizeOf: SizeOfJob,
+    isLoading: (job: Job) => boolean = () => false,
+  ): Job[] {
+    const { suspects, lines } = this.schedule;
     const jobs: Job[] = [];
-    const jobsMax = moment.settings.isPaused ? 0 : Math.min(wanted, this.rate.allowance(moment));
+    const jobsMax = Math.min(wanted, this.#allowance(moment));
     let bytes = 0;
-    const take = ({ first: job }: Heap<Job>): boolean => {
-      if (job === undefined || jobs.length >= jobsMax || running.size >= this.#limits.runningMax) return false;
+    const take = ({ first: job }: Heap<Job>, rank: number): boolean => {
+      if (job === undefined || jobs.length >= jobsMax || rankOf(job) > rank) return false;
       const size = sizeOf(job);
       if (size === undefined || (bytes > 0 && bytes + size > jobResponseBytes)) return false;
       bytes += size + job.error.length;
@@ -259,13 +283,21 @@ export class Queue {
       jobs.push(job);
       return true;
     };
-    if (suspects.size > 0 && ![...(this.index.workers.get(workerId) ?? [])].some(isSuspect)) take(suspects);
-    for (let misses = 0; misses < runnable.length && jobs.length < jobsMax; ) {
-      this.#turn = (this.#turn + 1) % runnable.length;
-      misses = take(runnable[this.#turn] as Heap<Job>) ? 0 : misses + 1;
+    let takesSuspect = suspects.size > 0 && ![...(this.index.workers.get(workerId) ?? [])].some(isSuspect);
+    for (let rank = moment.settings.priorityLevels ? 1 : jobPriorityLevelsMax; rank <= jobPriorityLevelsMax; rank++) {
+      if (takesSuspect && take(suspects, rank)) takesSuspect = false;
+      for (let misses = 0; misses < lines.length && jobs.length < jobsMax; ) {
+        this.#turn = (this.#turn + 1) % lines.length;
+        misses = take(lines[this.#turn] as Heap<Job>, rank) ? 0 : misses + 1;
+      }
+      if (lines.some(({ first }) => first !== undefined && rankOf(first) <= rank && isLoading(first))) break;
     }
     this.rate.record(jobs.length, moment);
     return jobs;
+  }
+
+  #allowance(moment: QueueMoment): number {
+    return moment.settings.isPaused ? 0 : Math.min(this.capacity.freeSlots, this.rate.allowance(moment));
   }
 
   /** Gives a dead job all its attempts again, or makes a delayed job due. Returns false for any other. */
@@ -322,11 +354,22 @@ export class Queue {
     for (const job of this.index.tombstones) if (!this.table.mayBeRead(job)) this.index.delete(job);
   }
 
-  #extend(job: Job, { nowMs, settings }: QueueMoment): void {
+  #extend(job: Job, { nowMs, settings }: QueueMoment, progress = ''): void {
     const { running } = this.schedule;
+    const lease = job.lease as Lease;
     running.remove(job);
-    (job.lease as Lease).expiresAtMs = nowMs + settings.leaseMs;
+    lease.expiresAtMs = nowMs + settings.leaseMs;
     running.push(job);
+    if (progress === '') return;
+    const others = this.index.progressLength - (lease.progress?.length ?? 0);
+    const fits = others + progress.length <= this.#extraTextMax;
+    lease.progress = fits ? progress : '';
+    this.index.progressLength = others + lease.progress.length;
+    if (!fits) this.droppedProgressCount++;
+  }
+
+  get #extraTextMax(): number {
+    return (keptShare(this.#limits) * this.#limits.textMax) / 4;
   }
 
   #complete(job: Job, { result, error }: JobReport, moment: QueueMoment): void {
@@ -338,6 +381,7 @@ export class Queue {
         moment,
         error === '' ? noBytes : new TextEncoder().encode(error.slice(0, jobErrorLengthMax)),
       );
+    this.tally.completed++;
     this.#onEvent('completed', job);
     this.#finish(job, moment);
   }
@@ -345,11 +389,12 @@ export class Queue {
   #keep(
     job: Job,
     kind: JobResult['kind'],
-    { wallMs, settings }: QueueMoment,
+    { wallMs, settings, hasJobOptions }: QueueMoment,
     bytes: Uint8Array = noBytes,
     original?: JobPosition,
   ): void {
-    if (settings.keepResultsMs === 0 && kind !== 'cancelled') return;
+    const isNotice = kind === 'cancelled' || (kind === 'duplicate' && hasJobOptions);
+    if (settings.keepResultsMs === 0 && !isNotice) return;
     const id = original === undefined ? job.id : '';
     const { partition, offset, addedMs } = job;
     this.results.add({
@@ -389,11 +434,14 @@ export class Queue {
 
   #fail(job: Job, report: JobReport, { wallMs, settings }: QueueMoment): void {
     const { outcome, error, retryAfterMs, jitter = 0, stack = '' } = report;
-    const { attempts, backoffMs, backoffMaxMs } = settings;
+    const { attemptsMax: attempts = settings.attempts, backoff } = job;
+    const backoffMs = backoff?.delayMs ?? settings.backoffMs;
+    const backoffMaxMs = backoff?.isFixed ? backoffMs : settings.backoffMaxMs;
     const failures = attemptsOf(job) - job.expirations;
     const doublings = outcome === 'postponed' ? (job.postponements ?? 0) : failures - 1;
     const doubledMs = Math.min(backoffMs * 2 ** Math.min(doublings, 32), Math.max(backoffMs, backoffMaxMs));
     const delayMs = Math.ceil(retryAfterMs ?? doubledMs * (1 - jitter));
+    if (outcome !== 'postponed') this.tally.failed++;
     this.#onEvent(outcome === 'postponed' ? outcome : 'failed', job);
     this.#endLease(job);
     job.error = error.slice(0, jobErrorLengthMax).toWellFormed();
@@ -415,13 +463,13 @@ export class Queue {
     this.#onEvent('expired', job);
     this.#endLease(job);
     job.error = `the lease expired: worker ${workerId} crashed, lost its connection or blocked its event loop`;
-    if (isSuspect(job) && attemptsOf(job) >= settings.attempts) this.#archive(job, wallMs);
+    if (isSuspect(job) && attemptsOf(job) >= (job.attemptsMax ?? settings.attempts)) this.#archive(job, wallMs);
     job.expirations++;
     this.index.update(job);
   }
 
   #archive(job: Job, wallMs: number, stack = ''): void {
-    if (this.index.stackLength < (keptShare(this.#limits) * this.#limits.textMax) / 4) job.stack = stack;
+    if (this.index.stackLength < this.#extraTextMax) job.stack = stack;
     this.#onEvent('dead', job);
     job.state = 'archived';
     job.dueMs = wallMs;

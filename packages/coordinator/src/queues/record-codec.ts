@@ -11,7 +11,7 @@
  *
  * From metadata.version 17, there are flags above `error`, and a slot may hold an attachment. That begins with a zero byte,
  * which no page does and which an older release refuses, and then its kind. The file of each kind describes the rest.
- * The flag `keyText` is from metadata.version 20.
+ * The flags from `keyText` upward, and the tally, are from metadata.version 20. A backoff is twice its delay, plus 1 if it is fixed.
  */
 import {
   DomainError,
@@ -29,7 +29,7 @@ import { createJob, type Job, type JobState, type QueueRecord } from './values.t
 /** The number of consecutive offsets that share a record. */
 export const pageOffsets = 128;
 export const cursorsSlot = 0;
-export const attachmentKind = { rate: 1, results: 2, schedule: 3, cancelledId: 4 } as const;
+export const attachmentKind = { rate: 1, results: 2, schedule: 3, cancelledId: 4, tally: 5 } as const;
 
 /** The jobs of one page that are not forgotten, sorted by offset. */
 export interface Page {
@@ -49,8 +49,13 @@ const flag = {
   postponed: 256,
   cancelled: 512,
   keyText: 1_024,
+  priority: 2_048,
+  attemptsMax: 4_096,
+  backoff: 8_192,
+  keepsPending: 16_384,
+  replacesPending: 32_768,
 } as const;
-const wordMax = 2_047;
+const wordMax = 65_535;
 /** This limit is generous because lengths are checked when a job or a request arrives. */
 const textMax = 65_536;
 
@@ -77,7 +82,7 @@ export function openAttachment(value: Uint8Array): { readonly kind: number; read
   if (value[0] !== 0) return undefined;
   const reader = new WireReader(value, 1);
   const kind = reader.varint();
-  if (kind > attachmentKind.cancelledId) refuse('has an unknown attachment; a newer release may have written it');
+  if (kind > attachmentKind.tally) refuse('has an unknown attachment; a newer release may have written it');
   return { kind, reader };
 }
 
@@ -113,7 +118,7 @@ export function encodePage({ partition, number, jobs }: Page): Uint8Array {
   const run = WireWriter.transient(32 + 12 * jobs.length);
   for (const job of jobs) {
     const { offset, state, key, id, addedMs, dueMs, attempt, expirations, error, lease } = job;
-    const flags = flagsOf(job);
+    const flags = flagsOf(job) | optionFlagsOf(job);
     run.varint(offset % pageOffsets).varint(states.indexOf(state) | flags);
     run.varint(zigzag(addedMs - baseMs));
     if (flags & flag.key) run.varint(key);
@@ -124,6 +129,9 @@ export function encodePage({ partition, number, jobs }: Page): Uint8Array {
     if (job.stack) run.varint(indexOf(job.stack));
     if (job.postponements) run.varint(job.postponements);
     if (job.keyText) run.varint(indexOf(job.keyText));
+    if (job.priority) run.varint(job.priority);
+    if (job.attemptsMax) run.varint(job.attemptsMax);
+    if (job.backoff) run.varint(2 * job.backoff.delayMs + Number(job.backoff.isFixed));
     if (lease !== undefined) run.varint(indexOf(lease.workerId)).varint(lease.requestId);
   }
   return page.bytesField(5, run.finish()).finish();
@@ -140,6 +148,16 @@ function flagsOf({ key, keyText, dueMs, attempt, id, error, stack = '', postpone
     (postponements === 0 ? 0 : flag.postponed) |
     (isCancelled ? flag.cancelled : 0) |
     (keyText ? flag.keyText : 0)
+  );
+}
+
+function optionFlagsOf({ priority, attemptsMax, backoff, ifPending }: Job): number {
+  return (
+    (priority ? flag.priority : 0) |
+    (attemptsMax ? flag.attemptsMax : 0) |
+    (backoff ? flag.backoff : 0) |
+    (ifPending === 'keep' ? flag.keepsPending : 0) |
+    (ifPending === 'replace' ? flag.replacesPending : 0)
   );
 }
 
@@ -186,8 +204,20 @@ function readJob(run: WireReader, { partition, baseOffset, baseMs, texts }: Page
   if (word & flag.postponed) job.postponements = run.varint();
   if (word & flag.cancelled) job.isCancelled = true;
   if (word & flag.keyText) job.keyText = text();
+  if (word >= flag.priority) readOptions(run, word, job);
   if (job.state === 'acquired') job.lease = { workerId: text(), requestId: run.varint(), expiresAtMs: 0 };
   return job;
+}
+
+function readOptions(run: WireReader, word: number, job: Job): void {
+  if (word & flag.priority) job.priority = run.varint();
+  if (word & flag.attemptsMax) job.attemptsMax = run.varint();
+  if (word & flag.backoff) {
+    const backoff = run.varint();
+    job.backoff = { delayMs: Math.floor(backoff / 2), isFixed: backoff % 2 === 1 };
+  }
+  if (word & flag.keepsPending) job.ifPending = 'keep';
+  if (word & flag.replacesPending) job.ifPending = 'replace';
 }
 
 function refuse(why: string): never {

@@ -42,8 +42,8 @@ interface Block extends HeapItem<Block> {
 const blockBytes = 262_144;
 /** About what a stored result needs in addition to its bytes. */
 const resultBytes = 40;
-/** Every queue knows of a cancellation for this long, so that a caller whose response was lost can learn of it. */
-const cancellationMs = 60_000;
+/** Every queue knows of a cancellation or a duplicate for this long, so that its caller can learn of it. */
+export const noticeMs = 60_000;
 const [encoder, decoder] = [new TextEncoder(), new TextDecoder('utf-8', { ignoreBOM: true })];
 
 export class Results {
@@ -73,7 +73,7 @@ export class Results {
   get({ partition, offset }: JobPosition, { wallMs, settings }: QueueMoment): JobResult | undefined {
     const result = this.#byPosition[partition]?.get(offset);
     if (result?.original !== undefined) return result;
-    const keptMs = Math.max(settings.keepResultsMs, result?.kind === 'cancelled' ? cancellationMs : 0);
+    const keptMs = Math.max(settings.keepResultsMs, result?.kind === 'cancelled' ? noticeMs : 0);
     return result !== undefined && wallMs < result.finishedMs + keptMs ? result : undefined;
   }
 
@@ -94,11 +94,11 @@ export class Results {
     for (let block = this.#blocks.first; block !== undefined; block = this.#blocks.first) {
       const ageMs = wallMs - (block.results.at(-1)?.finishedMs ?? 0);
       const isWithinLimits = this.#count <= share * resultsMax && this.#size <= (share * textMax) / 2;
-      if (isWithinLimits && ageMs < Math.max(settings.keepResultsMs, cancellationMs)) return;
+      if (isWithinLimits && ageMs < Math.max(settings.keepResultsMs, noticeMs)) return;
       if (ageMs < settings.keepResultsMs) this.evictedCount += block.results.length;
       this.#remove(block);
       // A duplicate is renewed while its original is known.
-      for (const result of isWithinLimits ? block.results : []) {
+      for (const result of isWithinLimits && settings.keepResultsMs > 0 ? block.results : []) {
         const { original } = result;
         if (original && (this.#isUnfinished(original) || this.get(original, moment)))
           this.add({ ...result, finishedMs: wallMs });

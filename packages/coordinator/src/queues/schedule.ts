@@ -1,10 +1,11 @@
 /**
- * Decides which jobs may run next, by due time and by key. It is an index of the jobs and is never stored. A job must
+ * Decides which jobs may run next, by due time, key and priority. It is an index of the jobs and is never stored. A job must
  * be removed before any of its fields change, and added again afterwards.
  *
  * Invariants: only the front job of a key is runnable. A job that has started stays the front until it is finished or
  * dead, also during its backoff. A job that waits for its initial delay has no claim on its key.
  */
+import { jobPriorityLevelsMax } from '@fleetmq/shared/internal';
 import { Heap } from './heap.ts';
 import type { Job, Lease } from './values.ts';
 
@@ -26,6 +27,18 @@ export function isOlder(left: Job, right: Job): boolean {
 
 const isDueEarlier = (left: Job, right: Job): boolean => left.dueMs < right.dueMs;
 
+/** A lower rank runs first. */
+export const rankOf = ({ priority }: Job): number => priority ?? jobPriorityLevelsMax;
+
+const startsEarlier = (left: Job, right: Job): boolean =>
+  left.priority === right.priority ? isOlder(left, right) : rankOf(left) < rankOf(right);
+
+/** By due time, so that a job that keeps returning goes behind the others. */
+const returnsEarlier = (left: Job, right: Job): boolean =>
+  left.priority === right.priority && left.dueMs !== right.dueMs
+    ? left.dueMs < right.dueMs
+    : startsEarlier(left, right);
+
 export class Schedule {
   readonly delayed: Heap<Job> = new Heap<Job>(isDueEarlier);
   readonly running: Heap<Job> = new Heap<Job>(
@@ -34,9 +47,13 @@ export class Schedule {
   readonly dead: Heap<Job> = new Heap<Job>(isDueEarlier);
   readonly remembered: Heap<Job> = new Heap<Job>(isDueEarlier);
   /** The runnable suspects. */
-  readonly suspects: Heap<Job> = new Heap<Job>(isOlder);
-  /** The other runnable jobs by partition, so that a partition that cannot be read holds up no other. */
+  readonly suspects: Heap<Job> = new Heap<Job>(startsEarlier);
+  /** The runnable jobs that have never started, by partition, so that a partition that cannot be read holds up no other. */
   readonly runnable: Heap<Job>[] = [];
+  /** Likewise, those that are due for another attempt. */
+  readonly returning: Heap<Job>[] = [];
+  /** All of `runnable` and `returning`, in the order in which they take turns. */
+  readonly lines: Heap<Job>[] = [];
   #blockedCount = 0;
   readonly #keys = new Map<number, KeyLine>();
   #wallMs = 0;
@@ -105,9 +122,15 @@ export class Schedule {
   }
 
   #place(job: Job): void {
-    while (this.runnable.length <= job.partition) this.runnable.push(new Heap<Job>(isOlder));
+    while (this.runnable.length <= job.partition) {
+      const [returning, runnable] = [new Heap<Job>(returnsEarlier), new Heap<Job>(startsEarlier)];
+      this.returning.push(returning);
+      this.runnable.push(runnable);
+      this.lines.push(returning, runnable);
+    }
     if (job.state === 'acquired') this.running.push(job);
     else if (!this.isDue(job)) this.delayed.push(job);
-    else (isSuspect(job) ? this.suspects : (this.runnable[job.partition] as Heap<Job>)).push(job);
+    else if (isSuspect(job)) this.suspects.push(job);
+    else (job.attempt > 0 ? this.returning : this.runnable)[job.partition]?.push(job);
   }
 }

@@ -3,6 +3,7 @@
  * that time, so one job stands for all that an outage missed.
  *
  * A schedule is stored as a protobuf message: 1 ID, 2 cron, 3 time zone, 4 interval, 5 record, 6 next time, 7 planning time.
+ * From metadata.version 20, there are also 8 whether it skips, and 9 the occurrence of its last job.
  */
 
 import {
@@ -25,6 +26,8 @@ export interface NewSchedule extends Timing {
   readonly id: string;
   /** The encoded `Record` of its jobs. */
   readonly record: Uint8Array;
+  /** Whether an occurrence is skipped while the last job is waiting or delayed. */
+  readonly skipsIfPending?: boolean;
 }
 
 export interface JobSchedule extends NewSchedule {
@@ -32,6 +35,8 @@ export interface JobSchedule extends NewSchedule {
   readonly nextMs: number;
   /** When `nextMs` was chosen. */
   readonly plannedMs: number;
+  /** The occurrence that last added a job. Only a schedule that skips stores it. */
+  readonly lastMs?: number;
 }
 
 const schedulesMax = 1_000;
@@ -68,7 +73,16 @@ export class Timetable {
     const known = this.#schedules.get(id);
     const isSame = known?.cron === cron && known.timeZone === timeZone && known.everyMs === everyMs;
     const { nextMs, plannedMs } = isSame ? known : { nextMs: firstMs, plannedMs: wallMs };
-    return this.#store({ ...wanted, cron, timeZone, nextMs, plannedMs, slot: known?.slot ?? this.#table.newSlot() });
+    const slot = known?.slot ?? this.#table.newSlot();
+    return this.#store({
+      ...wanted,
+      cron,
+      timeZone,
+      nextMs,
+      plannedMs,
+      slot,
+      ...(known?.lastMs && { lastMs: known.lastMs }),
+    });
   }
 
   /** Returns false if there is no such schedule. */
@@ -81,7 +95,14 @@ export class Timetable {
   /** Records that the occurrence's job was in the log at `addedMs`. Repeating it changes nothing. */
   onAdded({ id, atMs }: Occurrence, addedMs: number): void {
     const known = this.#schedules.get(id);
-    if (known?.nextMs === atMs) this.#plan(known, Math.max(atMs, addedMs));
+    if (known?.nextMs === atMs)
+      this.#plan(known.skipsIfPending ? { ...known, lastMs: atMs } : known, Math.max(atMs, addedMs));
+  }
+
+  /** Records that the occurrence adds no job. */
+  skip({ id, atMs }: Occurrence, wallMs: number): void {
+    const known = this.#schedules.get(id);
+    if (known?.nextMs === atMs) this.#plan(known, Math.max(atMs, wallMs));
   }
 
   /** Plans again what a wrong clock has put off. */
@@ -120,13 +141,16 @@ export class Timetable {
   }
 }
 
-function encode({ id, cron, timeZone, everyMs, record, nextMs, plannedMs }: JobSchedule): Uint8Array {
+function encode(schedule: JobSchedule): Uint8Array {
+  const { id, cron, timeZone, everyMs, record, nextMs, plannedMs, skipsIfPending, lastMs = 0 } = schedule;
   const writer = writeText(writeText(attachmentWriter(attachmentKind.schedule).textField(1, id), 2, cron), 3, timeZone);
-  return writer.varintField(4, everyMs).bytesField(5, record).varintField(6, nextMs).varintField(7, plannedMs).finish();
+  writer.varintField(4, everyMs).bytesField(5, record).varintField(6, nextMs).varintField(7, plannedMs);
+  return (skipsIfPending ? writer.varintField(8, 1).varintField(9, lastMs) : writer).finish();
 }
 
 function decode(slot: number, message: WireReader): JobSchedule {
   const schedule = { slot, id: '', cron: '', timeZone: '', everyMs: 0, nextMs: 0, plannedMs: 0 };
+  const skipping: { skipsIfPending?: boolean; lastMs?: number } = {};
   let record: Uint8Array = new Uint8Array(0);
   visitFields(message, (field, reader) => {
     if (field === 1) schedule.id = readText(reader, 'id', totalBytesMax);
@@ -136,6 +160,8 @@ function decode(slot: number, message: WireReader): JobSchedule {
     else if (field === 5) record = readBytes(reader, 'record');
     else if (field === 6) schedule.nextMs = readUint53(reader, 'next_time');
     else if (field === 7) schedule.plannedMs = readUint53(reader, 'planning_time');
+    else if (field === 8) skipping.skipsIfPending = readUint53(reader, 'skips') === 1;
+    else if (field === 9) skipping.lastMs = readUint53(reader, 'last_time');
   });
-  return { ...schedule, record };
+  return { ...schedule, ...skipping, record };
 }

@@ -15,6 +15,18 @@ export interface Lessee {
 export interface Lease extends Lessee {
   /** On the monotonic clock. It is not stored, because a new coordinator grants fresh leases. */
   expiresAtMs: number;
+  /** It is not stored either, because the worker repeats it. */
+  progress?: string;
+}
+
+/** What a job's headers ask for. Each is absent by default. */
+export interface JobOptions {
+  /** From 1, which runs first. Absent for the queue's lowest. */
+  priority?: number;
+  attemptsMax?: number;
+  backoff?: { readonly delayMs: number; readonly isFixed: boolean };
+  /** What becomes of a waiting or delayed job with this ID. No other job makes this one a duplicate. */
+  ifPending?: 'keep' | 'replace';
 }
 
 /**
@@ -24,7 +36,7 @@ export interface Lease extends Lessee {
 export type JobState = 'available' | 'acquired' | 'acknowledged' | 'archived';
 
 /** A queue may hold a million of these, so they are changed in place, and rare fields are absent. */
-export interface Job extends JobPosition, HeapItem<Job> {
+export interface Job extends JobPosition, JobOptions, HeapItem<Job> {
   /** A 48-bit hash of the key, or 0 for none. Keys that collide merely run one at a time. */
   readonly key: number;
   /** The start of the key, if an end user may ask for the job after its record is gone. See `grantedPartOf`. */
@@ -54,10 +66,12 @@ export interface Job extends JobPosition, HeapItem<Job> {
 /** A dead job is not finished, because it can be retried. */
 export const isFinished = (job: Job): boolean => job.state === 'acknowledged' || job.isCancelled === true;
 
-export type NewJob = Pick<Job, 'partition' | 'offset' | 'key' | 'keyText' | 'id' | 'addedMs' | 'dueMs' | 'error'>;
+export type NewJob = Pick<Job, 'partition' | 'offset' | 'key' | 'keyText' | 'id' | 'addedMs' | 'dueMs' | 'error'> &
+  JobOptions;
 
 /** All jobs are created here, so that they share one hidden class. A new job that has an error is dead. */
-export function createJob({ partition, offset, key, keyText, id, addedMs, dueMs, error }: NewJob): Job {
+export function createJob(fields: NewJob): Job {
+  const { partition, offset, key, keyText, id, addedMs, dueMs, error } = fields;
   const job: Job = {
     partition,
     offset,
@@ -74,6 +88,10 @@ export function createJob({ partition, offset, key, keyText, id, addedMs, dueMs,
     heapIndex: 0,
   };
   if (keyText !== undefined) job.keyText = keyText;
+  if (fields.priority !== undefined) job.priority = fields.priority;
+  if (fields.attemptsMax !== undefined) job.attemptsMax = fields.attemptsMax;
+  if (fields.backoff !== undefined) job.backoff = fields.backoff;
+  if (fields.ifPending !== undefined) job.ifPending = fields.ifPending;
   return job;
 }
 
@@ -105,6 +123,9 @@ export interface QueueSettings {
   readonly rateLimit: { readonly max: number; readonly perMs: number } | undefined;
   readonly keepResultsMs: number;
   readonly isPaused: boolean;
+  readonly keepDeadMs?: number;
+  readonly priorityLevels?: number;
+  readonly runningLimit?: number;
 }
 
 export interface QueueMoment {
@@ -115,17 +136,19 @@ export interface QueueMoment {
   readonly settings: QueueSettings;
   /** Every job that was appended before this time has been read. Default: `wallMs`. */
   readonly readUpToMs?: number;
+  /** Whether the cluster is at metadata.version 20. */
+  readonly hasJobOptions?: boolean;
 }
 
 /** Each applies to one queue. Reading stops at a limit, and one read per partition may exceed it. */
 export interface QueueLimits {
-  /** The look-ahead: jobs that could run now. The partitions share it equally. */
+  /** The look-ahead: jobs that could start now for the first time. The partitions share it equally. */
   readonly runnableMax: number;
   /** Jobs that are due but wait for their key. */
   readonly blockedMax: number;
-  /** Delayed and dead jobs. */
+  /** Delayed and dead jobs, and those that are due for another attempt. */
   readonly parkedMax: number;
-  /** The characters of all errors and IDs of unfinished jobs. Stack traces get a further quarter, and results half. */
+  /** The characters of all errors and IDs of unfinished jobs. Stack traces and progress each get a further quarter, and results half. */
   readonly textMax: number;
   /** No more jobs are leased while this many run. */
   readonly runningMax: number;

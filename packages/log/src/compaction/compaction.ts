@@ -2,7 +2,7 @@
  * Compacts one log by key. Below the high watermark, only each key's newest record is kept, and a tombstone is removed
  * after its grace period. A pass first reads the records added since the last pass into a bounded map of each key's
  * newest offset. It then rewrites the segments up to that point without the superseded records. Whatever does not fit
- * in the map is left for the next pass.
+ * in the map is left for the next pass. A queue's log has no map, and keeps the offsets that its coordinator names.
  *
  * Compaction reads in chunks, concurrently with appends and reads, and locks the log only to swap in finished files
  * (swap.ts). It never changes the active segment, records at or above the high watermark, offsets, leader epochs, or
@@ -57,10 +57,14 @@ export class Compaction {
     const { parts, config } = access.state;
     const { cleanedTo } = parts.books.compaction;
     const newOffsets = request.highWatermark - Math.max(cleanedTo, parts.segments.list[0]?.baseOffset ?? 0);
-    this.#keys = new KeyMap(Math.max(request.keyBytesMax ?? keyBytesMin, keyBytesMin), newOffsets);
+    this.#keys = new KeyMap(
+      Math.max(request.keyBytesMax ?? keyBytesMin, keyBytesMin),
+      request.isNeeded ? 0 : newOffsets,
+    );
     this.#tombstonesEnd = toOffset(Math.min(cleanedTo, tombstonesEnd(parts.books.compaction, request)));
     this.#thinning = new Thinning({
       keys: this.#keys,
+      isNeeded: request.isNeeded,
       codecs: request.codecs ?? noCodecs,
       checksum: parts.segments.folder.checksum,
       nowMs: request.nowMs,
@@ -83,11 +87,12 @@ export class Compaction {
     const { cleanedTo } = books.compaction;
     if (this.#request.maxLagMs !== undefined) await this.#access.rollIf((timeMs) => this.#isOverdue(timeMs));
     const cleanable = await this.#cleanable();
-    const isDue = this.#isTombstoneDue || this.#isWorthwhile(cleanable) || (await this.#hasOverdue(cleanable));
+    const isForced = this.#isTombstoneDue || this.#request.isForced === true;
+    const isDue = isForced || this.#isWorthwhile(cleanable) || (await this.#hasOverdue(cleanable));
     if (!isDue) return this.#report(cleanedTo, false);
     await checkpoint();
     const end = await this.#mapKeys(cleanable);
-    if (this.#mapEnd <= cleanedTo && !this.#isTombstoneDue) return this.#report(cleanedTo, false);
+    if (this.#mapEnd <= cleanedTo && !isForced) return this.#report(cleanedTo, false);
     const sources = cleanable.filter(({ baseOffset }) => baseOffset < this.#mapEnd);
     const rewrittenEnd = sources.at(-1)?.endOffset ?? 0;
     if (this.#tombstonesEnd > 0) await this.#noteProducersAt(rewrittenEnd);
@@ -172,7 +177,7 @@ export class Compaction {
       await this.#eachFrame(segment, toOffset(Math.max(cleanedTo, segment.baseOffset)), async (cursor, header) => {
         isOpen &&= !this.#keys.isFull && !this.#thinning.isKeyed(header, cursor.trailer);
         if (!isOpen) return false;
-        await this.#thinning.mapFrame(cursor, header);
+        if (this.#request.isNeeded === undefined) await this.#thinning.mapFrame(cursor, header);
         this.#mapEnd = toOffset(cursor.trailer.endOffset);
         return true;
       });

@@ -25,6 +25,8 @@ import type { KeyMap } from './key-map.ts';
 
 export interface ThinningRules {
   readonly keys: KeyMap;
+  /** See `CompactionRequest`. */
+  readonly isNeeded?: ((startOffset: number, endOffset: number) => boolean) | undefined;
   readonly codecs: Codecs;
   readonly checksum: Checksum;
   readonly nowMs: number;
@@ -87,6 +89,10 @@ export class Thinning {
     if (this.isKeyed(header, trailer)) return this.#leftAlone();
     // Nothing in the map supersedes these records, and the pass that maps them will find their tombstones.
     if (trailer.baseOffset >= mapEnd) return 'all';
+    if (this.#rules.isNeeded?.(trailer.baseOffset, trailer.endOffset) === false) {
+      this.droppedRecords += trailer.recordCount;
+      return isIdentity ? 'identity' : 'nothing';
+    }
     const batch = await this.#open(cursor);
     if (batch === undefined) return 'all';
     const kept = this.#countKept(batch);
@@ -155,12 +161,13 @@ export class Thinning {
     for (const record of viewRecords(batch)) {
       if (!this.#keeps(record)) continue;
       kept++;
-      this.hasTombstones ||= record.value === undefined;
+      this.hasTombstones ||= record.value === undefined && this.#rules.isNeeded === undefined;
     }
     return kept;
   }
 
   #keeps({ key, value, offset }: RecordView): boolean {
+    if (this.#rules.isNeeded !== undefined) return this.#rules.isNeeded(offset, offset + 1);
     if (key === undefined) return true;
     const newest = this.#rules.keys.newest(key);
     if (newest !== undefined && newest > offset) return false;

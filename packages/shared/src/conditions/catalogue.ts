@@ -270,7 +270,7 @@ const entries = {
   QUEUE_DEAD_JOBS: {
     severity: 'warning',
     meaning: 'A queue has jobs that have used all their attempts.',
-    remedy: 'fix the cause and run "fleetmq queue retry QUEUE --dead", or discard them',
+    remedy: 'fix the cause and run "fleetmq queue retry QUEUE --dead", discard them, or set queue.dead.ms',
     runbook: 'jobs-are-dead-or-late',
   },
   CERTIFICATE_EXPIRING: {

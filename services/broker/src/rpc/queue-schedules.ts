@@ -1,7 +1,9 @@
 /** The calls of QueueService that manage schedules. */
+
 import type { ServiceImpl } from '@connectrpc/connect';
 import type { QueueService } from '@fleetmq/gen/client/queue';
 import { applicationsLevel, compareText, requireLevel } from '@fleetmq/metadata';
+import { jobOptionsLevel } from '@fleetmq/metadata/internal';
 import type { QueueRunner } from '../shell/queues/queue-runner.ts';
 import { scheduleFromProto, scheduleToProto } from '../wire/queue-schedules.ts';
 import type { RpcContext } from './context.ts';
@@ -19,9 +21,13 @@ export function scheduleCalls({ queues, listener, image }: RpcContext): Schedule
   };
   return {
     setSchedule: ({ queue, schedule }) =>
-      committed(queue, (runner) => ({
-        schedule: scheduleToProto(runner.queue.timetable.set(scheduleFromProto(schedule), runner.moment().wallMs)),
-      })),
+      committed(queue, (runner) => {
+        if (schedule?.skipIfPending)
+          requireLevel(image.cluster.features, { ...jobOptionsLevel, what: 'skipIfPending' });
+        return {
+          schedule: scheduleToProto(runner.queue.timetable.set(scheduleFromProto(schedule), runner.moment().wallMs)),
+        };
+      }),
     listSchedules: ({ queue }) =>
       committed(queue, (runner) => {
         const schedules = runner.queue.timetable.list().sort((left, right) => compareText(left.id, right.id));

@@ -14,6 +14,7 @@ import {
   type SubjectJobId,
 } from '@fleetmq/gen/client/queue';
 import { applicationsLevel, hasLevel, isQueue, requireLevel } from '@fleetmq/metadata';
+import { jobOptionsLevel } from '@fleetmq/metadata/internal';
 import { durationFromProto } from '@fleetmq/metadata/wire';
 import { holdUntilLeft, type RawContext, type ServiceRoutes, serviceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
@@ -23,12 +24,13 @@ import { assertMajor, DomainError, toOffset } from '@fleetmq/shared';
 import type { KeySelection } from '@fleetmq/shared/internal';
 import { gracePeriods, workerHeartbeatMs } from '../shell/configured-limits.ts';
 import { responseBufferFull } from '../shell/fetch/fetcher.ts';
-import { awaitJobs, type FoundJob, getJob } from '../shell/queues/following.ts';
+import { awaitJobs, checkDuplicate, type FoundJob, getJob } from '../shell/queues/following.ts';
 import { changeJobs, describeQueue, listJobs } from '../shell/queues/management.ts';
 import { OwnJobs } from '../shell/queues/own-jobs.ts';
 import {
   assertPerCall,
   descriptionToProto,
+  duplicateResponse,
   listResponse,
   pollResponse,
   positionFromProto,
@@ -65,6 +67,7 @@ export function queueRoutes(context: RpcContext): ServiceRoutes {
   const change = async (
     action: 'retry' | 'discard' | 'cancel',
     request: RetryJobsRequest | DiscardJobsRequest,
+    signal: AbortSignal,
     keys: KeySelection | 'all' = 'all',
   ) => {
     const { selection, skipsRunning } = selectionFromProto(request);
@@ -72,7 +75,7 @@ export function queueRoutes(context: RpcContext): ServiceRoutes {
     const { count, skipped } =
       keys === 'all'
         ? await changeJobs(runner, action, selection, skipsRunning)
-        : await new OwnJobs(runner, keys).cancel(selection === 'dead' ? [] : selection, skipsRunning);
+        : await new OwnJobs(runner, keys, signal).cancel(selection === 'dead' ? [] : selection, skipsRunning);
     return { count, skipped: skipped.map(({ partition, offset }) => ({ partition, offset: BigInt(offset) })) };
   };
   return serviceRoutes(
@@ -97,11 +100,16 @@ export function queueRoutes(context: RpcContext): ServiceRoutes {
         const description = await describeQueue(await queues.runnerOf(queue, listener));
         return { ...descriptionToProto(description), coordinatorId: localId };
       },
-      retryJobs: (request) => change('retry', request),
+      retryJobs: (request, { signal }) => change('retry', request, signal),
       discardJobs(request, call) {
         if (request.allDead) rightsOf(call).require('DELETE', 'topic', request.queue);
         const keys = requireJobKeys(call, 'DELETE', request.queue);
-        return change(hasLevel(image.cluster.features, applicationsLevel) ? 'cancel' : 'discard', request, keys);
+        return change(
+          hasLevel(image.cluster.features, applicationsLevel) ? 'cancel' : 'discard',
+          request,
+          call.signal,
+          keys,
+        );
       },
     },
   );
@@ -114,7 +122,12 @@ function pollCall(context: RpcContext): RawCall {
   return async (bytes, call) => {
     const request = decode(PollJobsRequestSchema, bytes);
     const { queue, workerId, requestId, maxJobs, stopWaiting: stopsWaiting } = request;
-    const reports = reportsFromProto(request, hasLevel(image.cluster.features, applicationsLevel));
+    const { features } = image.cluster;
+    const reports = reportsFromProto(
+      request,
+      hasLevel(features, applicationsLevel),
+      hasLevel(features, jobOptionsLevel),
+    );
     drops?.note(call, queue, workerId, request.sendsHeartbeats);
     const runner = await queues.runnerOf(queue, listener);
     const polled = await runner.poll(
@@ -144,7 +157,7 @@ function listCall({ queues, listener }: RpcContext): RawCall {
 
 function getCall({ queues, listener, image }: RpcContext): RawCall {
   return async (bytes, call) => {
-    const { queue, job, jobId, subjectJob } = decode(GetJobRequestSchema, bytes);
+    const { queue, job, jobId, subjectJob, checkDuplicate: checks } = decode(GetJobRequestSchema, bytes);
     const keys = requireJobKeys(call, 'READ', queue);
     if ([job, jobId, subjectJob].filter(Boolean).length !== 1)
       throw new DomainError('INVALID_REQUEST', 'set either job or job_id, or else subject_job');
@@ -152,11 +165,19 @@ function getCall({ queues, listener, image }: RpcContext): RawCall {
     requireLevel(image.cluster.features, { ...applicationsLevel, what: 'following a job' });
     const [endUser, position] = [endUserOf(call), job && positionFromProto(job)];
     const id = subjectJob === undefined ? jobId : scopedIdOf(subjectJob, call);
+    const { signal } = call;
+    if (checks) {
+      requireLevel(image.cluster.features, { ...jobOptionsLevel, what: 'check_duplicate' });
+      if (position === undefined) throw new DomainError('INVALID_REQUEST', 'check_duplicate needs job');
+      if (endUser !== undefined)
+        return duplicateResponse(await new OwnJobs(runner, keys, signal).isDuplicate(position));
+      return duplicateResponse(await checkDuplicate(runner, position, { signal, scans: true }));
+    }
     let found: FoundJob | undefined;
-    if (endUser === undefined) found = await getJob(runner, position ?? id);
-    else if (position !== undefined) found = await new OwnJobs(runner, keys).at(position);
+    if (endUser === undefined) found = await getJob(runner, position ?? id, signal);
+    else if (position !== undefined) found = await new OwnJobs(runner, keys, signal).at(position);
     // A backend may have added the job for this end user.
-    else found = await new OwnJobs(runner, keys).withId([scopedId(endUser, id), id]);
+    else found = await new OwnJobs(runner, keys, signal).withId([scopedId(endUser, id), id]);
     return listResponse(found === undefined ? [] : [found]);
   };
 }
@@ -178,7 +199,8 @@ function awaitCall({ queues, listener, latest, clock, timers, config }: RpcConte
     if (runner.moment().settings.keepResultsMs === 0) await latest.reach();
     const [positions, signals] = [jobs.map(positionFromProto), [call.signal, call.draining]];
     // An end user waits at its gateway.
-    if (endUserOf(call) !== undefined) return listResponse(await new OwnJobs(runner, keys).ended(positions));
+    if (endUserOf(call) !== undefined)
+      return listResponse(await new OwnJobs(runner, keys, call.signal).ended(positions));
     const ended = await awaitJobs(runner, {
       positions,
       waiterId,
@@ -222,6 +244,10 @@ export function queuePeerRoutes({ queues: { peers } }: RpcContext): ServiceRoute
         lastStableOffset: BigInt(lastStableOffset),
         highWatermark: BigInt(highWatermark),
       };
+    },
+    retainJobs(request) {
+      peers.retainLocal(request);
+      return {};
     },
     async addJob({ topicId, partition, batch }) {
       await peers.addLocal({ topicId, partition }, new Uint8Array(batch));

@@ -91,6 +91,7 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     clusterId,
     stopping: life.ending.signal,
     removableEnd,
+    compact: () => void (isDeletionPaused() || core.compactor.tick()),
     isDeletionPaused,
   });
   const headroom = budgets.disk;

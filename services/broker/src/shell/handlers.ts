@@ -47,6 +47,8 @@ export interface HandlerDependencies {
   /** Cancels calls to other brokers. */
   readonly stopping: AbortSignal;
   readonly removableEnd: RemovableEnd;
+  /** Starts a round of compaction, unless one is running or deletion is paused. */
+  readonly compact: () => void;
   readonly isDeletionPaused: () => boolean;
 }
 
@@ -155,7 +157,7 @@ interface CoordinatorDependencies {
 
 function createCoordinators(
   options: CoreOptions,
-  { partitions, serving, removableEnd, isDeletionPaused }: HandlerDependencies,
+  { partitions, serving, removableEnd, compact, isDeletionPaused }: HandlerDependencies,
   { producer, fetcher, enlister, brokers, peers }: CoordinatorDependencies,
 ): Coordinators {
   const { config, clock, timers, random, logger, checksum, calls, watch } = options;
@@ -181,7 +183,15 @@ function createCoordinators(
     replicationFactor: config.groups['replication-factor'],
   };
   const groups = createGroups(groupLimits(config), barriers, likeGroups);
-  const queuePeers = new QueuePeers({ localId: config.node.id, brokers, partitions, fetcher, producer, removableEnd });
+  const queuePeers = new QueuePeers({
+    localId: config.node.id,
+    brokers,
+    partitions,
+    fetcher,
+    producer,
+    removableEnd,
+    compact,
+  });
   const groupTransactions = new GroupTransactions(groups, enlister);
   const transactions = new Transactions({
     ...coordinating,

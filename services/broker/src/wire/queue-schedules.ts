@@ -8,7 +8,7 @@ import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import { DomainError, jobDelayHeader, jobIdHeader } from '@fleetmq/shared';
 
 export function scheduleFromProto(
-  { id, cron, timeZone, every, record }: ScheduleMessage = create(JobScheduleSchema),
+  { id, cron, timeZone, every, record, skipIfPending }: ScheduleMessage = create(JobScheduleSchema),
 ): NewSchedule {
   if (record?.value === undefined) throw new DomainError('INVALID_REQUEST', 'a schedule needs a record with a value');
   const reserved = record.headers.find(({ key }) => key === jobIdHeader || key === jobDelayHeader);
@@ -19,11 +19,12 @@ export function scheduleFromProto(
     timeZone,
     everyMs: durationFromProto(every, 'every') ?? 0,
     record: toBinary(RecordSchema, record),
+    ...(skipIfPending && { skipsIfPending: true }),
   };
 }
 
 export function scheduleToProto(
-  { id, cron, timeZone, everyMs, record, nextMs }: JobSchedule,
+  { id, cron, timeZone, everyMs, record, nextMs, skipsIfPending = false }: JobSchedule,
   problem = '',
 ): ScheduleMessage {
   return create(JobScheduleSchema, {
@@ -34,5 +35,6 @@ export function scheduleToProto(
     record: fromBinary(RecordSchema, record),
     nextTime: timestampFromMs(nextMs),
     problem,
+    skipIfPending: skipsIfPending,
   });
 }

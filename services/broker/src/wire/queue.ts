@@ -1,11 +1,13 @@
 /** Converts QueueService's messages. Jobs are encoded by hand, so that their records are copied and never decoded. */
 
-import { create } from '@bufbuild/protobuf';
+import { create, toBinary } from '@bufbuild/protobuf';
 import type { Job, JobPosition, JobReport, JobStatus, QueueOverview } from '@fleetmq/coordinator';
+import { type Throughput } from '@fleetmq/coordinator/internal';
 import {
   type DescribeQueueResponse,
   DescribeQueueResponseSchema,
   type DiscardJobsRequest,
+  GetJobResponseSchema,
   JobOutcome,
   JobState,
   type PollJobsRequest,
@@ -26,6 +28,7 @@ import {
   wireVarint,
   writeText,
 } from '@fleetmq/shared';
+import { jobProgressBytesMax, longJobDelayMaxMs } from '@fleetmq/shared/internal';
 
 /** A job as it was when a request was decided. Only the fields of `job` that never change may be read. */
 export interface JobView<Position extends JobPosition = Job>
@@ -38,6 +41,9 @@ export interface JobView<Position extends JobPosition = Job>
   readonly workerId: string;
   readonly record: Uint8Array | undefined;
   readonly result?: Uint8Array | undefined;
+  readonly id?: string;
+  readonly progress?: string | undefined;
+  readonly priority?: number | undefined;
 }
 
 /** See PollJobsResponse. */
@@ -48,9 +54,10 @@ export interface Polled {
   readonly deadReports: readonly number[];
   readonly cancelled: readonly JobPosition[];
   readonly keepsResults: boolean;
+  readonly hasLongDelays?: boolean;
 }
 
-export interface QueueDescription extends QueueOverview {
+export interface QueueDescription extends QueueOverview, Throughput {
   /** The offsets past the look-ahead, which are also counted as waiting jobs. */
   readonly unreadCount: number;
   readonly workerCount: number;
@@ -99,6 +106,7 @@ export function positionFromProto({ partition, offset }: Pick<PositionMessage, '
 export function reportsFromProto(
   { workerId, requestId, reports, maxJobs }: PollJobsRequest,
   isUpgraded: boolean,
+  hasLongDelays = false,
 ): JobReport[] {
   const idBytes = Buffer.byteLength(workerId);
   if (idBytes < 1 || idBytes > workerIdBytesMax)
@@ -107,9 +115,12 @@ export function reportsFromProto(
   assertPerCall(maxJobs, 'max_jobs');
   assertPerCall(reports.length, 'the number of reports');
   return reports.map(
-    ({ partition, offset, leaseRequestId, outcome, error, retryAfter, postponed, jitter, stack, result }) => {
+    ({ partition, offset, leaseRequestId, outcome, error, retryAfter, postponed, jitter, stack, result, progress }) => {
       const retryAfterMs = durationFromProto(retryAfter, 'retry_after');
-      if ((retryAfterMs ?? 0) > jobDelayMaxMs) refuse(`retry_after of ${retryAfterMs} ms is longer than 30 days`);
+      if ((retryAfterMs ?? 0) > (hasLongDelays ? longJobDelayMaxMs : jobDelayMaxMs))
+        refuse(`retry_after of ${retryAfterMs} ms is longer than ${hasLongDelays ? 366 : 30} days`);
+      if (progress !== '' && Buffer.byteLength(progress) > jobProgressBytesMax)
+        refuse(`progress has ${Buffer.byteLength(progress)} bytes; the limit is ${jobProgressBytesMax}`);
       const named = outcomes[outcome] ?? refuse(`invalid job outcome ${outcome}`);
       if (!(jitter >= 0 && jitter <= 1)) refuse(`jitter is ${jitter}; expected 0 to 1`);
       // Refusing the report would make a completed job run again.
@@ -122,6 +133,7 @@ export function reportsFromProto(
         error: isTooLarge ? `it has ${result?.length} bytes, and the limit is ${jobResultBytesMax}` : error,
         retryAfterMs,
         jitter,
+        progress,
         stack: isUpgraded && stack !== '' ? Buffer.from(stack).toString('utf8', 0, jobStackBytesMax) : '',
         // The request's memory may be reused.
         result: result === undefined || isTooLarge ? undefined : new Uint8Array(result),
@@ -175,6 +187,12 @@ export function descriptionToProto(description: QueueDescription): DescribeQueue
     keepResults: durationToProto(settings.keepResultsMs),
     schedules: description.scheduleCount,
     rateLimited: description.isRateLimited,
+    ...(settings.keepDeadMs !== undefined && { keepDead: durationToProto(settings.keepDeadMs) }),
+    priorityLevels: settings.priorityLevels ?? 0,
+    runningMax: settings.runningLimit ?? 0,
+    completedJobs: BigInt(description.completedCount),
+    completedPerSecond: description.completedPerSecond,
+    failedPerSecond: description.failedPerSecond,
   });
 }
 
@@ -188,13 +206,18 @@ export function pollResponse(polled: Polled, heartbeatMs = 0): Uint8Array {
   writer.varintField(7, Number(keepsResults));
   for (const job of cancelled) writer.bytesField(8, positionWriter(job).finish());
   for (const index of deadReports) writer.varint(fieldTag(9, wireVarint)).varint(index);
-  return writer.finish();
+  return writer.varintField(10, Number(polled.hasLongDelays === true)).finish();
 }
 
 /** Encodes a ListJobsResponse, an AwaitJobsResponse or a GetJobResponse. */
 export function listResponse(jobs: readonly JobView<JobPosition>[], next?: JobPosition): Uint8Array {
   const writer = jobsWriter(jobs);
   return (next === undefined ? writer : writer.bytesField(4, positionWriter(next).finish())).finish();
+}
+
+/** Encodes a GetJobResponse to `check_duplicate`. */
+export function duplicateResponse(duplicate: boolean): Uint8Array {
+  return toBinary(GetJobResponseSchema, create(GetJobResponseSchema, { duplicate }));
 }
 
 /** All responses have their jobs in field 3. */
@@ -211,6 +234,7 @@ function jobsWriter(jobs: readonly JobView<JobPosition>[]): WireWriter {
     if (dueMs > 0) writeTime(head, 8, dueMs);
     writeText(writeText(writeText(head, 9, error), 10, workerId), 11, stack);
     if (result !== undefined) head.bytesField(12, result);
+    writeText(writeText(head, 13, view.id ?? ''), 14, view.progress ?? '').varintField(15, view.priority ?? 0);
     if (record !== undefined) head.bytesHeader(3, record.length);
     writer.bytesHeader(3, head.length + (record?.length ?? 0)).raw(head.finish());
     if (record !== undefined) writer.raw(record);

@@ -168,7 +168,7 @@ export class Uploader {
     if (position.nextBaseSeries === 0) {
       const isSettled =
         log.compactedOffset <= position.chunkEndOffset && position.startOffset < position.chunkEndOffset;
-      if (!replica.config.compacts || !hasTime() || !isSettled || !needsBase(position, log.sizeBytes, limits)) return;
+      if (!replica.isThinned || !hasTime() || !isSettled || !needsBase(position, log.sizeBytes, limits)) return;
       result.position = withNextBase(position, this.#newSeries());
     }
     this.#archived.delete(replica);

@@ -1,12 +1,13 @@
 /**
  * Schedules the compaction of this broker's logs and handles its failures; the log package decides what to remove.
  * Every replica, leader or follower, compacts independently below its own high watermark. One log is compacted at a
- * time, with limits on the bytes per second and on the memory for keys.
+ * time, with limits on the bytes per second and on the memory for keys. A queue's log keeps the records of
+ * unfinished jobs instead of each key's newest.
  */
 
-import type { CompactionReport, PartitionLog } from '@fleetmq/log';
+import type { CompactionReport, CompactionRequest, PartitionLog } from '@fleetmq/log';
 import type { Codecs } from '@fleetmq/record';
-import { DomainError, isDomainError, type Timers } from '@fleetmq/shared';
+import { DomainError, isDomainError, type Offset, type Timers } from '@fleetmq/shared';
 import { SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
 import type { BrokerConfig } from '../../config.ts';
 import type { BrokerMetrics } from '../metrics.ts';
@@ -23,10 +24,15 @@ export interface CompactorOptions extends Supervision {
   readonly removableEnd?: RemovableEnd;
 }
 
+/** Most of a queue's records are neither decoded nor written again, so each byte counts for less. */
+const queueByteWeight = 1 / 8;
+
 export class Compactor {
   readonly #options: CompactorOptions;
   readonly #ages: LogAges;
   readonly #task: SupervisedTask;
+  /** For each queue's log, the number of records that the last pass kept. */
+  readonly #keptJobs = new WeakMap<PartitionLog, number>();
   /** Ends the pause between two chunks. */
   #resume: () => void = () => undefined;
 
@@ -49,7 +55,9 @@ export class Compactor {
   }
 
   #round(): Promise<void> {
-    const replicas = [...this.#options.partitions.all()].filter(({ config }) => config.compacts);
+    const replicas = [...this.#options.partitions.all()].filter(
+      ({ config, neededJobs }) => config.compacts || neededJobs,
+    );
     return this.#task.forEach(replicas, async (replica) => {
       try {
         while (!this.#task.isStopped && (await this.#compact(replica)));
@@ -67,7 +75,8 @@ export class Compactor {
   async #compact(replica: Replica): Promise<boolean> {
     const { log, failure, isBusy } = replica;
     if (log === undefined || failure !== undefined || isBusy) return false;
-    const report = await this.#pass(replica, log);
+    const report = await (replica.config.compacts ? this.#pass(replica, log) : this.#queuePass(replica, log));
+    if (report === undefined) return false;
     const { metrics, logger } = this.#options;
     metrics.compactedBytes.add(report.readBytes);
     metrics.compactionRemovedRecords.add(report.removedRecords);
@@ -76,17 +85,41 @@ export class Compactor {
     return report.hasMore;
   }
 
-  #pass(replica: Replica, log: PartitionLog): Promise<CompactionReport> {
+  /** Uses each list of the coordinator's once. */
+  async #queuePass(replica: Replica, log: PartitionLog): Promise<CompactionReport | undefined> {
+    const needed = replica.neededJobs;
+    replica.neededJobs = undefined;
+    if (needed?.leaderEpoch !== replica.state.leaderEpoch) return undefined;
+    const { runs, endOffset } = needed;
+    const kept = this.#keptJobs.get(log) ?? Number.POSITIVE_INFINITY;
+    const report = await this.#pass(replica, log, endOffset, {
+      isNeeded: (start, end) => runs.hasAny(start, end),
+      isForced: replica.isThinned && 2 * runs.countBefore(log.compactedOffset) < kept,
+      pace: (bytes) => this.#pause(queueByteWeight * bytes),
+    });
+    if (report.readBytes > 0) this.#keptJobs.set(log, runs.countBefore(log.compactedOffset));
+    return report;
+  }
+
+  #pass(
+    replica: Replica,
+    log: PartitionLog,
+    endOffset: number = Number.POSITIVE_INFINITY,
+    overrides: Partial<CompactionRequest> = {},
+  ): Promise<CompactionReport> {
     const { codecs } = this.#options;
     const { config } = replica;
+    const age = this.#ages.of(replica, log, config.minCompactionLagMs);
     return log.compact({
-      ...this.#ages.of(replica, log, config.minCompactionLagMs),
+      ...age,
+      highWatermark: Math.min(age.highWatermark, endOffset) as Offset,
       deleteRetentionMs: tombstonesStayMs(replica),
       minLagMs: config.minCompactionLagMs,
       maxLagMs: config.maxCompactionLagMs,
       keyBytesMax: this.#options.config.broker['compaction-key-bytes'],
       codecs,
       pace: (bytes) => this.#pause(bytes),
+      ...overrides,
     });
   }
 

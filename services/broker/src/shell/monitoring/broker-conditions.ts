@@ -120,10 +120,14 @@ function* queueFindings(runner: QueueRunner, config: BrokerConfig): Generator<Fi
   }
   if (scheduler.problem !== undefined)
     yield { code: 'SCHEDULE_FAILING', subject, message: `in ${subject}, ${scheduler.problem}` };
-  const { dead, runnable } = queue.schedule;
+  if (queue.capacity.needsBacklog) {
+    const what = 'bytes for the jobs that newer ones can pass or replace';
+    yield* nearCapacity(subject, { used, max: queue.capacity.backlogBytesMax, what, setting });
+  }
+  const { dead, lines } = queue.schedule;
   if (dead.size > 0)
     yield { code: 'QUEUE_DEAD_JOBS', subject, message: `${subject} has ${countOf(dead.size, 'dead job')}` };
-  if (runnable.some(({ size }) => size > 0) && !runner.moment().settings.isPaused && runner.isUnattended)
+  if (lines.some(({ size }) => size > 0) && !runner.moment().settings.isPaused && runner.isUnattended)
     yield { code: 'QUEUE_UNATTENDED', subject, message: `${subject} has waiting jobs and no workers` };
 }
 

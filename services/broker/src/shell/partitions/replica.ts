@@ -6,6 +6,7 @@
  * Invariants: a replica whose log has failed is offline; each waiter completes exactly once, through progress, an error
  * or its deadline; an error after the append never claims that nothing was written (P5).
  */
+import { type UnfinishedRuns } from '@fleetmq/coordinator/internal';
 import type { PartitionLog } from '@fleetmq/log';
 import { DamagedRangeError } from '@fleetmq/log/internal';
 import { type RemoteLog, type TopicConfig, type UncleanElection, wholeLogStart } from '@fleetmq/metadata';
@@ -67,6 +68,8 @@ export class Replica {
   hasLostRecords = false;
   /** Every other in-sync replica is known to be corrupt too (rebuild-check.ts). */
   hasNoIntactPeer = false;
+  /** For a queue: the records that its coordinator last needed. Another leader epoch may have reused their offsets. */
+  neededJobs: { readonly runs: UnfinishedRuns; readonly leaderEpoch: number; readonly endOffset: number } | undefined;
   /** The latest state from the controllers. Either field may change while the replica waits for its log. */
   #newest: { readonly assignment: Assignment; readonly minInsyncReplicas: number } | undefined;
   #log: PartitionLog | undefined;
@@ -110,6 +113,15 @@ export class Replica {
   /** Undefined while the log is being opened, if it could not be opened, and after it was closed. */
   get log(): PartitionLog | undefined {
     return this.#log;
+  }
+
+  /** Whether compaction removes records from within the log, as it does behind a queue's parked job. */
+  get isThinned(): boolean {
+    const log = this.#log;
+    return (
+      this.config.compacts ||
+      (this.config.isQueue === true && log !== undefined && log.compactedOffset > log.startOffset)
+    );
   }
 
   get remote(): RemoteLog | undefined {

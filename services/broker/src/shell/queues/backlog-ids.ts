@@ -1,96 +1,107 @@
 /**
- * Finds the unread jobs with an ID for end users, who are too many to search the backlog one by one. Each record is read once,
- * when the first lookup needs it. The positions are only hints, because a transaction may abort.
+ * Indexes the IDs of a queue's unread jobs. Each record is read once, when the first lookup needs it, and only while a caller
+ * waits. The positions are hints, because IDs can share a hash and a transaction may abort.
  */
 
-import type { JobPosition, Queue } from '@fleetmq/coordinator';
-import { DomainError, type Logger, Semaphore } from '@fleetmq/shared';
+import type { JobPosition, Queue, QueueLimits } from '@fleetmq/coordinator';
+import { type Logger, Semaphore } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
+import { IdOffsets, idEntryBytes } from '../../domain/id-offsets.ts';
 import type { JobReader } from './job-reader.ts';
 
 interface PartitionIds {
-  /** In the order of each ID's last offset. */
-  readonly offsets: Map<string, number[]>;
+  readonly offsets: IdOffsets;
   nextOffset: number;
 }
 
-const entriesMax = 100_000;
-/** The next lookup continues where one has stopped. */
-const bytesPerLookupMax = 32 * 1_048_576;
+export interface IdSearch {
+  readonly signal: AbortSignal;
+  /** Whether the jobs that do not fit in the index are searched too. End users are too many for that. */
+  readonly scans: boolean;
+}
+
+const memoryShare = 1 / 8;
+const scanBytesMax = 256 * 1_048_576;
 
 export class BacklogIds {
   readonly #queue: Queue;
   readonly #readers: readonly JobReader[];
+  readonly #entriesMax: number;
   readonly #logger: Logger;
   readonly #turns = new Semaphore(1);
   readonly #partitions = new Map<number, PartitionIds>();
-  #entries = 0;
   #hasWarned = false;
 
-  constructor(queue: Queue, readers: readonly JobReader[], logger: Logger) {
+  constructor(queue: Queue, readers: readonly JobReader[], { memoryBytes }: QueueLimits, logger: Logger) {
     this.#queue = queue;
     this.#readers = readers;
+    this.#entriesMax = (memoryShare * (memoryBytes ?? Number.POSITIVE_INFINITY)) / idEntryBytes;
     this.#logger = logger;
   }
 
-  /** Reads up to the ends that the readers know. Throws LIMIT_EXCEEDED or NOT_AVAILABLE. */
-  update(): Promise<void> {
-    return this.#turns.run(async () => {
-      let bytes = 0;
-      this.sweep();
-      for (const [partition, reader] of this.#readers.entries()) {
-        // A partition that cannot be read must not look empty.
-        if (reader.problem !== undefined) throw new DomainError('NOT_AVAILABLE', reader.problem, { retryAfterMs: 250 });
-        const ids = this.#partitions.get(partition) ?? { offsets: new Map(), nextOffset: 0 };
-        this.#partitions.set(partition, ids);
-        ids.nextOffset = Math.max(ids.nextOffset, this.#queue.table.cursor(partition));
-        for (const end = reader.highWatermark; ids.nextOffset < end; bytes += await this.#read(reader, ids, end))
-          this.#assertRoom(bytes);
-      }
-    });
+  get #size(): number {
+    return [...this.#partitions.values()].reduce((sum, { offsets }) => sum + offsets.size, 0);
   }
 
-  positionsOf(id: string): JobPosition[] {
-    return [...this.#partitions].flatMap(([partition, { offsets }]) =>
-      (offsets.get(id) ?? []).map((offset) => ({ partition, offset })),
-    );
+  /**
+   * Returns the positions of the unread jobs that may have this ID, by partition and offset. Throws LIMIT_EXCEEDED, NOT_AVAILABLE
+   * or the signal's reason.
+   */
+  async positionsOf(id: string, search: IdSearch): Promise<JobPosition[]> {
+    // A partition that cannot be read must not look empty.
+    await Promise.all(this.#readers.map((reader) => reader.findEnd()));
+    const find = async (): Promise<JobPosition[]> => {
+      this.sweep();
+      const found: JobPosition[][] = [];
+      const budget = { bytes: search.scans ? scanBytesMax : 0 };
+      for (const partition of this.#readers.keys()) {
+        const offsets = await this.#offsetsOf(id, partition, budget, search.signal);
+        const cursor = this.#queue.table.cursor(partition);
+        found.push(offsets.flatMap((offset) => (offset < cursor ? [] : { partition, offset })));
+      }
+      return found.flat();
+    };
+    return await this.#turns.run(find, undefined, search.signal);
   }
 
   /** Forgets the jobs that the queue has read, and all of a log that has been shortened. */
   sweep(): void {
     for (const [partition, ids] of this.#partitions) {
-      const isShortened = (this.#readers[partition] as JobReader).highWatermark < ids.nextOffset;
-      if (isShortened) ids.nextOffset = 0;
-      for (const [id, offsets] of ids.offsets) {
-        if (!isShortened && (offsets.at(-1) as number) >= this.#queue.table.cursor(partition)) break;
-        ids.offsets.delete(id);
-        this.#entries -= offsets.length;
+      if ((this.#readers[partition] as JobReader).highWatermark < ids.nextOffset) this.#partitions.delete(partition);
+      else ids.offsets.dropBefore(this.#queue.table.cursor(partition));
+    }
+    this.#hasWarned &&= this.#size > 0;
+  }
+
+  async #offsetsOf(id: string, partition: number, budget: { bytes: number }, signal: AbortSignal): Promise<number[]> {
+    const reader = this.#readers[partition] as JobReader;
+    const ids = this.#partitions.get(partition) ?? { offsets: new IdOffsets(), nextOffset: 0 };
+    this.#partitions.set(partition, ids);
+    ids.nextOffset = Math.max(ids.nextOffset, this.#queue.table.cursor(partition));
+    const scanned: number[] = [];
+    for (let [from, end] = [ids.nextOffset, reader.highWatermark]; from < end; ) {
+      signal.throwIfAborted();
+      const fits = from === ids.nextOffset && this.#size < this.#entriesMax;
+      if (!fits) this.#assertMayScan(budget.bytes);
+      const { jobs, bytes, nextOffset } = await reader.peek(from);
+      for (const { fields } of jobs) {
+        if (fields.id === '' || fields.offset >= end) continue;
+        if (fits) ids.offsets.add(fields.id, fields.offset);
+        else if (fields.id === id) scanned.push(fields.offset);
       }
+      from = Math.min(nextOffset, end);
+      if (fits) ids.nextOffset = from;
+      else budget.bytes -= bytes;
     }
-    this.#hasWarned &&= this.#entries > 0;
+    return ids.offsets.offsetsOf(id).concat(scanned);
   }
 
-  async #read(reader: JobReader, ids: PartitionIds, end: number): Promise<number> {
-    const { jobs, bytes, nextOffset } = await reader.peek(ids.nextOffset);
-    for (const { fields } of jobs) {
-      if (fields.id === '' || fields.offset >= end) continue;
-      const offsets = ids.offsets.get(fields.id) ?? [];
-      offsets.push(fields.offset);
-      ids.offsets.delete(fields.id);
-      ids.offsets.set(fields.id, offsets);
-      this.#entries++;
-    }
-    ids.nextOffset = Math.min(nextOffset, end);
-    return bytes;
-  }
-
-  #assertRoom(bytes: number): void {
-    const hasRoom = this.#entries < entriesMax;
-    if (hasRoom && bytes < bytesPerLookupMax) return;
-    if (!this.#hasWarned)
-      this.#logger.warn({ ids: this.#entries, bytes }, "the backlog is too long for end users' lookups by ID");
+  #assertMayScan(bytesLeft: number): void {
+    const setting = 'queues.memory-bytes';
+    if (!this.#hasWarned) this.#logger.warn({ ids: this.#size, setting }, "the index of the backlog's job IDs is full");
     this.#hasWarned = true;
-    const text = "the backlog is too long to search for an ID: use the job's partition and offset";
-    throw new LimitExceeded(text, { retriable: hasRoom });
+    if (bytesLeft > 0) return;
+    const text = `the backlog has too many IDs to search (see ${setting}): use the job's partition and offset`;
+    throw new LimitExceeded(text, { retriable: false });
   }
 }

@@ -1,13 +1,15 @@
 /** Finds jobs that the coordinator has not read yet. It may read them during the search, so callers must check again. */
 
 import type { JobPosition } from '@fleetmq/coordinator';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { isFinished } from '@fleetmq/coordinator/internal';
+import type { IdSearch } from './backlog-ids.ts';
 import type { Peeked } from './job-reader.ts';
 import type { QueueRunner } from './queue-runner.ts';
 
 export type UnreadJob = Peeked['jobs'][number];
 
-const searchBytesMax = 256 * 1_048_576;
+/** Enough for the batch of one job. */
+export const onePeekBytes = 4_096;
 
 /** Yields the unread jobs at these positions. */
 export function unreadAt(runner: QueueRunner, positions: readonly JobPosition[]): AsyncGenerator<UnreadJob, undefined> {
@@ -32,26 +34,81 @@ export async function* peekAt(
   }
 }
 
-/** Returns the first unread job with this ID, preferably one that is not cancelled. Throws LIMIT_EXCEEDED. */
-export async function unreadWithId({ queue, readers }: QueueRunner, id: string): Promise<UnreadJob | undefined> {
-  let found: UnreadJob | undefined;
-  let bytes = 0;
-  for (const [partition, reader] of readers.entries()) {
-    let offset = queue.table.cursor(partition);
-    // The count may be outdated, and a partition that cannot be read must not look empty.
-    const endOffset = offset + Math.max(1, reader.unreadCount);
-    while (offset < endOffset) {
-      if (bytes > searchBytesMax) {
-        const text = "the backlog is too long to search for an ID: use the job's partition and offset";
-        throw new LimitExceeded(text, { retriable: false });
+/** Finds the newest job with this ID that is not a duplicate. `unread` is present if that is in the backlog. */
+export async function newestWithId(
+  runner: QueueRunner,
+  id: string,
+  search: IdSearch,
+): Promise<{ readonly position: JobPosition | undefined; readonly unread?: UnreadJob }> {
+  const { queue, backlogIds } = runner;
+  const unfinished = (): JobPosition | undefined => {
+    const known = queue.index.ids.get(id);
+    return known && !isFinished(known) ? known : undefined;
+  };
+  if (unfinished()) return { position: unfinished() };
+  const positions = await backlogIds.positionsOf(id, search);
+  const live = positions.filter((at) => isLive(runner, id, at));
+  const last = live.length > 1 ? await peekWithId(runner, id, live.at(-1)) : undefined;
+  const unread =
+    (last?.fields.ifPending === 'replace' ? last : await firstToRun(runner, id, live)) ??
+    (await firstToRun(runner, id, positions.slice(-1)));
+  // The queue may have read further in the meantime.
+  if (unread !== undefined && !unfinished()) return { position: unread.fields, unread };
+  return { position: queue.index.ids.get(id) ?? queue.results.byId.get(id) };
+}
+
+/** Whether the job at this position was dropped as a duplicate, or will be when it is read. */
+export async function isDuplicate(runner: QueueRunner, position: JobPosition, search: IdSearch): Promise<boolean> {
+  const { queue, backlogIds } = runner;
+  const fields = (await unreadAt(runner, [position]).next()).value?.fields;
+  let isForeseen = false;
+  if (fields?.id && fields.ifPending !== 'replace' && isLive(runner, fields.id, fields)) {
+    const { id, partition, offset, addedMs } = fields;
+    const others = (await backlogIds.positionsOf(id, search)).filter(
+      (at) => isLive(runner, id, at) && (at.partition !== partition || at.offset < offset),
+    );
+    const first = (await firstToRun(runner, id, others))?.fields;
+    const isBehind = first !== undefined && (first.partition === partition || first.addedMs < addedMs);
+    isForeseen = isBehind || queue.originalOf(fields) !== undefined;
+  }
+  if (position.offset >= queue.table.cursor(position.partition)) return isForeseen;
+  return queue.results.get(position, runner.moment())?.original !== undefined;
+}
+
+function isLive({ queue }: QueueRunner, id: string, at: JobPosition): boolean {
+  return (
+    !queue.cancelledIds.covers({ id, partition: at.partition, offset: at.offset }) && !queue.table.get(at)?.isCancelled
+  );
+}
+
+/** Returns the oldest of these jobs that does not repeat one that has been read. In each partition, those that do come first. */
+async function firstToRun(
+  runner: QueueRunner,
+  id: string,
+  positions: readonly JobPosition[],
+): Promise<UnreadJob | undefined> {
+  let oldest: UnreadJob | undefined;
+  for (const own of Map.groupBy(positions, ({ partition }) => partition).values()) {
+    let [low, high] = [0, own.length];
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      const job = await peekWithId(runner, id, own[middle]);
+      if (job === undefined) high -= own.splice(middle, 1).length;
+      else if (runner.queue.originalOf(job.fields) !== undefined) low = middle + 1;
+      else {
+        high = middle;
+        if (oldest === undefined || job.fields.addedMs <= oldest.fields.addedMs) oldest = job;
       }
-      const peeked = await reader.peek(offset);
-      for (const job of peeked.jobs.filter(({ fields }) => fields.id === id)) {
-        if (!queue.cancelledIds.covers(job.fields)) return job;
-        found ??= job;
-      }
-      [offset, bytes] = [peeked.nextOffset, bytes + peeked.bytes];
     }
   }
-  return found;
+  return oldest;
+}
+
+async function peekWithId(
+  runner: QueueRunner,
+  id: string,
+  at: JobPosition | undefined,
+): Promise<UnreadJob | undefined> {
+  const job = at && (await peekAt(runner, [at], onePeekBytes).next()).value;
+  return job?.fields.id === id ? job : undefined;
 }

@@ -1,8 +1,10 @@
 /** Looks up single jobs wherever they are, and waits for their ends. Like every call, these return only committed state. */
+
 import { createJob, type Fate, fateOf, type Job, type JobPosition, jobResponseBytes } from '@fleetmq/coordinator';
 import { type Clock, DomainError, pause, type Timers, whenAborted } from '@fleetmq/shared';
 import type { JobView } from '../../wire/queue.ts';
-import { type UnreadJob, unreadAt, unreadWithId } from './backlog.ts';
+import { isDuplicate, newestWithId, type UnreadJob, unreadAt } from './backlog.ts';
+import { type IdSearch } from './backlog-ids.ts';
 import type { QueueRunner } from './queue-runner.ts';
 
 /** A job that need not be in the queue's table. */
@@ -22,16 +24,25 @@ export interface JobsWait {
 const utf8 = new TextDecoder();
 
 /** `wanted` is a position or an ID. */
-export async function getJob(runner: QueueRunner, wanted: JobPosition | string): Promise<FoundJob | undefined> {
-  const { queue } = runner;
+export async function getJob(
+  runner: QueueRunner,
+  wanted: JobPosition | string,
+  signal: AbortSignal,
+): Promise<FoundJob | undefined> {
   await runner.catchUp();
-  const isId = typeof wanted === 'string';
-  let unread: UnreadJob | undefined;
-  if (!isId) unread = (await unreadAt(runner, [wanted]).next()).value;
-  else if (!queue.index.ids.has(wanted)) unread = await unreadWithId(runner, wanted);
-  // The job may have been read in the meantime.
-  const position = isId ? (queue.index.ids.get(wanted) ?? unread?.fields ?? queue.results.byId.get(wanted)) : wanted;
+  const { position, unread } =
+    typeof wanted === 'string'
+      ? await newestWithId(runner, wanted, { signal, scans: true })
+      : { position: wanted, unread: (await unreadAt(runner, [wanted]).next()).value };
   return await describeJob(runner, position && foreseenFate(runner, position, unread), unread);
+}
+
+/** See `GetJobRequest.check_duplicate`. */
+export async function checkDuplicate(runner: QueueRunner, position: JobPosition, search: IdSearch): Promise<boolean> {
+  await runner.catchUp();
+  const duplicate = await isDuplicate(runner, position, search);
+  await runner.commit();
+  return duplicate;
 }
 
 /** Like `fateOf`, but an unread job that will be dropped already has that fate. */

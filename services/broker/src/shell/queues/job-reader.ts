@@ -4,6 +4,7 @@
  */
 
 import { type Job, jobOfRecord, type NewJob, type Queue } from '@fleetmq/coordinator';
+import { type JobRules, rankOf } from '@fleetmq/coordinator/internal';
 import {
   attribute,
   FrameCursor,
@@ -36,6 +37,7 @@ export interface JobReaderOptions {
   readonly partitionCount: () => number;
   /** Default: none. */
   readonly keptKeys?: () => KeptKeys;
+  readonly rules?: () => JobRules;
   readonly peers: QueuePeers;
   readonly cache: RecordCache;
   readonly checksum: Checksum;
@@ -77,6 +79,8 @@ export class JobReader {
   #endOffset = 0;
   #isPrefetching = false;
   #resume: (() => void) | undefined;
+  /** The read that all calls of `catchUp` share. */
+  #catchingUp: Promise<void> | undefined;
 
   constructor(options: JobReaderOptions) {
     this.#options = options;
@@ -122,10 +126,18 @@ export class JobReader {
   /** Resolves when the records that are committed now have been read, or when reading has stopped or failed. */
   catchUp(): Promise<void> {
     return this.#guarded(async () => {
-      const { lastStableOffset } = await this.#read(this.#cursor, 0, 0);
+      const lastStableOffset = await this.findEnd();
       // Records that arrive twice are skipped, so these reads can overlap with those of `run`.
-      while (this.#cursor < Math.min(lastStableOffset, this.#endOffset) && this.#wantsJobs) await this.#readAhead(0);
+      while (this.#cursor < Math.min(lastStableOffset, this.#endOffset) && this.#wantsJobs) {
+        this.#catchingUp ??= this.#readAhead(0).finally(() => (this.#catchingUp = undefined));
+        await this.#catchingUp;
+      }
     });
+  }
+
+  /** Updates `highWatermark`, and returns the last stable offset. Throws NOT_AVAILABLE. */
+  async findEnd(): Promise<number> {
+    return (await this.#read(this.#cursor, 0, 0)).lastStableOffset;
   }
 
   /** Starts to load the record of a job that is next in line, unless a load is in flight. */
@@ -141,7 +153,7 @@ export class JobReader {
   /** Returns the job's encoded record. If that has been deleted, it drops the job and returns undefined. */
   async recordOf(
     job: Job,
-    isNearby: (other: Job) => boolean = (other) => this.#runsSoon(other),
+    isNearby: (other: Job) => boolean = (other) => this.#runsSoon(other) && rankOf(other) <= rankOf(job),
   ): Promise<Uint8Array | undefined> {
     const { queue, cache, partition, logger } = this.#options;
     let found = cache.get(job);
@@ -170,9 +182,10 @@ export class JobReader {
     if (nextOffset <= offset && offset < highWatermark)
       throw notReadable(partition, `offset ${offset} is not readable yet`);
     const jobs: Peeked['jobs'][number][] = [];
+    const rules = this.#options.rules?.();
     this.#eachRecord(batches, (record, addedMs) => {
       if (record.offset >= Math.max(offset, this.logStartOffset))
-        jobs.push({ fields: this.#jobOf(record, addedMs), record });
+        jobs.push({ fields: this.#jobOf(record, addedMs, rules), record });
     });
     const isEnd = Math.max(offset, nextOffset) >= highWatermark;
     return { jobs, bytes: batches.length, nextOffset: isEnd ? Number.POSITIVE_INFINITY : nextOffset };
@@ -186,12 +199,16 @@ export class JobReader {
     const { batches, nextOffset } = await this.#read(from, maxBytes, waitMs);
     // Another read has found the log truncated in the meantime.
     if (this.#cursor < from) return;
+    const rules = this.#options.rules?.();
+    // A whole backlog would displace the records that are about to run.
+    const caches =
+      !queue.capacity.isLookAheadFull(partition, partitionCount()) || cache.calculatedSize < cache.maxSize / 2;
     this.#eachRecord(batches, (record, addedMs) => {
       if (record.offset < this.#cursor) return;
-      const job = queue.add(this.#jobOf(record, addedMs), wallMs);
+      const job = queue.add(this.#jobOf(record, addedMs, rules), wallMs);
       queue.table.setCursor(partition, record.offset + 1);
       this.readUpToMs = addedMs;
-      if (job !== undefined && this.#runsSoon(job)) cache.set(job, record.standaloneBytes.slice());
+      if (job !== undefined && caches && this.#runsSoon(job)) cache.set(job, record.standaloneBytes.slice());
     });
     queue.table.setCursor(partition, Math.max(this.#cursor, nextOffset));
     onChange();
@@ -199,9 +216,9 @@ export class JobReader {
     if (this.#cursor < this.#endOffset) await pause(timers, 0, signal);
   }
 
-  #jobOf(record: RecordView, addedMs: number): NewJob {
+  #jobOf(record: RecordView, addedMs: number, rules: JobRules | undefined): NewJob {
     const { partition, keptKeys } = this.#options;
-    const fields = jobOfRecord(partition, record, addedMs);
+    const fields = jobOfRecord(partition, record, addedMs, rules);
     const keyText = fields.key === 0 ? '' : keptKeyOf(record, keptKeys?.() ?? 'none');
     return keyText === '' ? fields : { ...fields, keyText };
   }

@@ -43,10 +43,15 @@ export function measureQueue(runner: QueueRunner): QueueDescription {
   );
   return {
     ...overview,
+    ...queue.tally.throughput(moment.nowMs),
     counts: { ...overview.counts, waiting: overview.counts.waiting + unreadCount },
     unreadCount,
     workerCount: runner.workerCount,
-    problem: queue.limitReached ?? runner.stall ?? runner.scheduler.problem,
+    problem:
+      queue.limitReached ??
+      runner.stall ??
+      runner.scheduler.problem ??
+      (unreadCount > 0 ? queue.capacity.backlogLimit : undefined),
     scheduleCount: queue.timetable.list().length,
     isRateLimited: queue.rate.allowance(moment) === 0 && queue.nextJobs().length > 0,
     partitionCount: readers.length,
@@ -68,7 +73,7 @@ export async function listJobs(
   await runner.catchUp();
   const views: JobView[] = [];
   for (const job of jobsFrom(runner.queue, start, runner.readers.length, status)) {
-    if (views.push(runner.view(job)) > limit) break;
+    if (views.push({ ...runner.view(job), id: job.id }) > limit) break;
   }
   await runner.commit();
   const page = views.slice(0, limit);

@@ -2,28 +2,31 @@
  * One call of an end user, who sees only the jobs with its keys. Any other job is unknown, and so is one whose key cannot be found.
  * Keys are checked after the last read, in the same step as the state is used. No call waits for a job.
  */
+
 import { type Fate, fateOf, type JobPosition } from '@fleetmq/coordinator';
 import { isDomainError, jobsPerCallMax } from '@fleetmq/shared';
 import { type KeySelection, selectsKey } from '@fleetmq/shared/internal';
 import { grantedPartOf } from '../../domain/job-keys.ts';
-import { peekAt, type UnreadJob } from './backlog.ts';
-import { describeJob, type FoundJob, foreseenFate, sortOut, viewOf } from './following.ts';
+import { newestWithId, onePeekBytes, peekAt, type UnreadJob } from './backlog.ts';
+import { type IdSearch } from './backlog-ids.ts';
+import { checkDuplicate, describeJob, type FoundJob, foreseenFate, sortOut, viewOf } from './following.ts';
 import type { JobChange } from './management.ts';
 import type { QueueRunner } from './queue-runner.ts';
 
-const peekBytes = 4_096;
 /** The rest of the limit on cancellations in the backlog is for backends. */
 const cancellationShare = 1 / 2;
 
 export class OwnJobs {
   readonly #runner: QueueRunner;
   readonly #keys: KeySelection | 'all';
+  readonly #search: IdSearch;
   /** The caller's jobs that were read from the log. */
   readonly #peeked = new Map<string, UnreadJob>();
 
-  constructor(runner: QueueRunner, keys: KeySelection | 'all') {
+  constructor(runner: QueueRunner, keys: KeySelection | 'all', signal: AbortSignal) {
     this.#runner = runner;
     this.#keys = keys;
+    this.#search = { signal, scans: false };
   }
 
   async at(position: JobPosition): Promise<FoundJob | undefined> {
@@ -37,16 +40,21 @@ export class OwnJobs {
     const { queue, backlogIds } = this.#runner;
     await this.#runner.catchUp();
     for (const [index, id] of ids.entries()) {
-      const known = queue.index.ids.get(id);
       // Whether this fails must not depend on another user's ID.
-      if (known === undefined || index > 0) await backlogIds.update();
-      const unread = await this.#unreadWithId(id);
-      const position = queue.index.ids.get(id) ?? unread ?? queue.results.byId.get(id);
+      if (index > 0 && queue.index.ids.has(id)) await backlogIds.positionsOf(id, this.#search);
+      const { position } = await newestWithId(this.#runner, id, this.#search);
       const found = position && (await this.at(position));
       if (found !== undefined) return found;
     }
     await this.#runner.commit();
     return undefined;
+  }
+
+  /** Returns false for a job that is not the caller's. */
+  async isDuplicate(position: JobPosition): Promise<boolean> {
+    await this.#peek([position]);
+    // Whether the check fails must not depend on another user's job.
+    return this.#owns(position) && (await checkDuplicate(this.#runner, position, this.#search));
   }
 
   /** Returns the jobs that have ended or are unknown. */
@@ -84,26 +92,15 @@ export class OwnJobs {
   async #sharedIds(): Promise<Set<string>> {
     const { backlogIds } = this.#runner;
     const ids = new Set([...this.#peeked.values()].flatMap(({ fields }) => fields.id || []));
+    const positions = new Map<string, JobPosition[]>();
     try {
-      if (ids.size > 0) await backlogIds.update();
+      for (const id of ids) positions.set(id, await backlogIds.positionsOf(id, this.#search));
     } catch (error) {
       if (!isDomainError(error)) throw error;
       return ids;
     }
-    await this.#peek([...ids].flatMap((id) => backlogIds.positionsOf(id)).slice(0, jobsPerCallMax));
-    return new Set([...ids].filter((id) => !backlogIds.positionsOf(id).every((at) => this.#owns(at))));
-  }
-
-  /** Prefers a job that is not cancelled. */
-  async #unreadWithId(id: string): Promise<JobPosition | undefined> {
-    const { queue, backlogIds } = this.#runner;
-    const all = backlogIds.positionsOf(id);
-    const live = all.filter((at) => !queue.cancelledIds.covers({ ...at, id }));
-    for (const at of [...live, ...all].slice(0, jobsPerCallMax)) {
-      await this.#peek([at]);
-      if (this.#peeked.get(nameOf(at))?.fields.id === id) return at;
-    }
-    return undefined;
+    await this.#peek([...positions.values()].flat().slice(0, jobsPerCallMax));
+    return new Set([...ids].filter((id) => !positions.get(id)?.every((at) => this.#owns(at))));
   }
 
   /** Reads the records of the jobs that are unread, or unfinished without a kept key. */
@@ -115,7 +112,7 @@ export class OwnJobs {
       const job = queue.table.get(at);
       return job ? job.key !== 0 && job.keyText === undefined : fateOf(queue, at, moment).kind === 'unread';
     });
-    for await (const job of peekAt(this.#runner, missing, peekBytes)) {
+    for await (const job of peekAt(this.#runner, missing, onePeekBytes)) {
       if (this.#covers(grantedPartOf(job.record.key))) this.#peeked.set(nameOf(job.fields), job);
     }
   }

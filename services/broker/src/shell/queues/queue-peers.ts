@@ -2,10 +2,19 @@
  * Reads, trims and appends to a queue's partitions at their leaders, for the queue's coordinator. A broker calls itself directly,
  * because every round trip adds to the time from adding a job to running it.
  */
-import { QueuePeerService } from '@fleetmq/gen/broker/queue';
+
+import { UnfinishedRuns } from '@fleetmq/coordinator/internal';
+import { QueuePeerService, type RetainJobsRequest } from '@fleetmq/gen/broker/queue';
 import { apiVersion, isQueue } from '@fleetmq/metadata';
 import { Rights } from '@fleetmq/security';
-import { DomainError, isDomainError, type Offset, type TopicId, type TopicPartitionName } from '@fleetmq/shared';
+import {
+  type BrokerId,
+  DomainError,
+  isDomainError,
+  type Offset,
+  type TopicId,
+  type TopicPartitionName,
+} from '@fleetmq/shared';
 import { ackLevel } from '../../domain/custom-acks.ts';
 import { releaseAnswers } from '../../wire/fetch.ts';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
@@ -13,6 +22,7 @@ import type { Fetcher } from '../fetch/fetcher.ts';
 import type { RemovableEnd } from '../maintenance/log-ages.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Producer } from '../produce/producer.ts';
+import { ignoreDomainError } from '../store/best-effort.ts';
 
 export interface QueuePeersOptions {
   readonly localId: number;
@@ -21,6 +31,7 @@ export interface QueuePeersOptions {
   readonly fetcher: Fetcher;
   readonly producer: Pick<Producer, 'appendBatch'>;
   readonly removableEnd: RemovableEnd;
+  readonly compact: () => void;
 }
 
 interface QueuePartition {
@@ -83,6 +94,31 @@ export class QueuePeers {
     if (leaderId === localId) return await this.trimLocal(place, beforeOffset);
     const request = { version: apiVersion, ...place, beforeOffset: BigInt(beforeOffset) };
     await brokers.call(leaderId, QueuePeerService.method.trimJobs, request, callTimeoutMs);
+  }
+
+  /** Tells every replica which records are needed. One that is unreachable learns it the next time. */
+  async retain(place: QueuePartition, runs: Uint8Array): Promise<void> {
+    const { localId, brokers } = this.#options;
+    const { replicas = [], leaderEpoch = 0 } = brokers.image.partition(place.topicId as TopicId, place.partition) ?? {};
+    const request = { version: apiVersion, ...place, leaderEpoch, runs };
+    const tell = async (brokerId: BrokerId): Promise<unknown> =>
+      brokerId === localId
+        ? this.retainLocal(request)
+        : await brokers.call(brokerId, QueuePeerService.method.retainJobs, request, callTimeoutMs);
+    await Promise.all(replicas.map((brokerId) => tell(brokerId).catch(ignoreDomainError)));
+  }
+
+  retainLocal({
+    topicId,
+    partition,
+    leaderEpoch,
+    runs: bytes,
+  }: Omit<RetainJobsRequest, '$typeName' | 'version'>): void {
+    const replica = this.#options.partitions.find(topicId, partition);
+    if (!replica?.config.isQueue || replica.state.leaderEpoch !== leaderEpoch) return;
+    const runs = new UnfinishedRuns(bytes);
+    replica.neededJobs = { runs, leaderEpoch, endOffset: Math.min(runs.endOffset, replica.state.highWatermark) };
+    this.#options.compact();
   }
 
   /** Rejects like `read`. */

@@ -7,7 +7,6 @@
 
 import {
   attemptsOf,
-  firstUnfinishedOffset,
   type Job,
   type JobEvent,
   type JobReport,
@@ -32,6 +31,7 @@ import { BacklogIds } from './backlog-ids.ts';
 import { JobReader, type JobReaderOptions } from './job-reader.ts';
 import { JobWatches } from './job-watches.ts';
 import { Scheduler } from './scheduler.ts';
+import { Trimmer } from './trimmer.ts';
 
 export type QueueHost = CoordinatorHost<QueueCoordinator, QueueRecord>;
 
@@ -41,6 +41,7 @@ export interface QueueRunnerOptions
   readonly wall: BoundedWall;
   /** Whether the cluster is secured, and at the level of end users' tokens. */
   readonly hasEndUsers: () => boolean;
+  readonly hasJobOptions: () => boolean;
 }
 
 export interface Poll extends Lessee {
@@ -77,6 +78,7 @@ export class QueueRunner implements Disposable {
   readonly backlogIds: BacklogIds;
   readonly scheduler: Scheduler;
   readonly #maintenance: SupervisedTask;
+  readonly #trimmer: Trimmer;
   readonly #options: QueueRunnerOptions;
   readonly #stopping = new AbortController();
   /** In order of arrival. */
@@ -102,9 +104,10 @@ export class QueueRunner implements Disposable {
       this.events[event]++;
       this.watches.notify(job);
     });
-    this.backlogIds = new BacklogIds(this.queue, this.readers, options.logger.child({ queue: topic.name }));
-    this.scheduler = new Scheduler(this, { ...options, signal: this.#stopping.signal });
     const logger = options.logger.child({ queue: topic.name });
+    this.backlogIds = new BacklogIds(this.queue, this.readers, options.limits, logger);
+    this.scheduler = new Scheduler(this, { ...options, signal: this.#stopping.signal });
+    this.#trimmer = new Trimmer(this, options.peers);
     const task = { clock: options.clock, logger, name: 'queue maintenance', backoff: { baseMs: 0, maxMs: 0 } };
     this.#maintenance = new SupervisedTask(task, () => this.#store());
     this.#alarm = new Alarm({ ...options, onRing: () => this.#dispatch() });
@@ -167,7 +170,8 @@ export class QueueRunner implements Disposable {
       (least, reader) => Math.min(least, reader.readUpToMs),
       Number.POSITIVE_INFINITY,
     );
-    return { nowMs: clock.monotonicMs(), wallMs: wall.latestMs(), settings: this.#settings, readUpToMs };
+    const hasJobOptions = this.#options.hasJobOptions();
+    return { nowMs: clock.monotonicMs(), wallMs: wall.latestMs(), settings: this.#settings, readUpToMs, hasJobOptions };
   }
 
   /** Applies the topic's current settings and partition count. */
@@ -184,6 +188,7 @@ export class QueueRunner implements Disposable {
         partitionCount: () => this.#topic.partitionCount,
         keptKeys: () =>
           !this.#options.hasEndUsers() ? 'none' : this.#settings.keepResultsMs > 0 ? 'all' : 'of-end-users',
+        rules: () => ({ hasJobOptions: this.#options.hasJobOptions(), priorityLevels: this.#settings.priorityLevels }),
         queue: this.queue,
         signal,
         onChange: () => this.wake(),
@@ -207,15 +212,17 @@ export class QueueRunner implements Disposable {
 
   #logLimits(): void {
     const { logger } = this.#options;
-    const { results, evictedIdCount: ids, limitReached: reason } = this.queue;
+    const { results, evictedIdCount: ids, droppedProgressCount: reports, limitReached: reason } = this.queue;
     const queue = this.#topic.name;
     const advice = 'under a memory limit, see queues.memory-bytes';
     if (results.evictedCount > 0)
       logger.warn({ queue, results: results.evictedCount, advice }, 'dropped results early, at their limit');
     if (ids > 0) logger.warn({ queue, ids, advice }, 'forgot job IDs early, at their limit');
+    if (reports > 0) logger.warn({ queue, reports, advice }, "did not keep jobs' progress, at its limit");
     if (reason !== undefined) logger.warn({ queue, reason }, 'a queue has reached a limit');
     results.evictedCount = 0;
     this.queue.evictedIdCount = 0;
+    this.queue.droppedProgressCount = 0;
   }
 
   /** Call this about once a second. It stores the changes that no response has needed yet. */
@@ -224,22 +231,19 @@ export class QueueRunner implements Disposable {
     this.wake();
     this.scheduler.wake();
     this.queue.sweep();
+    this.queue.tally.sample(this.moment());
     this.backlogIds.sweep();
     this.#maintenance.tick();
   }
 
   async #store(): Promise<void> {
-    const { clock, peers } = this.#options;
-    const isTrimDue = clock.monotonicMs() >= this.#trimAtMs;
-    if (isTrimDue) this.#trimAtMs = clock.monotonicMs() + trimMs;
-    if (isTrimDue) this.#logLimits();
-    const trims = (isTrimDue ? this.readers : []).flatMap(({ logStartOffset }, partition) => {
-      const offset = firstUnfinishedOffset(this.queue, partition);
-      return offset > logStartOffset ? { partition, offset } : [];
-    });
-    if (trims.length > 0 || this.queue.table.hasChanges) await this.commit();
-    const { topicId } = this.#topic;
-    await Promise.all(trims.map(({ partition, offset }) => peers.trim({ topicId, partition }, offset)));
+    const nowMs = this.#options.clock.monotonicMs();
+    if (nowMs >= this.#trimAtMs) {
+      this.#trimAtMs = nowMs + trimMs;
+      this.#logLimits();
+      await this.#trimmer.run();
+    }
+    if (this.queue.table.hasChanges) await this.commit();
   }
 
   /** Resolves when the queue's state, as it is now, is committed. Rejects like `CoordinatorHost.call`. */
@@ -279,16 +283,25 @@ export class QueueRunner implements Disposable {
     if (jobs.length > 0 && this.#settings.rateLimit) this.queue.rate.onDelivered(this.#options.wall.latestMs());
     if (jobs.some(({ record }) => record === undefined)) jobs = await this.withRecords(jobs);
     const { leaseMs, keepResultsMs } = this.#settings;
-    return { jobs, leaseMs, refusedReports, deadReports, cancelled, keepsResults: keepResultsMs > 0 };
+    return {
+      jobs,
+      leaseMs,
+      refusedReports,
+      deadReports,
+      cancelled,
+      keepsResults: keepResultsMs > 0,
+      hasLongDelays: moment.hasJobOptions === true,
+    };
   }
 
   /** Copies an unfinished job, which may change before the response is sent. */
   view(job: Job): JobView {
-    const { addedMs, dueMs, expirations, error, stack = '', lease } = job;
+    const { addedMs, dueMs, expirations, error, stack = '', lease, priority } = job;
     const attempt = attemptsOf(job);
     const status = statusOf(this.queue, job);
     const record = this.#options.cache.get(job);
-    return { job, status, addedMs, dueMs, attempt, expirations, error, stack, workerId: lease?.workerId ?? '', record };
+    const { workerId = '', progress } = lease ?? {};
+    return { job, status, addedMs, dueMs, attempt, expirations, error, stack, workerId, record, progress, priority };
   }
 
   /** Loads the missing records, and leaves out the jobs that have none. It stops once they have `bytesMax` bytes. */
@@ -324,8 +337,9 @@ export class QueueRunner implements Disposable {
 
   #lease(poll: Poll, moment: QueueMoment, share: number = poll.maxJobs): JobView[] {
     const { cache } = this.#options;
+    const isLoading = ({ partition }: Job): boolean => this.readers[partition]?.problem === undefined;
     return this.queue
-      .lease(poll, Math.min(share, poll.maxJobs), moment, (job) => cache.peek(job)?.length)
+      .lease(poll, Math.min(share, poll.maxJobs), moment, (job) => cache.peek(job)?.length, isLoading)
       .map((job) => {
         const view = this.view(job);
         cache.delete(job);

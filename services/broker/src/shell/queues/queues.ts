@@ -22,7 +22,7 @@ import {
   requireLevel,
   type TopicImage,
 } from '@fleetmq/metadata';
-import { endUsersLevel } from '@fleetmq/metadata/internal';
+import { endUsersLevel, jobOptionsLevel } from '@fleetmq/metadata/internal';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
 import { DomainError, isDomainError, queuesTopic, type TopicId } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
@@ -63,6 +63,7 @@ export class Queues implements Disposable {
       ...options,
       limits: { ...defaultQueueLimits, memoryBytes: options.memoryBytes },
       hasEndUsers: () => options.isSecured && hasLevel(options.watch.image.cluster.features, endUsersLevel),
+      hasJobOptions: () => hasLevel(options.watch.image.cluster.features, jobOptionsLevel),
       wall: new BoundedWall(options.clock),
       cache: new LRUCache({ maxSize: cacheBytes, sizeCalculation: (record) => record.length + entryBytes }),
     };

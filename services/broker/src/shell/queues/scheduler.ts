@@ -3,24 +3,19 @@
  * and the queue then drops the second by its ID.
  */
 import { fromBinary } from '@bufbuild/protobuf';
-import type { JobSchedule, Queue } from '@fleetmq/coordinator';
+import { fateOf, type JobSchedule } from '@fleetmq/coordinator';
 import { RecordSchema } from '@fleetmq/gen/common/types';
-import type { TopicImage } from '@fleetmq/metadata';
 import { BatchBuilder } from '@fleetmq/record';
 import { isDomainError, jobIdHeader, jobIdOfOccurrence, partitionOfKey } from '@fleetmq/shared';
 import type { BoundedWall } from '../../domain/bounded-wall.ts';
 import { Alarm } from '../alarm.ts';
+import { newestWithId } from './backlog.ts';
 import type { JobReaderOptions } from './job-reader.ts';
+import type { QueueRunner } from './queue-runner.ts';
 
 interface SchedulerOptions
   extends Pick<JobReaderOptions, 'peers' | 'checksum' | 'clock' | 'timers' | 'logger' | 'signal'> {
   readonly wall: BoundedWall;
-}
-
-interface ScheduledQueue {
-  readonly queue: Queue;
-  readonly topic: TopicImage;
-  commit(): Promise<void>;
 }
 
 interface Failure {
@@ -37,12 +32,12 @@ const alarmMaxMs = 5_000;
 export class Scheduler {
   /** By schedule ID. */
   readonly failures: Map<string, Failure> = new Map();
-  readonly #runner: ScheduledQueue;
+  readonly #runner: QueueRunner;
   readonly #options: SchedulerOptions;
   readonly #inFlight = new Map<string, Promise<void>>();
   readonly #alarm: Alarm;
 
-  constructor(runner: ScheduledQueue, options: SchedulerOptions) {
+  constructor(runner: QueueRunner, options: SchedulerOptions) {
     this.#runner = runner;
     this.#options = options;
     this.#alarm = new Alarm({ ...options, onRing: (nowMs) => this.#startDue(nowMs) });
@@ -83,21 +78,17 @@ export class Scheduler {
     return Number.POSITIVE_INFINITY;
   }
 
-  async #add({ id, nextMs: atMs, record }: JobSchedule): Promise<void> {
-    const { peers, checksum, wall, clock, logger, signal } = this.#options;
+  async #add(schedule: JobSchedule): Promise<void> {
+    const { wall, clock, logger, signal } = this.#options;
     const { queue, topic } = this.#runner;
+    const { id, nextMs: atMs } = schedule;
     const count = this.failures.get(id)?.count ?? 0;
     try {
       // The schedule must be stored, and this broker must still be the coordinator.
       await this.#runner.commit();
-      const { key, value, headers } = fromBinary(RecordSchema, record);
-      const jobId = new TextEncoder().encode(jobIdOfOccurrence({ id, atMs }));
-      const builder = new BatchBuilder({ initialBytes: record.length + 512 });
-      builder.append(key, value, [...headers, { key: jobIdHeader, value: jobId }]);
-      // Without a key, each retry tries the next partition.
-      const partition = (partitionOfKey(key ?? jobId, topic.partitionCount) + (key ? 0 : count)) % topic.partitionCount;
-      await peers.add({ topicId: topic.topicId, partition }, builder.build({}, checksum).bytes);
-      if (!signal.aborted) queue.timetable.onAdded({ id, atMs }, wall.latestMs());
+      const skips = schedule.skipsIfPending && (await this.#isLastPending(schedule));
+      if (!skips) await this.#append(schedule, count);
+      if (!signal.aborted) queue.timetable[skips ? 'skip' : 'onAdded']({ id, atMs }, wall.latestMs());
       this.failures.delete(id);
     } catch (error) {
       if (!isDomainError(error)) throw error;
@@ -108,5 +99,27 @@ export class Scheduler {
     }
     this.#inFlight.delete(id);
     this.#alarm.within(0);
+  }
+
+  async #isLastPending({ id, lastMs }: JobSchedule): Promise<boolean> {
+    if (lastMs === undefined) return false;
+    const runner = this.#runner;
+    const jobId = jobIdOfOccurrence({ id, atMs: lastMs });
+    const search = { signal: this.#options.signal, scans: true };
+    const position = runner.queue.index.ids.get(jobId) ?? (await newestWithId(runner, jobId, search)).position;
+    const fate = position && fateOf(runner.queue, position, runner.moment());
+    return fate?.kind === 'unread' || (fate?.kind === 'unfinished' && fate.at.state === 'available');
+  }
+
+  /** Without a key, each retry tries the next partition. */
+  async #append({ id, nextMs: atMs, record }: JobSchedule, retries: number): Promise<void> {
+    const { peers, checksum } = this.#options;
+    const { topicId, partitionCount } = this.#runner.topic;
+    const { key, value, headers } = fromBinary(RecordSchema, record);
+    const jobId = new TextEncoder().encode(jobIdOfOccurrence({ id, atMs }));
+    const builder = new BatchBuilder({ initialBytes: record.length + 512 });
+    builder.append(key, value, [...headers, { key: jobIdHeader, value: jobId }]);
+    const partition = (partitionOfKey(key ?? jobId, partitionCount) + (key ? 0 : retries)) % partitionCount;
+    await peers.add({ topicId, partition }, builder.build({}, checksum).bytes);
   }
 }

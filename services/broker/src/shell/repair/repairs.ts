@@ -128,7 +128,7 @@ export class Repairs {
     for (const { startOffset: first, endOffset } of log.damaged) {
       if (first < from || first >= end) continue;
       for (let startOffset = first; startOffset < endOffset; ) {
-        const piece = await firstPiece(log, { startOffset, endOffset }, sources, replica.config.compacts);
+        const piece = await firstPiece(log, { startOffset, endOffset }, sources, replica.isThinned);
         const range = await this.#repair(replica, piece, step);
         if (range.keptPath !== undefined) done.push(range);
         ranges.push(range);

@@ -31,6 +31,8 @@ export interface Publication {
 
 export interface PublishTarget extends Pick<TopicConfig, 'compacts' | 'isQueue' | 'maxMessageBytes'> {
   readonly partitionCount: number;
+  /** The limit on a job's delay. Default: 30 days. */
+  readonly delayMaxMs?: number;
   /** Chooses the partition for messages without a key, if the request has no idempotency key. */
   readonly anyPartition: () => number;
 }
@@ -105,7 +107,7 @@ type SizedRecord = Pick<NewMessage, 'key' | 'value' | 'headers'> & { readonly si
 
 function recordOf(
   message: NewMessage,
-  { compacts, isQueue, maxMessageBytes }: PublishTarget,
+  { compacts, isQueue, maxMessageBytes, delayMaxMs = jobDelayMaxMs }: PublishTarget,
   capacity: number,
 ): SizedRecord {
   const { key, value } = message;
@@ -113,7 +115,7 @@ function recordOf(
   if (key === undefined && compacts) throw invalid('the topic is compacted, so each message needs a key');
   if (!isQueue && (message.jobId !== '' || message.delayMs > 0))
     throw invalid('job_id and delay need a queue, and this topic is not one');
-  const headers = isQueue ? jobHeadersOf(message) : message.headers;
+  const headers = isQueue ? jobHeadersOf(message, delayMaxMs) : message.headers;
   const { headersMax } = defaultBatchLimits;
   if (headers.length > headersMax) throw invalid(`it has ${headers.length} headers; the limit is ${headersMax}`);
   let size = entryOverhead + (key?.length ?? 0) + (value?.length ?? 0);
@@ -124,9 +126,9 @@ function recordOf(
   throw new DomainError('RECORD_TOO_LARGE', text);
 }
 
-function jobHeadersOf({ value, headers, jobId, delayMs }: NewMessage): RecordHeader[] {
+function jobHeadersOf({ value, headers, jobId, delayMs }: NewMessage, delayMaxMs: number): RecordHeader[] {
   if (value === undefined) throw invalid('a job cannot be a tombstone');
-  if (delayMs > jobDelayMaxMs) throw invalid(`delay is ${delayMs} ms; the limit is ${jobDelayMaxMs}`);
+  if (delayMs > delayMaxMs) throw invalid(`delay is ${delayMs} ms; the limit is ${delayMaxMs}`);
   const reserved = headers.find(({ key }) => key === jobDelayHeader || key === jobIdHeader);
   if (reserved !== undefined) throw invalid(`the header ${reserved.key} is reserved: use delay or job_id`);
   const all = [...headers];

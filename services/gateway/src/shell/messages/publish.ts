@@ -2,13 +2,16 @@
  * Serves Publish with ProduceBatch calls. Leaders judge each batch alone, so whatever one of them could refuse permanently is
  * checked here first: permissions, sizes and the schema.
  */
+
 import { fromBinary } from '@bufbuild/protobuf';
 import { ProduceBatchResponseSchema, type ProducePartitionResponse } from '@fleetmq/gen/client/producer';
-import { effectiveTopicConfig, newestSchema, type TopicImage } from '@fleetmq/metadata';
+import { effectiveTopicConfig, hasLevel, newestSchema, type TopicImage } from '@fleetmq/metadata';
+import { jobOptionsLevel } from '@fleetmq/metadata/internal';
 import { findFaults, type SchemaChecker } from '@fleetmq/schema/jobs';
 import type { Rights } from '@fleetmq/security';
 import { rightsOf } from '@fleetmq/security/gate';
 import { chunksOf, concatBytes, DomainError, fromErrorResponse, type Random, type RecordError } from '@fleetmq/shared';
+import { longJobDelayMaxMs } from '@fleetmq/shared/internal';
 import { brokersInService } from '../../domain/locate.ts';
 import { type PlannedBatch, type Publication, planBatches, type Receipt } from '../../domain/messages/publish.ts';
 import { encodeProduceBatch } from '../../wire/messages/publish.ts';
@@ -34,7 +37,13 @@ export async function publish(
   const topic = await findTopic(upstreams, publication.topic);
   const config = effectiveTopicConfig(topic, upstreams.image.cluster, 1);
   const anyPartition = (): number => writablePartition(deps, topic, rights);
-  const batches = planBatches(publication, { ...config, partitionCount: topic.partitionCount, anyPartition });
+  const delays = hasLevel(upstreams.image.cluster.features, jobOptionsLevel) && { delayMaxMs: longJobDelayMaxMs };
+  const batches = planBatches(publication, {
+    ...config,
+    ...delays,
+    partitionCount: topic.partitionCount,
+    anyPartition,
+  });
   for (const { partition } of batches) rights.require('WRITE', 'topic', topic.name, partition);
   if (config.enforcesSchema && batches.length > 1) await checkSchema(deps, topic, batches, context.signal);
 
