@@ -85,7 +85,7 @@ export const durabilityMutants: readonly Mutant[] = [
     name: 'checksum-ignored',
     about: 'torn log records are treated as intact',
     caughtBy: { crash: /log has a record of unknown kind \d+/ },
-    seed: 57,
+    seed: 86,
     fixed: {
       operationEveryMs: 100,
       faults: ['slow-disk', 'slow-disk', 'power-loss', 'power-loss-of-all'],

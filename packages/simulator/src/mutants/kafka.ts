@@ -67,7 +67,7 @@ const mutants: readonly FleetMutant[] = [
     name: 'unstable-offsets-returned',
     about: 'a new owner gets the offsets from before a transaction that is still open (KIP-447)',
     caughtBy: 'each input is in the output once',
-    seed: 13,
+    seed: 17,
     fixed: { groupSessionMs: 3_000, transactionTimeoutMs: 10_000, kafkaClients: stalling },
     apply: () =>
       method(GroupCoordinator.prototype, 'kafkaOffsets').withArguments(([groupId, partitions, { topics }]) => [
@@ -80,7 +80,7 @@ const mutants: readonly FleetMutant[] = [
     name: 'kept-epoch-survives-timeout',
     about: 'a producer whose transaction has timed out opens another, and commits only the rest of its work',
     caughtBy: 'the history of records is in order',
-    seed: 31,
+    seed: 33,
     fixed: { transactionTimeoutMs: 2_000, kafkaClients: stalling },
     apply: () =>
       method(TransactionCoordinator.prototype, 'expire').withAnswer(function* (decisions) {
@@ -118,7 +118,7 @@ const mutants: readonly FleetMutant[] = [
     name: 'end-resolved-by-deposed-coordinator',
     about: 'a deposed coordinator takes EndTxn for a retry of an earlier one, and reports success',
     caughtBy: 'the history of records is in order',
-    seed: 34,
+    seed: 85,
     fixed: {
       transactionTimeoutMs: 10_000,
       sendEveryMs: 1_500,

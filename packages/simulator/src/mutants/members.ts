@@ -93,7 +93,7 @@ export const memberMutants: readonly Mutant[] = [
     name: 'joint-election-by-one-half',
     about: 'a leader of a joint configuration is elected by a majority of its incoming half',
     caughtBy: 'the term rises only after a majority of pre-votes',
-    seed: 5,
+    seed: 77,
     fixed: { ...restless, faults: ['crash-in-change', 'isolate-in-change', 'split', 'isolate'], faultEveryMs: 500 },
     apply: () => decideElections(({ config }) => config.voters.incoming),
   },
@@ -171,7 +171,7 @@ export const memberMutants: readonly Mutant[] = [
     name: 'removed-leader-goes-on',
     about: 'a removed leader keeps leading',
     caughtBy: 'a removed leader steps down',
-    seed: 21,
+    seed: 30,
     fixed: restless,
     twists: twist(() => ({ raftOptions: { stepDownOnRemoval: false } })),
   },
@@ -179,7 +179,7 @@ export const memberMutants: readonly Mutant[] = [
     name: 'learners-lost-in-snapshot',
     about: 'a snapshot is installed without the learners of its configuration',
     caughtBy: 'the cluster recovers within a bounded time',
-    seed: 11,
+    seed: 30,
     fixed: restless,
     apply: () =>
       method(SnapshotReceiver.prototype, 'receive').withAwaited((received) => {

@@ -65,7 +65,7 @@ export const queueMutants: readonly FleetMutant[] = [
   },
   {
     name: 'cursor-passes-unstored-jobs',
-    seed: 13,
+    seed: 18,
     about: 'the cursor is stored without the new jobs, so a failover loses them',
     caughtBy: 'no job is lost',
     fixed,
@@ -125,7 +125,7 @@ export const queueMutants: readonly FleetMutant[] = [
   },
   {
     name: 'backoff-frees-the-key',
-    seed: 17,
+    seed: 27,
     about: 'a job gives up its key during its backoff, so later jobs overtake it',
     caughtBy: 'the jobs of a key run in order',
     fixed,

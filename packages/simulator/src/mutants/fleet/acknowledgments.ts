@@ -11,7 +11,7 @@ export const acknowledgmentMutants: readonly FleetMutant[] = [
     name: 'acknowledged-before-durable',
     about: 'batches are acknowledged when they are written, not when they are durable (J4)',
     caughtBy: 'no log is corrupt on an intact disk',
-    seed: 2,
+    seed: 4,
     ...(logsNotSynced === undefined ? {} : { twists: { disk: logsNotSynced } }),
   },
   {
@@ -24,7 +24,7 @@ export const acknowledgmentMutants: readonly FleetMutant[] = [
     name: 'confirmed-before-durable',
     about: 'a follower confirms what it has appended, durable or not (P1)',
     caughtBy: 'a watermark is inside of its log',
-    seed: 2,
+    seed: 6,
     apply: () => patch(Replica.prototype, 'whenDurable', () => (_, done) => done(undefined)),
   },
   {
@@ -62,7 +62,7 @@ export const acknowledgmentMutants: readonly FleetMutant[] = [
     name: 'watermark-over-committed',
     about: 'a replica proposed for the ISR is not waited for until the controllers respond (P7)',
     caughtBy: 'every electable replica has all committed records',
-    seed: 79,
+    seed: 83,
     apply: () => patchGetter(IsrState.prototype, 'maximal', (_, isr) => isr.committed),
   },
   {

@@ -55,7 +55,7 @@ export const groupMutants: readonly FleetMutant[] = [
   },
   {
     name: 'silence-needs-no-witness',
-    seed: 15,
+    seed: 35,
     about: "a suspect's grace period runs although no other member reaches the coordinator",
     caughtBy: 'no live member is removed',
     fixed: { ...suspected, groupMembers: 1 },

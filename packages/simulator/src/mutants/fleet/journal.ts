@@ -46,6 +46,7 @@ export const journalMutants: readonly FleetMutant[] = [
       faultLastsMs: 6_000,
       sendEveryMs: 150,
     },
+    seed: 6,
     apply: () =>
       method(SimDisk.prototype, 'writeFileAtomic').withArguments(([path, bytes]) => {
         const state = path === statePath ? decodeState(bytes, nodeChecksum) : undefined;

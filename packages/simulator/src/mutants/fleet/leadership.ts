@@ -131,7 +131,7 @@ export const leadershipMutants: readonly FleetMutant[] = [
     name: 'lost-answer-taken-for-no',
     about: 'an ISR change whose response is lost is treated as rejected (P7)',
     caughtBy: 'every electable replica has all committed records',
-    seed: 8,
+    seed: 10,
     fixed: {
       fleetFaults: ['kill', 'pause'],
       faultEveryMs: 1_000,

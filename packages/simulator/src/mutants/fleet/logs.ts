@@ -49,7 +49,7 @@ export const logMutants: readonly FleetMutant[] = [
     name: 'torn-tail-believed',
     about: 'recovery treats torn batches as intact',
     caughtBy: 'each partition takes writes again within a bounded time',
-    seed: 62,
+    seed: 69,
     fixed: {
       ...powerLosses,
       fleetFaults: ['power-loss', 'power-loss-of-all'],
@@ -66,7 +66,7 @@ export const logMutants: readonly FleetMutant[] = [
     name: 'failed-sync-believed',
     about: 'a log continues after a failed fsync as if the data were durable (P21)',
     caughtBy: 'no log is corrupt on an intact disk',
-    seed: 9,
+    seed: 11,
     fixed: { ...powerLosses, fleetFaults: ['failing-disk', 'power-loss', 'power-loss-of-all'] },
     apply: () =>
       method(SimDisk.prototype, 'open').withAwaited((file) =>
@@ -77,7 +77,7 @@ export const logMutants: readonly FleetMutant[] = [
     name: 'checkpoint-ahead-of-disk',
     about: 'the recovery point covers data that is not yet durable',
     caughtBy: 'no log is corrupt on an intact disk',
-    seed: 108,
+    seed: 137,
     fixed: { ...powerLosses, logSegmentBytes: 4_096 },
     apply: () => {
       const states = new WeakMap<Bookkeeper, LogState>();

@@ -18,7 +18,7 @@ export const programMutants: readonly FleetMutant[] = [
     name: 'in-hand-is-committed',
     about: 'a consumer commits records that it has delivered but the application has not processed (J28)',
     caughtBy: 'members get every record at least once',
-    seed: 29,
+    seed: 36,
     fixed: busy,
     apply: () => method(PartitionProgress.prototype, 'deliver').withAnswer((_, progress) => progress.settle()),
   },
