@@ -1,6 +1,6 @@
 /** The `queues` suite runs no-op jobs on `fleetmq server` and on BullMQ, and measures what parked jobs cost. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Client, codec, connect } from '@fleetmq/client/node';
+import { type Client, type CreateQueueOptions, codec, connect } from '@fleetmq/client/node';
 import type { AppCase, AppContext, Comparison } from './apps/app-case.ts';
 import { onCluster } from './apps/on-cluster.ts';
 import { loadForeign } from './client/foreign-module.ts';
@@ -35,6 +35,8 @@ interface BullMq {
 const value = { to: 'someone@example.com', template: 'order-confirmation', orderId: 123_456_789 };
 const dayMs = 86_400_000;
 const parkedCount = 500_000;
+const priorityLevels = 8;
+const rankOf = (index: number, isRanked: boolean) => (isRanked ? { priority: 1 + (index % priorityLevels) } : {});
 
 const bullmq: AppCase<Node> = {
   name: 'bullmq',
@@ -42,17 +44,31 @@ const bullmq: AppCase<Node> = {
     'One worker drains a backlog of no-op jobs, timed from its first job until the last is acknowledged. ' +
     'BullMQ runs on Redis with `appendfsync always` and removes completed jobs. ' +
     'With results, both keep a small JSON object from each of the last 100,000 jobs. ' +
+    'With priorities, the jobs cycle through eight of them. ' +
     'The time from add to handler is that of single jobs and an idle worker; the JSON results also have its 99th percentile.',
   async prepare(context) {
     const client = context.stack.use(await connect({ url: context.target.url }));
     const openBullQueue = await startBull(context);
     const [ours, theirs] = [await openFleetQueue(client), openBullQueue('jobs', true)];
-    const keeping = [await openFleetQueue(client, 'results', dayMs), openBullQueue('results', 100_000)] as const;
-    const rates = async (concurrency: number, count: number, atLeast: number, keeps = false): Promise<Comparison> => ({
-      title: `Concurrency ${concurrency}${keeps ? ' with results' : ''} against BullMQ`,
+    const keeping = [
+      await openFleetQueue(client, 'results', { keepResultsMs: dayMs }),
+      openBullQueue('results', 100_000),
+    ] as const;
+    const ranked = [
+      await openFleetQueue(client, 'ranked', { priorityLevels }),
+      openBullQueue('ranked', true, true),
+    ] as const;
+    const pairs = { '': [ours, theirs], ' with results': keeping, ' with priorities': ranked } as const;
+    const rates = async (
+      concurrency: number,
+      count: number,
+      atLeast: number,
+      kind: keyof typeof pairs = '',
+    ): Promise<Comparison> => ({
+      title: `Concurrency ${concurrency}${kind} against BullMQ`,
       unit: 'jobs/s',
-      value: await drain(keeps ? keeping[0] : ours, concurrency, count * context.scale, keeps),
-      baseline: await drain(keeps ? keeping[1] : theirs, concurrency, count * context.scale, keeps),
+      value: await drain(pairs[kind][0], concurrency, count * context.scale, pairs[kind] === keeping),
+      baseline: await drain(pairs[kind][1], concurrency, count * context.scale, pairs[kind] === keeping),
       target: { atLeast },
     });
     const latencies = async (): Promise<Comparison> => {
@@ -63,7 +79,8 @@ const bullmq: AppCase<Node> = {
     };
     return async () => [
       await rates(64, 25_000, 2.5),
-      await rates(64, 25_000, 1.5, true),
+      await rates(64, 25_000, 1.5, ' with results'),
+      await rates(64, 25_000, 1.5, ' with priorities'),
       await rates(1, 2_000, 0.5),
       await latencies(),
     ];
@@ -132,16 +149,16 @@ export const queuesSuite: Suite = {
   extraCases: [onCluster(startSingleNode, parked)],
 };
 
-async function openFleetQueue(client: Client, name = 'jobs', keepResultsMs = 0): Promise<JobQueue> {
-  await client.admin.queues.create(name, { keepResultsMs });
-  return fleetQueue(client, name);
+async function openFleetQueue(client: Client, name = 'jobs', settings: CreateQueueOptions = {}): Promise<JobQueue> {
+  await client.admin.queues.create(name, settings);
+  return fleetQueue(client, name, 'priorityLevels' in settings);
 }
 
-function fleetQueue(client: Client, name = 'jobs'): JobQueue {
+function fleetQueue(client: Client, name = 'jobs', isRanked = false): JobQueue {
   const queue = client.queue(name, { value: codec.json<object>() });
   return {
     add: () => queue.add(value),
-    addMany: (length) => queue.addMany(Array.from({ length }, () => ({ value }))),
+    addMany: (length) => queue.addMany(Array.from({ length }, (_, index) => ({ value, ...rankOf(index, isRanked) }))),
     work: (handler, concurrency) => queue.work(async () => handler(), { concurrency }),
   };
 }
@@ -151,19 +168,22 @@ async function startBull({
   folder,
   stack,
   onPeer,
-}: AppContext<Node>): Promise<(name: string, removeOnComplete: true | number) => JobQueue> {
+}: AppContext<Node>): Promise<(name: string, removeOnComplete: true | number, isRanked?: boolean) => JobQueue> {
   const redis = stack.use(await redisWith('always')(folder));
   const driver = redis.entrances['direct']?.drivers[0];
   const { modules, port } = driver as { readonly modules: string; readonly port: number };
   const { Queue, Worker } = loadForeign<BullMq>(modules, 'bullmq');
   onPeer?.('BullMQ', loadForeign<{ version: string }>(modules, 'bullmq/package.json').version);
   const connection = { host: '127.0.0.1', port };
-  return (name, removeOnComplete) => {
+  return (name, removeOnComplete, isRanked = false) => {
     const queue = new Queue(name, { connection, defaultJobOptions: { removeOnComplete } });
     stack.defer(() => queue.close());
     return {
       add: () => queue.add('job', value),
-      addMany: (length) => queue.addBulk(Array.from({ length }, () => ({ name: 'job', data: value }))),
+      addMany: (length) =>
+        queue.addBulk(
+          Array.from({ length }, (_, index) => ({ name: 'job', data: value, opts: rankOf(index, isRanked) })),
+        ),
       work: (handler, concurrency) => new Worker(name, async () => handler(), { connection, concurrency }),
     };
   };

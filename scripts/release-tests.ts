@@ -31,8 +31,8 @@ export const excuses: readonly Excuse[] = [
   {
     file: 'test/queues/queues.test.ts',
     name: 'invalid jobs are refused before anything is sent',
-    error: /Missing expected rejection.*queues\.test\.ts:262:/s,
-    reason: 'add() accepts a time limit, as 0.3.0 did',
+    error: /Missing expected rejection.*queues\.test\.ts:258:/s,
+    reason: 'add() accepts longer delays and attempts, and a time limit, as 0.3.0 did',
   },
   {
     file: 'test/security/access.test.ts',

@@ -239,10 +239,10 @@ test('invalid jobs are refused before anything is sent', async () => {
   const queue = await create('strict');
   const cases = [
     [{ delayMs: -1 }, /delayMs is -1/],
-    [{ delayMs: 31 * 86_400_000 }, /30 days/],
+    [{ delayMs: 367 * 86_400_000 }, /366 days/],
     [{ delayMs: '5' }, /delayMs is "5"/],
     [{ at: new Date(Number.NaN) }, /a valid Date/],
-    [{ at: new Date(fleet.clock.wallMs() + 31 * 86_400_000) }, /more than 30 days ahead/],
+    [{ at: new Date(fleet.clock.wallMs() + 367 * 86_400_000) }, /more than 366 days ahead/],
     [{ at: new Date(), delayMs: 1 }, /not both/],
     [{ jobId: '' }, /1 to 200 bytes/],
     [{ jobId: '€'.repeat(67) }, /1 to 200 bytes/],
@@ -251,7 +251,11 @@ test('invalid jobs are refused before anything is sent', async () => {
     [{ delay: 5 }, /use delayMs/],
     [{ startAfter: 5 }, /use delayMs/],
     [{ singletonKey: 'a' }, /use jobId/],
-    [{ attempts: 5 }, /setting of the queue/],
+    [{ attempts: 0 }, /attempts is 0/],
+    [{ priority: 9 }, /priority is 9/],
+    [{ backoff: { type: 'custom', delay: 5 } }, /backoff is an object/],
+    [{ backoff: { type: 'fixed', delay: 5, jitter: 0.5 } }, /backoff is an object/],
+    [{ ifPending: 'keep' }, /needs a jobId/],
     [{ key: 7 }, /invalid key/],
   ];
   for (const [options, message] of cases) {

@@ -15,7 +15,7 @@ async function start(concurrency, leaseMs = 30_000) {
     later: (run) => time.timers.after(0, run),
     poll: (request) =>
       new Promise((resolve, reject) => calls.push({ request, resolve, reject, sentAtMs: time.clock.monotonicMs() })),
-    run: ({ offset }, abort) => new Promise((resolve) => running.set(offset, { resolve, abort })),
+    run: ({ offset }, abort, report) => new Promise((resolve) => running.set(offset, { resolve, abort, report })),
     onLost: ({ offset }, why) => lost.push(`${offset} ${why}`),
     onEnd: (error) => ends.push(error),
   });
@@ -215,4 +215,26 @@ test('extends one lease per heartbeat interval, one request at a time, until the
   await worker.respond(2);
   await worker.time.pass(1_500);
   assert.deepEqual(worker.sent(), []);
+});
+
+test('a burst of progress takes two calls, every extension repeats the last, and a lost lease ends the wait', async () => {
+  const worker = await start(1);
+  await worker.respond(1, [7]);
+  const { report } = worker.running.get(7);
+  const confirmed = [];
+  for (const text of ['1', '2', '3']) void report(text).then(() => confirmed.push(text));
+  await worker.time.pass(0);
+  await worker.respond(2);
+  assert.deepEqual(confirmed, ['1']);
+  await worker.respond(3);
+  assert.deepEqual(confirmed, ['1', '2', '3']);
+  await worker.time.pass(10_000);
+  assert.deepEqual(
+    worker.calls.slice(1).map(({ request }) => request.reports[0].progress),
+    ['1', '3', '3'],
+  );
+  const unconfirmed = report('4');
+  await worker.time.pass(20_000);
+  await unconfirmed;
+  assert.deepEqual(worker.lost, ['7 expired']);
 });

@@ -7,6 +7,7 @@ import { jobOfRecord } from './new-job.ts';
 import { fateOf, firstUnfinishedOffset, jobsFrom, overviewOf, statusOf } from './overview.ts';
 import { Queue, queueLeaderLeaseMs } from './queue.ts';
 import { decodePage, decodeQueueRecord, encodeQueueRecord } from './record-codec.ts';
+import { UnfinishedRuns, unfinishedRunsOf } from './unfinished-runs.ts';
 import { defaultQueueLimits } from './values.ts';
 
 const bytes = (text) => new TextEncoder().encode(text);
@@ -27,7 +28,12 @@ class Harness {
   }
 
   get moment() {
-    return { nowMs: this.timeMs, wallMs: this.timeMs, settings: this.settings };
+    return {
+      nowMs: this.timeMs,
+      wallMs: this.timeMs,
+      settings: this.settings,
+      hasJobOptions: this.settings.hasJobOptions,
+    };
   }
 
   /** Loses whatever was not stored. */
@@ -49,12 +55,15 @@ class Harness {
     this.queue.advance(this.moment);
   }
 
-  add({ key, delay, id, partition = 0 } = {}) {
+  add({ key, delay, id, partition = 0, ...options } = {}) {
     const offset = this.queue.table.cursor(partition);
     const headers = Object.entries({ [jobDelayHeader]: delay, [jobIdHeader]: id })
+      .concat(Object.entries(options).map(([name, value]) => [`fleetmq-job-${name}`, String(value)]))
       .filter(([, value]) => value !== undefined)
       .map(([name, value]) => ({ key: name, value: bytes(value) }));
-    const job = this.queue.add(jobOfRecord(partition, { offset, key: key && bytes(key), headers }, this.timeMs));
+    const job = this.queue.add(
+      jobOfRecord(partition, { offset, key: key && bytes(key), headers }, this.timeMs, this.settings),
+    );
     this.queue.table.setCursor(partition, offset + 1);
     return job;
   }
@@ -582,4 +591,225 @@ test('an occurrence that is appended twice runs once, even without deduplication
   const fromFastClock = jobOfRecord(0, { offset: 2, headers: [] }, nextMs + 9_000);
   here.queue.add({ ...fromFastClock, id: `fleetmq-schedule:s:${nextMs + 4_000}` }, () => nextMs + 4_001);
   assert.equal(timetable.list()[0].nextMs, nextMs + 5_000);
+});
+
+describe('the options of metadata.version 20', () => {
+  const upgraded = (settings = {}, limits = {}) => new Harness({ hasJobOptions: true, ...settings }, limits);
+
+  test('jobs that keep returning take turns with new ones and with each other, and do not fill the look-ahead', () => {
+    const here = new Harness({}, { runnableMax: 3 });
+    for (let i = 0; i < 3; i++) here.add();
+    for (const receipt of here.lease()) here.report(receipt, 'postponed', { retryAfterMs: 0 });
+    assert.equal(here.queue.wantsJobs(0, 1), true);
+    for (let i = 0; i < 3; i++) here.add();
+    const started = Array.from({ length: 7 }, () => {
+      here.pass(1);
+      const [receipt] = here.lease(1);
+      here.report(receipt, receipt.offset < 3 ? 'postponed' : 'completed', { retryAfterMs: 0 });
+      return receipt.offset;
+    });
+    assert.deepEqual(started, [0, 3, 1, 4, 2, 5, 0]);
+  });
+
+  test('priorities order all partitions, but not the jobs of a key, and survive a failover', () => {
+    const here = upgraded({ priorityLevels: 3 });
+    const jobs = [
+      { key: 'k' },
+      { priority: 7 },
+      { priority: 2 },
+      { key: 'k', priority: 1 },
+      { priority: 1, partition: 1 },
+    ];
+    for (const job of jobs) here.add(job);
+    here.store();
+    here.failOver();
+    const [lessee, isLoaded] = [{ workerId: 'w', requestId: 99 }, ({ priority }) => (priority === 1 ? undefined : 1)];
+    assert.deepEqual(
+      here.queue.lease(lessee, 9, here.moment, isLoaded, () => true),
+      [],
+    );
+    assert.deepEqual(
+      here.lease().map(({ partition, offset }) => `${partition}:${offset}`),
+      ['1:0', '0:2', '0:0', '0:1'],
+    );
+  });
+
+  test('only priorities and ifPending make a queue read its backlog, into half of its memory', () => {
+    const readCount = (here, first) => {
+      for (here.add(first); here.queue.wantsJobs(0, 1); ) here.add();
+      return here.counts.waiting;
+    };
+    const limits = { runnableMax: 5, memoryBytes: 2 * 192 * 50 };
+    assert.equal(readCount(upgraded({}, limits), { priority: 1 }), 5);
+    assert.equal(readCount(upgraded({}, limits), { id: 'a', 'if-pending': 'keep' }), 50);
+    const prioritized = upgraded({ priorityLevels: 2 }, limits);
+    assert.equal(readCount(prioritized), 50);
+    assert.match(prioritized.queue.capacity.backlogLimit, /half of queues.memory-bytes/);
+    assert.equal(prioritized.queue.limitReached, undefined);
+  });
+
+  test("a job's own attempts and backoff survive failovers", () => {
+    for (const [backoff, delays] of [
+      ['fixed:500', [500, 500, 500, 500]],
+      ['exponential:50', [50, 100, 200, 300]],
+    ]) {
+      const here = upgraded();
+      here.add({ attempts: 5, backoff });
+      for (const delayMs of delays) {
+        here.report(here.lease()[0], 'failed');
+        here.store();
+        here.failOver();
+        here.pass(delayMs);
+        assert.equal(here.counts.delayed, 1);
+        here.pass(1);
+      }
+      here.report(here.lease()[0], 'failed');
+      assert.equal(here.counts.dead, 1);
+    }
+  });
+
+  test('an invalid option makes a dead job that replaces nothing, and an older level ignores all of them', () => {
+    const invalid = [
+      { priority: 0 },
+      { attempts: '1e3' },
+      { backoff: 500 },
+      { 'if-pending': 'yes' },
+      { 'if-pending': 'keep' },
+    ];
+    const [here, old] = [upgraded({ priorityLevels: 2 }), new Harness()];
+    for (const options of invalid) {
+      assert.match(here.add(options).error, new RegExp(`^invalid header fleetmq-job-${Object.keys(options)}: `));
+      assert.equal(old.add(options).state, 'available');
+    }
+    const delay = String(366 * 86_400_000);
+    assert.match(old.add({ delay }).error, /30 days/);
+    const pending = here.add({ id: 'a', delay });
+    assert.equal(here.add({ id: 'a', 'if-pending': 'replace', delay: `${delay}0` }).state, 'archived');
+    assert.equal(statusOf(here.queue, pending), 'delayed');
+  });
+
+  test('with ifPending, an ID conflicts only with a job that waits, is delayed or is in its backoff', () => {
+    const fates = {
+      waiting: undefined,
+      failed: 'failed',
+      running: 'running',
+      dead: 'rejected',
+      completed: 'completed',
+    };
+    for (const ifPending of ['keep', 'replace']) {
+      const seen = Object.entries(fates).map(([name, outcome]) => {
+        const here = upgraded();
+        here.add({ id: 'a' });
+        if (outcome) here.report(here.lease()[0], outcome);
+        here.add({ id: 'a', 'if-pending': ifPending });
+        here.store();
+        here.failOver();
+        return `${name}: ${offsetsOf([...jobsFrom(here.queue, { partition: 0, offset: 0 }, 1)])} ${here.queue.index.ids.get('a').offset}`;
+      });
+      const pending = ifPending === 'keep' ? '0 0' : '1 1';
+      assert.deepEqual(seen, [
+        `waiting: ${pending}`,
+        `failed: ${pending}`,
+        'running: 0,1 1',
+        'dead: 0,1 1',
+        'completed: 1 1',
+      ]);
+    }
+  });
+
+  test('a dead job and its ID go after keepDeadMs, but a caller that waits for its result has a minute', () => {
+    const here = upgraded({ keepDeadMs: 1_000 });
+    here.add({ id: 'a' });
+    here.report(here.lease()[0], 'rejected');
+    here.pass(999);
+    assert.deepEqual([here.add({ id: 'a' }), here.counts.dead], [undefined, 1]);
+    here.timeMs++;
+    assert.deepEqual([here.add({ id: 'a' }).offset, here.counts.dead], [2, 0]);
+    const keeping = upgraded({ keepDeadMs: 0, keepResultsMs: 3_600_000 });
+    keeping.add();
+    keeping.report(keeping.lease()[0], 'rejected');
+    keeping.pass(59_999);
+    assert.equal(keeping.fate(0).kind, 'dead');
+    keeping.pass(1);
+    assert.equal(keeping.fate(0).kind, 'unknown');
+  });
+
+  test('the running limit counts all workers, also after a failover', () => {
+    const here = upgraded({ runningLimit: 3 });
+    for (let i = 0; i < 9; i++) here.add();
+    const [first] = here.lease(2, 'a');
+    here.store();
+    here.failOver();
+    assert.deepEqual([here.lease(9, 'b').length, here.queue.readyCount(here.moment)], [1, 0]);
+    here.report(first, 'completed');
+    assert.deepEqual([here.lease(9, 'c').length, here.queue.limitReached], [1, undefined]);
+  });
+
+  test('progress ends with its attempt, stores nothing, and has a limit', () => {
+    const here = upgraded({}, { textMax: 40 });
+    const jobs = [here.add(), here.add()];
+    const receipts = here.lease();
+    here.store();
+    for (const receipt of receipts) here.report(receipt, 'running', { progress: '123456' });
+    here.report(receipts[0], 'running');
+    assert.deepEqual(
+      jobs.map(({ lease }) => lease.progress),
+      ['123456', ''],
+    );
+    assert.deepEqual([here.queue.droppedProgressCount, here.queue.table.hasChanges], [1, false]);
+    here.report(receipts[0], 'released');
+    assert.equal(here.queue.index.progressLength, 0);
+  });
+
+  test('the completed count survives a failover, and the rates cover the last minute', () => {
+    const here = upgraded();
+    for (let second = 0; second < 120; second++) {
+      for (let i = 0; i < (second < 50 ? 9 : 2); i++) here.add();
+      for (const receipt of here.lease()) here.report(receipt, 'completed');
+      here.pass(1_000);
+      here.queue.tally.sample(here.moment);
+    }
+    assert.deepEqual(here.queue.tally.throughput(here.timeMs), {
+      completedCount: 590,
+      completedPerSecond: 2,
+      failedPerSecond: 0,
+    });
+    here.store();
+    here.failOver();
+    assert.equal(here.queue.tally.completed, 590);
+  });
+
+  test('an older level stores nothing for a duplicate or the count', () => {
+    const here = new Harness();
+    for (let i = 0; i < 2; i++) here.add({ id: 'a' });
+    here.report(here.lease()[0], 'completed');
+    here.queue.tally.sample(here.moment);
+    assert.deepEqual(
+      here.queue.table.changes().filter(({ value }) => value[0] === 0),
+      [],
+    );
+  });
+
+  test('the runs name exactly the unfinished and unread offsets', () => {
+    const property = fc.property(
+      fc.array(fc.boolean(), { maxLength: 300 }),
+      fc.nat(310),
+      fc.nat(9),
+      (dies, start, length) => {
+        const here = upgraded();
+        for (const isDead of dies) {
+          here.add();
+          here.report(here.lease()[0], isDead ? 'rejected' : 'completed');
+        }
+        const { runs } = unfinishedRunsOf(here.queue, 0, here.timeMs);
+        assert.equal(runs !== undefined, dies.includes(true) && dies.includes(false, dies.indexOf(true)));
+        if (runs === undefined) return;
+        const [needed, isNeeded] = [new UnfinishedRuns(runs), (offset) => dies[offset] ?? true];
+        const range = (from, count) => Array.from({ length: count }, (_, index) => from + index);
+        assert.equal(needed.hasAny(start, start + length + 1), range(start, length + 1).some(isNeeded));
+        assert.equal(needed.countBefore(start), range(0, start).filter(isNeeded).length);
+      },
+    );
+    fc.assert(property, { seed: 1, numRuns: 300 });
+  });
 });
