@@ -49,12 +49,15 @@ test('the jobs that finish after a dead and a delayed one leave the disks, and t
   await leader.kill();
   await leader.start();
   await fleet.waitForActiveBrokers(2);
-  await waitFor('a small restore', async () => {
+  // The backup takes a few rounds to replace its chunks. A copy is measured long before it could compact itself.
+  let copies = 0;
+  const restoresLittle = async () => {
     await client.admin.backup.sync();
-    return (await client.admin.backup.plan({ topic: 'q', as: 'copy' })).topics[0].bytes < 2 * mebibyte;
-  });
-  await restore(client, { topic: 'q', as: 'copy' });
-  for (const name of ['q', 'copy']) {
+    await restore(client, { topic: 'q', as: `copy${++copies}` });
+    return logBytes(disks.path, (await client.admin.describeTopic(`copy${copies}`)).topic.topicId) < 2 * mebibyte;
+  };
+  while (!(await restoresLittle())) assert.ok(copies < 5, 'the backup still has the finished jobs');
+  for (const name of ['q', `copy${copies}`]) {
     const jobs = await Array.fromAsync(client.admin.queues.jobs(name));
     assert.deepEqual(
       jobs.map(({ value, state }) => `${Buffer.from(value)} ${state}`),
