@@ -152,6 +152,7 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     start: () => watch.start(),
     whenReady: (signal) => watch.waitForVersion(1, signal),
     async [Symbol.asyncDispose]() {
+      upstreams.stop();
       sampling[Symbol.dispose]();
       keys[Symbol.dispose]();
       loads[Symbol.dispose]();

@@ -11,11 +11,13 @@ import {
   readErrorCode,
   readErrorMessage,
   readUint53,
+  type Timer,
   type TopicPartitionName,
   transcodedHeader,
   visitFields,
   WireReader,
   WireWriter,
+  whenAborted,
   writeText,
 } from '@fleetmq/shared';
 import { produceStream } from '../produce/produce-stream.ts';
@@ -38,11 +40,13 @@ export type WriteResult =
   | { readonly offset: number; readonly appendTimeMs: number; readonly logStartOffset: number }
   | DomainError;
 
+/** The stream outlives its connection by this long, because a client with acks=0 may close that right after its last request. */
+const lingerMs = 5_000;
+
 export class BatchStream {
   /** False once the stream has ended, as it does when a broker refuses it. */
   isOpen = true;
   readonly #inFlight = new Map<number, (result: WriteResult) => void>();
-  /** The stream outlives its connection, because a client with acks=0 may close it right after its last request. */
   readonly #cancellation = new AbortController();
   #nextId = 1;
   /** Set while the stream waits for a request. */
@@ -63,9 +67,17 @@ export class BatchStream {
     // The connection applies these limits. The window also holds the batches that have timed out early.
     const window = { requestsMax: 3 * config.limits['stream-requests'], bytesMax: 3 * config.limits['stream-bytes'] };
     const requests = { [Symbol.asyncIterator]: () => ({ next }) };
-    void this.#readResponses(
-      produceStream(upstreams, requests, context, window, ports.random, { [transcodedHeader]: '1' }),
-    );
+    let linger: Timer | undefined;
+    const startLinger = (): void => {
+      linger ??= ports.timers.after(lingerMs, () => this.cancel());
+    };
+    const stopListening = whenAborted(session.socket.closed, startLinger);
+    if (session.socket.closed.aborted) startLinger();
+    const responses = produceStream(upstreams, requests, context, window, ports.random, { [transcodedHeader]: '1' });
+    void this.#readResponses(responses).finally(() => {
+      stopListening();
+      linger?.cancel();
+    });
   }
 
   get isIdle(): boolean {

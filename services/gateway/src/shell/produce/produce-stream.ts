@@ -74,7 +74,8 @@ class ProduceStream {
   readonly #pipelines = new Map<string, ProducePipeline>();
   readonly #leaders = new Map<string, ProduceUpstream<Attempt>>();
   readonly #answers: Ring<PipelinedRequest>;
-  readonly #stopListening: () => void;
+  /** Each removes one. */
+  readonly #listeners: readonly (() => void)[];
   #taken = 0;
   #takenBytes = 0;
   #hasEnded = false;
@@ -99,8 +100,12 @@ class ProduceStream {
     this.#headers = headers;
     this.#trace = streamTraceOf(context);
     this.#answers = new Ring(window.requestsMax);
-    this.#stopListening = upstreams.onChange(() => this.#followLeaders());
-    context.signal.addEventListener('abort', () => this.stop(), { once: true });
+    const signals = [context.signal, upstreams.stopped];
+    this.#listeners = [
+      upstreams.onChange(() => this.#followLeaders()),
+      ...signals.map((signal) => whenAborted(signal, () => this.stop())),
+    ];
+    if (signals.some(({ aborted }) => aborted)) this.stop();
   }
 
   /**
@@ -166,7 +171,7 @@ class ProduceStream {
   stop(): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
-    this.#stopListening();
+    for (const remove of this.#listeners) remove();
     this.#timer?.cancel();
     for (const upstream of this.#leaders.values()) upstream.close();
     this.#wakeReader?.();

@@ -14,6 +14,7 @@ import {
   type BufferPool,
   backoffMs,
   type Clock,
+  DomainError,
   type ErrorName,
   isTopicName,
   type Lease,
@@ -55,10 +56,20 @@ export interface UpstreamsOptions {
 
 export class Upstreams {
   readonly #options: UpstreamsOptions;
+  readonly #stopping = new AbortController();
   #turn = 0;
 
   constructor(options: UpstreamsOptions) {
     this.#options = options;
+  }
+
+  /** Aborts before the connections close. Work that outlives its caller must end then, because `transportTo` throws afterward. */
+  get stopped(): AbortSignal {
+    return this.#stopping.signal;
+  }
+
+  stop(): void {
+    this.#stopping.abort(new DomainError('SHUTTING_DOWN', 'the gateway has stopped'));
   }
 
   get clock(): Clock {
