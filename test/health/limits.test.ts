@@ -77,3 +77,17 @@ test('a disk that refuses writes is full until records are deleted, although no 
   await client.producer().send('small', 'a');
   assert.deepEqual(await conditionsOf(client), []);
 });
+
+test('a topic with a single replica on several brokers is a warning, until either remedy is followed', async () => {
+  await using fleet = await startFleet({ controllers: 1, brokers: 3 });
+  const { client } = fleet;
+  for (const name of ['_schemas', 'scratch']) await client.admin.createTopic(name, { replicationFactor: 1 });
+  const { code, stdout } = await health(fleet);
+  assert.equal(code, 0);
+  assert.match(stdout, /warning: topic _schemas has a single replica/);
+  for (const [index, { remedy }] of (await conditionsOf(client)).entries()) {
+    const command = [...remedy.matchAll(/"fleetmq (.*?)"/g)][index][1];
+    assert.equal((await fleetmq(command.split(' '), { FLEETMQ_URL: fleet.url }).ended).code, 0);
+  }
+  await cleared(client);
+});

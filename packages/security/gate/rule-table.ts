@@ -25,6 +25,7 @@ import { ProducerService } from '@fleetmq/gen/client/producer';
 import { QueueService } from '@fleetmq/gen/client/queue';
 import { AdminService } from '@fleetmq/gen/controller/admin';
 import { ControllerBrokerService } from '@fleetmq/gen/controller/cluster';
+import { GatewayDirectoryService } from '@fleetmq/gen/controller/gateways';
 import { NodeConditionService } from '@fleetmq/gen/controller/node_conditions';
 import { ControllerRaftService, type RaftEnvelope } from '@fleetmq/gen/controller/raft';
 import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
@@ -391,6 +392,7 @@ const nodeRules = [
   ...rulesOf(TransactionService, { enlistInTransaction: brokers, endTransaction: brokers }),
   ...rulesOf(QueuePeerService, { readJobs: brokers, trimJobs: brokers, retainJobs: brokers, addJob: brokers }),
   ...rulesOf(SuspicionService, { suspectMember: gateways, suspectWorker: gateways }),
+  ...rulesOf(GatewayDirectoryService, { announceGateway: gateways }),
   ...rulesOf(NodeConditionService, { readConditions: gateways, reportConditions: gateways }),
   ...rulesOf(HealthService, { getHealth: anyNode, getMetrics: anyNode }),
 ];

@@ -40,7 +40,14 @@ export const gatewaySchema = z.strictObject({
       /** Serves Kafka's protocol. */
       enabled: z.boolean().default(true),
       /** The address that Kafka clients are told to use, for each listener. Default: the one that they reached. */
-      advertise: z.strictObject({ client: advertised, kafka: advertised }).prefault({}),
+      advertise: z
+        .strictObject({
+          client: advertised,
+          kafka: advertised,
+          /** Shows Kafka clients every running gateway that sets this as a broker, so that they fail over among them. */
+          'all-gateways': z.boolean().default(false),
+        })
+        .prefault({}),
       /** Creates a topic when a Kafka client asks for one that is missing. Default: only in open mode. */
       'auto-create-topics': z.boolean().optional(),
       /** Compresses the records of fetch responses, which saves bandwidth and costs CPU time for each consumer. */

@@ -48,6 +48,7 @@ import { openTelemetry } from '@fleetmq/telemetry';
 import type { GatewayConfig } from './config.ts';
 import { clientListenerOf, openListeners } from './listeners.ts';
 import { gatewayRoutes } from './rpc/routes.ts';
+import { createAnnouncer } from './shell/kafka/announcer.ts';
 import type { KeyFeeds } from './shell/keys/key-feeds.ts';
 import { createGatewayNode, type GatewayNode } from './shell/node.ts';
 import type { Queries } from './shell/query/queries.ts';
@@ -148,10 +149,12 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
     await openTelemetry({ role: 'gateway', version: releaseVersion, config, metrics, logger }),
   );
   const services = telemetry.traced('client', gatewayRoutes(node));
+  const announcer = createAnnouncer(node);
   const listeners = await openListeners(
-    { config, security, services, health, readiness, metrics, logger, node, buffers },
+    { config, security, services, health, readiness, metrics, logger, node, buffers, announcer },
     stack,
   );
+  stack.use(announcer);
   conditions.node = subjectOf(listeners.client);
   stack.defer(() => {
     readiness.fail('running', 'stopping');
@@ -165,6 +168,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
     async whenReady(signal) {
       await node.whenReady(signal);
       node.reporter.start();
+      await announcer?.start(listeners);
       readiness.pass(metadataKnown);
       const names = ['', ...services.map(({ service }) => service.typeName)];
       const report = (): void => {

@@ -3,6 +3,7 @@
 import { nodeTranscoding } from '@fleetmq/kafka/node';
 import {
   type HealthState,
+  type KafkaSocket,
   listenerLimitsOf,
   observeCalls,
   type RpcServer,
@@ -16,9 +17,11 @@ import { type BufferPool, DomainError, type Logger } from '@fleetmq/shared';
 import { nearCapacity } from '@fleetmq/shared/internal';
 import { latencyBounds, type MetricsRegistry, type Readiness } from '@fleetmq/shared/node';
 import type { GatewayConfig } from './config.ts';
+import { type BrokerAddress } from './domain/kafka-brokers.ts';
 import { loopbackOrigins, originMatcher } from './domain/origins.ts';
 import { consoleOptionsOf } from './shell/http/console.ts';
 import { createWeb } from './shell/http/web.ts';
+import { type Announcer, type KafkaListener } from './shell/kafka/announcer.ts';
 import { KafkaServer } from './shell/kafka/server.ts';
 import type { GatewayNode } from './shell/node.ts';
 
@@ -33,6 +36,8 @@ interface ListenerOptions {
   /** The pool that holds large requests. */
   readonly buffers: BufferPool;
   readonly node: GatewayNode;
+  /** Present with `kafka.advertise.all-gateways`. */
+  readonly announcer: Announcer | undefined;
 }
 
 /** The listeners are closed with `stack`. */
@@ -63,7 +68,7 @@ async function openClientListener(
     services,
     allowsOrigin,
     limits: serverLimitsOf(config),
-    kafka: kafka && ((socket) => kafka.serve(socket, config.kafka.advertise.client)),
+    kafka: kafka && kafkaHandlerOf(options, kafka, 'client'),
     health,
     streamsCalls: true,
     buffers: options.buffers,
@@ -79,9 +84,10 @@ async function openClientListener(
 }
 
 async function openKafkaListener(
-  { config, security, logger, node }: ListenerOptions,
+  options: ListenerOptions,
   kafka: KafkaServer | undefined,
 ): Promise<RpcServer | undefined> {
+  const { config, security, logger, node } = options;
   const { host, port } = config.listen.kafka;
   if (port === undefined) return undefined;
   if (kafka === undefined)
@@ -90,10 +96,15 @@ async function openKafkaListener(
     listen: { host, port },
     services: [],
     limits: serverLimitsOf(config),
-    kafka: (socket) => kafka.serve(socket, config.kafka.advertise.kafka),
+    kafka: kafkaHandlerOf(options, kafka, 'kafka'),
     onLimit: (error) => node.conditions.noteRefusal(error),
     logger,
   });
+}
+
+function kafkaHandlerOf({ config, announcer }: ListenerOptions, kafka: KafkaServer, listener: KafkaListener) {
+  const brokersAt = announcer && ((address: BrokerAddress) => announcer.brokers(listener, address));
+  return (socket: KafkaSocket) => kafka.serve(socket, config.kafka.advertise[listener], brokersAt);
 }
 
 export function connectionsMaxOf({ limits, security }: GatewayConfig): number {

@@ -260,6 +260,12 @@ const entries = {
     remedy: 'wait for its producer, or run "fleetmq txn abort"',
     runbook: 'a-transaction-is-stuck',
   },
+  TOPIC_NOT_REPLICATED: {
+    severity: 'warning',
+    meaning: 'A topic has a single replica although there are more brokers, so one lost disk loses its records.',
+    remedy: 'run "fleetmq partition move TOPIC -r 3", or accept the risk by setting min.insync.replicas=1 on the topic',
+    runbook: 'reassign-partitions',
+  },
   QUEUE_UNATTENDED: {
     severity: 'warning',
     afterMs: 45_000,

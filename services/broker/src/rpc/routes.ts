@@ -7,7 +7,7 @@ import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { StreamingService } from '@fleetmq/gen/streaming/stream';
 import { metadataRoutes } from '@fleetmq/metadata/link';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
-import { nodeConditionRoutes } from '@fleetmq/rpc/internal';
+import { gatewayDirectoryRoutes, nodeConditionRoutes } from '@fleetmq/rpc/internal';
 import { protectClientRoutes, protectInternalRoutes, topicAccessOf } from '@fleetmq/security/gate';
 import { DomainError, releaseVersion } from '@fleetmq/shared';
 import { clientFetchBounds, internalFetchBounds } from '../domain/fetch.ts';
@@ -78,6 +78,7 @@ function internalRoutes(context: RpcContext): readonly ServiceRoutes[] {
     monitoringRoutes(context),
     backupRoutes(context),
     backupPeerRoutes(context),
+    gatewayDirectoryRoutes(context.clock),
   ];
 }
 

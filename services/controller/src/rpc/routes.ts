@@ -1,7 +1,7 @@
 /** The routes on a controller's internal listener. */
 
 import type { ServiceRoutes } from '@fleetmq/rpc';
-import { nodeConditionRoutes } from '@fleetmq/rpc/internal';
+import { gatewayDirectoryRoutes, nodeConditionRoutes } from '@fleetmq/rpc/internal';
 import { protectInternalRoutes } from '@fleetmq/security/gate';
 import type { ControllerConfig } from '../config.ts';
 import type { ControllerNode } from '../shell/node.ts';
@@ -30,6 +30,7 @@ export function controllerRoutes(
     }),
     adminRoutes({ ...node, image }),
     replicationRoutes({ ...node, image }),
+    gatewayDirectoryRoutes(node.clock),
     nodeConditionRoutes({
       ...node,
       ledControllerIds: () =>

@@ -1,6 +1,6 @@
 /** What is wrong with this controller and, while it leads, with the cluster as a whole. */
 
-import { type MetadataImage, noBroker } from '@fleetmq/metadata';
+import { type MetadataImage, noBroker, replicationFactorOf } from '@fleetmq/metadata';
 import { type Conditions, countOf, type Finding, nearCapacity } from '@fleetmq/shared/internal';
 import { clusterFindings, diskFull } from '@fleetmq/shared/runtime/internal';
 import type { ControllerConfig } from '../../config.ts';
@@ -16,6 +16,8 @@ interface ControllerParts extends RaftParts, ServiceParts {
   readonly image: () => MetadataImage;
 }
 
+const namedTopicsMax = 20;
+
 export function watchController(conditions: Conditions, parts: ControllerParts): void {
   const { config, feed, leadership } = parts;
   const watches = { max: config.limits.watches, what: 'metadata watches', setting: 'limits.watches' };
@@ -29,6 +31,7 @@ function* leaderFindings(parts: ControllerParts): Generator<Finding> {
   yield* clusterFindings(cluster);
   if (reserve.freeBytesIfFull !== undefined) yield diskFull('controller', config.node.id, reserve.freeBytesIfFull);
   if (cluster.offlinePartitionCount + cluster.belowMinInsyncPartitionCount > 0) yield* unavailableTopics(image());
+  yield* unreplicatedTopics(image());
   const usage = usageOf(image());
   for (const what of ['topics', 'partitions'] as const)
     yield* nearCapacity('cluster', { used: usage[what], max: config.limits[what], what, setting: `limits.${what}` });
@@ -43,5 +46,28 @@ function* unavailableTopics(image: MetadataImage): Generator<Finding> {
     if (down[0] === undefined) continue;
     const message = `topic ${name} has ${countOf(down.length, 'unavailable partition')}, starting with ${down[0].partition}`;
     yield { code: 'TOPIC_UNAVAILABLE', subject: `topic ${name}`, message };
+  }
+}
+
+/** A topic that sets `min.insync.replicas` itself has chosen its durability. An internal one never has. */
+function* unreplicatedTopics(image: MetadataImage): Generator<Finding> {
+  const brokerCount = image.brokers().filter(({ state }) => state === 'active').length;
+  const topics = (brokerCount > 1 ? image.topics() : []).filter(
+    ({ topicId, config, internal }) =>
+      (internal || !config.has('min.insync.replicas')) &&
+      image.partitions(topicId).some((each) => replicationFactorOf(each) === 1),
+  );
+  if (topics.length > namedTopicsMax) {
+    const message = `${countOf(topics.length, 'topic')} have a single replica, and only ${namedTopicsMax} are named`;
+    yield { code: 'TOPIC_NOT_REPLICATED', subject: 'cluster', message };
+  }
+  for (const { name, internal } of topics.slice(0, namedTopicsMax)) {
+    const move = `run "fleetmq partition move ${name} -r ${Math.min(brokerCount, 3)}"`;
+    yield {
+      code: 'TOPIC_NOT_REPLICATED',
+      subject: `topic ${name}`,
+      message: `topic ${name} has a single replica, although the cluster has ${brokerCount} brokers`,
+      remedy: internal ? move : `${move}, or accept that with "fleetmq topic alter ${name} -c min.insync.replicas=1"`,
+    };
   }
 }

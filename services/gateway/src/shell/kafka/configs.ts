@@ -13,7 +13,7 @@ import { replicationFactorOf, type TopicImage } from '@fleetmq/metadata';
 import { keepsSegments } from '@fleetmq/metadata/internal';
 import { DomainError, isTopicName } from '@fleetmq/shared';
 import { createsAutomatically } from './auto-create.ts';
-import { type Handler, type KafkaCall, type KafkaSession, nodeId } from './session.ts';
+import { type Handler, type KafkaCall, type KafkaSession } from './session.ts';
 import { describeSettings, listItems, type Setting, sources, toOwnSettings, valueTypes } from './topic-settings.ts';
 
 type DescribedResource = DescribeConfigsRequest['resources'][number];
@@ -107,8 +107,9 @@ function encodedBytesOf({ name, value, synonyms = [], documentation }: Setting):
 /** An empty name asks for the cluster-wide defaults that have been set. */
 function describeBroker(session: KafkaSession, name: string): Setting[] {
   session.admit(AdminService.method.describeClusterConfig);
-  if (name !== '' && name !== String(nodeId))
-    throw new KafkaError('INVALID_REQUEST', `Kafka clients see only broker ${nodeId}`);
+  const brokers = session.brokers();
+  if (name !== '' && !(/^\d+$/.test(name) && brokers.has(Number(name))))
+    throw new KafkaError('INVALID_REQUEST', brokers.description);
   const defaults = describeSettings({ config: new Map() }, session.image.cluster, Number.POSITIVE_INFINITY)
     .filter((setting) => setting.name in brokerNames && (name !== '' || setting.configSource === sources.cluster))
     .map((setting) => ({ ...setting, name: brokerNames[setting.name] as string, readOnly: true }));

@@ -27,6 +27,7 @@ import {
 import { type KafkaSocket, messageLength, notTaken } from '@fleetmq/rpc';
 import { DomainError } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
+import { type BrokerAddress, type KafkaBrokers } from '../../domain/kafka-brokers.ts';
 import type { GatewayNode } from '../node.ts';
 import { withoutRecords } from './fetch.ts';
 import type { FilledSlots } from './fetch-read.ts';
@@ -38,13 +39,14 @@ import { QuotaMeter } from './quotas.ts';
 import type { ReadAheads } from './read-aheads.ts';
 import { freeBytes, type RequestMemory } from './request-memory.ts';
 import { RequestReader } from './request-reader.ts';
-import { type BrokerAddress, KafkaSession } from './session.ts';
+import { KafkaSession } from './session.ts';
 
 export interface KafkaConnectionOptions {
   readonly node: GatewayNode;
   readonly transcoding: TranscodingPorts;
   readonly socket: KafkaSocket;
   readonly address: BrokerAddress;
+  readonly brokers: () => KafkaBrokers;
   readonly memory: RequestMemory;
   readonly fetchQueue: KafkaSession['fetchQueue'];
   readonly readAheads: ReadAheads<FilledSlots>;

@@ -39,6 +39,7 @@ const groupStates: Readonly<Record<string, string>> = {
 export const listGroups: Handler<ListGroupsRequest, ListGroupsResponse> = (request, { session, budget }) =>
   attempt({ ...groupErrors, NOT_AVAILABLE: 'COORDINATOR_LOAD_IN_PROGRESS' }, async () => {
     const [hasState, hasType] = [filterOf(request.statesFilter), filterOf(request.typesFilter)];
+    const brokers = session.brokers();
     const groups = [];
     let pageToken = '';
     do {
@@ -46,7 +47,7 @@ export const listGroups: Handler<ListGroupsRequest, ListGroupsResponse> = (reque
       for (const { groupId, state, protocolType, consumerProtocol } of page.groups) {
         const groupState = (consumerProtocol ? consumerGroupStates : groupStates)[state] ?? 'Unknown';
         const groupType = consumerProtocol ? 'consumer' : 'classic';
-        if (!hasState(groupState) || !hasType(groupType)) continue;
+        if (!hasState(groupState) || !hasType(groupType) || !brokers.coordinates(groupId)) continue;
         groups.push(
           budget.charge({ groupId, protocolType: protocolType || consumerProtocolType, groupState, groupType }),
         );

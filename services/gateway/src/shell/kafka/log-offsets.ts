@@ -1,4 +1,5 @@
 /** The requests about the extent of partitions: ListOffsets, DeleteRecords and DescribeLogDirs. */
+
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { timestampFromMs, timestampMs } from '@bufbuild/protobuf/wkt';
 import {
@@ -19,6 +20,7 @@ import type {
   ListOffsetsRequest,
   ListOffsetsResponse,
 } from '@fleetmq/kafka/messages';
+import { replicationFactorOf } from '@fleetmq/metadata';
 import { chunksOf, errorName, type TopicPartitionName } from '@fleetmq/shared';
 import { isKnown } from '../../domain/locate.ts';
 import { callPartitions } from './partitions.ts';
@@ -236,6 +238,7 @@ export const describeLogDirs: Handler<DescribeLogDirsRequest, DescribeLogDirsRes
     const rights = session.rights(AdminService.method.describeCluster);
     const wanted =
       request.topics && new Map(request.topics.map(({ topic, partitions }) => [topic, new Set(partitions)]));
+    const brokers = session.brokers();
     const lookups = image
       .topics()
       .filter(({ name }) => rights.allows('DESCRIBE', 'topic', name))
@@ -243,6 +246,7 @@ export const describeLogDirs: Handler<DescribeLogDirsRequest, DescribeLogDirsRes
         image
           .partitions(topicId)
           .filter(({ partition, leaderId }) => leaderId !== 0 && (wanted === null || wanted.get(name)?.has(partition)))
+          .filter((each) => brokers.hasReplica(name, each.partition, replicationFactorOf(each)))
           .map(({ partition }) => ({ topic: name, partition, timestamp: special.latest })),
       );
     const results = lookups.length === 0 ? [] : await lookUp(session, lookups);

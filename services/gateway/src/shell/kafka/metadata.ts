@@ -1,4 +1,5 @@
-/** The requests with which Kafka clients discover the cluster, which they see as one broker. */
+/** The requests with which Kafka clients discover the cluster, whose brokers they take the gateways for. */
+
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import {
   attempt,
@@ -31,12 +32,13 @@ import {
 } from '@fleetmq/metadata';
 import type { Rights } from '@fleetmq/security';
 import { isTopicName } from '@fleetmq/shared';
+import { type KafkaBrokers } from '../../domain/kafka-brokers.ts';
 import { locationOf } from '../routing/coordinator-calls.ts';
 import { authorizedOperations } from './acls.ts';
 import { autoCreate } from './auto-create.ts';
 import { mapEntries } from './entries.ts';
 import { topicNames, unknownTopicId } from './partitions.ts';
-import { type Handler, type KafkaSession, nodeId } from './session.ts';
+import { type Handler, type KafkaSession } from './session.ts';
 
 type TopicResult = Init<MetadataResponse['topics'][number]>;
 
@@ -62,14 +64,15 @@ export const apiVersions: Handler<ApiVersionsRequest | undefined, ApiVersionsRes
 };
 
 export const metadata: Handler<MetadataRequest, MetadataResponse> = async (request, { session, version, budget }) => {
-  const { image, address } = session;
+  const { image } = session;
+  const brokers = session.brokers();
   const rights = session.rights(MetadataService.method.getTopicMetadata);
   const describe = (topic: TopicImage): TopicResult =>
     budget.charge({
       name: topic.name,
       topicId: topic.topicId,
       isInternal: topic.internal,
-      partitions: image.partitions(topic.topicId).map(describePartition),
+      partitions: image.partitions(topic.topicId).map((each) => describePartition(topic.name, each, brokers)),
       topicAuthorizedOperations: request.includeTopicAuthorizedOperations
         ? authorizedOperations(rights, 'topic', topic.name)
         : undefined,
@@ -82,9 +85,9 @@ export const metadata: Handler<MetadataRequest, MetadataResponse> = async (reque
         .map(describe)
     : await describeNamed(session, request, rights, describe);
   return {
-    brokers: [{ nodeId, ...address }],
+    brokers: [...brokers.all],
     clusterId: image.cluster.clusterId,
-    controllerId: nodeId,
+    controllerId: brokers.controllerId,
     topics,
     clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
       ? authorizedOperations(rights, 'cluster', '*')
@@ -128,24 +131,29 @@ async function describeNamed(
 }
 
 /**
- * The one broker is listed once per replica, so that tools show the true replication factor and find under-replicated
+ * A broker is listed for each replica, repeatedly if need be, so that tools show the true replication factor and find under-replicated
  * partitions. Without a leader epoch, clients do not try to detect truncation, which they could never observe.
  */
-function describePartition(partition: PartitionImage): Init<MetadataResponse['topics'][number]['partitions'][number]> {
+function describePartition(
+  topic: string,
+  partition: PartitionImage,
+  brokers: KafkaBrokers,
+): Init<MetadataResponse['topics'][number]['partitions'][number]> {
   const hasLeader = partition.leaderId !== 0;
-  const replicas = replicationFactorOf(partition);
+  const replicas = brokers.replicasOf(topic, partition.partition, replicationFactorOf(partition));
   return {
     errorCode: hasLeader ? errorCodes.NONE : errorCodes.LEADER_NOT_AVAILABLE,
     partitionIndex: partition.partition,
-    leaderId: hasLeader ? nodeId : -1,
-    replicaNodes: new Array(replicas).fill(nodeId),
-    isrNodes: new Array(Math.min(replicas, partition.inSyncReplicas.length)).fill(nodeId),
+    leaderId: hasLeader ? replicas[0] : -1,
+    replicaNodes: replicas,
+    isrNodes: replicas.slice(0, partition.inSyncReplicas.length),
   };
 }
 
 export const findCoordinator: Handler<FindCoordinatorRequest, FindCoordinatorResponse> = async (request, call) => {
   const { session } = call;
   const rights = session.rights(MetadataService.method.getBrokerList);
+  const brokers = session.brokers();
   const nowhere = { nodeId: -1, host: '', port: -1 };
   const find = (key: string): Init<FindCoordinatorResponse['coordinators'][number]> => {
     const isGroup = request.keyType === coordinatorKeyTypes.group;
@@ -158,7 +166,7 @@ export const findCoordinator: Handler<FindCoordinatorRequest, FindCoordinatorRes
         topic: isGroup ? groupsTopic : transactionsTopic,
         id: key,
       });
-      if (location?.kind !== 'none') return { key, nodeId, ...session.address, ...success };
+      if (location?.kind !== 'none') return { key, ...brokers.brokerOf(key), ...success };
       const errorMessage = 'the coordinator partition has no leader';
       return { key, ...nowhere, errorCode: errorCodes.COORDINATOR_NOT_AVAILABLE, errorMessage };
     }
@@ -179,10 +187,11 @@ export const describeCluster: Handler<DescribeClusterRequest, DescribeClusterRes
       );
     }
     const rights = session.rights(MetadataService.method.getClusterMetadata);
+    const { all, controllerId } = session.brokers();
     return {
       clusterId: session.image.cluster.clusterId,
-      controllerId: nodeId,
-      brokers: [{ brokerId: nodeId, ...session.address }],
+      controllerId,
+      brokers: all.map(({ nodeId, ...address }) => ({ brokerId: nodeId, ...address })),
       clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
         ? authorizedOperations(rights, 'cluster', '*')
         : undefined,

@@ -1,20 +1,21 @@
 /**
- * Serves Kafka's protocol by translating each request into FleetMQ's own calls, which pass the same gate. To a client,
- * the whole cluster is one broker that leads every partition and coordinates every group, so any gateway can play it.
+ * Serves Kafka's protocol by translating each request into FleetMQ's own calls, which pass the same gate. By default,
+ * a client sees the whole cluster as one broker that leads every partition and coordinates every group, so any gateway can play it.
  *
  * This file holds what the connections share, and closes those that are overdue.
  */
+
 import { BudgetExceeded, type TranscodingPorts } from '@fleetmq/kafka';
 import { kafkaLevel, requireLevel } from '@fleetmq/metadata';
 import type { KafkaSocket } from '@fleetmq/rpc';
 import { isDomainError, type Logger, type Timer } from '@fleetmq/shared';
+import { type BrokerAddress, KafkaBrokers, soleNodeId } from '../../domain/kafka-brokers.ts';
 import type { GatewayNode } from '../node.ts';
 import { KafkaConnection } from './connection.ts';
 import { FetchQueue } from './fetch-queue.ts';
 import type { FilledSlots } from './fetch-read.ts';
 import { ReadAheads } from './read-aheads.ts';
 import { RequestMemory } from './request-memory.ts';
-import type { BrokerAddress } from './session.ts';
 
 export interface KafkaServerOptions {
   readonly node: GatewayNode;
@@ -50,14 +51,16 @@ export class KafkaServer {
 
   /**
    * Resolves when the connection should be closed, and never rejects. `advertised` overrides the address that the client
-   * reached as the one that it is told to use.
+   * reached as the one that it is told to use. With `brokersAt`, it is told of other gateways too.
    */
   async serve(
     socket: KafkaSocket,
     advertised: { readonly [Key in keyof BrokerAddress]?: BrokerAddress[Key] | undefined } = {},
+    brokersAt?: (address: BrokerAddress) => KafkaBrokers,
   ): Promise<void> {
     const { node } = this.#options;
     const address = { host: advertised.host ?? socket.reached.host, port: advertised.port ?? socket.reached.port };
+    const sole = new KafkaBrokers([{ nodeId: soleNodeId, ...address }], soleNodeId);
     const onFailure = (error: unknown): void => this.#logFailure(socket, error);
     const warn: Logger['warn'] = (fields, message) =>
       this.#warn({ address: socket.connection.address, ...fields }, message);
@@ -65,6 +68,7 @@ export class KafkaServer {
       ...this.#options,
       socket,
       address,
+      brokers: () => brokersAt?.(address) ?? sole,
       memory: this.#memory,
       fetchQueue: this.#fetchQueue,
       readAheads: this.#readAheads,

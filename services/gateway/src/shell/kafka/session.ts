@@ -1,4 +1,5 @@
 /** What the handlers of a Kafka connection work with: above all, FleetMQ's own calls on behalf of its client. */
+
 import {
   create,
   type DescMessage,
@@ -26,6 +27,7 @@ import type { KafkaSocket, RawContext } from '@fleetmq/rpc';
 import type { Rights } from '@fleetmq/security';
 import { admitCall, rightsOf } from '@fleetmq/security/gate';
 import { concatBytes, DomainError, errorName, type Lease, type Logger, type TopicPartitionName } from '@fleetmq/shared';
+import { type BrokerAddress, type KafkaBrokers } from '../../domain/kafka-brokers.ts';
 import { isKnown } from '../../domain/locate.ts';
 import type { Result } from '../../wire/entries.ts';
 import { LateReads } from '../fetch/late-reads.ts';
@@ -39,14 +41,6 @@ import type { RoutingPolicy } from '../routing/upstreams.ts';
 import type { FetchQueue } from './fetch-queue.ts';
 import { FetchShares } from './fetch-shares.ts';
 import type { KafkaLogin } from './login.ts';
-
-export interface BrokerAddress {
-  readonly host: string;
-  readonly port: number;
-}
-
-/** The ID of the one broker that Kafka clients see. No real broker has it. */
-export const nodeId = 0;
 
 export interface KafkaCall {
   readonly session: KafkaSession;
@@ -64,7 +58,7 @@ export type Handler<Request, Response, Call = KafkaCall> = (
 
 type SessionOptions = Pick<
   KafkaSession,
-  'node' | 'socket' | 'login' | 'address' | 'transcoding' | 'fetchQueue' | 'warn'
+  'node' | 'socket' | 'login' | 'address' | 'brokers' | 'transcoding' | 'fetchQueue' | 'warn'
 >;
 
 /** Well within the 30 s for which Kafka clients wait by default. */
@@ -77,6 +71,8 @@ export class KafkaSession {
   readonly login: KafkaLogin;
   /** The address that the client is told to connect to. */
   readonly address: BrokerAddress;
+  /** Returns the brokers that the client is shown now. */
+  readonly brokers: () => KafkaBrokers;
   readonly transcoding: TranscodingPorts;
   readonly fetchQueue: FetchQueue;
   /** Whether the last fetch was large, or was refused for lack of memory. */
@@ -90,11 +86,12 @@ export class KafkaSession {
   /** Logs what Kafka's protocol cannot tell the client. */
   readonly warn: Logger['warn'];
 
-  constructor({ node, socket, login, address, transcoding, fetchQueue, warn }: SessionOptions) {
+  constructor({ node, socket, login, address, brokers, transcoding, fetchQueue, warn }: SessionOptions) {
     this.node = node;
     this.socket = socket;
     this.login = login;
     this.address = address;
+    this.brokers = brokers;
     this.transcoding = transcoding;
     this.fetchQueue = fetchQueue;
     this.warn = warn;

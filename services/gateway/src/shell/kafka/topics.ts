@@ -12,7 +12,7 @@ import type {
 import { isTopicName } from '@fleetmq/shared';
 import { noteRefusal } from './auto-create.ts';
 import { topicNames, unknownTopicId } from './partitions.ts';
-import { type Handler, type KafkaSession, nodeId } from './session.ts';
+import { type Handler, type KafkaSession } from './session.ts';
 import { describeSettings, toOwnSettings } from './topic-settings.ts';
 
 type NewTopic = CreateTopicsRequest['topics'][number];
@@ -67,7 +67,7 @@ async function createTopic(session: KafkaSession, topic: NewTopic, validateOnly:
   if (!isTopicName(name)) {
     throw new KafkaError('INVALID_TOPIC_EXCEPTION', 'a topic name has 1 to 249 characters from A-Z a-z 0-9 . _ and -');
   }
-  assertOwnBroker(assignments);
+  assertKnownBrokers(session, assignments);
   const indexes = new Set(assignments.map(({ partitionIndex }) => partitionIndex));
   if (
     assignments.some(
@@ -110,9 +110,13 @@ async function createTopic(session: KafkaSession, topic: NewTopic, validateOnly:
   return { topicId: topicId || undefined, numPartitions: partitions.length, replicationFactor, configs };
 }
 
-function assertOwnBroker(assignments: readonly { readonly brokerIds: readonly number[] }[] | null): void {
-  if (assignments?.every(({ brokerIds }) => brokerIds.every((id) => id === nodeId)) ?? true) return;
-  const text = `Kafka clients see only broker ${nodeId}: leave out the assignment, and place replicas with "fleetmq partition move"`;
+function assertKnownBrokers(
+  session: KafkaSession,
+  assignments: readonly { readonly brokerIds: readonly number[] }[] | null,
+): void {
+  const brokers = session.brokers();
+  if (assignments?.every(({ brokerIds }) => brokerIds.every((id) => brokers.has(id))) ?? true) return;
+  const text = `${brokers.description}: leave out the assignment, and place replicas with "fleetmq partition move"`;
   throw new KafkaError('INVALID_REPLICA_ASSIGNMENT', text);
 }
 
@@ -125,7 +129,7 @@ export const createPartitions: Handler<CreatePartitionsRequest, CreatePartitions
     const result = await attempt({ ...topicErrors, INVALID_REQUEST: 'INVALID_PARTITIONS' }, async () => {
       session.admit(method.addPartitions, { name });
       assertListedOnce();
-      assertOwnBroker(assignments);
+      assertKnownBrokers(session, assignments);
       await session.node.upstreams.lookFor([{ topic: name, partition: 0 }]);
       const current = session.image.topicByName(name)?.partitionCount ?? 0;
       if (count <= current)
