@@ -6,6 +6,7 @@
  *     end        end | OFFSET | @TIME
  */
 import * as units from '@fleetmq/shared';
+import { jobPriorityLevelsMax, longJobDelayMaxMs } from '@fleetmq/shared/internal';
 import { UsageError } from '../failure.ts';
 import { parseTime } from './time.ts';
 
@@ -141,8 +142,14 @@ export function collectJobs(text: string, jobs: readonly JobPosition[] = []): re
 
 export function parseJobDelay(text: string): number {
   const ms = units.parseDuration(text);
-  if (ms <= units.jobDelayMaxMs) return ms;
-  throw new UsageError(`invalid delay "${text}": it must be at most 30d`);
+  if (ms <= longJobDelayMaxMs) return ms;
+  throw new UsageError(`invalid delay "${text}": it must be at most 366d`);
+}
+
+export function parsePriority(text: string): number {
+  const priority = parsePositive(text);
+  if (priority <= jobPriorityLevelsMax) return priority;
+  throw new UsageError(`invalid priority "${text}": it must be from 1 to ${jobPriorityLevelsMax}`);
 }
 
 export function parseJobId(text: string): string {
@@ -163,6 +170,17 @@ export function parseRateLimit(text: string): { readonly max: number; readonly p
 /** Milliseconds, or 0 for `none`. */
 export function parseKeepResults(text: string): number {
   return text === 'none' ? 0 : units.parseDuration(text);
+}
+
+/** Milliseconds, or false for `unlimited`. A bare number would remove dead jobs after that many milliseconds. */
+export function parseKeepDead(text: string): number | false {
+  if (text === 'unlimited') return false;
+  if (/^\d.*[a-z]$/i.test(text)) return units.parseDuration(text);
+  throw new UsageError(`invalid duration "${text}": expected one with a unit, such as 7d, or unlimited`);
+}
+
+export function parseRunningLimit(text: string): number | false {
+  return text === 'none' ? false : parsePositive(text);
 }
 
 export function parseScheduleInterval(text: string): number {

@@ -1,11 +1,12 @@
 /** `fleetmq queue add`, `jobs`, `retry` and `discard`. */
-import type { ChangedJobs, JobDescription, JobPosition, JobState } from '@fleetmq/client';
+import type { ChangedJobs, JobDescription, JobOptions, JobPosition, JobState } from '@fleetmq/client';
 import { formatJob } from '@fleetmq/client/formats';
 import { jobDelayHeader, jobIdHeader } from '@fleetmq/shared';
 import type { Pair } from '../arguments/parse.ts';
 import { confirm, type DestructiveOptions, requireConfirmable } from '../confirm.ts';
 import { UsageError } from '../failure.ts';
-import { jobColumns, plainContents } from '../output/jobs.ts';
+import { shellWord } from '../output/escape.ts';
+import { jobColumnsFor, plainContents } from '../output/jobs.ts';
 import { say } from '../output/notices.ts';
 import { printOne, printRows } from '../output/print.ts';
 import { countOf, listOf } from '../output/words.ts';
@@ -14,35 +15,60 @@ import type { Terminal } from '../terminal.ts';
 import { jobsFailure, withQueue } from './queue.ts';
 import { findJob, printResult, requireResults } from './queue-results.ts';
 
-interface AddOptions extends CommonOptions {
+export interface RunFlags {
+  readonly priority?: number;
+  readonly attempts?: number;
+  readonly backoff?: number;
+  readonly fixedBackoff?: number;
+}
+
+/** `--backoff` doubles, as the queue's option of that name does. */
+export function runOptionsIn(flags: RunFlags): Pick<JobOptions, 'priority' | 'attempts' | 'backoff'> {
+  const { priority, attempts, backoff: delayMs, fixedBackoff } = flags;
+  return { priority, attempts, backoff: delayMs === undefined ? fixedBackoff : { type: 'exponential', delayMs } };
+}
+
+interface AddOptions extends CommonOptions, RunFlags {
   readonly key?: string;
   readonly delay?: number;
   readonly id?: string;
+  readonly ifPending?: 'keep' | 'replace';
+  readonly checkDuplicate?: boolean;
   readonly header?: readonly Pair[];
   readonly wait?: boolean;
 }
 
 export async function addJob(terminal: Terminal, name: string, value: string, options: AddOptions): Promise<void> {
-  const { key, delay, id, header = [], wait = false } = options;
+  const { key, delay, id, ifPending, checkDuplicate, header = [], wait = false } = options;
   const reserved = header.find(([name]) => name === jobDelayHeader || name === jobIdHeader);
   if (reserved !== undefined) throw new UsageError(`the header ${reserved[0]} is reserved: use --delay or --id`);
-  const pairs = [...header];
-  if (delay !== undefined) pairs.push([jobDelayHeader, String(delay)]);
-  if (id !== undefined) pairs.push([jobIdHeader, id]);
-  const headers = pairs.map(([key, text]) => ({ key, value: Buffer.from(text) }));
+  if (id === undefined && (ifPending !== undefined || checkDuplicate))
+    throw new UsageError(`${checkDuplicate ? '--check-duplicate' : '--if-pending'} needs --id`);
+  const job = { key, headers: header, delayMs: delay, jobId: id, ifPending, ...runOptionsIn(options) };
   await withQueue(terminal, options, name, async (client) => {
-    // A producer would also write to a topic that is not a queue.
     const queue = await client.admin.queues.describe(name);
+    const levels = queue.settings.priorityLevels ?? 1;
+    if (job.priority !== undefined && (levels === 1 || job.priority > levels)) {
+      const advice = `fleetmq queue config ${shellWord(name)} --priority-levels ${Math.max(2, job.priority)}`;
+      throw new UsageError(`queue ${name} has ${levels === 1 ? 'no' : `only ${levels}`} priority levels`, advice);
+    }
     if (wait) {
       requireResults(queue);
       // Waiting needs READ. A command that failed for that after adding its job would be run again.
       await client.admin.queues.jobs(name, { limit: 1, omitRecords: true }).next();
     }
-    const producer = client.producer({ deliveryTimeoutMs: options.timeout });
-    const { partition, offset } = await producer.send(name, value, { key, headers });
-    const unless = id === undefined ? '' : ', unless its ID is a duplicate';
-    const added = `added job ${formatJob({ partition, offset })} to queue ${name}${unless}`;
-    if (!wait) return printOne(terminal, options.output, { queue: name, partition, offset }, () => [added]);
+    // The queue's own producer does not obey --timeout, but `checkDuplicate` works only with that one.
+    const via = checkDuplicate
+      ? { checkDuplicate }
+      : { transaction: client.producer({ deliveryTimeoutMs: options.timeout }) };
+    const { partition, offset, isDuplicate } = await client.queue(name).add(value, { ...job, ...via });
+    const unless =
+      id === undefined || checkDuplicate || ifPending === 'replace' ? '' : ', unless its ID is a duplicate';
+    const added = isDuplicate
+      ? `queue ${name} dropped the job, because its ID is a duplicate`
+      : `added job ${formatJob({ partition, offset })} to queue ${name}${unless}`;
+    if (!wait)
+      return printOne(terminal, options.output, { queue: name, partition, offset, isDuplicate }, () => [added]);
     if (options.output === 'table') await say(terminal, options, added);
     return printResult(terminal, options, client, name, { partition, offset });
   });
@@ -59,7 +85,8 @@ export async function listJobs(terminal: Terminal, name: string, options: ListOp
   await withQueue(terminal, options, name, async ({ admin }) => {
     const jobs: JobDescription[] = [];
     for await (const job of admin.queues.jobs(name, { state, from, limit: limit + 1 })) jobs.push(job);
-    await printRows(terminal, options.output, jobs.slice(0, limit), jobColumns, plainContents);
+    const page = jobs.slice(0, limit);
+    await printRows(terminal, options.output, page, jobColumnsFor(page), plainContents);
     const next = jobs[limit];
     if (next !== undefined)
       return say(terminal, options, `there are more jobs: continue with --from ${formatJob(next)}`);

@@ -10,10 +10,12 @@ import { type Column, printOne, printRows } from '../output/print.ts';
 import { type CommonOptions, sayDone } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
 import { withQueue } from './queue.ts';
+import { type RunFlags, runOptionsIn } from './queue-jobs.ts';
 
 type Schedule = ScheduleDescription<Uint8Array>;
 
-interface ScheduleOptions extends CommonOptions {
+interface ScheduleOptions extends CommonOptions, RunFlags {
+  readonly skipIfPending?: boolean;
   readonly cron?: string;
   readonly timeZone?: string;
   readonly every?: number;
@@ -21,6 +23,8 @@ interface ScheduleOptions extends CommonOptions {
   readonly header?: readonly Pair[];
 }
 
+const timingOf = (schedule: Schedule): string =>
+  `${formatTiming(schedule)}${schedule.skipIfPending ? ' unless pending' : ''}`;
 const nextTimeOf = ({ nextAtMs }: Schedule): string => new Date(nextAtMs).toISOString();
 
 export async function setSchedule(
@@ -30,22 +34,27 @@ export async function setSchedule(
   value: string,
   options: ScheduleOptions,
 ): Promise<void> {
-  const { cron, timeZone, every: everyMs, key, header: headers } = options;
+  const { cron, timeZone, every: everyMs, key, header: headers, skipIfPending } = options;
   if (cron === undefined && everyMs === undefined) throw new UsageError('give either --cron or --every');
   await withQueue(terminal, options, name, async (client) => {
-    const job = { key: key === undefined ? undefined : Buffer.from(key), headers };
+    const job = {
+      key: key === undefined ? undefined : Buffer.from(key),
+      headers,
+      skipIfPending,
+      ...runOptionsIn(options),
+    };
     const schedule = await client
       .queue(name, undecoded)
       .schedule(id, { cron, timeZone, everyMs }, Buffer.from(value), job);
     await printOne(terminal, options.output, plainContents(schedule), () => [
-      `schedule ${id} of queue ${name}: ${formatTiming(schedule)}, next at ${nextTimeOf(schedule)}`,
+      `schedule ${id} of queue ${name}: ${timingOf(schedule)}, next at ${nextTimeOf(schedule)}`,
     ]);
   });
 }
 
 const columns: Column<Schedule>[] = [
   { title: 'SCHEDULE', value: ({ id }) => id },
-  { title: 'TIMING', value: formatTiming },
+  { title: 'TIMING', value: timingOf },
   { title: 'NEXT', value: nextTimeOf },
   { title: 'STATE', value: ({ problem }) => (problem === undefined ? 'active' : 'failing') },
   ...contentColumns,

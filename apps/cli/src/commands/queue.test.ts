@@ -94,7 +94,7 @@ test('jobs are paged, retried and discarded, and a skipped one fails the command
 test("a job's key, value, headers and error stay text", async () => {
   const hostile = '\x1b]0;title\x07\r\u202e\nstate     forged';
   await queue('create', 'hostile');
-  await queue('add', 'hostile', hostile, '-k', hostile, '-H', `${hostile}=${hostile}`);
+  await queue('add', 'hostile', hostile, '--id', hostile, '-k', hostile, '-H', `${hostile}=${hostile}`);
   await using _ = fleet.client.queue('hostile').work(() => Promise.reject(new NonRetriableError(hostile)));
   await waitFor('the job to die', async () => (await json('describe', 'hostile')).dead === 1);
   const shown = await queue('show', 'hostile', '0');
@@ -109,7 +109,7 @@ test("a job's key, value, headers and error stay text", async () => {
   const printed = await queue('show', 'hostile', '0', '-o', 'json');
   assert.doesNotMatch((shown + listed + printed + scheduled).replaceAll('\n', ''), /[\p{Cc}\p{Bidi_Control}]/u);
   const { key, value, headers, error } = JSON.parse(printed);
-  assert.deepEqual([key, value, headers], [hostile, hostile, [[hostile, hostile]]]);
+  assert.deepEqual([key, value, headers[0]], [hostile, hostile, [hostile, hostile]]);
   assert.ok(error.includes(hostile));
 });
 
@@ -167,6 +167,51 @@ test('a job is followed to its result, its death or its cancellation', async () 
   await assertFails(['show', 'calls', '0', '--id', '7'], 2, /not both/);
 });
 
+test('jobs get priorities and their own options, and their progress and completions are shown', async () => {
+  await queue('create', 'videos', '--keep-dead', '7d', '--priority-levels', '3', '--running-limit', '1');
+  assert.match(await queue('config', 'videos'), /keep-dead +7 d\npriority-levels +3\nrunning-limit +1\n/);
+  const add = (...args) => queue('add', 'videos', ...args);
+  await add('draft', '--id', 'next-year', '--delay', '366d');
+  await add('final', '--id', 'next-year', '--delay', '366d', '--if-pending', 'replace');
+  await add('flaky', '--attempts', '1', '--fixed-backoff', '1s');
+  await add('urgent', '--id', 'u', '--priority', '1', '--backoff', '2s');
+  assert.match(await add('again', '--id', 'u', '--check-duplicate'), /dropped the job/);
+  assert.equal((await json('add', 'videos', 'new', '--id', 'n', '--check-duplicate')).isDuplicate, false);
+  const backoffOf = async (offset) =>
+    new Map((await json('show', 'videos', offset)).headers).get('fleetmq-job-backoff');
+  assert.deepEqual([await backoffOf('2'), await backoffOf('3')], ['fixed:1000', 'exponential:2000']);
+
+  const [reported, released] = [Promise.withResolvers(), Promise.withResolvers()];
+  await using _worker = fleet.client.queue('videos', { value: codec.string }).work(async (job) => {
+    if (job.value === 'flaky') throw new Error('no codec');
+    reported.resolve(await job.updateProgress({ frames: 12 }));
+    await released.promise;
+  });
+  using _release = { [Symbol.dispose]: released.resolve };
+  await reported.promise;
+  const listed = await queue('jobs', 'videos');
+  assert.match(listed, /ID +PRIORITY +PROGRESS .*\n0:1 +delayed .* next-year +- +- +- +final /);
+  assert.match(listed, /\n0:3 +running .* u +1 +{"frames":12} /);
+  assert.match(await queue('show', 'videos', '3'), /\nid +u\npriority +1\nworker .*\nprogress +{"frames":12}\n/);
+  released.resolve();
+  await waitFor('two completions', async () =>
+    /\n2 jobs completed; .* completed\/s/.test(await queue('describe', 'videos')),
+  );
+  assert.equal((await json('show', 'videos', '2')).state, 'dead');
+
+  await queue('schedule', 'videos', 'sweep', 'x', '--every', '1d', '--skip-if-pending', '--priority', '2');
+  assert.match(await queue('schedules', 'videos'), /every 1 d unless pending/);
+  assert.deepEqual((await json('schedules', 'videos'))[0].headers, [['fleetmq-job-priority', '2']]);
+  await assertFails(['add', 'videos', 'x', '--priority', '4'], 2, /only 3 priority levels\n.*--priority-levels 4/);
+  await assertFails(['add', 'videos', 'x', '--priority', '9'], 2, /from 1 to 8/);
+  await assertFails(['add', 'videos', 'x', '--if-pending', 'keep'], 2, /needs --id/);
+  await assertFails(['config', 'videos', '--keep-dead', '7'], 2, /with a unit/);
+  assert.match(
+    await queue('config', 'videos', '--keep-dead', 'unlimited', '--running-limit', 'none'),
+    /keep-dead +unlimited\n.*\nrunning-limit +none/,
+  );
+});
+
 test('schedules are set, listed with their problems, and removed', async () => {
   await queue('create', 'reports', '-c', 'max.message.bytes=1024');
   const daily = ['schedule', 'reports', 'daily', 'sales'];
@@ -199,6 +244,6 @@ test('mistakes are refused, and a topic that is not a queue is left alone', asyn
   await assertFails(['retry', 'work'], 2, /either jobs or --dead/);
   await assertFails(['discard', 'work', '1', '--dead', '--yes'], 2, /not both/);
   await assertFails(['discard', 'work', '1,000', '--yes'], 2, /invalid job "1,000"/);
-  await assertFails(['add', 'work', 'x', '--delay', '31d'], 2, /at most 30d/);
+  await assertFails(['add', 'work', 'x', '--delay', '367d'], 2, /at most 366d/);
   await assertFails(['add', 'work', 'x', '--id', ''], 2, /1 to 200 bytes/);
 });

@@ -47,6 +47,9 @@ interface SettingOptions extends CommonOptions {
   readonly deduplication?: number;
   readonly rateLimit?: RateLimit | false;
   readonly keepResults?: number;
+  readonly keepDead?: number | false;
+  readonly priorityLevels?: number;
+  readonly runningLimit?: number | false;
   readonly config?: readonly Pair[];
 }
 
@@ -60,6 +63,9 @@ function settingsIn(options: SettingOptions): ConfigureQueueOptions {
     deduplicationMs: options.deduplication,
     rateLimit: options.rateLimit,
     keepResultsMs: options.keepResults,
+    keepDeadMs: options.keepDead,
+    priorityLevels: options.priorityLevels,
+    runningLimit: options.runningLimit,
     config: options.config && Object.fromEntries(options.config),
   };
   return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined));
@@ -133,6 +139,9 @@ function settingsTable({ settings }: QueueDescription): Block {
     ['deduplication', formatDuration(settings.deduplicationMs)],
     ['rate-limit', settings.rateLimit === undefined ? 'none' : formatRateLimit(settings.rateLimit)],
     ['keep-results', settings.keepResultsMs === undefined ? 'none' : formatDuration(settings.keepResultsMs)],
+    ['keep-dead', settings.keepDeadMs === undefined ? 'unlimited' : formatDuration(settings.keepDeadMs)],
+    ['priority-levels', String(settings.priorityLevels ?? 1)],
+    ['running-limit', String(settings.runningLimit ?? 'none')],
   ];
   return table(rows, [
     { title: 'SETTING', value: ([name]) => name },
@@ -140,10 +149,16 @@ function settingsTable({ settings }: QueueDescription): Block {
   ]);
 }
 
+function throughputLine(throughput: NonNullable<QueueDescription['throughput']>): string {
+  const { completed, completedPerSecond, failedPerSecond } = throughput;
+  const rates = `${completedPerSecond.toFixed(2)} completed/s, ${failedPerSecond.toFixed(2)} failed/s`;
+  return `${countOf(completed, 'job')} completed; in the last minute ${rates}`;
+}
+
 export async function describeQueue(terminal: Terminal, name: string, options: CommonOptions): Promise<void> {
   await withQueue(terminal, options, name, async ({ admin }) => {
     const queue = await admin.queues.describe(name);
-    const { partitions, coordinatorId, problem, unread, schedules } = queue;
+    const { partitions, coordinatorId, problem, unread, schedules, throughput } = queue;
     await printOne(terminal, options.output, queue, () => [
       `queue ${name}  ${queueStateOf(queue)}  ${countOf(partitions, 'partition')}  coordinator ${coordinatorId}`,
       ...(problem === undefined ? [] : [`problem: ${problem}`]),
@@ -151,6 +166,7 @@ export async function describeQueue(terminal: Terminal, name: string, options: C
       '',
       table([queue], [...countColumns, countColumn('LONGEST WAIT', ({ longestWaitMs }) => age(longestWaitMs))]),
       ...(unread === 0 ? [] : [`WAITING includes ${countOf(unread, 'record')} that the coordinator has not read yet`]),
+      ...(throughput === undefined ? [] : [throughputLine(throughput)]),
       '',
       settingsTable(queue),
     ]);

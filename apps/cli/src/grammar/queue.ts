@@ -8,9 +8,12 @@ import {
   parseJob,
   parseJobDelay,
   parseJobId,
+  parseKeepDead,
   parseKeepResults,
   parsePositive,
+  parsePriority,
   parseRateLimit,
+  parseRunningLimit,
   parseScheduleInterval,
 } from '../arguments/parse.ts';
 import type { Terminal } from '../terminal.ts';
@@ -62,10 +65,17 @@ function addJobCommands(queue: Command, terminal: Terminal): void {
   const following = lazyActions(terminal, () => import('../commands/queue-results.ts'));
   const byId = ['--id <text>', 'the job that was added with this ID', checked(parseJobId)] as const;
   const job = 'PARTITION:OFFSET, or OFFSET for partition 0';
-  clusterCommand(queue, 'add <queue> <value>', 'add a job; fleetmq produce adds many')
+  withRunOptions(clusterCommand(queue, 'add <queue> <value>', 'add a job; fleetmq produce adds many'))
     .option('-k, --key <text>', 'jobs with the same key run one at a time, in order')
-    .option('--delay <duration>', 'run the job after this time, at most 30d', checked(parseJobDelay))
+    .option('--delay <duration>', 'run the job after this time, at most 366d', checked(parseJobDelay))
     .option('--id <text>', 'drop the job if the queue has, or recently had, one with this ID', checked(parseJobId))
+    .addOption(
+      new Option(
+        '--if-pending <action>',
+        'with --id: keep or replace a waiting or delayed job, and ignore others',
+      ).choices(['keep', 'replace']),
+    )
+    .option('--check-duplicate', 'with --id: report whether the job was dropped')
     .option('-H, --header <name=value>', 'add a header (repeatable)', repeatable(collectPair))
     .option('--wait', "print the job's result, waiting for up to --timeout")
     .addHelpText('after', examples('fleetmq queue add emails \'{"to":"a@example.com"}\' --key customer-7 --delay 10m'))
@@ -108,11 +118,14 @@ function addScheduleCommands(queue: Command, terminal: Terminal): void {
   const every = new Option('--every <duration>', 'add the job at this interval').argParser(
     checked(parseScheduleInterval),
   );
-  clusterCommand(queue, 'schedule <queue> <id> <value>', 'create or replace a schedule, which adds a job repeatedly')
+  withRunOptions(
+    clusterCommand(queue, 'schedule <queue> <id> <value>', 'create or replace a schedule, which adds a job repeatedly'),
+  )
     .option('--cron <expression>', 'add the job at these times: five fields, or six with the seconds first')
     .option('--time-zone <name>', 'the time zone of --cron, such as Europe/Berlin (default: UTC)')
     .addOption(every.conflicts(['cron', 'timeZone']))
     .option('-k, --key <text>', "with a key, the schedule's jobs never overlap")
+    .option('--skip-if-pending', "skip an occurrence while the schedule's last job is waiting or delayed")
     .option('-H, --header <name=value>', 'add a header (repeatable)', repeatable(collectPair))
     .addHelpText(
       'after',
@@ -128,6 +141,16 @@ function addScheduleCommands(queue: Command, terminal: Terminal): void {
   clusterCommand(queue, 'unschedule <queue> <id>', 'remove a schedule, but not the jobs that it has added')
     .addHelpText('after', examples('fleetmq queue unschedule reports daily'))
     .action(action((m) => m.removeSchedule));
+}
+
+function withRunOptions(command: Command): Command {
+  const duration = checked(parseDuration);
+  const fixed = new Option('--fixed-backoff <duration>', 'the delay before every retry').argParser(duration);
+  return command
+    .option('--priority <level>', "from 1, which runs first, to the queue's --priority-levels", checked(parsePriority))
+    .option('--attempts <count>', "how many times the job may fail (default: the queue's)", checked(parsePositive))
+    .option('--backoff <duration>', "the first retry's delay, which then doubles (default: the queue's)", duration)
+    .addOption(fixed.conflicts('backoff'));
 }
 
 function withSettings(command: Command, { showDefaults }: { readonly showDefaults: boolean }): Command {
@@ -148,6 +171,21 @@ function withSettings(command: Command, { showDefaults }: { readonly showDefault
       '--keep-results <duration>',
       help("how long a finished job's result is kept, or none", 'none'),
       checked(parseKeepResults),
+    )
+    .option(
+      '--keep-dead <duration>',
+      help('how long a dead job is kept, or unlimited', 'unlimited'),
+      checked(parseKeepDead),
+    )
+    .option(
+      '--priority-levels <count>',
+      help('how many priorities jobs can have, up to 8', '1'),
+      checked(parsePositive),
+    )
+    .option(
+      '--running-limit <count>',
+      help('how many jobs all workers together may run at once, or none', 'none'),
+      checked(parseRunningLimit),
     )
     .option('-c, --config <name=value>', 'another topic setting (repeatable)', repeatable(collectSetting));
 }

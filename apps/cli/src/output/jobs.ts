@@ -22,7 +22,7 @@ export const contentColumns: Column<Contents>[] = [
   { title: 'VALUE', value: ({ value }) => shorten(textOf(value)) },
 ];
 
-export const jobColumns: Column<JobDescription>[] = [
+const stateColumns: Column<JobDescription>[] = [
   { title: 'JOB', value: formatJob },
   { title: 'STATE', value: ({ state }) => state },
   { title: 'ATTEMPTS', value: ({ attempt }) => attempt, align: 'right' },
@@ -32,9 +32,28 @@ export const jobColumns: Column<JobDescription>[] = [
     value: ({ state, dueAtMs = 0 }) => (state === 'delayed' ? formatDuration(Math.max(0, dueAtMs - Date.now())) : '-'),
     align: 'right',
   },
-  ...contentColumns,
-  { title: 'ERROR', value: ({ error = '-' }) => shorten(error) },
 ];
+
+const progressOf = ({ progress }: AnyJob): string | undefined =>
+  progress === undefined ? undefined : JSON.stringify(progress);
+const optionalCells: Record<string, (job: JobDescription) => string | undefined> = {
+  ID: ({ id }) => id,
+  PRIORITY: ({ priority }) => priority?.toString(),
+  PROGRESS: progressOf,
+};
+
+/** Leaves out the optional columns that none of the jobs would fill. */
+export function jobColumnsFor(jobs: readonly JobDescription[]): Column<JobDescription>[] {
+  const optional = Object.entries(optionalCells)
+    .filter(([, cell]) => jobs.some((job) => cell(job) !== undefined))
+    .map(([title, cell]) => ({ title, value: (job: JobDescription) => shorten(cell(job) ?? '-') }));
+  return [
+    ...stateColumns,
+    ...optional,
+    ...contentColumns,
+    { title: 'ERROR', value: ({ error = '-' }) => shorten(error) },
+  ];
+}
 
 /** Keys, values and headers have the form that they have in an exported record. */
 export function plainContents({ key, value, headers, result, ...rest }: Contents): object {
@@ -56,7 +75,10 @@ export function linesOfJob(job: AnyJob): string[] {
     ['attempts', isFinished(job) && attempt === 0 ? undefined : attempts],
     ['added', timeOf(job.addedAtMs)],
     [isFinished(job) ? 'finished' : state === 'dead' ? 'died' : 'due', timeOf(dueAtMs)],
+    ['id', job.id],
+    ['priority', job.priority?.toString()],
     ['worker', job.workerId],
+    ['progress', progressOf(job)],
     ['error', job.error],
     ['stack', job.stack?.replace(/^ +/gm, '')],
     ['key', job.key === null ? undefined : textOf(job.key)],
