@@ -155,7 +155,7 @@ describe("the console's queues", needsChromium, () => {
     );
     await tab.sees('Rate limited');
     await tab.click('Find job');
-    await tab.fill({ Job: '42' });
+    await tab.fill({ Job: '42', 'Find by': ['Position'] });
     await tab.submit('Find', 'does not know this job');
     await tab.audit();
     await tab.fill({ Job: 'quick', 'Find by': ['Job ID'] });
@@ -163,7 +163,7 @@ describe("the console's queues", needsChromium, () => {
     assert.ok((await tab.field('Result').textContent()).includes(escaped));
     await tab.audit();
     await tab.click('Close');
-    await tab.click('Job 0:2');
+    await tab.click('Job hung');
     await tab.click('Discard');
     await tab.submit('Discard', 'Discarded 1 job.');
     await waitFor('the handler to be aborted', () => isAborted);
@@ -177,6 +177,7 @@ describe("the console's queues", needsChromium, () => {
     await tab.click('Schedules', 'link');
     await tab.click('Set schedule');
     await tab.fill({ ID: 'daily', Expression: '30 9 * * *', 'Time zone': 'Asia/Tokyo', Value: hostile });
+    await tab.field('Skip while its last job is waiting or delayed').check();
     await tab.audit();
     await tab.submit('Save', /Its next job is at \S+ 00:30:00/);
     await tab.click('Set schedule');
@@ -184,7 +185,7 @@ describe("the console's queues", needsChromium, () => {
     await tab.click('Save');
     await tab.seesRows('Schedules', columns(0, 1, 2), [
       `${escaped} Failing every 1 s`,
-      'daily Active 30 9 * * * (Asia/Tokyo)',
+      'daily Active 30 9 * * * (Asia/Tokyo) unless pending',
     ]);
     await tab.audit();
     await tab.submit(escaped, /Its job cannot be added: .*1024/);
@@ -194,6 +195,49 @@ describe("the console's queues", needsChromium, () => {
     await tab.seesRows('Schedules', columns(0, 4), [`daily ${escaped}`]);
     await tab.go('queues');
     await fleet.client.admin.queues.delete('hooks');
+  });
+
+  test('lists jobs by ID with their progress, and counts completions', async () => {
+    await tab.click('Create queue');
+    await tab.fill({ Name: 'videos', 'Keep dead jobs': '7d', 'Running limit': '3', 'Priority levels': '4' });
+    await tab.submit('Create', 'at most 3 running · 4 priority levels · dead jobs kept for 7 d');
+    const videos = fleet.client.queue('videos', { value: codec.json() });
+    await videos.addMany([
+      { value: 'done' },
+      { value: 42.5, jobId: 'intro', priority: 2 },
+      { value: { step: hostile }, jobId: hostile },
+      { value: 101 },
+    ]);
+    const released = Promise.withResolvers();
+    {
+      await using _worker = videos.work(
+        ({ value, updateProgress }) =>
+          value === 'done' ? undefined : updateProgress(value).then(() => released.promise),
+        { concurrency: 4 },
+      );
+      using _release = { [Symbol.dispose]: released.resolve };
+      await tab.seesRows('Jobs', columns(0, 1, 8), [
+        'intro Running 42%',
+        `${escaped} Running {"step":"${escaped}"}`,
+        '0:3 Running 101',
+      ]);
+      assert.equal(await tab.page.getByRole('progressbar').getAttribute('value'), '42.5');
+      assert.equal(await tab.page.locator('img').count(), 0);
+      await tab.sees(/^1[\d.]+\/s$/);
+      await tab.audit();
+      await tab.click('Find job');
+      await tab.fill({ Job: 'intro' });
+      await tab.submit('Find', /^Job 0:1$/);
+      await tab.sees(/^IDintroStateRunningProgress42%Priority2/);
+      await tab.click('Close');
+    }
+    await tab.click('Settings', 'link');
+    await tab.click('Edit queue.running.max');
+    await tab.fill({ Value: '5' });
+    await tab.submit('Save', 'at most 5 running');
+    await tab.go('queues');
+    await tab.seesRows('Queues', (rows) => /^videos 4 [\d.]+\/s$/.test(columns(0, 6, 7)(rows)[0]), true);
+    await fleet.client.admin.queues.delete('videos');
   });
 
   test('a queue that cannot be described does not hide the others', async () => {
@@ -225,7 +269,7 @@ describe("the console's queues", needsChromium, () => {
     await other.click('Add job');
     await other.submit('Add', 'Added job 0:0.');
     await other.click('Find job');
-    await other.fill({ Job: '0:0' });
+    await other.fill({ Job: '0:0', 'Find by': ['Position'] });
     await other.submit('Find', /^Job 0:0$/);
     await other.click('Close');
     assert.match(await commandsFor(old.url).succeed(['queue', 'show', 'early', '0']), /^state +waiting/m);

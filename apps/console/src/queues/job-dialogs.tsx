@@ -18,7 +18,7 @@ export function AddJobDialog({ name, onClose }: Closable & { name: string }) {
     <FormDialog title="Add a job" action="Add" onSubmit={add} onClose={onClose}>
       <ContentFields />
       <div class="fields">
-        <Field label="Delay" name="delay" placeholder="None" hint="Such as 30s or 2h, up to 30d" />
+        <Field label="Delay" name="delay" placeholder="None" hint="Such as 30s or 2h, up to 366d" />
         <Field label="Job ID" name="jobId" class="mono" placeholder="None" hint="A duplicate is dropped" />
       </div>
     </FormDialog>
@@ -51,8 +51,8 @@ export function FindJobDialog({ name, onFound, onClose }: Closable & { name: str
   return (
     <FormDialog title="Find a job" action="Find" onSubmit={find} onClose={onClose}>
       <div class="fields">
-        <Field label="Job" name="job" class="mono" required hint="Such as 0:42, or an ID" />
-        <Select label="Find by" name="by" options={['Position', 'Job ID']} />
+        <Field label="Job" name="job" class="mono" required hint="An ID, or a position such as 0:42" />
+        <Select label="Find by" name="by" options={['Job ID', 'Position']} />
       </div>
     </FormDialog>
   );

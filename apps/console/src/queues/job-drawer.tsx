@@ -7,6 +7,7 @@ import { type Closable, Dialog, useDialog } from '../ui/dialog.tsx';
 import { Button } from '../ui/form.tsx';
 import { Facts } from '../ui/layout.tsx';
 import { Notice } from '../ui/states.tsx';
+import { JobProgress } from './job-progress.tsx';
 import { ChangeJobsDialog } from './queue-dialogs.tsx';
 import { StateBadge } from './state-badge.tsx';
 
@@ -17,15 +18,18 @@ export function JobDrawer({ name, listed, onClose }: Closable & { name: string; 
     async (client, signal) => (await jobAt(client, name, listed, { signal })) ?? null,
   );
   const job = current ?? listed;
-  const { state, attempt, expiredLeases, dueAtMs, workerId, error, stack, result } = job;
-  const { key, value, headers, addedAtMs } = listed;
+  const { state, attempt, expiredLeases, dueAtMs, workerId, error, stack, result, progress } = job;
+  const { id, priority, key, value, headers, addedAtMs } = listed;
   const isGone = current === null;
   const [dialog, open] = useDialog();
   const change = (action: 'retry' | 'discard') => () =>
     open((close) => <ChangeJobsDialog name={name} action={action} jobs={listed} onDone={onClose} onClose={close} />);
   const attempts = `${formatCount(attempt)}${expiredLeases > 0 ? ` (${plural(expiredLeases, 'lease')} expired)` : ''}`;
   const facts = {
+    ...(id !== undefined && { ID: escapeText(id) }),
     ...(!isGone && { State: <StateBadge state={state} /> }),
+    ...(!isGone && progress !== undefined && { Progress: <JobProgress progress={progress} /> }),
+    ...(priority !== undefined && { Priority: priority }),
     ...((attempt > 0 || !isFinished(job)) && { Attempts: attempts }),
     ...(addedAtMs !== undefined && { Added: formatTime(addedAtMs) }),
     ...(dueAtMs !== undefined && {

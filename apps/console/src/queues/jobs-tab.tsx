@@ -13,6 +13,7 @@ import { Empty, Loaded, Notice } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { FindJobDialog } from './job-dialogs.tsx';
 import { JobDrawer } from './job-drawer.tsx';
+import { JobProgress } from './job-progress.tsx';
 import { ChangeJobsDialog } from './queue-dialogs.tsx';
 import { StateBadge } from './state-badge.tsx';
 
@@ -123,13 +124,23 @@ const columns: Column<JobDescription>[] = [
   {
     title: 'Key',
     kind: 'mono',
-    width: 9,
+    width: 7,
     isMinor: true,
     cell: ({ key }) => <ShortContent bytes={key ?? undefined} absent="none" />,
   },
   { title: 'Value', kind: 'mono', cell: ({ value }) => <ShortContent bytes={value ?? undefined} absent="none" /> },
   { title: 'Last error', isMinor: true, cell: ({ error = unknown }) => escapeText(error.slice(0, errorLengthMax)) },
 ];
+
+const progressColumn: Column<JobDescription> = {
+  title: 'Progress',
+  width: 9,
+  isMinor: true,
+  cell: ({ progress }) => (progress === undefined ? unknown : <JobProgress progress={progress} />),
+};
+
+const nameOf = (job: JobDescription): string => (job.id === undefined ? formatJob(job) : escapeText(job.id));
+const nameWidthMaxRem = 13;
 
 interface JobTableProps {
   readonly jobs: readonly JobDescription[];
@@ -140,16 +151,17 @@ interface JobTableProps {
 function JobTable({ jobs, select, none }: JobTableProps) {
   const opener: Column<JobDescription> = {
     title: 'Job',
-    width: 2 + 0.625 * Math.max(4, ...jobs.map((job) => formatJob(job).length)),
+    width: Math.min(nameWidthMaxRem, 2 + 0.625 * Math.max(4, ...jobs.map((job) => nameOf(job).length))),
     cell: (job) => (
-      <button type="button" class="link row-button" aria-label={`Job ${formatJob(job)}`} onClick={() => select(job)}>
-        {formatJob(job)}
+      <button type="button" class="link row-button" aria-label={`Job ${nameOf(job)}`} onClick={() => select(job)}>
+        {nameOf(job)}
       </button>
     ),
   };
+  const shown = [opener, ...columns, ...(jobs.some(({ progress }) => progress !== undefined) ? [progressColumn] : [])];
   return (
     <div class="jobs">
-      <Table label="Jobs" columns={[opener, ...columns]} rows={jobs} keyOf={formatJob} empty={<Empty title={none} />} />
+      <Table label="Jobs" columns={shown} rows={jobs} keyOf={formatJob} empty={<Empty title={none} />} />
     </div>
   );
 }

@@ -22,6 +22,9 @@ export function CreateQueueDialog({ onClose }: Closable) {
       ...(replicationFactor !== undefined && { replicationFactor }),
       rateLimit: max === undefined ? undefined : { max, perMs: durationIn(values, 'ratePer') ?? 1_000 },
       keepResultsMs: durationIn(values, 'keepResults'),
+      keepDeadMs: durationIn(values, 'keepDead'),
+      priorityLevels: values.number('priorityLevels'),
+      runningLimit: values.number('runningLimit'),
       config: Object.fromEntries(settings),
     });
     navigate(['queues', name]);
@@ -44,6 +47,7 @@ export function CreateQueueDialog({ onClose }: Closable) {
       <div class="fields">
         <Field label="Lease" name="queue.lease.ms" placeholder="20s" hint="How long a worker may be silent" />
         <Field label="Keep results" name="keepResults" placeholder="None" hint="Such as 1h, up to 30d" />
+        <Field label="Keep dead jobs" name="keepDead" placeholder="Unlimited" hint="Such as 7d, up to 366d" />
       </div>
       <div class="fields">
         <Field
@@ -55,6 +59,25 @@ export function CreateQueueDialog({ onClose }: Closable) {
           hint="Attempts by all workers together"
         />
         <Field label="Per" name="ratePer" placeholder="1s" />
+      </div>
+      <div class="fields">
+        <Field
+          label="Running limit"
+          name="runningLimit"
+          type="number"
+          min={1}
+          placeholder="None"
+          hint="Jobs at once, in all workers"
+        />
+        <Field
+          label="Priority levels"
+          name="priorityLevels"
+          type="number"
+          min={1}
+          max={8}
+          placeholder="1"
+          hint="Up to 8"
+        />
       </div>
       <div class="fields">
         <Field

@@ -1,6 +1,6 @@
 import { queueStateOf } from '@fleetmq/client/formats';
 import type { QueueDescription, QueueListing } from '@fleetmq/client/web';
-import { formatCount, formatDuration, plural } from '../format.ts';
+import { formatCount, formatDuration, formatRate, plural } from '../format.ts';
 import { hasCode, messageOf } from '../state/errors.ts';
 import { useIsAllowed } from '../state/permissions.ts';
 import { useResource } from '../state/resource.ts';
@@ -20,7 +20,14 @@ function measure(
   const valueIn = (queue: QueueListing) => (queue.error === undefined ? queue[field] : undefined);
   const format = field === 'oldestAgeMs' ? formatDuration : formatCount;
   const isMinor = field !== 'waiting' && field !== 'dead';
-  return { title, kind: 'number', width: 6, isMinor, cell: (queue) => format(valueIn(queue)), sortBy: valueIn };
+  return { title, kind: 'number', width: 5.5, isMinor, cell: (queue) => format(valueIn(queue)), sortBy: valueIn };
+}
+
+function throughput(title: string, field: 'completed' | 'completedPerSecond'): Column<QueueListing> {
+  const valueIn = (queue: QueueListing) => (queue.error === undefined ? queue.throughput?.[field] : undefined);
+  const format = field === 'completed' ? formatCount : formatRate;
+  const width = field === 'completed' ? 7 : 5.5;
+  return { title, kind: 'number', width, isMinor: true, cell: (queue) => format(valueIn(queue)), sortBy: valueIn };
 }
 
 const columns: Column<QueueListing>[] = [
@@ -36,6 +43,8 @@ const columns: Column<QueueListing>[] = [
   measure('Delayed', 'delayed'),
   measure('Running', 'running'),
   measure('Dead', 'dead'),
+  throughput('Completed', 'completed'),
+  throughput('Rate', 'completedPerSecond'),
   measure('Oldest', 'oldestAgeMs'),
   measure('Workers', 'workers'),
 ];

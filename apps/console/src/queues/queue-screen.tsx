@@ -1,7 +1,7 @@
 /** One queue: its counts and actions, above the jobs, schedules or settings that the URL selects. */
 import { escapeText, formatRateLimit, queueStateOf } from '@fleetmq/client/formats';
 import type { JobState, QueueDescription } from '@fleetmq/client/web';
-import { formatCount, formatDuration, plural } from '../format.ts';
+import { formatCount, formatDuration, formatRate, plural } from '../format.ts';
 import { isTransient } from '../state/errors.ts';
 import { useResource } from '../state/resource.ts';
 import { href, route } from '../state/route.ts';
@@ -37,7 +37,10 @@ export function QueueScreen({ name }: { name: string }) {
       <a href={href(['topics', name, 'partitions'])}>{plural(queue.partitions, 'partition')}</a>
       {queue.schedules > 0 && ` · ${plural(queue.schedules, 'schedule')}`}
       {queue.settings.rateLimit && ` · at most ${formatRateLimit(queue.settings.rateLimit)}`}
+      {queue.settings.runningLimit && ` · at most ${formatCount(queue.settings.runningLimit)} running`}
+      {queue.settings.priorityLevels && ` · ${plural(queue.settings.priorityLevels, 'priority level')}`}
       {queue.settings.keepResultsMs && ` · results kept for ${formatDuration(queue.settings.keepResultsMs)}`}
+      {queue.settings.keepDeadMs !== undefined && ` · dead jobs kept for ${formatDuration(queue.settings.keepDeadMs)}`}
     </>
   );
   const contents = queue
@@ -90,11 +93,23 @@ export function QueueScreen({ name }: { name: string }) {
 
 function QueueDetails({ queue }: { queue: QueueDescription }) {
   const tab = route.use().path[2] ?? 'jobs';
+  const { throughput } = queue;
   const facts = {
     Waiting: formatCount(queue.waiting),
     Delayed: formatCount(queue.delayed),
     Running: formatCount(queue.running),
-    Dead: formatCount(queue.dead),
+    Dead: (
+      <>
+        <span>{formatCount(queue.dead)}</span>
+        {throughput && <small>{formatRate(throughput.failedPerSecond)} failures</small>}
+      </>
+    ),
+    Completed: (
+      <>
+        {formatCount(throughput?.completed)}
+        {throughput && <small>{formatRate(throughput.completedPerSecond)}</small>}
+      </>
+    ),
     'Longest wait': formatDuration(queue.longestWaitMs),
     'Oldest job': formatDuration(queue.oldestAgeMs),
   };

@@ -8,7 +8,7 @@ import { useClient } from '../state/client.ts';
 import { hasCode, messageOf } from '../state/errors.ts';
 import { useResource } from '../state/resource.ts';
 import { type Closable, Dialog, FormDialog, useDialog } from '../ui/dialog.tsx';
-import { Button, Field, type FormValues, Select } from '../ui/form.tsx';
+import { Button, Checkbox, Field, type FormValues, Select } from '../ui/form.tsx';
 import { Card, Facts } from '../ui/layout.tsx';
 import { Empty, Loaded, Notice } from '../ui/states.tsx';
 import { type Column, Table } from '../ui/table.tsx';
@@ -17,7 +17,8 @@ import { StateBadge } from './state-badge.tsx';
 
 type Schedule = ScheduleDescription<Uint8Array>;
 
-const timingOf = (schedule: Schedule): string => escapeText(formatTiming(schedule));
+const timingOf = (schedule: Schedule): string =>
+  `${escapeText(formatTiming(schedule))}${schedule.skipIfPending ? ' unless pending' : ''}`;
 const nextTimeOf = ({ nextAtMs }: Pick<Schedule, 'nextAtMs'>): string => formatTime(nextAtMs).slice(0, -4);
 
 const columns: Column<Schedule>[] = [
@@ -115,7 +116,8 @@ function SetDialog({ name, onClose }: Closable & { name: string }) {
   const client = useClient();
   const [kind, setKind] = useState('Cron');
   const set = async (values: FormValues) => {
-    const { value, ...options } = contentsIn(values);
+    const { value, ...contents } = contentsIn(values);
+    const options = { ...contents, skipIfPending: values.has('skipIfPending') };
     const timing =
       kind === 'Cron'
         ? { cron: values.text('cron').trim(), timeZone: values.text('timeZone').trim() || undefined }
@@ -137,6 +139,7 @@ function SetDialog({ name, onClose }: Closable & { name: string }) {
       ) : (
         <Field label="Every" name="every" required hint="Such as 30s or 2h" />
       )}
+      <Checkbox label="Skip while its last job is waiting or delayed" name="skipIfPending" />
       <ContentFields />
     </FormDialog>
   );
