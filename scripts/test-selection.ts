@@ -19,12 +19,13 @@ export const extendedTests: readonly string[] = [
   'test/docs/runbooks',
   'test/docs/security',
   'test/releases',
-  // Tests that need root, Helm, Prometheus or SeaweedFS.
+  // Tests that need root, Helm, PostgreSQL, Prometheus or SeaweedFS.
   'packages/testkit/src/chaos/slot',
   'packages/testkit/src/power/image-disk',
   'test/backup/{disaster,self-restore}',
   'test/chaos',
   'test/deploy/helm',
+  'test/examples/outbox',
   'test/fleet/disk-full',
   'test/metrics/prometheus',
   'test/tiering/capacity',
