@@ -9,6 +9,7 @@ import { codec } from '@fleetmq/client';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import pg from 'pg';
 import { startPostgres } from '../conformance/postgres.ts';
+import { startupCaches } from '../deploy/testing/startup-caches.ts';
 import { hasCommand } from '../foreign/toolchains.ts';
 import { startProgram } from './testing/programs.ts';
 
@@ -26,7 +27,11 @@ describe('the PostgreSQL outbox', { skip: !hasPostgres && "PostgreSQL's server o
     const { path } = stack.use(mkdtempDisposableSync(join(tmpdir(), 'fleetmq-outbox-')));
     const { port } = stack.use(await startPostgres(join(path, 'postgres.log')));
     fleet = stack.use(await startFleet({ controllers: 1, brokers: 1 }));
-    env = { FLEETMQ_URL: fleet.url, DATABASE_URL: `postgresql://postgres@127.0.0.1:${port}/postgres` };
+    env = {
+      ...startupCaches,
+      FLEETMQ_URL: fleet.url,
+      DATABASE_URL: `postgresql://postgres@127.0.0.1:${port}/postgres`,
+    };
     const open = async () => {
       const session = new pg.Client({ connectionString: env.DATABASE_URL });
       await session.connect();
