@@ -33,7 +33,8 @@ function leadersAt(wire, wanted) {
 
 test('all gateways name the same leaders and coordinators, and list each group and log once', async () => {
   const groups = Array.from({ length: 12 }, (_, index) => `g${index}`).sort();
-  for (const group of groups) await fleet.client.admin.groups.reset(group, 'earliest', { topic: 't' });
+  for (const group of groups)
+    await fleet.client.admin.groups.reset(group, 'earliest', { partitions: [{ topic: 't', partition: 0 }] });
   const askAll = (api, body) => Promise.all(wires.map((wire) => wire.call(api, body)));
   // On an overloaded machine, a gateway may be silent for a moment.
   const agree = async () => {
@@ -54,7 +55,7 @@ test('all gateways name the same leaders and coordinators, and list each group a
 
 test('a killed gateway loses its partitions, even without controllers', async () => {
   await fleet.processes.kill('controller', 1);
-  await extras[1].kill();
+  extras[1].signal('SIGKILL');
   assert.equal(new Set(await leadersAt(wires[0], ports.slice(0, 2))).size, 2);
 });
 

@@ -169,12 +169,14 @@ test('a group changes its protocol only while it is empty, and keeps its offsets
   const typeOf = async () =>
     (await owner.call(apis.ListGroups, {})).groups.find((each) => each.groupId === groupId).groupType;
   await commit({ groupId, topics: ordersAt(3n) });
-  await joinConsumer(owner, groupId);
-  assert.equal(errorOf(await joinClassic(groupId, subscription)), 'INCONSISTENT_GROUP_PROTOCOL');
+  assert.equal((await joinConsumer(owner, groupId)).heartbeatIntervalMs, 5_000);
+  assert.equal(errorOf(await joinClassic(groupId, subscription)), 'COORDINATOR_LOAD_IN_PROGRESS');
   await assert.rejects(native.joinGroup({ groupId, topics: ['orders'] }), /group.protocol=consumer.*stop them first/);
   await joinConsumer(owner, groupId, { memberEpoch: -1 });
   assert.equal(await typeOf(), 'consumer');
   await joinClassic(groupId, subscription);
-  assert.match((await joinConsumer(owner, groupId)).errorMessage, /group.protocol=classic.*stop them first/);
+  const waiting = await joinConsumer(owner, groupId);
+  assert.equal(errorOf(waiting), 'COORDINATOR_LOAD_IN_PROGRESS');
+  assert.match(waiting.errorMessage, /group.protocol=classic.*stop them first/);
   assert.deepEqual([await typeOf(), await fetchOffsets(groupId)], ['classic', 'NONE 3']);
 });

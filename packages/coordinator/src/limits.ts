@@ -19,6 +19,8 @@ export interface GroupLimits {
   readonly heartbeatMs: number;
   /** The heartbeat interval while a member is waiting for partitions or releasing them. Default 200 ms. */
   readonly handoverHeartbeatMs: number;
+  /** Replaces both intervals for `group.protocol=consumer`. librdkafka also uses it as the heartbeat's timeout. Default: none. */
+  readonly consumerHeartbeatMs?: number | undefined;
   /** How long a member may take to release a revoked partition, unless it requests its own timeout. Default 60 s. */
   readonly rebalanceTimeoutMs: number;
   /** Rebalance timeouts are clamped to this range. Defaults 1 s and 10 min. */

@@ -178,12 +178,17 @@ const clientKinds: Readonly<Record<GroupProtocol, string>> = {
   consumer: 'a Kafka client with group.protocol=consumer',
 };
 
-/** Throws INCONSISTENT_PROTOCOL if the group has members that use another protocol. */
-export function assertProtocol(group: Group, joining: GroupProtocol): void {
+/**
+ * Throws if the group has members that use another protocol. Between Kafka's two protocols for consumers, which a rolling
+ * deployment switches, that is GROUP_NOT_EMPTY, and the caller should try again. Otherwise it is INCONSISTENT_PROTOCOL.
+ */
+export function assertProtocol(group: Group, joining: GroupProtocol, protocolType = 'consumer'): void {
   const current = protocolOf(group) ?? joining;
   if (current === joining) return;
+  const types = [protocolType, current === 'classic' ? group.head.classic?.protocolType : 'consumer'];
+  const isSwitch = current !== 'native' && joining !== 'native' && types.every((type) => type === 'consumer');
   const text = `group ${group.groupId} has members that use ${clientKinds[current]}, which ${clientKinds[joining]} cannot join: stop them first, or use another group`;
-  throw new DomainError('INCONSISTENT_PROTOCOL', text);
+  throw new DomainError(isSwitch ? 'GROUP_NOT_EMPTY' : 'INCONSISTENT_PROTOCOL', text);
 }
 
 export function unknownMember(groupId: string, memberId: string): DomainError {

@@ -127,6 +127,11 @@ export const brokerSchema = z.strictObject({
     'disconnect-grace-ms': duration({ default: '5s', min: 0, max: '1h' }).unwrap().optional(),
     /** Members' heartbeat interval. During a rebalance they use a fifth of it. */
     'heartbeat-ms': duration({ default: '1s', min: '50ms', max: '1min' }),
+    /**
+     * The heartbeat interval of Kafka clients with `group.protocol=consumer`, at most a third of the session timeout.
+     * Default: 5 s, as in Kafka, unless `heartbeat-ms` has been changed.
+     */
+    'consumer-heartbeat-ms': duration({ default: '5s', min: '50ms', max: '1min' }).unwrap().optional(),
     /** The longest that a member may take to revoke a partition. */
     'rebalance-timeout-max-ms': duration({ default: '10min', min: '1s', max: '1h' }),
     /** Groups per partition of `__groups`. */

@@ -145,7 +145,7 @@ export const accepted: Readonly<Record<string, readonly Rule[]>> = {
     ['staticRestart', /^JoinGroup leader$/, 'old', 'restarted'],
     ['staticRestart', /^JoinGroup members/, 'absent', 'NONE'],
   ],
-  'Mixed groups': [['stableMember/classic member', 'JoinGroup', 'NONE', 'INCONSISTENT_GROUP_PROTOCOL']],
+  'Mixed groups': [['stableMember/classic member', 'JoinGroup', 'NONE', 'COORDINATOR_LOAD_IN_PROGRESS']],
   'Consumer protocol': [],
   'Unstable offsets': [],
   'Transaction markers': [

@@ -69,13 +69,13 @@ export class ClassicGroups {
     this.#options = options;
   }
 
-  /** Throws UNKNOWN_MEMBER, MEMBER_FENCED, INCONSISTENT_PROTOCOL, INVALID_REQUEST or LIMIT_EXCEEDED. */
+  /** Throws UNKNOWN_MEMBER, MEMBER_FENCED, INCONSISTENT_PROTOCOL, GROUP_NOT_EMPTY, INVALID_REQUEST or LIMIT_EXCEEDED. */
   join(request: ClassicJoinRequest, moment: CallMoment): Decision<ClassicJoined | Pending> {
     const { groupId, joinId, instanceId } = request;
     const { groupToJoin, assertRoom, limits } = this.#options;
     assertJoinIds(request);
     const group = groupToJoin(groupId);
-    assertProtocol(group, 'classic');
+    assertProtocol(group, 'classic', request.protocolType);
     const change = new ClassicChange(group, moment);
     const memberId = request.memberId || joinId;
     const isKnown = request.memberId !== '' || group.members.has(memberId);

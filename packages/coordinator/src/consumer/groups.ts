@@ -44,7 +44,8 @@ export class ConsumerGroups {
 
   /**
    * Joins, continues or leaves, depending on the epoch. Throws UNKNOWN_MEMBER or STALE_EPOCH if the member must join
-   * again, and otherwise MEMBER_FENCED, INSTANCE_IN_USE, INCONSISTENT_PROTOCOL, INVALID_REQUEST or LIMIT_EXCEEDED.
+   * again, and otherwise MEMBER_FENCED, INSTANCE_IN_USE, INCONSISTENT_PROTOCOL, GROUP_NOT_EMPTY,
+   * INVALID_REQUEST or LIMIT_EXCEEDED.
    */
   heartbeat(request: ConsumerHeartbeat, moment: CallMoment): Decision<ConsumerStatus> {
     const { memberId, memberEpoch, owned } = request;
@@ -191,7 +192,7 @@ export class ConsumerGroups {
     const isKnown = !isFull && member.epoch === memberEpoch && member.consumer.revoked.size === 0;
     const answer = {
       memberEpoch: member.epoch,
-      heartbeatMs: isSettled(member) ? limits.heartbeatMs : limits.handoverHeartbeatMs,
+      heartbeatMs: limits.consumerHeartbeatMs ?? (isSettled(member) ? limits.heartbeatMs : limits.handoverHeartbeatMs),
       assignment: isKnown ? undefined : assignmentOf(member),
     };
     return { answer, records: change.records() };

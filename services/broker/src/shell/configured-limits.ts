@@ -33,8 +33,12 @@ export function partitionLimits({ limits }: BrokerConfig): PartitionLimits {
   };
 }
 
+const kafkaHeartbeatMs = 5_000;
+
 export function groupLimits({ groups }: BrokerConfig): GroupLimits {
   const heartbeatMs = groups['heartbeat-ms'];
+  const consumerMs =
+    groups['consumer-heartbeat-ms'] ?? (heartbeatMs === defaultGroupLimits.heartbeatMs ? kafkaHeartbeatMs : undefined);
   return {
     ...defaultGroupLimits,
     groupsMax: groups['per-partition'],
@@ -44,6 +48,7 @@ export function groupLimits({ groups }: BrokerConfig): GroupLimits {
     sessionTimeoutMs: groups['session-timeout-ms'],
     heartbeatMs,
     handoverHeartbeatMs: Math.ceil(heartbeatMs / 5),
+    consumerHeartbeatMs: consumerMs && Math.min(consumerMs, Math.floor(groups['session-timeout-ms'] / 3)),
     rebalanceTimeoutMaxMs: groups['rebalance-timeout-max-ms'],
     offsetsRetentionMs: groups['offsets-retention-ms'],
   };

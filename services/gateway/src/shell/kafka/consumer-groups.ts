@@ -15,7 +15,7 @@ import { kafkaParityLevel, requireLevel } from '@fleetmq/metadata';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import { isTopicName, randomId } from '@fleetmq/shared';
 import { authorizedOperations } from './acls.ts';
-import { callGroups, clientOf, groupErrors, hasParityLevel } from './group-calls.ts';
+import { callGroups, clientOf, groupErrors, hasParityLevel, waitForSwitch } from './group-calls.ts';
 import type { Handler, KafkaCall } from './session.ts';
 
 const { heartbeatConsumerGroup, describeConsumerGroup } = KafkaGroupService.method;
@@ -31,7 +31,7 @@ const heartbeatErrors: ErrorTable = {
   STALE_EPOCH: 'FENCED_MEMBER_EPOCH',
   INSTANCE_IN_USE: 'UNRELEASED_INSTANCE_ID',
   INVALID_PATTERN: 'INVALID_REGULAR_EXPRESSION',
-  // Kafka returns this code for a classic group that it may not convert.
+  // Kafka returns this code for a classic group that is not one of consumers.
   INCONSISTENT_PROTOCOL: 'GROUP_ID_NOT_FOUND',
 };
 
@@ -63,7 +63,7 @@ export const consumerGroupHeartbeat: Handler<ConsumerGroupHeartbeatRequest, Cons
     if (request.serverAssignor !== null && !assignors.includes(request.serverAssignor)) {
       throw new KafkaError('UNSUPPORTED_ASSIGNOR', `group.remote.assignor must be ${assignors.join(' or ')}`);
     }
-    return sendHeartbeat(request, call);
+    return sendHeartbeat(request, call).catch((error: unknown) => waitForSwitch(session, groupId, error));
   });
   if (loggedCodes.has(result.errorCode))
     session.warn({ groupId, reason: result.errorMessage }, 'Kafka group request refused');

@@ -1,4 +1,5 @@
 /** What the handlers of all group requests share. */
+
 import type { DescMethod } from '@bufbuild/protobuf';
 import {
   attempt,
@@ -11,6 +12,7 @@ import {
 } from '@fleetmq/kafka';
 import { type AclOperation, groupsTopic, hasLevel, kafkaParityLevel, partitionOfId } from '@fleetmq/metadata';
 import { peerHost, type Rights } from '@fleetmq/security';
+import { isDomainError } from '@fleetmq/shared';
 import type { KafkaCall, KafkaSession } from './session.ts';
 
 export const groupErrors: ErrorTable = {
@@ -27,12 +29,28 @@ export const groupErrors: ErrorTable = {
 };
 
 const nameLengthMax = 249;
+const switchRetryMs = 500;
 
 /** Call this before any other work for a group. Throws UNAUTHORIZED or a KafkaError. */
 export function authorizeGroup(rights: Rights, operation: AclOperation, groupId: string): void {
   rights.require(operation, 'group', groupId);
   if (groupId.length >= 1 && groupId.length <= nameLengthMax) return;
   throw new KafkaError('INVALID_GROUP_ID', `a group ID has 1 to ${nameLengthMax} characters, not ${groupId.length}`);
+}
+
+/**
+ * A member that joins must wait until those with Kafka's other protocol have left. Every client retries after this error, and
+ * the pause keeps it from doing so ten times a second.
+ */
+export async function waitForSwitch(
+  { node, socket, warn }: KafkaSession,
+  groupId: string,
+  error: unknown,
+): Promise<never> {
+  if (!isDomainError(error) || error.code !== 'GROUP_NOT_EMPTY') throw error;
+  warn({ groupId, reason: error.message }, 'Kafka group member waits for the members with the other protocol to leave');
+  await node.upstreams.pause(switchRetryMs, socket.closed);
+  throw new KafkaError('COORDINATOR_LOAD_IN_PROGRESS', error.message);
 }
 
 export function hasParityLevel({ image }: KafkaSession): boolean {

@@ -24,7 +24,7 @@ import type {
 } from '@fleetmq/kafka/messages';
 import { durationToProto } from '@fleetmq/metadata/wire';
 import { isDomainError, randomId } from '@fleetmq/shared';
-import { authorizeGroup, callerOf, clientOf, groupErrors, type MemberFields } from './group-calls.ts';
+import { authorizeGroup, callerOf, clientOf, groupErrors, type MemberFields, waitForSwitch } from './group-calls.ts';
 import type { Handler, KafkaSession } from './session.ts';
 
 const { method } = KafkaGroupService;
@@ -63,7 +63,7 @@ export const joinGroup: Handler<JoinGroupRequest, JoinGroupResponse> = async (re
       const response = await session.call(method.joinClassicGroup, { ...join, memberId });
       memberId = response.memberId;
       return response;
-    });
+    }).catch((error: unknown) => waitForSwitch(session, groupId, error));
     const { generation: generationId, protocolName, leaderId: leader } = joined;
     const members = joined.members.map((member) => ({ ...member, groupInstanceId: member.instanceId || null }));
     return {
