@@ -1,4 +1,5 @@
 /** The headers and limits of the job options that need `metadata.version` 20. All values are UTF-8 text. */
+import { jobIdHeader } from './jobs.ts';
 
 /** Decimal digits from 1, which runs first. A queue without priority levels ignores it. */
 export const jobPriorityHeader = 'fleetmq-job-priority';
@@ -14,3 +15,17 @@ export const longJobDelayMaxMs = 31_622_400_000;
 export const jobPriorityLevelsMax = 8;
 export const jobAttemptsMax = 1_000_000;
 export const jobProgressBytesMax = 4_096;
+
+interface PlacedRecord {
+  readonly key: Uint8Array | undefined;
+  readonly headers?: readonly { readonly key: string; readonly value: Uint8Array }[] | undefined;
+}
+
+/**
+ * The bytes that choose a job's partition. Without a key, a job with `ifPending` is placed by its ID, because partitions are read in
+ * any order, and an older job must not replace a newer one.
+ */
+export function jobPartitionKeyOf({ key, headers }: PlacedRecord): Uint8Array | undefined {
+  if (key !== undefined || !headers?.some((header) => header.key === jobIfPendingHeader)) return key;
+  return headers.findLast((header) => header.key === jobIdHeader)?.value;
+}

@@ -81,6 +81,16 @@ test('an explicit partition overrides the partitioner, which overrides the key',
   assert.throws(() => fixedPartition(view, { key, partition: 4 }, undefined), { code: 'PARTITION_NOT_FOUND' });
 });
 
+test('a job with ifPending and no key is placed by its ID', () => {
+  const view = topic(1, 1, 1, 1);
+  const header = (key: string, text: string) => ({ key, value: new TextEncoder().encode(text) });
+  const headers = [header('fleetmq-job-id', 'foobar'), header('fleetmq-job-if-pending', 'replace')];
+  const job = { key: undefined, partition: undefined, isJob: true, headers };
+  assert.equal(fixedPartition(view, job, undefined), 2);
+  assert.equal(fixedPartition(view, { ...job, headers: headers.slice(0, 1) }, undefined), undefined);
+  assert.equal(fixedPartition(view, { ...job, isJob: false }, undefined), undefined);
+});
+
 test('the sticky choice does not visit every partition', () => {
   const sticky = new StickyChoice(seededRandom(1));
   const view = topic(...Array(1000).fill(1));

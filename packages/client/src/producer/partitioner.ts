@@ -4,8 +4,10 @@
  * batches. That choice avoids partitions that have no leader or are stalled; the keyed choice never does.
  */
 import { DomainError, partitionOfKey, type Random } from '@fleetmq/shared';
+import { jobPartitionKeyOf } from '@fleetmq/shared/internal';
 import { show } from '../options/check-options.ts';
 import type { PartitionView, TopicView } from '../rpc/metadata.ts';
+import type { Accepted } from './record.ts';
 
 /**
  * Chooses the partition of a record that names none, or returns undefined for the default choice. If it throws, that
@@ -77,16 +79,24 @@ function orElse<Item>(wanted: readonly Item[], others: readonly Item[]): readonl
   return wanted.length > 0 ? wanted : others;
 }
 
+type Placed = Pick<Accepted, 'key' | 'partition'> & Partial<Pick<Accepted, 'headers' | 'isJob'>>;
+
+/** Returns undefined for a record that may go to any partition. */
+export function hashedPartition(record: Placed, partitionCount: number): number | undefined {
+  const key = record.isJob ? jobPartitionKeyOf(record) : record.key;
+  return key && partitionOfKey(key, partitionCount);
+}
+
 /** Returns the partition that the record or the partitioner determines, or undefined to use the sticky choice. */
 export function fixedPartition(
   topic: TopicView,
-  record: { readonly key: Uint8Array | undefined; readonly partition: number | undefined },
+  record: Placed,
   partitioner: Partitioner | undefined,
 ): number | undefined {
   const partitionCount = topic.partitions.length;
   const { key } = record;
   const chosen = record.partition ?? partitioner?.({ topic: topic.name, key, partitionCount });
-  if (chosen === undefined) return key === undefined ? undefined : partitionOfKey(key, partitionCount);
+  if (chosen === undefined) return hashedPartition(record, partitionCount);
   if (!Number.isInteger(chosen) || chosen < 0 || chosen >= partitionCount) {
     throw new DomainError(
       'PARTITION_NOT_FOUND',

@@ -5,7 +5,7 @@
  */
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { type MessageSchema, MessageService, type Receipt } from '@fleetmq/gen/fleetmq/v1/fleetmq';
-import { DomainError, isDomainError, jobDelayHeader, jobIdHeader, partitionOfKey } from '@fleetmq/shared';
+import { DomainError, isDomainError, jobDelayHeader, jobIdHeader } from '@fleetmq/shared';
 import type { UnaryCall } from '../rpc/channel.ts';
 import { durationMs, isOutcomeUnknown, toClientError, toDuration, withOutcome } from '../rpc/errors.ts';
 import type { TopicView } from '../rpc/metadata.ts';
@@ -17,7 +17,7 @@ import type { DeliveryReports } from './delivery-reports.ts';
 import type { ProducerDeps } from './deps.ts';
 import { assertServerTime, IdempotencyKey } from './end-user-writes.ts';
 import type { CheckedOptions, ProducerOptions } from './options.ts';
-import { fixedPartition } from './partitioner.ts';
+import { fixedPartition, hashedPartition } from './partitioner.ts';
 import type { TellPlaced } from './receipts.ts';
 import { type Accepted, keepRecord } from './record.ts';
 
@@ -60,7 +60,7 @@ export class Publisher {
   enter(view: TopicView, record: Accepted, onPlaced: TellPlaced | undefined): void {
     const { options, hooks, deps } = this.#setup;
     const count = view.partitions.length;
-    const partition = count === 1 ? 0 : record.key && partitionOfKey(record.key, count);
+    const partition = count === 1 ? 0 : hashedPartition(record, count);
     if ((fixedPartition(view, record, hooks.partitioner) ?? partition) !== partition)
       throw new DomainError(
         'INVALID_REQUEST',

@@ -12,6 +12,7 @@ import {
   jobIdHeader,
   partitionOfKey,
 } from '@fleetmq/shared';
+import { jobPartitionKeyOf } from '@fleetmq/shared/internal';
 
 export interface NewMessage {
   readonly key: Uint8Array | undefined;
@@ -71,7 +72,9 @@ export function planBatches({ messages, idempotencyKey }: Publication, target: P
   let unkeyed = idempotencyKey === '' ? undefined : partitionOfKey(requestKey, target.partitionCount);
   const drafts: Draft[] = [];
   const open = new Map<number, Draft>();
-  for (const [index, { key, size }] of records.entries()) {
+  for (const [index, record] of records.entries()) {
+    const { size } = record;
+    const key = target.isQueue ? jobPartitionKeyOf(record) : record.key;
     if (key === undefined) unkeyed ??= target.anyPartition();
     const partition = key === undefined ? (unkeyed as number) : partitionOfKey(key, target.partitionCount);
     let draft = open.get(partition);
