@@ -18,6 +18,7 @@ import { fleetMutants } from './mutants/fleet.ts';
 import { healthMutants } from './mutants/health.ts';
 import { kafkaMutants } from './mutants/kafka.ts';
 import { queueFeatureMutants } from './mutants/queue-features.ts';
+import { queueOptionMutants } from './mutants/queue-options.ts';
 import { queueMutants } from './mutants/queues.ts';
 import { tableMutants } from './mutants/tables.ts';
 import { tieringMutants } from './mutants/tiering.ts';
@@ -40,7 +41,7 @@ export interface Scenario {
   readonly catchMutant: (name: string, options: CatchOptions) => Promise<CatchResult>;
 }
 
-const allQueueMutants = [...queueMutants, ...queueFeatureMutants];
+const allQueueMutants = [...queueMutants, ...queueFeatureMutants, ...queueOptionMutants];
 
 export const scenarios: readonly Scenario[] = [
   {

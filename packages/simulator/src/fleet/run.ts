@@ -399,7 +399,7 @@ class FleetRun {
     if (this.#kafka !== undefined) yield this.#kafka.stablePhase(elapsedMs);
     if (this.#backup !== undefined) yield this.#backup.catchUpPhase(elapsedMs);
     if (this.#tiering !== undefined) yield* this.#tiering.settlePhases(healedMs);
-    if (this.#queue !== undefined) yield this.#queue.drainPhase(elapsedMs);
+    if (this.#queue !== undefined) yield* this.#queue.phases(healedMs);
     if (this.#table !== undefined) yield this.#table.settlePhase(elapsedMs);
     if (this.#backend !== undefined) yield this.#backend.settlePhase(elapsedMs);
     if (this.#health !== undefined) yield this.#health.clearedPhase(elapsedMs, convergence.lost);

@@ -31,9 +31,8 @@ export const lateName = 'late';
 /** A topic that is repeatedly deleted and recreated. */
 export const remadeName = 'again';
 
-/** The job queues of the "queues" scenario. */
+/** The main queue of the "queues" scenario. */
 export const queueName = 'jobs';
-export const scheduledQueueName = 'scheduled';
 
 /** The compacted topic of the "tables" scenario. */
 export const tableName = 'counters';
@@ -109,6 +108,7 @@ const others = [
   'node backend',
   'client of two gateways',
   'prober',
+  'queue trials',
 ] as const;
 const firstOther = 60;
 

@@ -321,7 +321,7 @@ export class FleetInvariants {
       const isCompacted =
         replica.topic === topicName
           ? this.#world.seed.cleanup === 'compact'
-          : isInternalTopic(replica.topic) || replica.topic === tableName;
+          : isInternalTopic(replica.topic) || replica.topic === tableName || replica.config.isQueue === true;
       const compared = committed.compare(replica, memory, from, { isDamaged, isCompacted });
       if (typeof compared === 'number') seen.compared = compared;
       else this.#fail('replicas are equal below their watermarks', `${where(seat, replica)}: ${compared}`);

@@ -15,6 +15,9 @@ export interface JobSpec {
   readonly id: string | undefined;
   readonly delayMs: number;
   readonly isAborted: boolean;
+  /** Its delay is longer than the run, so it waits for the operator. */
+  readonly isParked?: boolean;
+  readonly own?: { readonly attempts: number; readonly backoff: number };
 }
 
 /** Times are virtual milliseconds, and infinite until the event has happened. `Wall` times include suspends. */
@@ -28,6 +31,8 @@ export interface TrackedJob extends JobSpec {
   completionSentMs: number;
   completionConfirmedMs: number;
   isCancelSent: boolean;
+  /** Whether the operator has asked to end its delay. */
+  isWoken: boolean;
   /** When `cancel` returned. The job had ended by then, whether that was true or false. */
   cancelConfirmedMs: number;
   /** When it first died. The operator lists each dead job before retrying it, so no first death is missed. */
@@ -70,13 +75,15 @@ export class JobLedger {
   readonly leases: TrackedLease[] = [];
   readonly #world: FleetWorld;
   readonly #lost: ReadonlySet<string>;
+  readonly #runningLimit: number | undefined;
   readonly #jobs = new Map<string, TrackedJob>();
   readonly #byKey = new Map<string, TrackedJob[]>();
   /** For each ID, the one job that has run. */
   readonly #byId = new Map<string, TrackedJob>();
 
   /** Nothing is judged once `lost` has a partition. */
-  constructor(world: FleetWorld, lost: ReadonlySet<string>) {
+  constructor(world: FleetWorld, lost: ReadonlySet<string>, runningLimit: number | undefined) {
+    this.#runningLimit = runningLimit;
     this.#world = world;
     this.#lost = lost;
   }
@@ -95,6 +102,7 @@ export class JobLedger {
       position: undefined,
       isHandled: false,
       isCancelSent: false,
+      isWoken: false,
       leases: [],
     };
     this.#jobs.set(job.name, job);
@@ -133,6 +141,8 @@ export class JobLedger {
     this.#judgeAdmission(job);
     this.#judgeRerun(lease);
     if (grant.attempt > grant.expiredLeases + 1) this.#judgeFailed(job, `this is attempt ${grant.attempt}`);
+    if (grant.attempt - grant.expiredLeases > (job.own?.attempts ?? never))
+      this.fail('a job has its own attempts', job, `this is attempt ${grant.attempt}`);
     job.leases.push(lease);
     this.leases.push(lease);
     return lease;
@@ -148,6 +158,8 @@ export class JobLedger {
     if (!isHeld(lease)) return;
     const rival = this.#lineOf(job).find(({ leases }) => leases.some((other) => other !== lease && isHeld(other)));
     if (rival !== undefined) this.fail('a job or key has one worker at a time', job, `${rival.name} is still leased`);
+    if (this.#runningLimit !== undefined && this.leases.filter(isHeld).length > this.#runningLimit)
+      this.fail('the running limit holds', job, `${this.#runningLimit} other jobs are still leased`);
   }
 
   /** A worker is about to send this report for the first time. */
@@ -190,22 +202,28 @@ export class JobLedger {
     );
   }
 
-  /** The operator has found the job dead, and is about to retry it. */
-  died(job: TrackedJob, wallMs: number, expiredLeases: number): void {
+  /** The operator has found the job dead, and may retry it. */
+  died(job: TrackedJob, wallMs: number, { attempt, expiredLeases }: Pick<Grant, 'attempt' | 'expiredLeases'>): void {
     this.#note('listed as dead', job, 0);
     if (expiredLeases === 0) this.#judgeFailed(job, 'it is dead');
+    if (attempt < (job.own?.attempts ?? 0) && !job.leases.some(({ settlement }) => settlement?.outcome === 'rejected'))
+      this.fail('a job has its own attempts', job, `it is dead after attempt ${attempt}`);
     job.diedWallMs = Math.min(job.diedWallMs, wallMs);
   }
 
   /** A replica of the partition now starts at this offset. */
   trimmed(partition: number, startOffset: number): void {
-    const job = this.#unfinished().find(({ id, leases, position }) => {
-      // Until a job with an ID has run, it may be the duplicate of one that is still waiting.
-      return (
-        position?.partition === partition && position.offset < startOffset && (id === undefined || leases.length > 0)
-      );
-    });
+    const [job] = this.needed(partition, startOffset);
     if (job !== undefined) this.fail('no unfinished job is trimmed', job, `its log starts at ${startOffset}`);
+  }
+
+  /** The jobs below this offset whose records must still exist. */
+  needed(partition: number, endOffset: number): TrackedJob[] {
+    // Until a job with an ID has run, it may be the duplicate of one that is still waiting.
+    return this.#unfinished().filter(
+      ({ id, leases, position }) =>
+        position?.partition === partition && position.offset < endOffset && (id === undefined || leases.length > 0),
+    );
   }
 
   /** Call this when the queue reports that it is empty. Dead jobs have been retried, so every job must be complete. */
@@ -241,7 +259,7 @@ export class JobLedger {
 
   #judgeAdmission(job: TrackedJob): void {
     if (job.isAborted) this.fail('no aborted job runs', job, 'its transaction was aborted');
-    this.#judgeDue(job, job.sentWallMs + job.delayMs, 'no job runs before its delay has passed');
+    if (!job.isWoken) this.#judgeDue(job, job.sentWallMs + job.delayMs, 'no job runs before its delay has passed');
     if (job.id === undefined) return;
     const first = this.#byId.get(job.id) ?? job;
     this.#byId.set(job.id, first);
@@ -255,7 +273,7 @@ export class JobLedger {
     if (job.cancelConfirmedMs <= requestedMs)
       this.fail('no cancelled job starts', job, `it was cancelled at ${job.cancelConfirmedMs} ms`);
     // A retry resets the attempts, and a late duplicate of that request may cut any later backoff short.
-    if (job.diedWallMs !== never) return;
+    if (job.diedWallMs !== never || job.isWoken) return;
     for (const { attempt: before, receivedMs, settlement, confirmedMs } of job.leases) {
       const isFree = settlement?.outcome === 'released' || settlement?.outcome === 'postponed';
       if (receivedMs <= requestedMs && attempt < before + (isFree ? 0 : 1)) {

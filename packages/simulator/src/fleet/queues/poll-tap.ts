@@ -68,7 +68,7 @@ export class PollTap {
     const lease = this.#leaseOf(report);
     const outcome = report.postponed ? 'postponed' : outcomes[report.outcome];
     if (outcome === undefined || lease.settlement !== undefined) return;
-    const delayMs = durationFromProto(report.retryAfter, 'retry_after') ?? backoffMs;
+    const delayMs = durationFromProto(report.retryAfter, 'retry_after') ?? lease.job.own?.backoff ?? backoffMs;
     this.#ledger.settles(lease, outcome, delayMs, new TextDecoder().decode(report.result));
   }
 

@@ -8,9 +8,21 @@ import { clientNumberOf, queueName } from '../world.ts';
 import type { QueueContext } from './context.ts';
 import { type JobFollower, uniqueIdPrefix } from './follower.ts';
 import type { TrackedJob } from './ledger.ts';
+import { backoffMs } from './seed.ts';
 
 const burstMax = 12;
-const rates = { key: 0.6, delay: 0.2, id: 0.3, uniqueId: 0.2, duplicate: 0.4, abort: 0.3 } as const;
+const rates = {
+  key: 0.6,
+  delay: 0.2,
+  id: 0.3,
+  uniqueId: 0.2,
+  duplicate: 0.4,
+  abort: 0.3,
+  parked: 0.05,
+  options: 0.3,
+} as const;
+/** Longer than any run. */
+const parkedMs = 3_600_000;
 const timeouts = { deliveryTimeoutMs: 10_000, requestTimeoutMs: 4_000 };
 /** Fills segments, so that trimming deletes files. */
 const padding = 'x'.repeat(60);
@@ -39,6 +51,13 @@ export class JobProducer {
   async run(): Promise<void> {
     await Promise.all([this.#add(), this.#transact()]);
     this.#isIdle = true;
+  }
+
+  /** Adds a job of most of a segment's size. Their keys spread these jobs over the partitions. */
+  async fill(): Promise<void> {
+    const name = `j${this.#count++}`;
+    const job = this.#context.ledger.sends({ name, key: name, id: undefined, delayMs: 0, isAborted: false });
+    this.#onAdded(job, await this.#client.queue(queueName).add(`${name} ${padding.repeat(60)}`, { key: name }));
   }
 
   async #add(): Promise<void> {
@@ -81,8 +100,8 @@ export class JobProducer {
     this.#follower.onAdded(job);
   }
 
-  #send({ name, key, id, delayMs }: TrackedJob, options: AddOptions = {}): Promise<Receipt> {
-    return this.#client.queue(queueName).add(`${name} ${padding}`, { key, jobId: id, delayMs, ...options });
+  #send({ name, key, id, delayMs, own }: TrackedJob, options: AddOptions = {}): Promise<Receipt> {
+    return this.#client.queue(queueName).add(`${name} ${padding}`, { key, jobId: id, delayMs, ...own, ...options });
   }
 
   /** Returns false once the faults have ended. */
@@ -100,12 +119,16 @@ export class JobProducer {
       const hasId = random.next() < rates.id;
       if (hasId && (this.#ids.length === 0 || random.next() >= rates.duplicate)) this.#ids.push(name);
       const uniqueId = random.next() < rates.uniqueId ? uniqueIdPrefix + name : undefined;
+      const isParked = seed.parksJobs === true && !hasId && random.next() < rates.parked;
+      const hasOptions = seed.hasJobOptions && random.next() < rates.options;
       return ledger.sends({
         name,
         key: random.next() < rates.key ? `k${below(seed.keys)}` : undefined,
         id: !hasId ? uniqueId : this.#ids.at(-1) === name ? name : oneOf(random, this.#ids),
         delayMs: random.next() < rates.delay ? 1 + below(oneOf(random, [500, 5_000, 15_000])) : 0,
         isAborted,
+        ...(isParked && { delayMs: parkedMs, isParked }),
+        ...(hasOptions && { own: { attempts: oneOf(random, [1, 3]), backoff: 3 * backoffMs } }),
       });
     });
   }

@@ -2,14 +2,14 @@
  * Keeps setting two schedules, removes others, and judges the jobs that they add. They have their own queue and worker, so
  * that each job is seen soon after it was added. All times are wall-clock times.
  */
-import type { Client, Job } from '@fleetmq/client';
+import type { Client, CreateQueueOptions, Job } from '@fleetmq/client';
 import { queueLeaderLeaseMs } from '@fleetmq/coordinator';
 import type { Occurrence } from '@fleetmq/shared';
 import { wallStartMs } from '../../process.ts';
 import { openClient } from '../clients/open-client.ts';
 import { attempt, insist } from '../operations.ts';
-import { clientNumberOf, scheduledQueueName } from '../world.ts';
-import type { QueueContext } from './context.ts';
+import { clientNumberOf } from '../world.ts';
+import type { QueueContext, SideQueue } from './context.ts';
 
 interface Plan {
   readonly id: string;
@@ -40,16 +40,20 @@ const plans: readonly Plan[] = [
   { id: 'temporary 1', everyMs: 300, isTemporary: true },
   { id: 'temporary 2', everyMs: 1_300, isTemporary: true },
 ];
+const scheduledQueueName = 'scheduled';
 const setEveryMs = 3_000;
 /** How many consecutive occurrences must have a job once the cluster is healthy. */
 const healthyCount = 4;
 
-export class Schedules {
+export class Schedules implements SideQueue {
+  readonly name: string = scheduledQueueName;
+  readonly settings: CreateQueueOptions;
   readonly #context: QueueContext;
   readonly #client: Client;
   readonly #schedules: TrackedSchedule[] = [];
 
   constructor(context: QueueContext) {
+    this.settings = { leaseMs: context.seed.leaseMs };
     this.#context = context;
     this.#client = openClient(context.world, clientNumberOf('scheduler'), context.random.next() < 0.5);
   }
@@ -66,7 +70,6 @@ export class Schedules {
     for (const each of this.#schedules) void (each.isTemporary ? this.#remove(each) : this.#keepSetting(each));
   }
 
-  /** Returns what is still missing in a cluster that has been healthy for `healthyMs`. */
   async judge(healthyMs: number): Promise<string | undefined> {
     const nowMs = this.#nowMs;
     const late = this.#schedules.find(({ isTemporary, everyMs, jobs }) => {

@@ -25,7 +25,18 @@ export interface QueueSeed {
   readonly lookAhead?: number | undefined;
   readonly keepsResults?: boolean;
   readonly hasSchedules?: boolean;
+  /** Some jobs are delayed or left dead until the end, so that the logs are thinned. */
+  readonly parksJobs?: boolean;
+  /** Some jobs have their own attempts and backoff. */
+  readonly hasJobOptions?: boolean;
+  readonly runningLimit?: number | undefined;
+  readonly trials?: readonly TrialName[];
 }
+
+/** Each of these runs in its own queue. */
+const trialNames = ['ranks', 'pending', 'expiry', 'progress', 'skipping'] as const;
+
+export type TrialName = (typeof trialNames)[number];
 
 export interface QueuesSeedPart extends FleetSeedPart {
   readonly queue: QueueSeed;
@@ -45,6 +56,7 @@ export function limitLookAhead(seed: QueueSeed | undefined): Disposable {
 export function queues(seed: number): QueuesSeedPart {
   const random = seededRandom(seed ^ 0x9e0e5);
   const pick = (...values: readonly number[]): number => oneOf(random, values);
+  const isAtLevel20 = seed % 3 !== 0;
   return {
     queue: {
       partitions: pick(1, 2, 3),
@@ -60,7 +72,12 @@ export function queues(seed: number): QueuesSeedPart {
       lookAhead: oneOf(random, [undefined, 3]),
       keepsResults: random.next() < 0.5,
       hasSchedules: random.next() < 0.5,
+      parksJobs: seed % 3 === 1,
+      hasJobOptions: isAtLevel20,
+      runningLimit: seed % 6 === 2 ? 8 : undefined,
+      trials: seed % 3 === 2 ? trialNames.filter((_, index) => (seed + index) % 2 === 0) : [],
     },
+    ...(isAtLevel20 && { upgrade: undefined }),
     // Jobs are due by the coordinator's wall clock, so one that jumps runs them early.
     fleetFaults: [...new Set(fleetSeed(seed).fleetFaults.map((kind) => (kind === 'clock-jump' ? 'kill' : kind)))],
     suspectsClients: seed % 2 === 0,

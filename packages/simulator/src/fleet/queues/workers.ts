@@ -101,6 +101,6 @@ export class Workers {
 }
 
 /** A stack trace is sent to the coordinator, and a real one would make the run depend on its thread and directory. */
-function withoutFrames(error: Error): Error {
+export function withoutFrames(error: Error): Error {
   return Object.assign(error, { stack: `Error: ${error.message}` });
 }

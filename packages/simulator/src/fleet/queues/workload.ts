@@ -1,6 +1,6 @@
 /**
- * What the "queues" scenario adds to a fleet run: a queue, its producer, workers and follower, schedules, and an operator
- * who retries dead jobs, pauses the queue and moves its leaders.
+ * What the "queues" scenario adds to a fleet run: a queue, its producer, workers and follower, side queues, and an operator
+ * who retries dead jobs, pauses the queue and moves its leaders and replicas.
  */
 
 import type { Client, JobDescription } from '@fleetmq/client';
@@ -13,24 +13,22 @@ import type { Phase } from '../checks/convergence.ts';
 import type { Deletions } from '../checks/deletions.ts';
 import type { FleetInvariants } from '../checks/invariants.ts';
 import { openClient } from '../clients/open-client.ts';
-import { attempt, oneOf } from '../operations.ts';
+import { attempt, oneOf, shuffledBrokers } from '../operations.ts';
 import type { FleetOperator } from '../operator.ts';
-import {
-  clientAddress,
-  clientListener,
-  clientNumberOf,
-  type FleetWorld,
-  gatewayAddress,
-  queueName,
-  scheduledQueueName,
-} from '../world.ts';
-import type { QueueContext } from './context.ts';
+import { clientAddress, clientListener, clientNumberOf, type FleetWorld, gatewayAddress, queueName } from '../world.ts';
+import type { QueueContext, SideQueue } from './context.ts';
 import { JobFollower } from './follower.ts';
 import { JobLedger } from './ledger.ts';
 import { JobProducer } from './producer.ts';
 import { judgeRateLimit } from './rate-limit.ts';
 import { Schedules } from './schedules.ts';
 import { backoffMs, type QueueSeed } from './seed.ts';
+import { ThinnedLogs } from './thinned-logs.ts';
+import { ExpiryTrial } from './trials/expiry.ts';
+import { PendingTrial } from './trials/pending.ts';
+import { ProgressTrial } from './trials/progress.ts';
+import { RanksTrial } from './trials/ranks.ts';
+import { SkippingTrial } from './trials/skipping.ts';
 import { Workers, workerNumbers } from './workers.ts';
 
 export interface QueueParts {
@@ -40,7 +38,15 @@ export interface QueueParts {
   readonly deletions: Deletions;
 }
 
+const trials = {
+  ranks: RanksTrial,
+  pending: PendingTrial,
+  expiry: ExpiryTrial,
+  progress: ProgressTrial,
+  skipping: SkippingTrial,
+};
 const bounds = { timeoutMs: 6_000 };
+const thinnedWithinMs = 45_000;
 const drainedWithinMs = 90_000;
 const operateEveryMs = 2_000;
 
@@ -53,23 +59,32 @@ export class QueueWorkload {
   readonly #admin: Client['admin'];
   readonly #producer: JobProducer;
   readonly #workers: Workers;
-  readonly #schedules: Schedules | undefined;
+  readonly #sides: SideQueue[];
+  readonly #thinned: ThinnedLogs;
   readonly #queueNames: readonly string[];
   /** By partition, the highest start offset that any replica has had. */
   readonly #starts: number[];
   #isCalm = false;
+  /** Whether the operator leaves the parked jobs, and some dead ones, alone. */
+  #isParking: boolean;
 
   constructor(world: FleetWorld, seed: QueueSeed, parts: QueueParts) {
     const random = world.random('queues');
-    const ledger = new JobLedger(world, parts.invariants.lost);
+    const ledger = new JobLedger(world, parts.invariants.lost, seed.runningLimit);
     this.#world = world;
     this.#parts = parts;
     this.#context = { world, seed, ledger, random, isCalm: () => this.#isCalm };
     this.#times = new FaultTimes({ ...world, seed: { ...world.seed, faultEveryMs: 3_000 } }, random);
     this.#admin = openClient(world, clientNumberOf('queue operator'), true).admin;
     this.#follower = new JobFollower(this.#context);
-    this.#schedules = seed.hasSchedules ? new Schedules(this.#context) : undefined;
-    this.#queueNames = seed.hasSchedules ? [queueName, scheduledQueueName] : [queueName];
+    this.#sides = seed.hasSchedules ? [new Schedules(this.#context)] : [];
+    if (seed.trials?.length) {
+      const client = openClient(world, clientNumberOf('queue trials'), random.next() < 0.5);
+      this.#sides.push(...seed.trials.map((name) => new trials[name](name, this.#context, client)));
+    }
+    this.#queueNames = [queueName, ...this.#sides.map(({ name }) => name)];
+    this.#thinned = new ThinnedLogs(this.#context, parts.brokers.seats);
+    this.#isParking = seed.parksJobs === true;
     this.#workers = new Workers(this.#context, this.#follower);
     this.#producer = new JobProducer(this.#context, this.#follower);
     this.#starts = Array.from({ length: seed.partitions }, () => 0);
@@ -78,7 +93,8 @@ export class QueueWorkload {
   /** Creates the queues, and gives the coordinators' topic segments that are small enough to be compacted in a run. */
   async prepare(): Promise<void> {
     const { replicationFactor, minInsyncReplicas } = this.#world.seed;
-    const { partitions, attempts, leaseMs, hasDefaultLease, rateLimit, keepsResults } = this.#context.seed;
+    const { partitions, attempts, leaseMs, hasDefaultLease, rateLimit, runningLimit, keepsResults } =
+      this.#context.seed;
     const config = {
       'min.insync.replicas': String(minInsyncReplicas),
       'segment.bytes': '4096',
@@ -90,12 +106,13 @@ export class QueueWorkload {
       attempts,
       backoffMs,
       rateLimit,
+      runningLimit,
       ...(!hasDefaultLease && { leaseMs }),
       ...(keepsResults && { keepResultsMs: 3_600_000 }),
     });
-    if (this.#schedules !== undefined) {
-      await this.#admin.queues.create(scheduledQueueName, { ...common, leaseMs, attempts: 100 });
-      await this.#schedules.prepare();
+    for (const side of this.#sides) {
+      await this.#admin.queues.create(side.name, { ...common, attempts: 100, ...side.settings });
+      await side.prepare?.();
     }
     const set = { 'segment.bytes': '16384', 'max.message.bytes': '16384', 'delete.retention.ms': '5000' };
     liftInternalLimits(...Object.keys(set));
@@ -108,9 +125,9 @@ export class QueueWorkload {
 
   start(): void {
     void this.#producer.run();
-    void this.#retryDeadJobs();
+    void this.#retryJobs();
     this.#workers.start();
-    this.#schedules?.start();
+    for (const side of this.#sides) side.start();
     this.#times.start(5_000, () => this.#inject());
   }
 
@@ -122,6 +139,7 @@ export class QueueWorkload {
 
   /** Call this after every event. */
   look(): void {
+    this.#thinned.look();
     for (const { life } of this.#parts.brokers.seats) {
       for (const [partition, known] of this.#starts.entries()) {
         const start = life?.node?.partitions.byName(queueName, partition)?.log?.startOffset ?? 0;
@@ -133,8 +151,34 @@ export class QueueWorkload {
     }
   }
 
+  /** A generator, because each deadline counts from the end of the phase before. */
+  *phases(healedMs: number): Generator<Phase> {
+    const { time } = this.#world.scheduler;
+    if (this.#isParking) yield this.#thinPhase(healedMs);
+    this.#isParking = false;
+    yield this.#drainPhase(time.nowMs - healedMs);
+  }
+
+  /** Compaction skips the active segment and waits for enough new data, so this keeps adding jobs. */
+  #thinPhase(healedMs: number): Phase {
+    const { time } = this.#world.scheduler;
+    let wanted = this.#thinned.leftover(healedMs);
+    const fill = async (): Promise<void> => {
+      for (; wanted !== undefined; wanted = this.#thinned.leftover(healedMs)) {
+        await attempt(this.#world, 'jobs: added to fill segments', () => this.#producer.fill());
+        await time.pass(1_000);
+      }
+    };
+    return {
+      name: 'finished jobs leave the disks within a bounded time',
+      withinMs: time.nowMs - healedMs + thinnedWithinMs,
+      begin: () => void fill(),
+      wants: () => (this.#parts.invariants.lost.size > 0 ? undefined : wanted),
+    };
+  }
+
   /** `elapsedMs` is the time since the faults ended. */
-  drainPhase(elapsedMs: number): Phase {
+  #drainPhase(elapsedMs: number): Phase {
     const { lost } = this.#parts.invariants;
     const { ledger } = this.#context;
     const healedWallMs = ledger.wallMs - elapsedMs;
@@ -155,9 +199,11 @@ export class QueueWorkload {
           if (paused) await this.#set('resume');
           wanted = `${waiting} waiting, ${delayed} delayed, ${running} running, ${dead} dead ${problem}`;
           if (waiting + delayed + running + dead > 0) return;
-          const missing = await this.#schedules?.judge(ledger.wallMs - healedWallMs);
-          wanted = missing ?? 'the results have not arrived';
-          if (missing !== undefined) return;
+          for (const side of this.#sides) {
+            const missing = await side.judge(ledger.wallMs - healedWallMs);
+            wanted = missing ?? 'the results have not arrived';
+            if (missing !== undefined) return;
+          }
           ledger.judgeDrained();
           judgeRateLimit(this.#context);
           await this.#follower.judgeResults();
@@ -177,13 +223,18 @@ export class QueueWorkload {
   #inject(): void {
     const { random, seed } = this.#context;
     const { operator } = this.#parts;
-    const kind = oneOf(random, ['coordinator', 'coordinator', 'partition', 'pause', 'deaf worker']);
+    const kinds = ['coordinator', 'coordinator', 'partition', 'pause', 'deaf worker'];
+    const kind = oneOf(random, seed.parksJobs ? [...kinds, 'move'] : kinds);
     if (kind === 'coordinator') operator.transfer({ topic: queuesTopic, partition: 0 });
     else if (kind === 'partition') {
       operator.transfer({
         topic: oneOf(random, this.#queueNames),
         partition: Math.floor(random.next() * seed.partitions),
       });
+    } else if (kind === 'move') {
+      const replicas = shuffledBrokers(this.#world, random).slice(0, this.#world.seed.replicationFactor);
+      const move = { topic: queueName, partition: Math.floor(random.next() * seed.partitions), replicas };
+      void attempt(this.#world, 'queue operator: move', () => this.#admin.reassignments.start([move], bounds));
     } else if (kind === 'deaf worker') {
       // Its requests still take effect, and their responses are lost.
       const worker = clientAddress + oneOf(random, workerNumbers);
@@ -199,17 +250,25 @@ export class QueueWorkload {
     return attempt(this.#world, `queue operator: ${action}`, () => this.#admin.queues[action](queueName, bounds));
   }
 
-  async #retryDeadJobs(): Promise<void> {
-    const { ledger } = this.#context;
+  async #retryJobs(): Promise<void> {
+    const { ledger, seed } = this.#context;
     const { queues } = this.#admin;
     for (;;) {
       await this.#world.scheduler.time.pass(operateEveryMs);
       await attempt(this.#world, 'queue operator: retry', async () => {
         const dead: JobDescription[] = [];
         for await (const job of queues.jobs(queueName, { state: 'dead', ...bounds })) dead.push(job);
-        for (const { value, dueAtMs = 0, expiredLeases } of dead)
-          ledger.died(ledger.jobOf(value), dueAtMs - wallStartMs, expiredLeases);
-        await queues.retry(queueName, dead, bounds);
+        for (const job of dead) ledger.died(ledger.jobOf(job.value), (job.dueAtMs ?? 0) - wallStartMs, job);
+        const retried = dead.filter(({ offset }) => !this.#isParking || offset % 5 !== 0);
+        if (seed.parksJobs && !this.#isParking) {
+          for await (const delayed of queues.jobs(queueName, { state: 'delayed', ...bounds })) {
+            const job = ledger.jobOf(delayed.value);
+            if (!job.isParked) continue;
+            job.isWoken = true;
+            retried.push(delayed);
+          }
+        }
+        await queues.retry(queueName, retried, bounds);
       });
     }
   }
