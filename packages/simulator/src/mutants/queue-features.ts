@@ -35,7 +35,7 @@ export const queueFeatureMutants: readonly FleetMutant[] = [
   },
   {
     name: 'occurrences-not-deduplicated',
-    seed: 2,
+    seed: 6,
     about: "an occurrence's job runs twice if a failover makes the coordinator append it again",
     caughtBy: 'an occurrence has one job',
     fixed: scheduled,
