@@ -28,7 +28,8 @@ function isRepeatable(method: string, request: object): boolean {
   return repeatable.has(method) && !isPlainCommit;
 }
 
-export function withDoubles(lane: LaneTransport, { seed, random, counts }: FleetWorld, process: SimProcess) {
+export function withDoubles(lane: LaneTransport, world: FleetWorld, process: SimProcess) {
+  const { seed, random, counts } = world;
   if (seed.doubledRate === 0) return lane;
   const chance = random(`doubles of ${process.name}`);
   const replayLater = (name: string, call: () => Promise<unknown>): void => {
@@ -47,7 +48,8 @@ export function withDoubles(lane: LaneTransport, { seed, random, counts }: Fleet
   };
   const realRaw = lane.rawUnary.bind(lane);
   const rawUnary: LaneTransport['rawUnary'] = (method, request, call) => {
-    if (method.name === 'PollJobs')
+    // A late poll can lease jobs that no worker receives, so each one may delay the queue by a whole lease.
+    if (method.name === 'PollJobs' && !world.isHealed)
       replayLater(method.name, () => realRaw(method, request, { ...call, signal: undefined }));
     return realRaw(method, request, call);
   };

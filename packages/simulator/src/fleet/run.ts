@@ -350,6 +350,7 @@ class FleetRun {
     this.#faults.heal();
     for (const each of this.#operators) each.rest();
     this.#history.healed();
+    this.world.isHealed = true;
     for (const each of this.#load) each.rest();
     const convergence = new Convergence(world, {
       brokers: this.#brokers,

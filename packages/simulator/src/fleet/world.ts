@@ -6,6 +6,8 @@ import type { FleetSeed } from './seed.ts';
 
 export interface FleetWorld extends World {
   readonly seed: FleetSeed;
+  /** Set when the faults have ended. */
+  isHealed?: boolean;
 }
 
 /** A controller's address is its ID. A broker's addresses are its ID plus `clientListener` or `internalListener`. */
