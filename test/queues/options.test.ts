@@ -85,6 +85,18 @@ test('ifPending keeps or replaces a job although a backlog is between them, and 
   assert.equal((await add('again', 'keep')).isDuplicate, false);
 });
 
+test('a caller that waits for an ID gets the result of its replacement, beside many other lookups', async (t) => {
+  const { queue } = await startQueue(t, { keepResultsMs: dayMs });
+  const old = await queue.add('old', { jobId: 'page', ifPending: 'replace', delayMs: dayMs });
+  const result = queue.result('page');
+  const jobs = await Promise.all(Array.from({ length: 1_000 }, () => queue.job('page', { timeoutMs: 120_000 })));
+  assert.ok(jobs.every(({ value }) => value === 'old'));
+  await queue.add('new', { jobId: 'page', ifPending: 'replace' });
+  await using _worker = queue.work(({ value }) => value);
+  assert.equal(await result, 'new');
+  await assert.rejects(queue.result(old), { state: 'cancelled' });
+});
+
 test('checkDuplicate is right for read and unread jobs, and an ID means its newest job', async (t) => {
   const started = await startQueue(t, { deduplicationMs: dayMs });
   const { fleet, queue } = started;
@@ -157,7 +169,7 @@ test('workers share the running limit, and settings can be removed again', async
   await waitFor('both workers', async () => (await describe()).workers === 2);
   const { running, settings } = await describe();
   assert.deepEqual([running, settings.runningLimit, settings.keepDeadMs], [3, 3, 0]);
-  await client.admin.queues.configure('q', { runningLimit: false, keepDeadMs: false });
+  await client.admin.queues.configure('q', { runningLimit: 0, keepDeadMs: false });
   await waitFor('all jobs', async () => (await describe()).running === 8);
   assert.equal('keepDeadMs' in (await describe()).settings, false);
   released.resolve();

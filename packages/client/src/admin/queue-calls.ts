@@ -1,11 +1,14 @@
 /** Calls the coordinator of one queue, and limits how many of a client's calls wait there. */
+
 import type { DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import { QueueService } from '@fleetmq/gen/client/queue';
+import { DomainError, Semaphore } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
+import { timerMsMax } from '../options/check-options.ts';
 import { CoordinatorCalls } from '../rpc/coordinator.ts';
 import { checkBody } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
-import { sleep } from '../rpc/retry.ts';
+import { sleep, withDeadline } from '../rpc/retry.ts';
 
 type Methods = typeof QueueService.method;
 
@@ -56,4 +59,30 @@ export async function longPoll<Response extends { readonly jobs: readonly unknow
   } finally {
     release?.();
   }
+}
+
+/** Together with the waiting calls, these leave some of a connection's calls for everything else. */
+export const lookupsInFlightMax = 48;
+/** A call that has started reports its own timeout, which names the cause. */
+const graceMs = 100;
+const lookupTurns = new WeakMap<Metadata, Semaphore>();
+
+/** Makes a client's lookups wait for their turn, within their timeouts. Each `owner` gets an equal share. */
+export function lookUp<Response>(
+  metadata: Metadata,
+  owner: object,
+  { timeoutMs = metadata.timeoutMs, signal }: CallBounds,
+  send: (left: CallBounds) => Promise<Response>,
+): Promise<Response> {
+  const { clock, timers } = metadata.ports;
+  const turns = lookupTurns.get(metadata) ?? new Semaphore(lookupsInFlightMax);
+  lookupTurns.set(metadata, turns);
+  const untilMs = clock.monotonicMs() + timeoutMs;
+  const start = (): Promise<Response> => {
+    const leftMs = Math.ceil(untilMs - clock.monotonicMs());
+    if (leftMs > 0) return send({ timeoutMs: leftMs, signal });
+    throw new DomainError('TIMEOUT', `the lookup waited for ${timeoutMs} ms behind this client's other lookups`);
+  };
+  const bounds = { timeoutMs: Math.min(timeoutMs + graceMs, timerMsMax), signal };
+  return withDeadline(turns.run(start, owner), 'the lookup', timers, bounds);
 }

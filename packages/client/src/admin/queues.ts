@@ -73,12 +73,12 @@ const settingRules = {
   leaseMs: wholeRule,
   deduplicationMs: wholeRule,
   keepResultsMs: wholeRule,
-  keepDeadMs: is.rule(`${wholeRule.expected}, or false`, (value) => value === false || wholeRule.accepts(value)),
-  priorityLevels: wholeRule,
-  runningLimit: is.rule(
-    'a whole number above 0, or false',
-    (value) => value === false || (value !== 0 && wholeRule.accepts(value)),
+  keepDeadMs: is.rule(
+    `${wholeRule.expected}, or false`,
+    (value) => value === false || value === -1 || wholeRule.accepts(value),
   ),
+  priorityLevels: wholeRule,
+  runningLimit: is.rule(`${wholeRule.expected}, or false`, (value) => value === false || wholeRule.accepts(value)),
   rateLimit: is.rule('{ max, perMs } with whole numbers above 0, or false', (value) => {
     const { max, perMs } = value as RateLimit;
     return value === false || [max, perMs].every(is.integer(1, Number.MAX_SAFE_INTEGER).accepts);

@@ -1,9 +1,15 @@
 /** Looks up, cancels and awaits the jobs of one queue. `Queue` documents these calls. */
 
-import { type Job as JobMessage, JobState } from '@fleetmq/gen/client/queue';
+import { type MessageInitShape } from '@bufbuild/protobuf';
+import {
+  type GetJobRequestSchema,
+  type GetJobResponse,
+  type Job as JobMessage,
+  JobState,
+} from '@fleetmq/gen/client/queue';
 import { DomainError } from '@fleetmq/shared';
 import { mapConcurrently } from '@fleetmq/shared/internal';
-import { type QueueCall, queueCalls } from '../admin/queue-calls.ts';
+import { lookUp, lookupsInFlightMax, type QueueCall, queueCalls } from '../admin/queue-calls.ts';
 import type { JobPosition } from '../admin/queue-types.ts';
 import { finishedStates, positionOf, positionRule, toWirePosition } from '../admin/queue-wire.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
@@ -16,7 +22,11 @@ import { errorOf, hasReplaced, type JobRef, type JobStatus, type QueueSerdes, st
 import { awaitJob, type ResultDeps } from './result-waiter.ts';
 
 const resultTimeoutMs = 300_000;
-const checksInFlightMax = 16;
+
+interface Ended {
+  readonly position: JobPosition;
+  readonly ended: JobMessage;
+}
 
 export class JobCalls<Key, Value, Result> {
   readonly call: QueueCall;
@@ -55,18 +65,7 @@ export class JobCalls<Key, Value, Result> {
 
   async result(job: JobRef, options: CallBounds): Promise<Result> {
     const bounds = { timeoutMs: resultTimeoutMs, ...checkReadBounds(this.#deps, 'result()', options) };
-    let position = job;
-    if (hasId(position)) {
-      const found = await this.#find(position, bounds);
-      if (found === undefined)
-        throw new JobError(
-          'unknown',
-          `queue ${this.#name} knows no job with the ID ${show(typeof position === 'string' ? position : position.jobId)}`,
-        );
-      position = positionOf(found);
-    }
-    checkArgument('job', position, positionRule);
-    const ended = await awaitJob(this.#deps, this.#name, position, bounds);
+    const { position, ended } = hasId(job) ? await this.#awaitId(job, bounds) : await this.#await(job, bounds);
     if (hasReplaced(ended, position))
       throw new JobError('unknown', `queue ${this.#name} was recreated or restored without this job`);
     if (ended.result === undefined) throw errorOf(this.#name, ended);
@@ -75,9 +74,9 @@ export class JobCalls<Key, Value, Result> {
 
   async checkDuplicates(receipts: JobReceipt[], hasIds: readonly boolean[], bounds: CallBounds): Promise<JobReceipt[]> {
     try {
-      return await mapConcurrently([...receipts.entries()], checksInFlightMax, async ([index, receipt]) => {
+      return await mapConcurrently([...receipts.entries()], lookupsInFlightMax, async ([index, receipt]) => {
         const request = { job: toWirePosition(receipt), checkDuplicate: true };
-        const isDuplicate = hasIds[index] === true && (await this.call('getJob', request, bounds)).duplicate === true;
+        const isDuplicate = hasIds[index] === true && (await this.#getJob(request, bounds)).duplicate === true;
         return { ...receipt, isDuplicate };
       });
     } catch (thrown) {
@@ -87,16 +86,51 @@ export class JobCalls<Key, Value, Result> {
     }
   }
 
+  async #await(position: JobPosition, bounds: CallBounds): Promise<Ended> {
+    checkArgument('job', position, positionRule);
+    return { position, ended: await awaitJob(this.#deps, this.#name, position, bounds) };
+  }
+
+  /** Follows the ID to the jobs that replace the awaited one. */
+  async #awaitId(
+    job: Exclude<JobRef, JobPosition>,
+    { timeoutMs = resultTimeoutMs, signal }: CallBounds,
+  ): Promise<Ended> {
+    const { clock } = this.#deps.metadata.ports;
+    const untilMs = clock.monotonicMs() + timeoutMs;
+    const left = (): CallBounds => ({ signal, timeoutMs: Math.max(1, Math.ceil(untilMs - clock.monotonicMs())) });
+    let last: Ended | undefined;
+    for (
+      let found = await this.#find(job, { timeoutMs, signal });
+      found !== undefined;
+      found = await this.#find(job, left())
+    ) {
+      const position = positionOf(found);
+      if (position.offset === last?.position.offset && position.partition === last.position.partition) break;
+      last = await this.#await(position, left());
+      if (last.ended.state !== JobState.CANCELLED) break;
+    }
+    if (last !== undefined) return last;
+    throw new JobError(
+      'unknown',
+      `queue ${this.#name} knows no job with the ID ${show(typeof job === 'string' ? job : job.jobId)}`,
+    );
+  }
+
+  #getJob(request: MessageInitShape<typeof GetJobRequestSchema>, bounds: CallBounds): Promise<GetJobResponse> {
+    return lookUp(this.#deps.metadata, this, bounds, (left) => this.call('getJob', request, left));
+  }
+
   async #find(job: JobRef, bounds: CallBounds): Promise<JobMessage | undefined> {
     if (hasId(job) && typeof job !== 'string') {
       const { subject, jobId: id } = job;
       checkArgument('job.subject', subject, is.string);
       checkArgument('job.jobId', id, jobRules.jobId);
-      return (await this.call('getJob', { subjectJob: { subject, id } }, bounds)).job;
+      return (await this.#getJob({ subjectJob: { subject, id } }, bounds)).job;
     }
     checkArgument('job', job, typeof job === 'string' ? jobRules.jobId : positionRule);
-    if (typeof job === 'string') return (await this.call('getJob', { jobId: job }, bounds)).job;
-    const { job: found } = await this.call('getJob', { job: toWirePosition(job) }, bounds);
+    if (typeof job === 'string') return (await this.#getJob({ jobId: job }, bounds)).job;
+    const { job: found } = await this.#getJob({ job: toWirePosition(job) }, bounds);
     return found && hasReplaced(found, job) ? undefined : found;
   }
 }

@@ -87,6 +87,7 @@ export const advice = {
 };
 const warnings = {
   removeOnComplete: `a jobId is remembered for deduplicationMs after its job has completed: ${queueSetting}, or use ifPending`,
+  lifo: 'jobs start in the order in which they were added, so use priority',
   removeOnFail: `use keepDeadMs: ${queueSetting}`,
 };
 const added = ['ifPending', 'checkDuplicate'];

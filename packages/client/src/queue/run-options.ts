@@ -33,12 +33,15 @@ const delayRule = is.integer(0, jobDelayMaxMs);
 export const runRules: Rules<RunOptions> = {
   priority: is.integer(1, jobPriorityLevelsMax),
   attempts: is.integer(1, jobAttemptsMax),
-  backoff: is.rule(`whole milliseconds up to 30 days, or { type: 'fixed' or 'exponential', delayMs }`, (value) => {
-    if (typeof value === 'number') return delayRule.accepts(value);
-    const { type, delayMs, delay } = Object(value);
-    const isKnown = is.oneOf('fixed', 'exponential').accepts(type) && Object.keys(value as object).length === 2;
-    return isKnown && delayRule.accepts(delayMs ?? delay);
-  }),
+  backoff: is.rule(
+    `whole milliseconds up to 30 days, or just { type: 'fixed' or 'exponential', delayMs } (jitter is an option of work())`,
+    (value) => {
+      if (typeof value === 'number') return delayRule.accepts(value);
+      const { type, delayMs, delay } = Object(value);
+      const isKnown = is.oneOf('fixed', 'exponential').accepts(type) && Object.keys(value as object).length === 2;
+      return isKnown && delayRule.accepts(delayMs ?? delay);
+    },
+  ),
 };
 
 export function runHeadersOf({ priority, attempts, backoff }: RunOptions, ifPending?: string): RecordHeader[] {

@@ -126,6 +126,11 @@ export class Metadata {
     this.#clusterId = clusterId;
   }
 
+  /** The default timeout of a call. */
+  get timeoutMs(): number {
+    return this.#options.timeoutMs;
+  }
+
   cachedTopic(name: string): TopicView | undefined {
     return this.#topics.get(name);
   }

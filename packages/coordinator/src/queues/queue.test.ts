@@ -717,6 +717,20 @@ describe('the options of metadata.version 20', () => {
     }
   });
 
+  test('a job that is replaced while it runs may finish, but is not retried and frees its key', () => {
+    for (const outcome of ['failed', 'postponed', 'released', 'running']) {
+      const here = upgraded();
+      here.add({ id: 'a', key: 'k' });
+      const [receipt] = here.lease();
+      here.add({ id: 'a', key: 'k', 'if-pending': 'replace' });
+      here.store();
+      here.failOver();
+      assert.deepEqual([here.lease(), here.report(receipt, outcome)], [[], true]);
+      here.pass(defaults.leaseMs);
+      assert.deepEqual([offsetsOf(here.lease()), here.counts], [[1], { waiting: 0, delayed: 0, running: 1, dead: 0 }]);
+    }
+  });
+
   test('a dead job and its ID go after keepDeadMs, but a caller that waits for its result has a minute', () => {
     const here = upgraded({ keepDeadMs: 1_000 });
     here.add({ id: 'a' });

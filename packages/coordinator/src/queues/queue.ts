@@ -167,6 +167,7 @@ export class Queue {
     else {
       this.index.remove(known);
       known.id = '';
+      if (ifPending === 'replace' && known.state === 'acquired') known.isReplaced = true;
       this.index.update(known);
     }
   }
@@ -429,7 +430,7 @@ export class Queue {
     this.#onEvent('released', job);
     this.#endLease(job);
     job.attempt--;
-    this.index.update(job);
+    this.#afterAttempt(job);
   }
 
   #fail(job: Job, report: JobReport, { wallMs, settings }: QueueMoment): void {
@@ -449,7 +450,7 @@ export class Queue {
     job.dueMs = delayMs === 0 ? wallMs : wallMs + delayMs + 1;
     if (outcome === 'postponed') job.postponements = doublings + 1;
     else if (outcome === 'rejected' || failures >= attempts) this.#archive(job, wallMs, stack);
-    this.index.update(job);
+    this.#afterAttempt(job);
   }
 
   /** Only a suspect can die of an expired lease, because any other job may have shared its worker with the culprit. */
@@ -465,13 +466,20 @@ export class Queue {
     job.error = `the lease expired: worker ${workerId} crashed, lost its connection or blocked its event loop`;
     if (isSuspect(job) && attemptsOf(job) >= (job.attemptsMax ?? settings.attempts)) this.#archive(job, wallMs);
     job.expirations++;
+    this.#afterAttempt(job);
+  }
+
+  /** A retry of a replaced job would write its older value last. */
+  #afterAttempt(job: Job): void {
     this.index.update(job);
+    if (job.isReplaced && job.state === 'available') this.discard(job, this.#moment.settings.keepResultsMs > 0);
   }
 
   #archive(job: Job, wallMs: number, stack = ''): void {
     if (this.index.stackLength < this.#extraTextMax) job.stack = stack;
     this.#onEvent('dead', job);
     job.state = 'archived';
+    job.isReplaced &&= false;
     job.dueMs = wallMs;
   }
 

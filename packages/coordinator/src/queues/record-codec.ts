@@ -54,8 +54,9 @@ const flag = {
   backoff: 8_192,
   keepsPending: 16_384,
   replacesPending: 32_768,
+  replaced: 65_536,
 } as const;
-const wordMax = 65_535;
+const wordMax = 131_071;
 /** This limit is generous because lengths are checked when a job or a request arrives. */
 const textMax = 65_536;
 
@@ -151,13 +152,14 @@ function flagsOf({ key, keyText, dueMs, attempt, id, error, stack = '', postpone
   );
 }
 
-function optionFlagsOf({ priority, attemptsMax, backoff, ifPending }: Job): number {
+function optionFlagsOf({ priority, attemptsMax, backoff, ifPending, isReplaced }: Job): number {
   return (
     (priority ? flag.priority : 0) |
     (attemptsMax ? flag.attemptsMax : 0) |
     (backoff ? flag.backoff : 0) |
     (ifPending === 'keep' ? flag.keepsPending : 0) |
-    (ifPending === 'replace' ? flag.replacesPending : 0)
+    (ifPending === 'replace' ? flag.replacesPending : 0) |
+    (isReplaced ? flag.replaced : 0)
   );
 }
 
@@ -218,6 +220,7 @@ function readOptions(run: WireReader, word: number, job: Job): void {
   }
   if (word & flag.keepsPending) job.ifPending = 'keep';
   if (word & flag.replacesPending) job.ifPending = 'replace';
+  if (word & flag.replaced) job.isReplaced = true;
 }
 
 function refuse(why: string): never {

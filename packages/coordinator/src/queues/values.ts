@@ -59,6 +59,8 @@ export interface Job extends JobPosition, JobOptions, HeapItem<Job> {
   stack?: string;
   /** A cancelled job that is running keeps its key until its lease ends. */
   isCancelled?: true;
+  /** A newer job replaced this one while it was running, so it gets no further attempt. */
+  isReplaced?: boolean;
   /** Present exactly while the job is acquired. */
   lease: Lease | undefined;
 }

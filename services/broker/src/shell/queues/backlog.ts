@@ -27,8 +27,10 @@ export async function* peekAt(
 ): AsyncGenerator<UnreadJob, undefined> {
   for (const [partition, own] of Map.groupBy(positions, (each) => each.partition)) {
     let peeked: Peeked | undefined;
+    const wanted = new Set(own.map(({ offset }) => offset));
     for (const { offset } of own.sort((left, right) => left.offset - right.offset)) {
-      if (offset >= (peeked?.nextOffset ?? 0)) peeked = await readers[partition]?.peek(offset, maxBytes);
+      if (offset >= (peeked?.nextOffset ?? 0))
+        peeked = await readers[partition]?.peek(offset, own.length === 1 ? onePeekBytes : maxBytes, wanted);
       yield* peeked?.jobs.filter(({ fields }) => fields.offset === offset) ?? [];
     }
   }
@@ -109,6 +111,6 @@ async function peekWithId(
   id: string,
   at: JobPosition | undefined,
 ): Promise<UnreadJob | undefined> {
-  const job = at && (await peekAt(runner, [at], onePeekBytes).next()).value;
+  const job = at && (await peekAt(runner, [at]).next()).value;
   return job?.fields.id === id ? job : undefined;
 }

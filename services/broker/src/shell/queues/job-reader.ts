@@ -172,8 +172,8 @@ export class JobReader {
     return found;
   }
 
-  /** Reads jobs from this offset on, without adding them. Past the start of an open transaction, some may yet abort. */
-  async peek(offset: number, maxBytes: number = readBytesMax): Promise<Peeked> {
+  /** Reads jobs from this offset on, or only the `wanted` ones, without adding them. Past the start of an open transaction, some may yet abort. */
+  async peek(offset: number, maxBytes: number = readBytesMax, wanted?: ReadonlySet<number>): Promise<Peeked> {
     const { partition, timers, signal } = this.#options;
     await pause(timers, 0, signal);
     const stable = await this.#read(offset, maxBytes, 0);
@@ -184,7 +184,7 @@ export class JobReader {
     const jobs: Peeked['jobs'][number][] = [];
     const rules = this.#options.rules?.();
     this.#eachRecord(batches, (record, addedMs) => {
-      if (record.offset >= Math.max(offset, this.logStartOffset))
+      if (record.offset >= Math.max(offset, this.logStartOffset) && wanted?.has(record.offset) !== false)
         jobs.push({ fields: this.#jobOf(record, addedMs, rules), record });
     });
     const isEnd = Math.max(offset, nextOffset) >= highWatermark;
