@@ -1,12 +1,20 @@
 /** Logins, ACLs, quotas and the audit log for Kafka clients. */
 import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { after, test } from 'node:test';
+import { ConsumerService } from '@fleetmq/gen/client/consumer';
+import { ProducerService } from '@fleetmq/gen/client/producer';
+import { AdminService } from '@fleetmq/gen/controller/admin';
 import {
   CreateAcls,
+  CreatePartitions,
   CreateTopics,
   DeleteAcls,
   DeleteTopics,
   DescribeAcls,
+  DescribeConfigs,
+  IncrementalAlterConfigs,
   InitProducerId,
   JoinGroup,
   Metadata,
@@ -15,8 +23,9 @@ import {
   SaslAuthenticate,
   SaslHandshake,
 } from '@fleetmq/kafka/messages';
+import { makeTestCertificate } from '@fleetmq/shared/runtime/testing';
 import kafkajs from 'kafkajs';
-import { grantOf, startAccessCluster } from '../security/testing/access-cluster.ts';
+import { grantOf, outcomeOf, recordFor, startAccessCluster } from '../security/testing/access-cluster.ts';
 import { connectWire, errorOf } from './testing/wire-client.ts';
 
 const cluster = await startAccessCluster();
@@ -168,10 +177,10 @@ test("ACLs are created, matched and deleted in Kafka's terms", async () => {
   };
   const cluster_ = { ...acl, resourceType: 4, resourceName: 'kafka-cluster', resourcePatternType: 3, operation: 8 };
   const { results } = await root.call(CreateAcls, {
-    creations: [acl, cluster_, { ...acl, operation: 11 }, { ...cluster_, operation: 5 }],
+    creations: [acl, cluster_, { ...cluster_, operation: 9 }, { ...acl, operation: 12 }],
   });
   assert.deepEqual(results.map(errorOf), ['NONE', 'NONE', 'INVALID_REQUEST', 'INVALID_REQUEST']);
-  assert.match(results[2].errorMessage, /part of Alter/);
+  assert.match(results[2].errorMessage, /ClusterAction is not needed/);
   const all = {
     resourceTypeFilter: 1,
     resourceNameFilter: null,
@@ -193,6 +202,134 @@ test("ACLs are created, matched and deleted in Kafka's terms", async () => {
       .resource_name,
     'team-',
   );
+});
+
+const deny = (name, text) =>
+  cluster.root.admin.createAcls({ acls: [{ principal: `User:${name}`, allow: false, ...grantOf(text) }] });
+
+test("a rule for a certificate's whole subject applies on every path, and to its tokens", async () => {
+  await cluster.createTopics('for-pay', 'not-for-pay');
+  const key = readFileSync(security.caFile.replace(/crt$/, 'key'), 'utf8');
+  const issuer = { cert: security.ca, key, commonName: new X509Certificate(security.ca).subject.slice('CN='.length) };
+  const [pay, ops] = ['pay', 'ops'].map((unit) =>
+    makeTestCertificate({
+      commonName: 'billing',
+      otherNames: [{ '55040a': 'Müller, Inc.' }, { '55040b': unit }],
+      issuer,
+    }),
+  );
+  const subject = 'CN=billing,OU=pay,O=Müller\\, Inc.';
+  await deny(subject, 'WRITE topic not-for-pay');
+  await cluster.grant('CN=billing', 'WRITE topic not-for-pay', 'CREATE token CN=billing');
+  await cluster.grant(subject, 'WRITE topic for-pay', 'READ group payers', 'ALTER_CONFIGS topic for-pay');
+
+  for (const [certificate, isPay] of [
+    [pay, true],
+    [ops, false],
+  ]) {
+    using kafka = await connectWire(url, { ...tls, ...certificate });
+    const gateway = cluster.dial('gateway', { certificate });
+    const { token } = await gateway.auth.createToken({ scope: [grantOf('WRITE topic *')] });
+    const others = [cluster.dial('broker', { certificate }), cluster.dial('gateway', { token })];
+    for (const [topic, allowed] of [
+      ['for-pay', isPay],
+      ['not-for-pay', !isPay],
+    ]) {
+      assert.equal((await kafka.produce(topic, [{ value: 'v' }])) !== 'TOPIC_AUTHORIZATION_FAILED', allowed);
+      for (const { transport } of [gateway, ...others]) {
+        const outcome = await outcomeOf(transport, ProducerService.method.produce, recordFor(topic));
+        assert.equal(!outcome.includes('UNAUTHORIZED'), allowed, outcome);
+      }
+      const principal = `User:${isPay ? subject : subject.replace('pay', 'ops')}`;
+      const checked = await cluster.root.admin.evaluateAcl({ principal, ...grantOf(`WRITE topic ${topic}`) });
+      assert.equal(checked.allowed, allowed);
+    }
+    for (const [method, request] of [
+      [ConsumerService.method.fetchOffsets, { groupId: 'payers' }],
+      [AdminService.method.alterTopicConfig, { name: 'for-pay', set: { 'retention.ms': '86400000' } }],
+    ]) {
+      const outcome = await outcomeOf(gateway.transport, method, request);
+      assert.equal(!outcome.includes('UNAUTHORIZED'), isPay, outcome);
+    }
+  }
+  await assert.rejects(cluster.grant('CN=billing,O=Müller, Inc.', 'READ topic orders'), /invalid certificate subject/);
+});
+
+test("Kafka's operations on settings, producer IDs and the cluster allow and deny only what they name", async () => {
+  using root = await loggedIn({ name: security.user, password: security.password });
+  using client = await loggedIn(await cluster.user('grace'));
+  await cluster.createTopics('tuned');
+  const topic = { resourceType: 2, resourceName: 'tuned' };
+  const kafkaCluster = { resourceType: 4, resourceName: 'kafka-cluster' };
+  const configs = [{ name: 'retention.ms', value: '86400000' }];
+  const attempts = {
+    describe: async () => (await client.call(Metadata, { topics: [{ name: 'tuned' }] })).topics[0],
+    settings: async () => (await client.call(DescribeConfigs, { resources: [topic] })).results[0],
+    defaults: async () => (await client.call(DescribeConfigs, { resources: [{ resourceType: 4 }] })).results[0],
+    alter: async () =>
+      (await client.call(IncrementalAlterConfigs, { resources: [{ ...topic, configs }] })).responses[0],
+    grow: async () =>
+      (
+        await client.call(CreatePartitions, {
+          topics: [{ name: 'tuned', count: 2, assignments: null }],
+          validateOnly: true,
+        })
+      ).results[0],
+    create: async () =>
+      (
+        await client.call(CreateTopics, {
+          topics: [{ name: 'any', numPartitions: 1, replicationFactor: 1 }],
+          validateOnly: true,
+        })
+      ).topics[0],
+    acls: () => client.call(DescribeAcls, {}),
+    id: () => client.call(InitProducerId, { transactionalId: null }),
+  };
+  const [allow, forbid] = [{ permissionType: 3 }, { permissionType: 2 }];
+  for (const [expected, ...rules] of [
+    ['settings id', [allow, 10, topic]],
+    ['settings alter id', [allow, 11, topic]],
+    ['defaults id', [allow, 11, kafkaCluster]],
+    ['create id', [allow, 5, kafkaCluster]],
+    ['id', [allow, 12, kafkaCluster]],
+    ['', [forbid, 12, kafkaCluster]],
+    ['describe grow id', [allow, 2, topic], [forbid, 10, topic], [forbid, 11, topic], [forbid, 12, kafkaCluster]],
+  ]) {
+    const who = { principal: 'User:grace', host: '*', resourcePatternType: 3 };
+    const creations = rules.map(([permission, operation, resource]) => ({
+      ...who,
+      ...permission,
+      ...resource,
+      operation,
+    }));
+    await root.call(CreateAcls, { creations });
+    const allowed = [];
+    for (const [name, attempt] of Object.entries(attempts)) {
+      const error = errorOf(await attempt());
+      if (!/^(TOPIC|CLUSTER)_AUTHORIZATION_FAILED$/.test(error)) allowed.push(error === 'NONE' ? name : error);
+    }
+    assert.equal(allowed.join(' '), expected);
+    const anything = {
+      resourceTypeFilter: 1,
+      resourceNameFilter: null,
+      patternTypeFilter: 1,
+      hostFilter: null,
+      operation: 1,
+      permissionType: 1,
+    };
+    const { filterResults } = await root.call(DeleteAcls, {
+      filters: [{ ...anything, principalFilter: who.principal }],
+    });
+    assert.deepEqual(
+      filterResults[0].matchingAcls.map(({ operation, resourceName }) => [operation, resourceName]),
+      creations.map(({ operation, resourceName }) => [operation, resourceName]),
+    );
+  }
+
+  const reader = await cluster.user('heidi', 'READ topic tuned');
+  await deny('heidi', 'DESCRIBE_CONFIGS topic tuned');
+  await assert.rejects(reader.gateway.admin.describeTopic({ name: 'tuned' }), /may not DESCRIBE_CONFIGS topic/);
+  await assert.rejects(reader.gateway.admin.alterTopicConfig({ name: 'tuned' }), /may not ALTER topic/);
 });
 
 test('a quota is reported as throttle time, and holds up the next request until it is raised', async () => {

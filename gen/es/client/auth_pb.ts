@@ -78,7 +78,8 @@ export const LogoutResponseSchema: GenMessage<LogoutResponse> = /*@__PURE__*/
  */
 export type Grant = Message<"rustmq.client.Grant"> & {
   /**
-   * "READ", "WRITE", "CREATE", "DELETE", "ALTER", "DESCRIBE" or "ALL".
+   * "READ", "WRITE", "CREATE", "DELETE", "ALTER", "DESCRIBE" or "ALL". From metadata.version 20, also
+   * "DESCRIBE_CONFIGS" and "ALTER_CONFIGS" on a topic or the cluster, and "IDEMPOTENT_WRITE" on the cluster.
    *
    * @generated from field: string operation = 1;
    */

@@ -1924,7 +1924,8 @@ export type Acl = Message<"rustmq.controller.Acl"> & {
   host: string;
 
   /**
-   * "READ", "WRITE", "CREATE", "DELETE", "ALTER", "DESCRIBE" or "ALL".
+   * "READ", "WRITE", "CREATE", "DELETE", "ALTER", "DESCRIBE" or "ALL". From metadata.version 20, also
+   * "DESCRIBE_CONFIGS" and "ALTER_CONFIGS" on a topic or the cluster, and "IDEMPOTENT_WRITE" on the cluster.
    *
    * @generated from field: string operation = 3;
    */

@@ -15,7 +15,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file controller/tokens.proto.
  */
 export const file_controller_tokens: GenFile = /*@__PURE__*/
-  fileDesc("Chdjb250cm9sbGVyL3Rva2Vucy5wcm90bxIRcnVzdG1xLmNvbnRyb2xsZXIiggIKC1Rva2VuQ2xhaW1zEhIKCnNlc3Npb25faWQYASABKAkSEQoJcHJpbmNpcGFsGAIgASgJEg4KBmdyb3VwcxgDIAMoCRIOCgZtZXRob2QYBCABKAkSFAoMdXNlcl92ZXJzaW9uGAUgASgEEhUKDWV4cGlyZXNfYXRfbXMYBiABKAQSIwoFc2NvcGUYByADKAsyFC5ydXN0bXEuY2xpZW50LkdyYW50EhkKEXBhcmVudF9zZXNzaW9uX2lkGAggASgJEh0KFWNoaWxkcmVuX2V4cGlyZV9ieV9tcxgJIAEoBBIUCgdzdWJqZWN0GAogASgJSACIAQFCCgoIX3N1YmplY3QihgEKEVNjcmFtQ29udmVyc2F0aW9uEhQKDGNsaWVudF9maXJzdBgBIAEoCRIUCgxzZXJ2ZXJfZmlyc3QYAiABKAkSFAoMc2VydmVyX25vbmNlGAMgASgJEhUKDWV4cGlyZXNfYXRfbXMYBCABKAQSGAoQbWV0YWRhdGFfdmVyc2lvbhgFIAEoBGIGcHJvdG8z", [file_client_auth]);
+  fileDesc("Chdjb250cm9sbGVyL3Rva2Vucy5wcm90bxIRcnVzdG1xLmNvbnRyb2xsZXIiugIKC1Rva2VuQ2xhaW1zEhIKCnNlc3Npb25faWQYASABKAkSEQoJcHJpbmNpcGFsGAIgASgJEg4KBmdyb3VwcxgDIAMoCRIOCgZtZXRob2QYBCABKAkSFAoMdXNlcl92ZXJzaW9uGAUgASgEEhUKDWV4cGlyZXNfYXRfbXMYBiABKAQSIwoFc2NvcGUYByADKAsyFC5ydXN0bXEuY2xpZW50LkdyYW50EhkKEXBhcmVudF9zZXNzaW9uX2lkGAggASgJEh0KFWNoaWxkcmVuX2V4cGlyZV9ieV9tcxgJIAEoBBIUCgdzdWJqZWN0GAogASgJSACIAQESHwoSZGlzdGluZ3Vpc2hlZF9uYW1lGAsgASgJSAGIAQFCCgoIX3N1YmplY3RCFQoTX2Rpc3Rpbmd1aXNoZWRfbmFtZSKGAQoRU2NyYW1Db252ZXJzYXRpb24SFAoMY2xpZW50X2ZpcnN0GAEgASgJEhQKDHNlcnZlcl9maXJzdBgCIAEoCRIUCgxzZXJ2ZXJfbm9uY2UYAyABKAkSFQoNZXhwaXJlc19hdF9tcxgEIAEoBBIYChBtZXRhZGF0YV92ZXJzaW9uGAUgASgEYgZwcm90bzM", [file_client_auth]);
 
 /**
  * The claims of a session token or a scoped token.
@@ -93,6 +93,13 @@ export type TokenClaims = Message<"rustmq.controller.TokenClaims"> & {
    * @generated from field: optional string subject = 10;
    */
   subject?: string | undefined;
+
+  /**
+   * For a certificate: its whole subject in canonical form, or empty if no ACL can name it.
+   *
+   * @generated from field: optional string distinguished_name = 11;
+   */
+  distinguishedName?: string | undefined;
 };
 
 /**

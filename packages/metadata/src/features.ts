@@ -38,7 +38,7 @@ export const features = {
       'queues have rate limits, schedules and results, and schemas can use draft-04',
       'brokers replicate many partitions in one message',
       'tiered storage',
-      'Pull in groups, tokens for end users, the setting retention.granularity, millions of producers per partition, restores that open tiered topics early, and jobs with priorities and other options',
+      'Pull in groups, tokens for end users, ACLs for certificate subjects and more operations, the setting retention.granularity, millions of producers per partition, restores that open tiered topics early, and jobs with priorities and other options',
     ],
   },
 } as const satisfies Record<string, Feature>;
@@ -110,6 +110,9 @@ export const borrowingLevel = {
 
 /** The level at which a queue stores its jobs' options and its counts, and finished jobs are removed from between parked ones. */
 export const jobOptionsLevel = { name: 'metadata.version', level: 20 } as const;
+
+/** The level at which ACLs can name whole certificate subjects and Kafka's other operations. An older node would ignore them. */
+export const kafkaAclsLevel = { name: 'metadata.version', level: 20 } as const;
 
 export const unchangedKeysLevel = {
   name: 'metadata.version',

@@ -3,6 +3,7 @@ export {
   borrowingLevel,
   endUsersLevel,
   jobOptionsLevel,
+  kafkaAclsLevel,
   manyProducersLevel,
   sessionTimeoutLevel,
   unchangedKeysLevel,
@@ -16,3 +17,4 @@ export {
   segmentMarker,
   segmentSettingAt,
 } from './retention-granularity.ts';
+export { kafkaOperations } from './security.ts';

@@ -3,11 +3,29 @@
  * one key, so that a single pair of events and a single command cover all of them. Requires `metadata.version` 6.
  */
 
-export const aclOperations = ['READ', 'WRITE', 'CREATE', 'DELETE', 'ALTER', 'DESCRIBE', 'ALL'] as const;
+export const aclOperations = [
+  'READ',
+  'WRITE',
+  'CREATE',
+  'DELETE',
+  'ALTER',
+  'DESCRIBE',
+  'DESCRIBE_CONFIGS',
+  'ALTER_CONFIGS',
+  'IDEMPOTENT_WRITE',
+  'ALL',
+] as const;
 export const resourceTypes = ['topic', 'group', 'transactional_id', 'cluster', 'user', 'token'] as const;
 
 export type AclOperation = (typeof aclOperations)[number];
 export type ResourceType = (typeof resourceTypes)[number];
+
+/** The operations that require `metadata.version` 20, with the resource types that they apply to. */
+export const kafkaOperations: ReadonlyMap<AclOperation, readonly ResourceType[]> = new Map([
+  ['DESCRIBE_CONFIGS', ['topic', 'cluster']],
+  ['ALTER_CONFIGS', ['topic', 'cluster']],
+  ['IDEMPOTENT_WRITE', ['cluster']],
+]);
 
 /** An operation on a set of resources: the common part of an ACL and of a token's scope. */
 export interface Grant {

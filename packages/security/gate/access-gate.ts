@@ -21,7 +21,7 @@ import {
   type Subject,
   unknownGroups,
 } from '@fleetmq/security';
-import { scopeHint } from '@fleetmq/security/internal';
+import { hasKafkaRules, scopeHint } from '@fleetmq/security/internal';
 import { type Clock, DomainError, isDomainError, type Logger, type Timers, withoutStack } from '@fleetmq/shared';
 import type { MetricsRegistry } from '@fleetmq/shared/node';
 import { LRUCache } from 'lru-cache';
@@ -62,6 +62,7 @@ export class AccessGate implements Disposable {
   readonly #forwardedSubjects = new LRUCache<string, Subject>({ max: forwardedSubjectsMax });
   readonly #listeners = new Set<() => void>();
   #revision = 0;
+  #hasKafkaRules = false;
 
   constructor(options: AccessGateOptions) {
     this.options = options;
@@ -138,6 +139,7 @@ export class AccessGate implements Disposable {
         else for (const partition of partitions) rights.require(operation, resourceType, name, partition);
       }
     }
+    rule.vetoes?.(request, rights);
     const claimedId = rule.sender?.(request);
     const certifiedId = connection.node?.id;
     if (claimedId !== undefined && certifiedId !== undefined && claimedId !== certifiedId) {
@@ -148,10 +150,11 @@ export class AccessGate implements Disposable {
   /** `aclVersion` is that of the node that forwarded the subject. */
   rightsFor(caller: Subject, source: AuditSource, aclVersion = 0): Rights {
     const { authorizer } = this;
-    const deny = (access: Access, subject: Subject = caller): DomainError => {
+    const deny = (denied: Access, subject: Subject = caller): DomainError => {
       // The ACLs that have not arrived here yet may allow it, so the gateway should retry.
       if (this.options.metadata().version < aclVersion)
         return notCurrent('this node does not have the latest ACLs yet');
+      const access = authorizer.reportedAccess(subject, denied);
       const { operation, resourceType } = access;
       const resourceName = access.resourceName.slice(0, shownNameLengthMax);
       const resource = resourceType === 'cluster' ? 'the cluster' : `${resourceType} ${JSON.stringify(resourceName)}`;
@@ -171,8 +174,10 @@ export class AccessGate implements Disposable {
 
   /** The node calls this after each change of its metadata. */
   metadataChanged(): void {
-    const { revision } = this.options.metadata().security;
-    if (revision === this.#revision) return;
+    const metadata = this.options.metadata();
+    const { revision } = metadata.security;
+    if (revision === this.#revision && hasKafkaRules(metadata) === this.#hasKafkaRules) return;
+    this.#hasKafkaRules = hasKafkaRules(metadata);
     this.#revision = revision;
     for (const listener of this.#listeners) listener();
   }

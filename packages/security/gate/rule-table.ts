@@ -97,6 +97,11 @@ const clientRules = [
     initTransaction: {
       ...authenticated,
       needs: [['WRITE', 'transactional_id', (r) => ifSet(r.transactionalId)]],
+      vetoes({ transactionalId }, rights) {
+        const { restriction } = rights;
+        if (transactionalId === '' && restriction?.authorizer.withholdsProducerId(restriction.subject))
+          rights.require('IDEMPOTENT_WRITE', 'cluster', '*');
+      },
       endUsers: 'refuse',
     },
     commitTransaction: onTransaction('WRITE'),
@@ -273,7 +278,7 @@ const clientRules = [
 
 /** A controller's certificate allows every admin call, which is the way back in for a locked-out operator. */
 function admin<Request>(need: Need<Request>): Rule<Request> {
-  return { ...needs(need), nodes: ['controller'], isAudited: need[0] !== 'DESCRIBE' };
+  return { ...needs(need), nodes: ['controller'], isAudited: !need[0].startsWith('DESCRIBE') };
 }
 const onTopic = (operation: AclOperation) => admin<{ name: string }>([operation, 'topic', (r) => r.name]);
 const onUser = (operation: AclOperation) => admin<{ name: string }>([operation, 'user', (r) => r.name]);
@@ -285,8 +290,11 @@ const adminRules = rulesOf(AdminService, {
   createTopic: { ...onTopic('CREATE'), nodes: ['controller', 'broker'] },
   startReassignment: { ...alterCluster, nodes: ['controller', 'broker'] },
   deleteTopic: onTopic('DELETE'),
-  describeTopic: onTopic('DESCRIBE'),
-  alterTopicConfig: onTopic('ALTER'),
+  describeTopic: {
+    ...onTopic('DESCRIBE'),
+    vetoes: ({ name }, rights) => rights.require('DESCRIBE_CONFIGS', 'topic', name),
+  },
+  alterTopicConfig: onTopic('ALTER_CONFIGS'),
   addPartitions: onTopic('ALTER'),
   setSchema: onTopic('ALTER'),
   checkSchema: onTopic('DESCRIBE'),
@@ -294,7 +302,7 @@ const adminRules = rulesOf(AdminService, {
   upsertScramUser: onUser('ALTER'),
   deleteScramUser: onUser('DELETE'),
   describeCluster,
-  describeClusterConfig: describeCluster,
+  describeClusterConfig: admin(['DESCRIBE_CONFIGS', 'cluster']),
   listReassignments: describeCluster,
   listScramUsers: describeCluster,
   listAcls: describeCluster,
@@ -302,7 +310,7 @@ const adminRules = rulesOf(AdminService, {
   listQuotas: describeCluster,
   listControllers: describeCluster,
   listFeatures: describeCluster,
-  alterClusterConfig: alterCluster,
+  alterClusterConfig: admin(['ALTER_CONFIGS', 'cluster']),
   drainBroker: alterCluster,
   unregisterBroker: alterCluster,
   createAcls: alterCluster,

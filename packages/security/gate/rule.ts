@@ -1,6 +1,7 @@
 /** The form of a rule, which says who may call one RPC and with which permissions. The rules are in rule-table.ts. */
 import type { DescMethod, DescService, MessageShape } from '@bufbuild/protobuf';
 import type { AclOperation, ResourceType } from '@fleetmq/metadata';
+import type { Rights } from '@fleetmq/security';
 import type { NodeIdentity } from '@fleetmq/shared/node';
 
 export type Permission = readonly [AclOperation, ResourceType];
@@ -20,6 +21,8 @@ export interface Rule<Request = unknown> {
   readonly clients?: 'anyone' | 'authenticated';
   /** The gate checks these before the handler runs. A denial fails the whole call. */
   readonly needs?: readonly Need<Request>[];
+  /** Runs after `needs`, and throws if a deny rule withholds something that needs no allow rule of its own. */
+  readonly vetoes?: (request: Request, rights: Rights) => void;
   /** The handler checks these for each topic or partition in the request. A denial fails only that entry. */
   readonly each?: readonly Permission[];
   /** The handler leaves out resources that the request does not name, unless the caller has these. */

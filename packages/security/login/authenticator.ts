@@ -5,6 +5,7 @@
  */
 
 import { type Caller, checkPrincipal } from '@fleetmq/security';
+import { subjectOfCertificate } from '@fleetmq/security/internal';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { endUserTokenPrefix } from '@fleetmq/shared/internal';
 import { LRUCache } from 'lru-cache';
@@ -23,6 +24,8 @@ export interface Credentials {
 
 /** A signature is verified again after this long, so that withdrawing its key takes effect. */
 const cacheMs = 60_000;
+/** No principal can spell a longer subject, and tokens and forwarded calls have to carry it. */
+const subjectLengthMax = 1_200;
 
 export class Authenticator {
   readonly #deps: LoginDeps;
@@ -106,7 +109,7 @@ export class Authenticator {
   }
 
   #fromCertificate(connection: Connection): Caller {
-    const { commonName, certificateExpiresAtMs: expiresAtMs } = connection;
+    const { commonName, certificate, certificateExpiresAtMs: expiresAtMs } = connection;
     if (expiresAtMs === undefined) throw unauthenticated();
     const attempt = { method: 'certificate', host: hostOf(connection) } as const;
     let caller = this.#byCertificate.get(connection);
@@ -117,6 +120,9 @@ export class Authenticator {
       } catch (error) {
         throw isDomainError(error) ? refuse(this.#deps, attempt, error.message) : error;
       }
+      const subject = certificate && subjectOfCertificate(certificate.raw)?.canonical;
+      if (subject !== undefined)
+        caller = { ...caller, distinguishedName: subject.length > subjectLengthMax ? '' : subject };
       this.#byCertificate.set(connection, caller);
     }
     if (!this.#hasExpired(caller)) return caller;

@@ -10,7 +10,8 @@ import type { SecuritySettings } from '@fleetmq/shared/node';
 /** `token` is a token that this cluster issued, or any credential that cannot be recognized. */
 export type LoginMethod = 'SCRAM-SHA-256' | 'PLAIN' | 'Basic' | 'certificate' | 'oidc' | 'token';
 
-export type Connection = Pick<PeerConnection, 'address' | 'encrypted' | 'commonName' | 'certificateExpiresAtMs'>;
+export type Connection = Pick<PeerConnection, 'address' | 'encrypted' | 'commonName' | 'certificateExpiresAtMs'> &
+  Partial<Pick<PeerConnection, 'certificate'>>;
 
 export interface LoginDeps {
   readonly settings: Omit<SecuritySettings, 'tls'>;

@@ -7,7 +7,7 @@
 import { partitionAclsLevel, requireLevel } from '@fleetmq/metadata';
 import { endUsersLevel } from '@fleetmq/metadata/internal';
 import type { Caller } from '@fleetmq/security';
-import { checkTokenScope, type ScopeGrant, type TokenScope } from '@fleetmq/security/internal';
+import { checkTokenScope, requireOperationLevel, type ScopeGrant, type TokenScope } from '@fleetmq/security/internal';
 import { DomainError, randomId } from '@fleetmq/shared';
 import { endUserTokenPrefix } from '@fleetmq/shared/internal';
 import type { LoginDeps } from './deps.ts';
@@ -44,6 +44,7 @@ export function createScopedToken(
   const { scope, endUser } = limits;
   if (endUser !== undefined) requireLevel(watch.image.cluster.features, endUsersLevel);
   if (scope.some(({ partitions }) => partitions)) requireLevel(watch.image.cluster.features, partitionAclsLevel);
+  for (const grant of scope) requireOperationLevel(watch.image.cluster.features, grant);
   const requestedMs = checkLifetime(request.lifetimeMs, settings['token-max-ms']);
 
   const nowMs = clock.wallMs();
@@ -55,8 +56,11 @@ export function createScopedToken(
   };
   const sealed = issueToken(keys, { ...creator, ...limits, session, expiresAtMs: nowMs + lifetimeMs });
   const token = (endUser ? endUserTokenPrefix : '') + sealed.toString('base64url');
-  if (token.length > tokenLengthMax) {
-    const text = `the token would have ${token.length} characters (limit ${tokenLengthMax}): use fewer grants, or prefixes`;
+  // The creator cannot shorten its certificate's subject, so that field does not count.
+  const subjectBytes = creator.distinguishedName === undefined ? 0 : Buffer.byteLength(creator.distinguishedName) + 4;
+  const lengthMax = tokenLengthMax + Math.ceil((subjectBytes * 4) / 3);
+  if (token.length > lengthMax) {
+    const text = `the token would have ${token.length} characters (limit ${lengthMax}): use fewer grants, or prefixes`;
     throw new DomainError('INVALID_REQUEST', text);
   }
   logger.info({ audit: true, principal, host, scope, ...endUser, lifetimeMs }, 'token created');

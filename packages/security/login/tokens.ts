@@ -24,6 +24,7 @@ export function issueToken(keys: TokenKeys, identity: TokenIdentity): Buffer {
     sessionId: identity.session.id,
     principal: identity.principal,
     groups: [...identity.groups],
+    distinguishedName: identity.distinguishedName,
     method: identity.method,
     userVersion: BigInt(identity.session.userVersion),
     expiresAtMs: BigInt(Math.floor(identity.expiresAtMs)),
@@ -44,6 +45,7 @@ export function readToken(keys: TokenKeys, token: Uint8Array): TokenIdentity | u
   return {
     principal: claims.principal,
     groups: claims.groups,
+    ...(claims.distinguishedName !== undefined && { distinguishedName: claims.distinguishedName }),
     method: claims.method as Caller['method'],
     expiresAtMs: Number(claims.expiresAtMs),
     session: {

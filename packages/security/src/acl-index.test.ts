@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AclIndex, unknownGroups } from './acl-index.ts';
+import { requireEffective } from './kafka-rules.ts';
 import { canonicalHost, checkAcl, peerHost } from './validate.ts';
 
 const rule = (fields) =>
@@ -63,6 +64,41 @@ for (const [what, rules, access, allowed] of [
     false,
   ],
   ['the cluster', [{ resourceType: 'cluster', resourceName: '' }], { resourceType: 'cluster' }, true],
+  ...[
+    ['DESCRIBE_CONFIGS', 'DESCRIBE_CONFIGS', true],
+    ['DESCRIBE_CONFIGS', 'DESCRIBE', false],
+    ['ALTER_CONFIGS', 'DESCRIBE_CONFIGS', true],
+    ['ALTER_CONFIGS', 'DESCRIBE', false],
+    ['ALTER_CONFIGS', 'ALTER', false],
+    ['READ', 'DESCRIBE_CONFIGS', true],
+    ['DESCRIBE', 'ALTER_CONFIGS', false],
+    ['ALTER', 'ALTER_CONFIGS', true],
+    ['ALL', 'ALTER_CONFIGS', true],
+    ['ALL !ALTER', 'ALTER_CONFIGS', false],
+    ['ALL !DESCRIBE', 'DESCRIBE_CONFIGS', false],
+    ['ALL !ALTER_CONFIGS', 'ALTER_CONFIGS', false],
+    ['ALL !ALTER_CONFIGS', 'ALTER', true],
+    ['ALL !DESCRIBE_CONFIGS', 'DESCRIBE_CONFIGS', false],
+    ['ALTER_CONFIGS !ALTER', 'ALTER_CONFIGS', true],
+    ['ALTER_CONFIGS !ALL', 'ALTER_CONFIGS', false],
+    ['CREATE@cluster', 'CREATE', true],
+    ['CREATE@cluster', 'DESCRIBE', false],
+    ['CREATE@cluster', 'CREATE', false, { resourceName: '__groups' }],
+    ['CREATE@cluster', 'CREATE', false, { resourceType: 'token' }],
+    ['CREATE@cluster !CREATE', 'CREATE', false],
+    ['CREATE@cluster !CREATE@cluster', 'CREATE', false],
+    ['CREATE !CREATE@cluster', 'CREATE', true],
+    ['ALL@cluster', 'CREATE', false],
+  ].map(([rules, operation, allowed, resource = {}]) => [
+    `${rules} ${allowed ? 'allows' : 'does not allow'} ${operation} ${Object.values(resource)}`,
+    rules.split(' ').map((text) => ({
+      operation: /\w+/.exec(text)[0],
+      allow: !text.startsWith('!'),
+      ...(text.endsWith('@cluster') && { resourceType: 'cluster', resourceName: '' }),
+    })),
+    { operation, ...resource },
+    allowed,
+  ]),
 ]) {
   test(`ACLs: ${what}`, () => {
     const request = { operation: 'READ', resourceType: 'topic', resourceName: 'orders', ...access };
@@ -72,6 +108,8 @@ for (const [what, rules, access, allowed] of [
 
 for (const [fields, message] of [
   [{ principal: 'alice' }, /invalid principal "alice"/],
+  [{ principal: `User:CN=a,O=${'x'.repeat(512)}` }, /at most 512 characters/],
+  [{ operation: 'IDEMPOTENT_WRITE' }, /resource type for IDEMPOTENT_WRITE "topic": expected cluster/],
   [{ host: 'db.example' }, /invalid host/],
   [{ host: '10.0.0.0/8' }, /invalid host/],
   [{ host: '10.0.0.01' }, /invalid host/],
@@ -100,6 +138,48 @@ test("a subject with unknown groups gets every group's deny rules, and no group'
     ['payroll', 'orders', 'news'].map((name) => mayRead(name).allowed),
     [false, true, false],
   );
+});
+
+test('a rule for a whole subject applies to that certificate alone, and only its denials to an unknown subject', () => {
+  const principal = 'User:CN=billing, ou=pay';
+  const rules = [
+    { principal, resourceName: 'own' },
+    { principal, resourceName: 'denied', allow: false },
+    { principal: 'User:CN=billing', resourceName: 'denied' },
+  ].map(rule);
+  const readable = (identity, hasKafkaRules = true) =>
+    ['own', 'denied'].filter((resourceName) => {
+      const subject = { ...alice, principal: 'User:CN=billing', ...identity };
+      const access = { operation: 'READ', resourceType: 'topic', resourceName };
+      return new AclIndex(rules, hasKafkaRules).decide(subject, access).allowed;
+    });
+  assert.deepEqual(readable({ distinguishedName: 'CN=billing,OU=pay' }), ['own']);
+  assert.deepEqual(readable({ distinguishedName: 'CN=billing,OU=pay' }, false), ['denied']);
+  assert.deepEqual(readable({ distinguishedName: 'CN=billing,OU=ops' }), ['denied']);
+  assert.deepEqual(readable({}), []);
+  assert.deepEqual(readable({ principal: 'User:cn=billing,OU=pay' }), []);
+});
+
+test('a new rule that would be ignored is refused', () => {
+  const at =
+    (level, fields, isUser = false) =>
+    () =>
+      requireEffective(new Map([['metadata.version', level]]), rule(fields), isUser);
+  for (const fields of [
+    { principal: 'User:CN=a,OU=b' },
+    { principal: 'User:CN=Doe\\, John' },
+    { operation: 'CREATE', resourceType: 'cluster', resourceName: '' },
+  ]) {
+    assert.throws(at(19, fields), { code: 'UNSUPPORTED_VERSION' });
+    assert.doesNotThrow(at(20, fields));
+  }
+  for (const name of ['CN=a,O=Example, Inc.', 'CN=a,TEAM=b', 'CN=a,CN=Users,DC=b', '/O=b/CN=a', 'CN=a,O=b,']) {
+    assert.throws(at(20, { principal: `User:${name}` }), { message: /invalid certificate subject/ }, name);
+  }
+  for (const name of ['CN=a', 'CN=Doe, John', 'CN=CORP\\dave', 'CN=C++', 'uid=a,dc=b', 'oidc:https://b#OU=c,CN=a']) {
+    assert.doesNotThrow(at(19, { principal: `User:${name}` }), name);
+  }
+  assert.doesNotThrow(at(19, { principal: 'User:cn=a,dc=b' }, true));
 });
 
 test('an IPv6 address has one spelling', () => {

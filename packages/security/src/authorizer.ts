@@ -2,11 +2,14 @@
  * Decides accesses by the ACLs in a node's metadata and by the scope of the caller's token. Decisions are cached per
  * subject object, and discarded as soon as any ACL changes.
  */
-import type { AclRule, Grant, MetadataImage } from '@fleetmq/metadata';
+import { type AclRule, type Grant, hasLevel, type MetadataImage } from '@fleetmq/metadata';
+import { kafkaAclsLevel } from '@fleetmq/metadata/internal';
 import { type Access, AclIndex, covers, dividesTopic } from './acl-index.ts';
+import { broaderOperations, isClusterCreate } from './kafka-rules.ts';
 import type { Subject } from './subject.ts';
 
-export type SecurityMetadata = Pick<MetadataImage, 'security' | 'version'>;
+/** Without `cluster`, every feature level counts as reached. */
+export type SecurityMetadata = Pick<MetadataImage, 'security' | 'version'> & Partial<Pick<MetadataImage, 'cluster'>>;
 
 /** The cache starts again when its keys reach this length in total, which is about 50,000 decisions. */
 const cachedCharactersMax = 1_500_000;
@@ -16,9 +19,14 @@ const unnamedPartition = -1;
 /** `per-partition` denies the whole topic, but may allow some of its partitions. */
 type Verdict = 'allowed' | 'denied' | 'per-partition';
 
+export function hasKafkaRules({ cluster }: SecurityMetadata): boolean {
+  return cluster === undefined || hasLevel(cluster.features, kafkaAclsLevel);
+}
+
 export class Authorizer {
   readonly #metadata: () => SecurityMetadata;
   #rules: readonly AclRule[] | undefined;
+  #hasKafkaRules = false;
   #index = new AclIndex([]);
   /** Only the rules that name partitions. */
   #partitionIndex = new AclIndex([]);
@@ -68,7 +76,9 @@ export class Authorizer {
       const sample = { ...access, resourceName: prefixed ? `${resourceName}*` : resourceName };
       return this.isInScope(subject, sample) && this.#index.decide(subject, sample).allowed;
     };
-    const rules = this.#index.rulesOf(subject).filter(({ resourceType }) => resourceType === access.resourceType);
+    const rules = this.#index
+      .rulesOf(subject)
+      .filter((rule) => rule.resourceType === access.resourceType || isClusterCreate(rule));
     if (pattern === '') return [...(subject.scope ?? []), ...rules.filter(({ allow }) => allow)].some(isAllowed);
     return [{ resourceName: '*', prefixed: false }, ...rules.filter(({ allow }) => !allow)].every(isAllowed);
   }
@@ -77,6 +87,28 @@ export class Authorizer {
   isDeniedByRule(subject: Subject, access: Access): boolean {
     this.#refresh();
     return this.#index.decide(subject, access).decidedBy?.allow === false;
+  }
+
+  /**
+   * Any client may obtain a producer ID, unless a rule denies it IDEMPOTENT_WRITE by name. As in Kafka, WRITE on any topic is
+   * enough even then.
+   */
+  withholdsProducerId(subject: Subject): boolean {
+    this.#refresh();
+    return (
+      this.#index.rulesOf(subject).some(({ allow, operation }) => !allow && operation === 'IDEMPOTENT_WRITE') &&
+      !this.allowsPattern(subject, { operation: 'WRITE', resourceType: 'topic', resourceName: '' })
+    );
+  }
+
+  /** A denied operation on settings is reported as the broader one, which every cluster can grant, unless a rule or the scope names it. */
+  reportedAccess(subject: Subject, access: Access): Access {
+    const operation = broaderOperations[access.operation];
+    if (operation === undefined) return access;
+    this.#refresh();
+    const broader = { ...access, operation };
+    const isNamed = this.#index.decide(subject, access).decidedBy?.operation === access.operation;
+    return isNamed || this.isInScope(subject, access) !== this.isInScope(subject, broader) ? access : broader;
   }
 
   isInScope({ scope }: Subject, access: Access): boolean {
@@ -112,13 +144,17 @@ export class Authorizer {
   }
 
   #refresh(): void {
-    const { security, version } = this.#metadata();
-    const rules = security.list('acl');
-    if (rules === this.#rules) return;
+    const metadata = this.#metadata();
+    const rules = metadata.security.list('acl');
+    if (rules === this.#rules && hasKafkaRules(metadata) === this.#hasKafkaRules) return;
+    this.#hasKafkaRules = hasKafkaRules(metadata);
     this.#rules = rules;
-    this.#index = new AclIndex(rules);
-    this.#partitionIndex = new AclIndex(rules.filter(({ partitions }) => partitions !== undefined));
-    this.#aclVersion = version;
+    this.#index = new AclIndex(rules, this.#hasKafkaRules);
+    this.#partitionIndex = new AclIndex(
+      rules.filter(({ partitions }) => partitions !== undefined),
+      this.#hasKafkaRules,
+    );
+    this.#aclVersion = metadata.version;
     this.#clearCache();
   }
 

@@ -1,4 +1,7 @@
 /** Internal to FleetMQ's own packages. Any release may change or remove these names. */
+export { hasKafkaRules } from './authorizer.ts';
+export * from './distinguished-name.ts';
 export * from './end-user.ts';
+export * from './kafka-rules.ts';
 export * from './reserve.ts';
 export * from './token-scope.ts';

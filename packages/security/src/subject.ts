@@ -4,7 +4,7 @@ import { DomainError } from '@fleetmq/shared';
 import type { Caller } from './caller.ts';
 import { partitionType, toWireGrant } from './wire-grant.ts';
 
-export type Subject = Pick<Caller, 'principal' | 'groups' | 'host' | 'scope' | 'endUser'>;
+export type Subject = Pick<Caller, 'principal' | 'groups' | 'host' | 'scope' | 'endUser' | 'distinguishedName'>;
 
 type EncodedGrant = [
   Grant['operation'],
@@ -18,36 +18,39 @@ type Encoded = [
   host: string,
   groups: readonly string[],
   scope: readonly EncodedGrant[] | null,
-  endUser?: Subject['endUser'],
+  endUser?: Subject['endUser'] | null,
+  distinguishedName?: string,
 ];
 
 /**
  * Returns JSON in printable ASCII, which is valid in a header. Group members store it with their topic patterns, so the
  * format can only gain elements.
  */
-export function encodeSubject({ principal, host, groups, scope, endUser }: Subject): string {
+export function encodeSubject({ principal, host, groups, scope, endUser, distinguishedName }: Subject): string {
   const grants = scope?.map((grant): EncodedGrant => {
     const { operation, resourceType, resourceName, prefixed, partitions } = toWireGrant(grant);
     return [operation, resourceType, resourceName, prefixed ? 1 : 0, ...partitions];
   });
   const encoded: Encoded = [principal, host, groups, grants ?? null];
-  if (endUser !== undefined) encoded.push(endUser);
+  if (distinguishedName !== undefined) encoded.push(endUser ?? null, distinguishedName);
+  else if (endUser !== undefined) encoded.push(endUser);
   return JSON.stringify(encoded).replace(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
 
 /** Only nodes write this text, so its values are not validated again. Throws INVALID_REQUEST if it is malformed. */
 export function decodeSubject(text: string): Subject {
   try {
-    const [principal, host, groups, grants, endUser] = JSON.parse(text) as Encoded;
+    const [principal, host, groups, grants, endUser, distinguishedName] = JSON.parse(text) as Encoded;
     if (![principal, host, ...groups].every((name) => typeof name === 'string')) throw new TypeError('expected text');
-    if (grants === null) return { principal, host, groups };
+    const identity = { principal, host, groups, ...(distinguishedName !== undefined && { distinguishedName }) };
+    if (grants === null) return identity;
     const scope = grants.map(([operation, resourceType, resourceName, prefixed, ...partitions]): Grant => {
       const grant = { operation, resourceName, prefixed: prefixed === 1 };
       return resourceType === partitionType
         ? { ...grant, resourceType: 'topic', partitions }
         : { ...grant, resourceType };
     });
-    return { principal, host, groups, scope, ...(endUser && { endUser }) };
+    return { ...identity, scope, ...(endUser && { endUser }) };
   } catch (cause) {
     throw new DomainError('INVALID_REQUEST', 'the forwarded caller is malformed', { cause });
   }

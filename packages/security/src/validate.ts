@@ -3,6 +3,7 @@
  * mistyped deny rule would otherwise protect nothing without anyone noticing. Every function throws INVALID_REQUEST.
  */
 import { type AclRule, aclOperations, type Grant, resourceTypes } from '@fleetmq/metadata';
+import { kafkaOperations } from '@fleetmq/metadata/internal';
 import { DomainError } from '@fleetmq/shared';
 import { partitionType } from './wire-grant.ts';
 
@@ -61,6 +62,9 @@ function checkWholeGrant(grant: GrantInput): Grant {
   const resourceType = resourceTypes.find((name) => name === grant.resourceType.toLowerCase());
   if (resourceType === undefined)
     throw invalid('resource type', grant.resourceType, `one of ${resourceTypes.join(', ')}`);
+  const applicable = kafkaOperations.get(operation);
+  if (applicable?.includes(resourceType) === false)
+    throw invalid(`resource type for ${operation}`, resourceType, applicable.join(' or '));
   if (resourceType === 'cluster') {
     if (!['', '*', 'cluster'].includes(resourceName)) throw invalid('cluster name', resourceName, '"*" or no name');
     return { operation, resourceType, resourceName: '*', prefixed: false };
@@ -75,8 +79,9 @@ function checkWholeGrant(grant: GrantInput): Grant {
 }
 
 export function checkPrincipal(principal: string): string {
-  if (/^(User|Group):\P{Cc}+$/u.test(principal) && principal !== 'Group:*' && principal.length <= principalLengthMax)
-    return principal;
+  if (principal.length > principalLengthMax)
+    throw invalid('principal', principal, `at most ${principalLengthMax} characters`);
+  if (/^(User|Group):\P{Cc}+$/u.test(principal) && principal !== 'Group:*') return principal;
   throw invalid('principal', principal, '"User:NAME", "Group:NAME" or "User:*"');
 }
 

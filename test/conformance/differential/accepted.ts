@@ -28,8 +28,7 @@ export const accepted: Readonly<Record<string, readonly Rule[]>> = {
     [/^listings.*with offsets/, /^DescribeTransactions .*\[__consumer_offsets\]$/, 'NONE', 'absent'],
   ],
   'ACL operations': [
-    ['acls/operation on settings', 'CreateAcls', 'NONE', 'INVALID_REQUEST'],
-    [any, /clusterAuthorizedOperations$/, '8096', '3456'],
+    [any, /clusterAuthorizedOperations$/, '8096', '7584'],
     [any, /^DescribeGroups .*authorizedOperations$/, '3400', '328'],
   ],
   'Lenient requests': [

@@ -146,7 +146,7 @@ public class Tools extends Checks {
     write.run();
     assertEqual(values("orders", alice), List.of("one coffee"));
     expect("acls --list --command-config " + aliceFile, "ClusterAuthorizationException");
-    expect("acls --add --allow-principal User:alice --operation AlterConfigs --topic orders" + asAdmin, "part of Alter");
+    expect("acls --add --allow-principal User:alice --operation ClusterAction --cluster" + asAdmin, "ClusterAction is not needed");
     expect("acls --remove --force" + grant, "^(?!.*Error)");
     expect("acls --list --principal User:alice" + asAdmin, "^(?!.*(operation=|Error))");
     assertThrows(TopicAuthorizationException.class, write);

@@ -86,6 +86,8 @@ export function testUpgradeFrom(version, commit) {
         admin.alterTopicConfig(topic, { set: { 'retention.granularity': 'segment' } }),
         needsUpgrade,
       );
+    for (const fields of level < 20 ? [{ principal: 'User:CN=a,O=b' }, { operation: 'ALTER_CONFIGS' }] : [])
+      await assert.rejects(admin.acls.create({ ...acl, ...fields }), needsUpgrade);
     if (level < 12) {
       await assert.rejects(admin.schemas.set(topic, { jsonSchema: {} }), needsUpgrade);
       await assert.rejects(admin.alterTopicConfig(topic, { set: { 'schema.enforce': 'true' } }), needsUpgrade);

@@ -2,7 +2,18 @@
 import { formatPartitionRanges } from '@fleetmq/shared';
 import { UsageError } from '../failure.ts';
 
-export const operations = ['READ', 'WRITE', 'CREATE', 'DELETE', 'ALTER', 'DESCRIBE', 'ALL'] as const;
+export const operations = [
+  'READ',
+  'WRITE',
+  'CREATE',
+  'DELETE',
+  'ALTER',
+  'DESCRIBE',
+  'DESCRIBE_CONFIGS',
+  'ALTER_CONFIGS',
+  'IDEMPOTENT_WRITE',
+  'ALL',
+] as const;
 const resourceTypes = ['topic', 'group', 'transactional_id', 'cluster', 'user', 'token'] as const;
 
 export type Operation = (typeof operations)[number];
@@ -46,7 +57,9 @@ export function parsePrincipal(text: string): string {
 
 export function collectOperations(text: string, before: readonly Operation[] = []): Operation[] {
   const added = text.split(',').map((item) => {
-    const operation = operations.find((name) => name === item.trim().toUpperCase());
+    const operation = operations.find(
+      (name) => name.replace('_', '') === item.trim().toUpperCase().replace(/[-_]/, ''),
+    );
     if (operation !== undefined) return operation;
     throw new UsageError(`invalid operation "${item}": expected ${operations.join(', ').toLowerCase()}`);
   });

@@ -206,7 +206,7 @@ async function warnIfUnknown(
     );
     return;
   }
-  const name = /^User:(?!CN=|oidc:|\*$)(.*)/.exec(principal)?.[1];
+  const name = /^User:(?!.*\bCN *=|oidc:|\*$)(.*)/.exec(principal)?.[1];
   const users = name === undefined ? undefined : await ifAvailable(options, (bounds) => admin.users.list(bounds));
   if (users?.every((user) => user.name !== name)) {
     await say(terminal, options, `warning: there is no user ${name} yet; for a certificate, write CN=${name}`);

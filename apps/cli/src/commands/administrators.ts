@@ -39,7 +39,7 @@ function hasAdministrator({ users, acls }: Access): boolean {
   const index = new AclIndex(rules);
   // Only password users can be looked up. Certificates, OIDC users and groups are assumed to exist.
   const exists = (principal: string): boolean =>
-    /^(Group:|User:(CN=|oidc:|\*$))/.test(principal) || users.includes(principal.slice('User:'.length));
+    /^(Group:|User:(.*\bCN *=|oidc:|\*$))/.test(principal) || users.includes(principal.slice('User:'.length));
   return rules.some(
     ({ principal, host }) => exists(principal) && index.decide({ principal, host, groups: [] }, alterCluster).allowed,
   );

@@ -4,7 +4,18 @@ import type { AclListing, Grant, Operation, ResourceType } from '@fleetmq/client
 import { useState } from 'preact/hooks';
 import { Field, type FormValues, Select } from '../ui/form.tsx';
 
-const operations: readonly Operation[] = ['READ', 'WRITE', 'CREATE', 'DELETE', 'ALTER', 'DESCRIBE', 'ALL'];
+const operations: readonly Operation[] = [
+  'READ',
+  'WRITE',
+  'CREATE',
+  'DELETE',
+  'ALTER',
+  'DESCRIBE',
+  'DESCRIBE_CONFIGS',
+  'ALTER_CONFIGS',
+  'IDEMPOTENT_WRITE',
+  'ALL',
+];
 const resourceTypes: readonly ResourceType[] = ['topic', 'group', 'transactional_id', 'cluster', 'user', 'token'];
 
 const roleFields = {

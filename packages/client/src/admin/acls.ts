@@ -79,7 +79,8 @@ export class Acls {
    * Adds one ACL, or up to 1,000 atomically. Adding one that exists changes nothing. Kafka: `createAcls`.
    *
    * @throws INVALID_REQUEST for a rule that could never match, such as one for `alice` instead of `User:alice`.
-   * @throws UNSUPPORTED_VERSION if the cluster's `metadata.version` is below 6, or below 16 for `partitions`.
+   * @throws UNSUPPORTED_VERSION if the cluster's `metadata.version` is below 6, below 16 for `partitions`, or below 20
+   * for a certificate's whole subject, CREATE on the cluster, DESCRIBE_CONFIGS, ALTER_CONFIGS or IDEMPOTENT_WRITE.
    * @example
    * await client.admin.acls.create([
    *   { principal: 'User:billing', operation: 'READ', resourceType: 'topic', resourceName: 'orders' },

@@ -4,8 +4,21 @@ import { checkArgument } from '../options/call-bounds.ts';
 import { type CheckMode, type CheckSettings, checkOptions, is, type Rules } from '../options/check-options.ts';
 import { warnOfIgnored } from '../options/ignored-keys.ts';
 
-/** Allowing READ, WRITE, ALTER or DELETE also allows DESCRIBE. */
-export type Operation = 'READ' | 'WRITE' | 'CREATE' | 'DELETE' | 'ALTER' | 'DESCRIBE' | 'ALL';
+/**
+ * Allowing READ, WRITE, ALTER or DELETE also allows DESCRIBE. DESCRIBE_CONFIGS and ALTER_CONFIGS are the parts of DESCRIBE and
+ * ALTER that concern settings. They and IDEMPOTENT_WRITE need `metadata.version` 20.
+ */
+export type Operation =
+  | 'READ'
+  | 'WRITE'
+  | 'CREATE'
+  | 'DELETE'
+  | 'ALTER'
+  | 'DESCRIBE'
+  | 'DESCRIBE_CONFIGS'
+  | 'ALTER_CONFIGS'
+  | 'IDEMPOTENT_WRITE'
+  | 'ALL';
 
 export type ResourceType = 'topic' | 'group' | 'transactional_id' | 'cluster' | 'user' | 'token';
 

@@ -13,6 +13,8 @@ export interface TestCertificate {
 
 export interface TestCertificateOptions {
   readonly commonName: string;
+  /** The subject's names before the common name. Each maps OIDs, in hex, to their values. */
+  readonly otherNames?: readonly Readonly<Record<string, string>>[];
   /** DNS names and IPv4 addresses. Default: localhost and 127.0.0.1. */
   readonly names?: readonly string[];
   /** The signing CA. Without one, the certificate is a self-signed CA. */
@@ -33,7 +35,7 @@ export function makeTestCertificate(
     signatureAlgorithm,
     distinguishedName(issuer?.commonName ?? commonName),
     sequence(time(-3_600_000), time(86_400_000)),
-    distinguishedName(commonName),
+    distinguishedName(commonName, options.otherNames),
     publicKey.export({ type: 'spki', format: 'der' }),
     explicit(3, sequence(basicConstraints(options.isCa ?? issuer === undefined), subjectAlternativeNames(names))),
   );
@@ -66,8 +68,10 @@ const oid = (hex: string): Buffer => element(0x06, Buffer.from(hex, 'hex'));
 /** ecdsa-with-SHA256 */
 const signatureAlgorithm = sequence(oid('2a8648ce3d040302'));
 
-function distinguishedName(commonName: string): Buffer {
-  return sequence(element(0x31, sequence(oid('550403'), element(0x0c, Buffer.from(commonName)))));
+function distinguishedName(commonName: string, otherNames: TestCertificateOptions['otherNames'] = []): Buffer {
+  const attribute = ([type, value]: [string, string]): Buffer => sequence(oid(type), element(0x0c, Buffer.from(value)));
+  const names = [...otherNames, { '550403': commonName }];
+  return sequence(...names.map((name) => element(0x31, ...Object.entries(name).map(attribute))));
 }
 
 function time(offsetMs: number): Buffer {

@@ -16,7 +16,7 @@ import {
   tieringLevel,
   topicSettingLevel,
 } from '@fleetmq/metadata';
-import { borrowingLevel } from '@fleetmq/metadata/internal';
+import { borrowingLevel, kafkaAclsLevel, kafkaOperations } from '@fleetmq/metadata/internal';
 import { queuesTopic, unreachable } from '@fleetmq/shared';
 import type { MetadataCommand } from './commands.ts';
 
@@ -97,6 +97,11 @@ function requirementsOf(command: MetadataCommand): readonly Requirement[] {
         { level: 6, what: 'changing users, ACLs or quotas' },
         ...command.put.map(({ kind }) => ({ level: securityEntryLevels[kind], what: `storing a ${kind} entry` })),
         ...(command.put.some((entry) => entry.kind === 'acl' && entry.partitions) ? [partitionAclsLevel] : []),
+        ...command.put.flatMap((entry) =>
+          entry.kind === 'acl'
+            ? when(kafkaOperations.has(entry.operation), kafkaAclsLevel.level, `the operation ${entry.operation}`)
+            : [],
+        ),
       ];
     default:
       return unreachable(command);

@@ -9,10 +9,12 @@ import {
   type QuotaEntry,
   type SecurityEntry,
   type SecurityId,
+  type SecurityView,
   securityKey,
   type UserEntry,
 } from '@fleetmq/metadata';
 import { AclIndex, canonicalHost, checkAcl, toWireGrant } from '@fleetmq/security';
+import { certificateNamedBy, hasKafkaRules, requireEffective } from '@fleetmq/security/internal';
 import { DomainError } from '@fleetmq/shared';
 import type { LeaderView } from '../shell/metadata/leader-view.ts';
 import type { Proposals } from '../shell/raft/propose.ts';
@@ -61,7 +63,17 @@ export function securityCalls({ leader, proposals }: SecurityCallsOptions): Secu
       const users = (await confirmed(signal)).list('user');
       return { users: users.map(({ name, iterations }) => ({ name, iterations, mechanism: scramMechanism })) };
     },
-    createAcls: ({ acls }, { signal }) => alter(aclsFromProto(acls), [], signal),
+    async createAcls({ acls }, { signal }) {
+      const rules = aclsFromProto(acls);
+      // The state machine cannot check this, because the logs of earlier releases contain such rules.
+      await leader.plan({ signal, validateOnly: false }, ({ security, cluster }) => {
+        for (const rule of rules) {
+          if (!security.has(securityKey(rule)))
+            requireEffective(cluster.features, rule, isUser(security, rule.principal));
+        }
+      });
+      return await alter(rules, [], signal);
+    },
     deleteAcls: ({ acls }, { signal }) => alter([], aclsFromProto(acls), signal),
     async listAcls(filter, { signal }) {
       const fields = (['principal', 'resourceType', 'resourceName'] as const).filter((field) => filter[field] !== '');
@@ -75,8 +87,11 @@ export function securityCalls({ leader, proposals }: SecurityCallsOptions): Secu
     },
     async evaluateAcl(request, { signal }) {
       const { principal, host, partitions = [], ...access } = checkAcl({ ...request, allow: true, prefixed: false });
-      const subject = { principal, groups: request.groups, host: canonicalHost(host) ?? '' };
-      const index = new AclIndex((await confirmed(signal)).list('acl'));
+      const image = await leader.confirmed(signal);
+      const certificate = isUser(image.security, principal) ? undefined : certificateNamedBy(principal);
+      const identity = certificate ?? { principal, distinguishedName: '' };
+      const subject = { ...identity, groups: request.groups, host: canonicalHost(host) ?? '' };
+      const index = new AclIndex(image.security.list('acl'), hasKafkaRules(image));
       const denied = partitions.find((partition) => !index.decide(subject, { ...access, partition }).allowed);
       const { allowed, decidedBy } = index.decide(subject, { ...access, partition: denied ?? partitions[0] });
       return { allowed, ...(decidedBy !== undefined && { decidedBy: toWireGrant(decidedBy) }) };
@@ -97,6 +112,10 @@ export function securityCalls({ leader, proposals }: SecurityCallsOptions): Secu
       return { quotas: quotas.map(quotaToProto) };
     },
   };
+}
+
+function isUser(security: SecurityView, principal: string): boolean {
+  return security.get({ kind: 'user', name: principal.slice('User:'.length) }) !== undefined;
 }
 
 function hasCredential(stored: UserEntry | undefined, user: UserEntry): boolean {

@@ -30,6 +30,7 @@ import {
 } from '@fleetmq/metadata';
 import { borrowingLevel, segmentSettingAt } from '@fleetmq/metadata/internal';
 import { securityEntryFromProto, topicFromMessage, topicStateMessage } from '@fleetmq/metadata/wire';
+import { certificateNamedBy, hasKafkaRules, requireOperationLevel } from '@fleetmq/security/internal';
 import { DomainError, isTopicName, loadGroupPrefix, type Random, randomId } from '@fleetmq/shared';
 import { afterRemote, keyOf, neverComplete, type Range, withNewestCopies } from '../../domain/backup/position.ts';
 import { sourceOf } from '../../domain/backup/window.ts';
@@ -282,6 +283,10 @@ function clusterEntriesOf(
   // Rules are restored in several steps, so a later refusal could leave allow rules without their deny rules.
   if (security.some(({ entry }) => entry.case === 'partitionAcl'))
     requireLevel(image.cluster.features, partitionAclsLevel);
+  const rules = security.map(securityEntryFromProto).filter((entry) => entry.kind === 'acl');
+  for (const rule of rules) requireOperationLevel(image.cluster.features, rule);
+  if (!hasKafkaRules(image) && rules.some(({ principal }) => certificateNamedBy(principal)))
+    notes.push('ACLs for whole certificate subjects apply only after "fleetmq cluster upgrade".');
   const users = kept.flatMap(({ entry }) => (entry.case === 'user' ? [entry.value.name] : []));
   if (users.length > 0) notes.push(`These users already exist and keep their passwords: ${listed(users)}.`);
   const settings = Object.entries(metadata.clusterConfig).filter(([name]) => !image.cluster.config.has(name));

@@ -1,6 +1,6 @@
 /**
- * Translates ACLs between Kafka's codes and FleetMQ's names. An ACL that would mean something else in FleetMQ is refused
- * with the one to create instead, and ACLs on resource types that Kafka lacks are neither shown nor deleted. That
+ * Translates ACLs between Kafka's codes and FleetMQ's names. An ACL for an operation that FleetMQ lacks is
+ * refused, and ACLs on resource types that Kafka lacks are neither shown nor deleted. That
  * includes the type `partition`, whose rules must never appear to cover a whole topic.
  */
 import { type Acl, AdminService } from '@fleetmq/gen/controller/admin';
@@ -23,26 +23,26 @@ const { method } = AdminService;
 const any = 1;
 const patternTypes = { match: 2, literal: 3, prefixed: 4 };
 const permissionTypes = { deny: 2, allow: 3 };
-const operationCodes = { ALL: 2, READ: 3, WRITE: 4, CREATE: 5, DELETE: 6, ALTER: 7, DESCRIBE: 8 } satisfies Record<
-  AclOperation,
-  number
->;
-const configOperationCodes = { DESCRIBE: 10, ALTER: 11 };
+const operationCodes = {
+  ALL: 2,
+  READ: 3,
+  WRITE: 4,
+  CREATE: 5,
+  DELETE: 6,
+  ALTER: 7,
+  DESCRIBE: 8,
+  DESCRIBE_CONFIGS: 10,
+  ALTER_CONFIGS: 11,
+  IDEMPOTENT_WRITE: 12,
+} satisfies Record<AclOperation, number>;
+const clusterAction = 9;
 const resourceTypeCodes: Readonly<Record<string, number>> = { topic: 2, group: 3, cluster: 4, transactional_id: 5 };
 const clusterName = 'kafka-cluster';
 
-/** What to do about each of Kafka's other operations. */
-const operationAdvice: Readonly<Record<number, string>> = {
-  9: 'ClusterAction is not needed, because nodes are identified by their certificates',
-  10: 'DescribeConfigs is part of Describe, so use that',
-  11: 'AlterConfigs is part of Alter, so use that',
-  12: 'IdempotentWrite is not needed, because Write on a topic includes it',
-};
-
 const applicableOperations: Readonly<Partial<Record<ResourceType, readonly AclOperation[]>>> = {
-  topic: ['READ', 'WRITE', 'CREATE', 'DELETE', 'ALTER', 'DESCRIBE'],
+  topic: ['READ', 'WRITE', 'CREATE', 'DELETE', 'ALTER', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'],
   group: ['READ', 'DELETE', 'DESCRIBE'],
-  cluster: ['ALTER', 'DESCRIBE'],
+  cluster: ['CREATE', 'ALTER', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS', 'IDEMPOTENT_WRITE'],
 };
 
 const aclErrors: ErrorTable = { UNAUTHORIZED: 'CLUSTER_AUTHORIZATION_FAILED', LIMIT_EXCEEDED: 'POLICY_VIOLATION' };
@@ -51,10 +51,7 @@ const aclErrors: ErrorTable = { UNAUTHORIZED: 'CLUSTER_AUTHORIZATION_FAILED', LI
 export function authorizedOperations(rights: Rights, type: ResourceType, name: string): number {
   let bits = 0;
   for (const operation of applicableOperations[type] ?? []) {
-    if (!rights.allows(operation, type, name)) continue;
-    bits |= 1 << operationCodes[operation];
-    if (type !== 'group' && (operation === 'ALTER' || operation === 'DESCRIBE'))
-      bits |= 1 << configOperationCodes[operation];
+    if (rights.allows(operation, type, name)) bits |= 1 << operationCodes[operation];
   }
   return bits;
 }
@@ -74,11 +71,10 @@ function fromKafka({
   const invalid = (text: string): KafkaError => new KafkaError('INVALID_REQUEST', text);
   const operation = nameOf(operationCodes, codes.operation);
   const resourceType = nameOf(resourceTypeCodes, codes.resourceType);
-  if (operation === undefined)
-    throw invalid(operationAdvice[codes.operation] ?? `operation ${codes.operation} is not supported`);
+  if (codes.operation === clusterAction)
+    throw invalid('ClusterAction is not needed, because nodes are identified by their certificates');
+  if (operation === undefined) throw invalid(`operation ${codes.operation} is not supported`);
   if (resourceType === undefined) throw invalid(`resource type ${codes.resourceType} is not supported`);
-  if (resourceType === 'cluster' && operation === 'CREATE')
-    throw invalid('Create applies to topics: use the topic "*" instead of the cluster');
   if (nameOf(permissionTypes, permissionType) === undefined) throw invalid('the permission type must be Allow or Deny');
   const prefixed = resourcePatternType === patternTypes.prefixed;
   if (!prefixed && resourcePatternType !== patternTypes.literal)

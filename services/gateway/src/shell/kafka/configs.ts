@@ -68,7 +68,7 @@ export const describeConfigs: Handler<DescribeConfigsRequest, DescribeConfigsRes
     if (resourceType === resourceTypes.broker) return once(`broker ${name}`, () => describeBroker(session, name));
     if (resourceType !== resourceTypes.topic)
       throw new KafkaError('INVALID_REQUEST', 'only topics and the broker have settings');
-    rights.require('DESCRIBE', 'topic', name);
+    rights.require('DESCRIBE_CONFIGS', 'topic', name);
     if (!isTopicName(name)) throw new KafkaError('INVALID_TOPIC_EXCEPTION', 'invalid topic name');
     const topic = await findTopic(name);
     const key = JSON.stringify([session.image.replicationFactor(topic.topicId), ...topic.config]);

@@ -95,6 +95,7 @@ export const initProducerId: Handler<InitProducerIdRequest, InitProducerIdRespon
   const errors: ErrorTable = {
     ...transactionErrors(false, version >= 4),
     INVALID_REQUEST: 'INVALID_TRANSACTION_TIMEOUT',
+    ...(transactionalId === null && { UNAUTHORIZED: 'CLUSTER_AUTHORIZATION_FAILED' }),
   };
   const result = await attempt(errors, async () => {
     if (transactionalId === null) return toKafkaIdentity(await session.call(initTransaction, {}));
