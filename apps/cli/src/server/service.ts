@@ -102,10 +102,12 @@ async function startServices(config: ServerConfig, context: ServiceContext): Pro
     described[role] = definition.describe?.(service, own);
     return service;
   }
-  await elect(await start(controllerService));
+  const controller = await start(controllerService);
+  await elect(controller);
   broker = await start(brokerService);
   const isOpenByDefault = config.security.mode === undefined;
   const lease = restoresItself ? await broker.backup.restoreOnStart(isOpenByDefault, context.stopping) : undefined;
+  if (config.security.mode === 'secured') await waitForLogins(controller, context.stopping);
   const { listeners, stop } = await start(gatewayService, `--listen.client.host=${listen.client.host}`);
   // The process stays, because a supervisor would restart it, and it would then take the history back.
   const handedBack = Promise.withResolvers<void>();
@@ -136,6 +138,12 @@ async function startServices(config: ServerConfig, context: ServiceContext): Pro
 async function elect({ node: { driver } }: Controller): Promise<void> {
   for (let tries = 0; tries < 100 && driver.unappliedConfChanges().length > 0; tries++) await delay(5);
   if (driver.summary().role === 'StateFollower') driver.campaign();
+}
+
+/** A new cluster refuses logins until it has its administrator and then its token keys. The controller logs a failure. */
+async function waitForLogins({ node: { stateMachine } }: Controller, stopping: AbortSignal): Promise<void> {
+  const hasKeys = (): boolean => stateMachine.image.security.list('token-key').length > 0;
+  for (let tries = 0; tries < 500 && !hasKeys() && !stopping.aborted; tries++) await delay(10);
 }
 
 /** Another node's or a larger cluster's data must not look like an empty directory. */

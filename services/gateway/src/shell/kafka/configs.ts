@@ -13,7 +13,7 @@ import { replicationFactorOf, type TopicImage } from '@fleetmq/metadata';
 import { keepsSegments } from '@fleetmq/metadata/internal';
 import { DomainError, isTopicName } from '@fleetmq/shared';
 import { createsAutomatically } from './auto-create.ts';
-import { type Handler, type KafkaCall, type KafkaSession } from './session.ts';
+import type { Handler, KafkaCall, KafkaSession } from './session.ts';
 import { describeSettings, listItems, type Setting, sources, toOwnSettings, valueTypes } from './topic-settings.ts';
 
 type DescribedResource = DescribeConfigsRequest['resources'][number];
