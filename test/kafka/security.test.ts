@@ -25,7 +25,7 @@ import {
 } from '@fleetmq/kafka/messages';
 import { makeTestCertificate } from '@fleetmq/shared/runtime/testing';
 import kafkajs from 'kafkajs';
-import { grantOf, outcomeOf, recordFor, startAccessCluster } from '../security/testing/access-cluster.ts';
+import { grantOf, outcomeOf, partitionOf, recordFor, startAccessCluster } from '../security/testing/access-cluster.ts';
 import { connectWire, errorOf } from './testing/wire-client.ts';
 
 const cluster = await startAccessCluster();
@@ -252,6 +252,17 @@ test("a rule for a certificate's whole subject applies on every path, and to its
       assert.equal(!outcome.includes('UNAUTHORIZED'), isPay, outcome);
     }
   }
+
+  await cluster.grant('CN=billing', 'READ topic for-pay');
+  const { consumer } = cluster.dial('gateway', { certificate: pay });
+  const stream = consumer
+    .subscribe({
+      partitions: [{ topicPartition: partitionOf('for-pay'), position: { position: { case: 'offset', value: 0n } } }],
+    })
+    [Symbol.asyncIterator]();
+  await stream.next();
+  await deny(subject, 'READ topic for-pay');
+  await assert.rejects(Array.fromAsync({ [Symbol.asyncIterator]: () => stream }), /a deny rule applies/);
   await assert.rejects(cluster.grant('CN=billing,O=Müller, Inc.', 'READ topic orders'), /invalid certificate subject/);
 });
 

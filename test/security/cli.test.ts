@@ -160,6 +160,18 @@ test('a denial names the grant that lifts it', async () => {
   await fails('cluster describe', 4, /a deny rule applies\n {2}try: .*fleetmq acl check/);
 });
 
+test("rules for a certificate's subject and for Kafka's operations are listed and revoked as they were given", async () => {
+  const subject = 'CN=till,OU=pay';
+  await admin.ok(`acl grant ${subject} --operation AlterConfigs,idempotent_write,create --cluster`);
+  assert.deepEqual(
+    (await admin.json(`acl list ${subject}`)).map(({ principal, operation }) => `${principal} ${operation}`),
+    ['ALTER_CONFIGS', 'IDEMPOTENT_WRITE', 'CREATE'].map((operation) => `User:${subject} ${operation}`),
+  );
+  await admin.ok('acl check cn=till,ou=pay --operation create --topic anything');
+  await admin.ok(`acl revoke ${subject} --cluster --yes`);
+  assert.deepEqual(await admin.json(`acl list ${subject}`), []);
+});
+
 test('the shortcuts allow producing and consuming, and nothing else', async () => {
   const [shop, billing] = [await loggedIn('shop'), workstation()];
   const { cert, key } = await fleet.security.issue({ client: 'billing' });

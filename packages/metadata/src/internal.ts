@@ -8,6 +8,7 @@ export {
   sessionTimeoutLevel,
   unchangedKeysLevel,
 } from './features.ts';
+export { kafkaOperations } from './kafka-operations.ts';
 export {
   granularityLevel,
   hasSegmentMarker,
@@ -17,4 +18,3 @@ export {
   segmentMarker,
   segmentSettingAt,
 } from './retention-granularity.ts';
-export { kafkaOperations } from './security.ts';

@@ -20,13 +20,6 @@ export const resourceTypes = ['topic', 'group', 'transactional_id', 'cluster', '
 export type AclOperation = (typeof aclOperations)[number];
 export type ResourceType = (typeof resourceTypes)[number];
 
-/** The operations that require `metadata.version` 20, with the resource types that they apply to. */
-export const kafkaOperations: ReadonlyMap<AclOperation, readonly ResourceType[]> = new Map([
-  ['DESCRIBE_CONFIGS', ['topic', 'cluster']],
-  ['ALTER_CONFIGS', ['topic', 'cluster']],
-  ['IDEMPOTENT_WRITE', ['cluster']],
-]);
-
 /** An operation on a set of resources: the common part of an ACL and of a token's scope. */
 export interface Grant {
   readonly operation: AclOperation;
