@@ -18,7 +18,8 @@ export const suite: Suite = {
   client: 'Apache Kafka 4.4.0',
   covers: 'The same seeded requests against Kafka and FleetMQ, in old and new versions',
   async run({ directory, startCluster, check, options }) {
-    const { address } = await startCluster();
+    // `large-counts` validates a topic of 9,990 partitions while its topic of 1,020 exists.
+    const { address } = await startCluster({ flags: { broker: ['--limits.partitions=20000'] } });
     const kafka = await startKafka(join(directory, 'kafka'), [...smallJvm, '-Xmx768m'], kafkaSettings);
     await using _kafka = kafka.server;
     const servers = [
