@@ -6,7 +6,7 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { copyJarsArguments } from '../../../scripts/programs.ts';
 import type { SuiteContext } from '../suite.ts';
-import { cached, run, tryRun } from '../tools.ts';
+import { cached, type RunOptions, run, tryRun } from '../tools.ts';
 
 const here = import.meta.dirname;
 
@@ -14,7 +14,7 @@ const here = import.meta.dirname;
 export const smallJvm = ['-Xmx384m', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
 const jvmFlags = [...smallJvm, `-Dlog4j2.configurationFile=${join(here, 'log4j2.properties')}`];
 
-type Pom = 'clients' | 'connect' | 'debezium' | 'flink';
+type Pom = 'clients' | 'clients-3' | 'connect' | 'debezium' | 'flink';
 
 /** Returns the `skip` option of a test that needs Java. */
 export function javaSkip(): string | false {
@@ -33,12 +33,18 @@ export async function classPathOf(name: Pom): Promise<string> {
 }
 
 /** Compiles a program of this directory into `directory`, and runs it. */
-export async function runJava(directory: string, program: string, args: string[], pom: Pom = 'clients') {
+export async function runJava(
+  directory: string,
+  program: string,
+  args: string[],
+  pom: Pom = 'clients',
+  options: RunOptions = {},
+) {
   const jars = await classPathOf(pom);
   const compiler = [...smallJvm.map((flag) => `-J${flag}`), '-proc:none', '-sourcepath', here, '-d', directory];
   await run('javac', [...compiler, '-cp', jars, join(here, `${program}.java`)]);
   const classPath = `${directory}:${jars}`;
-  return await tryRun('java', [...jvmFlags, '-cp', classPath, program, ...args]);
+  return await tryRun('java', [...jvmFlags, '-cp', classPath, program, ...args], options);
 }
 
 /** Runs a program of this directory, and counts the checks that it prints. */
