@@ -4,5 +4,6 @@ export { piecesOf } from './lane/frames.ts';
 export { retireConnection, whenClosed } from './server/connection.ts';
 export { gatewayDirectoryRoutes } from './server/gateway-directory.ts';
 export { conditionToProto, nodeConditionRoutes, reportedMax } from './server/node-conditions.ts';
+export { decodeRequest, onLane } from './server/on-lane.ts';
 export { isEndedByServer } from './server/server-ends.ts';
 export { isTestedNode, testedNodeVersions } from './tested-node.ts';

@@ -7,7 +7,7 @@ import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { StreamingService } from '@fleetmq/gen/streaming/stream';
 import { metadataRoutes } from '@fleetmq/metadata/link';
 import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
-import { gatewayDirectoryRoutes, nodeConditionRoutes } from '@fleetmq/rpc/internal';
+import { gatewayDirectoryRoutes, nodeConditionRoutes, onLane } from '@fleetmq/rpc/internal';
 import { protectClientRoutes, protectInternalRoutes, topicAccessOf } from '@fleetmq/security/gate';
 import { DomainError, releaseVersion } from '@fleetmq/shared';
 import { clientFetchBounds, internalFetchBounds } from '../domain/fetch.ts';
@@ -47,7 +47,7 @@ export function brokerRoutes(node: BrokerNode, listener: 'client' | 'internal'):
   };
   return listener === 'client'
     ? protectClientRoutes(node.gate, node.logins, [...clientRoutes(context), node.logins.routes])
-    : protectInternalRoutes(node.gate, [...internalRoutes(context), conditionRoutes(node)]);
+    : protectInternalRoutes(node.gate, [...internalRoutes(context), ...gatewayRoutes(node)]);
 }
 
 function clientRoutes(context: RpcContext): readonly ServiceRoutes[] {
@@ -78,13 +78,14 @@ function internalRoutes(context: RpcContext): readonly ServiceRoutes[] {
     monitoringRoutes(context),
     backupRoutes(context),
     backupPeerRoutes(context),
-    gatewayDirectoryRoutes(context.clock),
   ];
 }
 
-/** An idle backup would not notice that its store is gone. */
-function conditionRoutes({ conditions, clock, backup }: BrokerNode): ServiceRoutes {
-  return nodeConditionRoutes({ conditions, clock, refresh: () => backup.refresh() });
+/** Gateways call these periodically. On the lane, one in the same process needs no socket for that. */
+function gatewayRoutes({ conditions, clock, backup }: BrokerNode): ServiceRoutes[] {
+  // An idle backup would not notice that its store is gone.
+  const refresh = (): Promise<void> => backup.refresh();
+  return [nodeConditionRoutes({ conditions, clock, refresh }), gatewayDirectoryRoutes(clock)].map(onLane);
 }
 
 /** These calls decode records, which brokers never do. */

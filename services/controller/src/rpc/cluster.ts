@@ -22,6 +22,7 @@ import {
 import type { RevocationEntry } from '@fleetmq/metadata';
 import { brokerIdFromProto, durationToProto, partitionToProto, topicIdFromProto } from '@fleetmq/metadata/wire';
 import { rawServerStream, type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
+import { decodeRequest } from '@fleetmq/rpc/internal';
 import { checkPrincipal } from '@fleetmq/security';
 import { DomainError, type PartitionId, toSafeInteger } from '@fleetmq/shared';
 import type { RemovedReplicas } from '../domain/removed-replicas.ts';
@@ -44,7 +45,6 @@ import {
 } from '../wire/cluster.ts';
 import { alterRemoteLogFromProto, lifeFromProto, throttleFromProto } from '../wire/commands.ts';
 import { movesOf, plannedMoveToProto, reassignProgress, wishFromProto } from '../wire/reassignments.ts';
-import { decodeRequest } from './on-lane.ts';
 import { restoreCalls } from './restore.ts';
 import { type WatchMetadataOptions, watchMetadata } from './watch-metadata.ts';
 

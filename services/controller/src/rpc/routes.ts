@@ -1,13 +1,12 @@
 /** The routes on a controller's internal listener. */
 
 import type { ServiceRoutes } from '@fleetmq/rpc';
-import { gatewayDirectoryRoutes, nodeConditionRoutes } from '@fleetmq/rpc/internal';
+import { gatewayDirectoryRoutes, nodeConditionRoutes, onLane } from '@fleetmq/rpc/internal';
 import { protectInternalRoutes } from '@fleetmq/security/gate';
 import type { ControllerConfig } from '../config.ts';
 import type { ControllerNode } from '../shell/node.ts';
 import { adminRoutes } from './admin.ts';
 import { clusterRoutes } from './cluster.ts';
-import { onLane } from './on-lane.ts';
 import { raftRoutes } from './raft.ts';
 import { replicationRoutes } from './replication.ts';
 

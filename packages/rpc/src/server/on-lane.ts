@@ -15,8 +15,8 @@ import {
   toBinary,
 } from '@bufbuild/protobuf';
 import type { HandlerContext } from '@connectrpc/connect';
-import { type RawRoute, rawUnary, type ServiceRoutes } from '@fleetmq/rpc';
 import { DomainError } from '@fleetmq/shared';
+import { type RawRoute, rawUnary, type ServiceRoutes } from '../call/routes.ts';
 
 type Handler = (request: Message, context: Pick<HandlerContext, 'signal'>) => Message | Promise<Message>;
 
