@@ -206,7 +206,11 @@ test('lost objects block the copy with their offsets, until they are put back, d
     );
 
   await blockedAt(deleted);
-  await waitFor('the condition', async () => /REMOTE_RECORDS_MISSING[^}]*--partial/.test(await conditionsOf(client)), patiently);
+  await waitFor(
+    'the condition',
+    async () => /REMOTE_RECORDS_MISSING[^}]*--partial/.test(await conditionsOf(client)),
+    patiently,
+  );
   await assert.rejects(valuesOf(client, topic), { code: 'BACKUP_CORRUPT', offset: offsetsOfObject(deleted)[0] });
   const start = offsetsOfObject(deleted)[1];
   await client.admin.deleteRecords([{ topic, partition: 0, beforeOffset: start }]);

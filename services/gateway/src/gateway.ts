@@ -137,10 +137,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
     }),
   );
   addNodeMetrics(metrics, node, security, evaluator);
-  node.watch.onSupportChange((error) => {
-    if (error === undefined) readiness.pass(metadataSupported);
-    else readiness.fail(metadataSupported, error.message);
-  });
+  requireSupport(readiness, node);
   node.start();
 
   const hostGuard = security.hostGuard(config.listen.ops.host);
@@ -180,6 +177,13 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
     stop,
     [Symbol.asyncDispose]: stop,
   };
+}
+
+function requireSupport(readiness: Readiness, { watch }: GatewayNode): void {
+  watch.onSupportChange((error) => {
+    if (error === undefined) readiness.pass(metadataSupported);
+    else readiness.fail(metadataSupported, error.message);
+  });
 }
 
 /** Gateways have no IDs, so conditions name one by its address, or by its machine if that address says nothing. */

@@ -17,11 +17,11 @@ import { type BufferPool, DomainError, type Logger } from '@fleetmq/shared';
 import { nearCapacity } from '@fleetmq/shared/internal';
 import { latencyBounds, type MetricsRegistry, type Readiness } from '@fleetmq/shared/node';
 import type { GatewayConfig } from './config.ts';
-import { type BrokerAddress } from './domain/kafka-brokers.ts';
+import type { BrokerAddress } from './domain/kafka-brokers.ts';
 import { loopbackOrigins, originMatcher } from './domain/origins.ts';
 import { consoleOptionsOf } from './shell/http/console.ts';
 import { createWeb } from './shell/http/web.ts';
-import { type Announcer, type KafkaListener } from './shell/kafka/announcer.ts';
+import type { Announcer, KafkaListener } from './shell/kafka/announcer.ts';
 import { KafkaServer } from './shell/kafka/server.ts';
 import type { GatewayNode } from './shell/node.ts';
 

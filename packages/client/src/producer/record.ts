@@ -5,7 +5,7 @@
 import type { RecordHeader } from '@fleetmq/record';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { show } from '../options/check-options.ts';
-import { type TopicView } from '../rpc/metadata.ts';
+import type { TopicView } from '../rpc/metadata.ts';
 import { isBytes, type Plain, preferReceived, type Serde } from '../values/serde.ts';
 import type { OutgoingRecord } from './batch.ts';
 import { type Forwarded, original } from './forwarding.ts';

@@ -1,6 +1,6 @@
 /** Looks up, cancels and awaits the jobs of one queue. `Queue` documents these calls. */
 
-import { type MessageInitShape } from '@bufbuild/protobuf';
+import type { MessageInitShape } from '@bufbuild/protobuf';
 import {
   type GetJobRequestSchema,
   type GetJobResponse,

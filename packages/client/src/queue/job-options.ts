@@ -11,7 +11,7 @@ import {
   show,
 } from '../options/check-options.ts';
 import { warnOfIgnored } from '../options/ignored-keys.ts';
-import { type Receipt } from '../producer/receipts.ts';
+import type { Receipt } from '../producer/receipts.ts';
 import type { HeaderInput } from '../producer/record.ts';
 import type { Transaction } from '../transaction/transactional.ts';
 import { encodeText } from '../values/serde.ts';

@@ -8,7 +8,7 @@ import { type CheckMode, type CheckSettings, checkOptions, is } from '../options
 import type { HeaderInput } from '../producer/record.ts';
 import { durationMs, toDuration } from '../rpc/errors.ts';
 import { hints as jobHints } from './job-options.ts';
-import { type RunOptions } from './run-options.ts';
+import type { RunOptions } from './run-options.ts';
 
 /** When a schedule adds jobs. Give either `cron` or `everyMs`. */
 export interface ScheduleTiming {

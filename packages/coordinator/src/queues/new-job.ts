@@ -13,7 +13,7 @@ import {
   longJobDelayMaxMs,
   scopedIdHeader,
 } from '@fleetmq/shared/internal';
-import { type JobOptions, type NewJob } from './values.ts';
+import type { JobOptions, NewJob } from './values.ts';
 
 export interface JobRecord {
   readonly offset: number;

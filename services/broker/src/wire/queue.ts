@@ -2,7 +2,7 @@
 
 import { create, toBinary } from '@bufbuild/protobuf';
 import type { Job, JobPosition, JobReport, JobStatus, QueueOverview } from '@fleetmq/coordinator';
-import { type Throughput } from '@fleetmq/coordinator/internal';
+import type { Throughput } from '@fleetmq/coordinator/internal';
 import {
   type DescribeQueueResponse,
   DescribeQueueResponseSchema,

@@ -6,7 +6,7 @@
  * Invariants: a replica whose log has failed is offline; each waiter completes exactly once, through progress, an error
  * or its deadline; an error after the append never claims that nothing was written (P5).
  */
-import { type UnfinishedRuns } from '@fleetmq/coordinator/internal';
+import type { UnfinishedRuns } from '@fleetmq/coordinator/internal';
 import type { PartitionLog } from '@fleetmq/log';
 import { DamagedRangeError } from '@fleetmq/log/internal';
 import { type RemoteLog, type TopicConfig, type UncleanElection, wholeLogStart } from '@fleetmq/metadata';

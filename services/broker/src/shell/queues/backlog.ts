@@ -4,7 +4,7 @@ import type { JobPosition } from '@fleetmq/coordinator';
 import { isFinished } from '@fleetmq/coordinator/internal';
 import type { IdSearch } from './backlog-ids.ts';
 import type { Peeked } from './job-reader.ts';
-import type { QueueRunner } from './queue-runner.ts';
+import type { RunningQueue } from './running-queue.ts';
 
 export type UnreadJob = Peeked['jobs'][number];
 
@@ -12,7 +12,10 @@ export type UnreadJob = Peeked['jobs'][number];
 export const onePeekBytes = 4_096;
 
 /** Yields the unread jobs at these positions. */
-export function unreadAt(runner: QueueRunner, positions: readonly JobPosition[]): AsyncGenerator<UnreadJob, undefined> {
+export function unreadAt(
+  runner: RunningQueue,
+  positions: readonly JobPosition[],
+): AsyncGenerator<UnreadJob, undefined> {
   return peekAt(
     runner,
     positions.filter(({ partition, offset }) => offset >= runner.queue.table.cursor(partition)),
@@ -21,7 +24,7 @@ export function unreadAt(runner: QueueRunner, positions: readonly JobPosition[])
 
 /** Yields the jobs that the log has at these positions. `maxBytes` applies to each read. */
 export async function* peekAt(
-  { readers }: QueueRunner,
+  { readers }: RunningQueue,
   positions: readonly JobPosition[],
   maxBytes?: number,
 ): AsyncGenerator<UnreadJob, undefined> {
@@ -38,7 +41,7 @@ export async function* peekAt(
 
 /** Finds the newest job with this ID that is not a duplicate. `unread` is present if that is in the backlog. */
 export async function newestWithId(
-  runner: QueueRunner,
+  runner: RunningQueue,
   id: string,
   search: IdSearch,
 ): Promise<{ readonly position: JobPosition | undefined; readonly unread?: UnreadJob }> {
@@ -60,7 +63,7 @@ export async function newestWithId(
 }
 
 /** Whether the job at this position was dropped as a duplicate, or will be when it is read. */
-export async function isDuplicate(runner: QueueRunner, position: JobPosition, search: IdSearch): Promise<boolean> {
+export async function isDuplicate(runner: RunningQueue, position: JobPosition, search: IdSearch): Promise<boolean> {
   const { queue, backlogIds } = runner;
   const fields = (await unreadAt(runner, [position]).next()).value?.fields;
   let isForeseen = false;
@@ -77,7 +80,7 @@ export async function isDuplicate(runner: QueueRunner, position: JobPosition, se
   return queue.results.get(position, runner.moment())?.original !== undefined;
 }
 
-function isLive({ queue }: QueueRunner, id: string, at: JobPosition): boolean {
+function isLive({ queue }: RunningQueue, id: string, at: JobPosition): boolean {
   return (
     !queue.cancelledIds.covers({ id, partition: at.partition, offset: at.offset }) && !queue.table.get(at)?.isCancelled
   );
@@ -85,7 +88,7 @@ function isLive({ queue }: QueueRunner, id: string, at: JobPosition): boolean {
 
 /** Returns the oldest of these jobs that does not repeat one that has been read. In each partition, those that do come first. */
 async function firstToRun(
-  runner: QueueRunner,
+  runner: RunningQueue,
   id: string,
   positions: readonly JobPosition[],
 ): Promise<UnreadJob | undefined> {
@@ -107,7 +110,7 @@ async function firstToRun(
 }
 
 async function peekWithId(
-  runner: QueueRunner,
+  runner: RunningQueue,
   id: string,
   at: JobPosition | undefined,
 ): Promise<UnreadJob | undefined> {

@@ -4,7 +4,7 @@ import { createJob, type Fate, fateOf, type Job, type JobPosition, jobResponseBy
 import { type Clock, DomainError, pause, type Timers, whenAborted } from '@fleetmq/shared';
 import type { JobView } from '../../wire/queue.ts';
 import { isDuplicate, newestWithId, type UnreadJob, unreadAt } from './backlog.ts';
-import { type IdSearch } from './backlog-ids.ts';
+import type { IdSearch } from './backlog-ids.ts';
 import type { QueueRunner } from './queue-runner.ts';
 
 /** A job that need not be in the queue's table. */

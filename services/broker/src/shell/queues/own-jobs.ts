@@ -8,7 +8,7 @@ import { isDomainError, jobsPerCallMax } from '@fleetmq/shared';
 import { type KeySelection, selectsKey } from '@fleetmq/shared/internal';
 import { grantedPartOf } from '../../domain/job-keys.ts';
 import { newestWithId, onePeekBytes, peekAt, type UnreadJob } from './backlog.ts';
-import { type IdSearch } from './backlog-ids.ts';
+import type { IdSearch } from './backlog-ids.ts';
 import { checkDuplicate, describeJob, type FoundJob, foreseenFate, sortOut, viewOf } from './following.ts';
 import type { JobChange } from './management.ts';
 import type { QueueRunner } from './queue-runner.ts';

@@ -11,7 +11,7 @@ import type { BoundedWall } from '../../domain/bounded-wall.ts';
 import { Alarm } from '../alarm.ts';
 import { newestWithId } from './backlog.ts';
 import type { JobReaderOptions } from './job-reader.ts';
-import type { QueueRunner } from './queue-runner.ts';
+import type { RunningQueue } from './running-queue.ts';
 
 interface SchedulerOptions
   extends Pick<JobReaderOptions, 'peers' | 'checksum' | 'clock' | 'timers' | 'logger' | 'signal'> {
@@ -32,12 +32,12 @@ const alarmMaxMs = 5_000;
 export class Scheduler {
   /** By schedule ID. */
   readonly failures: Map<string, Failure> = new Map();
-  readonly #runner: QueueRunner;
+  readonly #runner: RunningQueue;
   readonly #options: SchedulerOptions;
   readonly #inFlight = new Map<string, Promise<void>>();
   readonly #alarm: Alarm;
 
-  constructor(runner: QueueRunner, options: SchedulerOptions) {
+  constructor(runner: RunningQueue, options: SchedulerOptions) {
     this.#runner = runner;
     this.#options = options;
     this.#alarm = new Alarm({ ...options, onRing: (nowMs) => this.#startDue(nowMs) });

@@ -7,18 +7,18 @@
 import { firstUnfinishedOffset } from '@fleetmq/coordinator';
 import { unfinishedRunsOf } from '@fleetmq/coordinator/internal';
 import type { QueuePeers } from './queue-peers.ts';
-import type { QueueRunner } from './queue-runner.ts';
+import type { RunningQueue } from './running-queue.ts';
 
 /** Listing a million jobs is repeated only every five minutes. */
 const pauseMsPerJob = 0.3;
 
 export class Trimmer {
-  readonly #runner: QueueRunner;
+  readonly #runner: RunningQueue;
   readonly #peers: QueuePeers;
   /** When each partition's unfinished jobs may be listed again. */
   readonly #listAtMs: number[] = [];
 
-  constructor(runner: QueueRunner, peers: QueuePeers) {
+  constructor(runner: RunningQueue, peers: QueuePeers) {
     this.#runner = runner;
     this.#peers = peers;
   }

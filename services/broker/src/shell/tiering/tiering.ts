@@ -3,11 +3,11 @@
  * wrong. Each partition has its own task, so one that fails or has a large backlog does not hold up the others.
  */
 
-import { borrowedSpans } from '../../domain/tiering/borrowing.ts';
 import { hasLevel, hasRemoteRecords, type RemoteLog, tieringLevel } from '@fleetmq/metadata';
 import { type Clock, DomainError, type Offset, Semaphore } from '@fleetmq/shared';
 import { SupervisedTask } from '@fleetmq/shared/internal';
 import type { LeaderState } from '../../domain/leader.ts';
+import { borrowedSpans } from '../../domain/tiering/borrowing.ts';
 import { LogAges } from '../maintenance/log-ages.ts';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';

@@ -27,7 +27,7 @@ import {
 import { type KafkaSocket, messageLength, notTaken } from '@fleetmq/rpc';
 import { DomainError } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
-import { type BrokerAddress, type KafkaBrokers } from '../../domain/kafka-brokers.ts';
+import type { BrokerAddress, KafkaBrokers } from '../../domain/kafka-brokers.ts';
 import type { GatewayNode } from '../node.ts';
 import { withoutRecords } from './fetch.ts';
 import type { FilledSlots } from './fetch-read.ts';

@@ -32,13 +32,13 @@ import {
 } from '@fleetmq/metadata';
 import type { Rights } from '@fleetmq/security';
 import { isTopicName } from '@fleetmq/shared';
-import { type KafkaBrokers } from '../../domain/kafka-brokers.ts';
+import type { KafkaBrokers } from '../../domain/kafka-brokers.ts';
 import { locationOf } from '../routing/coordinator-calls.ts';
 import { authorizedOperations } from './acls.ts';
 import { autoCreate } from './auto-create.ts';
 import { mapEntries } from './entries.ts';
 import { topicNames, unknownTopicId } from './partitions.ts';
-import { type Handler, type KafkaSession } from './session.ts';
+import type { Handler, KafkaSession } from './session.ts';
 
 type TopicResult = Init<MetadataResponse['topics'][number]>;
 

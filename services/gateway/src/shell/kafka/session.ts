@@ -27,7 +27,7 @@ import type { KafkaSocket, RawContext } from '@fleetmq/rpc';
 import type { Rights } from '@fleetmq/security';
 import { admitCall, rightsOf } from '@fleetmq/security/gate';
 import { concatBytes, DomainError, errorName, type Lease, type Logger, type TopicPartitionName } from '@fleetmq/shared';
-import { type BrokerAddress, type KafkaBrokers } from '../../domain/kafka-brokers.ts';
+import type { BrokerAddress, KafkaBrokers } from '../../domain/kafka-brokers.ts';
 import { isKnown } from '../../domain/locate.ts';
 import type { Result } from '../../wire/entries.ts';
 import { LateReads } from '../fetch/late-reads.ts';

@@ -12,7 +12,7 @@ import type {
 import { isTopicName } from '@fleetmq/shared';
 import { noteRefusal } from './auto-create.ts';
 import { topicNames, unknownTopicId } from './partitions.ts';
-import { type Handler, type KafkaSession } from './session.ts';
+import type { Handler, KafkaSession } from './session.ts';
 import { describeSettings, toOwnSettings } from './topic-settings.ts';
 
 type NewTopic = CreateTopicsRequest['topics'][number];
