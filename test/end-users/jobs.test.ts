@@ -56,6 +56,19 @@ test('each subject has its own job IDs, and a worker sees them as they were give
   assert.deepEqual(await Promise.all(results), ['a ann true', 'b bob true', 'c undefined true', 'a ann true']);
 });
 
+test('a page replaces only its own jobs, learns of its duplicates, and cannot choose its retries', async () => {
+  const { anns, bobs } = await newQueue({});
+  const draft = (key, more = {}) => ({ key, jobId: 'draft', ifPending: 'replace', ...more });
+  await bobs.add("bob's", draft('bob/1'));
+  for (const value of ['old', 'new']) await anns.add(value, draft('ann/1'));
+  const { isDuplicate } = await anns.add('dropped', draft('ann/1', { ifPending: 'keep', checkDuplicate: true }));
+  assert.deepEqual(
+    [isDuplicate, (await anns.job('draft')).value, (await bobs.job('draft')).value],
+    [true, 'new', "bob's"],
+  );
+  await assert.rejects(anns.add('x', { key: 'ann/1', attempts: 1_000 }), /fleetmq-job-attempts" is reserved/);
+});
+
 test("a backend's job belongs to its key, and a duplicate does not lead to another user's", async () => {
   const { queue, anns, bobs, all } = await newQueue();
   const receipts = await all.addMany(['ann/1', 'bob/1', null].map((key) => ({ value: 'x', key, jobId: 'report' })));

@@ -9,7 +9,6 @@ import { jobErrorLengthMax, occurrenceOf } from '@fleetmq/shared';
 import { jobPriorityLevelsMax, LimitExceeded } from '@fleetmq/shared/internal';
 import { CancelledIds } from './cancelled-ids.ts';
 import { Capacity } from './capacity.ts';
-import type { Heap } from './heap.ts';
 import { JobIndex } from './job-index.ts';
 import type { JobTable } from './job-table.ts';
 import { keptShare, rememberedBytesMax } from './memory.ts';
@@ -88,8 +87,8 @@ export class Queue {
   readonly #onEvent: OnEvent;
   /** From the last `advance`. */
   #moment: QueueMoment;
-  /** The index in `schedule.lines` of the one that had the last turn. */
-  #turn = 1;
+  /** The partition whose turn it is. */
+  #turn = 0;
 
   constructor(table: JobTable, limits: Partial<QueueLimits>, moment: QueueMoment, onEvent: OnEvent) {
     this.table = table;
@@ -242,22 +241,21 @@ export class Queue {
     return jobs;
   }
 
-  /** The jobs that would be leased next: the first of each line, and one suspect. */
+  /** The jobs that would be leased next: at most one of each partition, and one suspect. */
   nextJobs(): Job[] {
-    return [this.schedule.suspects, ...this.schedule.lines].flatMap(({ first }) => first ?? []);
+    const { schedule } = this;
+    return [schedule.suspects.first, ...schedule.runnable.map((_, partition) => schedule.nextOf(partition))].flatMap(
+      (job) => job ?? [],
+    );
   }
 
   /** Returns how many jobs could start now. */
   readyCount(moment: QueueMoment): number {
-    const { suspects, lines } = this.schedule;
-    return Math.min(
-      lines.reduce((sum, { size }) => sum + size, suspects.size),
-      this.#allowance(moment),
-    );
+    return Math.min(this.schedule.runnableCount, this.#allowance(moment));
   }
 
   /**
-   * Leases up to `wanted` jobs by priority, and from the lines in turn. A worker holds at most one suspect. A job whose record
+   * Leases up to `wanted` jobs by priority, and from the partitions in turn. A worker holds at most one suspect. A job whose record
    * `isLoading` holds up those with a lower priority.
    */
   lease(
@@ -267,15 +265,17 @@ export class Queue {
     sizeOf: SizeOfJob,
     isLoading: (job: Job) => boolean = () => false,
   ): Job[] {
-    const { suspects, lines } = this.schedule;
+    const { schedule } = this;
+    const { suspects, runnable } = schedule;
     const jobs: Job[] = [];
     const jobsMax = Math.min(wanted, this.#allowance(moment));
     let bytes = 0;
-    const take = ({ first: job }: Heap<Job>, rank: number): boolean => {
+    const take = (job: Job | undefined, rank: number): boolean => {
       if (job === undefined || jobs.length >= jobsMax || rankOf(job) > rank) return false;
       const size = sizeOf(job);
       if (size === undefined || (bytes > 0 && bytes + size > jobResponseBytes)) return false;
       bytes += size + job.error.length;
+      schedule.onStart(job);
       this.index.remove(job);
       job.state = 'acquired';
       job.attempt++;
@@ -286,12 +286,13 @@ export class Queue {
     };
     let takesSuspect = suspects.size > 0 && ![...(this.index.workers.get(workerId) ?? [])].some(isSuspect);
     for (let rank = moment.settings.priorityLevels ? 1 : jobPriorityLevelsMax; rank <= jobPriorityLevelsMax; rank++) {
-      if (takesSuspect && take(suspects, rank)) takesSuspect = false;
-      for (let misses = 0; misses < lines.length && jobs.length < jobsMax; ) {
-        this.#turn = (this.#turn + 1) % lines.length;
-        misses = take(lines[this.#turn] as Heap<Job>, rank) ? 0 : misses + 1;
+      if (takesSuspect && take(suspects.first, rank)) takesSuspect = false;
+      for (let misses = 0; misses < runnable.length && jobs.length < jobsMax; ) {
+        this.#turn = (this.#turn + 1) % runnable.length;
+        misses = take(schedule.nextOf(this.#turn), rank) ? 0 : misses + 1;
       }
-      if (lines.some(({ first }) => first !== undefined && rankOf(first) <= rank && isLoading(first))) break;
+      const holdsUp = (job: Job): boolean => job.heap !== suspects && rankOf(job) <= rank && isLoading(job);
+      if (rank < jobPriorityLevelsMax && this.nextJobs().some(holdsUp)) break;
     }
     this.rate.record(jobs.length, moment);
     return jobs;

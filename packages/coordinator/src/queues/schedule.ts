@@ -52,14 +52,31 @@ export class Schedule {
   readonly runnable: Heap<Job>[] = [];
   /** Likewise, those that are due for another attempt. */
   readonly returning: Heap<Job>[] = [];
-  /** All of `runnable` and `returning`, in the order in which they take turns. */
-  readonly lines: Heap<Job>[] = [];
+  /** By partition: whether the last job that started was a returning one. */
+  readonly #hasReturned: boolean[] = [];
   #blockedCount = 0;
   readonly #keys = new Map<number, KeyLine>();
   #wallMs = 0;
 
   get blockedCount(): number {
     return this.#blockedCount;
+  }
+
+  get runnableCount(): number {
+    return [...this.runnable, ...this.returning].reduce((sum, { size }) => sum + size, this.suspects.size);
+  }
+
+  /** Returns the partition's next job. New and returning jobs of one priority take turns. */
+  nextOf(partition: number): Job | undefined {
+    const [fresh, returning] = [this.runnable[partition]?.first, this.returning[partition]?.first];
+    if (fresh === undefined || returning === undefined) return fresh ?? returning;
+    if (fresh.priority !== returning.priority) return rankOf(fresh) < rankOf(returning) ? fresh : returning;
+    return this.#hasReturned[partition] ? fresh : returning;
+  }
+
+  /** Call this before a runnable job is removed in order to start. */
+  onStart({ partition, heap }: Job): void {
+    this.#hasReturned[partition] = heap === this.returning[partition];
   }
 
   /** Makes the jobs that are due at this time runnable, or queues them behind their keys. */
@@ -123,10 +140,8 @@ export class Schedule {
 
   #place(job: Job): void {
     while (this.runnable.length <= job.partition) {
-      const [returning, runnable] = [new Heap<Job>(returnsEarlier), new Heap<Job>(startsEarlier)];
-      this.returning.push(returning);
-      this.runnable.push(runnable);
-      this.lines.push(returning, runnable);
+      this.returning.push(new Heap<Job>(returnsEarlier));
+      this.runnable.push(new Heap<Job>(startsEarlier));
     }
     if (job.state === 'acquired') this.running.push(job);
     else if (!this.isDue(job)) this.delayed.push(job);

@@ -124,10 +124,10 @@ function* queueFindings(runner: QueueRunner, config: BrokerConfig): Generator<Fi
     const what = 'bytes for the jobs that newer ones can pass or replace';
     yield* nearCapacity(subject, { used, max: queue.capacity.backlogBytesMax, what, setting });
   }
-  const { dead, lines } = queue.schedule;
+  const { dead, runnableCount } = queue.schedule;
   if (dead.size > 0)
     yield { code: 'QUEUE_DEAD_JOBS', subject, message: `${subject} has ${countOf(dead.size, 'dead job')}` };
-  if (lines.some(({ size }) => size > 0) && !runner.moment().settings.isPaused && runner.isUnattended)
+  if (runnableCount > 0 && !runner.moment().settings.isPaused && runner.isUnattended)
     yield { code: 'QUEUE_UNATTENDED', subject, message: `${subject} has waiting jobs and no workers` };
 }
 
