@@ -1,5 +1,7 @@
 /** Runs examples/outbox against a real PostgreSQL server. */
+
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdtempDisposableSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,10 +12,9 @@ import { type Fleet, startFleet } from '@fleetmq/testkit';
 import pg from 'pg';
 import { startPostgres } from '../conformance/postgres.ts';
 import { startupCaches } from '../deploy/testing/startup-caches.ts';
-import { hasCommand } from '../foreign/toolchains.ts';
 import { startProgram } from './testing/programs.ts';
 
-const hasPostgres = hasCommand('sh', '-c', '"$(pg_config --bindir)/postgres" --version');
+const hasPostgres = spawnSync('sh', ['-c', '"$(pg_config --bindir)/postgres" --version']).status === 0;
 
 describe('the PostgreSQL outbox', { skip: !hasPostgres && "PostgreSQL's server or pg_config is not installed" }, () => {
   const stack = new AsyncDisposableStack();

@@ -23,15 +23,15 @@ export async function raised(client, code, clock?) {
   return last.find((each) => each.code === code);
 }
 
-/** Resolves when the cluster has no conditions at all. */
-export async function cleared(client, clock?) {
+/** Resolves when the cluster has no conditions, apart from those with the `remaining` codes. */
+export async function cleared(client, clock?, remaining = []) {
   let last = [];
   await waitFor(
     () => `the end of ${JSON.stringify(last)}`,
     async () => {
       clock?.advance(5_000);
       last = await conditionsOf(client);
-      return last.length === 0;
+      return last.every(({ code }) => remaining.includes(code));
     },
     { timeoutMs: 60_000, intervalMs: 100 },
   );

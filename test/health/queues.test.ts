@@ -70,7 +70,7 @@ test('a queue whose partition has no leader is stalled until its broker returns'
   );
   assert.match((await raised(client, 'TOPIC_UNAVAILABLE', clock)).message, /has \d+ unavailable partition/);
   await fleet.broker(3 - leaderId).start();
-  await cleared(client);
+  await cleared(client, undefined, ['TOPIC_NOT_REPLICATED']);
 });
 
 test('a transaction that stays open is a warning until it is aborted', async () => {

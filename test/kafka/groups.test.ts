@@ -177,6 +177,6 @@ test('a group changes its protocol only while it is empty, and keeps its offsets
   await joinClassic(groupId, subscription);
   const waiting = await joinConsumer(owner, groupId);
   assert.equal(errorOf(waiting), 'COORDINATOR_LOAD_IN_PROGRESS');
-  assert.match(waiting.errorMessage, /group.protocol=classic.*stop them first/);
+  assert.match(waiting.errorMessage, /group.protocol=classic.*must wait until they have left/);
   assert.deepEqual([await typeOf(), await fetchOffsets(groupId)], ['classic', 'NONE 3']);
 });

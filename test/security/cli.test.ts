@@ -168,6 +168,9 @@ test("rules for a certificate's subject and for Kafka's operations are listed an
     ['ALTER_CONFIGS', 'IDEMPOTENT_WRITE', 'CREATE'].map((operation) => `User:${subject} ${operation}`),
   );
   await admin.ok('acl check cn=till,ou=pay --operation create --topic anything');
+  for (const command of ['list CN=till', 'check CN=till --operation read --topic t', 'revoke CN=till --yes']) {
+    assert.match((await admin.run(`acl ${command}`)).err, /leaves out the rules for "User:CN=till,OU=pay"/);
+  }
   await admin.ok(`acl revoke ${subject} --cluster --yes`);
   assert.deepEqual(await admin.json(`acl list ${subject}`), []);
 });

@@ -187,7 +187,10 @@ export function assertProtocol(group: Group, joining: GroupProtocol, protocolTyp
   if (current === joining) return;
   const types = [protocolType, current === 'classic' ? group.head.classic?.protocolType : 'consumer'];
   const isSwitch = current !== 'native' && joining !== 'native' && types.every((type) => type === 'consumer');
-  const text = `group ${group.groupId} has members that use ${clientKinds[current]}, which ${clientKinds[joining]} cannot join: stop them first, or use another group`;
+  const outcome = isSwitch
+    ? `so ${clientKinds[joining]} must wait until they have left or their sessions have expired`
+    : `which ${clientKinds[joining]} cannot join: stop them first, or use another group`;
+  const text = `group ${group.groupId} has members that use ${clientKinds[current]}, ${outcome}`;
   throw new DomainError(isSwitch ? 'GROUP_NOT_EMPTY' : 'INCONSISTENT_PROTOCOL', text);
 }
 

@@ -47,6 +47,9 @@ const keywordsByOid: Readonly<Record<string, readonly string[]>> = {
   '2.5.4.46': ['DNQ', 'DNQUALIFIER'],
   '2.5.4.65': ['PSEUDONYM'],
   '2.5.4.97': ['ORGANIZATIONIDENTIFIER'],
+  '1.3.6.1.4.1.311.60.2.1.1': ['JURISDICTIONL'],
+  '1.3.6.1.4.1.311.60.2.1.2': ['JURISDICTIONST'],
+  '1.3.6.1.4.1.311.60.2.1.3': ['JURISDICTIONC'],
 };
 const oidsByKeyword = new Map(
   Object.entries(keywordsByOid).flatMap(([oid, keywords]) => keywords.map((keyword) => [keyword, oid])),

@@ -42,11 +42,13 @@ test('catch-up respects its throttle and reports its progress', async () => {
   const { partitions } = fleet.clients(1, 'internal');
   await waitFor('it has caught up', async () => {
     for (const topic of ['moving', 'beside']) await send(topic, kibibyte);
+    // The last samples must be from after it has caught up.
+    const wasIn = isIn();
     const state = await partitions.getPartitionState({ topicPartition: { topic: 'moving', partition: 0 } });
     copied.push(Number(state.replicas.find(({ brokerId }) => brokerId === 3)?.copiedBytes));
     leftBytes.push(await metric(fleet, 'bytes_to_move'));
     lacking.push(await metric(fleet, 'under_replicated_partitions'));
-    return isIn();
+    return wasIn;
   });
   const seconds = (performance.now() - sinceMs) / 1_000;
   const bytes = records * 48 * kibibyte;

@@ -1,6 +1,8 @@
 /** `fleetmq acl`. */
+
 import type { AclDecision, AclListing, Admin, Client } from '@fleetmq/client';
 import { canonicalHost } from '@fleetmq/security';
+import { certificateNamedBy } from '@fleetmq/security/internal';
 import { chunksOf } from '@fleetmq/shared';
 import {
   formatGrant,
@@ -90,6 +92,7 @@ export async function revoke(terminal: Terminal, principal: string, options: Rul
   requireConfirmable(terminal, options, `delete ${kind} rules of ${principal}`);
   await withClient(terminal, options, async (client) => {
     const all = await client.admin.acls.list({ principal });
+    await warnOfSubjects(terminal, options, client.admin, principal);
     const rules = all.filter((rule) => rule.allow === (kind === 'allow') && matches(rule));
     // Success would suggest that the access is gone, although a broader rule may allow it.
     if (rules.length === 0) {
@@ -121,7 +124,10 @@ export async function revoke(terminal: Terminal, principal: string, options: Rul
 
 export async function list(terminal: Terminal, principal: string | undefined, options: RuleOptions): Promise<void> {
   const matches = filterOf(options);
-  const rules = await withClient(terminal, options, ({ admin }) => admin.acls.list({ principal }));
+  const rules = await withClient(terminal, options, async ({ admin }) => {
+    if (principal !== undefined) await warnOfSubjects(terminal, options, admin, principal);
+    return admin.acls.list({ principal });
+  });
   await printRows(terminal, options.output, rules.filter(matches), columns);
 }
 
@@ -135,6 +141,7 @@ export async function check(terminal: Terminal, principal: string, options: Chec
   const subject = { principal, host: options.host, groups: options.memberOf };
   const rows: (Grant & AclDecision)[] = [];
   await withClient(terminal, options, async ({ admin }) => {
+    await warnOfSubjects(terminal, options, admin, principal);
     for (const each of grants) {
       const { prefixed: _, ...access } = each;
       rows.push({ ...each, ...(await admin.acls.check({ ...subject, ...access })) });
@@ -211,6 +218,27 @@ async function warnIfUnknown(
   if (users?.every((user) => user.name !== name)) {
     await say(terminal, options, `warning: there is no user ${name} yet; for a certificate, write CN=${name}`);
   }
+}
+
+/** A certificate also has the rules for its whole subject, which a command about its common name leaves out. */
+async function warnOfSubjects(
+  terminal: Terminal,
+  options: CommonOptions,
+  admin: Admin,
+  principal: string,
+): Promise<void> {
+  if (!principal.startsWith('User:CN=')) return;
+  const rules = (await ifAvailable(options, (bounds) => admin.acls.list(bounds))) ?? [];
+  const subjects = new Set(
+    rules.map((rule) => rule.principal).filter((each) => certificateNamedBy(each)?.principal === principal),
+  );
+  if (subjects.size === 0) return;
+  const names = listOf([...subjects].map((each) => `"${each}"`));
+  await say(
+    terminal,
+    options,
+    `warning: this leaves out the rules for ${names}, which can apply to the same certificate`,
+  );
 }
 
 async function warnIfOwn(terminal: Terminal, options: CommonOptions, client: Client, principal: string): Promise<void> {

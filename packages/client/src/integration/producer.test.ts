@@ -181,8 +181,9 @@ test('records wait for topic metadata until the delivery timeout', async () => {
   const sent = producer.send('slow', 'x');
   await assert.rejects(
     client.admin.listOffsets('slow', 'latest'),
-    { code: 'NOT_AVAILABLE' },
-    'the look at the metadata is over',
+    // The deadline can fall between two attempts, or within one.
+    { code: /^(NOT_AVAILABLE|TIMEOUT)$/ },
+    'the first metadata refresh has ended',
   );
   await using hasty = client.producer({ deliveryTimeoutMs: 50 });
   await assert.rejects(hasty.send('slow', 'y'), { code: 'NOT_AVAILABLE', outcomeUnknown: false });

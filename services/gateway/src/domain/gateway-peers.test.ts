@@ -33,8 +33,7 @@ test('gateways agree on leaders, share them evenly, and move only those of one t
   const before = leadersOf(views[0]);
   for (const view of views) assert.deepEqual(leadersOf(view), before);
   for (const host of 'abc') assert.ok(before.filter((each) => each === host).length > 75);
-  for (let group = 0; group < 20; group++)
-    assert.equal(views.filter((view) => view.coordinates(`g${group}`)).length, 1);
+  for (let group = 0; group < 20; group++) assert.equal(views.filter((view) => view.lists(`g${group}`)).length, 1);
   for (const gone of [peer('c', 3_500), peer('c', 0, { stopping: true })]) {
     const after = viewOf('a', [peer('b'), gone]);
     assert.equal(hostsOf(after.all), 'ab');
@@ -60,4 +59,27 @@ test('a restarted gateway returns, although an outdated node still lists its old
   assert.equal(hostsOf(peers.brokers('client', at('a'), false, 100).all), 'a');
   peers.onResponse([peer('b', 0, { incarnationId: 'new' })], 200);
   assert.equal(hostsOf(peers.brokers('client', at('a'), false, 200).all), 'ab');
+});
+
+test('a gateway lists the share of a peer that has joined or returned, until every client knows that peer', () => {
+  const groups = Array.from({ length: 40 }, (_, index) => `g${index}`);
+  const peers = new GatewayPeers('a');
+  const listedAt = (nowMs, listed) => {
+    peers.onResponse(listed, nowMs);
+    const view = peers.brokers('client', at('a'), false, nowMs);
+    return groups.filter((group) => view.lists(group));
+  };
+  const share = groups.filter((group) => viewOf('a', [peer('b')]).lists(group));
+  assert.ok(share.length < groups.length);
+  assert.deepEqual(listedAt(0, []), groups);
+  assert.deepEqual(listedAt(20_000, [peer('b')]), groups);
+  assert.deepEqual(listedAt(380_000, [peer('b')]), share);
+  assert.deepEqual(listedAt(390_000, [peer('b', 10_000)]), groups);
+  assert.deepEqual(listedAt(391_000, [peer('b')]), groups);
+  assert.deepEqual(listedAt(751_000, [peer('b')]), share);
+  const stopping = peers.brokers('client', at('a'), true, 751_000);
+  assert.deepEqual(
+    groups.filter((group) => stopping.lists(group)),
+    share,
+  );
 });

@@ -28,12 +28,17 @@ export class KafkaBrokers {
   /** Sorted by ID, and never empty. */
   readonly all: readonly KafkaBroker[];
   readonly #leaders: readonly KafkaBroker[];
+  readonly #listers: readonly KafkaBroker[];
   readonly #ownId: number;
 
-  /** A gateway that does not lead stays listed, because a client forgets every address that is not. */
-  constructor(brokers: readonly KafkaBroker[], ownId: number, mayLead = true) {
+  /**
+   * A gateway that does not lead stays listed, because a client forgets every address that is not.
+   * `settled` are the brokers that every client knows by now, including this one.
+   */
+  constructor(brokers: readonly KafkaBroker[], ownId: number, mayLead = true, settled = brokers) {
     this.all = [...new Map(brokers.map((each) => [each.nodeId, each])).values()].sort((a, b) => a.nodeId - b.nodeId);
     this.#leaders = this.all.filter(({ nodeId }) => mayLead || this.all.length === 1 || nodeId !== ownId);
+    this.#listers = settled;
     this.#ownId = ownId;
   }
 
@@ -52,17 +57,20 @@ export class KafkaBrokers {
 
   /** Returns the broker for a group, a transactional ID or a topic's partition. */
   brokerOf(name: string, partition = 0): KafkaBroker {
-    return this.#leaders[this.#indexOf(name, partition)] as KafkaBroker;
+    return this.#leaders[winnerOf(this.#leaders, name, partition)] as KafkaBroker;
   }
 
-  /** Clients ask every broker for its groups and transactions, and expect each to be listed once. */
-  coordinates(name: string): boolean {
-    return this.all.length === 1 || this.brokerOf(name).nodeId === this.#ownId;
+  /**
+   * Clients ask every broker that they know for its groups and transactions. A share is left only to a settled broker, so a
+   * client with an outdated list misses nothing, and one with the current list may see an entry twice.
+   */
+  lists(name: string): boolean {
+    return this.#listers[winnerOf(this.#listers, name, 0)]?.nodeId === this.#ownId;
   }
 
   /** Returns the leader's ID and then those of the next brokers, which repeat if there are too few. */
   replicasOf(topic: string, partition: number, count: number): number[] {
-    const first = this.#indexOf(topic, partition);
+    const first = winnerOf(this.#leaders, topic, partition);
     return Array.from(
       { length: count },
       (_, index) => (this.#leaders[(first + index) % this.#leaders.length] as KafkaBroker).nodeId,
@@ -72,13 +80,14 @@ export class KafkaBrokers {
   hasReplica(topic: string, partition: number, count: number): boolean {
     return this.all.length === 1 || this.replicasOf(topic, partition, count).includes(this.#ownId);
   }
+}
 
-  #indexOf(name: string, partition: number): number {
-    if (this.#leaders.length === 1) return 0;
-    const seed = mix(hashOf(name) + partition);
-    const weights = this.#leaders.map(({ nodeId }) => mix(seed ^ nodeId));
-    return weights.indexOf(Math.max(...weights));
-  }
+/** Returns an index into `brokers`. */
+function winnerOf(brokers: readonly KafkaBroker[], name: string, partition: number): number {
+  if (brokers.length === 1) return 0;
+  const seed = mix(hashOf(name) + partition);
+  const weights = brokers.map(({ nodeId }) => mix(seed ^ nodeId));
+  return weights.indexOf(Math.max(...weights));
 }
 
 /** MurmurHash3's finalizer. */

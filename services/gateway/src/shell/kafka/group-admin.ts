@@ -47,7 +47,7 @@ export const listGroups: Handler<ListGroupsRequest, ListGroupsResponse> = (reque
       for (const { groupId, state, protocolType, consumerProtocol } of page.groups) {
         const groupState = (consumerProtocol ? consumerGroupStates : groupStates)[state] ?? 'Unknown';
         const groupType = consumerProtocol ? 'consumer' : 'classic';
-        if (!hasState(groupState) || !hasType(groupType) || !brokers.coordinates(groupId)) continue;
+        if (!hasState(groupState) || !hasType(groupType) || !brokers.lists(groupId)) continue;
         groups.push(
           budget.charge({ groupId, protocolType: protocolType || consumerProtocolType, groupState, groupType }),
         );

@@ -64,7 +64,7 @@ export const listTransactions: Handler<ListTransactionsRequest, ListTransactions
     );
     const brokers = session.brokers();
     const isWanted = (each: TransactionSummary): boolean =>
-      brokers.coordinates(each.transactionalId) &&
+      brokers.lists(each.transactionalId) &&
       (states.size === 0 || states.has(describe(each).transactionState)) &&
       (producerIds.size === 0 || producerIds.has(each.producerId)) &&
       (durationFilter < 0n || !hasStarted(each) || (durationFromProto(each.age, 'age') ?? 0) > durationFilter);

@@ -12,7 +12,7 @@ test('idle streams share one shutdown listener, which ends them all', async () =
   const closing = new AbortController();
   const draining = closing.signal;
   const context = { draining, signal: new AbortController().signal, values: ownCallValues() } as RawContext;
-  const upstreams = { onChange: () => () => undefined } as unknown as Upstreams;
+  const upstreams = { onChange: () => () => undefined, stopped: new AbortController().signal } as unknown as Upstreams;
   const silent: AsyncIterable<Uint8Array> = {
     [Symbol.asyncIterator]: () => ({ next: () => new Promise(() => undefined) }),
   };
