@@ -121,7 +121,7 @@ export const durabilityMutants: readonly Mutant[] = [
     name: 'answered-before-durable',
     about: 'a write is reported as durable while it is still in flight',
     caughtBy: 'the term never decreases',
-    seed: 211,
+    seed: 505,
     apply: () =>
       patch(
         HardStateFiles.prototype,
