@@ -81,7 +81,7 @@ test(
   },
 );
 
-test("the README's Python program needs only one proto file", needsPython, async () => {
+test("the README's Python program needs only one proto file, and leaves its group", needsPython, async () => {
   await using open = await startFleet(options);
   const source = /```python\n(.*?)```/s
     .exec(readPage('README.md'))[1]
@@ -91,4 +91,6 @@ test("the README's Python program needs only one proto file", needsPython, async
   await open.client.producer().send(topic, 'the bill');
   await program.until('the next message', () => program.lines.length > 1);
   assert.deepEqual(program.lines, ['two teas', 'the bill']);
+  assert.equal(await program.stop('SIGINT'), 0, program.log);
+  assert.deepEqual((await open.client.admin.groups.describe('waiters')).members, []);
 });

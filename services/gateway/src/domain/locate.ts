@@ -90,7 +90,8 @@ function nothingKnown(): DomainError {
 }
 
 function missingTopic(name: string): DomainError {
-  if (isTopicName(name)) return new DomainError('TOPIC_NOT_FOUND', `topic ${name} does not exist`);
+  if (isTopicName(name))
+    return new DomainError('TOPIC_NOT_FOUND', `topic ${name} does not exist: check its name, or create it first`);
   const grammar = 'expected 1 to 249 characters from A-Z a-z 0-9 . _ - other than "." and ".."';
   return new DomainError('INVALID_REQUEST', `topic_partition.topic is not a valid topic name: ${grammar}`);
 }
