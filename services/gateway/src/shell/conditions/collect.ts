@@ -87,8 +87,8 @@ export class ConditionCollector {
     const untilMs = clock.monotonicMs() + electionMs;
     const method = NodeConditionService.method.readConditions;
     for (;;) {
-      const reads = await callNodes(nodesOf(watch), transportAt, (transport) =>
-        transport.unary(method, undefined, nodeTimeoutMs, undefined, { version: apiVersion }),
+      const reads = await Promise.all(
+        callNodes(nodesOf(watch), transportAt, method, { version: apiVersion }, { timeoutMs: nodeTimeoutMs }),
       );
       if (lacksLeader(reads, leads) && clock.monotonicMs() + retryMs < untilMs) {
         await pause(timers, retryMs, never);

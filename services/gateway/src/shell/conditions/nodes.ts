@@ -1,6 +1,15 @@
 /** The controllers and brokers with which a gateway exchanges conditions, and how it calls all of them at once. */
+import {
+  create,
+  type DescMessage,
+  type DescMethodUnary,
+  fromBinary,
+  type MessageInitShape,
+  type MessageShape,
+  toBinary,
+} from '@bufbuild/protobuf';
 import { authorityOf, type MetadataWatch } from '@fleetmq/metadata/link';
-import type { LaneTransport } from '@fleetmq/rpc';
+import type { LaneTransport, RawCallOptions } from '@fleetmq/rpc';
 import { type DomainError, isDomainError } from '@fleetmq/shared';
 import type { Finding, Subject } from '@fleetmq/shared/internal';
 import { leaderOf } from '../../domain/locate.ts';
@@ -38,21 +47,26 @@ export function nodesOf(watch: MetadataWatch): Node[] {
   return [...nodes.values()];
 }
 
-export function callNodes<Response>(
+/** The calls are raw, because a broker in the same process then needs no socket. */
+export function callNodes<Input extends DescMessage, Output extends DescMessage>(
   nodes: readonly Node[],
   transportAt: (url: string) => LaneTransport,
-  call: (transport: LaneTransport) => Promise<{ readonly message: Response }>,
-): Promise<Outcome<Response>[]> {
-  return Promise.all(
-    nodes.map(async (node) => {
-      try {
-        return { node, response: (await call(transportAt(node.url))).message };
-      } catch (error) {
-        if (!isDomainError(error)) throw error;
-        return error.code === 'UNIMPLEMENTED' ? { node } : { node, error };
-      }
-    }),
-  );
+  method: DescMethodUnary<Input, Output>,
+  request: MessageInitShape<Input>,
+  options: RawCallOptions,
+): Promise<Outcome<MessageShape<Output>>>[] {
+  const bytes = toBinary(method.input, create(method.input, request));
+  return nodes.map(async (node) => {
+    try {
+      return {
+        node,
+        response: fromBinary(method.output, await transportAt(node.url).rawUnary(method, bytes, options)),
+      };
+    } catch (error) {
+      if (!isDomainError(error)) throw error;
+      return error.code === 'UNIMPLEMENTED' ? { node } : { node, error };
+    }
+  });
 }
 
 /** Whether no controller said that it leads, and none was too old to say so. */

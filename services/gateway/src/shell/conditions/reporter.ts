@@ -94,9 +94,8 @@ export class ConditionReporter {
       NodeConditionService.method.reportConditions,
       stopping ? stopTimeoutMs : nodeTimeoutMs,
     ];
-    return callNodes(nodesOf(watch), transportAt, (transport) =>
-      transport.unary(method, signal, timeoutMs, undefined, { version: apiVersion, report }),
-    );
+    const request = { version: apiVersion, report };
+    return Promise.all(callNodes(nodesOf(watch), transportAt, method, request, { signal, timeoutMs }));
   }
 
   #findingsOf(outcomes: readonly Outcome<ReportConditionsResponse>[]): Finding[] {

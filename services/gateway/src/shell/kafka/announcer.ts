@@ -1,11 +1,11 @@
 /** Announces this gateway's Kafka addresses to a few nodes every second, and learns those of the other gateways from them. */
 import { durationMs } from '@bufbuild/protobuf/wkt';
-import { GatewayDirectoryService } from '@fleetmq/gen/controller/gateways';
+import { type AnnounceGatewayResponse, GatewayDirectoryService } from '@fleetmq/gen/controller/gateways';
 import { apiVersion, DomainError, type Timer } from '@fleetmq/shared';
 import type { GatewayConfig } from '../../config.ts';
 import { GatewayPeers, type Peer } from '../../domain/gateway-peers.ts';
 import type { BrokerAddress, KafkaBrokers } from '../../domain/kafka-brokers.ts';
-import { callNodes, nodesOf, nodeTimeoutMs } from '../conditions/nodes.ts';
+import { callNodes, nodesOf, nodeTimeoutMs, type Outcome } from '../conditions/nodes.ts';
 import type { GatewayNode } from '../node.ts';
 
 export type KafkaListener = 'client' | 'kafka';
@@ -76,12 +76,13 @@ export class Announcer implements AsyncDisposable {
       stopping: this.#isStopping,
     };
     const sentAtMs = ports.clock.monotonicMs();
-    await callNodes([...controller, ...broker.slice(0, brokersMax)], ports.transportAt, async (transport) => {
-      const method = GatewayDirectoryService.method.announceGateway;
-      const response = await transport.unary(method, undefined, timeoutMs, undefined, { version: apiVersion, gateway });
-      const listed = response.message.gateways.map((each) => ({ ...each, ageMs: each.age ? durationMs(each.age) : 0 }));
-      this.#peers.onResponse(listed, sentAtMs);
-      return response;
-    });
+    const nodes = [...controller, ...broker.slice(0, brokersMax)];
+    const method = GatewayDirectoryService.method.announceGateway;
+    const calls = callNodes(nodes, ports.transportAt, method, { version: apiVersion, gateway }, { timeoutMs });
+    const learn = ({ response }: Outcome<AnnounceGatewayResponse>): void => {
+      const listed = response?.gateways.map((each) => ({ ...each, ageMs: each.age ? durationMs(each.age) : 0 }));
+      if (listed !== undefined) this.#peers.onResponse(listed, sentAtMs);
+    };
+    await Promise.all(calls.map((call) => call.then(learn)));
   }
 }
