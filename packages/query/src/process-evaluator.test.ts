@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { silentLogger } from '@fleetmq/shared';
 import { nodeTimers } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
@@ -54,6 +55,29 @@ test('an expression that overruns its deadline fails alone, and its process is k
   assert.match(failure.message, /ran for more than 1500 ms on one record/);
   assert.equal(records, 2);
   await waitFor('the child to exit', () => !isRunning(pid));
+});
+
+test('a job that gets no CPU time has four deadlines', { skip: process.platform !== 'linux' }, async () => {
+  let expire: () => void;
+  const after = (_, callback) => {
+    expire = callback;
+    return { cancel: () => undefined };
+  };
+  using evaluator = start({ timers: { after } });
+  await count(evaluator);
+  async function starve(deadlines) {
+    const { pid } = evaluator;
+    process.kill(pid, 'SIGSTOP');
+    const result = count(evaluator).catch(({ code }) => code);
+    for (let passed = 0; passed < deadlines; passed++) {
+      await setImmediate();
+      expire();
+    }
+    await setImmediate();
+    if (evaluator.pid === pid) process.kill(pid, 'SIGCONT');
+    return result;
+  }
+  assert.deepEqual([await starve(3), await starve(4)], [2, 'LIMIT_EXCEEDED']);
 });
 
 test('the child starts with the first job, is replaced if it dies, and stops when idle or disposed', async () => {

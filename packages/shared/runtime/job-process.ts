@@ -8,6 +8,7 @@
  */
 
 import { type ChildProcess, fork } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { flushCompileCache } from 'node:module';
 import { createContext, Script } from 'node:vm';
 import {
@@ -54,10 +55,16 @@ type Reply =
   | { readonly kind: 'done'; readonly result: unknown }
   | { readonly kind: 'failed'; readonly code: ErrorName; readonly message: string; readonly retriable: boolean };
 
+/** Each reply comes with the CPU time that the child has used so far. */
+type TimedReply = Reply & { readonly cpuMs: number };
+
 type Outcome = Reply | { readonly kind: 'overdue' } | { readonly kind: 'exited'; readonly cause: string };
 
 const startMs = 30_000;
 const idleMs = 60_000;
+/** A job that got less than this share of its deadline as CPU time is not at fault, so its deadline starts again. */
+const starvedShare = 0.2;
+const deadlinesMax = 4;
 const memoryGuard = new MemoryGuard(memoryLimitBytes());
 
 export class JobProcess<Jobs extends JobTable<Jobs>> implements Disposable {
@@ -66,6 +73,7 @@ export class JobProcess<Jobs extends JobTable<Jobs>> implements Disposable {
   readonly #options: JobProcessOptions;
   readonly #jobs = new Semaphore(1);
   #child: ChildProcess | undefined;
+  #childCpuMs = 0;
   #onOutcome: ((outcome: Outcome) => void) | undefined;
   #idleTimer: Timer | undefined;
   #isDisposed = false;
@@ -95,7 +103,7 @@ export class JobProcess<Jobs extends JobTable<Jobs>> implements Disposable {
     const child = this.#child ?? (await this.#start());
     // Sending fails only if the child has died, and its exit names the cause.
     child.send(job, () => undefined);
-    const outcome = await this.#nextOutcome(job.deadlineMs);
+    const outcome = await this.#outcomeOf(job);
     if (outcome.kind === 'overdue' || outcome.kind === 'exited') {
       this.#stop();
       this.#assertOpen();
@@ -106,6 +114,17 @@ export class JobProcess<Jobs extends JobTable<Jobs>> implements Disposable {
     if (!this.#isDisposed) this.#idleTimer = this.#options.timers.after(idleMs, () => this.#stop());
     if (outcome.kind === 'failed') throw new DomainError(outcome.code, outcome.message, outcome);
     return (outcome as Extract<Reply, { kind: 'done' }>).result;
+  }
+
+  async #outcomeOf({ deadlineMs }: JobMessage): Promise<Outcome> {
+    const { name, logger } = this.#options;
+    for (let deadlines = 1; ; deadlines++) {
+      const outcome = await this.#nextOutcome(deadlineMs);
+      if (outcome.kind !== 'overdue' || deadlines === deadlinesMax) return outcome;
+      const cpuMs = cpuMsOf(this.pid) - this.#childCpuMs;
+      if (cpuMs >= starvedShare * deadlineMs) return outcome;
+      logger.warn({ deadlineMs }, `the ${name} is short of CPU time, so its job gets longer`);
+    }
   }
 
   async #start(): Promise<ChildProcess> {
@@ -128,7 +147,10 @@ export class JobProcess<Jobs extends JobTable<Jobs>> implements Disposable {
       if (outcome.kind === 'exited') this.#stop();
       this.#onOutcome?.(outcome);
     };
-    child.on('message', (reply: Reply) => report(reply));
+    child.on('message', (reply: TimedReply) => {
+      if (this.#child === child) this.#childCpuMs = reply.cpuMs;
+      report(reply);
+    });
     child.on('error', (error) => report({ kind: 'exited', cause: error.message }));
     child.on('exit', (code, signal) => report({ kind: 'exited', cause: signal ?? `exit code ${code}` }));
     const outcome = await this.#nextOutcome(startMs);
@@ -180,6 +202,19 @@ export class JobProcess<Jobs extends JobTable<Jobs>> implements Disposable {
   }
 }
 
+/** Returns infinity outside Linux, and for a process that has exited. */
+function cpuMsOf(pid: number | undefined): number {
+  try {
+    // Fields 14 and 15 are the user and system time, in ticks of 10 ms. The name in field 2 can contain spaces.
+    const fields = readFileSync(`/proc/${pid}/stat`, 'latin1')
+      .replace(/^.*\) /s, '')
+      .split(' ');
+    return 10 * (Number(fields[11]) + Number(fields[12]));
+  } catch {
+    return Number.POSITIVE_INFINITY;
+  }
+}
+
 /** Makes this process the child of a JobProcess. It runs one job per message, and exits when its parent disconnects. */
 export function serveJobs<Jobs extends JobTable<Jobs>>(
   run: <Name extends keyof Jobs>(name: Name, input: Jobs[Name]['input']) => Jobs[Name]['result'],
@@ -196,14 +231,18 @@ export function serveJobs<Jobs extends JobTable<Jobs>>(
       return { kind: 'failed', code, message, retriable };
     }
   };
+  const send = (reply: Reply): void => {
+    const { user, system } = process.cpuUsage();
+    process.send?.({ ...reply, cpuMs: (user + system) / 1_000 } satisfies TimedReply);
+  };
   const context = createContext({ run: undefined });
   const script = new Script('run()');
   process.on('message', (job: JobMessage) => {
     context['run'] = () => replyTo(job);
     // The parent kills this process at the deadline. This timeout ends it if the parent itself has been killed.
-    process.send?.(script.runInContext(context, { timeout: 2 * job.deadlineMs }));
+    send(script.runInContext(context, { timeout: (deadlinesMax + 1) * job.deadlineMs }));
   });
   // Node would write the compile cache on exit, but this process is killed.
   flushCompileCache();
-  process.send?.({ kind: 'ready' } satisfies Reply);
+  send({ kind: 'ready' });
 }
