@@ -89,8 +89,10 @@ describe('a cluster under load', { ...needsPrometheus, timeout: 180_000 }, () =>
       query.replaceAll('$job', 'fleetmq').replaceAll('$__rate_interval', '1m'),
     );
     await fleet.client.admin.queues.create('emails');
-    await using _ = fleet.client.queue('emails').work(() => undefined);
+    await using _ = fleet.client.queue('emails').work(({ value }) => assert.equal(value, 'welcome'));
     await fleet.client.queue('emails').add('welcome');
+    // A healthy cluster has no conditions, and a dead job causes one.
+    await fleet.client.queue('emails').add('invalid', { attempts: 1 });
     await using writer = fleet.client.transactionalProducer({ transactionalId: 'writer' });
     await fleet.client.admin.groups.reset('billing', 'earliest', { partitions: [{ topic: 'orders', partition: 0 }] });
     await waitFor(

@@ -27,6 +27,7 @@ export const accepted: Readonly<Record<string, readonly Rule[]>> = {
     ['metadata/offsets topic', 'Metadata', 'NONE', 'UNKNOWN_TOPIC_OR_PARTITION'],
     [/^listings.*with offsets/, /^DescribeTransactions .*\[__consumer_offsets\]$/, 'NONE', 'absent'],
   ],
+  'What a rule implies': [],
   'ACL operations': [
     [any, /clusterAuthorizedOperations$/, '8096', '7584'],
     [any, /^DescribeGroups .*authorizedOperations$/, '3400', '328'],
