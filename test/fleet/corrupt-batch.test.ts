@@ -90,6 +90,12 @@ function untilFailed({ client }: Fleet, count: number, name = topic): Promise<un
   return waitFor(`${count} corrupt replicas`, async () => (await failed()) === count, patiently);
 }
 
+/** A broker that has just started is active before the leader can read from it. */
+function untilSourcesAreUp(fleet: Fleet): Promise<unknown> {
+  const areUp = async () => !(await repair(fleet, topic, '--dry-run')).rows.join().includes('source-down');
+  return waitFor('every source to be readable', areUp, patiently);
+}
+
 async function errorsOf({ client }: Fleet): Promise<string[]> {
   const errors = (await client.admin.conditions()).filter(({ severity }) => severity === 'error');
   return errors.map(({ code, message }) => `${code}: ${message}`);
@@ -211,7 +217,7 @@ test('the only intact copy is taken from a replica that is out of sync', limits,
   assert.match(warnings.join(), /broker 2 may have a copy/);
 
   await fleet.broker(2).start();
-  await fleet.waitForActiveBrokers(2);
+  await untilSourcesAreUp(fleet);
   assert.deepEqual(await repair(fleet, topic), { code: 1, rows: ['1 20-30 repaired broker 2', '1 70-80 no-copy'] });
   assert.deepEqual(await repair(fleet, topic, '--unsafe-lose-records'), { code: 0, rows: ['1 70-80 given-up'] });
   await untilInSync(fleet, 2);
@@ -240,13 +246,15 @@ test('records are not given up while the backup is unmounted, unless it is decla
   const folder = temporaryFolder(stack);
   const store = join(temporaryFolder(stack), 'store');
   await mkdir(store);
-  const settings = { broker: { 'backup.url': pathToFileURL(store).href } };
+  // No upload may be in flight while the directories are swapped.
+  const settings = { broker: { 'backup.url': pathToFileURL(store).href, 'backup.interval-ms': '1h' } };
   await using fleet = await startIn(folder, { topics: orders(1), settings });
   await fill(fleet, 0, 100);
   await fleet.client.admin.backup.sync();
   // A restart empties the broker's cache, which is a copy too.
   await fleet.broker(1).stop();
   await fleet.broker(1).start();
+  await fleet.client.admin.backup.sync();
   const { execute } = commandsFor(fleet.url);
   const unmount = async (text: string) => {
     await flip(folder, 1, text);
@@ -327,7 +335,7 @@ test('a missing segment is pieced together from a replica that has only a part o
   await rm(path);
   await fleet.broker(1).start();
   await fleet.broker(2).start();
-  await fleet.waitForActiveBrokers(2);
+  await untilSourcesAreUp(fleet);
   assert.deepEqual(await repair(fleet, topic), { code: 1, rows: ['1 60-90 repaired broker 2', '1 90-120 no-copy'] });
   assert.deepEqual(await repair(fleet, topic, '--unsafe-lose-records'), { code: 0, rows: ['1 90-120 given-up'] });
   await untilInSync(fleet, 2);
