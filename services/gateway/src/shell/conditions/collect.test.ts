@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { create, toBinary } from '@bufbuild/protobuf';
+import { conditionToProto } from '@fleetmq/rpc/internal';
 import { DomainError } from '@fleetmq/shared';
 import { conditionOf } from '@fleetmq/shared/internal';
 import { ConditionCollector } from './collect.ts';
@@ -21,10 +23,10 @@ async function codesOf(own, responses) {
       image: { brokers: () => [broker], broker: () => broker },
     },
     transportAt: (url) => ({
-      async unary() {
+      async rawUnary({ output }) {
         const response = responses[new URL(url).hostname];
         if (response === undefined) throw new DomainError('NOT_AVAILABLE', 'it is cut off');
-        return { message: { conditions: [], reports: [], controllerIds: [], ...response } };
+        return toBinary(output, create(output, response));
       },
     }),
     clock: { monotonicMs: () => (nowMs += 1_000), wallMs: () => 60_000 },
@@ -44,7 +46,8 @@ test('a gateway without a leader blames the controllers only if no other node he
 });
 
 test('another gateway that misses the leader is reported as cut off', async () => {
-  const reports = [{ incarnationId: 'other', subject: 'gateway other', conditions: [leaderless('gateway other', 0)] }];
+  const conditions = [conditionToProto(leaderless('gateway other', 0))];
+  const reports = [{ incarnationId: 'other', subject: 'gateway other', conditions }];
   assert.deepEqual(await codesOf([], { controller: { controllerIds: [1] }, broker: { reports } }), [
     'GATEWAY_CUT_OFF gateway other',
   ]);
