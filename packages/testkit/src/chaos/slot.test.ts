@@ -13,13 +13,15 @@ import { missingRequirement } from './requirements.ts';
 import { claimSlot, leftoversOf } from './slot.ts';
 
 const missing = await missingRequirement();
+/** A concurrent test could claim a lower slot as soon as it is free, and its resources would look like leftovers. */
+const high = 12;
 
 describe('slots', { skip: missing ?? false, timeout: 60_000 }, () => {
   test('two runs get different slots and leave nothing behind', async () => {
     const prefixes: string[] = [];
     {
-      await using one = await claimSlot();
-      await using other = await claimSlot();
+      await using one = await claimSlot(high);
+      await using other = await claimSlot(high);
       assert.notEqual(one.prefix, other.prefix);
       for (const slot of [one, other]) {
         await PrivateNetwork.create(slot, ['c1']);
@@ -49,7 +51,7 @@ describe('slots', { skip: missing ?? false, timeout: 60_000 }, () => {
 
   test('the reaper cleans up after a killed run', async () => {
     const entryPoint = fileURLToPath(new URL('./testing/slot.ts', import.meta.url));
-    const child = spawn(process.execPath, ['--disable-warning=ExperimentalWarning', entryPoint], {
+    const child = spawn(process.execPath, ['--disable-warning=ExperimentalWarning', entryPoint, String(high)], {
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     const [line] = (await once(createInterface({ input: child.stdout }), 'line')) as [string];

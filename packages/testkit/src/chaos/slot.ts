@@ -31,9 +31,9 @@ export interface Slot extends AsyncDisposable {
   readonly leftovers: readonly string[];
 }
 
-/** Claims and cleans the first free slot. Throws LIMIT_EXCEEDED if all are in use. */
-export async function claimSlot(): Promise<Slot> {
-  for (let number = 0; number < slots; number++) {
+/** Claims and cleans the first free slot from `first` on. Throws LIMIT_EXCEEDED if all are in use. */
+export async function claimSlot(first = 0): Promise<Slot> {
+  for (let number = first; number < slots; number++) {
     const lock = await lockSlot(number);
     if (lock === undefined) continue;
     await emptySlot(number);

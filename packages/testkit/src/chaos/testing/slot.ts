@@ -6,7 +6,7 @@ import { PrivateNetwork } from '../network.ts';
 import { claimSlot } from '../slot.ts';
 import { mountSmallDisk } from '../small-disk.ts';
 
-const slot = await claimSlot();
+const slot = await claimSlot(Number(process.argv[2]));
 const network = await PrivateNetwork.create(slot, ['c1', 'c2']);
 await mountSmallDisk(slot, path.join(slot.folder, 'disk'), 1);
 const [program, ...parameters] = [...network.through('c1'), 'sleep', '600'];
