@@ -56,11 +56,15 @@ export class RemoteWatch {
     this.#world.counts.add('tiering: deletions by retention');
     const leftBytes = bytesFrom(log, startOffset) + (deletions.appendedEnd(log) - log.endOffset) * recordBytesMax;
     if ((cleanup === 'bytes' || changes.includes('cleanup')) && leftBytes >= retentionBytes) return;
-    const deleted = log.frames
-      .flatMap(({ records }) => records)
-      .filter(({ offset }) => offset >= allowed && offset < startOffset);
-    const ageMs = ledger.nowMs - Math.max(...deleted.map(({ timestampMs }) => timestampMs));
-    if (cleanup === 'age' && ageMs + ledger.skewMs > retentionMs) return;
+    // A timestamp can come from a clock that is ahead, but no record is younger than its commit.
+    const timesMs = log.frames.flatMap(({ records, committedAtMs }) =>
+      records
+        .filter(({ offset }) => offset >= allowed && offset < startOffset)
+        .map(({ timestampMs }) => Math.min(timestampMs, committedAtMs)),
+    );
+    const ageMs = ledger.nowMs - Math.max(...timesMs);
+    // One broker's clock dates the append, and another's the deletion.
+    if (cleanup === 'age' && ageMs + 2 * ledger.skewMs > retentionMs) return;
     const text = `it begins at ${startOffset}: ${leftBytes} bytes are left, and a deleted record was ${ageMs} ms old`;
     this.#fail('only retention and DeleteRecords move the start of a tiered log', log, text);
   }
