@@ -23,7 +23,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file controller/metadata_log.proto.
  */
 export const file_controller_metadata_log: GenFile = /*@__PURE__*/
-  fileDesc("Ch1jb250cm9sbGVyL21ldGFkYXRhX2xvZy5wcm90bxIRcnVzdG1xLmNvbnRyb2xsZXIi2wwKD01ldGFkYXRhQ29tbWFuZBJDCg9yZWdpc3Rlcl9icm9rZXIYASABKAsyKC5ydXN0bXEuY29udHJvbGxlci5SZWdpc3RlckJyb2tlckNvbW1hbmRIABI9CgxmZW5jZV9icm9rZXIYAiABKAsyJS5ydXN0bXEuY29udHJvbGxlci5GZW5jZUJyb2tlckNvbW1hbmRIABJBCg51bmZlbmNlX2Jyb2tlchgDIAEoCzInLnJ1c3RtcS5jb250cm9sbGVyLlVuZmVuY2VCcm9rZXJDb21tYW5kSAASRwoRdW5yZWdpc3Rlcl9icm9rZXIYBCABKAsyKi5ydXN0bXEuY29udHJvbGxlci5VbnJlZ2lzdGVyQnJva2VyQ29tbWFuZEgAEj0KDGRyYWluX2Jyb2tlchgFIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkRyYWluQnJva2VyQ29tbWFuZEgAEj0KDGNyZWF0ZV90b3BpYxgGIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkNyZWF0ZVRvcGljQ29tbWFuZEgAEj0KDGRlbGV0ZV90b3BpYxgHIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkRlbGV0ZVRvcGljQ29tbWFuZEgAEkEKDmFkZF9wYXJ0aXRpb25zGAggASgLMicucnVzdG1xLmNvbnRyb2xsZXIuQWRkUGFydGl0aW9uc0NvbW1hbmRIABI9CgxhbHRlcl9jb25maWcYCSABKAsyJS5ydXN0bXEuY29udHJvbGxlci5BbHRlckNvbmZpZ0NvbW1hbmRIABI5CgpjaGFuZ2VfaXNyGAogASgLMiMucnVzdG1xLmNvbnRyb2xsZXIuQ2hhbmdlSXNyQ29tbWFuZEgAEj0KDGVsZWN0X2xlYWRlchgLIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkVsZWN0TGVhZGVyQ29tbWFuZEgAEk4KFWFsbG9jYXRlX3Byb2R1Y2VyX2lkcxgMIAEoCzItLnJ1c3RtcS5jb250cm9sbGVyLkFsbG9jYXRlUHJvZHVjZXJJZHNDb21tYW5kSAASQAoOc2V0X2NsdXN0ZXJfaWQYDSABKAsyJi5ydXN0bXEuY29udHJvbGxlci5TZXRDbHVzdGVySWRDb21tYW5kSAASSQoSc3RhcnRfcmVhc3NpZ25tZW50GA4gASgLMisucnVzdG1xLmNvbnRyb2xsZXIuU3RhcnRSZWFzc2lnbm1lbnRDb21tYW5kSAASSwoTY2FuY2VsX3JlYXNzaWdubWVudBgPIAEoCzIsLnJ1c3RtcS5jb250cm9sbGVyLkNhbmNlbFJlYXNzaWdubWVudENvbW1hbmRIABI9CgxzZXRfZmVhdHVyZXMYECABKAsyJS5ydXN0bXEuY29udHJvbGxlci5TZXRGZWF0dXJlc0NvbW1hbmRIABI9CgxlbGVjdF9wcm92ZW4YESABKAsyJS5ydXN0bXEuY29udHJvbGxlci5FbGVjdFByb3ZlbkNvbW1hbmRIABI9CgxmYWlsX3JlcGxpY2EYEiABKAsyJS5ydXN0bXEuY29udHJvbGxlci5GYWlsUmVwbGljYUNvbW1hbmRIABI/Cg1lbGVjdF91bmNsZWFuGBMgASgLMiYucnVzdG1xLmNvbnRyb2xsZXIuRWxlY3RVbmNsZWFuQ29tbWFuZEgAEkEKDmFsdGVyX3NlY3VyaXR5GBQgASgLMicucnVzdG1xLmNvbnRyb2xsZXIuQWx0ZXJTZWN1cml0eUNvbW1hbmRIABJBCg5maW5pc2hfcmVzdG9yZRgVIAEoCzInLnJ1c3RtcS5jb250cm9sbGVyLkZpbmlzaFJlc3RvcmVDb21tYW5kSAASPwoNYWx0ZXJfc2NoZW1hcxgWIAEoCzImLnJ1c3RtcS5jb250cm9sbGVyLkFsdGVyU2NoZW1hc0NvbW1hbmRIABI/Cg1kZW1vdGVfYnJva2VyGBcgASgLMiYucnVzdG1xLmNvbnRyb2xsZXIuRGVtb3RlQnJva2VyQ29tbWFuZEgAEkQKEGFsdGVyX3JlbW90ZV9sb2cYGCABKAsyKC5ydXN0bXEuY29udHJvbGxlci5BbHRlclJlbW90ZUxvZ0NvbW1hbmRIAEIJCgdjb21tYW5kIsICChVSZWdpc3RlckJyb2tlckNvbW1hbmQSEQoJYnJva2VyX2lkGAEgASgNEhYKDmluY2FybmF0aW9uX2lkGAIgASgJEg8KB3JhY2tfaWQYAyABKAkSKgoJZW5kcG9pbnRzGAQgAygLMhcucnVzdG1xLmNvbW1vbi5FbmRwb2ludBIPCgdkaXNrX2lkGAUgASgJEhYKDmNsZWFuX3NodXRkb3duGAYgASgIEkgKCGZlYXR1cmVzGAcgAygLMjYucnVzdG1xLmNvbnRyb2xsZXIuUmVnaXN0ZXJCcm9rZXJDb21tYW5kLkZlYXR1cmVzRW50cnkSHQoVcHJldmlvdXNfYnJva2VyX2Vwb2NoGAggASgEGi8KDUZlYXR1cmVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgNOgI4ASI9ChJGZW5jZUJyb2tlckNvbW1hbmQSEQoJYnJva2VyX2lkGAEgASgNEhQKDGJyb2tlcl9lcG9jaBgCIAEoBCJVChRVbmZlbmNlQnJva2VyQ29tbWFuZBIRCglicm9rZXJfaWQYASABKA0SFAoMYnJva2VyX2Vwb2NoGAIgASgEEhQKDGNhbmNlbF9kcmFpbhgDIAEoCCIsChdVbnJlZ2lzdGVyQnJva2VyQ29tbWFuZBIRCglicm9rZXJfaWQYASABKA0iXQoSRHJhaW5Ccm9rZXJDb21tYW5kEhEKCWJyb2tlcl9pZBgBIAEoDRIUCgxicm9rZXJfZXBvY2gYAiABKAQSEAoIc3RvcHBpbmcYAyABKAgSDAoEa2VlcBgEIAEoCCJMChNEZW1vdGVCcm9rZXJDb21tYW5kEhEKCWJyb2tlcl9pZBgBIAEoDRIUCgxicm9rZXJfZXBvY2gYAiABKAQSDAoEc2xvdxgDIAEoCSKHAgoSQ3JlYXRlVG9waWNDb21tYW5kEgwKBG5hbWUYASABKAkSEAoIdG9waWNfaWQYAiABKAkSOQoLYXNzaWdubWVudHMYAyADKAsyJC5ydXN0bXEuY29udHJvbGxlci5SZXBsaWNhQXNzaWdubWVudBJBCgZjb25maWcYBCADKAsyMS5ydXN0bXEuY29udHJvbGxlci5DcmVhdGVUb3BpY0NvbW1hbmQuQ29uZmlnRW50cnkSEAoIaW50ZXJuYWwYBSABKAgSEgoKcmVzdG9yZV9pZBgGIAEoCRotCgtDb25maWdFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIpMBChNBbHRlclNjaGVtYXNDb21tYW5kEhAKCHRvcGljX2lkGAEgASgJEhkKEWV4cGVjdGVkX3ZlcnNpb25zGAIgAygNEikKA2FkZBgDIAMoCzIcLnJ1c3RtcS5jb21tb24uU2NoZW1hVmVyc2lvbhIOCgZyZW1vdmUYBCADKA0SFAoMbGFzdF92ZXJzaW9uGAUgASgNIioKFEZpbmlzaFJlc3RvcmVDb21tYW5kEhIKCnJlc3RvcmVfaWQYASABKAkiJQoRUmVwbGljYUFzc2lnbm1lbnQSEAoIcmVwbGljYXMYASADKA0iJgoSRGVsZXRlVG9waWNDb21tYW5kEhAKCHRvcGljX2lkGAEgASgJInoKFEFkZFBhcnRpdGlvbnNDb21tYW5kEhAKCHRvcGljX2lkGAEgASgJEhUKDWN1cnJlbnRfY291bnQYAiABKA0SOQoLYXNzaWdubWVudHMYAyADKAsyJC5ydXN0bXEuY29udHJvbGxlci5SZXBsaWNhQXNzaWdubWVudCK5AQoSQWx0ZXJDb25maWdDb21tYW5kEhAKCHRvcGljX2lkGAEgASgJEjsKA3NldBgCIAMoCzIuLnJ1c3RtcS5jb250cm9sbGVyLkFsdGVyQ29uZmlnQ29tbWFuZC5TZXRFbnRyeRIOCgZyZW1vdmUYAyADKAkSGAoQZXhwZWN0ZWRfdmVyc2lvbhgEIAEoBBoqCghTZXRFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIswBChBDaGFuZ2VJc3JDb21tYW5kEhEKCWJyb2tlcl9pZBgBIAEoDRIUCgxicm9rZXJfZXBvY2gYAiABKAQSEAoIdG9waWNfaWQYAyABKAkSEQoJcGFydGl0aW9uGAQgASgNEhQKDGxlYWRlcl9lcG9jaBgFIAEoDRIXCg9wYXJ0aXRpb25fZXBvY2gYBiABKA0SOwoQaW5fc3luY19yZXBsaWNhcxgHIAMoCzIhLnJ1c3RtcS5jb250cm9sbGVyLklzck1lbWJlclN0YXRlIjkKDklzck1lbWJlclN0YXRlEhEKCWJyb2tlcl9pZBgBIAEoDRIUCgxicm9rZXJfZXBvY2gYAiABKAQiYgoSRWxlY3RMZWFkZXJDb21tYW5kEhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIRCgl0YXJnZXRfaWQYAyABKA0SFAoMbGVhZGVyX2Vwb2NoGAQgASgNIlQKGkFsbG9jYXRlUHJvZHVjZXJJZHNDb21tYW5kEhEKCWJyb2tlcl9pZBgBIAEoDRIUCgxicm9rZXJfZXBvY2gYAiABKAQSDQoFY291bnQYAyABKA0ivQEKE1NldENsdXN0ZXJJZENvbW1hbmQSEgoKY2x1c3Rlcl9pZBgBIAEoCRJGCghmZWF0dXJlcxgCIAMoCzI0LnJ1c3RtcS5jb250cm9sbGVyLlNldENsdXN0ZXJJZENvbW1hbmQuRmVhdHVyZXNFbnRyeRIZChFmaXJzdF9wcm9kdWNlcl9pZBgDIAEoBBovCg1GZWF0dXJlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoDToCOAEigAEKGFN0YXJ0UmVhc3NpZ25tZW50Q29tbWFuZBIXCg9yZWFzc2lnbm1lbnRfaWQYASABKAkSLQoFbW92ZXMYAiADKAsyHi5ydXN0bXEuY29udHJvbGxlci5SZXBsaWNhTW92ZRIcChRieXRlc19wZXJfc2Vjb25kX21heBgDIAEoBCJkCgtSZXBsaWNhTW92ZRIQCgh0b3BpY19pZBgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0SFwoPdGFyZ2V0X3JlcGxpY2FzGAMgAygNEhcKD3NvdXJjZV9yZXBsaWNhcxgEIAMoDSI0ChlDYW5jZWxSZWFzc2lnbm1lbnRDb21tYW5kEhcKD3JlYXNzaWdubWVudF9pZBgBIAEoCSKGAQoSU2V0RmVhdHVyZXNDb21tYW5kEkEKBmxldmVscxgBIAMoCzIxLnJ1c3RtcS5jb250cm9sbGVyLlNldEZlYXR1cmVzQ29tbWFuZC5MZXZlbHNFbnRyeRotCgtMZXZlbHNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKA06AjgBIkgKEkVsZWN0UHJvdmVuQ29tbWFuZBIyCghyZXBsaWNhcxgBIAMoCzIgLnJ1c3RtcS5jb250cm9sbGVyLlByb3ZlblJlcGxpY2EicwoNUHJvdmVuUmVwbGljYRIQCgh0b3BpY19pZBgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0SFAoMbGVhZGVyX2Vwb2NoGAMgASgNEhEKCWJyb2tlcl9pZBgEIAEoDRIUCgxicm9rZXJfZXBvY2gYBSABKAQikAEKEkZhaWxSZXBsaWNhQ29tbWFuZBIRCglicm9rZXJfaWQYASABKA0SFAoMYnJva2VyX2Vwb2NoGAIgASgEEhAKCHRvcGljX2lkGAMgASgJEhEKCXBhcnRpdGlvbhgEIAEoDRIXCg9uZWVkc19uZXdfZXBvY2gYBSABKAgSEwoLYWxzb19mYWlsZWQYBiADKA0iZgoTRWxlY3RVbmNsZWFuQ29tbWFuZBIQCgh0b3BpY19pZBgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0SEQoJdGFyZ2V0X2lkGAMgASgNEhcKD3BhcnRpdGlvbl9lcG9jaBgEIAEoDSL5AwoNTWV0YWRhdGFFdmVudBI4Cg5icm9rZXJfY2hhbmdlZBgBIAEoCzIeLnJ1c3RtcS5jb250cm9sbGVyLkJyb2tlclN0YXRlSAASGAoOYnJva2VyX3JlbW92ZWQYAiABKA1IABI2Cg10b3BpY19jaGFuZ2VkGAMgASgLMh0ucnVzdG1xLmNvbnRyb2xsZXIuVG9waWNTdGF0ZUgAEhcKDXRvcGljX3JlbW92ZWQYBCABKAlIABI+ChFwYXJ0aXRpb25fY2hhbmdlZBgFIAEoCzIhLnJ1c3RtcS5jb250cm9sbGVyLlBhcnRpdGlvblN0YXRlSAASOgoPY2x1c3Rlcl9jaGFuZ2VkGAYgASgLMh8ucnVzdG1xLmNvbnRyb2xsZXIuQ2x1c3RlclN0YXRlSAASRAoUcmVhc3NpZ25tZW50X2NoYW5nZWQYByABKAsyJC5ydXN0bXEuY29udHJvbGxlci5SZWFzc2lnbm1lbnRTdGF0ZUgAEh4KFHJlYXNzaWdubWVudF9yZW1vdmVkGAggASgJSAASPAoQc2VjdXJpdHlfY2hhbmdlZBgJIAEoCzIgLnJ1c3RtcS5jb250cm9sbGVyLlNlY3VyaXR5RW50cnlIABIaChBzZWN1cml0eV9yZW1vdmVkGAogASgJSABCBwoFZXZlbnQi/gIKC0Jyb2tlclN0YXRlEhEKCWJyb2tlcl9pZBgBIAEoDRIUCgxicm9rZXJfZXBvY2gYAiABKAQSFgoOaW5jYXJuYXRpb25faWQYAyABKAkSDwoHcmFja19pZBgEIAEoCRIqCgllbmRwb2ludHMYBSADKAsyFy5ydXN0bXEuY29tbW9uLkVuZHBvaW50EikKBXN0YXRlGAYgASgOMhoucnVzdG1xLmNvbW1vbi5Ccm9rZXJTdGF0ZRIPCgdkaXNrX2lkGAcgASgJEj4KCGZlYXR1cmVzGAggAygLMiwucnVzdG1xLmNvbnRyb2xsZXIuQnJva2VyU3RhdGUuRmVhdHVyZXNFbnRyeRITCgtjbGVhbl9zdGFydBgJIAEoCBIPCgdkcmFpbmVkGAogASgIEhAKCHN0b3BwaW5nGAsgASgIEgwKBHNsb3cYDCABKAkaLwoNRmVhdHVyZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKA06AjgBIqECCgpUb3BpY1N0YXRlEhAKCHRvcGljX2lkGAEgASgJEgwKBG5hbWUYAiABKAkSOQoGY29uZmlnGAMgAygLMikucnVzdG1xLmNvbnRyb2xsZXIuVG9waWNTdGF0ZS5Db25maWdFbnRyeRIQCghpbnRlcm5hbBgEIAEoCBIXCg9wYXJ0aXRpb25fY291bnQYBSABKA0SEgoKcmVzdG9yZV9pZBgGIAEoCRItCgdzY2hlbWFzGAcgAygLMhwucnVzdG1xLmNvbW1vbi5TY2hlbWFWZXJzaW9uEhsKE2xhc3Rfc2NoZW1hX3ZlcnNpb24YCCABKA0aLQoLQ29uZmlnRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASK6AQoOUGFydGl0aW9uU3RhdGUSEAoIdG9waWNfaWQYASABKAkSMwoJcGFydGl0aW9uGAIgASgLMiAucnVzdG1xLmNvbW1vbi5QYXJ0aXRpb25NZXRhZGF0YRIuCgRtb3ZlGAMgASgLMiAucnVzdG1xLmNvbnRyb2xsZXIuUGFydGl0aW9uTW92ZRIxCgZyZW1vdGUYBCABKAsyIS5ydXN0bXEuY29udHJvbGxlci5SZW1vdGVMb2dTdGF0ZSJaCg1QYXJ0aXRpb25Nb3ZlEhcKD3JlYXNzaWdubWVudF9pZBgBIAEoCRIXCg9zb3VyY2VfcmVwbGljYXMYAiADKA0SFwoPdGFyZ2V0X3JlcGxpY2FzGAMgAygNIscBChFSZWFzc2lnbm1lbnRTdGF0ZRIXCg9yZWFzc2lnbm1lbnRfaWQYASABKAkSFQoNc3RhcnRlZF9hdF9tcxgCIAEoBBIYChB0b3RhbF9wYXJ0aXRpb25zGAMgASgNEhcKD2RvbmVfcGFydGl0aW9ucxgEIAEoDRIcChRjYW5jZWxsZWRfcGFydGl0aW9ucxgFIAEoDRITCgtlbmRlZF9hdF9tcxgGIAEoBBIcChRieXRlc19wZXJfc2Vjb25kX21heBgHIAEoBCKyAgoMQ2x1c3RlclN0YXRlEhIKCmNsdXN0ZXJfaWQYASABKAkSOwoGY29uZmlnGAIgAygLMisucnVzdG1xLmNvbnRyb2xsZXIuQ2x1c3RlclN0YXRlLkNvbmZpZ0VudHJ5EhgKEG5leHRfcHJvZHVjZXJfaWQYAyABKAQSPwoIZmVhdHVyZXMYBCADKAsyLS5ydXN0bXEuY29udHJvbGxlci5DbHVzdGVyU3RhdGUuRmVhdHVyZXNFbnRyeRIWCg5jb25maWdfdmVyc2lvbhgFIAEoBBotCgtDb25maWdFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBGi8KDUZlYXR1cmVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgNOgI4ASKUAwoQTWV0YWRhdGFTbmFwc2hvdBIPCgd2ZXJzaW9uGAEgASgEEjAKB2NsdXN0ZXIYAiABKAsyHy5ydXN0bXEuY29udHJvbGxlci5DbHVzdGVyU3RhdGUSLwoHYnJva2VycxgDIAMoCzIeLnJ1c3RtcS5jb250cm9sbGVyLkJyb2tlclN0YXRlEi0KBnRvcGljcxgEIAMoCzIdLnJ1c3RtcS5jb250cm9sbGVyLlRvcGljU3RhdGUSNQoKcGFydGl0aW9ucxgFIAMoCzIhLnJ1c3RtcS5jb250cm9sbGVyLlBhcnRpdGlvblN0YXRlEjUKCm1lbWJlcnNoaXAYBiABKAsyIS5ydXN0bXEuY29udHJvbGxlci5SYWZ0TWVtYmVyc2hpcBI7Cg1yZWFzc2lnbm1lbnRzGAcgAygLMiQucnVzdG1xLmNvbnRyb2xsZXIuUmVhc3NpZ25tZW50U3RhdGUSMgoIc2VjdXJpdHkYCCADKAsyIC5ydXN0bXEuY29udHJvbGxlci5TZWN1cml0eUVudHJ5YgZwcm90bzM", [file_common_metadata, file_common_schema, file_controller_raft, file_controller_remote_log, file_controller_security_state]);
+  fileDesc("Ch1jb250cm9sbGVyL21ldGFkYXRhX2xvZy5wcm90bxIRcnVzdG1xLmNvbnRyb2xsZXIi2wwKD01ldGFkYXRhQ29tbWFuZBJDCg9yZWdpc3Rlcl9icm9rZXIYASABKAsyKC5ydXN0bXEuY29udHJvbGxlci5SZWdpc3RlckJyb2tlckNvbW1hbmRIABI9CgxmZW5jZV9icm9rZXIYAiABKAsyJS5ydXN0bXEuY29udHJvbGxlci5GZW5jZUJyb2tlckNvbW1hbmRIABJBCg51bmZlbmNlX2Jyb2tlchgDIAEoCzInLnJ1c3RtcS5jb250cm9sbGVyLlVuZmVuY2VCcm9rZXJDb21tYW5kSAASRwoRdW5yZWdpc3Rlcl9icm9rZXIYBCABKAsyKi5ydXN0bXEuY29udHJvbGxlci5VbnJlZ2lzdGVyQnJva2VyQ29tbWFuZEgAEj0KDGRyYWluX2Jyb2tlchgFIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkRyYWluQnJva2VyQ29tbWFuZEgAEj0KDGNyZWF0ZV90b3BpYxgGIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkNyZWF0ZVRvcGljQ29tbWFuZEgAEj0KDGRlbGV0ZV90b3BpYxgHIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkRlbGV0ZVRvcGljQ29tbWFuZEgAEkEKDmFkZF9wYXJ0aXRpb25zGAggASgLMicucnVzdG1xLmNvbnRyb2xsZXIuQWRkUGFydGl0aW9uc0NvbW1hbmRIABI9CgxhbHRlcl9jb25maWcYCSABKAsyJS5ydXN0bXEuY29udHJvbGxlci5BbHRlckNvbmZpZ0NvbW1hbmRIABI5CgpjaGFuZ2VfaXNyGAogASgLMiMucnVzdG1xLmNvbnRyb2xsZXIuQ2hhbmdlSXNyQ29tbWFuZEgAEj0KDGVsZWN0X2xlYWRlchgLIAEoCzIlLnJ1c3RtcS5jb250cm9sbGVyLkVsZWN0TGVhZGVyQ29tbWFuZEgAEk4KFWFsbG9jYXRlX3Byb2R1Y2VyX2lkcxgMIAEoCzItLnJ1c3RtcS5jb250cm9sbGVyLkFsbG9jYXRlUHJvZHVjZXJJZHNDb21tYW5kSAASQAoOc2V0X2NsdXN0ZXJfaWQYDSABKAsyJi5ydXN0bXEuY29udHJvbGxlci5TZXRDbHVzdGVySWRDb21tYW5kSAASSQoSc3RhcnRfcmVhc3NpZ25tZW50GA4gASgLMisucnVzdG1xLmNvbnRyb2xsZXIuU3RhcnRSZWFzc2lnbm1lbnRDb21tYW5kSAASSwoTY2FuY2VsX3JlYXNzaWdubWVudBgPIAEoCzIsLnJ1c3RtcS5jb250cm9sbGVyLkNhbmNlbFJlYXNzaWdubWVudENvbW1hbmRIABI9CgxzZXRfZmVhdHVyZXMYECABKAsyJS5ydXN0bXEuY29udHJvbGxlci5TZXRGZWF0dXJlc0NvbW1hbmRIABI9CgxlbGVjdF9wcm92ZW4YESABKAsyJS5ydXN0bXEuY29udHJvbGxlci5FbGVjdFByb3ZlbkNvbW1hbmRIABI9CgxmYWlsX3JlcGxpY2EYEiABKAsyJS5ydXN0bXEuY29udHJvbGxlci5GYWlsUmVwbGljYUNvbW1hbmRIABI/Cg1lbGVjdF91bmNsZWFuGBMgASgLMiYucnVzdG1xLmNvbnRyb2xsZXIuRWxlY3RVbmNsZWFuQ29tbWFuZEgAEkEKDmFsdGVyX3NlY3VyaXR5GBQgASgLMicucnVzdG1xLmNvbnRyb2xsZXIuQWx0ZXJTZWN1cml0eUNvbW1hbmRIABJBCg5maW5pc2hfcmVzdG9yZRgVIAEoCzInLnJ1c3RtcS5jb250cm9sbGVyLkZpbmlzaFJlc3RvcmVDb21tYW5kSAASPwoNYWx0ZXJfc2NoZW1hcxgWIAEoCzImLnJ1c3RtcS5jb250cm9sbGVyLkFsdGVyU2NoZW1hc0NvbW1hbmRIABI/Cg1kZW1vdGVfYnJva2VyGBcgASgLMiYucnVzdG1xLmNvbnRyb2xsZXIuRGVtb3RlQnJva2VyQ29tbWFuZEgAEkQKEGFsdGVyX3JlbW90ZV9sb2cYGCABKAsyKC5ydXN0bXEuY29udHJvbGxlci5BbHRlclJlbW90ZUxvZ0NvbW1hbmRIAEIJCgdjb21tYW5kIsICChVSZWdpc3RlckJyb2tlckNvbW1hbmQSEQoJYnJva2VyX2lkGAEgASgNEhYKDmluY2FybmF0aW9uX2lkGAIgASgJEg8KB3JhY2tfaWQYAyABKAkSKgoJZW5kcG9pbnRzGAQgAygLMhcucnVzdG1xLmNvbW1vbi5FbmRwb2ludBIPCgdkaXNrX2lkGAUgASgJEhYKDmNsZWFuX3NodXRkb3duGAYgASgIEkgKCGZlYXR1cmVzGAcgAygLMjYucnVzdG1xLmNvbnRyb2xsZXIuUmVnaXN0ZXJCcm9rZXJDb21tYW5kLkZlYXR1cmVzRW50cnkSHQoVcHJldmlvdXNfYnJva2VyX2Vwb2NoGAggASgEGi8KDUZlYXR1cmVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgNOgI4ASI9ChJGZW5jZUJyb2tlckNvbW1hbmQSEQoJYnJva2VyX2lkGAEgASgNEhQKDGJyb2tlcl9lcG9jaBgCIAEoBCJVChRVbmZlbmNlQnJva2VyQ29tbWFuZBIRCglicm9rZXJfaWQYASABKA0SFAoMYnJva2VyX2Vwb2NoGAIgASgEEhQKDGNhbmNlbF9kcmFpbhgDIAEoCCIsChdVbnJlZ2lzdGVyQnJva2VyQ29tbWFuZBIRCglicm9rZXJfaWQYASABKA0iXQoSRHJhaW5Ccm9rZXJDb21tYW5kEhEKCWJyb2tlcl9pZBgBIAEoDRIUCgxicm9rZXJfZXBvY2gYAiABKAQSEAoIc3RvcHBpbmcYAyABKAgSDAoEa2VlcBgEIAEoCCJMChNEZW1vdGVCcm9rZXJDb21tYW5kEhEKCWJyb2tlcl9pZBgBIAEoDRIUCgxicm9rZXJfZXBvY2gYAiABKAQSDAoEc2xvdxgDIAEoCSKHAgoSQ3JlYXRlVG9waWNDb21tYW5kEgwKBG5hbWUYASABKAkSEAoIdG9waWNfaWQYAiABKAkSOQoLYXNzaWdubWVudHMYAyADKAsyJC5ydXN0bXEuY29udHJvbGxlci5SZXBsaWNhQXNzaWdubWVudBJBCgZjb25maWcYBCADKAsyMS5ydXN0bXEuY29udHJvbGxlci5DcmVhdGVUb3BpY0NvbW1hbmQuQ29uZmlnRW50cnkSEAoIaW50ZXJuYWwYBSABKAgSEgoKcmVzdG9yZV9pZBgGIAEoCRotCgtDb25maWdFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIpMBChNBbHRlclNjaGVtYXNDb21tYW5kEhAKCHRvcGljX2lkGAEgASgJEhkKEWV4cGVjdGVkX3ZlcnNpb25zGAIgAygNEikKA2FkZBgDIAMoCzIcLnJ1c3RtcS5jb21tb24uU2NoZW1hVmVyc2lvbhIOCgZyZW1vdmUYBCADKA0SFAoMbGFzdF92ZXJzaW9uGAUgASgNIlwKFEZpbmlzaFJlc3RvcmVDb21tYW5kEhIKCnJlc3RvcmVfaWQYASABKAkSMAoGb3JpZ2luGAIgASgLMiAucnVzdG1xLmNvbnRyb2xsZXIuQ2x1c3Rlck9yaWdpbiJbCg1DbHVzdGVyT3JpZ2luEhIKCnJlc3RvcmVfaWQYASABKAkSEgoKY2x1c3Rlcl9pZBgCIAEoCRIPCgd0aW1lX21zGAMgASgEEhEKCWF1dG9tYXRpYxgEIAEoCCIlChFSZXBsaWNhQXNzaWdubWVudBIQCghyZXBsaWNhcxgBIAMoDSImChJEZWxldGVUb3BpY0NvbW1hbmQSEAoIdG9waWNfaWQYASABKAkiegoUQWRkUGFydGl0aW9uc0NvbW1hbmQSEAoIdG9waWNfaWQYASABKAkSFQoNY3VycmVudF9jb3VudBgCIAEoDRI5Cgthc3NpZ25tZW50cxgDIAMoCzIkLnJ1c3RtcS5jb250cm9sbGVyLlJlcGxpY2FBc3NpZ25tZW50IrkBChJBbHRlckNvbmZpZ0NvbW1hbmQSEAoIdG9waWNfaWQYASABKAkSOwoDc2V0GAIgAygLMi4ucnVzdG1xLmNvbnRyb2xsZXIuQWx0ZXJDb25maWdDb21tYW5kLlNldEVudHJ5Eg4KBnJlbW92ZRgDIAMoCRIYChBleHBlY3RlZF92ZXJzaW9uGAQgASgEGioKCFNldEVudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEizAEKEENoYW5nZUlzckNvbW1hbmQSEQoJYnJva2VyX2lkGAEgASgNEhQKDGJyb2tlcl9lcG9jaBgCIAEoBBIQCgh0b3BpY19pZBgDIAEoCRIRCglwYXJ0aXRpb24YBCABKA0SFAoMbGVhZGVyX2Vwb2NoGAUgASgNEhcKD3BhcnRpdGlvbl9lcG9jaBgGIAEoDRI7ChBpbl9zeW5jX3JlcGxpY2FzGAcgAygLMiEucnVzdG1xLmNvbnRyb2xsZXIuSXNyTWVtYmVyU3RhdGUiOQoOSXNyTWVtYmVyU3RhdGUSEQoJYnJva2VyX2lkGAEgASgNEhQKDGJyb2tlcl9lcG9jaBgCIAEoBCJiChJFbGVjdExlYWRlckNvbW1hbmQSEAoIdG9waWNfaWQYASABKAkSEQoJcGFydGl0aW9uGAIgASgNEhEKCXRhcmdldF9pZBgDIAEoDRIUCgxsZWFkZXJfZXBvY2gYBCABKA0iVAoaQWxsb2NhdGVQcm9kdWNlcklkc0NvbW1hbmQSEQoJYnJva2VyX2lkGAEgASgNEhQKDGJyb2tlcl9lcG9jaBgCIAEoBBINCgVjb3VudBgDIAEoDSK9AQoTU2V0Q2x1c3RlcklkQ29tbWFuZBISCgpjbHVzdGVyX2lkGAEgASgJEkYKCGZlYXR1cmVzGAIgAygLMjQucnVzdG1xLmNvbnRyb2xsZXIuU2V0Q2x1c3RlcklkQ29tbWFuZC5GZWF0dXJlc0VudHJ5EhkKEWZpcnN0X3Byb2R1Y2VyX2lkGAMgASgEGi8KDUZlYXR1cmVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgNOgI4ASKAAQoYU3RhcnRSZWFzc2lnbm1lbnRDb21tYW5kEhcKD3JlYXNzaWdubWVudF9pZBgBIAEoCRItCgVtb3ZlcxgCIAMoCzIeLnJ1c3RtcS5jb250cm9sbGVyLlJlcGxpY2FNb3ZlEhwKFGJ5dGVzX3Blcl9zZWNvbmRfbWF4GAMgASgEImQKC1JlcGxpY2FNb3ZlEhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIXCg90YXJnZXRfcmVwbGljYXMYAyADKA0SFwoPc291cmNlX3JlcGxpY2FzGAQgAygNIjQKGUNhbmNlbFJlYXNzaWdubWVudENvbW1hbmQSFwoPcmVhc3NpZ25tZW50X2lkGAEgASgJIoYBChJTZXRGZWF0dXJlc0NvbW1hbmQSQQoGbGV2ZWxzGAEgAygLMjEucnVzdG1xLmNvbnRyb2xsZXIuU2V0RmVhdHVyZXNDb21tYW5kLkxldmVsc0VudHJ5Gi0KC0xldmVsc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoDToCOAEiSAoSRWxlY3RQcm92ZW5Db21tYW5kEjIKCHJlcGxpY2FzGAEgAygLMiAucnVzdG1xLmNvbnRyb2xsZXIuUHJvdmVuUmVwbGljYSJzCg1Qcm92ZW5SZXBsaWNhEhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIUCgxsZWFkZXJfZXBvY2gYAyABKA0SEQoJYnJva2VyX2lkGAQgASgNEhQKDGJyb2tlcl9lcG9jaBgFIAEoBCKQAQoSRmFpbFJlcGxpY2FDb21tYW5kEhEKCWJyb2tlcl9pZBgBIAEoDRIUCgxicm9rZXJfZXBvY2gYAiABKAQSEAoIdG9waWNfaWQYAyABKAkSEQoJcGFydGl0aW9uGAQgASgNEhcKD25lZWRzX25ld19lcG9jaBgFIAEoCBITCgthbHNvX2ZhaWxlZBgGIAMoDSJmChNFbGVjdFVuY2xlYW5Db21tYW5kEhAKCHRvcGljX2lkGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIRCgl0YXJnZXRfaWQYAyABKA0SFwoPcGFydGl0aW9uX2Vwb2NoGAQgASgNIvkDCg1NZXRhZGF0YUV2ZW50EjgKDmJyb2tlcl9jaGFuZ2VkGAEgASgLMh4ucnVzdG1xLmNvbnRyb2xsZXIuQnJva2VyU3RhdGVIABIYCg5icm9rZXJfcmVtb3ZlZBgCIAEoDUgAEjYKDXRvcGljX2NoYW5nZWQYAyABKAsyHS5ydXN0bXEuY29udHJvbGxlci5Ub3BpY1N0YXRlSAASFwoNdG9waWNfcmVtb3ZlZBgEIAEoCUgAEj4KEXBhcnRpdGlvbl9jaGFuZ2VkGAUgASgLMiEucnVzdG1xLmNvbnRyb2xsZXIuUGFydGl0aW9uU3RhdGVIABI6Cg9jbHVzdGVyX2NoYW5nZWQYBiABKAsyHy5ydXN0bXEuY29udHJvbGxlci5DbHVzdGVyU3RhdGVIABJEChRyZWFzc2lnbm1lbnRfY2hhbmdlZBgHIAEoCzIkLnJ1c3RtcS5jb250cm9sbGVyLlJlYXNzaWdubWVudFN0YXRlSAASHgoUcmVhc3NpZ25tZW50X3JlbW92ZWQYCCABKAlIABI8ChBzZWN1cml0eV9jaGFuZ2VkGAkgASgLMiAucnVzdG1xLmNvbnRyb2xsZXIuU2VjdXJpdHlFbnRyeUgAEhoKEHNlY3VyaXR5X3JlbW92ZWQYCiABKAlIAEIHCgVldmVudCL+AgoLQnJva2VyU3RhdGUSEQoJYnJva2VyX2lkGAEgASgNEhQKDGJyb2tlcl9lcG9jaBgCIAEoBBIWCg5pbmNhcm5hdGlvbl9pZBgDIAEoCRIPCgdyYWNrX2lkGAQgASgJEioKCWVuZHBvaW50cxgFIAMoCzIXLnJ1c3RtcS5jb21tb24uRW5kcG9pbnQSKQoFc3RhdGUYBiABKA4yGi5ydXN0bXEuY29tbW9uLkJyb2tlclN0YXRlEg8KB2Rpc2tfaWQYByABKAkSPgoIZmVhdHVyZXMYCCADKAsyLC5ydXN0bXEuY29udHJvbGxlci5Ccm9rZXJTdGF0ZS5GZWF0dXJlc0VudHJ5EhMKC2NsZWFuX3N0YXJ0GAkgASgIEg8KB2RyYWluZWQYCiABKAgSEAoIc3RvcHBpbmcYCyABKAgSDAoEc2xvdxgMIAEoCRovCg1GZWF0dXJlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoDToCOAEitgIKClRvcGljU3RhdGUSEAoIdG9waWNfaWQYASABKAkSDAoEbmFtZRgCIAEoCRI5CgZjb25maWcYAyADKAsyKS5ydXN0bXEuY29udHJvbGxlci5Ub3BpY1N0YXRlLkNvbmZpZ0VudHJ5EhAKCGludGVybmFsGAQgASgIEhcKD3BhcnRpdGlvbl9jb3VudBgFIAEoDRISCgpyZXN0b3JlX2lkGAYgASgJEi0KB3NjaGVtYXMYByADKAsyHC5ydXN0bXEuY29tbW9uLlNjaGVtYVZlcnNpb24SGwoTbGFzdF9zY2hlbWFfdmVyc2lvbhgIIAEoDRITCgtyZXN0b3JlZF9ieRgJIAEoCRotCgtDb25maWdFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIroBCg5QYXJ0aXRpb25TdGF0ZRIQCgh0b3BpY19pZBgBIAEoCRIzCglwYXJ0aXRpb24YAiABKAsyIC5ydXN0bXEuY29tbW9uLlBhcnRpdGlvbk1ldGFkYXRhEi4KBG1vdmUYAyABKAsyIC5ydXN0bXEuY29udHJvbGxlci5QYXJ0aXRpb25Nb3ZlEjEKBnJlbW90ZRgEIAEoCzIhLnJ1c3RtcS5jb250cm9sbGVyLlJlbW90ZUxvZ1N0YXRlIloKDVBhcnRpdGlvbk1vdmUSFwoPcmVhc3NpZ25tZW50X2lkGAEgASgJEhcKD3NvdXJjZV9yZXBsaWNhcxgCIAMoDRIXCg90YXJnZXRfcmVwbGljYXMYAyADKA0ixwEKEVJlYXNzaWdubWVudFN0YXRlEhcKD3JlYXNzaWdubWVudF9pZBgBIAEoCRIVCg1zdGFydGVkX2F0X21zGAIgASgEEhgKEHRvdGFsX3BhcnRpdGlvbnMYAyABKA0SFwoPZG9uZV9wYXJ0aXRpb25zGAQgASgNEhwKFGNhbmNlbGxlZF9wYXJ0aXRpb25zGAUgASgNEhMKC2VuZGVkX2F0X21zGAYgASgEEhwKFGJ5dGVzX3Blcl9zZWNvbmRfbWF4GAcgASgEIuQCCgxDbHVzdGVyU3RhdGUSEgoKY2x1c3Rlcl9pZBgBIAEoCRI7CgZjb25maWcYAiADKAsyKy5ydXN0bXEuY29udHJvbGxlci5DbHVzdGVyU3RhdGUuQ29uZmlnRW50cnkSGAoQbmV4dF9wcm9kdWNlcl9pZBgDIAEoBBI/CghmZWF0dXJlcxgEIAMoCzItLnJ1c3RtcS5jb250cm9sbGVyLkNsdXN0ZXJTdGF0ZS5GZWF0dXJlc0VudHJ5EhYKDmNvbmZpZ192ZXJzaW9uGAUgASgEEjAKBm9yaWdpbhgGIAEoCzIgLnJ1c3RtcS5jb250cm9sbGVyLkNsdXN0ZXJPcmlnaW4aLQoLQ29uZmlnRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ARovCg1GZWF0dXJlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoDToCOAEilAMKEE1ldGFkYXRhU25hcHNob3QSDwoHdmVyc2lvbhgBIAEoBBIwCgdjbHVzdGVyGAIgASgLMh8ucnVzdG1xLmNvbnRyb2xsZXIuQ2x1c3RlclN0YXRlEi8KB2Jyb2tlcnMYAyADKAsyHi5ydXN0bXEuY29udHJvbGxlci5Ccm9rZXJTdGF0ZRItCgZ0b3BpY3MYBCADKAsyHS5ydXN0bXEuY29udHJvbGxlci5Ub3BpY1N0YXRlEjUKCnBhcnRpdGlvbnMYBSADKAsyIS5ydXN0bXEuY29udHJvbGxlci5QYXJ0aXRpb25TdGF0ZRI1CgptZW1iZXJzaGlwGAYgASgLMiEucnVzdG1xLmNvbnRyb2xsZXIuUmFmdE1lbWJlcnNoaXASOwoNcmVhc3NpZ25tZW50cxgHIAMoCzIkLnJ1c3RtcS5jb250cm9sbGVyLlJlYXNzaWdubWVudFN0YXRlEjIKCHNlY3VyaXR5GAggAygLMiAucnVzdG1xLmNvbnRyb2xsZXIuU2VjdXJpdHlFbnRyeWIGcHJvdG8z", [file_common_metadata, file_common_schema, file_controller_raft, file_controller_remote_log, file_controller_security_state]);
 
 /**
  * A command for the metadata state machine, whose only clock is LogEntry.timestamp.
@@ -587,6 +587,13 @@ export type FinishRestoreCommand = Message<"rustmq.controller.FinishRestoreComma
    * @generated from field: string restore_id = 1;
    */
   restoreId: string;
+
+  /**
+   * Set for a restore of another cluster's whole backup. Ignored below metadata.version 20.
+   *
+   * @generated from field: rustmq.controller.ClusterOrigin origin = 2;
+   */
+  origin?: ClusterOrigin | undefined;
 };
 
 /**
@@ -595,6 +602,48 @@ export type FinishRestoreCommand = Message<"rustmq.controller.FinishRestoreComma
  */
 export const FinishRestoreCommandSchema: GenMessage<FinishRestoreCommand> = /*@__PURE__*/
   messageDesc(file_controller_metadata_log, 9);
+
+/**
+ * The backup from which a cluster was restored.
+ *
+ * @generated from message rustmq.controller.ClusterOrigin
+ */
+export type ClusterOrigin = Message<"rustmq.controller.ClusterOrigin"> & {
+  /**
+   * The restore's ID.
+   *
+   * @generated from field: string restore_id = 1;
+   */
+  restoreId: string;
+
+  /**
+   * The cluster whose backup it read.
+   *
+   * @generated from field: string cluster_id = 2;
+   */
+  clusterId: string;
+
+  /**
+   * The time that it restored, in milliseconds since 1970.
+   *
+   * @generated from field: uint64 time_ms = 3;
+   */
+  timeMs: bigint;
+
+  /**
+   * Whether backup.restore-on-start ran it.
+   *
+   * @generated from field: bool automatic = 4;
+   */
+  automatic: boolean;
+};
+
+/**
+ * Describes the message rustmq.controller.ClusterOrigin.
+ * Use `create(ClusterOriginSchema)` to create a new message.
+ */
+export const ClusterOriginSchema: GenMessage<ClusterOrigin> = /*@__PURE__*/
+  messageDesc(file_controller_metadata_log, 10);
 
 /**
  * The replicas of one partition.
@@ -615,7 +664,7 @@ export type ReplicaAssignment = Message<"rustmq.controller.ReplicaAssignment"> &
  * Use `create(ReplicaAssignmentSchema)` to create a new message.
  */
 export const ReplicaAssignmentSchema: GenMessage<ReplicaAssignment> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 10);
+  messageDesc(file_controller_metadata_log, 11);
 
 /**
  * Deletes a topic.
@@ -636,7 +685,7 @@ export type DeleteTopicCommand = Message<"rustmq.controller.DeleteTopicCommand">
  * Use `create(DeleteTopicCommandSchema)` to create a new message.
  */
 export const DeleteTopicCommandSchema: GenMessage<DeleteTopicCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 11);
+  messageDesc(file_controller_metadata_log, 12);
 
 /**
  * Adds partitions to a topic.
@@ -671,7 +720,7 @@ export type AddPartitionsCommand = Message<"rustmq.controller.AddPartitionsComma
  * Use `create(AddPartitionsCommandSchema)` to create a new message.
  */
 export const AddPartitionsCommandSchema: GenMessage<AddPartitionsCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 12);
+  messageDesc(file_controller_metadata_log, 13);
 
 /**
  * Changes settings.
@@ -714,7 +763,7 @@ export type AlterConfigCommand = Message<"rustmq.controller.AlterConfigCommand">
  * Use `create(AlterConfigCommandSchema)` to create a new message.
  */
 export const AlterConfigCommandSchema: GenMessage<AlterConfigCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 13);
+  messageDesc(file_controller_metadata_log, 14);
 
 /**
  * Changes an ISR.
@@ -777,7 +826,7 @@ export type ChangeIsrCommand = Message<"rustmq.controller.ChangeIsrCommand"> & {
  * Use `create(ChangeIsrCommandSchema)` to create a new message.
  */
 export const ChangeIsrCommandSchema: GenMessage<ChangeIsrCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 14);
+  messageDesc(file_controller_metadata_log, 15);
 
 /**
  * A member of an ISR.
@@ -805,7 +854,7 @@ export type IsrMemberState = Message<"rustmq.controller.IsrMemberState"> & {
  * Use `create(IsrMemberStateSchema)` to create a new message.
  */
 export const IsrMemberStateSchema: GenMessage<IsrMemberState> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 15);
+  messageDesc(file_controller_metadata_log, 16);
 
 /**
  * Transfers a partition's leadership.
@@ -847,7 +896,7 @@ export type ElectLeaderCommand = Message<"rustmq.controller.ElectLeaderCommand">
  * Use `create(ElectLeaderCommandSchema)` to create a new message.
  */
 export const ElectLeaderCommandSchema: GenMessage<ElectLeaderCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 16);
+  messageDesc(file_controller_metadata_log, 17);
 
 /**
  * Reserves a block of producer IDs.
@@ -882,7 +931,7 @@ export type AllocateProducerIdsCommand = Message<"rustmq.controller.AllocateProd
  * Use `create(AllocateProducerIdsCommandSchema)` to create a new message.
  */
 export const AllocateProducerIdsCommandSchema: GenMessage<AllocateProducerIdsCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 17);
+  messageDesc(file_controller_metadata_log, 18);
 
 /**
  * Initializes the cluster.
@@ -918,7 +967,7 @@ export type SetClusterIdCommand = Message<"rustmq.controller.SetClusterIdCommand
  * Use `create(SetClusterIdCommandSchema)` to create a new message.
  */
 export const SetClusterIdCommandSchema: GenMessage<SetClusterIdCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 18);
+  messageDesc(file_controller_metadata_log, 19);
 
 /**
  * Starts a reassignment.
@@ -953,7 +1002,7 @@ export type StartReassignmentCommand = Message<"rustmq.controller.StartReassignm
  * Use `create(StartReassignmentCommandSchema)` to create a new message.
  */
 export const StartReassignmentCommandSchema: GenMessage<StartReassignmentCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 19);
+  messageDesc(file_controller_metadata_log, 20);
 
 /**
  * The new replicas of one partition.
@@ -995,7 +1044,7 @@ export type ReplicaMove = Message<"rustmq.controller.ReplicaMove"> & {
  * Use `create(ReplicaMoveSchema)` to create a new message.
  */
 export const ReplicaMoveSchema: GenMessage<ReplicaMove> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 20);
+  messageDesc(file_controller_metadata_log, 21);
 
 /**
  * Cancels a reassignment.
@@ -1016,7 +1065,7 @@ export type CancelReassignmentCommand = Message<"rustmq.controller.CancelReassig
  * Use `create(CancelReassignmentCommandSchema)` to create a new message.
  */
 export const CancelReassignmentCommandSchema: GenMessage<CancelReassignmentCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 21);
+  messageDesc(file_controller_metadata_log, 22);
 
 /**
  * Raises feature levels.
@@ -1037,7 +1086,7 @@ export type SetFeaturesCommand = Message<"rustmq.controller.SetFeaturesCommand">
  * Use `create(SetFeaturesCommandSchema)` to create a new message.
  */
 export const SetFeaturesCommandSchema: GenMessage<SetFeaturesCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 22);
+  messageDesc(file_controller_metadata_log, 23);
 
 /**
  * Elects leaders for partitions that have none.
@@ -1058,7 +1107,7 @@ export type ElectProvenCommand = Message<"rustmq.controller.ElectProvenCommand">
  * Use `create(ElectProvenCommandSchema)` to create a new message.
  */
 export const ElectProvenCommandSchema: GenMessage<ElectProvenCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 23);
+  messageDesc(file_controller_metadata_log, 24);
 
 /**
  * An in-sync or eligible replica whose log was found to be intact.
@@ -1107,7 +1156,7 @@ export type ProvenReplica = Message<"rustmq.controller.ProvenReplica"> & {
  * Use `create(ProvenReplicaSchema)` to create a new message.
  */
 export const ProvenReplicaSchema: GenMessage<ProvenReplica> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 24);
+  messageDesc(file_controller_metadata_log, 25);
 
 /**
  * Marks a replica as failed. It stops leading if another replica can take over, and is not eligible while the partition
@@ -1164,7 +1213,7 @@ export type FailReplicaCommand = Message<"rustmq.controller.FailReplicaCommand">
  * Use `create(FailReplicaCommandSchema)` to create a new message.
  */
 export const FailReplicaCommandSchema: GenMessage<FailReplicaCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 25);
+  messageDesc(file_controller_metadata_log, 26);
 
 /**
  * Performs an unclean election.
@@ -1206,7 +1255,7 @@ export type ElectUncleanCommand = Message<"rustmq.controller.ElectUncleanCommand
  * Use `create(ElectUncleanCommandSchema)` to create a new message.
  */
 export const ElectUncleanCommandSchema: GenMessage<ElectUncleanCommand> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 26);
+  messageDesc(file_controller_metadata_log, 27);
 
 /**
  * A metadata change, which carries the complete new value of one entity.
@@ -1305,7 +1354,7 @@ export type MetadataEvent = Message<"rustmq.controller.MetadataEvent"> & {
  * Use `create(MetadataEventSchema)` to create a new message.
  */
 export const MetadataEventSchema: GenMessage<MetadataEvent> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 27);
+  messageDesc(file_controller_metadata_log, 28);
 
 /**
  * A broker's metadata.
@@ -1404,7 +1453,7 @@ export type BrokerState = Message<"rustmq.controller.BrokerState"> & {
  * Use `create(BrokerStateSchema)` to create a new message.
  */
 export const BrokerStateSchema: GenMessage<BrokerState> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 28);
+  messageDesc(file_controller_metadata_log, 29);
 
 /**
  * A topic's metadata.
@@ -1467,6 +1516,13 @@ export type TopicState = Message<"rustmq.controller.TopicState"> & {
    * @generated from field: uint32 last_schema_version = 8;
    */
   lastSchemaVersion: number;
+
+  /**
+   * The restore that has filled and opened the topic. Requires metadata.version 20.
+   *
+   * @generated from field: string restored_by = 9;
+   */
+  restoredBy: string;
 };
 
 /**
@@ -1474,7 +1530,7 @@ export type TopicState = Message<"rustmq.controller.TopicState"> & {
  * Use `create(TopicStateSchema)` to create a new message.
  */
 export const TopicStateSchema: GenMessage<TopicState> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 29);
+  messageDesc(file_controller_metadata_log, 30);
 
 /**
  * A partition's metadata.
@@ -1516,7 +1572,7 @@ export type PartitionState = Message<"rustmq.controller.PartitionState"> & {
  * Use `create(PartitionStateSchema)` to create a new message.
  */
 export const PartitionStateSchema: GenMessage<PartitionState> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 30);
+  messageDesc(file_controller_metadata_log, 31);
 
 /**
  * A partition's running reassignment. Meanwhile, its replicas are the new ones followed by the old ones.
@@ -1551,7 +1607,7 @@ export type PartitionMove = Message<"rustmq.controller.PartitionMove"> & {
  * Use `create(PartitionMoveSchema)` to create a new message.
  */
 export const PartitionMoveSchema: GenMessage<PartitionMove> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 31);
+  messageDesc(file_controller_metadata_log, 32);
 
 /**
  * A set of replica moves that were requested together.
@@ -1615,7 +1671,7 @@ export type ReassignmentState = Message<"rustmq.controller.ReassignmentState"> &
  * Use `create(ReassignmentStateSchema)` to create a new message.
  */
 export const ReassignmentStateSchema: GenMessage<ReassignmentState> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 32);
+  messageDesc(file_controller_metadata_log, 33);
 
 /**
  * Cluster-wide values.
@@ -1657,6 +1713,13 @@ export type ClusterState = Message<"rustmq.controller.ClusterState"> & {
    * @generated from field: uint64 config_version = 5;
    */
   configVersion: bigint;
+
+  /**
+   * The latest restore of another cluster's whole backup. Requires metadata.version 20.
+   *
+   * @generated from field: rustmq.controller.ClusterOrigin origin = 6;
+   */
+  origin?: ClusterOrigin | undefined;
 };
 
 /**
@@ -1664,7 +1727,7 @@ export type ClusterState = Message<"rustmq.controller.ClusterState"> & {
  * Use `create(ClusterStateSchema)` to create a new message.
  */
 export const ClusterStateSchema: GenMessage<ClusterState> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 33);
+  messageDesc(file_controller_metadata_log, 34);
 
 /**
  * All metadata as of one version.
@@ -1734,5 +1797,5 @@ export type MetadataSnapshot = Message<"rustmq.controller.MetadataSnapshot"> & {
  * Use `create(MetadataSnapshotSchema)` to create a new message.
  */
 export const MetadataSnapshotSchema: GenMessage<MetadataSnapshot> = /*@__PURE__*/
-  messageDesc(file_controller_metadata_log, 34);
+  messageDesc(file_controller_metadata_log, 35);
 

@@ -108,6 +108,9 @@ export const borrowingLevel = {
   what: 'reading restored records in place',
 } as const;
 
+/** The level at which the metadata keeps the outcome of a restore. An older controller would drop it. */
+export const restoreOutcomeLevel = { name: 'metadata.version', level: 20 } as const;
+
 /** The level at which a queue stores its jobs' options and its counts, and finished jobs are removed from between parked ones. */
 export const jobOptionsLevel = { name: 'metadata.version', level: 20 } as const;
 

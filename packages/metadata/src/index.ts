@@ -65,6 +65,7 @@ export {
   type BrokerState,
   backupCoordinatorOf,
   type ClusterImage,
+  type ClusterOrigin,
   comparePartitions,
   compareReassignments,
   compareText,

@@ -5,6 +5,7 @@ export {
   jobOptionsLevel,
   kafkaAclsLevel,
   manyProducersLevel,
+  restoreOutcomeLevel,
   sessionTimeoutLevel,
   unchangedKeysLevel,
 } from './features.ts';

@@ -83,6 +83,8 @@ export interface TopicImage {
   readonly partitionCount: number;
   /** Set while a restore fills the topic, which clients can neither read nor write. Requires metadata.version 10. */
   readonly restoreId?: string;
+  /** The restore that has filled and opened the topic. Requires metadata.version 20. */
+  readonly restoredBy?: string;
   /** Oldest first. Absent if the topic has no schema. Requires metadata.version 12. */
   readonly schemas?: readonly SchemaVersion[];
   /** The highest schema version that the topic has ever had, so that no number is reused. */
@@ -165,6 +167,16 @@ export interface ClusterImage {
   readonly features: ReadonlyMap<string, number>;
   /** The metadata version at which `config` last changed. It is 0 before metadata.version 2. */
   readonly configVersion: MetadataVersion;
+  /** The latest restore of another cluster's whole backup. Requires metadata.version 20. */
+  readonly origin?: ClusterOrigin;
+}
+
+/** `controller/metadata_log.proto` describes the fields. */
+export interface ClusterOrigin {
+  readonly restoreId: string;
+  readonly clusterId: string;
+  readonly timeMs: bigint;
+  readonly automatic: boolean;
 }
 
 /**

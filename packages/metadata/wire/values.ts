@@ -29,6 +29,7 @@ import {
   type BrokerImage,
   type BrokerState,
   type ClusterImage,
+  type ClusterOrigin,
   type EndpointImage,
   type ListenerName,
   type PartitionImage,
@@ -147,6 +148,7 @@ export function topicFromMessage(message: TopicState): TopicImage {
     internal: message.internal,
     partitionCount: message.partitionCount,
     ...(message.restoreId !== '' && { restoreId: message.restoreId }),
+    ...(message.restoredBy !== '' && { restoredBy: message.restoredBy }),
     ...(message.schemas.length > 0 && { schemas: message.schemas.map(schemaFromProto) }),
     ...(message.lastSchemaVersion > 0 && { lastSchemaVersion: message.lastSchemaVersion }),
   };
@@ -258,6 +260,7 @@ export function clusterStateMessage(cluster: ClusterImage): ClusterState {
     nextProducerId: cluster.nextProducerId,
     features: Object.fromEntries(cluster.features),
     configVersion: BigInt(cluster.configVersion),
+    ...(cluster.origin && { origin: cluster.origin }),
   });
 }
 
@@ -268,7 +271,13 @@ export function clusterFromMessage(message: ClusterState): ClusterImage {
     nextProducerId: message.nextProducerId,
     features: new Map(Object.entries(message.features)),
     configVersion: toSafeInteger<MetadataVersion>(message.configVersion, 'version of the settings'),
+    ...(message.origin && { origin: originFromMessage(message.origin) }),
   };
+}
+
+/** Copies the fields, so that an image holds no message. */
+export function originFromMessage({ restoreId, clusterId, timeMs, automatic }: ClusterOrigin): ClusterOrigin {
+  return { restoreId, clusterId, timeMs, automatic };
 }
 
 function isListenerName(name: string): name is ListenerName {

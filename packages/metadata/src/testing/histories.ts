@@ -99,6 +99,7 @@ function eventsOf(image: MetadataImage, { what, which, value }: Choice, index: n
             nextProducerId: BigInt(value) << 40n,
             features: new Map([['f', which]]),
             configVersion: value as MetadataVersion,
+            ...(value % 2 === 0 && { origin: { restoreId: 'r', clusterId: 'o', timeMs: 7n, automatic: which > 1 } }),
           },
         },
       ];
@@ -139,6 +140,7 @@ function newTopic(image: MetadataImage, name: string, index: number, value: numb
     config: new Map([['retention.ms', String(value)]]),
     internal: value % 5 === 0,
     partitionCount: (value % 3) + 1,
+    ...(value % 4 === 0 && { restoredBy: 'r' }),
   };
   const partitions = Array.from({ length: topic.partitionCount }, (_, number) => somePartition(topicId, number, value));
   return [

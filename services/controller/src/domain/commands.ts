@@ -6,14 +6,15 @@
  * command carries everything that depended on randomness or a clock when it was proposed, such as IDs and assignments,
  * so that every node reaches the same result.
  */
-import type {
-  EndpointImage,
-  FeatureLevels,
-  PartitionImage,
-  RemoteLog,
-  SchemaVersion,
-  SecurityEntry,
-  SlowPart,
+import {
+  type ClusterOrigin,
+  type EndpointImage,
+  type FeatureLevels,
+  type PartitionImage,
+  type RemoteLog,
+  type SchemaVersion,
+  type SecurityEntry,
+  type SlowPart,
 } from '@fleetmq/metadata';
 import type {
   BrokerEpoch,
@@ -95,6 +96,8 @@ export interface CreateTopic {
 export interface FinishRestore {
   readonly kind: 'finish-restore';
   readonly restoreId: string;
+  /** Ignored below metadata.version 20. */
+  readonly origin?: ClusterOrigin;
 }
 
 /** Has no effect unless `remote` has the next revision. */

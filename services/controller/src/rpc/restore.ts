@@ -10,6 +10,7 @@ import { planAddSchemas } from '../domain/planning/plan-schemas.ts';
 import type { CapacityGuard } from '../shell/metadata/capacity-guard.ts';
 import type { TopicAdmin } from '../shell/metadata/topic-admin.ts';
 import type { Proposals } from '../shell/raft/propose.ts';
+import { finishRestoreFromProto } from '../wire/commands.ts';
 
 export interface RestoreCallsOptions {
   readonly image: () => MetadataImage;
@@ -53,8 +54,8 @@ export function restoreCalls({ image, proposals, capacity, topics }: RestoreCall
       }
       return { metadataVersion: BigInt(image().version) };
     },
-    async finishRestore({ restoreId }, { signal }) {
-      await proposals.propose({ kind: 'finish-restore', restoreId }, signal);
+    async finishRestore(request, { signal }) {
+      await proposals.propose(finishRestoreFromProto(request), signal);
       return { metadataVersion: BigInt(image().version) };
     },
   };

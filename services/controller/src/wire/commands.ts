@@ -13,6 +13,7 @@ import {
   type ElectLeaderCommand,
   type ElectUncleanCommand,
   type FailReplicaCommand,
+  type FinishRestoreCommand,
   MetadataCommandSchema,
   type ProvenReplica as ProvenReplicaMessage,
   type RegisterBrokerCommand,
@@ -25,6 +26,7 @@ import {
   brokerIdFromProto,
   endpointFromProto,
   endpointToProto,
+  originFromMessage,
   remoteLogFromProto,
   remoteLogToProto,
   securityEntryFromProto,
@@ -41,21 +43,22 @@ import {
   toSafeInteger,
   unreachable,
 } from '@fleetmq/shared';
-import type {
-  AlterRemoteLog,
-  AlterSecurity,
-  Assignment,
-  BrokerLife,
-  ChangeIsr,
-  CreateTopic,
-  DemoteBroker,
-  DrainBroker,
-  ElectLeader,
-  MetadataCommand,
-  ProvenReplica,
-  RegisterBroker,
-  ReplicaMove,
-  StartReassignment,
+import {
+  type AlterRemoteLog,
+  type AlterSecurity,
+  type Assignment,
+  type BrokerLife,
+  type ChangeIsr,
+  type CreateTopic,
+  type DemoteBroker,
+  type DrainBroker,
+  type ElectLeader,
+  type FinishRestore,
+  type MetadataCommand,
+  type ProvenReplica,
+  type RegisterBroker,
+  type ReplicaMove,
+  type StartReassignment,
 } from '../domain/commands.ts';
 import { schemasFromProto, schemasToProto } from './schemas.ts';
 
@@ -89,7 +92,10 @@ function commandCase(command: MetadataCommand): CommandCase {
     case 'alter-remote-log':
       return { case: 'alterRemoteLog', value: { ...command, state: remoteLogToProto(command.remote) } };
     case 'finish-restore':
-      return { case: 'finishRestore', value: { restoreId: command.restoreId } };
+      return {
+        case: 'finishRestore',
+        value: { restoreId: command.restoreId, ...(command.origin && { origin: command.origin }) },
+      };
     case 'delete-topic':
       return { case: 'deleteTopic', value: { topicId: command.topicId } };
     case 'add-partitions': {
@@ -175,7 +181,7 @@ function commandFromProto(message: CommandMessage): MetadataCommand {
     case 'alterRemoteLog':
       return alterRemoteLogFromProto(command.value);
     case 'finishRestore':
-      return { kind: 'finish-restore', restoreId: command.value.restoreId };
+      return finishRestoreFromProto(command.value);
     case 'deleteTopic':
       return { kind: 'delete-topic', topicId: topicIdFromProto(command.value.topicId) };
     case 'addPartitions': {
@@ -227,6 +233,13 @@ function commandFromProto(message: CommandMessage): MetadataCommand {
     default:
       return unreachable(command);
   }
+}
+
+export function finishRestoreFromProto({
+  restoreId,
+  origin,
+}: Pick<FinishRestoreCommand, 'restoreId' | 'origin'>): FinishRestore {
+  return { kind: 'finish-restore', restoreId, ...(origin && { origin: originFromMessage(origin) }) };
 }
 
 function createTopicToProto({ name, topicId, assignments, config, internal, restoreId = '' }: CreateTopic) {

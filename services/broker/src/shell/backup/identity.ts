@@ -11,7 +11,7 @@ import {
   ArchiveOriginSchema,
   type RestorePlan,
 } from '@fleetmq/gen/broker/archive';
-import { compareText, type MetadataSnapshotImage } from '@fleetmq/metadata';
+import { type ClusterOrigin, compareText, type MetadataSnapshotImage } from '@fleetmq/metadata';
 import { type Clock, isDomainError, type Logger } from '@fleetmq/shared';
 import { Lineages } from '../../domain/backup/lineage.ts';
 import type { Archive } from '../store/archive.ts';
@@ -53,20 +53,22 @@ export class Identity {
     return this.#origin;
   }
 
-  /** Call this before the restored topics are opened. */
-  async recordOrigin({ summary, automatic }: RestorePlan): Promise<void> {
+  /** Call this before the restored topics are opened. Returns the origin, if the restore is one. */
+  async recordOrigin({ summary, automatic }: RestorePlan): Promise<ClusterOrigin | undefined> {
     const { files } = this.#options;
-    if (!summary?.wholeCluster || summary.source?.own || !files.isSupported) return;
+    if (!summary?.wholeCluster || summary.source?.own || !files.isSupported) return undefined;
     const { restoreId, clusterId, time } = summary;
-    const timeMs = BigInt(time ? timestampMs(time) : 0);
-    const origin = create(ArchiveOriginSchema, { restoreId, clusterId, timeMs, automatic });
+    const origin = { restoreId, clusterId, timeMs: BigInt(time ? timestampMs(time) : 0), automatic };
     await files.write(ArchiveOriginSchema, 'origin', origin);
-    [this.#origin, this.unrestored] = [origin, ''];
+    [this.#origin, this.unrestored] = [create(ArchiveOriginSchema, origin), ''];
+    return origin;
   }
 
   /** Returns the origin if the snapshot, which must be current, has all that was restored. */
-  async originIn({ topics }: MetadataSnapshotImage): Promise<ArchiveOrigin | undefined> {
+  async originIn({ cluster, topics }: MetadataSnapshotImage): Promise<ArchiveOrigin | undefined> {
     if (this.#mayBeStale) await this.loadOrigin();
+    // The brokers that have the file may all be out of service.
+    this.#origin = latestOf([this.#origin, cluster.origin && create(ArchiveOriginSchema, cluster.origin)]);
     // A deposed coordinator may be the one that finishes a restore.
     this.#mayBeStale = topics.some(({ restoreId }) => restoreId !== undefined);
     return topics.some(({ restoreId }) => restoreId === this.#origin?.restoreId) ? undefined : this.#origin;

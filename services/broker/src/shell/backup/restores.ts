@@ -109,7 +109,7 @@ export class Restores {
     const restore = await this.#find(restoreId, signal);
     const { plan, record } = restore;
     const isRunning = this.#isRunning(restore);
-    if (record.copied && !isRunning) return;
+    if (this.#isFinished(restore) && !isRunning) return;
     const [problem] = plan.summary?.problems ?? [];
     if (problem !== undefined && !partial && !record.partial) {
       const text = `the backup is incomplete (${problem.topic}-${problem.partition}: ${problem.reason}), so only a partial restore is possible`;
@@ -132,7 +132,7 @@ export class Restores {
     if (isRunning) return;
     await this.#restoreMetadata(restore, plan.topics.slice(0, 1), true, signal);
     if (plan.topics.length === 0) {
-      await this.#options.identity.recordOrigin(plan);
+      await this.#finish(restore, signal);
       await this.#save(restore, { copied: true }, signal);
     }
     this.attend();
@@ -143,22 +143,18 @@ export class Restores {
     const isClosed = this.#topicsOf(restoreId).length > 0;
     const borrowed = borrowedOffsets(watch.image).get(restoreId) ?? 0;
     const metadataVersion = BigInt(watch.version);
-    const {
-      plan: { summary },
-      record,
-      progress,
-      problems,
-      retrying,
-      isBorrowing,
-    } = await this.#find(restoreId, signal);
+    const restore = await this.#find(restoreId, signal);
+    const { record, progress, problems, retrying, isBorrowing } = restore;
+    const { summary } = restore.plan;
+    const isFinished = this.#isFinished(restore);
     const isRunning = isClosed || borrowed > 0 || isBorrowing;
     const totalOffsets = summary?.topics.reduce((sum, { offsetCount }) => sum + offsetCount, 0n) ?? 0n;
-    const topicsOpen = !isClosed && (isRunning || record.copied);
+    const topicsOpen = !isClosed && (isRunning || isFinished);
     const restoredOffsets =
       topicsOpen || record.copied
         ? totalOffsets - BigInt(borrowed)
         : BigInt([...progress.values()].reduce((sum, each) => sum + each, 0));
-    let state: RestoreState = record.copied ? RestoreState.DONE : RestoreState.INACTIVE;
+    let state: RestoreState = isFinished ? RestoreState.DONE : RestoreState.INACTIVE;
     if (isRunning) state = isBlocked(record, problems) ? RestoreState.BLOCKED : RestoreState.RUNNING;
     return {
       ...(summary && { summary }),
@@ -215,7 +211,7 @@ export class Restores {
   }
 
   async #step(restore: Restore): Promise<void> {
-    const { watch, calls, logger, signal } = this.#options;
+    const { watch, logger, signal } = this.#options;
     const { restoreId, plan } = restore;
     if (restore.record.createdVersion === 0n) {
       for (const topics of chunksOf(plan.topics, 50)) await this.#restoreMetadata(restore, topics, false, signal);
@@ -223,23 +219,30 @@ export class Restores {
     }
     // Older metadata could lack some of the topics, which would then be opened unfinished.
     if (watch.version < restore.record.createdVersion) return;
-    if (!restore.record.copied && !(await this.#poll(restore))) return;
+    // The record's `copied` is not enough, because it may be that of an earlier attempt, with other topics.
+    if (!this.#isCopied(restore) && !(await this.#poll(restore))) return;
     // This is repeated, because a crash may have kept the record from the other brokers.
-    await this.#save(restore, { copied: true }, signal);
+    const skipped = restore.record.partial ? restore.problems.toMessages() : [];
+    await this.#save(restore, { copied: true, skipped }, signal);
     await restoreOffsets(plan.offsets, this.#options);
     for (const topic of plan.topics) await restoreQueue(topic, this.#options);
-    await this.#options.identity.recordOrigin(plan);
-    const options = { signal, timeoutMs: callTimeoutMs, idempotent: true };
-    const { metadataVersion } = await calls.unary(
-      ControllerBrokerService.method.finishRestore,
-      { version: apiVersion, restoreId },
-      options,
-    );
-    await watch.waitForVersion(Number(metadataVersion), signal);
+    await this.#finish(restore, signal);
     restore.isBorrowing = borrowedOffsets(watch.image).has(restoreId);
     if (restore.isBorrowing)
       logger.info({ restoreId }, 'the restored topics are open, and their old records are being copied');
     else this.#logEnd(restore);
+  }
+
+  /** Opens the topics. */
+  async #finish({ restoreId, plan }: Restore, signal: AbortSignal): Promise<void> {
+    const { watch, calls, identity } = this.#options;
+    const origin = await identity.recordOrigin(plan);
+    const { metadataVersion } = await calls.unary(
+      ControllerBrokerService.method.finishRestore,
+      { version: apiVersion, restoreId, ...(origin && { origin }) },
+      { signal, timeoutMs: callTimeoutMs, idempotent: true },
+    );
+    await watch.waitForVersion(Number(metadataVersion), signal);
   }
 
   /** The leaders copy the borrowed objects without being asked. The polls collect their problems. */
@@ -264,6 +267,11 @@ export class Restores {
       { restoreId, topics: plan.topics.length, skipped: problems.size },
       'the restore has finished',
     );
+  }
+
+  /** The record is outdated if the brokers that have its last revision are out of service. */
+  #isFinished({ restoreId, record }: Restore): boolean {
+    return record.copied || this.#options.watch.image.topics().some(({ restoredBy }) => restoredBy === restoreId);
   }
 
   #isRunning({ restoreId, isBorrowing }: Restore): boolean {
@@ -351,6 +359,11 @@ export class Restores {
     else this.blocked.delete(restoreId);
     if (record.partial && problems.size > skippedBefore)
       await this.#save(restore, { skipped: problems.toMessages() }, signal);
+    return this.#isCopied(restore);
+  }
+
+  #isCopied({ restoreId, done }: Restore): boolean {
+    const { image } = this.#options.watch;
     const topics = this.#topicsOf(restoreId);
     return (
       topics.length > 0 &&

@@ -6,14 +6,17 @@
  * Invariants: topic names are unique; all partitions in a request have the same number of replicas, each on a
  * registered broker; a new partition starts with leader epoch 1, partition epoch 1 and an ISR of its active replicas.
  */
+
 import {
   compareText,
   equalValues,
+  hasLevel,
   levelOf,
   type MetadataEvent,
   type PartitionImage,
   type TopicImage,
 } from '@fleetmq/metadata';
+import { restoreOutcomeLevel } from '@fleetmq/metadata/internal';
 import {
   type BrokerId,
   DomainError,
@@ -66,10 +69,17 @@ export function applyCreateTopic(view: MetadataView, command: CreateTopic): Appl
   };
 }
 
-export function applyFinishRestore(view: MetadataView, command: FinishRestore): Applied<undefined> {
-  const events = view.topics().flatMap(({ restoreId, ...topic }): MetadataEvent[] => {
-    return restoreId === command.restoreId ? [{ kind: 'topic-changed', topic }] : [];
+/** The outcome is stored by the step that opens the topics, so that every later backup coordinator knows it. */
+export function applyFinishRestore(view: MetadataView, { restoreId, origin }: FinishRestore): Applied<undefined> {
+  const { cluster } = view;
+  const keepsOutcome = hasLevel(cluster.features, restoreOutcomeLevel);
+  const events = view.topics().flatMap(({ restoreId: closedBy, ...topic }): MetadataEvent[] => {
+    if (closedBy !== restoreId) return [];
+    return [{ kind: 'topic-changed', topic: keepsOutcome ? { ...topic, restoredBy: restoreId } : topic }];
   });
+  // The IDs of restores begin with their time.
+  if (keepsOutcome && origin !== undefined && origin.restoreId > (cluster.origin?.restoreId ?? ''))
+    events.push({ kind: 'cluster-changed', cluster: { ...cluster, origin } });
   return { events, result: undefined };
 }
 
