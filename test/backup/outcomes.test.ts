@@ -3,7 +3,9 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { DomainError } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
+import { RestorePlans } from '../../services/broker/src/shell/backup/restore-plans.ts';
 import { numbered, objectsOf, restore, startBackedUp, storeDirectory, valuesOf, write } from './cluster.ts';
 
 const values = numbered(0, 20, 800);
@@ -87,4 +89,26 @@ test('the record of an earlier attempt does not open topics that lack records', 
   writeFileSync(chunk, intact);
   assert.equal((await admin.backup.restore(restoreId)).state, 'done');
   assert.deepEqual(await valuesOf(fresh.client, 'orders'), values);
+});
+
+test('a partial restore remembers what it has skipped, although the disk refused that record once', async (t) => {
+  using directory = storeDirectory();
+  const { store, folder } = await afterDisaster(directory.path);
+  rmSync(objectsOf(store, 'chunks')[1]);
+  const { saveRecord } = RestorePlans.prototype;
+  let refusals = 0;
+  t.mock.method(RestorePlans.prototype, 'saveRecord', function (restoreId, record, signal) {
+    if (record.skipped.length > 0 && refusals++ === 0) throw new DomainError('DISK_FULL', 'the disk is full');
+    return saveRecord.call(this, restoreId, record, signal);
+  });
+  await using fresh = await startBackedUp(store, { storage: { folder }, broker: manual });
+  const { restoreId } = (await restore(fresh.client, {}, true)).plan;
+  await fresh.broker(1).kill();
+  await fresh.broker(1).start();
+  const { state, problems } = await waitFor(
+    'a response',
+    () => fresh.client.admin.backup.progress(restoreId),
+    retrying,
+  );
+  assert.deepEqual([state, problems.length], ['done', 1]);
 });

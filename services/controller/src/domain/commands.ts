@@ -6,15 +6,15 @@
  * command carries everything that depended on randomness or a clock when it was proposed, such as IDs and assignments,
  * so that every node reaches the same result.
  */
-import {
-  type ClusterOrigin,
-  type EndpointImage,
-  type FeatureLevels,
-  type PartitionImage,
-  type RemoteLog,
-  type SchemaVersion,
-  type SecurityEntry,
-  type SlowPart,
+import type {
+  ClusterOrigin,
+  EndpointImage,
+  FeatureLevels,
+  PartitionImage,
+  RemoteLog,
+  SchemaVersion,
+  SecurityEntry,
+  SlowPart,
 } from '@fleetmq/metadata';
 import type {
   BrokerEpoch,

@@ -43,22 +43,22 @@ import {
   toSafeInteger,
   unreachable,
 } from '@fleetmq/shared';
-import {
-  type AlterRemoteLog,
-  type AlterSecurity,
-  type Assignment,
-  type BrokerLife,
-  type ChangeIsr,
-  type CreateTopic,
-  type DemoteBroker,
-  type DrainBroker,
-  type ElectLeader,
-  type FinishRestore,
-  type MetadataCommand,
-  type ProvenReplica,
-  type RegisterBroker,
-  type ReplicaMove,
-  type StartReassignment,
+import type {
+  AlterRemoteLog,
+  AlterSecurity,
+  Assignment,
+  BrokerLife,
+  ChangeIsr,
+  CreateTopic,
+  DemoteBroker,
+  DrainBroker,
+  ElectLeader,
+  FinishRestore,
+  MetadataCommand,
+  ProvenReplica,
+  RegisterBroker,
+  ReplicaMove,
+  StartReassignment,
 } from '../domain/commands.ts';
 import { schemasFromProto, schemasToProto } from './schemas.ts';
 
