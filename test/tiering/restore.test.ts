@@ -160,6 +160,37 @@ test('transactions and times are read alike in place, from the copies, and after
   await check('replayed');
 });
 
+test("a restore is done only once the cluster's own backup no longer needs the source", async (t) => {
+  using store = copyOfBackup();
+  let clusterId: string;
+  {
+    await using second = await startEmpty(store.path, { broker: { 'backup.interval-ms': '1h' } });
+    const { backup } = second.client.admin;
+    using noCopies = refuseWrites(t);
+    const { restoreId, until, finish } = await open(second.client, { topic: 'short' });
+    await backup.sync();
+    ({ clusterId } = (await backup.list()).find(({ isOwn }) => isOwn));
+    noCopies[Symbol.dispose]();
+    using noPoints = refuseWrites(t, /\/points\//);
+    const { state } = await until(
+      'the copies',
+      ({ state, retrying }) => state === 'done' || /backup yet/.test(retrying),
+    );
+    assert.deepEqual([state, (await backup.status()).restoreIds], ['running', [restoreId]]);
+    noPoints[Symbol.dispose]();
+    await backup.sync();
+    assert.equal((await finish()).state, 'done');
+    assert.deepEqual((await backup.status()).restoreIds, []);
+
+    assert.equal((await restore(second.client, { topic, clusterId: lost.clusterId })).state, 'done');
+    removeLost(store.path);
+    await second.broker(1).kill();
+  }
+  await using third = await startEmpty(store.path);
+  assert.equal((await restore(third.client, { clusterId })).state, 'done');
+  assert.deepEqual(await valuesOf(third.client, topic), values);
+});
+
 test('a cluster that dies during its copy can be restored, and so can that time once the source is gone', async (t) => {
   using store = copyOfBackup();
   using full = refuseWrites(t);

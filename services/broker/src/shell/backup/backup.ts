@@ -163,7 +163,11 @@ export class Backup implements AsyncDisposable {
     };
     const continuity = new Continuity(shared);
     this.coordinator = new BackupCoordinator({ ...shared, continuity, expiry: this.expiry, onBackupTime });
-    this.restores = new Restores({ ...shared, isCoordinator: () => this.coordinator.isCoordinator });
+    this.restores = new Restores({
+      ...shared,
+      isCoordinator: () => this.coordinator.isCoordinator,
+      backUp: async () => (this.isOn ? this.coordinator.trySync() : undefined),
+    });
     const limits = { bytes: backup['chunk-bytes'], ageMs: backup['chunk-ms'] };
     this.uploader = new Uploader({
       ...shared,

@@ -29,6 +29,7 @@ interface Waiter {
 }
 
 const waitersMax = 1_000;
+const syncAttempts = 3;
 const flushAttempts = 6;
 const flushRetryMs = 500;
 /** Gateways wait 2 s for a status. */
@@ -111,6 +112,13 @@ export class BackupCoordinator {
       if (outcome === 'failed') failures++;
     }
     return false;
+  }
+
+  /** Like `sync`, for a task that retries: it returns the obstacle, and adds no rounds while the store fails. */
+  async trySync(): Promise<string | undefined> {
+    const isSynced =
+      this.problem === undefined && (await this.sync(this.#options.signal, syncAttempts).catch(ignoreDomainError));
+    return isSynced ? undefined : this.obstacle;
   }
 
   /** Like `sync`, for a broker that is stopping. It retries a failing store, and ignores other brokers' partitions. */

@@ -1,7 +1,7 @@
 /**
  * The coordinator's part in a restore. It creates the topics, polls their leaders until all records are committed,
  * stores the groups' offsets and the queues' state, and then opens all topics at once. The restore is done when the
- * leaders have also copied the objects that tiered topics have borrowed.
+ * leaders have also copied the objects that tiered topics have borrowed, and a restore point refers to the copies.
  *
  * The plan and a record of the finished steps are stored, and the topics name their restore, so any later
  * coordinator continues it. Every step is safe to repeat.
@@ -30,6 +30,8 @@ export interface RestoresOptions extends CoordinatorStateOptions {
   readonly timers: Timers;
   readonly logger: Logger;
   readonly isCoordinator: () => boolean;
+  /** Resolves once a complete restore point has the cluster's current state, or with the reason why none does. */
+  readonly backUp?: () => Promise<string | undefined>;
   readonly signal: AbortSignal;
 }
 
@@ -45,8 +47,6 @@ interface Restore {
   /** Whether the leaders should read the missing objects again. */
   isResumed: boolean;
   leaderlessPolls: number;
-  /** Whether its topics have borrowed objects, or had some and the restore's outcome has not been recorded yet. */
-  isBorrowing: boolean;
 }
 
 const pollMs = 200;
@@ -58,6 +58,8 @@ export class Restores {
   readonly #options: RestoresOptions;
   /** The restores that wait for an operator, because objects are missing or corrupt. */
   readonly blocked: Set<string> = new Set();
+  /** The running restores whose topics have borrowed objects, or whose copies are not in a restore point yet. */
+  readonly #borrowing = new Set<string>();
   readonly #running = new Map<string, { readonly restore: Promise<Restore>; readonly ended: Promise<void> }>();
 
   constructor(options: RestoresOptions) {
@@ -74,9 +76,9 @@ export class Restores {
     return (await this.#options.plans.readPlan(restoreId, signal)).plan;
   }
 
-  /** The restores whose topics are closed, or still have borrowed objects. */
+  /** The restores that still need their source. */
   get unfinished(): string[] {
-    return [...new Set([...this.closed, ...borrowedOffsets(this.#options.watch.image).keys()])];
+    return [...new Set([...this.closed, ...borrowedOffsets(this.#options.watch.image).keys(), ...this.#borrowing])];
   }
 
   /** The restores that have not opened their topics yet. */
@@ -93,6 +95,7 @@ export class Restores {
       const ended = this.#run(restore).finally(() => {
         this.#running.delete(restoreId);
         this.blocked.delete(restoreId);
+        this.#borrowing.delete(restoreId);
         this.attend();
       });
       this.#running.set(restoreId, { restore, ended });
@@ -144,10 +147,10 @@ export class Restores {
     const borrowed = borrowedOffsets(watch.image).get(restoreId) ?? 0;
     const metadataVersion = BigInt(watch.version);
     const restore = await this.#find(restoreId, signal);
-    const { record, progress, problems, retrying, isBorrowing } = restore;
+    const { record, progress, problems, retrying } = restore;
     const { summary } = restore.plan;
     const isFinished = this.#isFinished(restore);
-    const isRunning = isClosed || borrowed > 0 || isBorrowing;
+    const isRunning = isClosed || borrowed > 0 || this.#borrowing.has(restoreId);
     const totalOffsets = summary?.topics.reduce((sum, { offsetCount }) => sum + offsetCount, 0n) ?? 0n;
     const topicsOpen = !isClosed && (isRunning || isFinished);
     const restoredOffsets =
@@ -186,7 +189,6 @@ export class Restores {
       retrying: '',
       isResumed: false,
       leaderlessPolls: 0,
-      isBorrowing: false,
     };
   }
 
@@ -227,10 +229,10 @@ export class Restores {
     await restoreOffsets(plan.offsets, this.#options);
     for (const topic of plan.topics) await restoreQueue(topic, this.#options);
     await this.#finish(restore, signal);
-    restore.isBorrowing = borrowedOffsets(watch.image).has(restoreId);
-    if (restore.isBorrowing)
+    if (borrowedOffsets(watch.image).has(restoreId)) {
+      this.#borrowing.add(restoreId);
       logger.info({ restoreId }, 'the restored topics are open, and their old records are being copied');
-    else this.#logEnd(restore);
+    } else this.#logEnd(restore);
   }
 
   /** Opens the topics. */
@@ -248,18 +250,32 @@ export class Restores {
   /** The leaders copy the borrowed objects without being asked. The polls collect their problems. */
   async #awaitCopies(restore: Restore): Promise<void> {
     const { watch, signal } = this.#options;
-    if (borrowedOffsets(watch.image).has(restore.restoreId)) {
-      restore.isBorrowing = true;
+    const { restoreId, plan } = restore;
+    if (borrowedOffsets(watch.image).has(restoreId)) {
+      this.#borrowing.add(restoreId);
       // The brokers that had the record may have been replaced since.
       if (!restore.record.copied) await this.#save(restore, { copied: true }, signal);
       await this.#poll(restore);
-    } else if (restore.isBorrowing) {
-      const isCancelled = !restore.plan.summary?.topics.some(({ name }) => watch.image.topicByName(name));
-      if (isCancelled) await this.#save(restore, { copied: false }, signal);
+    } else if (this.#borrowing.has(restoreId)) {
+      const isCancelled = !plan.summary?.topics.some(({ name }) => watch.image.topicByName(name));
       if (!restore.record.partial) restore.problems = new Problems();
-      [restore.isBorrowing, restore.retrying] = [false, ''];
+      this.blocked.delete(restoreId);
+      if (isCancelled) await this.#save(restore, { copied: false }, signal);
+      else await this.#backUpCopies();
+      this.#borrowing.delete(restoreId);
+      restore.retrying = '';
       if (!isCancelled) this.#logEnd(restore);
     }
+  }
+
+  /** Until this has succeeded, the cluster's own backup refers to the borrowed objects. */
+  async #backUpCopies(): Promise<void> {
+    const obstacle = await this.#options.backUp?.();
+    if (obstacle === undefined) return;
+    throw new DomainError(
+      'BACKUP_STORE_FAILED',
+      `the copied records are not in this cluster's backup yet: ${obstacle}`,
+    );
   }
 
   #logEnd({ restoreId, plan, problems }: Restore): void {
@@ -274,8 +290,8 @@ export class Restores {
     return record.copied || this.#options.watch.image.topics().some(({ restoredBy }) => restoredBy === restoreId);
   }
 
-  #isRunning({ restoreId, isBorrowing }: Restore): boolean {
-    return isBorrowing || this.unfinished.includes(restoreId);
+  #isRunning({ restoreId }: Restore): boolean {
+    return this.unfinished.includes(restoreId);
   }
 
   /** The cluster's settings and security entries come first, so that no topic exists without its defaults and ACLs. */
@@ -374,11 +390,12 @@ export class Restores {
   /** Names a partition that no leader has reported for a while, or returns an empty string. */
   #leaderless(restore: Restore, reported: ReadonlySet<string>): string {
     const { image } = this.#options.watch;
+    const isBorrowing = this.#borrowing.has(restore.restoreId);
     const isWaiting = (each: PartitionImage): boolean =>
-      restore.isBorrowing
+      isBorrowing
         ? each.leaderId === 0 && borrowedSpans(each.remote)[0]?.source.restoreId === restore.restoreId
         : !reported.has(keyOf(each));
-    const topics = restore.isBorrowing ? image.topics() : this.#topicsOf(restore.restoreId);
+    const topics = isBorrowing ? image.topics() : this.#topicsOf(restore.restoreId);
     const [name] = topics.flatMap(({ name, topicId }) =>
       image.partitions(topicId).flatMap((each) => (isWaiting(each) ? `${name}-${each.partition}` : [])),
     );
