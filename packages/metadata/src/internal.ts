@@ -19,3 +19,4 @@ export {
   segmentMarker,
   segmentSettingAt,
 } from './retention-granularity.ts';
+export { copyOrigin } from './values.ts';

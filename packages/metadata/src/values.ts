@@ -179,6 +179,11 @@ export interface ClusterOrigin {
   readonly automatic: boolean;
 }
 
+/** Drops a message's other properties, which an image must not hold. */
+export function copyOrigin({ restoreId, clusterId, timeMs, automatic }: ClusterOrigin): ClusterOrigin {
+  return { restoreId, clusterId, timeMs, automatic };
+}
+
 /**
  * The complete metadata at one version. Brokers and topics are sorted by ID, partitions by topic ID and number, and
  * reassignments by start time.

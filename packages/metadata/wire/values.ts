@@ -3,6 +3,7 @@
  * values. Incoming values are checked for shape (IDs in range, known enum values) and rejected with INVALID_REQUEST.
  * Whether a change is allowed is decided elsewhere.
  */
+
 import { create } from '@bufbuild/protobuf';
 import {
   type Endpoint,
@@ -29,7 +30,6 @@ import {
   type BrokerImage,
   type BrokerState,
   type ClusterImage,
-  type ClusterOrigin,
   type EndpointImage,
   type ListenerName,
   type PartitionImage,
@@ -39,6 +39,7 @@ import {
   type TopicImage,
   type UncleanElection,
 } from '@fleetmq/metadata';
+import { copyOrigin } from '@fleetmq/metadata/internal';
 import {
   type BrokerEpoch,
   type BrokerId,
@@ -271,13 +272,8 @@ export function clusterFromMessage(message: ClusterState): ClusterImage {
     nextProducerId: message.nextProducerId,
     features: new Map(Object.entries(message.features)),
     configVersion: toSafeInteger<MetadataVersion>(message.configVersion, 'version of the settings'),
-    ...(message.origin && { origin: originFromMessage(message.origin) }),
+    ...(message.origin && { origin: copyOrigin(message.origin) }),
   };
-}
-
-/** Copies the fields, so that an image holds no message. */
-export function originFromMessage({ restoreId, clusterId, timeMs, automatic }: ClusterOrigin): ClusterOrigin {
-  return { restoreId, clusterId, timeMs, automatic };
 }
 
 function isListenerName(name: string): name is ListenerName {

@@ -3,6 +3,7 @@
  * entries are sorted, so equal commands have equal bytes. An unknown command is rejected with UNSUPPORTED_VERSION,
  * because skipping it would make this node's metadata diverge from the others'.
  */
+
 import { create, fromBinary, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
 import {
   type ChangeIsrCommand,
@@ -22,11 +23,11 @@ import {
 import type { AlterRemoteLogCommand } from '@fleetmq/gen/controller/remote_log';
 import type { AlterSecurityCommand } from '@fleetmq/gen/controller/security_state';
 import { compareText } from '@fleetmq/metadata';
+import { copyOrigin } from '@fleetmq/metadata/internal';
 import {
   brokerIdFromProto,
   endpointFromProto,
   endpointToProto,
-  originFromMessage,
   remoteLogFromProto,
   remoteLogToProto,
   securityEntryFromProto,
@@ -239,7 +240,7 @@ export function finishRestoreFromProto({
   restoreId,
   origin,
 }: Pick<FinishRestoreCommand, 'restoreId' | 'origin'>): FinishRestore {
-  return { kind: 'finish-restore', restoreId, ...(origin && { origin: originFromMessage(origin) }) };
+  return { kind: 'finish-restore', restoreId, ...(origin && { origin: copyOrigin(origin) }) };
 }
 
 function createTopicToProto({ name, topicId, assignments, config, internal, restoreId = '' }: CreateTopic) {
