@@ -60,7 +60,8 @@ test('a watch survives the loss of the gateway and the leading controller, and a
   }
   await outage;
   const last = seen.at(-1);
-  assert.ok(seen.length > 3, `${seen.length} steps`);
+  // The number of steps varies, because the copy continues during the outage and may end before it does.
+  assert.ok(seen.length > 1, `${seen.length} steps`);
   assert.deepEqual([last?.donePartitions, last?.cancelledPartitions], [partitions + 1, 0]);
   assert.ok(last?.copiedBytes === last?.totalBytes, `${last?.copiedBytes} of ${last?.totalBytes} bytes`);
   const again: ReassignmentProgress[] = [];
