@@ -51,17 +51,17 @@ function wish(replicas: readonly number[]) {
 
 test('a watch survives the loss of the gateway and the leading controller, and a second watch can attach', async () => {
   const { admin } = fleet.client;
-  const { id } = await admin.reassignments.start(wish([3, 4]), { bytesPerSecondMax: 3 * mebibyte });
+  const { id } = await admin.reassignments.start(wish([3, 4]), { bytesPerSecondMax: 2 * mebibyte });
   const seen: ReassignmentProgress[] = [];
   let outage: Promise<void> | undefined;
   for await (const now of admin.reassignments.watch(id)) {
     seen.push(now);
-    if (now.copiedBytes > 0n) outage ??= loseGatewayAndLeader();
+    // The copy may end during the outage, which then leaves only one more step.
+    if (seen.length >= 3 && now.copiedBytes > 0n) outage ??= loseGatewayAndLeader();
   }
   await outage;
   const last = seen.at(-1);
-  // The number of steps varies, because the copy continues during the outage and may end before it does.
-  assert.ok(seen.length > 1, `${seen.length} steps`);
+  assert.ok(seen.length > 3, `${seen.length} steps`);
   assert.deepEqual([last?.donePartitions, last?.cancelledPartitions], [partitions + 1, 0]);
   assert.ok(last?.copiedBytes === last?.totalBytes, `${last?.copiedBytes} of ${last?.totalBytes} bytes`);
   const again: ReassignmentProgress[] = [];
