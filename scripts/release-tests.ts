@@ -2,8 +2,8 @@
 import { posix } from 'node:path';
 import type { Failure, FileResult } from './test-file.ts';
 
-/** 0.4.0. */
-export const lastRelease: string = 'f9332421505e9b8435fca20e94d9ed0bb5244acb';
+/** 0.5.0. */
+export const lastRelease: string = 'c5763d55f65d32aee8537c483209c4719f13d606';
 
 export interface Excuse {
   readonly file: string;
@@ -15,38 +15,7 @@ export interface Excuse {
   readonly reason: string;
 }
 
-export const excuses: readonly Excuse[] = [
-  {
-    file: 'test/browser/download.test.ts',
-    name: 'the first download has at most 120 KB gzipped',
-    error: /\d+ bytes in \d+ files/,
-    reason: 'the limit is now 135 KB',
-  },
-  {
-    file: 'test/kafka/topics.test.ts',
-    name: 'internal topics, and those whose creation was refused, are not created automatically',
-    error: /: empty\n/,
-    reason: 'a refusal without settings allows automatic creation, as in 0.3.0',
-  },
-  {
-    file: 'test/queues/queues.test.ts',
-    name: 'invalid jobs are refused before anything is sent',
-    error: /Missing expected rejection.*queues\.test\.ts:258:/s,
-    reason: 'add() accepts longer delays and attempts, and a time limit, as 0.3.0 did',
-  },
-  {
-    file: 'test/security/access.test.ts',
-    name: 'is denied without ACLs, in the same words whether or not the resource exists',
-    error: /GetTopicMetadata at the gateway/,
-    reason: 'the two responses differ in the new field gateway_time_ms',
-  },
-  {
-    file: 'test/security/oidc.test.ts',
-    name: "a group's ACL applies, and a scoped token ends with the OIDC token that created it",
-    error: /expiresIn/,
-    reason: 'the two responses differ in the new field expires_in',
-  },
-];
+export const excuses: readonly Excuse[] = [];
 
 /** Tests that use the product from outside, as globs that git also understands. */
 export const blackBoxTests: readonly string[] = [

@@ -5,10 +5,7 @@ import { test } from 'node:test';
 import { exportedNames, releases } from './testing/release.ts';
 
 /** The names for users that the next release adds, by entry point. Freezing that release empties this table. */
-const additions = {
-  '@fleetmq/broker/sim': ['Restores', 'borrowedSpans', 'shiftProducerId'],
-  '@fleetmq/client/sim': ['JobProgress'],
-};
+const additions = {};
 
 const current = await exportedNames(join(import.meta.dirname, '../..'));
 const frozen = releases();

@@ -35,7 +35,7 @@ test('every release is frozen', () => {
     releases()
       .map(({ version }) => version)
       .sort(),
-    ['0.1.0', '0.2.0', '0.3.0', '0.4.0'],
+    ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0'],
   );
 });
 

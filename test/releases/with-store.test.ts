@@ -1,30 +1,18 @@
 /** A release's remote logs and time-dependent data open intact. The clock starts at the time when they were frozen. */
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import { codec } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import { startFleet } from '@fleetmq/testkit';
 import { readAll, storeDirectory, valuesOf } from '../backup/cluster.ts';
 import { age } from './testing/age.ts';
-import { partitionAcl, rateLimit, storeSettings, tieredValues } from './testing/contents.ts';
-import { releases, unpack } from './testing/release.ts';
+import { partitionAcl, rateLimit, tieredValues } from './testing/contents.ts';
+import { releases } from './testing/release.ts';
+import { startFrozen } from './testing/start-frozen.ts';
 
 for (const { version, withStore } of releases().filter((release) => 'withStore' in release)) {
   test(`release ${version} with a store`, async (t) => {
-    const { now } = Date;
-    const behindMs = now() - withStore.writtenAtMs;
-    Date.now = () => now() - behindMs;
-    t.after(() => Object.assign(Date, { now }));
     using directory = storeDirectory();
-    unpack(withStore, directory.path);
-    const storage = { folder: join(directory.path, 'data') };
-    await using fleet = await startFleet({
-      controllers: 1,
-      brokers: 1,
-      storage,
-      settings: storeSettings(directory.path),
-    });
+    await using fleet = await startFrozen(t, withStore, directory.path);
     const { client } = fleet;
     const { admin } = client;
     const queue = client.queue('reports', { value: codec.string });

@@ -82,3 +82,21 @@ export const tieredValues = Array.from({ length: 40 }, (_, index) => `event ${in
 export const partitionAcl = { ...acl, resourceName: 'tiered', partitions: [0] };
 export const timing = { cron: '30 6 1 6 *', timeZone: 'Europe/Berlin' };
 export const rateLimit = { max: 50, perMs: 2000 };
+
+/** Since 0.5.0, a third cluster was restored from a backup, and has the other data of `metadata.version` 20. */
+export const subjectAcl = { ...acl, principal: 'User:CN=billing,O=shop', operation: 'ALTER_CONFIGS' };
+export const wholeSegments = { 'cleanup.policy': 'compact,delete', 'retention.granularity': 'segment' };
+export const published = { topic: 'orders', idempotencyKey: 'order-1', messages: [{ key: 'a', text: 'one tea' }] };
+export const pulling = { topic: 'orders', group: 'waiters', asText: true };
+export const taskSettings = { priorityLevels: 3, runningLimit: 1, keepDeadMs: 86_400_000 };
+
+/** The jobs of the queue `tasks`, in offset order. */
+export const tasks = [
+  { value: 'last', priority: 3, attempts: 2, backoff: { type: 'fixed', delay: 1 } },
+  { value: 'replaced', priority: 2, jobId: 'page', ifPending: 'replace' },
+  { value: 'second', priority: 2, jobId: 'page', ifPending: 'replace' },
+  { value: 'first', priority: 1, jobId: 'sync', ifPending: 'keep', key: 'ann/1' },
+];
+
+/** The queue `thinned` has finished this many jobs after a dead one, and compaction has removed most of them. */
+export const finishedJobs = 400;

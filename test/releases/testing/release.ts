@@ -5,7 +5,7 @@ import { gunzipSync } from 'node:zlib';
 
 const directory = dirname(import.meta.dirname);
 
-/** Each has `version`, `exports` (names by entry point), `files` (see `pack`) and, since 0.4.0, `withStore`. */
+/** Each has `version`, `exports` (names by entry point), `files` (see `pack`), `withStore` since 0.4.0 and `restored` since 0.5.0. */
 export function releases() {
   return globSync('*.json.gz', { cwd: directory })
     .sort()

@@ -29,6 +29,7 @@ import {
   user,
 } from './contents.ts';
 import { exportedNames, pack } from './release.ts';
+import { writeRestored } from './write-restored.ts';
 import { writeWithStore } from './write-with-store.ts';
 
 const checkout = resolve(process.argv[2]);
@@ -126,8 +127,10 @@ const paths = Object.keys(files);
 const holders = paths.filter((path) => Buffer.from(files[path], 'base64').includes(journaled.at(-1)));
 assert.deepEqual(holders.map(extname), ['.journal']);
 const withStore = await writeWithStore(startFleet);
+const restored = await writeRestored(startFleet);
+const exports = await exportedNames(checkout);
 const target = new URL(`../${version}.json.gz`, import.meta.url);
-writeFileSync(target, gzipSync(JSON.stringify({ exports: await exportedNames(checkout), files, withStore })));
+writeFileSync(target, gzipSync(JSON.stringify({ exports, files, withStore, restored })));
 rmSync(folder, { recursive: true });
 console.log(`wrote ${paths.length} files of release ${version} to ${target.pathname}`);
 process.exit(0);
