@@ -2,6 +2,8 @@
  * Installs the workspace's dependencies and builds the console, each only if its inputs have changed. This is plain JavaScript
  * for Node 20, because it runs before anything is installed. It needs npm and a package registry, and writes only to
  * `node_modules` and `dist` directories. Everything else runs on the Node that workspace-node.mjs chooses.
+ *
+ * `npm run setup -- --zstd-addon` also builds the zstd addon.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -73,16 +75,21 @@ async function installIfNeeded() {
   writeFileSync(stampPath, stamp);
 }
 
-/** Returns the program and arguments that install the locked dependencies. On Windows, npx is a batch file. */
+/** Returns the program and arguments that install the locked dependencies. */
 export function installCommand(...flags) {
+  return pnpmCommand('install', '--frozen-lockfile', ...flags);
+}
+
+/** On Windows, npx is a batch file. */
+function pnpmCommand(...pnpmArguments) {
   // `--yes` keeps npx from prompting. pnpm runs from npm's own cache, so nothing is added to this directory.
-  const args = ['--yes', pnpm, 'install', '--frozen-lockfile', ...flags];
+  const args = ['--yes', pnpm, ...pnpmArguments];
   return process.platform === 'win32' ? ['cmd.exe', ['/d', '/c', 'npx', ...args]] : ['npx', args];
 }
 
 /** Resolves with how the install ended, `{ code, signal }` or `{ error }`. Its output goes to stderr as it comes. */
 function install() {
-  const child = spawn(...installCommand(), {
+  const child = spawn(...installCommand('--ignore-scripts'), {
     cwd: root,
     stdio: ['ignore', 'pipe', 'pipe'],
     env: installEnvironment(),
@@ -95,20 +102,21 @@ function install() {
   });
 }
 
-/**
- * Hides two harmless kinds of output: the build log of the optional zstd addon, which becomes one line, and engine
- * warnings, which are about the Node that installs and not the one that runs the code.
- */
+/** Hides engine warnings, which are about the Node that installs and not the one that runs the code. */
 function showLine(line) {
-  if (/Unsupported engine|zstd-napi install\$/.test(line)) return;
-  const addon = /zstd-napi install: ?(.*)/.exec(line);
-  if (addon === null) process.stderr.write(`${line}\n`);
-  else if (/^(Failed|Done)\b/.test(addon[1])) process.stderr.write(`  ${addonOutcome(addon[1].startsWith('Done'))}\n`);
+  if (!line.includes('Unsupported engine')) process.stderr.write(`${line}\n`);
 }
 
-function addonOutcome(built) {
-  if (built) return 'optional zstd-napi: built';
-  return "optional zstd-napi: not built here (it needs python3 and a C++ compiler); Node's own zstd is used instead";
+/** Without a prebuilt binary, this compiles for minutes, so the install leaves it out and Node's own zstd is used. */
+function buildZstdAddon() {
+  process.stderr.write('Building the optional zstd-napi addon, which can take a few minutes...\n');
+  const command = pnpmCommand('--filter=@fleetmq/record', 'rebuild', 'zstd-napi');
+  spawnSync(...command, { cwd: root, stdio: ['ignore', 2, 2], env: installEnvironment() });
+  // pnpm ignores the failure of an optional dependency.
+  const { status } = spawnSync(process.execPath, ['--eval', 'require("zstd-napi")'], {
+    cwd: join(root, 'packages', 'record'),
+  });
+  if (status !== 0) fail('zstd-napi could not be built; it needs python3, make and a C++ compiler');
 }
 
 function explain({ code, signal }) {
@@ -167,5 +175,6 @@ function fail(message) {
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
   await setUp();
+  if (process.argv.includes('--zstd-addon')) buildZstdAddon();
   process.stderr.write('setup: everything is installed\n');
 }
