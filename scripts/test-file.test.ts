@@ -86,13 +86,31 @@ describe('the verdict on a test file', () => {
       90_000,
     );
     const pid = () => Number(readFileSync(pidFile, 'utf8'));
-    await waitFor('the child has started', () => pid() > 0, { timeoutMs: 60_000 });
+    await waitFor('the child has started', () => pid() > 0);
     const [expire] = timers.calls.find((call) => call.arguments[1] === 90_000).arguments;
     expire();
     const result = await running;
     assert.ok(result.failed >= 1);
     assert.match(result.failures.map((failure) => failure.error).join('\n'), /timed out/);
     await waitUntilGone(pid());
+  });
+
+  test('names the last test of a file that did not finish', async () => {
+    const result = await run(`
+      import { readFileSync } from 'node:fs';
+      const report = process.execArgv.at(-1).split('=')[1];
+      test('first', () => {});
+      test('second', () => new Promise(() => setInterval(() => {
+        if (readFileSync(report, 'utf8').includes('second')) process.kill(process.pid, 'SIGKILL');
+      }, 10)));`);
+    assert.match(result.failures[0].error, /killed by SIGKILL\nThe last test to start was: second/);
+  });
+
+  test('counts the CPU time of child processes', { skip: process.platform !== 'linux' }, async () => {
+    const result = await run(`
+      import { execFileSync } from 'node:child_process';
+      test('a', () => execFileSync(process.execPath, ['-e', 'while (process.cpuUsage().user < 1e6);']));`);
+    assert.ok(result.cpuMs >= 1_000, String(result.cpuMs));
   });
 });
 

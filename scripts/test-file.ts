@@ -7,11 +7,13 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ReportLine } from './test-reporter.ts';
-import { formatSeconds, root } from './tools.ts';
+import { root } from './tools.ts';
 
 const reporter = new URL('./test-reporter.ts', import.meta.url).href;
 const preload = new URL('./test-preload.mjs', import.meta.url).href;
 const OUTPUT_BYTES_MAX = 256 * 1024;
+/** The default timeout of `waitFor`. It only ends a hang, so it must outlast any delay that a busy machine can cause. */
+const WAIT_MS = 120_000;
 const KILL_AFTER_MS = 5_000;
 /** How long to wait for output after the exit, in case a process outside the group still holds the pipes. */
 const PIPES_CLOSE_MS = 5_000;
@@ -41,6 +43,8 @@ export interface FileResult {
   /** The last 256 KiB that the file printed. */
   readonly output: string;
   readonly tookMs: number;
+  /** 0 if the file did not finish. */
+  readonly cpuMs: number;
 }
 
 /** `file` is relative to `cwd`, and `env` adds variables. Never rejects because of what the file does. */
@@ -91,7 +95,13 @@ function execute(
       cwd,
       detached: hasProcessGroups,
       stdio: ['ignore', 'pipe', 'pipe'],
-      env: { ...process.env, ...env, NODE_ENV: 'test', NODE_TEST_CONTEXT: undefined },
+      env: {
+        FLEETMQ_TEST_WAIT_MS: String(WAIT_MS),
+        ...process.env,
+        ...env,
+        NODE_ENV: 'test',
+        NODE_TEST_CONTEXT: undefined,
+      },
     },
   );
   running.add(child);
@@ -158,13 +168,16 @@ function judge(file: string, lines: readonly ReportLine[], ending: Ending): Omit
   const failures: Failure[] = lines.filter((line) => line.kind === 'failure');
   const totals = lines.find((line) => line.kind === 'totals');
   const wrong = whatWentWrong(ending, totals?.failed, failures.length);
-  if (wrong !== undefined) failures.push({ name: 'the whole file', location: file, error: wrong });
+  const last = lines.findLast((line) => line.kind === 'start');
+  const where = last === undefined ? '' : `\nThe last test to start was: ${last.name}`;
+  if (wrong !== undefined) failures.push({ name: 'the whole file', location: file, error: wrong + where });
   return {
     file,
     passed: totals?.passed ?? 0,
     failed: Math.max(totals?.failed ?? 0, failures.length),
     skips: lines.filter((line) => line.kind === 'skip').map(({ name, reason }) => ({ file, name, reason })),
     failures,
+    cpuMs: totals?.cpuMs ?? 0,
   };
 }
 
@@ -181,9 +194,4 @@ function whatWentWrong(ending: Ending, failed: number | undefined, failures: num
 export function formatFailure(failure: Failure): string {
   const location = failure.location.startsWith(root) ? failure.location.slice(root.length) : failure.location;
   return `FAILED  ${failure.name}\n  at ${location}\n${failure.error.replace(/^/gm, '  ')}`;
-}
-
-export function formatSlowFiles(results: readonly FileResult[], overMs: number): string {
-  const slow = results.filter((result) => result.tookMs > overMs).sort((left, right) => right.tookMs - left.tookMs);
-  return slow.map((result) => `${result.file} ${formatSeconds(result.tookMs)}`).join(', ');
 }

@@ -1,14 +1,16 @@
 /**
- * A machine-readable reporter for node:test. It writes one JSON object per line for each failed or skipped test, and the
- * file's totals last. A file that dies early leaves no totals, so it cannot pass by accident.
+ * A machine-readable reporter for node:test. It writes one JSON object per line for each test that starts, fails or is
+ * skipped, and the file's totals last. A file that dies early leaves no totals, so it cannot pass by accident.
  */
+import { readFileSync } from 'node:fs';
 import type { TestEvent } from 'node:test/reporters';
 import { inspect } from 'node:util';
 
 export type ReportLine =
+  | { readonly kind: 'start'; readonly name: string }
   | { readonly kind: 'failure'; readonly name: string; readonly location: string; readonly error: string }
   | { readonly kind: 'skip'; readonly name: string; readonly reason: string }
-  | { readonly kind: 'totals'; readonly passed: number; readonly failed: number };
+  | { readonly kind: 'totals'; readonly passed: number; readonly failed: number; readonly cpuMs: number };
 
 // biome-ignore lint/style/noDefaultExport: node:test loads a reporter by its default export.
 export default async function* report(events: AsyncIterable<TestEvent>): AsyncGenerator<string, void> {
@@ -21,8 +23,9 @@ export default async function* report(events: AsyncIterable<TestEvent>): AsyncGe
 function toLine(event: TestEvent): ReportLine | undefined {
   if (event.type === 'test:summary') {
     const { tests, passed, skipped, todo } = event.data.counts;
-    return { kind: 'totals', passed, failed: tests - passed - skipped - todo };
+    return { kind: 'totals', passed, failed: tests - passed - skipped - todo, cpuMs: cpuMs() };
   }
+  if (event.type === 'test:dequeue') return { kind: 'start', name: event.data.name };
   // An uncaught error that belongs to no test is reported only as a diagnostic.
   if (event.type === 'test:diagnostic' && event.data.message.startsWith('Error: ')) {
     return {
@@ -44,4 +47,15 @@ function toLine(event: TestEvent): ReportLine | undefined {
   if (details.type === 'suite' && !(details.error.cause instanceof Error)) return undefined;
   const error = details.error.cause instanceof Error ? details.error.cause : details.error;
   return { kind: 'failure', name, location: `${file ?? '?'}:${line ?? 0}`, error: inspect(error, { depth: 6 }) };
+}
+
+/** The CPU time of this process. On Linux, it includes that of the child processes that have ended. */
+function cpuMs(): number {
+  const { user, system } = process.cpuUsage();
+  const ownMs = (user + system) / 1_000;
+  if (process.platform !== 'linux') return ownMs;
+  // The fields cutime and cstime of proc_pid_stat(5), which count ticks of 10 ms.
+  const stat = readFileSync('/proc/self/stat', 'utf8');
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  return ownMs + (Number(fields[13]) + Number(fields[14])) * 10;
 }

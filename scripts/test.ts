@@ -14,7 +14,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { bundlePrograms, loaderEnvironment } from './test-bundles.ts';
-import { type FileResult, formatFailure, formatSlowFiles, runTestFile, stopRunningTests } from './test-file.ts';
+import { formatSlowest, recordDurations } from './test-durations.ts';
+import { type FileResult, formatFailure, runTestFile, stopRunningTests } from './test-file.ts';
 import { type Preparation, preparations, prepare } from './test-preparation.ts';
 import { runScheduled, timeoutMsOf } from './test-schedule.ts';
 import { applyFilters, findTestFiles, isExtendedTest, isUnitTest } from './test-selection.ts';
@@ -37,8 +38,9 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
 }
 
 for (const each of preparations) if (selected.some((file) => each.neededBy.test(file))) await runPreparation(each);
-await runAll(selected);
-print(...skips, ...reminders, `${totals.passed} passed, ${totals.failed} failed`);
+const finished = await runAll(selected);
+recordDurations(finished);
+print(...formatSlowest(finished), ...skips, ...reminders, `${totals.passed} passed, ${totals.failed} failed`);
 process.exitCode = totals.failed === 0 ? 0 : 1;
 
 function readArguments() {
@@ -70,7 +72,7 @@ async function runPreparation(preparation: Preparation): Promise<void> {
   print(stdout + stderr);
 }
 
-async function runAll(files: readonly string[]): Promise<void> {
+async function runAll(files: readonly string[]): Promise<FileResult[]> {
   using scratch = mkdtempDisposableSync(join(tmpdir(), 'fleetmq-test-run-'));
   if (filters.length === 0 && !flags.unit) await bundlePrograms(scratch.path);
   const cached = loaderEnvironment(scratch.path);
@@ -86,6 +88,7 @@ async function runAll(files: readonly string[]): Promise<void> {
     record(result);
     if (soFar.length === groups.get(group)?.length) showGroup(group, soFar);
   });
+  return [...results.values()].flat();
 }
 
 /** The first two directories of a path, such as `packages/log` or `test/fleet`. */
@@ -130,15 +133,13 @@ function showGroup(group: string, results: readonly FileResult[]): void {
   const counts = [`${sum((result) => result.passed)} passed`];
   if (failed > 0) counts.push(`${failed} FAILED`);
   if (skipped > 0) counts.push(`${skipped} skipped`);
-  const slow = formatSlowFiles(results, 20_000);
   printGroup(
     group,
     counts.join(', '),
     sum((result) => result.tookMs),
-    slow === '' ? '' : `slow: ${slow}`,
   );
 }
 
-function printGroup(group: string, counts: string, tookMs: number, remark = ''): void {
-  print(`${group.padEnd(24)} ${counts.padEnd(24)} ${formatSeconds(tookMs).padStart(8)}  ${remark}`.trimEnd());
+function printGroup(group: string, counts: string, tookMs: number): void {
+  print(`${group.padEnd(24)} ${counts.padEnd(24)} ${formatSeconds(tookMs).padStart(8)}`);
 }
