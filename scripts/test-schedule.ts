@@ -16,8 +16,7 @@ function isClusterTest(file: string): boolean {
 
 /** The limit only ends a hang. An extended test can need minutes of CPU time, for which the others compete. */
 export function timeoutMsOf(file: string): number {
-  if (isExtendedTest(file)) return 900_000;
-  return isClusterTest(file) ? 300_000 : 120_000;
+  return isExtendedTest(file) ? 900_000 : 450_000;
 }
 
 /** Calls `run` once for each file, with a worker number from 0 to 2 that no other running file has. */

@@ -126,7 +126,6 @@ describe('a single node with a backup', () => {
     await waitFor(
       () => `a retry in: ${watching.stderr()}`,
       () => watching.stderr().includes('retrying: '),
-      { timeoutMs: 30_000 },
     );
     const { code, stderr } = await watching.stop('SIGINT');
     assert.equal(code, 1);

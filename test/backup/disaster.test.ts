@@ -81,9 +81,8 @@ test('everything acknowledged before the backup time survives the loss of every 
     })();
     const progress = async () => {
       const [wanted, sinceMs] = [commits + 10, Date.now()];
-      await waitFor('transactions', () => commits >= wanted, { timeoutMs: 60_000 });
+      await waitFor('transactions', () => commits >= wanted);
       await waitFor('the backup', async () => (await admin.backup.status()).backupTimeMs > sinceMs, {
-        timeoutMs: 60_000,
         retryErrors: true,
       });
     };
@@ -97,7 +96,7 @@ test('everything acknowledged before the backup time survives the loss of every 
         const topics = await Promise.all(names.map((name) => admin.describeTopic(name)));
         return topics.every(({ topic }) => topic.partitions.every(({ inSyncReplicas }) => inSyncReplicas.length === 3));
       };
-      await waitFor('all replicas', isInSync, { timeoutMs: 60_000, retryErrors: true });
+      await waitFor('all replicas', isInSync, { retryErrors: true });
     }
     await progress();
     backupAtMs = (await admin.backup.status()).backupTimeMs - performance.timeOrigin;

@@ -184,7 +184,7 @@ test("a compacted topic's backup stays small, and a deleted topic's objects expi
     const bytes = chunks.reduce((sum, path) => sum + Number(path.split('-').at(-1)), 0);
     return bytes < 30_000 && !chunks.some((path) => path.includes(topicId));
   };
-  await waitFor('expiry', isSmall, { timeoutMs: 30_000 });
+  await waitFor('expiry', isSmall);
   assert.deepEqual((await client.admin.backup.verify()).problems, []);
   await assert.rejects(client.admin.backup.plan({ topic: 'gone' }), { code: 'BACKUP_NOT_FOUND' });
   await restore(client, { topic: 'prices', as: 'copy' });

@@ -43,7 +43,7 @@ test('the jobs that finish after a dead and a delayed one leave the disks, and t
   await fill();
   await worker.close();
   assert.ok(logBytes(disks.path, topicId) > 0);
-  await waitFor('small logs', isSmall(topicId), { timeoutMs: 120_000 });
+  await waitFor('small logs', isSmall(topicId));
 
   const leader = fleet.broker(await fleet.waitForLeader('q', 0));
   await leader.kill();

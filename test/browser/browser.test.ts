@@ -60,7 +60,7 @@ describe('a web app in Chromium', needsChromium, () => {
         await writer.evaluate(send, [topic, values] as [string, string[]]);
         const last = values.at(-1) as string;
         const hasSeen = (value: string) => (window as unknown as Driven).page.seen.includes(value);
-        await reader.waitForFunction(hasSeen, last, { timeout: 20_000 });
+        await reader.waitForFunction(hasSeen, last, { timeout: 120_000 });
       }
       assert.deepEqual(await reader.evaluate(() => (window as unknown as Driven).page.seen), ['a', 'b', 'c']);
       await reader.evaluate(() => void (window as unknown as Driven).page['stop']?.());

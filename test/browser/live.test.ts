@@ -40,7 +40,7 @@ describe('pages that stay live', needsChromium, () => {
 
   async function assertAllSee(run, values) {
     const isDone = `return errors.length > 0 || Object.values(seen).every((list) => list.includes('${values.at(-1)}'))`;
-    await waitFor('every feed has the last value', () => run(isDone), { timeoutMs: 60_000 });
+    await waitFor('every feed has the last value', () => run(isDone));
     assert.deepEqual(await run('return errors'), []);
     for (const [name, list] of Object.entries(await run('return seen'))) assert.deepEqual([name, list], [name, values]);
   }

@@ -180,7 +180,6 @@ describe('the Helm chart', { skip: spawnSync('helm', ['version']).status !== 0 &
 
   test('renders a cluster that starts, passes its probes and stores records', {
     skip: process.platform !== 'linux',
-    timeout: 280_000,
   }, async () => {
     await using stack = new AsyncDisposableStack();
     const directory = mkdtempSync(join(tmpdir(), 'fleetmq-helm-'));
@@ -197,7 +196,7 @@ describe('the Helm chart', { skip: spawnSync('helm', ['version']).status !== 0 &
       for (const { httpGet = { path: '/readyz', port: 'ops' } } of probes) {
         const { containerPort } = container.ports.find(({ name }) => name === httpGet.port);
         const url = `http://${address}:${containerPort}${httpGet.path}`;
-        await waitFor(`${url} succeeds`, async () => (await fetch(url)).ok, { timeoutMs: 60_000 });
+        await waitFor(`${url} succeeds`, async () => (await fetch(url)).ok);
       }
     }
     const secret = (key) => atob(find(manifests, 'Secret', 'mq-fleetmq').data[key]);

@@ -128,7 +128,7 @@ test('prints text on a terminal', {
   terminal.stdout.on('data', (chunk) => {
     screen += chunk;
   });
-  await waitFor('the summary', () => screen.includes('Data') || terminal.exitCode !== null, { timeoutMs: 120_000 });
+  await waitFor('the summary', () => screen.includes('Data') || terminal.exitCode !== null);
   assert.match(await (await fetch(/Console +(\S+)/.exec(screen)[1])).text(), /<title>/);
   assert.match(screen, /is ready at http:\/\/(\S+)\. .*Kafka +\1\s/s);
   terminal.stdin.write('\x03');

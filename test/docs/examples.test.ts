@@ -35,7 +35,7 @@ async function run(source) {
   const file = join(directory, 'example.mts');
   writeFileSync(file, source.replaceAll('http://127.0.0.1:7600', fleet.url));
   const env = { PATH: process.env.PATH, ...startupCaches };
-  const { stdout } = await promisify(execFile)(process.execPath, [file], { env, timeout: 60_000 });
+  const { stdout } = await promisify(execFile)(process.execPath, [file], { env, timeout: 120_000 });
   return stdout;
 }
 

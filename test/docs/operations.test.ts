@@ -31,7 +31,7 @@ function amountOf(text: string): unknown {
   return digits === undefined ? text : Number(digits.replaceAll(',', '')) * (units[unit as string] as number);
 }
 
-describe('the manual', { timeout: 120_000 }, () => {
+describe('the manual', () => {
   test('has each setting, with its default', async () => {
     const documented = new Map<string, unknown>();
     const rows = tableRows(readPage('docs/operating/configuration.md'), 'Setting');

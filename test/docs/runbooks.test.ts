@@ -70,10 +70,10 @@ const login = (url, passwordFile) =>
 
 async function awaitReset() {
   const isLogged = () => [...running.values()].some((service) => service.stderr().includes('administrator reset'));
-  await waitFor('the reset', isLogged, { timeoutMs: 60_000 });
+  await waitFor('the reset', isLogged);
 }
 
-describe('the runbooks', { skip: process.platform !== 'linux', timeout: 400_000 }, () => {
+describe('the runbooks', { skip: process.platform !== 'linux' }, () => {
   after(async () => {
     await Promise.all([...running.values()].map((service) => service.stop('SIGKILL')));
     rmSync(directory, { recursive: true });

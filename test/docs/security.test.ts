@@ -45,10 +45,7 @@ function startMachine(stack, directory, env, id) {
   });
 }
 
-test('the security page leads from nothing to a secured cluster', {
-  skip: process.platform !== 'linux',
-  timeout: 280_000,
-}, async () => {
+test('the security page leads from nothing to a secured cluster', { skip: process.platform !== 'linux' }, async () => {
   await using stack = new AsyncDisposableStack();
   const directory = mkdtempSync(join(tmpdir(), 'fleetmq-docs-'));
   stack.defer(() => rmSync(directory, { recursive: true }));

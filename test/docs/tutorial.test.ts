@@ -45,7 +45,7 @@ function start(command, variables = {}) {
 
 async function waitForProgram(program, condition) {
   try {
-    await waitFor(program.command, condition, { timeoutMs: 120_000 });
+    await waitFor(program.command, condition);
   } catch (cause) {
     throw new Error(`${program.command} printed:\n${program.stdout}${program.stderr}`, { cause });
   }
@@ -90,7 +90,7 @@ test('the tutorial works as written', async (t) => {
       for (const [, command, output] of text.matchAll(/^\$ (.*)\n([^$]*)/gm)) await enter(command, output);
     } else if (language === 'text') {
       await t.test(`the page shows ${JSON.stringify(text)}`, needsChromium, async () => {
-        await waitFor(text, async () => (await tab.textContent('pre')) === text.trim(), { timeoutMs: 120_000 });
+        await waitFor(text, async () => (await tab.textContent('pre')) === text.trim());
       });
     } else {
       assert.match(text, /^npm install /m, 'only the installation is left out');

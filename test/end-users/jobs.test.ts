@@ -201,7 +201,7 @@ test('jobs keep their owner after the log is trimmed and the coordinator fails o
         (await Array.fromAsync(fleet.client.consumer({ topic: queue, from: 'earliest', until: 'end' }))).length === 1
       );
     },
-    { retryErrors: true, timeoutMs: 30_000 },
+    { retryErrors: true },
   );
   const waiting = anns.result(later);
   await fleet.broker((await admin.queues.describe(queue)).coordinatorId).stop();

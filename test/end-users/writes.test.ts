@@ -146,14 +146,10 @@ test('a deletion that compaction has removed is not taken for an unchanged key',
       ['b', '1'],
     ].map(([key, value]) => ({ topic, key, value })),
   );
-  await waitFor(
-    'the compaction',
-    async () => {
-      fleet.clock.advance(5_000);
-      return (await read(topic)).length === 1;
-    },
-    { timeoutMs: 60_000 },
-  );
+  await waitFor('the compaction', async () => {
+    fleet.clock.advance(5_000);
+    return (await read(topic)).length === 1;
+  });
   assert.equal((await append(backend, topic, 'a', unchanged('a', 1))).errorCode, ErrorCode.OFFSET_OUT_OF_RANGE);
 });
 

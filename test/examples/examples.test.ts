@@ -54,11 +54,7 @@ test('two workers share the jobs, and the invalid job goes to the dead-letter to
     const { members } = await fleet.client.admin.groups.describe('resizers');
     return members.filter(({ assignment }) => assignment.length === 3).length === 2;
   };
-  await waitFor('each worker has three partitions', isBalanced, {
-    retryErrors: true,
-    intervalMs: 100,
-    timeoutMs: 60_000,
-  });
+  await waitFor('each worker has three partitions', isBalanced, { retryErrors: true, intervalMs: 100 });
   await run('worker-group', process.execPath, 'enqueue.ts');
   const resized = ({ output }) => output.match(/^resized .*/gm) ?? [];
   await waitFor('the valid jobs are done', () => new Set(workers.flatMap(resized)).size === 19);
@@ -125,7 +121,7 @@ test('each visitor of the React app has its own feed, table and job, across rene
   };
   assert.deepEqual(await start(t, 'browser-tokens/setup.ts', settings).closed, [0, null]);
   const backend = start(t, 'browser-tokens/backend.ts', settings);
-  const [url] = await waitFor('the page is served', () => /http:\S+(?=\n)/.exec(backend.output), { timeoutMs: 60_000 });
+  const [url] = await waitFor('the page is served', () => /http:\S+(?=\n)/.exec(backend.output));
   await using browser = await launchChromium();
   // Chromium does not know the cluster's CA.
   const page = await browser.newPage({ ignoreHTTPSErrors: true });
@@ -144,9 +140,7 @@ test('each visitor of the React app has its own feed, table and job, across rene
   };
   await add(page, 'buy milk');
   const tokensBefore = subscribeTokens.size;
-  await waitFor('the subscriptions have outlived two tokens', () => subscribeTokens.size >= tokensBefore + 2, {
-    timeoutMs: 60_000,
-  });
+  await waitFor('the subscriptions have outlived two tokens', () => subscribeTokens.size >= tokensBefore + 2);
   await page.getByLabel('buy milk').click();
   await page.getByRole('checkbox', { checked: true }).waitFor();
   await page.getByText('Create a report').click();

@@ -11,9 +11,7 @@ import { startTestFleet } from '@fleetmq/testkit';
 const topic = 'everything';
 const brokers = [1, 2, 3];
 
-test('all brokers are killed at once with SIGKILL, and the last in-sync replica stays down', {
-  timeout: 120_000,
-}, async () => {
+test('all brokers are killed at once with SIGKILL, and the last in-sync replica stays down', async () => {
   await using fleet = await startTestFleet({ controllers: 1, brokers: brokers.length });
   await using client = await connect({ url: fleet.url });
   await client.admin.createTopic(topic, { partitions: 4, replicationFactor: 3 });
@@ -37,7 +35,7 @@ test('all brokers are killed at once with SIGKILL, and the last in-sync replica 
     'leaders for all partitions, and two replicas in sync',
     async () =>
       (await partitions()).every(({ leaderId, inSyncReplicas }) => leaderId !== 0 && inSyncReplicas.length === 2),
-    { timeoutMs: 30_000, retryErrors: true },
+    { retryErrors: true },
   );
   await producer.send(topic, 'afterwards');
   const read = new Set<string>();

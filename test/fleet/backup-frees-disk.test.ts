@@ -15,7 +15,7 @@ const remedies = {
   old: 'alter old -c retention.ms=1h',
 };
 
-test('deleted, excess and expired records leave every replica', { timeout: 180_000 }, async () => {
+test('deleted, excess and expired records leave every replica', async () => {
   await using stack = new AsyncDisposableStack();
   const folder = temporaryFolder(stack);
   const url = pathToFileURL(temporaryFolder(stack)).href;
@@ -59,9 +59,6 @@ test('deleted, excess and expired records leave every replica', { timeout: 180_0
     assert.ok((await bytesOf(topic)) > bytesMax);
     const { code, err } = await commandsFor(fleet.url).execute(['topic', ...remedy.split(' ')]);
     assert.equal(code, 0, err);
-    await waitFor(`${topic} to shrink`, async () => (await bytesOf(topic)) <= bytesMax, {
-      timeoutMs: 30_000,
-      retryErrors: true,
-    });
+    await waitFor(`${topic} to shrink`, async () => (await bytesOf(topic)) <= bytesMax, { retryErrors: true });
   }
 });

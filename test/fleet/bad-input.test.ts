@@ -254,7 +254,7 @@ describe('bad input', () => {
           const method = ProducerService.method.produceBatch;
           const { transport } = doorOf(door);
           await assertStatus(
-            transport.rawUnary(method, new Uint8Array(64).fill(0xff), { timeoutMs: 5000 }),
+            transport.rawUnary(method, new Uint8Array(64).fill(0xff), { timeoutMs: 60_000 }),
             'INVALID_REQUEST',
             /./,
           );

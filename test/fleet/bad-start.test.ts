@@ -19,7 +19,7 @@ function runService(role: FleetRole, flags: readonly string[]): Promise<Ending> 
   return new Promise((resolve) => {
     const child = spawn(process.execPath, [mainOf(role), ...flags], {
       stdio: ['ignore', 'ignore', 'pipe'],
-      timeout: 20_000,
+      timeout: 120_000,
     });
     let text = '';
     child.stderr.on('data', (chunk) => {

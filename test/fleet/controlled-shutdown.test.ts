@@ -38,7 +38,7 @@ test('brokers are restarted one at a time, and nothing waits for the stopped one
     // The next one is stopped while this one still catches up: it waits until two others are in sync.
     await fleet.processes.restart('broker', id);
   }
-  await waitFor('a whole fleet', isWhole, { timeoutMs: 30_000, retryErrors: true });
+  await waitFor('a whole fleet', isWhole, { retryErrors: true });
 });
 
 test('a drained broker stays drained and in sync after a restart, and leads again once the drain is cancelled', async () => {
@@ -46,7 +46,7 @@ test('a drained broker stays drained and in sync after a restart, and leads agai
   await admin.drainBroker(1);
   await stop(1);
   await fleet.processes.restart('broker', 1);
-  await waitFor('a whole fleet', isWhole, { timeoutMs: 30_000, retryErrors: true });
+  await waitFor('a whole fleet', isWhole, { retryErrors: true });
   const stateOf = async () => (await admin.describeCluster()).brokers.find(({ broker }) => broker?.id === '1')?.state;
   assert.equal(await stateOf(), draining);
   assert.ok((await partitions()).every(({ leaderId }) => leaderId !== 1));

@@ -12,8 +12,7 @@ import { temporaryFolder } from '../../packages/testkit/src/temporary-folder.ts'
 
 const topic = 'orders';
 const target = { topic, partition: 0 };
-const limits = { timeout: 180_000 };
-const patiently = { timeoutMs: 60_000, retryErrors: true };
+const patiently = { retryErrors: true };
 const everything = { topic, from: 'earliest', until: 'end', value: codec.string } as const;
 
 /** Replaying a journal would undo the corruption. */
@@ -111,72 +110,68 @@ const orders = (replicationFactor: number, config = {}) => ({
 });
 
 for (const ending of ['stop', 'kill'] as const) {
-  test(
-    `after a ${ending}, a single node serves around corrupt batches, and gives them up when told to`,
-    limits,
-    async () => {
-      await using stack = new AsyncDisposableStack();
-      const folder = temporaryFolder(stack);
-      await using fleet = await startIn(folder, { topics: orders(1) });
-      await fill(fleet, 0, 150);
-      await fleet.broker(1)[ending]();
-      for (const text of ['order 25:', 'order 145:']) await flip(folder, 1, text);
-      await fleet.broker(1).start();
-      await fill(fleet, 150, 160);
+  test(`after a ${ending}, a single node serves around corrupt batches, and gives them up when told to`, async () => {
+    await using stack = new AsyncDisposableStack();
+    const folder = temporaryFolder(stack);
+    await using fleet = await startIn(folder, { topics: orders(1) });
+    await fill(fleet, 0, 150);
+    await fleet.broker(1)[ending]();
+    for (const text of ['order 25:', 'order 145:']) await flip(folder, 1, text);
+    await fleet.broker(1).start();
+    await fill(fleet, 150, 160);
 
-      const intact = [...offsets(0, 20), ...offsets(30, 140), ...offsets(150, 160)];
-      const around = { read: intact, skipped: ['CORRUPT_LOG 20-30', 'CORRUPT_LOG 140-150'] };
-      await using direct = await connect({ brokers: fleet.brokers });
-      assert.deepEqual(await read(fleet.client), around);
-      assert.deepEqual(await read(direct), around);
-      assert.deepEqual(await read(fleet.client, { onlyKeys: ['order'] }), around);
-      await assert.rejects(Array.fromAsync(fleet.client.consumer({ ...everything, onlyKeys: ['other'] })), {
-        code: 'CORRUPT_LOG',
-        offset: 20,
-        resumeOffset: 30,
-      });
-      assert.deepEqual(await read(fleet.client, { group: 'readers' }), around);
-      await assert.rejects(Array.fromAsync(fleet.client.consumer(everything)), {
-        code: 'CORRUPT_LOG',
-        offset: 20,
-        resumeOffset: 30,
-        message: /run fleetmq partition repair orders --partition 0/,
-      });
-      await untilFailed(fleet, 1);
-      assert.deepEqual(await errorsOf(fleet), [
-        'BATCH_CORRUPT: offsets 20 to 29, 140 to 149 of orders-0 are corrupt on broker 1',
-      ]);
+    const intact = [...offsets(0, 20), ...offsets(30, 140), ...offsets(150, 160)];
+    const around = { read: intact, skipped: ['CORRUPT_LOG 20-30', 'CORRUPT_LOG 140-150'] };
+    await using direct = await connect({ brokers: fleet.brokers });
+    assert.deepEqual(await read(fleet.client), around);
+    assert.deepEqual(await read(direct), around);
+    assert.deepEqual(await read(fleet.client, { onlyKeys: ['order'] }), around);
+    await assert.rejects(Array.fromAsync(fleet.client.consumer({ ...everything, onlyKeys: ['other'] })), {
+      code: 'CORRUPT_LOG',
+      offset: 20,
+      resumeOffset: 30,
+    });
+    assert.deepEqual(await read(fleet.client, { group: 'readers' }), around);
+    await assert.rejects(Array.fromAsync(fleet.client.consumer(everything)), {
+      code: 'CORRUPT_LOG',
+      offset: 20,
+      resumeOffset: 30,
+      message: /run fleetmq partition repair orders --partition 0/,
+    });
+    await untilFailed(fleet, 1);
+    assert.deepEqual(await errorsOf(fleet), [
+      'BATCH_CORRUPT: offsets 20 to 29, 140 to 149 of orders-0 are corrupt on broker 1',
+    ]);
 
-      const rows = ['1 140-150 no-copy', '1 20-30 no-copy'];
-      assert.deepEqual(await repair(fleet, topic, '--dry-run', '--unsafe-lose-records'), { code: 0, rows });
-      assert.deepEqual(await repair(fleet, topic), { code: 1, rows });
-      assert.match(
-        (await commandsFor(fleet.url).execute(['partition', 'repair', topic, '-o', 'table'])).out,
-        /20-29 +no-copy/,
-      );
-      assert.deepEqual(await read(fleet.client), around);
+    const rows = ['1 140-150 no-copy', '1 20-30 no-copy'];
+    assert.deepEqual(await repair(fleet, topic, '--dry-run', '--unsafe-lose-records'), { code: 0, rows });
+    assert.deepEqual(await repair(fleet, topic), { code: 1, rows });
+    assert.match(
+      (await commandsFor(fleet.url).execute(['partition', 'repair', topic, '-o', 'table'])).out,
+      /20-29 +no-copy/,
+    );
+    assert.deepEqual(await read(fleet.client), around);
 
-      const { ranges } = await direct.admin.repairPartition(target, { unsafeLoseRecords: true });
-      assert.deepEqual(
-        ranges.map(({ outcome }) => outcome),
-        ['given-up', 'given-up'],
-      );
-      assert.ok((await readFile(join(folder, 'broker-1', ranges[0]?.keptPath ?? ''))).includes('order 29:'));
-      await untilFailed(fleet, 0);
-      assert.deepEqual(await errorsOf(fleet), []);
-      assert.deepEqual(await read(fleet.client), { read: intact, skipped: [] });
-      await fleet.broker(1).kill();
-      await fleet.broker(1).start();
-      assert.deepEqual(await repair(fleet, topic), { code: 0, rows: [] });
-      assert.deepEqual(await read(fleet.client), { read: intact, skipped: [] });
-      await assert.rejects(fleet.client.admin.repairPartition({ topic, partition: 1 }), {
-        code: 'PARTITION_NOT_FOUND',
-      });
-    },
-  );
+    const { ranges } = await direct.admin.repairPartition(target, { unsafeLoseRecords: true });
+    assert.deepEqual(
+      ranges.map(({ outcome }) => outcome),
+      ['given-up', 'given-up'],
+    );
+    assert.ok((await readFile(join(folder, 'broker-1', ranges[0]?.keptPath ?? ''))).includes('order 29:'));
+    await untilFailed(fleet, 0);
+    assert.deepEqual(await errorsOf(fleet), []);
+    assert.deepEqual(await read(fleet.client), { read: intact, skipped: [] });
+    await fleet.broker(1).kill();
+    await fleet.broker(1).start();
+    assert.deepEqual(await repair(fleet, topic), { code: 0, rows: [] });
+    assert.deepEqual(await read(fleet.client), { read: intact, skipped: [] });
+    await assert.rejects(fleet.client.admin.repairPartition({ topic, partition: 1 }), {
+      code: 'PARTITION_NOT_FOUND',
+    });
+  });
 }
 
-test('three replicas that are corrupt in different places stay in sync, and repair each other', limits, async () => {
+test('three replicas that are corrupt in different places stay in sync, and repair each other', async () => {
   await using stack = new AsyncDisposableStack();
   const folder = temporaryFolder(stack);
   const settings = { broker: { 'broker.scrub-round-ms': 1_000 } };
@@ -198,7 +193,7 @@ test('three replicas that are corrupt in different places stay in sync, and repa
   assert.deepEqual(await read(fleet.client), { read: offsets(0, 160), skipped: [] });
 });
 
-test('the only intact copy is taken from a replica that is out of sync', limits, async () => {
+test('the only intact copy is taken from a replica that is out of sync', async () => {
   await using stack = new AsyncDisposableStack();
   const folder = temporaryFolder(stack);
   await using fleet = await startIn(folder, { brokers: 2, topics: orders(2, { 'min.insync.replicas': '1' }) });
@@ -225,7 +220,7 @@ test('the only intact copy is taken from a replica that is out of sync', limits,
   assert.deepEqual(await read(fleet.client), { read: [...offsets(0, 70), ...offsets(80, 100)], skipped: [] });
 });
 
-test('a single node takes the batch from its backup', limits, async () => {
+test('a single node takes the batch from its backup', async () => {
   await using stack = new AsyncDisposableStack();
   const folder = temporaryFolder(stack);
   const store = temporaryFolder(stack);
@@ -241,7 +236,7 @@ test('a single node takes the batch from its backup', limits, async () => {
   assert.deepEqual(await read(fleet.client), { read: offsets(0, 100), skipped: [] });
 });
 
-test('records are not given up while the backup is unmounted, unless it is declared gone', limits, async () => {
+test('records are not given up while the backup is unmounted, unless it is declared gone', async () => {
   await using stack = new AsyncDisposableStack();
   const folder = temporaryFolder(stack);
   const store = join(temporaryFolder(stack), 'store');
@@ -273,7 +268,7 @@ test('records are not given up while the backup is unmounted, unless it is decla
   await untilFailed(fleet, 0);
 });
 
-test('records that no replica has are reported as given up on each', limits, async () => {
+test('records that no replica has are reported as given up on each', async () => {
   await using stack = new AsyncDisposableStack();
   const folder = temporaryFolder(stack);
   await using fleet = await startIn(folder, { brokers: 3, topics: orders(3) });
@@ -297,7 +292,7 @@ test('records that no replica has are reported as given up on each', limits, asy
   await untilFailed(fleet, 0);
 });
 
-test('a single node serves around lost segments, and takes them from its backup', limits, async () => {
+test('a single node serves around lost segments, and takes them from its backup', async () => {
   await using stack = new AsyncDisposableStack();
   const folder = temporaryFolder(stack);
   const store = temporaryFolder(stack);
@@ -323,7 +318,7 @@ test('a single node serves around lost segments, and takes them from its backup'
   assert.deepEqual(await read(fleet.client), { read: offsets(0, 220), skipped: [] });
 });
 
-test('a missing segment is pieced together from a replica that has only a part of it', limits, async () => {
+test('a missing segment is pieced together from a replica that has only a part of it', async () => {
   await using stack = new AsyncDisposableStack();
   const folder = temporaryFolder(stack);
   await using fleet = await startIn(folder, { brokers: 2, topics: orders(2, { 'min.insync.replicas': '1' }) });
@@ -342,7 +337,7 @@ test('a missing segment is pieced together from a replica that has only a part o
   assert.deepEqual(await read(fleet.client), { read: [...offsets(0, 90), ...offsets(120, 150)], skipped: [] });
 });
 
-test('a replica that has lost its newest segment is rebuilt from an intact one', limits, async () => {
+test('a replica that has lost its newest segment is rebuilt from an intact one', async () => {
   await using stack = new AsyncDisposableStack();
   const folder = temporaryFolder(stack);
   await using fleet = await startIn(folder, { brokers: 2, topics: orders(2, { 'min.insync.replicas': '1' }) });
@@ -357,7 +352,7 @@ test('a replica that has lost its newest segment is rebuilt from an intact one',
   assert.deepEqual(await read(fleet.client), { read: offsets(0, 90), skipped: [] });
 });
 
-test('a single node whose checkpoint is corrupt keeps its records when it is salvaged', limits, async () => {
+test('a single node whose checkpoint is corrupt keeps its records when it is salvaged', async () => {
   await using stack = new AsyncDisposableStack();
   const folder = temporaryFolder(stack);
   await using fleet = await startIn(folder, { topics: orders(1) });
@@ -378,7 +373,7 @@ test('a single node whose checkpoint is corrupt keeps its records when it is sal
   await waitFor('the conditions to clear', async () => (await errorsOf(fleet)).length === 0, patiently);
 });
 
-test('coordinators and queues resume after a repair, and groups are listed meanwhile', limits, async () => {
+test('coordinators and queues resume after a repair, and groups are listed meanwhile', async () => {
   await using stack = new AsyncDisposableStack();
   const folder = temporaryFolder(stack);
   await using fleet = await startIn(folder, { topics: orders(1) });

@@ -24,7 +24,7 @@ after(async () => {
 
 async function drain(id: number, ...flags: readonly string[]): Promise<string> {
   const args = [cli, 'broker', 'drain', `${id}`, ...flags, '--url', fleet.url];
-  return (await promisify(execFile)(process.execPath, args, { timeout: 60_000 })).stdout;
+  return (await promisify(execFile)(process.execPath, args, { timeout: 120_000 })).stdout;
 }
 
 /** A topic of one partition, with 3 MiB, that begins to move, and would for a minute. */
@@ -58,7 +58,6 @@ test('a drain waits for another reassignment, and moves the partition itself if 
   const stateOf = async () => (await admin.describeCluster()).brokers.find(({ broker }) => broker?.id === '2')?.state;
   const callOff = async (): Promise<void> => {
     await waitFor('the broker to be drained', async () => (await stateOf()) === BrokerState.DRAINING, {
-      timeoutMs: 60_000,
       retryErrors: true,
     });
     await admin.reassignments.cancel(id);

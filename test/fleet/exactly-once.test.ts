@@ -93,7 +93,7 @@ async function killLeader(fleet: TestFleet, topic: string): Promise<void> {
   await fleet.waitForActiveBrokers(3);
 }
 
-test('a consume-transform-produce loop writes each record exactly once', { timeout: 240_000 }, async (t) => {
+test('a consume-transform-produce loop writes each record exactly once', async (t) => {
   const flags = { broker: ['--transactions.partitions=1', '--groups.partitions=1'] };
   await using fleet = await startTestFleet({ controllers: 1, brokers: 3, flags });
   await fleet.client.admin.createTopic('in', { partitions: 1, replicationFactor: 3 });
@@ -107,13 +107,13 @@ test('a consume-transform-produce loop writes each record exactly once', { timeo
 
   const first = new Worker(transport);
   const firstDone = first.run();
-  await waitFor('a few transactions', () => first.transactions >= 5, { timeoutMs: 60_000 });
+  await waitFor('a few transactions', () => first.transactions >= 5);
   await killLeader(fleet, '__transactions');
   const soFar = first.transactions;
-  await waitFor('more transactions', () => first.transactions >= soFar + 5, { timeoutMs: 60_000 });
+  await waitFor('more transactions', () => first.transactions >= soFar + 5);
   const second = new Worker(transport);
   const secondDone = second.run();
-  await waitFor('the next worker', () => second.transactions >= 5, { timeoutMs: 60_000 });
+  await waitFor('the next worker', () => second.transactions >= 5);
   await killLeader(fleet, 'out');
   await Promise.all([firstDone, secondDone]);
   t.diagnostic(`${first.transactions} and ${second.transactions} transactions`);

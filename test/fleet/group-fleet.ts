@@ -13,8 +13,8 @@ export interface GroupFleet {
   member(topic: string, options?: Partial<GroupConsumerOptions<string, string>>): GroupConsumer<string, string>;
 }
 
-export async function startGroupFleet(): Promise<GroupFleet> {
-  const groups = { 'groups.partitions': 1, 'groups.session-timeout-ms': 3000, 'groups.heartbeat-ms': 100 };
+export async function startGroupFleet(sessionTimeout = '5min'): Promise<GroupFleet> {
+  const groups = { 'groups.partitions': 1, 'groups.session-timeout-ms': sessionTimeout, 'groups.heartbeat-ms': 100 };
   const fleet = await startFleet({ settings: { broker: groups } });
   return {
     fleet,

@@ -11,7 +11,7 @@ import { seededRandom } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { partitions, startGroupFleet } from './group-fleet.ts';
 
-const { fleet, make, fill, member } = await startGroupFleet();
+const { fleet, make, fill, member } = await startGroupFleet('3s');
 after(() => fleet[Symbol.asyncDispose]());
 const workerFile = fileURLToPath(new URL('./group-worker.ts', import.meta.url));
 

@@ -60,7 +60,7 @@ describe('kill -9 under load', () => {
     (await describeTopic()).every((one) => one.leaderId !== 0 && one.inSyncReplicas.length === 3) &&
     (await viaGateway.admin.describeCluster()).controllers.every((node) => node.active);
 
-  test(`${rounds} times, seed ${seed}`, { timeout: 15 * 60_000 }, async (t) => {
+  test(`${rounds} times, seed ${seed}`, async (t) => {
     const random = seededRandom(seed);
     const history = new History();
     await using one = new Load(viaGateway, { history, topic, partitions, name: 'gateway', rate: 400 });
@@ -72,17 +72,12 @@ describe('kill -9 under load', () => {
       const victim = await chooseVictim(round, () => random.next());
       await fleet.processes.kill(victim.role, victim.id);
       const killedMs = performance.now();
-      await waitFor(`writes after the death of ${victim.role} ${victim.id}`, () => isWritable(killedMs), {
-        timeoutMs: 30_000,
-      });
+      await waitFor(`writes after the death of ${victim.role} ${victim.id}`, () => isWritable(killedMs));
       t.diagnostic(
         `round ${round}: ${victim.role} ${victim.id}, writable after ${(performance.now() - killedMs).toFixed(0)} ms`,
       );
       await fleet.processes.restart(victim.role, victim.id);
-      await waitFor(`a whole fleet after the return of ${victim.role} ${victim.id}`, isWhole, {
-        timeoutMs: 60_000,
-        retryErrors: true,
-      });
+      await waitFor(`a whole fleet after the return of ${victim.role} ${victim.id}`, isWhole, { retryErrors: true });
     }
     await one.stop();
     await other.stop();

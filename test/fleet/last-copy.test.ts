@@ -16,9 +16,7 @@ async function damage(logFolder: string, value: string): Promise<void> {
   await writeFile(segment, bytes);
 }
 
-test('P11: a lagging replica does not lead until an operator accepts the data loss', {
-  timeout: 120_000,
-}, async () => {
+test('P11: a lagging replica does not lead until an operator accepts the data loss', async () => {
   // Replaying a journal would repair the damage.
   const flags = { broker: ['--journal.write-bytes=0'] };
   await using fleet = await startTestFleet({ controllers: 1, brokers: 2, flags });
@@ -40,7 +38,6 @@ test('P11: a lagging replica does not lead until an operator accepts the data lo
   await damage(logOf(1), 'on both');
   await Promise.all([1, 2].map((id) => processes.restart('broker', id)));
   await waitFor('the damage to be told', async () => (await described()).failedReplicas.length === 1, {
-    timeoutMs: 30_000,
     retryErrors: true,
   });
   await fleet.waitForActiveBrokers(2);
@@ -49,10 +46,7 @@ test('P11: a lagging replica does not lead until an operator accepts the data lo
 
   const [result] = await client.admin.leaders.elect([{ topic, partition: 0, leaderId: 2, unsafeLoseRecords: true }]);
   assert.equal(result?.leaderId, 2, result?.errorMessage);
-  await waitFor('both replicas in sync', async () => (await inSync())?.length === 2, {
-    timeoutMs: 30_000,
-    retryErrors: true,
-  });
+  await waitFor('both replicas in sync', async () => (await inSync())?.length === 2, { retryErrors: true });
   await producer.send(topic, 'afterwards');
   const read: string[] = [];
   const everything = client.consumer({ topic, from: 'earliest', until: 'end', value: codec.string });

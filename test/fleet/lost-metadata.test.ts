@@ -11,7 +11,7 @@ import { FleetPlan } from '@fleetmq/shared/runtime/fleet';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { mainOf, startTestFleet } from '@fleetmq/testkit';
 
-const patiently = { timeoutMs: 60_000, retryErrors: true };
+const patiently = { retryErrors: true };
 
 /** One controller and one broker, with the topic `older` in a backup of the controller and `newer` only in the original. */
 async function startWithBackup() {
@@ -54,7 +54,7 @@ async function startWithBackup() {
   };
 }
 
-test('a running broker keeps serving, through the gateway too', { timeout: 240_000 }, async () => {
+test('a running broker keeps serving, through the gateway too', async () => {
   await using cluster = await startWithBackup();
   const { processes, client, producer } = cluster;
 
@@ -86,7 +86,7 @@ test('a running broker keeps serving, through the gateway too', { timeout: 240_0
   assert.ok(processes.members.every(({ isRunning }) => isRunning));
 });
 
-test('a broker that starts under older metadata deletes nothing', { timeout: 240_000 }, async () => {
+test('a broker that starts under older metadata deletes nothing', async () => {
   await using cluster = await startWithBackup();
   const { processes, client, producer, path } = cluster;
   const restartWith = async (saveAs, use) => {
@@ -131,9 +131,7 @@ for (const [length, changes, message] of [
   ['longer', { latest: 8, backup: 0 }, /the controllers have a different history than/],
   ['shorter', { latest: 0, backup: 8 }, /the controllers have older metadata/],
 ] as const) {
-  test(`running nodes reconnect to the latest metadata history, which is ${length} than theirs`, {
-    timeout: 240_000,
-  }, async () => {
+  test(`running nodes reconnect to the latest metadata history, which is ${length} than theirs`, async () => {
     await using cluster = await startWithBackup();
     const { processes, client } = cluster;
     const change = async (count) => {

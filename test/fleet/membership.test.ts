@@ -69,9 +69,7 @@ describe('controller membership changes under load', () => {
       .join() === ids.join();
   const leaderOf = (controllers: readonly ControllerStatus[]) => controllers.find(({ leader }) => leader)?.controllerId;
 
-  test('the quorum grows from one to three, loses the first controller, and adds it back with a new disk', {
-    timeout: 180_000,
-  }, async () => {
+  test('the quorum grows from one to three, loses the first controller, and adds it back with a new disk', async () => {
     const { admin } = fleet.client;
     const history = new History();
     await using load = new Load(fleet.client, { history, topic, partitions, name: 'load', rate: 50 });
@@ -79,10 +77,7 @@ describe('controller membership changes under load', () => {
     for (const id of [2, 3]) {
       const { internal } = await startJoiner(id, `controller-${id}`);
       assert.equal(await admin.addController(internal), id);
-      await waitFor(`controller ${id} to vote`, () => votersAre(...[1, 2, 3].slice(0, id)), {
-        timeoutMs: 30_000,
-        retryErrors: true,
-      });
+      await waitFor(`controller ${id} to vote`, () => votersAre(...[1, 2, 3].slice(0, id)), { retryErrors: true });
     }
     // Everybody that the configuration of gateway and broker names is gone.
     await waitFor('all to be active', async () => (await list()).every(({ active }) => active), { retryErrors: true });
@@ -102,7 +97,6 @@ describe('controller membership changes under load', () => {
     const { ops } = old.listeners;
     const readiness = async () => await (await fetch(`http://${ops?.host}:${ops?.port}/readyz`)).text();
     await waitFor('the removed one to know', async () => /removed from the quorum/.test(await readiness()), {
-      timeoutMs: 30_000,
       retryErrors: true,
     });
     const { internal } = old.listeners;
@@ -115,7 +109,7 @@ describe('controller membership changes under load', () => {
     // The same id on a new disk is a new member.
     const again = await startJoiner(1, 'controller-1-new');
     assert.equal(await admin.addController(again.internal, { id: 1 }), 1);
-    await waitFor('three voters', () => votersAre(1, 2, 3), { timeoutMs: 30_000, retryErrors: true });
+    await waitFor('three voters', () => votersAre(1, 2, 3), { retryErrors: true });
     const leaderId = await admin.transferController(1);
     assert.equal(leaderId, 1);
     await waitFor('the new leader', async () => leaderOf(await list()) === 1, { retryErrors: true });

@@ -16,9 +16,7 @@ const topic = 'migrate';
 const topicPartition = { topic, partition: 0 };
 const mebibyte = 1024 * 1024;
 
-test('a partition migrates to another broker, and a repeated request reports its current progress', {
-  timeout: 120_000,
-}, async () => {
+test('a partition migrates to another broker, and a repeated request reports its current progress', async () => {
   await using fleet = await startTestFleet({ controllers: 1, brokers: 3 });
   const { admin } = fleet.client;
   await admin.createTopic(topic, { partitions: 1, replicationFactor: 2 });

@@ -77,7 +77,7 @@ test('producers and groups continue in a re-created cluster, and no record is mi
   for (let n = 0; n < 4; n++) assert.equal((await producer.send('orders', `new ${n}`)).offset, 4 + n);
   await ended;
   // Those that it read before it heard that it is no member any more come twice.
-  await waitFor('the group goes on', () => new Set(seen).size === 10, { timeoutMs: 60_000 });
+  await waitFor('the group goes on', () => new Set(seen).size === 10);
   await member.close();
   await serving;
 });

@@ -22,9 +22,7 @@ describe('the controllers have no majority', () => {
 
   after(() => fleet[Symbol.asyncDispose]());
 
-  test("produce and fetch work through the gateway and directly, and the metadata's age is reported", {
-    timeout: 180_000,
-  }, async () => {
+  test("produce and fetch work through the gateway and directly, and the metadata's age is reported", async () => {
     await using direct = await connect({ brokers: fleet.brokers });
     const history = new History();
     await using throughGateway = new Load(fleet.client, { history, topic, partitions, name: 'gateway', rate: 25 });
@@ -41,7 +39,7 @@ describe('the controllers have no majority', () => {
     await waitFor(
       'both to say that they have not heard of the controllers for 6 s',
       async () => (await ageOf(fleet.client)) >= 6 && (await ageOf(direct)) >= 6,
-      { timeoutMs: 60_000, intervalMs: 100, retryErrors: true },
+      { intervalMs: 100, retryErrors: true },
     );
     for (const [role, port] of [
       ['gateway', fleet.processes.ports.gateway.ops],
@@ -62,7 +60,6 @@ describe('the controllers have no majority', () => {
     await fleet.processes.restart('controller', 1);
     await fleet.client.admin.createTopic('later', { timeoutMs: 30_000 });
     await waitFor('fresh metadata', async () => (await ageOf(fleet.client)) <= 2 && (await ageOf(direct)) <= 2, {
-      timeoutMs: 30_000,
       retryErrors: true,
     });
     await Promise.all(loads.map((load) => load.stop()));

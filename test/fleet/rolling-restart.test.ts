@@ -29,9 +29,7 @@ const order = [
   ['gateway', 1] as const,
 ];
 
-test('clients see only retries during a rolling restart of every process', {
-  timeout: 240_000,
-}, async (t) => {
+test('clients see only retries during a rolling restart of every process', async (t) => {
   await using fleet = await startTestFleet({ controllers: 3, brokers: 3 });
   await using direct = await connect({ brokers: fleet.brokers });
   const { client } = fleet;

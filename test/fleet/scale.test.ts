@@ -98,8 +98,7 @@ describe('scale', { skip: process.platform === 'linux' ? false : 'reads /proc' }
           });
         }
       }
-      for (let i = 1; i <= sessions; i++)
-        await waitFor(what, () => answered >= i * subscriptionsPerSession, { timeoutMs: 60_000 });
+      for (let i = 1; i <= sessions; i++) await waitFor(what, () => answered >= i * subscriptionsPerSession);
       const usedMb = residentMb(fleet.processes.member('gateway').pid);
       t.diagnostic(`gateway: ${usedMb.toFixed(0)} MB`);
       assert.ok(usedMb < bounds.gatewayMb, `${usedMb.toFixed(0)} MB`);
@@ -108,7 +107,6 @@ describe('scale', { skip: process.platform === 'linux' ? false : 'reads /proc' }
       await waitFor(
         () => `${received} received`,
         () => received === 1,
-        { timeoutMs: 60_000 },
       );
       assert.equal(ended, 0, what());
     } finally {

@@ -62,7 +62,7 @@ test('a demoted broker is not throttled, and health reports when too few replica
   await waitFor('the report', () => health().then(() => false, isReported), wait);
 });
 
-test('a slow broker is demoted, stands in for a killed one, and returns', { skip, timeout: 600_000 }, async () => {
+test('a slow broker is demoted, stands in for a killed one, and returns', { skip }, async () => {
   await using stack = new AsyncDisposableStack();
   const { io, fleet, client, history, load, health, partitions, writesWith } = await startDemoted(stack);
   await assert.rejects(health(), { stdout: /broker 3 is demoted because its disk/ });

@@ -8,9 +8,9 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startTestFleet } from '@fleetmq/testkit';
 
 const kills = Number(process.env['FLEETMQ_KILL_ROUNDS'] ?? 3);
-const patiently = { timeoutMs: 60_000, retryErrors: true };
+const patiently = { retryErrors: true };
 
-test('P27: racing counters add up exactly while leaders are killed', { timeout: 15 * 60_000 }, async (t) => {
+test('P27: racing counters add up exactly while leaders are killed', async (t) => {
   await using fleet = await startTestFleet({ controllers: 1, brokers: 3 });
   const { client } = fleet;
   const config = { 'cleanup.policy': 'compact' };

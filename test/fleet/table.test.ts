@@ -382,14 +382,10 @@ test('reloads after missing a tombstone', async () => {
   const changes = changesOf(table);
   cut();
   await put(topic, { deleted: null });
-  await waitFor(
-    'compaction removes the tombstone',
-    async () => {
-      await put(topic, { filler: 'x'.repeat(1000) });
-      return (await recordsOf(topic)).every(({ key }) => key !== 'deleted');
-    },
-    { timeoutMs: 30_000 },
-  );
+  await waitFor('compaction removes the tombstone', async () => {
+    await put(topic, { filler: 'x'.repeat(1000) });
+    return (await recordsOf(topic)).every(({ key }) => key !== 'deleted');
+  });
   await put(topic, { filler: 3 });
   mend();
   await table.sync();

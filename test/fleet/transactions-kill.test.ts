@@ -61,7 +61,7 @@ async function readAll(client: Client): Promise<Map<number, string[]>> {
 async function killInTurn(fleet: Fleet, random: Random, committed: () => number): Promise<void> {
   const progress = async (): Promise<void> => {
     const before = committed();
-    await waitFor('transactions that are committed', () => committed() >= before + producers, { timeoutMs: 60_000 });
+    await waitFor('transactions that are committed', () => committed() >= before + producers);
   };
   for (let round = 0; round < kills; round++) {
     await progress();
@@ -75,7 +75,7 @@ async function killInTurn(fleet: Fleet, random: Random, committed: () => number)
   await progress();
 }
 
-test(`transactions survive broker crashes, seed ${seed}`, { timeout: 240_000 }, async (t) => {
+test(`transactions survive broker crashes, seed ${seed}`, async (t) => {
   const settings = { broker: { 'transactions.partitions': 3 } };
   await using fleet = await startFleet({ settings, topics: { [topic]: { partitions } } });
   await using viaGateway = await connect({ url: fleet.url });

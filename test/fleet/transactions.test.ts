@@ -133,7 +133,8 @@ describe('transactions', () => {
     const topic = await newTopic();
     const one = await begin('offsets');
     const committed = async (requireStable = false) => {
-      const { offsets } = await consumer.fetchOffsets({ groupId: 'eos', requireStable }, { timeoutMs: 3_000 });
+      const timeoutMs = requireStable ? 3_000 : 60_000;
+      const { offsets } = await consumer.fetchOffsets({ groupId: 'eos', requireStable }, { timeoutMs });
       return offsets.map(({ offset }) => offset);
     };
     await one.commitOffset('eos', topic, 0, 7);

@@ -40,7 +40,7 @@ async function lose(fleet: Fleet, write: () => Promise<unknown>): Promise<{ ahea
       ]);
       return result?.leaderId === behind;
     },
-    { timeoutMs: 30_000, retryErrors: true },
+    { retryErrors: true },
   );
   return { ahead, behind };
 }
@@ -48,7 +48,6 @@ async function lose(fleet: Fleet, write: () => Promise<unknown>): Promise<{ ahea
 async function bringBack(fleet: Fleet, id: number): Promise<void> {
   await fleet.broker(id).start();
   await waitFor('both in sync', async () => (await partitionOf(fleet)).inSyncReplicas.length === 2, {
-    timeoutMs: 30_000,
     retryErrors: true,
   });
 }

@@ -44,7 +44,7 @@ describe('clients generated from the oldest baseline', () => {
   async function runProgram(program: Program, topic: string): Promise<Record<string, Outcome>> {
     const { stdout } = await execute(program.command, [...program.args, topic, ...addresses], {
       env: { ...process.env, ...program.env },
-      timeout: 60_000,
+      timeout: 120_000,
     });
     return JSON.parse(stdout) as Record<string, Outcome>;
   }
@@ -71,7 +71,7 @@ describe('clients generated from the oldest baseline', () => {
     const url = `${fleet.url}/rustmq.client.${method}`;
     const transport = ['--protocol', protocol, '--http2-prior-knowledge', '--schema', schema];
     const { stdout } = await execute(buf, ['curl', ...transport, '-d', JSON.stringify(message), url], {
-      timeout: 30_000,
+      timeout: 120_000,
     });
     return JSON.parse(stdout);
   }

@@ -19,7 +19,10 @@ for (const [name, needs, client] of [
     const user = `${name},=é`;
     await fleet.client.admin.users.set(user, 'caf\u00E9 IX');
     const login = (url, PASSWORD) =>
-      promisify(execFile)(command, [...args, url, fleet.security.caFile, user], { env: { PASSWORD }, timeout: 60_000 });
+      promisify(execFile)(command, [...args, url, fleet.security.caFile, user], {
+        env: { PASSWORD },
+        timeout: 120_000,
+      });
     assert.equal(JSON.parse((await login(fleet.url, 'cafe\u0301\u00A0\u2168')).stdout), `User:${user}`);
     assert.equal(JSON.parse((await login(brokerUrl, 'caf\u00E9 I\u00ADX')).stdout), `User:${user}`);
     await assert.rejects(login(fleet.url, 'cafe IX'), { stderr: /401/ });

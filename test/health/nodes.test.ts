@@ -76,7 +76,7 @@ test("every gateway's conditions are reported, and its silence unless it has sto
       await Promise.all([first.ping(), second.ping()]);
       return (await subjects('NEAR_CAPACITY')).length === 2;
     };
-    await waitFor('both gateways to report', areBothFull, { timeoutMs: 60_000, intervalMs: 200 });
+    await waitFor('both gateways to report', areBothFull, { intervalMs: 200 });
   }
 
   await stopped.stop('SIGTERM');

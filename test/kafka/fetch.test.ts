@@ -89,9 +89,7 @@ test('kafka.fetch-compression=zstd uses gzip for a client that cannot read zstd'
 
 test('every partition has a result, also beyond the number that a broker accepts in one call', async () => {
   using consumer = await consumerOf('wide', 1_050, []);
-  await waitFor('all leaders', async () => (await consumer.fetch()).every((each) => errorOf(each) === 'NONE'), {
-    timeoutMs: 120_000,
-  });
+  await waitFor('all leaders', async () => (await consumer.fetch()).every((each) => errorOf(each) === 'NONE'));
   await fleet.client.producer().send([0, 1_049].map((partition) => ({ topic: 'wide', partition, value: 'v' })));
   await waitFor('both records', async () => {
     assert.deepEqual(

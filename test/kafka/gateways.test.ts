@@ -28,7 +28,7 @@ function leadersAt(wire, wanted) {
       ) && leaders
     );
   };
-  return waitFor(`the brokers ${wanted}`, look, { timeoutMs: 60_000 });
+  return waitFor(`the brokers ${wanted}`, look);
 }
 
 test('all gateways name the same leaders and coordinators, and list each group and log once', async () => {
@@ -50,7 +50,7 @@ test('all gateways name the same leaders and coordinators, and list each group a
     assert.equal(logs.filter(({ name }) => name === 't').flatMap(({ partitions }) => partitions).length, 60);
     return true;
   };
-  await waitFor('agreement', agree, { retryErrors: true, timeoutMs: 60_000 });
+  await waitFor('agreement', agree, { retryErrors: true });
 });
 
 test('a killed gateway loses its partitions, even without controllers', async () => {

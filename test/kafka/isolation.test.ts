@@ -64,14 +64,10 @@ test('without the controllers, a missing topic and a new producer get errors tha
 });
 
 test('a frozen broker fails only the writes to its own partitions, which are then stored once', async () => {
-  const producer = await waitFor(
-    'a producer ID',
-    async () => {
-      const response = await kafka.call(InitProducerId, { transactionalId: null });
-      return response.errorCode === 0 && response;
-    },
-    { timeoutMs: 60_000 },
-  );
+  const producer = await waitFor('a producer ID', async () => {
+    const response = await kafka.call(InitProducerId, { transactionalId: null });
+    return response.errorCode === 0 && response;
+  });
   const batch = { ...producer, baseSequence: 0 };
   assert.deepEqual([await write('ill', 'before'), await write('mirrored', 'before')], ['NONE', 'NONE']);
   fleet.processes.signal('broker', 2, 'SIGSTOP');

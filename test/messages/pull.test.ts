@@ -16,7 +16,6 @@ after(async () => {
 const { client } = fleet;
 const { admin } = client;
 const producer = client.producer({ compression: 'lz4' });
-const patiently = { timeoutMs: 30_000 };
 const range = (length) => textsOf({ messages: numbered(length) });
 const sorted = (texts) => texts.toSorted((a, b) => a - b);
 const fill = (topic, count, partitions = 1) =>
@@ -136,7 +135,7 @@ test('members that join and leave repeat nothing, also beside a Node member and 
   void node.run({ eachRecord: ({ value }) => void ofNode.push(value) });
   await first.pull({ leave: true });
   const all = () => [...first.texts, ...second.texts, ...ofNode];
-  await waitFor('all messages', async () => (await second.pull()) && new Set(all()).size === 120, patiently);
+  await waitFor('all messages', async () => (await second.pull()) && new Set(all()).size === 120);
   assert.deepEqual([sorted(all()), ofNode.length > 0], [range(120), true]);
 });
 
@@ -196,7 +195,7 @@ test('a slow member is told that it rejoined, and one that is always slow gets a
   };
   for (const rejoined of [false, true, true]) {
     assert.equal((await slow.pull()).rejoined, rejoined);
-    await waitFor('the removal', isRemoved, patiently);
+    await waitFor('the removal', isRemoved);
   }
   assert.deepEqual(slow.texts, ['0', '0', '0']);
   for (const leave of [false, true])

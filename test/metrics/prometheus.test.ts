@@ -29,7 +29,7 @@ test('every alert fires in a test and is in the manual', () => {
   assert.deepEqual(rows.flatMap(([name]) => namesIn(name)).sort(), names);
 });
 
-describe('a cluster under load', { ...needsPrometheus, timeout: 180_000 }, () => {
+describe('a cluster under load', { ...needsPrometheus }, () => {
   const stack = new AsyncDisposableStack();
   let fleet: TestFleet;
   let ops: Record<string, { host: string; port: number }>;
@@ -107,7 +107,7 @@ describe('a cluster under load', { ...needsPrometheus, timeout: 180_000 }, () =>
         pending = pending.filter((_, index) => !results[index].some(Number.isFinite));
         return pending.length === 0;
       },
-      { timeoutMs: 90_000, intervalMs: 1_000 },
+      { intervalMs: 1_000 },
     );
     assert.deepEqual(await prometheus.query('fleetmq_group_lag_seconds{group="billing",topic="orders"} > bool 0'), [1]);
   });

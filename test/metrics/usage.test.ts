@@ -119,7 +119,7 @@ test('the throughput history accounts for every record of both brokers, but not 
       const throughput = await metrics.throughput();
       return throughput.samples.at(-1).timeMs > nowMs && throughput;
     },
-    { timeoutMs: 30_000, intervalMs: 250 },
+    { intervalMs: 250 },
   );
   assert.equal(samples.length, 180);
   assert.equal(Math.round(samples.reduce((sum, { recordsInPerSecond }) => sum + recordsInPerSecond * 5, 0)), 9);

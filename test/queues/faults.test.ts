@@ -20,8 +20,7 @@ function startWorker(t, name) {
   return child;
 }
 
-const until = (name, isWanted) =>
-  waitFor(`the jobs of ${name}`, async () => isWanted(await queues.describe(name)), { timeoutMs: 60_000 });
+const until = (name, isWanted) => waitFor(`the jobs of ${name}`, async () => isWanted(await queues.describe(name)));
 const isDrained = ({ waiting, delayed, running }) => waiting + delayed + running === 0;
 
 test('the jobs of a killed worker go to another, and the crash is not a failure', async (t) => {

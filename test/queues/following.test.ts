@@ -81,7 +81,7 @@ test('cancelling a running job aborts it, and frees its key and its slot even if
   await Promise.all([once(signal, 'abort'), queue.cancel(first)]);
   assert.deepEqual([signal.reason.code, started.length], ['CANCELLED', 1]);
   fleet.clock.advance(21_000);
-  assert.equal((await waitFor('the second job', () => started[1], { timeoutMs: 60_000 })).value, 1);
+  assert.equal((await waitFor('the second job', () => started[1])).value, 1);
 });
 
 test('an open transaction hides no job from a cancellation', async (t) => {

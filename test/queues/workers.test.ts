@@ -67,7 +67,7 @@ test('idle workers share a burst, and their jobs count as consumed', async (t) =
     const { samples } = await client.admin.metrics.throughput({ windowMs: 60_000 });
     return samples.some(({ recordsOutPerSecond }) => recordsOutPerSecond > 0);
   };
-  await waitFor('the consumed rate', isCounted, { timeoutMs: 60_000, intervalMs: 200 });
+  await waitFor('the consumed rate', isCounted, { intervalMs: 200 });
 });
 
 test("BullMQ's order of arguments is refused, and the application's own options are not", async (t) => {

@@ -56,7 +56,7 @@ test('a load stores each row once although its gateway is killed and the schema 
   const interrupted = assert.rejects(load(stopping.signal), { code: 'CANCELLED' });
   const stored = async () =>
     (await direct.admin.listOffsets('loaded', 'latest')).reduce((sum, { offset }) => sum + Number(offset), 0);
-  await waitFor('some rows', async () => (await stored()) > 5_000, { intervalMs: 1, timeoutMs: 60_000 });
+  await waitFor('some rows', async () => (await stored()) > 5_000, { intervalMs: 1 });
   await processes.kill('gateway', 1);
   stopping.abort();
   await interrupted;

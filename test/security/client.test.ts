@@ -201,7 +201,7 @@ async function runLoad(client, name) {
       expiries.add(expiresAt.getTime());
     }
     const counts = () => [seen.plain.length, seen.group.length, seen.copied];
-    await waitFor('everything is consumed', () => Math.min(...counts()) >= sent.length, { timeoutMs: 60_000 });
+    await waitFor('everything is consumed', () => Math.min(...counts()) >= sent.length);
     await client.close();
   };
   await Promise.all([produce(), consuming]);

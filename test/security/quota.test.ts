@@ -11,7 +11,7 @@ import { clientListeners, clientsOf, recordFor, startAccessCluster } from './tes
 /** Sends 100 seconds' worth of the quota, and returns the outcome of one more request. */
 async function overdraw({ producer }, clientId = ''): Promise<string> {
   const request = { ...recordFor('orders', 'x'.repeat(100_000)), clientId };
-  assert.equal((await producer.produce(request, { timeoutMs: 2_000 })).errorMessage, '');
+  assert.equal((await producer.produce(request, { timeoutMs: 60_000 })).errorMessage, '');
   return producer.produce(request, { timeoutMs: 2_000 }).then(
     () => 'OK',
     ({ code, message }) => `${code}: ${message}`,

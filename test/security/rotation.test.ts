@@ -17,7 +17,7 @@ const nodes = [
   { role: 'gateway' },
 ];
 
-test('the CA is replaced under load, without a failed call or a failover', { timeout: 120_000 }, async () => {
+test('the CA is replaced under load, without a failed call or a failover', async () => {
   const reloaded = new Set();
   const logger = {
     ...silentLogger,

@@ -32,7 +32,7 @@ function follow(client, topic) {
     seen,
     async reach(count) {
       const isThere = () => Math.min(seen.tail.length, seen.feed.length, seen.counts.at(-1)) >= count;
-      await Promise.race([loops, waitFor(`${count} records have arrived`, isThere, { timeoutMs: 60_000 })]);
+      await Promise.race([loops, waitFor(`${count} records have arrived`, isThere)]);
       assert.deepEqual(ascending(seen.tail), range(0, count));
       assert.deepEqual(ascending(seen.feed), range(0, count));
       assert.deepEqual(seen.counts, ascending([...new Set(seen.counts)]));
@@ -98,7 +98,7 @@ describe('a gateway process', () => {
     });
   });
 
-  test('is killed, and queries and feeds resume without a gap or a duplicate', { timeout: 120_000 }, async () => {
+  test('is killed, and queries and feeds resume without a gap or a duplicate', async () => {
     await using direct = await connect({ brokers: fleet.brokers });
     await using web = await connectWeb({ url: fleet.url });
     await write(fleet.client, 'killed', 0, 300);
@@ -136,7 +136,7 @@ test("a search continues past the gateway's byte limit, and an aggregate fails a
   await assert.rejects(total.toArray(), { code: 'LIMIT_EXCEEDED', message: /after \d+% of its records/ });
 });
 
-test('queries and feeds outlive their tokens', { timeout: 120_000 }, async () => {
+test('queries and feeds outlive their tokens', async () => {
   const settings = { gateway: { 'security.session-ms': 2000 } };
   await using fleet = await startFleet({ controllers: 1, brokers: 1, secure: true, settings });
   let count = 10;

@@ -13,7 +13,7 @@ import { assertLoaded, bytesOf, jsonLines } from './testing/load.ts';
 
 const cli = fileURLToPath(new URL('../../apps/cli/src/main.ts', import.meta.url));
 
-test('each record is stored once although gateways and the loader are killed', { timeout: 180_000 }, async (t) => {
+test('each record is stored once although gateways and the loader are killed', async (t) => {
   await using fleet = await startTestFleet({ controllers: 1, brokers: 1 });
   const { processes } = fleet;
   const spare = new ServiceProcess({

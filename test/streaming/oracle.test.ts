@@ -63,7 +63,7 @@ async function assertSame(options, sql) {
   assert.deepEqual([query.stopReason, query.progress.firstFailure], [options.limit ? 'limit' : 'end', undefined]);
 }
 
-test('200,000 flights, loaded as NDJSON', { timeout: 120_000 }, async () => {
+test('200,000 flights, loaded as NDJSON', async () => {
   const flights = JSON.parse(readData('flights-200k.json'));
   const topic = 'flights';
   await createTable(topic, ['delay', 'distance', 'time'], flights.map(Object.values));

@@ -17,12 +17,12 @@ const isAlive = (pid: number): boolean => {
   }
 };
 
-test('when dev is killed, its services shut down gracefully', { timeout: 60_000 }, async () => {
+test('when dev is killed, its services shut down gracefully', async () => {
   const pids = [ready.gateway, ...ready.brokers, ...ready.controllers].map(({ pid }) => pid);
   dev.kill('SIGKILL');
   await once(dev, 'exit');
   // They are nobody's children now: nothing tells of their end.
-  await waitFor('all nodes have exited', () => !pids.some(isAlive), { timeoutMs: 60_000 });
+  await waitFor('all nodes have exited', () => !pids.some(isAlive));
   for (const name of ['gateway-1', 'broker-1', 'broker-2', 'controller-1']) {
     const log = fs.readFileSync(path.join(folder, 'logs', `${name}.log`), 'utf8');
     assert.match(log, /"message":"stopped"}\n$/, name);

@@ -12,9 +12,7 @@ async function startDev(folder) {
   const terminal = testTerminal();
   const args = ['dev', '--secure', '--controllers', '1', '--brokers', '1', '--data', folder, '--free-ports'];
   const ended = run(terminal, args);
-  const printed = waitFor('the ready line', () => terminal.out() || terminal.err().includes('error'), {
-    timeoutMs: 60_000,
-  });
+  const printed = waitFor('the ready line', () => terminal.out() || terminal.err().includes('error'));
   assert.match(String(await printed), /^\{/, terminal.err());
   return {
     ...JSON.parse(terminal.out()),

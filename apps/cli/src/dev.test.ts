@@ -43,9 +43,7 @@ test('controllers: status, health, and the operations that a single controller r
   assert.deepEqual([alone.code, /no other voter/.test(alone.err)], [3, true]);
 });
 
-test('a health watch reports when the controllers stop responding and when they recover', {
-  timeout: 60_000,
-}, async () => {
+test('a health watch reports when the controllers stop responding and when they recover', async () => {
   const terminal = testTerminal({ url: ready.gateway.url });
   const watching = run(terminal, ['cluster', 'health', '--watch', '--timeout', '5s', '-o', 'ndjson']);
   const ended = watching.then((code) => assert.fail(`the watch ended with ${code}: ${terminal.err()}`));
@@ -105,7 +103,7 @@ test('a controller is added, leads, and is removed again', async () => {
   }
 });
 
-test('a permanently stopped broker is removed once it holds no replicas', { timeout: 120_000 }, async () => {
+test('a permanently stopped broker is removed once it holds no replicas', async () => {
   const entry = fileURLToPath(new URL('../../../services/broker/src/main.ts', import.meta.url));
   const flags = ['--node.id=3', `--data.folder=${path.join(folder, 'leaver')}`, '--security.mode=open'];
   const ports = ['--listen.client.port=0', '--listen.internal.port=0', '--listen.ops.port=0', '--log.level=error'];

@@ -8,22 +8,18 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 
-test('an interrupted demo leaves neither processes nor data', { timeout: 60_000 }, async (t) => {
+test('an interrupted demo leaves neither processes nor data', async (t) => {
   const place = mkdtempSync(join(tmpdir(), 'fleetmq-place-'));
   t.after(() => rmSync(place, { recursive: true, force: true }));
   const main = fileURLToPath(new URL('./main.ts', import.meta.url));
   const demo = spawn(process.execPath, [main], { env: { ...process.env, TMPDIR: place }, stdio: 'ignore' });
   const ended = once(demo, 'exit');
   // Each node writes its process id into its data directory.
-  const owners = await waitFor(
-    'all nodes have started',
-    () => {
-      assert.equal(demo.exitCode, null);
-      const found = globSync('*/*/lock-owner.json', { cwd: place });
-      return found.length >= 6 && found;
-    },
-    { timeoutMs: 60_000 },
-  );
+  const owners = await waitFor('all nodes have started', () => {
+    assert.equal(demo.exitCode, null);
+    const found = globSync('*/*/lock-owner.json', { cwd: place });
+    return found.length >= 6 && found;
+  });
   const pids = owners.map((path) => JSON.parse(readFileSync(join(place, path), 'utf8')).pid as number);
   demo.kill('SIGINT');
   assert.deepEqual(await ended, [130, null]);

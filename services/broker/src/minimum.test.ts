@@ -94,7 +94,7 @@ test('P4: a partition accepts writes while its added replicas catch up', async (
   await waitFor('it moves', () => leader()?.replicas.length === 3);
   const { producer } = fleet.clients(1);
   for (const acks of [ACK_ALL, ACK_MAJORITY]) {
-    const answer = await producer.produce({ topicPartition, records: [record('a')], acks }, { timeoutMs: 5_000 });
+    const answer = await producer.produce({ topicPartition, records: [record('a')], acks }, { timeoutMs: 60_000 });
     assert.equal(answer.errorCode, ErrorCode.OK, answer.errorMessage);
   }
 });

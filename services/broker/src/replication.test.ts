@@ -271,8 +271,6 @@ test('creating a topic with many partitions logs no warning', async () => {
     const leader = fleet.broker(1).partitions.byName('wide', partition)?.state.leader;
     return leader !== undefined && leader.durableEndOf(2) !== unconfirmed;
   };
-  await waitFor('all are replicated', () => Array.from({ length: partitions }, (_, n) => n).every(isFollowed), {
-    timeoutMs: 30_000,
-  });
+  await waitFor('all are replicated', () => Array.from({ length: partitions }, (_, n) => n).every(isFollowed));
   assert.ok(!warnings.includes('follower rejected replication'));
 });

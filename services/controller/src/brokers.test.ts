@@ -8,7 +8,7 @@ import { Health } from '@fleetmq/gen/grpc/health/v1/health';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { registerBroker, rejectsWith, TestCluster } from './testing/cluster.ts';
 
-describe('broker management', { timeout: 120_000 }, () => {
+describe('broker management', () => {
   test('one controller serves brokers from registration to removal', async () => {
     await using cluster = await TestCluster.start({ count: 1, sessionTimeoutMs: 1_500 });
     const brokers = cluster.client(ControllerBrokerService, 1);

@@ -13,7 +13,7 @@ import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { registerBroker, rejectsWith, TestCluster } from './testing/cluster.ts';
 
-describe('three controllers', { timeout: 120_000 }, () => {
+describe('three controllers', () => {
   test('agree on the cluster ID, brokers and topics, and followers redirect to the leader', async () => {
     await using cluster = await TestCluster.start({ count: 3 });
     const leader = await cluster.leader();
@@ -264,7 +264,7 @@ describe('three controllers', { timeout: 120_000 }, () => {
   });
 });
 
-describe('a single controller that crashes', { timeout: 120_000 }, () => {
+describe('a single controller that crashes', () => {
   test('J21: acknowledged changes survive a crash at any step of the driver', async () => {
     const steps = Array.from({ length: 24 }, (_, position) => position + 1);
     for (let from = 0; from < steps.length; from += 8) await Promise.all(steps.slice(from, from + 8).map(dieAt));

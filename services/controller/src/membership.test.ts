@@ -13,7 +13,7 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { registerBroker, rejectsWith, TestCluster } from './testing/cluster.ts';
 import { adminOf, callsTo, stateOf, TopicLoad, votersOf, votersToBe } from './testing/membership.ts';
 
-describe('quorum membership', { timeout: 120_000 }, () => {
+describe('quorum membership', () => {
   test('P24: resizing from one to three to five controllers and back to one under load loses no acknowledged change', async () => {
     await using cluster = await TestCluster.start({ count: 1, joiners: 4 });
     await registerBroker(cluster, 1);

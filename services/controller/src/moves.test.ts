@@ -69,7 +69,7 @@ class Fleet implements AsyncDisposable {
 
 const topicPartition = (partition = 0) => ({ topic: 'orders', partition });
 
-describe('reassignments', { timeout: 120_000 }, () => {
+describe('reassignments', () => {
   test('are planned, watched from start to finish, and listed together with finished ones', async () => {
     await using fleet = await Fleet.start(1, 4);
     const admin = await fleet.admin();
@@ -253,7 +253,7 @@ describe('reassignments', { timeout: 120_000 }, () => {
   });
 });
 
-describe('failed logs', { timeout: 120_000 }, () => {
+describe('failed logs', () => {
   test('are listed with their cause while their broker reports them, and lose leadership', async () => {
     await using fleet = await Fleet.start(1, 2);
     const admin = await fleet.admin();
@@ -287,7 +287,7 @@ describe('failed logs', { timeout: 120_000 }, () => {
   });
 });
 
-describe('leaders', { timeout: 120_000 }, () => {
+describe('leaders', () => {
   test('are changed per partition, in request order, and can be moved back to the preferred replicas', async () => {
     await using fleet = await Fleet.start(1, 3);
     const admin = await fleet.admin();
@@ -320,7 +320,7 @@ describe('leaders', { timeout: 120_000 }, () => {
   });
 });
 
-describe('feature levels', { timeout: 120_000 }, () => {
+describe('feature levels', () => {
   test('a new cluster starts at the highest levels, which are listed with what each node supports', async () => {
     await using fleet = await Fleet.start(3, 1);
     const admin = await fleet.admin();

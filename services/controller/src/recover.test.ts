@@ -7,9 +7,7 @@ import { recoverQuorum } from './recover.ts';
 import { registerBroker, TestCluster } from './testing/cluster.ts';
 import { adminOf, votersToBe } from './testing/membership.ts';
 
-test('P24: the last of three controllers recovers alone with the metadata, and accepts new members', {
-  timeout: 120_000,
-}, async () => {
+test('P24: the last of three controllers recovers alone with the metadata, and accepts new members', async () => {
   await using cluster = await TestCluster.start({ count: 3 });
   const admin = adminOf(cluster, [1, 2, 3]);
   const broker = await registerBroker(cluster, 1);

@@ -7,7 +7,7 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { registerBroker, rejectsWith, TestCluster } from './testing/cluster.ts';
 import { adminOf, stateOf, TopicLoad, votersOf, votersToBe } from './testing/membership.ts';
 
-describe('controller replacement', { timeout: 120_000 }, () => {
+describe('controller replacement', () => {
   test('P24: every voter, including the leader, is replaced under load without changing the quorum size', async () => {
     await using cluster = await TestCluster.start({ count: 3, joiners: 3 });
     await registerBroker(cluster, 1);

@@ -16,7 +16,7 @@ function entryOf(bytes: number): Uint8Array {
   return joinEntryData({ timestampMs: 0, command });
 }
 
-test('a controller on a slow link catches up', { timeout: 90_000 }, async () => {
+test('a controller on a slow link catches up', async () => {
   await using cluster = await TestCluster.start({ count: 3, joiners: 1 });
   await cluster.leader();
   await cluster.stopOne(3, 'stop');
@@ -31,5 +31,5 @@ test('a controller on a slow link catches up', { timeout: 90_000 }, async () => 
   await using _ = await slowLine({ port, target: elsewhere, up: 1024 * kibibyte });
   const late = await cluster.startOne(3, { port: elsewhere });
   const isThere = (): boolean => late.node.stateMachine.appliedIndex >= node.stateMachine.appliedIndex;
-  await waitFor('it to catch up', isThere, { timeoutMs: 50_000, retryErrors: true });
+  await waitFor('it to catch up', isThere, { retryErrors: true });
 });

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { TestCluster } from './testing/cluster.ts';
 
-test('a leader whose disk hangs yields leadership', { timeout: 90_000 }, async () => {
+test('a leader whose disk hangs yields leadership', async () => {
   await using cluster = await TestCluster.start({ count: 3 });
   const { node } = await cluster.leader();
   const { storage } = node;

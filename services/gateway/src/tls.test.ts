@@ -90,7 +90,7 @@ describe('a gateway with a certificate', () => {
     );
   });
 
-  test('loads a renewed certificate without a restart', { timeout: 60_000 }, async () => {
+  test('loads a renewed certificate without a restart', async () => {
     const renewed = makeTestCertificate({ commonName: 'renewed' });
     fs.writeFileSync(path.join(folder, 'cert.pem'), renewed.cert);
     fs.writeFileSync(path.join(folder, 'key.pem'), renewed.key);
@@ -100,6 +100,6 @@ describe('a gateway with a certificate', () => {
       socket.destroy();
       return subject.CN === 'renewed';
     };
-    await waitFor('the new certificate is served', isRenewed, { timeoutMs: 40_000, intervalMs: 100 });
+    await waitFor('the new certificate is served', isRenewed, { intervalMs: 100 });
   });
 });

@@ -7,7 +7,7 @@ import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-c
 
 const laptop = { width: 1360, height: 850 };
 export const phone = { width: 390, height: 800 };
-const timeoutMs = 30_000;
+const timeoutMs = 120_000;
 
 export class ConsoleTab {
   readonly page: Page;

@@ -26,9 +26,7 @@ export function readerOf(stub, request) {
       return response;
     },
     async until(count) {
-      await waitFor(`${count} messages`, async () => (await reader.pull()) && reader.texts.length >= count, {
-        timeoutMs: 30_000,
-      });
+      await waitFor(`${count} messages`, async () => (await reader.pull()) && reader.texts.length >= count);
       return reader.texts;
     },
   };

@@ -22,7 +22,7 @@ export async function age({ client, clock }, days) {
       clock.advance(30_000);
       return (await readAll(client, topic)).length < 4;
     };
-    await waitFor(`maintenance of ${topic}`, isCleaned, { timeoutMs: 60_000, intervalMs: 200, retryErrors: true });
+    await waitFor(`maintenance of ${topic}`, isCleaned, { intervalMs: 200, retryErrors: true });
     await client.admin.deleteTopic(topic);
   }
 }

@@ -19,7 +19,7 @@ const partitions = 3;
 const controllers = [1, 2, 3].map((id) => ['controller', id] as const);
 const brokers = [1, 2, 3].map((id) => ['broker', id] as const);
 const gateway = ['gateway', 1] as const;
-const patiently = { timeoutMs: 60_000, intervalMs: 50, retryErrors: true };
+const patiently = { intervalMs: 50, retryErrors: true };
 const acl = { principal: 'User:app', operation: 'READ', resourceType: 'topic', resourceName: topic } as const;
 
 /** Each release has its own test file and so its own time limit, because each test restarts 28 processes in turn. */

@@ -35,7 +35,7 @@ async function assertNoneStarves(client) {
   const loops = consumers.map(async (consumer) => {
     for await (const _ of consumer) served.add(consumer);
   });
-  for (let n = 0; n < 12; n++) await client.producer({ lingerMs: 0, deliveryTimeoutMs: 10_000 }).send('t', 'x');
+  for (let n = 0; n < 12; n++) await client.producer({ lingerMs: 0 }).send('t', 'x');
   await waitFor('every consumer to get a record', () => served.size === consumers.length);
   assert.equal((await client.admin.listTopics()).length, 1);
   await client.close();

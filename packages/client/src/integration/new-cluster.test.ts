@@ -6,7 +6,7 @@ import { FakeCluster } from '../testing/fake-cluster.ts';
 test('a client keeps working when the cluster at its address is recreated and metadata versions restart', async () => {
   await using cluster = await FakeCluster.start({ topics: { t: 1 } });
   cluster.version = 500n;
-  await using client = await connect({ url: cluster.url, timeoutMs: 2000 });
+  await using client = await connect({ url: cluster.url });
   await using producer = client.producer();
   for (const value of ['a', 'b']) await producer.send('t', value);
   cluster.clusterId = 'anew';

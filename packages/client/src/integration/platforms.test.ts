@@ -31,6 +31,6 @@ const program = `
 test('the client can be required, takes bytes of any realm, and prints no warning', async () => {
   await using cluster = await FakeCluster.start();
   const args = ['--input-type=commonjs', '-e', program, cluster.url, `${import.meta.dirname}/..`];
-  const output = await promisify(execFile)(process.execPath, args, { timeout: 60_000 });
+  const output = await promisify(execFile)(process.execPath, args, { timeout: 120_000 });
   assert.deepEqual({ ...output }, { stdout: 'text\nbuffer\nhi\nxxxxxx\n'.repeat(4), stderr: '' });
 });

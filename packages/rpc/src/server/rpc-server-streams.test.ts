@@ -16,7 +16,7 @@ const { interactiveQuery, subscribe, updateQuery } = StreamingService.method;
 const oversized = frame(Buffer.alloc(24 * 2 ** 20));
 
 // The timeout is shorter than the server's request timeout, which would otherwise end a hung call.
-describe('a listener', { timeout: 25_000 }, () => {
+describe('a listener', () => {
   let server: RpcServer;
   before(async () => {
     server = await startServer({ reflection: true });

@@ -3,13 +3,15 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { DomainError } from '@fleetmq/shared';
 
 export interface WaitOptions {
-  /** Bounds a hang; it is not a way to assert speed. Default 20 s. */
+  /** Bounds a hang; it is not a way to assert speed. Default: FLEETMQ_TEST_WAIT_MS, or else 20 s. */
   readonly timeoutMs?: number;
   /** The pause between attempts. Default 5 ms. */
   readonly intervalMs?: number;
   /** Retries a probe that throws, as calls do during a failover. By default its error ends the wait. */
   readonly retryErrors?: boolean;
 }
+
+const defaultTimeoutMs = Number(process.env['FLEETMQ_TEST_WAIT_MS']) || 20_000;
 
 type Falsy = false | 0 | 0n | '' | null | undefined;
 
@@ -21,7 +23,7 @@ type Falsy = false | 0 | 0n | '' | null | undefined;
 export async function waitFor<Value>(
   what: string | (() => string),
   probe: () => Value | Falsy | Promise<Value | Falsy>,
-  { timeoutMs = 20_000, intervalMs = 5, retryErrors = false }: WaitOptions = {},
+  { timeoutMs = defaultTimeoutMs, intervalMs = 5, retryErrors = false }: WaitOptions = {},
 ): Promise<Value> {
   const deadlineMs = performance.now() + timeoutMs;
   let cause: unknown;

@@ -16,7 +16,7 @@ const missing = await missingRequirement();
 /** A concurrent test could claim a lower slot as soon as it is free, and its resources would look like leftovers. */
 const high = 12;
 
-describe('slots', { skip: missing ?? false, timeout: 60_000 }, () => {
+describe('slots', { skip: missing ?? false }, () => {
   test('two runs get different slots and leave nothing behind', async () => {
     const prefixes: string[] = [];
     {

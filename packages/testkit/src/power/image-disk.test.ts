@@ -12,7 +12,7 @@ import { missingRequirement } from './requirements.ts';
 const content = 'every byte of it';
 const missing = await missingRequirement();
 
-describe('disks that lose power', { skip: missing ?? false, timeout: 60_000 }, () => {
+describe('disks that lose power', { skip: missing ?? false }, () => {
   test('synced data survives, unsynced data is lost, and other disks are unaffected', async () => {
     await using slot = await claimSlot();
     await shareMounts(slot.folder);

@@ -234,7 +234,7 @@ for (const stalled of ['reads', 'uploads']) {
     ]);
     const ended = Promise.allSettled(calls.flat());
     const slots = stalled === 'reads' ? 32 : 16;
-    await waitFor('the budget to fill', () => held >= slots, { timeoutMs: 60_000 });
+    await waitFor('the budget to fill', () => held >= slots);
     assert.deepEqual(await free.get('a', signal), bytes);
     assert.equal((await free.list('', signal)).length, 1);
     if (stalled === 'reads') await free.put('a', [bytes], signal);

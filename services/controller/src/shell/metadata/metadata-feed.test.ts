@@ -87,7 +87,7 @@ const shape = ({ version, events, snapshot }: WatchMetadataResponse): string =>
 
 const hasCode = (code: string) => (error: unknown) => error instanceof DomainError && error.code === code;
 
-describe('the metadata feed', { timeout: 20_000 }, () => {
+describe('the metadata feed', () => {
   test('a new watcher gets a snapshot, then every change', async () => {
     const fixture = new Fixture();
     fixture.change(1);

@@ -32,7 +32,7 @@ function moving() {
   return { machine, reassignments, time, watch };
 }
 
-test('a watch sees a reassignment finish while it is reading the progress', { timeout: 10_000 }, async () => {
+test('a watch sees a reassignment finish while it is reading the progress', async () => {
   const { machine, reassignments, time, watch } = moving();
   assert.equal((await watch.next()).value?.reassignment.endedAtMs, 0);
   const next = watch.next();
@@ -44,7 +44,7 @@ test('a watch sees a reassignment finish while it is reading the progress', { ti
   assert.deepEqual((await next).value?.reassignment, reassignment);
 });
 
-test('a watch does not emit an update for every heartbeat that reports copied bytes', { timeout: 10_000 }, async () => {
+test('a watch does not emit an update for every heartbeat that reports copied bytes', async () => {
   const { machine, reassignments, time, watch } = moving();
   const copied: number[] = [];
   const follow = async (): Promise<void> => {

@@ -43,9 +43,7 @@ describe('Raft storage', () => {
     assert.deepEqual(reopened.entries(21 as LogIndex, 23 as LogIndex, 1e6), [entry(21, 6), entry(22, 6)]);
   });
 
-  test('P24: a crash at any byte of any write leaves the acknowledged state, or one step more', {
-    timeout: 60_000,
-  }, async () => {
+  test('P24: a crash at any byte of any write leaves the acknowledged state, or one step more', async () => {
     const { journal, contents } = await runScript();
     let promised = -1;
     let cuts = 0;
@@ -83,9 +81,7 @@ describe('Raft storage', () => {
     }
   });
 
-  test('P20: a flipped bit in the log, the vote or the snapshot is either detected or harmless', {
-    timeout: 60_000,
-  }, async () => {
+  test('P20: a flipped bit in the log, the vote or the snapshot is either detected or harmless', async () => {
     const { journal, contents } = await runScript();
     const good = filesAfter(journal);
     let refused = 0;
