@@ -19,6 +19,11 @@ test('the image, the workspace and the launcher use tested versions of Node', ()
   for (const version of [nodeVersion, oldest]) assert.ok(testedNodeVersions.includes(version), version);
 });
 
+test('the image and the download use the newest tested Node of their major version', () => {
+  const sameMajor = testedNodeVersions.filter((version) => parseInt(version, 10) === parseInt(nodeVersion, 10));
+  assert.equal(nodeVersion, sameMajor.toSorted(new Intl.Collator('en', { numeric: true }).compare).at(-1));
+});
+
 test('the entry point runs fleetmq, unless it is given a script or another program', (t) => {
   const bin = mkdtempSync(join(tmpdir(), 'fleetmq-bin-'));
   t.after(() => rmSync(bin, { recursive: true }));
