@@ -13,14 +13,14 @@ catalogs:
       specifier: 2.17.0
       version: 2.17.0
     '@connectrpc/connect':
-      specifier: 2.2.0
-      version: 2.2.0
+      specifier: 2.4.1
+      version: 2.4.1
     '@connectrpc/connect-node':
-      specifier: 2.2.0
-      version: 2.2.0
+      specifier: 2.4.1
+      version: 2.4.1
     '@connectrpc/connect-web':
-      specifier: 2.2.0
-      version: 2.2.0
+      specifier: 2.4.1
+      version: 2.4.1
     '@fastify/cors':
       specifier: 11.4.3
       version: 11.4.3
@@ -269,7 +269,7 @@ importers:
         version: 2.17.0
       '@connectrpc/connect':
         specifier: 'catalog:'
-        version: 2.2.0(@bufbuild/protobuf@2.17.0)
+        version: 2.4.1(@bufbuild/protobuf@2.17.0)
       '@fleetmq/gen':
         specifier: workspace:*
         version: link:../../gen
@@ -291,7 +291,7 @@ importers:
     devDependencies:
       '@connectrpc/connect-web':
         specifier: 'catalog:'
-        version: 2.2.0(@bufbuild/protobuf@2.17.0)(@connectrpc/connect@2.2.0(@bufbuild/protobuf@2.17.0))
+        version: 2.4.1(@bufbuild/protobuf@2.17.0)(@connectrpc/connect@2.4.1(@bufbuild/protobuf@2.17.0))
       '@opentelemetry/api':
         specifier: 'catalog:'
         version: 1.9.0
@@ -366,7 +366,7 @@ importers:
         version: 2.17.0
       '@connectrpc/connect':
         specifier: 'catalog:'
-        version: 2.2.0(@bufbuild/protobuf@2.17.0)
+        version: 2.4.1(@bufbuild/protobuf@2.17.0)
       '@fleetmq/gen':
         specifier: workspace:*
         version: link:../../gen
@@ -473,10 +473,10 @@ importers:
         version: 2.17.0
       '@connectrpc/connect':
         specifier: 'catalog:'
-        version: 2.2.0(@bufbuild/protobuf@2.17.0)
+        version: 2.4.1(@bufbuild/protobuf@2.17.0)
       '@connectrpc/connect-node':
         specifier: 'catalog:'
-        version: 2.2.0(@bufbuild/protobuf@2.17.0)(@connectrpc/connect@2.2.0(@bufbuild/protobuf@2.17.0))
+        version: 2.4.1(@bufbuild/protobuf@2.17.0)(@connectrpc/connect@2.4.1(@bufbuild/protobuf@2.17.0))
       '@fleetmq/gen':
         specifier: workspace:*
         version: link:../../gen
@@ -544,7 +544,7 @@ importers:
         version: 2.17.0
       '@connectrpc/connect':
         specifier: 'catalog:'
-        version: 2.2.0(@bufbuild/protobuf@2.17.0)
+        version: 2.4.1(@bufbuild/protobuf@2.17.0)
       '@fleetmq/gen':
         specifier: workspace:*
         version: link:../../gen
@@ -575,7 +575,7 @@ importers:
     dependencies:
       '@connectrpc/connect':
         specifier: 'catalog:'
-        version: 2.2.0(@bufbuild/protobuf@2.17.0)
+        version: 2.4.1(@bufbuild/protobuf@2.17.0)
       '@fleetmq/gen':
         specifier: workspace:*
         version: link:../../gen
@@ -612,7 +612,7 @@ importers:
         version: 2.17.0
       '@connectrpc/connect':
         specifier: 'catalog:'
-        version: 2.2.0(@bufbuild/protobuf@2.17.0)
+        version: 2.4.1(@bufbuild/protobuf@2.17.0)
       '@fleetmq/broker':
         specifier: workspace:*
         version: link:../../services/broker
@@ -670,7 +670,7 @@ importers:
         version: 2.17.0
       '@connectrpc/connect':
         specifier: 'catalog:'
-        version: 2.2.0(@bufbuild/protobuf@2.17.0)
+        version: 2.4.1(@bufbuild/protobuf@2.17.0)
       '@fleetmq/gen':
         specifier: workspace:*
         version: link:../../gen
@@ -719,7 +719,7 @@ importers:
         version: 2.17.0
       '@connectrpc/connect':
         specifier: 'catalog:'
-        version: 2.2.0(@bufbuild/protobuf@2.17.0)
+        version: 2.4.1(@bufbuild/protobuf@2.17.0)
       '@fleetmq/broker':
         specifier: workspace:*
         version: link:../../services/broker
@@ -799,7 +799,7 @@ importers:
         version: 2.17.0
       '@connectrpc/connect':
         specifier: 'catalog:'
-        version: 2.2.0(@bufbuild/protobuf@2.17.0)
+        version: 2.4.1(@bufbuild/protobuf@2.17.0)
       '@fleetmq/coordinator':
         specifier: workspace:*
         version: link:../../packages/coordinator
@@ -851,7 +851,7 @@ importers:
         version: 2.17.0
       '@connectrpc/connect':
         specifier: 'catalog:'
-        version: 2.2.0(@bufbuild/protobuf@2.17.0)
+        version: 2.4.1(@bufbuild/protobuf@2.17.0)
       '@fleetmq/gen':
         specifier: workspace:*
         version: link:../../gen
@@ -894,7 +894,7 @@ importers:
         version: 2.17.0
       '@connectrpc/connect':
         specifier: 'catalog:'
-        version: 2.2.0(@bufbuild/protobuf@2.17.0)
+        version: 2.4.1(@bufbuild/protobuf@2.17.0)
       '@fastify/cors':
         specifier: 'catalog:'
         version: 11.4.3
@@ -958,13 +958,13 @@ importers:
         version: 2.17.0
       '@connectrpc/connect':
         specifier: 'catalog:'
-        version: 2.2.0(@bufbuild/protobuf@2.17.0)
+        version: 2.4.1(@bufbuild/protobuf@2.17.0)
       '@connectrpc/connect-node':
         specifier: 'catalog:'
-        version: 2.2.0(@bufbuild/protobuf@2.17.0)(@connectrpc/connect@2.2.0(@bufbuild/protobuf@2.17.0))
+        version: 2.4.1(@bufbuild/protobuf@2.17.0)(@connectrpc/connect@2.4.1(@bufbuild/protobuf@2.17.0))
       '@connectrpc/connect-web':
         specifier: 'catalog:'
-        version: 2.2.0(@bufbuild/protobuf@2.17.0)(@connectrpc/connect@2.2.0(@bufbuild/protobuf@2.17.0))
+        version: 2.4.1(@bufbuild/protobuf@2.17.0)(@connectrpc/connect@2.4.1(@bufbuild/protobuf@2.17.0))
       '@fleetmq/certificates':
         specifier: workspace:*
         version: link:../packages/certificates
@@ -1425,21 +1425,21 @@ packages:
     resolution: {integrity: sha512-ooWCrlZP11i8GImSjTHYHLkvFDP48nS4+204nGb1RiX/WXYHmJA2III9/e2DWVabCESdW7hBAEzHRqUn9OUVvQ==}
     engines: {node: '>=0.1.90'}
 
-  '@connectrpc/connect-node@2.2.0':
-    resolution: {integrity: sha512-E6uUO6e11WdynAuBjuN+0WpHjqxEM9BNDdfDIJHcn49Esg/WxSIbn2y1KFt9XL96IJi01qdBbvubcdpBz1X3Zw==}
+  '@connectrpc/connect-node@2.4.1':
+    resolution: {integrity: sha512-5fq5fnDwO/MK5geNMqPm3pGw3Ayumz6mBqkucqAhSV9rxC2ZMvQOXLLl3jRAikGW3juZl3HV2ll1UXCaTRklWA==}
     engines: {node: '>=22'}
     peerDependencies:
       '@bufbuild/protobuf': ^2.7.0
-      '@connectrpc/connect': 2.2.0
+      '@connectrpc/connect': 2.4.1
 
-  '@connectrpc/connect-web@2.2.0':
-    resolution: {integrity: sha512-uuBUcBTYfb/r1o98LzCCZk1H90yx0vmZ5m21dpw/q4EUwsKwkCDGI8H0aEdjcZld+Q2jJ5A5ADvPqfb6lzQ/sg==}
+  '@connectrpc/connect-web@2.4.1':
+    resolution: {integrity: sha512-qN6zu6WfL4rGUf+1EoMzU+TwV8UlBq2HDhXw/5DKAzmTQn1uLcPWBH29gi1wfB7Q17Yu3Lj+fAPXkjw6dsvD2Q==}
     peerDependencies:
       '@bufbuild/protobuf': ^2.7.0
-      '@connectrpc/connect': 2.2.0
+      '@connectrpc/connect': 2.4.1
 
-  '@connectrpc/connect@2.2.0':
-    resolution: {integrity: sha512-M63OQ1ZFcPUm85CuewJ9G9CMV8LjzGR9935xOnXNQGSazAbwMb3x2W7vXBYM1zqrP7XFD8uxp/dUAhirclgwnQ==}
+  '@connectrpc/connect@2.4.1':
+    resolution: {integrity: sha512-Ks663P4Zr4+VEkiw5MNW0egdpZ7u6XBN2SIeWilzQr83/wgoxc4N2tILJhFdj7HH4i3XfrTZwvkK9OTiiuk7RA==}
     peerDependencies:
       '@bufbuild/protobuf': ^2.7.0
 
@@ -3881,17 +3881,17 @@ snapshots:
   '@colors/colors@1.5.0':
     optional: true
 
-  '@connectrpc/connect-node@2.2.0(@bufbuild/protobuf@2.17.0)(@connectrpc/connect@2.2.0(@bufbuild/protobuf@2.17.0))':
+  '@connectrpc/connect-node@2.4.1(@bufbuild/protobuf@2.17.0)(@connectrpc/connect@2.4.1(@bufbuild/protobuf@2.17.0))':
     dependencies:
       '@bufbuild/protobuf': 2.17.0
-      '@connectrpc/connect': 2.2.0(@bufbuild/protobuf@2.17.0)
+      '@connectrpc/connect': 2.4.1(@bufbuild/protobuf@2.17.0)
 
-  '@connectrpc/connect-web@2.2.0(@bufbuild/protobuf@2.17.0)(@connectrpc/connect@2.2.0(@bufbuild/protobuf@2.17.0))':
+  '@connectrpc/connect-web@2.4.1(@bufbuild/protobuf@2.17.0)(@connectrpc/connect@2.4.1(@bufbuild/protobuf@2.17.0))':
     dependencies:
       '@bufbuild/protobuf': 2.17.0
-      '@connectrpc/connect': 2.2.0(@bufbuild/protobuf@2.17.0)
+      '@connectrpc/connect': 2.4.1(@bufbuild/protobuf@2.17.0)
 
-  '@connectrpc/connect@2.2.0(@bufbuild/protobuf@2.17.0)':
+  '@connectrpc/connect@2.4.1(@bufbuild/protobuf@2.17.0)':
     dependencies:
       '@bufbuild/protobuf': 2.17.0
 

@@ -24,9 +24,9 @@ allowBuilds:
 catalog:
   "@aws-sdk/client-s3": 3.1194.0
   "@bufbuild/protobuf": 2.17.0
-  "@connectrpc/connect": 2.2.0
-  "@connectrpc/connect-node": 2.2.0
-  "@connectrpc/connect-web": 2.2.0
+  "@connectrpc/connect": 2.4.1
+  "@connectrpc/connect-node": 2.4.1
+  "@connectrpc/connect-web": 2.4.1
   "@fastify/cors": 11.4.3
   "@opentelemetry/api": 1.9.0
   # Version 3 of the SDK needs Node 22, and the packages must install without warnings under Node 20.

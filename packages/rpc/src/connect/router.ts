@@ -6,8 +6,6 @@
 
 import type { DescMethod } from '@bufbuild/protobuf';
 import {
-  Code,
-  ConnectError,
   type ConnectRouter,
   type ConnectRouterOptions,
   type ContextValues,
@@ -18,11 +16,7 @@ import {
   type MethodImpl,
 } from '@connectrpc/connect';
 import type { UniversalHandler } from '@connectrpc/connect/protocol';
-import {
-  compressionGzip,
-  universalRequestFromNodeRequest,
-  universalResponseToNodeResponse,
-} from '@connectrpc/connect-node';
+import { compressionGzip, universalRequestFromNodeRequest } from '@connectrpc/connect-node';
 import { assert, DomainError, type Logger } from '@fleetmq/shared';
 import type { CallEnvironment } from '../call/environment.ts';
 import { toConnectError } from '../call/errors.ts';
@@ -39,8 +33,10 @@ import { admitRequest, callInterceptor, callKey, innerCallKey, withCallDeadline 
 import { withEarlyHeaders } from './early-headers.ts';
 import { withGrpcWebText } from './grpc-web-text.ts';
 import { defaultOptions, ownOptionsOf } from './method-options.ts';
+import { sendResponse } from './send-response.ts';
 import { serverStreamHandler } from './server-stream.ts';
 import { rawContextOf, withDeadline } from './standalone.ts';
+import { withTruncationCheck } from './truncated-request.ts';
 import { type FastPath, unaryHandler } from './unary.ts';
 
 export interface ConnectPartsOptions {
@@ -104,7 +100,7 @@ function mountService(router: ConnectRouter, mounted: ServiceRoutes, { limits, d
     const serve = route === undefined ? typedMethod(mounted, method, typedContext) : bridged(route, rawContext);
     router.rpc(method, serve, ownOptionsOf(method, limits));
     const handler = withEarlyHeaders(router.handlers.pop() as UniversalHandler);
-    router.handlers.push(withCallDeadline(withGrpcWebText(handler)));
+    router.handlers.push(withCallDeadline(withGrpcWebText(withTruncationCheck(handler))));
   }
 }
 
@@ -139,13 +135,12 @@ export function connectHandler(parts: ConnectParts, logger: Logger): NodeHandler
     handler({ ...universal, body: requestBody(request, response) })
       .then((answer) => {
         const refusal = answer.body === undefined ? refusalOf(answer.status, handler.method, request) : undefined;
-        if (refusal === undefined) return universalResponseToNodeResponse(answer, response);
+        if (refusal === undefined) return sendResponse(answer, response);
         answer.header?.forEach((value, name) => void response.setHeader(name, value));
         return refuse(answer.status, refusal, request, response);
       })
       .catch((error: unknown) => {
-        if (ConnectError.from(error).code !== Code.Aborted)
-          logger.debug({ err: error, path }, 'a response was not delivered');
+        logger.debug({ err: error, path }, 'a response was not delivered');
       });
   };
 }

@@ -215,14 +215,14 @@ const broken: readonly AnswerCase[] = [
       name: `a frame that ends in its header (${kind})`,
       kind,
       answer: answers({}, [saying(kind, 'a').subarray(0, 3)], ok),
-      status: 3,
+      status: 13,
       ...brokenOff,
     },
     {
       name: `a frame that is shorter than it says (${kind})`,
       kind,
       answer: answers({}, [frame(encodeAnswer(kind, 'abc'), 0, 10)], ok),
-      status: 3,
+      status: 13,
       ...brokenOff,
     },
     {
