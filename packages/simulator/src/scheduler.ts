@@ -19,12 +19,18 @@ const runMicrotasks = (process as { _tickCallback?: () => void })._tickCallback?
 
 export class Scheduler {
   readonly time: VirtualTime = new VirtualTime();
+  readonly #triggers = new Map<() => boolean, () => void>();
   #events = 0;
   #momentMs = -1;
   #eventsOfMoment = 0;
 
   get events(): number {
     return this.#events;
+  }
+
+  /** Resolves at the first virtual instant at which `holds` is true between two events. */
+  when(holds: () => boolean): Promise<void> {
+    return new Promise((resolve) => this.#triggers.set(holds, resolve));
   }
 
   /**
@@ -52,6 +58,7 @@ export class Scheduler {
   #runTurn(untilMs: number, check: () => boolean): 'found' | 'time' | 'turn' {
     const count = runMicrotasks === undefined ? 1 : eventsPerTurn;
     for (let position = 0; position < count; position++) {
+      if (this.#triggers.size > 0) this.#fireTriggers();
       const run = this.time.next(untilMs);
       if (run === undefined) return 'time';
       this.#count();
@@ -61,6 +68,14 @@ export class Scheduler {
       if (check()) return 'found';
     }
     return 'turn';
+  }
+
+  #fireTriggers(): void {
+    for (const [holds, resolve] of this.#triggers) {
+      if (!holds()) continue;
+      this.#triggers.delete(holds);
+      this.time.after(0, resolve);
+    }
   }
 
   #count(): void {

@@ -2,7 +2,7 @@
 import { type CatchOptions, type CatchResult, searchSeeds } from '../mutants/catch.ts';
 import type { FleetMutant } from '../mutants/fleet-mutant.ts';
 import { runFleet } from './run.ts';
-import { type FleetSeedPart, noJournal, unchanged } from './seed.ts';
+import { type FleetSeedPart, noJournal, smallFleet, unchanged } from './seed.ts';
 
 /** Short runs with frequent faults, so that a mutant shows early or in the next seed. */
 const dense: FleetSeedPart = {
@@ -19,6 +19,8 @@ const dense: FleetSeedPart = {
 };
 
 export function catchFleetMutant(mutant: FleetMutant, options: CatchOptions): Promise<CatchResult> {
-  const { twists = {}, fixed } = mutant;
-  return searchSeeds(mutant, options, (seed) => runFleet({ seed, twists, fixed: { ...dense, ...fixed } }));
+  const { twists = {}, script } = mutant;
+  const fixed = { ...dense, ...(script && smallFleet), ...mutant.fixed };
+  const control = script && ((seed: number) => runFleet({ seed, fixed, script }));
+  return searchSeeds(mutant, options, (seed) => runFleet({ seed, twists, fixed, script }), control);
 }

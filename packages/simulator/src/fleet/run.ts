@@ -10,6 +10,7 @@ import { MemberHistory } from '../controllers/member-history.ts';
 import { describeError } from '../failure.ts';
 import type { RunResult } from '../run-result.ts';
 import { newWorld, resultOf, watchingRejections } from '../run-world.ts';
+import { playScript } from '../script.ts';
 import { simulatedConnections } from './access/identities.ts';
 import { SecuredWorkload } from './access/workload.ts';
 import type { BackendsSeedPart } from './backends/seed.ts';
@@ -77,8 +78,6 @@ export interface FleetRunOptions {
 
 /** The deadline for creating the topic. Faults start only once it exists. */
 const topicByMs = 30_000;
-/** The timeout of a script, in virtual time. */
-const scriptMaxMs = 3_600_000;
 
 export async function runFleet(options: FleetRunOptions): Promise<RunResult> {
   using _lookAhead = limitLookAhead(options.fixed?.queue);
@@ -296,15 +295,7 @@ class FleetRun {
       invariants: this.#invariants,
       reference: this.#controllerInvariants.reference,
     };
-    let isOver = false;
-    script(new Stage(world, parts)).then(
-      () => {
-        isOver = true;
-      },
-      (error: unknown) => world.fail('safety', 'a case goes as its script says', describeError(error)),
-    );
-    await this.#until(world.scheduler.time.nowMs + scriptMaxMs, () => isOver);
-    if (!isOver) world.fail('liveness', 'a script ends', `not within ${scriptMaxMs} ms`);
+    await playScript(world, script(new Stage(world, parts)), (untilMs, isDone) => this.#until(untilMs, isDone));
   }
 
   async #begin(): Promise<void> {

@@ -353,6 +353,32 @@ export const unchanged: LiveChanges & MemberChanges & ThrottledMoves & GroupHabi
   resetsOffsets: false,
 };
 
+/** The cluster that scripts run on: a small one under load, on a reliable network. */
+export const smallFleet: FleetSeedPart = {
+  brokers: 3,
+  partitions: 1,
+  replicationFactor: 3,
+  minInsyncReplicas: 2,
+  network: calmNetwork(),
+  clockDrift: 0,
+  keptOnPowerLoss: 0,
+  durableWrites: false,
+  logSegmentBytes: 8_192,
+  lagTimeMaxMs: 1_000,
+  sendEveryMs: 150,
+  burstMax: 5,
+  consumerLastsMs: 60_000,
+  producers: [
+    { acks: 'all', viaGateway: false, compression: 'none' },
+    { acks: 'majority', viaGateway: true, compression: 'none' },
+  ],
+  consumers: [{ viaGateway: false }, { viaGateway: true }],
+  transactionalIds: 0,
+  groupMembers: 0,
+  groupPrograms: 0,
+  ...unchanged,
+};
+
 /**
  * Turns a fleet seed into one of the "kafka" scenario, whose clients take the place of the native groups and
  * transactions.

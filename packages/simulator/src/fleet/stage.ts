@@ -9,6 +9,7 @@ import type { SimCluster } from '../controllers/cluster.ts';
 import type { Reference } from '../controllers/reference.ts';
 import type { Seat } from '../controllers/seat.ts';
 import type { CrashKind } from '../disk.ts';
+import { BaseStage } from '../script.ts';
 import type { BrokerSeat } from './broker-seat.ts';
 import type { SimBrokers } from './brokers.ts';
 import type { FleetInvariants } from './checks/invariants.ts';
@@ -33,15 +34,12 @@ export interface StageParts {
   readonly reference: Reference;
 }
 
-const lookEveryMs = 20;
-
-export class Stage {
-  readonly world: FleetWorld;
+export class Stage extends BaseStage<FleetWorld> {
   readonly operator: FleetOperator;
   readonly #parts: StageParts;
 
   constructor(world: FleetWorld, parts: StageParts) {
-    this.world = world;
+    super(world);
     this.operator = parts.operator;
     this.#parts = parts;
   }
@@ -93,18 +91,6 @@ export class Stage {
     return this.replicaOf(id)?.log;
   }
 
-  pass(ms: number): Promise<void> {
-    return this.world.scheduler.time.pass(ms);
-  }
-
-  /** Rejects if the condition does not hold within `withinMs` of virtual time. */
-  async until(what: string, holds: () => boolean, withinMs = 30_000): Promise<void> {
-    const { time } = this.world.scheduler;
-    for (const endMs = time.nowMs + withinMs; !holds(); await this.pass(lookEveryMs)) {
-      if (time.nowMs > endMs) throw new Error(`not within ${withinMs} ms: ${what}`);
-    }
-  }
-
   kill(...ids: readonly number[]): void {
     this.#crash('kill', ids);
   }
@@ -115,7 +101,7 @@ export class Stage {
 
   /** Fails the first partition's logs on these brokers simultaneously, before a leader can shrink the ISR. */
   failLogs(...ids: readonly number[]): void {
-    this.#count('failed logs');
+    this.count('failed logs');
     for (const id of ids) this.replicaOf(id)?.onLogFailure(new DomainError('STORAGE_FAILED', 'EIO'));
   }
 
@@ -129,7 +115,7 @@ export class Stage {
   }
 
   pause(...ids: readonly number[]): void {
-    this.#count('pause');
+    this.count('pause');
     for (const id of ids) {
       const { life } = this.broker(id);
       if (life === undefined) continue;
@@ -144,7 +130,7 @@ export class Stage {
 
   /** Cuts the broker's links to `others` in both directions. The default is all other nodes. */
   cutOff(id: number, others: readonly number[] = this.#otherNodes(id)): void {
-    this.#count('cut');
+    this.count('cut');
     const { network } = this.world;
     for (const own of addressesOfBroker(id)) {
       for (const other of others) {
@@ -156,7 +142,7 @@ export class Stage {
 
   /** Drops all responses to producers, whose requests still arrive. */
   muteForProducers(): void {
-    this.#count('answers cut');
+    this.count('answers cut');
     const { network, seed } = this.world;
     const servers = [...this.#parts.brokers.seats.map(({ id }) => clientListener + id), gatewayAddress];
     for (const server of servers) {
@@ -164,19 +150,14 @@ export class Stage {
     }
   }
 
-  /** Restores all links. */
-  reconnect(): void {
-    this.world.network.healAll();
-  }
-
   /** Incoming messages queue up during the pause, and connections stay open. */
   pauseController({ life }: Seat): void {
-    this.#count('controller pause');
+    this.count('controller pause');
     life?.process.pause();
   }
 
   crashController(seat: Seat, kind: CrashKind): void {
-    this.#count(`controller ${kind}`);
+    this.count(`controller ${kind}`);
     this.#parts.cluster.crash(seat, kind);
   }
 
@@ -185,12 +166,8 @@ export class Stage {
   }
 
   #crash(kind: CrashKind, ids: readonly number[]): void {
-    this.#count(kind);
+    this.count(kind);
     for (const id of ids) this.#parts.brokers.crash(this.broker(id), kind);
-  }
-
-  #count(what: string): void {
-    this.world.counts.add(`fault: ${what}, by script`);
   }
 
   #otherNodes(id: number): readonly number[] {

@@ -45,3 +45,19 @@ test('a mutant that crashes every seed is not caught, and is undone afterwards',
   assert.equal(seedsRun, 100);
   assert.deepEqual(calls, ['apply', 'undo']);
 });
+
+test('a mutant is not caught by a script that also fails without it', async () => {
+  let isApplied = false;
+  const apply = () => {
+    isApplied = true;
+    return () => {
+      isApplied = false;
+    };
+  };
+  const mutant = { apply, caughtBy: 'one leader per term' };
+  const run = failingWith(undefined, failure('safety', 'one leader per term'));
+  const failsIfMutated = async (seed) => (isApplied ? run(seed) : { failure: undefined });
+  assert.equal((await searchSeeds(mutant, options, failsIfMutated, failsIfMutated)).caught?.seed, 2);
+  const { caught, controlFailure } = await searchSeeds(mutant, options, run, run);
+  assert.deepEqual([caught, controlFailure?.seed], [undefined, 2]);
+});

@@ -2,7 +2,7 @@
 import type { MutantDone } from '../tasks.ts';
 
 export function describeMutant(
-  { task, caught, otherFailures, seedsRun, seconds }: MutantDone,
+  { task, caught, otherFailures, controlFailure, seedsRun, seconds }: MutantDone,
   verbose: boolean,
 ): string {
   const verdict =
@@ -12,6 +12,10 @@ export function describeMutant(
   if (caught === undefined) {
     for (const [name, found] of Map.groupBy(otherFailures, ({ failure }) => `${failure.kind}: ${failure.name}`)) {
       lines.push(`  ${found.length} failed with ${name}; seed ${found[0]?.seed}: ${found[0]?.failure.text}`);
+    }
+    if (controlFailure !== undefined) {
+      const { seed, failure } = controlFailure;
+      lines.push(`  its script fails without the mutant; seed ${seed}: ${failure.name}: ${failure.text}`);
     }
     lines.push(`  replay: npm run sim -- --scenario ${task.scenario} --mutants ${task.name} --from ${task.from}`);
   } else if (verbose) {
