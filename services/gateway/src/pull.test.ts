@@ -33,3 +33,16 @@ test('many waiting calls share their polls, and each gets the message', async ()
   const { length } = bench.cluster.broker(1).calls;
   assert.ok(length < 60, `${length} calls`);
 });
+
+test('a reader of a compacted topic gets nothing from the cache that is older than half of delete.retention.ms', async () => {
+  await using bench = await benchWithTopic();
+  bench.cluster.createTopic('state', [1], { 'cleanup.policy': 'compact', 'delete.retention.ms': '0' });
+  await bench.settled();
+  const stub = createClient(MessageService, bench.transport);
+  const state = { topic: 'state', partition: 0 };
+  bench.cluster.logs.append(state, [record('before compaction')]);
+  await stub.pull({ topic: 'state' });
+  bench.cluster.logs.log(state)[0].records[0] = record('after');
+  const { messages } = await stub.pull({ topic: 'state' });
+  assert.equal(new TextDecoder().decode(messages[0].data), 'after');
+});

@@ -1,7 +1,9 @@
 /** Mutants of conditional appends and tables. */
 import { AppendConditions } from '@fleetmq/broker/sim';
 import { Metadata } from '@fleetmq/client/sim';
+import { KeySubscription } from '@fleetmq/gateway/sim';
 import type { TablesSeedPart } from '../fleet/tables/seed.ts';
+import { openDuringStalledFeed } from '../fleet/tables/stalled-feed.ts';
 import type { FleetMutant } from './fleet-mutant.ts';
 import { method, patch } from './mutant.ts';
 
@@ -46,5 +48,13 @@ export const tableMutants: readonly FleetMutant[] = [
     seed: 2,
     fixed: { ...fixed, faultEveryMs: 60_000, faultsMs: 40_000, faultLastsMs: 20_000 },
     apply: () => method(Metadata.prototype, 'refresh').withAwaited((view) => ({ ...view, deleteRetentionMs: 2 ** 40 })),
+  },
+  {
+    name: 'stalled-feed-served',
+    about: 'a new reader of keys gets the tail of a stalled feed, whose tombstones have since been removed',
+    caughtBy: 'all tables agree',
+    fixed: { sendEveryMs: 2_000 },
+    script: openDuringStalledFeed,
+    apply: () => patch(KeySubscription.prototype, 'mayUse', () => () => true),
   },
 ];

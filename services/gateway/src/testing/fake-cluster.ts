@@ -62,13 +62,14 @@ export class FakeCluster implements AsyncDisposable {
   }
 
   /** Creates a topic in which `leaders[n]` leads partition n. */
-  createTopic(topic: string, leaders: readonly number[]): void {
+  createTopic(topic: string, leaders: readonly number[], settings: Record<string, string> = {}): void {
+    const config = new Map(Object.entries(settings));
     const topicId = (this.#image.version + 1).toString(16).padStart(32, '0') as TopicId;
     for (const [partition, leader] of leaders.entries()) this.logs.setLeader({ topic, partition }, leader);
     this.publish(
       {
         kind: 'topic-changed',
-        topic: { topicId, name: topic, config: new Map(), internal: false, partitionCount: leaders.length },
+        topic: { topicId, name: topic, config, internal: false, partitionCount: leaders.length },
       },
       ...leaders.map((leader, partition) => partitionEvent(topicId, partition, leader, 1)),
     );

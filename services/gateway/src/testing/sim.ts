@@ -8,5 +8,6 @@ export { ProducePipeline, ProducePipeline as ProduceLane } from '../domain/produ
 export { SubscriptionState } from '../domain/subscription.ts';
 export { gatewayRoutes } from '../rpc/routes.ts';
 export { KafkaServer } from '../shell/kafka/server.ts';
+export { KeySubscription } from '../shell/keys/key-subscription.ts';
 export { createGatewayNode, type GatewayNode, type GatewayNodePorts } from '../shell/node.ts';
 export { Upstreams } from '../shell/routing/upstreams.ts';

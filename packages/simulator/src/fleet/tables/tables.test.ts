@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { play } from '../../testing/play.ts';
 import { runFleet } from '../run.ts';
 import { tables } from './seed.ts';
+import { openDuringStalledFeed } from './stalled-feed.ts';
 
 test('a tables seed has conflicts, and is deterministic', async () => {
   // What one seed shows changes with the services' timing.
@@ -12,4 +14,8 @@ test('a tables seed has conflicts, and is deterministic', async () => {
     if (counts.get('updates: conflicts') > 0) return assert.equal((await runFleet(options)).traceHash, traceHash);
   }
   assert.fail('no seed has had a conflict');
+});
+
+test("a table that opens while the gateway's feed is stalled has no deleted key", async () => {
+  await play(openDuringStalledFeed, { sendEveryMs: 2_000 });
 });

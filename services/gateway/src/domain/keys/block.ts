@@ -22,6 +22,8 @@ export interface Block {
   readonly from: number;
   /** Exclusive. */
   readonly to: number;
+  /** A monotonic time before which none of its records was read. */
+  readonly readAtMs: number;
   /** Returns the selected records from this offset on, in order. */
   select(selection: KeySelection, offset: number): Match[];
 }
@@ -31,7 +33,6 @@ const overhead = { open: 200, sealed: 28, block: 1_500 };
 
 export class OpenBlock implements Block {
   readonly from: number;
-  /** A monotonic time before which none of its records was read. */
   readonly readAtMs: number;
   readonly records: KeyedRecord[] = [];
   to: number;

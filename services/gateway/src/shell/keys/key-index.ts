@@ -1,14 +1,12 @@
 /**
  * The index that all readers of keys share: blocks of each log, loaded when somebody first needs them. It is only a cache, so
  * whatever does not fit is read again, and a reader never gets less than the log has.
- *
- * A block from before a compaction may have a value whose tombstone a newer block lacks. Compaction keeps a tombstone for
- * `delete.retention.ms` after removing that value, so blocks are used for half of that time, and a table has the other half.
+ * The blocks of a compacted topic expire, for the reason that `cache-age.ts` gives.
  */
 
-import { effectiveTopicConfig } from '@fleetmq/metadata';
 import { DomainError, type Logger, Semaphore, type TopicId } from '@fleetmq/shared';
 import type { KeySelection, LimitLog } from '@fleetmq/shared/internal';
+import { cacheAgeMaxMs } from '../../domain/cache-age.ts';
 import { type Block, OpenBlock, SealedBlock } from '../../domain/keys/block.ts';
 import { BlockCache } from '../../domain/keys/block-cache.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
@@ -65,10 +63,9 @@ export class KeyIndex {
   /** The monotonic time before which this topic's blocks are too old. */
   oldestMs(topic: string): number {
     const { image, clock } = this.deps.upstreams;
-    const found = image.topicByName(topic);
-    const config = found && effectiveTopicConfig(found, image.cluster, 1);
-    if (!config?.compacts) return Number.NEGATIVE_INFINITY;
-    return clock.monotonicMs() - Math.min(compactedAgeMaxMs, config.deleteRetentionMs / 2);
+    const ageMaxMs = cacheAgeMaxMs(image, topic);
+    if (ageMaxMs === Number.POSITIVE_INFINITY) return Number.NEGATIVE_INFINITY;
+    return clock.monotonicMs() - Math.min(compactedAgeMaxMs, ageMaxMs);
   }
 
   /** Returns a lookup of the log's cached blocks. It is valid until the next `await`. */
@@ -104,9 +101,9 @@ export class KeyIndex {
   lookUp(log: Log, offset: number, borrower: Borrower): Promise<Block> {
     return this.#share(log, `lookup ${offset}`, borrower, async () => {
       const { upstreams, stopped: signal } = this.deps;
+      const block = new OpenBlock(offset, upstreams.clock.monotonicMs());
       const fetched = await readLog(upstreams, log, { offset, maxBytes: lookupBytes, waitMs: 0, signal });
       this.loadedBytes += fetched.dataBytes;
-      const block = new OpenBlock(offset, 0);
       for (const record of fetched.records) {
         if (block.bytes >= blockBytesMax / 8) return block;
         block.add(record);

@@ -1,6 +1,9 @@
 /**
  * One subscription's position in one partition. A reader that is behind searches the blocks from its position on. One that has
  * caught up is *live*: its position is the feed's end, and costs nothing to move, until the feed reports one of its records.
+ *
+ * It never uses a block that was already too old when its subscription began. The feed's tail is that old if the feed has
+ * stalled, and so is a slow load that another reader started. The reader then loads those offsets again.
  */
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import type { KeySelection } from '@fleetmq/shared/internal';
@@ -12,6 +15,8 @@ import type { PartitionFeed } from './partition-feed.ts';
 export interface ReaderOwner extends Borrower {
   readonly index: KeyIndex;
   readonly selection: KeySelection;
+  /** Whether the block is recent enough for this subscription. */
+  mayUse(block: Block): boolean;
   /** Makes the subscription call `read` again. */
   schedule(reader: KeyReader): void;
 }
@@ -95,10 +100,11 @@ export class KeyReader {
       void this.#await(owner.index.lookUp(log, this.#next, owner));
       return;
     }
-    const find = this.#next < tail.from ? owner.index.finderOf(log) : undefined;
+    const indexedTo = owner.mayUse(tail) ? tail.from : tail.to;
+    const find = this.#next < indexedTo ? owner.index.finderOf(log) : undefined;
     while (this.#state === 'behind' && this.#next < tail.to && allowance.bytes > 0 && allowance.blocks-- > 0) {
-      const block = this.#loaded ?? (this.#next >= tail.from ? tail : find?.(this.#next));
-      if (block === undefined) void this.#await(owner.index.load(log, this.#next, tail.from, owner));
+      const block = this.#loaded ?? (this.#next >= indexedTo ? tail : find?.(this.#next));
+      if (block === undefined) void this.#await(owner.index.load(log, this.#next, indexedTo, owner));
       else this.#take(block, allowance, records);
     }
     if (this.#state === 'loading') return;
@@ -124,10 +130,11 @@ export class KeyReader {
     const { upstreams, logger } = index.deps;
     this.#state = 'loading';
     try {
-      this.#loaded = await load;
+      const block = await load;
+      this.#loaded = this.#owner.mayUse(block) ? block : undefined;
       this.failure = undefined;
       // A new leader returns nothing until it has caught up.
-      if (this.#isInLog && this.#loaded.to === this.#next) await upstreams.pause(retryMs, signal);
+      if (this.#isInLog && block.to === this.#next) await upstreams.pause(retryMs, signal);
       this.#isInLog = true;
     } catch (error) {
       if (!isDomainError(error)) logger.error({ err: error, ...this.feed.log }, 'reading keys failed');

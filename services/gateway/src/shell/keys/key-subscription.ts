@@ -10,6 +10,7 @@ import { isThrottled, rightsOf } from '@fleetmq/security/gate';
 import { isScoped } from '@fleetmq/security/internal';
 import { DomainError, type Timer, whenAborted } from '@fleetmq/shared';
 import type { KeySelection } from '@fleetmq/shared/internal';
+import type { Block } from '../../domain/keys/block.ts';
 import { errorResult, fetchLayout, joinAnswer } from '../../wire/entries.ts';
 import { withResumeOffset } from '../../wire/fetch.ts';
 import { encodePartitionCount, encodeResultHead, type KeySubscriptionRequest } from '../../wire/keys.ts';
@@ -34,6 +35,8 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
   readonly selection: KeySelection;
   readonly charge: Borrower['charge'];
   readonly #topic: string;
+  /** Fixed at the start, because the time that passes after that is the caller's share of `delete.retention.ms`. */
+  readonly #oldestMs: number;
   readonly #context: RawContext;
   readonly #pacer: Pacer;
   readonly #readers = new Map<number, KeyReader>();
@@ -51,6 +54,7 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
     this.selection = request.selection;
     this.charge = charge;
     this.#topic = topic.name;
+    this.#oldestMs = this.index.oldestMs(topic.name);
     this.#context = context;
     const numbers = request.partitions.map(({ partition }) => partition);
     const hasScope = isScoped(rightsOf(context));
@@ -93,6 +97,10 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
       else await this.#woken();
     }
     return undefined;
+  }
+
+  mayUse({ readAtMs }: Block): boolean {
+    return readAtMs >= this.#oldestMs;
   }
 
   schedule(reader: KeyReader): void {

@@ -14,6 +14,7 @@ import { isScoped } from '@fleetmq/security/internal';
 import { DomainError, isDomainError, type TopicId, whenAborted } from '@fleetmq/shared';
 import type { LimitLog } from '@fleetmq/shared/internal';
 import { LRUCache } from 'lru-cache';
+import { cacheAgeMaxMs } from '../../domain/cache-age.ts';
 import { inTurn, type KnownPosition, type PullCursor } from '../../domain/messages/cursor.ts';
 import type { MessageRun, Page } from '../../domain/messages/page.ts';
 import { fetchBounds, readFetch, readFetchResult } from '../../wire/fetch.ts';
@@ -178,6 +179,7 @@ export class MessageReader {
       partitionsMax: positions.length,
     });
     const context = within(read.context, waitMs + fetchMarginMs);
+    const expiresAtMs = this.#upstreams.clock.monotonicMs() + cacheAgeMaxMs(this.#upstreams.image, topic);
     const { results, release } = await fetchPartitions(this.#upstreams, params, context, 0);
     const location = this.#upstreams.locate({ topic, partition: 0 }, cursor.topicId);
     if (location.kind === 'missing') throw location.error;
@@ -196,7 +198,7 @@ export class MessageReader {
         if (result.code !== 'OK') throw new DomainError(result.code, result.message);
         if (result.nextOffset <= from || openedBytes >= openedBytesMax) continue;
         const run = encodeRun(result, { partition, from, asText, open, bytesMax: 2 * partitionMaxBytes });
-        this.#cache.add(key, run);
+        this.#cache.add(key, run, expiresAtMs);
         runs.set(position, run);
       } catch (error) {
         if (!isDomainError(error)) throw error;

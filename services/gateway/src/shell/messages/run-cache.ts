@@ -39,8 +39,10 @@ export class RunCache {
     return undefined;
   }
 
-  add(key: string, run: MessageRun): void {
-    if (!this.#runs.set(run, { key, untilMs: this.#clock.monotonicMs() + keepMs }).has(run)) return;
+  /** The run is not used after the monotonic time `expiresAtMs`. */
+  add(key: string, run: MessageRun, expiresAtMs: number): void {
+    const untilMs = Math.min(expiresAtMs, this.#clock.monotonicMs() + keepMs);
+    if (!this.#runs.set(run, { key, untilMs }).has(run)) return;
     const runs = this.#byKey.get(key) ?? new Set();
     this.#byKey.set(key, runs.add(run));
     if (runs.size > runsPerPartitionMax) this.#runs.delete(runs.values().next().value as MessageRun);

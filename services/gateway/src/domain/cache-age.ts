@@ -1,0 +1,14 @@
+/**
+ * Decides how long a gateway may serve records that it has read for one reader to another.
+ *
+ * A copy from before a compaction may have a value whose tombstone a later read lacks. Compaction keeps a tombstone for
+ * `delete.retention.ms` after removing that value, so copies are used for half of that time, and the reader has the other half.
+ */
+import { effectiveTopicConfig, type MetadataImage } from '@fleetmq/metadata';
+
+/** Returns Infinity unless the topic is compacted. */
+export function cacheAgeMaxMs(image: MetadataImage, topic: string): number {
+  const found = image.topicByName(topic);
+  const config = found && effectiveTopicConfig(found, image.cluster, 1);
+  return config?.compacts ? config.deleteRetentionMs / 2 : Number.POSITIVE_INFINITY;
+}

@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { OpenBlock } from '../../domain/keys/block.ts';
+import { KeyReader } from './key-reader.ts';
+
+/** Returns a block of the offsets 0 and 1, with a record for each value. */
+function blockOf(readAtMs, ...values) {
+  const block = new OpenBlock(0, readAtMs);
+  for (const [offset, encoded] of values.entries()) block.add({ offset, key: 'k', appendTimeMs: 0, encoded });
+  block.to = 2;
+  return block;
+}
+
+/** Reads with a subscription that accepts blocks from the time 100 on. Each load returns the next of `loads`. */
+async function readAll(tail, loads) {
+  const index = { deps: {}, finderOf: () => () => undefined, load: async () => loads.shift() };
+  const selection = { keys: new Set(['k']), prefixes: [] };
+  const owner = { index, selection, mayUse: ({ readAtMs }) => readAtMs >= 100, schedule: () => undefined };
+  const reader = new KeyReader(owner, { tail, start: 0 }, 0, 0);
+  const values = [];
+  for (let turn = 0; turn < 5; turn++) {
+    values.push(...reader.read({ bytes: 1_000, blocks: 10 }));
+    await nextTurn();
+  }
+  assert.equal(reader.position, 2);
+  return values;
+}
+
+test("a reader takes a recent tail, and loads a stalled feed's offsets again", async () => {
+  assert.deepEqual(await readAll(blockOf(100, 'value'), []), ['value']);
+  assert.deepEqual(await readAll(blockOf(99, 'deleted'), [blockOf(100)]), []);
+});
+
+test('a reader that has joined a load from long before its subscription loads again', async () => {
+  assert.deepEqual(await readAll(new OpenBlock(2, 100), [blockOf(99, 'deleted'), blockOf(100)]), []);
+});
