@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import * as https from 'node:https';
 import * as net from 'node:net';
@@ -127,6 +128,18 @@ test('old TLS versions, plaintext and silence fail the handshake without affecti
     await new Promise((resolve) => socket.once('close', resolve));
   }
   assert.equal(await call(server.url, { ca: ca.cert }), 'nobody');
+});
+
+test('renegotiation is refused, also after a reload', async () => {
+  await using server = await startTls();
+  const renegotiate = async () => {
+    const socket = tls.connect({ host: '127.0.0.1', port: server.port, ca: ca.cert, maxVersion: 'TLSv1.2' }).resume();
+    await once(socket, 'secureConnect');
+    await new Promise((resolve, reject) => socket.on('error', reject).renegotiate({}, resolve));
+  };
+  await assert.rejects(renegotiate(), /no renegotiation/);
+  server.server.reloadTls({ cert: node.cert, key: node.key });
+  await assert.rejects(renegotiate(), /no renegotiation/);
 });
 
 test('a reloaded certificate applies to new connections, and open ones keep working', async () => {

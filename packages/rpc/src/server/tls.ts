@@ -4,7 +4,7 @@
  * It allows TLS 1.3, or 1.2 with forward secrecy and authenticated encryption. It never renegotiates or responds in plaintext.
  * A new certificate is used only if it matches its key; otherwise the old one stays and the reason is logged.
  */
-import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { constants, createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { createSecureContext, type TlsOptions } from 'node:tls';
 import { DomainError, type Logger } from '@fleetmq/shared';
@@ -56,6 +56,7 @@ export function tlsServerOptions(tls: ServerTls, handshakeTimeoutMs: number): Tl
     ciphers,
     honorCipherOrder: true,
     minVersion: 'TLSv1.2',
+    secureOptions: constants.SSL_OP_NO_RENEGOTIATION,
     ALPNProtocols: ['h2', 'http/1.1'],
     requestCert: clientCertificate !== 'none',
     rejectUnauthorized: clientCertificate === 'required',
