@@ -55,9 +55,12 @@ test('runs in one process, and takes settings from a file, the environment and f
   assert.equal(await internalConnections(ready.broker), 0, 'the gateway writes without a socket');
   await Array.fromAsync(client.consumer({ group: 'baristas', topic: 'orders', from: 'earliest', until: 'end' }));
   assert.equal((await client.admin.describeTopic('__groups')).topic.partitions.length, 2);
+  await client.transactionalProducer({ transactionalId: 'till' }).transaction(() => undefined);
+  await client.admin.queues.create('emails');
+  await client.admin.queues.describe('emails');
   await client.close();
   assert.equal(`http://${ready.kafka}`, ready.url);
-  await running.stop('SIGKILL');
+  assert.doesNotMatch((await running.stop('SIGKILL')).stderr, /too few brokers/);
 });
 
 test('listen.kafka opens a second listener, which advertises its own address', async () => {

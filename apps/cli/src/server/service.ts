@@ -35,6 +35,8 @@ interface Server extends AsyncDisposable {
 }
 
 const size = { controllers: 1, brokers: 1 };
+/** The internal topics can only have one replica here, and the broker would warn if it wanted more. */
+const singleReplicaFlags = ['--groups.replication-factor=1', '--transactions.replication-factor=1'];
 
 export const serverService: ServiceDefinition<typeof serverSchema, Server> = {
   name: 'server',
@@ -104,7 +106,7 @@ async function startServices(config: ServerConfig, context: ServiceContext): Pro
   }
   const controller = await start(controllerService);
   await elect(controller);
-  broker = await start(brokerService);
+  broker = await start(brokerService, ...singleReplicaFlags);
   const isOpenByDefault = config.security.mode === undefined;
   const lease = restoresItself ? await broker.backup.restoreOnStart(isOpenByDefault, context.stopping) : undefined;
   if (config.security.mode === 'secured') await waitForLogins(controller, context.stopping);
