@@ -90,6 +90,12 @@ export const gatewaySchema = z.strictObject({
     /** Serves gRPC reflection for tools such as grpcurl. */
     enabled: z.boolean().default(true),
   }),
+  subscribe: z
+    .strictObject({
+      /** Whether a group's Subscribe commits where it starts, unless its request sets `commit_start`. */
+      'commit-start': z.boolean().default(true),
+    })
+    .prefault({}),
   schemas: z
     .strictObject({
       /** Heap size of the process that checks records. */

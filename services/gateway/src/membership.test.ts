@@ -33,8 +33,8 @@ describe("a subscription's group membership", () => {
   /** Makes the next FetchOffsets that requires stable offsets fail, as if a transaction were open. */
   let isUnstable: boolean;
 
-  beforeEach(async () => {
-    bench = await startBench({ 'http1-member-ms': 1_000 });
+  const start = async (sections = {}): Promise<void> => {
+    bench = await startBench({ 'http1-member-ms': 1_000 }, undefined, sections);
     bench.cluster.createTopic(groupsTopic, [1]);
     bench.cluster.createTopic('t', [1, 2]);
     await bench.settled();
@@ -63,15 +63,16 @@ describe("a subscription's group membership", () => {
       const message = { ...answer, ...(assignment && { assignment }) };
       return toBinary(GroupHeartbeatResponseSchema, create(GroupHeartbeatResponseSchema, message));
     };
-  });
+  };
 
+  beforeEach(() => start());
   afterEach(() => bench[Symbol.asyncDispose]());
 
   /** Reads until `isEnough` returns true, and then cancels the stream. */
   const read = async (
     request: Pick<
       MessageInitShape<typeof SubscribeRequestSchema>,
-      'maxAge' | 'releaseDelay' | 'stayMember' | 'isolationLevel'
+      'maxAge' | 'releaseDelay' | 'stayMember' | 'isolationLevel' | 'commitStart'
     >,
     isEnough: (answers: readonly FetchResponse[]) => boolean,
   ): Promise<FetchResponse[]> => {
@@ -101,6 +102,24 @@ describe("a subscription's group membership", () => {
     await waitFor('it leaves', () => calls.includes('LeaveGroup'));
     assert.deepEqual(beats[0]?.owned, [], 'it begins anew');
   });
+
+  for (const [setting, expected] of [
+    [undefined, [true, true, false]],
+    [false, [false, true, false]],
+  ] as const) {
+    test(`commits its start as the request says, or else as the setting (${setting ?? 'unset'}) does`, async () => {
+      await bench[Symbol.asyncDispose]();
+      await start({ subscribe: { 'commit-start': setting } });
+      const committed = [];
+      for (const commitStart of [undefined, true, false]) {
+        calls = [];
+        await read({ commitStart }, (all) => all.flatMap(({ partitions }) => partitions).length === 2);
+        await waitFor('it leaves', () => calls.includes('LeaveGroup'));
+        committed.push(calls.includes('CommitOffsets'));
+      }
+      assert.deepEqual(committed, expected);
+    });
+  }
 
   test('keeps a revoked partition briefly, so that offsets can be committed', async () => {
     const answers = await read({ releaseDelay: { nanos: 200_000_000 } }, (all) => {

@@ -22,14 +22,16 @@ export interface ConsumerDeps {
   readonly bounds: FetchBounds;
   /** See `SubscribeOptions`. */
   readonly http1MemberMs: number;
+  readonly commitsStart: boolean;
   readonly checksum: Checksum;
   readonly random: Random;
   readonly answers: Answers;
 }
 
 export function consumerRoutes(deps: ConsumerDeps): ServiceRoutes {
-  const { upstreams, sharedUpstreams, bounds, http1MemberMs, checksum, random, answers } = deps;
+  const { upstreams, sharedUpstreams, bounds, http1MemberMs, commitsStart, checksum, random, answers } = deps;
   const { partitionsMax } = bounds;
+  const subscribing = { sharedUpstreams, checksum, random, partitionsMax, http1MemberMs, commitsStart };
   const { method } = ConsumerService;
   const toCoordinator = (call: DescMethod) => (request: Uint8Array, context: RawContext) =>
     callCoordinator(upstreams, call, request, context, random);
@@ -49,8 +51,7 @@ export function consumerRoutes(deps: ConsumerDeps): ServiceRoutes {
         heldAnswers(
           answers,
           context,
-          () =>
-            subscribe(upstreams, request, context, { sharedUpstreams, checksum, random, partitionsMax, http1MemberMs }),
+          () => subscribe(upstreams, request, context, subscribing),
           (ms, signal) => upstreams.pause(ms, signal),
         ),
       listOffsets: (request: Uint8Array, context: RawContext) =>

@@ -38,7 +38,13 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
   } as const;
   const routes = [
     producerRoutes({ ...ports, ...node, partitionsMax, window }),
-    consumerRoutes({ ...ports, ...node, bounds, http1MemberMs: limits['http1-member-ms'] }),
+    consumerRoutes({
+      ...ports,
+      ...node,
+      bounds,
+      http1MemberMs: limits['http1-member-ms'],
+      commitsStart: config.subscribe['commit-start'],
+    }),
     keyRoutes(node),
     messageRoutes(node, bounds),
     typedRoutes(MetadataService, metadataRoutes({ ...metadata, gatewayClock: ports.clock })),

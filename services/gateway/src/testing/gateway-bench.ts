@@ -36,7 +36,7 @@ export interface BenchTls {
   readonly ca: string;
 }
 
-export async function startBench(limits: Limits = {}, tls?: BenchTls): Promise<Bench> {
+export async function startBench(limits: Limits = {}, tls?: BenchTls, sections: object = {}): Promise<Bench> {
   await using stack = new AsyncDisposableStack();
   const cluster = stack.use(await FakeCluster.start());
   const config = gatewaySchema.parse({
@@ -50,6 +50,7 @@ export async function startBench(limits: Limits = {}, tls?: BenchTls): Promise<B
     reflection: {},
     limits: { 'drain-ms': 100, ...limits },
     log: { level: 'silent' },
+    ...sections,
   });
   const gateway = stack.use(await createGateway(config, nodePorts(silentLogger)));
   await gateway.whenReady(AbortSignal.timeout(5_000));

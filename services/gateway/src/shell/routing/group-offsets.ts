@@ -32,6 +32,8 @@ interface Commit extends TopicPartitionName {
 interface Starts {
   readonly start?: StartPosition | ((partition: number) => StartPosition | undefined) | undefined;
   readonly isolationLevel: IsolationLevel;
+  /** Default true, because resolving `start` again later could skip records. */
+  readonly commitsStart?: boolean;
 }
 
 /** The most that a coordinator accepts in one call. */
@@ -80,12 +82,12 @@ export async function commitOffsets(
 
 /**
  * Returns where the member starts in each partition that it has gained, or why that is not known yet. Without a committed
- * offset, `start` is resolved and committed, because resolving it again later could skip records.
+ * offset, `start` is resolved and, with `commitsStart`, committed.
  */
 export async function findStarts(
   member: MemberCalls,
   targets: readonly TopicPartitionName[],
-  { start, isolationLevel }: Starts,
+  { start, isolationLevel, commitsStart = true }: Starts,
 ): Promise<(number | DomainError)[]> {
   const committed = await fetchCommitted(member, targets);
   const starts: (number | DomainError)[] = committed.map(({ offset }) => Number(offset));
@@ -104,6 +106,7 @@ export async function findStarts(
     starts[each.index] = offset;
     return isDomainError(offset) ? [] : { ...each, offset };
   });
+  if (!commitsStart) return starts;
   const refusals = await commitOffsets(member, commits);
   for (const [at, { index, offset }] of commits.entries()) starts[index] = refusals[at] ?? offset;
   return starts;

@@ -1,6 +1,6 @@
 /**
  * The group membership behind a subscription. While the stream is open and within its maximum age, it sends the
- * member's heartbeats and applies each new assignment to the subscription. It commits only a partition's start, because
+ * member's heartbeats and applies each new assignment to the subscription. It commits at most a partition's start, because
  * only the caller knows which records it has processed.
  */
 
@@ -26,6 +26,7 @@ export interface MembershipOptions {
   readonly request: SubscribeRequest;
   readonly context: Pick<RawContext, 'draining' | 'header' | 'values'>;
   readonly random: Random;
+  readonly commitsStart: boolean;
 }
 
 const releaseDelay = { defaultMs: 1_000, maxMs: 30_000 };
@@ -149,16 +150,17 @@ export class Membership {
    */
   async #open(targets: readonly TopicPartitionName[], signal: AbortSignal): Promise<Reader[]> {
     if (targets.length === 0) return [];
-    const { upstreams, random, request, context } = this.#options;
+    const { upstreams, random, request, context, commitsStart } = this.#options;
     for (const { topic } of targets) rightsOf(context).require('READ', 'topic', topic);
     const member = { upstreams, random, caller: this.#caller, context: () => this.#callContext(signal) };
-    const starts = await findStarts(member, targets, request);
+    const { start, isolationLevel } = request;
+    const starts = await findStarts(member, targets, { start, isolationLevel, commitsStart });
     const questions = targets.flatMap(({ topic, partition }, index) => {
       const offset = starts[index];
       return typeof offset === 'number' ? { topic, partition, start: atOffset(offset) } : [];
     });
     // Committed offsets are resolved too, so that one that is no longer in the log moves to the log start offset.
-    const found = await findOffsets(upstreams, questions, request.isolationLevel, this.#callContext(signal));
+    const found = await findOffsets(upstreams, questions, isolationLevel, this.#callContext(signal));
     return questions.flatMap(({ start: _, ...target }, index) => {
       const topicId = upstreams.image.topicByName(target.topic)?.topicId;
       const offset = found[index];

@@ -48,7 +48,15 @@ function subscribeAsMember(
   options: SubscribeOptions,
 ): AnswerSource {
   const subscription = new Subscription(upstreams, request, [], [], context, options);
-  const membership = new Membership({ upstreams, subscription, request, context, random: options.random });
+  const commitsStart = request.commitStart ?? options.commitsStart;
+  const membership = new Membership({
+    upstreams,
+    subscription,
+    request,
+    context,
+    random: options.random,
+    commitsStart,
+  });
   membership.start();
   return {
     next: () => subscription.next(),

@@ -49,6 +49,8 @@ export interface SubscribeOptions {
   readonly partitionsMax: number;
   /** The maximum age of a group member's subscription over HTTP/1.1. */
   readonly http1MemberMs: number;
+  /** The default of the request's `commit_start`. */
+  readonly commitsStart: boolean;
 }
 
 export type ReaderWithStart = Reader & { readonly start: StartPosition | undefined };
