@@ -12,7 +12,9 @@ import type { Terminal } from './terminal.ts';
 
 export interface ConnectionOptions extends QuietOption, TargetOptions {
   readonly timeout: number;
-  /** Waits the whole timeout for a gateway that is still starting, instead of failing after 5 s. */
+  /** Whether the user gave `--timeout`. Otherwise, a command fails after 5 s if no server responds. */
+  readonly isTimeoutExplicit?: boolean;
+  /** Waits even the default timeout for a gateway that is still starting. */
   readonly waitsForGateway?: boolean;
 }
 
@@ -45,35 +47,64 @@ export interface Connection {
 export async function withConnection<Result>(
   terminal: Terminal,
   options: ConnectionOptions,
-  { target, credentials, logsInLater = false }: Connection,
+  connection: Connection,
   use: (client: Client) => Promise<Result>,
 ): Promise<Result> {
-  const { connect } = await import('@fleetmq/client/node');
-  const { url, brokers } = target.settings;
-  const { timeout } = options;
-  const signal = terminal.interrupted;
+  const { target, credentials } = connection;
   try {
-    await using client = await connect({
-      ...(url === undefined ? { brokers } : { url: listItems(url) }),
-      tls: credentials.tls,
-      auth: credentials.auth,
-      clientId: 'fleetmq-cli',
-      timeoutMs: timeout,
-      signal,
-      ping: false,
-    });
-    {
-      using _ = sayWhenIdle(terminal, options, () => `waiting for a response from ${brokers ?? url}`);
-      // Deriving a key from a password can take seconds, so a login must not count towards this short timeout.
-      const probe = credentials.auth === undefined && !logsInLater ? 'ping' : 'loginMethods';
-      await client[probe]({ timeoutMs: options.waitsForGateway ? timeout : Math.min(timeout, pingTimeoutMs), signal });
-    }
+    await using client = await reach(terminal, options, connection);
     // Refused credentials should fail a command before it waits for input.
-    if (credentials.auth !== undefined) await client.ping({ signal });
+    if (credentials.auth !== undefined) await client.ping({ signal: terminal.interrupted });
     return await use(client);
   } catch (error) {
     throw explainRefusal(error, target, credentials);
   }
+}
+
+/** The first try has short limits even under a long timeout, so that the command soon leaves a dead server for the next one. */
+async function reach(terminal: Terminal, options: ConnectionOptions, connection: Connection): Promise<Client> {
+  const { url, brokers } = connection.target.settings;
+  const { timeout, isTimeoutExplicit, waitsForGateway } = options;
+  using _ = sayWhenIdle(terminal, options, () => `waiting for a response from ${brokers ?? url}`);
+  const deadlineMs = performance.now() + timeout;
+  try {
+    return await openClient(terminal, options, connection, Math.min(timeout, pingTimeoutMs));
+  } catch (error) {
+    const isTransient = isDomainError(error) && (error.retriable || error.code === 'TIMEOUT');
+    const mayWait = (isTimeoutExplicit || waitsForGateway) && timeout > pingTimeoutMs;
+    const leftMs = Math.floor(deadlineMs - performance.now());
+    if (!isTransient || !mayWait || leftMs <= 0) throw error;
+    return await openClient(terminal, options, connection, leftMs);
+  }
+}
+
+/** Returns a client whose cluster has responded within `withinMs`. */
+async function openClient(
+  terminal: Terminal,
+  { timeout }: ConnectionOptions,
+  { target, credentials, logsInLater = false }: Connection,
+  withinMs: number,
+): Promise<Client> {
+  const { connect } = await import('@fleetmq/client/node');
+  const { url, brokers } = target.settings;
+  const signal = terminal.interrupted;
+  await using opened = new AsyncDisposableStack();
+  const client = await connect({
+    ...(url === undefined ? { brokers } : { url: listItems(url) }),
+    tls: credentials.tls,
+    auth: credentials.auth,
+    clientId: 'fleetmq-cli',
+    timeoutMs: timeout,
+    connectTimeoutMs: Math.max(withinMs, pingTimeoutMs),
+    signal,
+    ping: false,
+  });
+  opened.use(client);
+  // Deriving a key from a password can take seconds, so a login must not count towards this timeout.
+  const probe = credentials.auth === undefined && !logsInLater ? 'ping' : 'loginMethods';
+  await client[probe]({ timeoutMs: withinMs, signal });
+  opened.move();
+  return client;
 }
 
 /** Looks up something that a command can do without. Returns undefined if the cluster does not provide it within 5 s. */

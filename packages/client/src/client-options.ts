@@ -77,7 +77,7 @@ export function checkConnectOptions<Options extends ClientOptions>(
   const hasTls = ('tls' in rules && Boolean(tls)) || String(url ?? brokers).startsWith('https:');
   const advice = 'use an https:// address for TLS';
   const checked = checkOptions(mode, 'connect()', options, allRules, {
-    added: ['strict'],
+    added: ['strict', 'connectTimeoutMs'],
     hints: hasTls ? {} : { ssl: advice, tls: advice },
     shared: url === undefined ? [] : ['broker'],
   });

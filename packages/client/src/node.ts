@@ -37,12 +37,17 @@ export interface NodeConnectOptions extends ClientOptions {
   readonly tls?: TlsOptions | undefined;
   /** Whether `connect` waits until the cluster responds. Default true. */
   readonly ping?: boolean | undefined;
+  /**
+   * How long a server may take to open a connection, or to respond to a keepalive. A longer time suits an overloaded server,
+   * but delays failing over from a hung one. Default 5 s.
+   */
+  readonly connectTimeoutMs?: number | undefined;
 }
 
 /** Response bytes that the transport may hold for one stream, beyond what its consumer has taken. */
 const receiveBufferBytes = 2 * 1024 * 1024;
-/** Detects a hung or disconnected server within 8 s, so that calls can be retried elsewhere. */
-const keepalive = { intervalMs: 3000, timeoutMs: 5000 };
+/** With the default `connectTimeoutMs`, detects a hung or disconnected server within 8 s, so that calls can be retried elsewhere. */
+const keepaliveMs = 3000;
 /** Subscriptions to one server. */
 const subscriptionsMax = 65_536;
 
@@ -76,17 +81,19 @@ export async function connect(options: NodeConnectOptions): Promise<Client> {
     brokers: is.anything,
     tls: tlsRule,
     ping: is.boolean,
+    connectTimeoutMs: is.number(1),
   });
-  const { url, brokers, ping = true, timeoutMs, signal } = checked;
+  const { url, brokers, ping = true, timeoutMs, connectTimeoutMs = 5000, signal } = checked;
   if ((url === undefined) === (brokers === undefined)) {
     throw new DomainError('INVALID_CONFIG', 'connect() needs exactly one of url (a gateway) and brokers');
   }
   const tls = checked.tls && checkTls(modeOf(checked), checked.tls);
   const entrance = parseAddresses(url === undefined ? 'brokers' : 'url', url ?? brokers, tls !== undefined);
-  const calls = createRpcPool({ limits: { receiveBufferBytes }, keepalive, tls });
+  const connecting = { connectTimeoutMs, keepalive: { intervalMs: keepaliveMs, timeoutMs: connectTimeoutMs }, tls };
+  const calls = createRpcPool({ ...connecting, limits: { receiveBufferBytes } });
   // Subscriptions have their own connections, so that they never use up the streams or the memory of other calls.
   const limits = { receiveBufferBytes, callsMax: subscriptionsMax };
-  const subscriptions = createRpcPool({ limits, keepalive, tls, spreadCalls: true });
+  const subscriptions = createRpcPool({ ...connecting, limits, spreadCalls: true });
   const tlsFailures = new TlsFailures(entrance.urls);
   const pool = createChannelPool(
     (baseUrl) =>

@@ -16,7 +16,7 @@ export interface BackupSession {
   readonly bounds: { readonly timeoutMs: number; readonly signal: AbortSignal };
 }
 
-/** The status does not wait for the store, so an unavailable cluster is reported after the usual timeout. */
+/** The status does not wait for the store, so by default an unavailable cluster is reported after the usual timeout. */
 const statusTimeoutMs = 30_000;
 
 export function backupIsOff(): CommandError {
@@ -36,7 +36,7 @@ export function withBackup<Result>(
   return withClient(terminal, options, async ({ admin: { backup } }) => {
     const restoreIds = await backup.unfinishedRestores({
       ...bounds,
-      timeoutMs: Math.min(options.timeout, statusTimeoutMs),
+      timeoutMs: options.isTimeoutExplicit ? options.timeout : statusTimeoutMs,
     });
     if (restoreIds === undefined) throw backupIsOff();
     try {

@@ -44,7 +44,7 @@ export async function addJob(terminal: Terminal, name: string, value: string, op
   if (reserved !== undefined) throw new UsageError(`the header ${reserved[0]} is reserved: use --delay or --id`);
   if (id === undefined && (ifPending !== undefined || checkDuplicate))
     throw new UsageError(`${checkDuplicate ? '--check-duplicate' : '--if-pending'} needs --id`);
-  const job = { key, headers: header, delayMs: delay, jobId: id, ifPending, ...runOptionsIn(options) };
+  const job = { key, headers: header, delayMs: delay, jobId: id, ifPending, checkDuplicate, ...runOptionsIn(options) };
   await withQueue(terminal, options, name, async (client) => {
     const queue = await client.admin.queues.describe(name);
     const levels = queue.settings.priorityLevels ?? 1;
@@ -57,11 +57,10 @@ export async function addJob(terminal: Terminal, name: string, value: string, op
       // Waiting needs READ. A command that failed for that after adding its job would be run again.
       await client.admin.queues.jobs(name, { limit: 1, omitRecords: true }).next();
     }
-    // The queue's own producer does not obey --timeout, but `checkDuplicate` works only with that one.
-    const via = checkDuplicate
-      ? { checkDuplicate }
-      : { transaction: client.producer({ deliveryTimeoutMs: options.timeout }) };
-    const { partition, offset, isDuplicate } = await client.queue(name).add(value, { ...job, ...via });
+    // By default, a checked job has the producer's longer timeout, which scripts may rely on.
+    const isLimited = options.isTimeoutExplicit || !checkDuplicate;
+    const producer = client.producer(isLimited ? { deliveryTimeoutMs: options.timeout } : {});
+    const { partition, offset, isDuplicate } = await client.queue(name, { producer }).add(value, job);
     const unless =
       id === undefined || checkDuplicate || ifPending === 'replace' ? '' : ', unless its ID is a duplicate';
     const added = isDuplicate

@@ -5,6 +5,7 @@ import { after, test } from 'node:test';
 import { codec, NonRetriableError } from '@fleetmq/client';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
+import { slowRelay } from '../testing/sockets.ts';
 import { commandsFor } from '../testing/terminal.ts';
 
 const fleet = await startFleet({ controllers: 1, brokers: 1 });
@@ -246,4 +247,27 @@ test('mistakes are refused, and a topic that is not a queue is left alone', asyn
   await assertFails(['discard', 'work', '1,000', '--yes'], 2, /invalid job "1,000"/);
   await assertFails(['add', 'work', 'x', '--delay', '367d'], 2, /at most 366d/);
   await assertFails(['add', 'work', 'x', '--id', ''], 2, /1 to 200 bytes/);
+});
+
+test('only an explicit --timeout waits for a gateway that takes over 5 s to open a connection', async () => {
+  using relay = await slowRelay(fleet.url, 5_500);
+  const list = (...flags) => execute(['queue', 'list', '--url', relay.address, ...flags]);
+  const [usual, explicit] = await Promise.all([list(), list('--timeout', '2m')]);
+  assert.deepEqual([usual.code, explicit.code], [3, 0], explicit.err);
+});
+
+test('--timeout limits the write of a job whose duplicates are checked', { timeout: 90_000 }, async () => {
+  await using pair = await startFleet({
+    controllers: 1,
+    brokers: 2,
+    settings: { broker: { 'groups.partitions': 1, 'groups.replication-factor': 1 } },
+  });
+  const { admin } = pair.client;
+  await admin.queues.create('held', { replicationFactor: 2 });
+  await admin.queues.describe('held');
+  const [{ leaderId }] = (await admin.describeTopic('__queues~state')).topic.partitions;
+  await pair.broker(3 - leaderId).stop();
+  await admin.queues.describe('held');
+  const flags = ['--id', 'a', '--check-duplicate', '--timeout', '3s', '--url', pair.url];
+  await assertFails(['add', 'held', 'job', ...flags], 3, /in-sync/);
 });

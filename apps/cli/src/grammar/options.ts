@@ -77,11 +77,12 @@ export function clusterCommand(
   description: string,
   { outputs, timeout = durationOption('--timeout', 'the deadline for each request', '30s') }: CommonSettings = {},
 ): Command {
-  const command = parent
+  const command: Command = parent
     .command(usage)
     .description(description)
     .optionsGroup('Connection options:')
-    .option('--context <name>', 'use this context instead of the current one ($FLEETMQ_CONTEXT)');
+    .option('--context <name>', 'use this context instead of the current one ($FLEETMQ_CONTEXT)')
+    .on('option:timeout', () => command.setOptionValue('isTimeoutExplicit', true));
   for (const option of connectionOptions({ showVariables: true })) command.addOption(option);
   return commonOptions(command.optionsGroup('Common options:').addOption(timeout), outputs);
 }

@@ -28,3 +28,14 @@ export async function corruptingRelay(url: string, marker: string): Promise<{ re
   });
   return { address: await listen(server), [Symbol.dispose]: () => server.close() };
 }
+
+/** A relay to `url` that holds back each connection's responses for its first `delayMs`. */
+export async function slowRelay(url: string, delayMs: number): Promise<{ readonly address: string } & Disposable> {
+  const server = createServer((front) => {
+    const back = connect(Number(new URL(url).port), '127.0.0.1');
+    for (const socket of [front, back]) socket.on('error', () => undefined);
+    front.on('close', () => back.destroy()).pipe(back);
+    setTimeout(() => back.pipe(front), delayMs).unref();
+  });
+  return { address: await listen(server), [Symbol.dispose]: () => server.close() };
+}

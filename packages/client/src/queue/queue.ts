@@ -11,7 +11,7 @@ import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../options/call-bounds.ts';
 import { type CheckSettings, checkOptions, is } from '../options/check-options.ts';
 import { producerRules } from '../producer/options.ts';
-import type { Producer } from '../producer/producer.ts';
+import { Producer } from '../producer/producer.ts';
 import { jobSerdes, type ProducerRecord, withContext } from '../producer/record.ts';
 import { toHeaders } from '../producer/record-fields.ts';
 import { cancelled } from '../rpc/errors.ts';
@@ -56,6 +56,11 @@ export interface QueueOptions<Key, Value, Result = unknown> {
   readonly value?: Serde<Value> | undefined;
   /** The codec for what handlers return, if the queue has `keepResultsMs`. Default: JSON, or undefined. */
   readonly result?: Serde<Result> | undefined;
+  /**
+   * Writes the jobs, for example with its own `deliveryTimeoutMs`. The queue's codecs apply. Default: a producer that all
+   * queues of the client share.
+   */
+  readonly producer?: Pick<Producer<never, never>, 'send'> | undefined;
 }
 
 export interface QueueDeps extends ResultDeps {
@@ -69,10 +74,11 @@ export interface QueueDeps extends ResultDeps {
 
 const nameRule = is.rule('a valid queue name', (value) => typeof value === 'string' && isTopicName(value));
 const valueRule = is.rule("a value for the queue's codec", (value) => value !== undefined && value !== null);
+const producerRule = is.rule('the result of client.producer()', (value) => value instanceof Producer);
 const jobOrQueue = 'pass it to add(), or set it for all jobs with admin.queues.create() or configure()';
 const queueSettings: CheckSettings = {
   hints: { ...hints, attempts: jobOrQueue, backoff: jobOrQueue, priority: 'pass it to add()' },
-  added: ['result'],
+  added: ['result', 'producer'],
   warnings: {
     rateLimit: queueSetting,
     keepResultsMs: queueSetting,
@@ -100,19 +106,27 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
   readonly name: string;
   readonly #serdes: QueueSerdes<Key, Value, Result>;
   readonly #deps: QueueDeps;
+  readonly #producer: AddOptions['transaction'];
   #calls: JobCalls<Key, Value, Result> | undefined;
 
   constructor(name: string, options: QueueOptions<Key, Value, Result>, deps: QueueDeps) {
     checkArgument('the name', name, nameRule);
-    const rules = { key: producerRules.key, value: producerRules.value, result: producerRules.value };
+    const rules = {
+      key: producerRules.key,
+      value: producerRules.value,
+      result: producerRules.value,
+      producer: producerRule,
+    };
     const {
       key = codec.string,
       value = plainSerde,
       result = defaultResultSerde,
+      producer,
     } = checkOptions(deps, 'queue()', options, rules, queueSettings);
     this.name = name;
     this.#serdes = { key, value, result } as QueueSerdes<Key, Value, Result>;
     this.#deps = deps;
+    this.#producer = producer;
   }
 
   /**
@@ -314,6 +328,8 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
     send: (producer: NonNullable<AddOptions['transaction']>) => Promise<Result>,
   ): Promise<Result> {
     if (signal?.aborted === true) throw cancelled(signal.reason);
-    return withDeadline(send(transaction ?? this.#deps.producer()), 'add', this.#deps.ports.timers, { signal });
+    return withDeadline(send(transaction ?? this.#producer ?? this.#deps.producer()), 'add', this.#deps.ports.timers, {
+      signal,
+    });
   }
 }
