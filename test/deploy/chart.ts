@@ -49,7 +49,9 @@ async function untilHealthy(): Promise<void> {
   for (const name of ['statefulset/fleetmq-controller', 'statefulset/fleetmq-broker', 'deployment/fleetmq-gateway']) {
     await kubectl(`rollout status ${name}`);
   }
-  await eventually(async () => assert.match(await fleetmq('cluster health'), /3 voting controllers.* 3 of 3 brokers/));
+  await eventually(async () =>
+    assert.match(await fleetmq('cluster health --nodes'), /3 voting controllers.* 3 of 3 brokers/),
+  );
 }
 
 async function step(name: string, change: () => Promise<unknown>): Promise<void> {

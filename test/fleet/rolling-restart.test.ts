@@ -1,6 +1,6 @@
 /**
  * A rolling restart as docs/operating/upgrades.md has it: every process of the fleet is stopped with SIGTERM and started again, one after the
- * other, each once `fleetmq cluster health --exit-when-healthy` has ended. Clients of the library see no error at all; a caller without
+ * other, each once `fleetmq cluster health --nodes --exit-when-healthy` has ended. Clients of the library see no error at all; a caller without
  * retries of its own sees none that a repetition does not mend.
  */
 import assert from 'node:assert/strict';
@@ -47,7 +47,8 @@ test('clients see only retries during a rolling restart of every process', async
     const startedMs = performance.now();
     assert.equal((await fleet.processes.kill(role, id, 'SIGTERM')).code, 0, `${role} ${id} ends in order`);
     await fleet.processes.restart(role, id);
-    await promisify(execFile)(process.execPath, [cli, 'cluster', 'health', '--exit-when-healthy', '--url', fleet.url]);
+    const wait = ['cluster', 'health', '--nodes', '--exit-when-healthy', '--url', fleet.url];
+    await promisify(execFile)(process.execPath, [cli, ...wait]);
     t.diagnostic(`${role} ${id}: ${(performance.now() - startedMs).toFixed(0)} ms`);
   }
   const overMs = performance.now();

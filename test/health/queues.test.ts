@@ -5,6 +5,7 @@ import { NonRetriableError } from '@fleetmq/client';
 import { connect } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
+import { execute } from '../../apps/cli/src/testing/terminal.ts';
 import { cleared, conditionsOf, raised } from './conditions.ts';
 
 const single = {
@@ -91,7 +92,7 @@ test('a transaction that stays open is a warning until it is aborted', async () 
   await assert.rejects(transaction);
 });
 
-test('a caller sees only the subjects that it may describe', async () => {
+test('a caller sees only the subjects that it may describe, but every error counts for a monitor', async () => {
   await using fleet = await startFleet({ ...single, secure: true });
   const { admin } = fleet.client;
   for (const name of ['mine', 'theirs']) await addDeadJob(fleet.client, name);
@@ -109,4 +110,24 @@ test('a caller sees only the subjects that it may describe', async () => {
   assert.deepEqual(await subjectsOf('nobody'), []);
   assert.deepEqual(await subjectsOf('app', { resourceType: 'topic', resourceName: 'mine' }), ['queue mine']);
   assert.deepEqual(await subjectsOf('operator', { resourceType: 'cluster' }), ['broker 1']);
+
+  await fleet.client.queue('theirs').schedule('nightly', { everyMs: 1_000 }, 'x'.repeat(5_000));
+  await admin.alterTopicConfig('theirs', { set: { 'max.message.bytes': '1024' } });
+  await raised(fleet.client, 'SCHEDULE_FAILING', fleet.clock);
+  assert.deepEqual(await subjectsOf('nobody'), []);
+  const login = ['--user', 'operator', '--tls-ca', fleet.security.caFile];
+  const env = { FLEETMQ_PASSWORD: 'a long password' };
+  const health = (...flags) => execute(['cluster', 'health', ...login, ...flags], { url: fleet.url, env });
+  assert.match((await health()).out, /^ {2}SCHEDULE_FAILING affects 1 queue that you may not describe$/m);
+  assert.equal((await health('--nodes')).code, 1, 'the broker is draining');
+
+  await admin.drainBroker(1, { cancel: true });
+  const nodes = await health('--nodes', '--exit-when-healthy');
+  assert.match(nodes.out, /^healthy.*\nnot judged: SCHEDULE_FAILING affects/m);
+  const outcomes = [nodes, await health('--nodes'), await health(), await health('-o', 'json')];
+  assert.deepEqual(
+    outcomes.map(({ code }) => code),
+    [0, 0, 1, 1],
+  );
+  assert.doesNotMatch(JSON.stringify(outcomes), /theirs|nightly/);
 });

@@ -1,7 +1,7 @@
-/** Derives conditions from the older calls, for nodes that do not report their own, such as those before 0.5.0. */
+/** Derives conditions from the older calls, for nodes before 0.5.0, which report none, and gateways of 0.5.0, which hide some. */
 import type { ClusterDescription, Condition, TopicUsage } from '@fleetmq/client';
 import type { FailedReplica } from '@fleetmq/gen/controller/admin';
-import { conditionOf, type Finding } from '@fleetmq/shared/internal';
+import { conditionOf, type Finding, hiddenFinding } from '@fleetmq/shared/internal';
 import {
   backupFindings,
   clusterFindings,
@@ -27,6 +27,18 @@ export function derivedConditions(
     ...(backup ? backupFindings(backup) : []),
     ...topics.flatMap(({ topic, tieringFailure }) => (tieringFailure ? tieringFailing(topic, tieringFailure) : [])),
   ].map((finding) => conditionOf(finding, 'cluster', Date.now()));
+}
+
+/**
+ * A gateway of 0.5.0 omits the corrupt batches of the topics that the caller may not describe. They still appear as failed
+ * replicas, and any other failed replica has a LOG_FAILED.
+ */
+export function omittedCorruption({ failedReplicas }: ClusterDescription, reported: readonly Condition[]): Condition[] {
+  if (reported.some(({ code }) => code === 'BATCH_CORRUPT')) return [];
+  const explained = new Set(reported.filter(({ code }) => code === 'LOG_FAILED').map(({ subject }) => subject));
+  const corrupt = failedReplicas.filter(({ brokerId }) => !explained.has(`broker ${brokerId}`));
+  const count = new Set(corrupt.map(({ topicPartition }) => topicPartition?.topic)).size;
+  return count === 0 ? [] : [conditionOf(hiddenFinding('BATCH_CORRUPT', 'topic', count), 'cluster', Date.now())];
 }
 
 export function failedReplicaFinding({ topicPartition, brokerId, reason }: FailedReplica): Finding {

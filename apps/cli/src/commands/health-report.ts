@@ -2,6 +2,7 @@
 import type { ClusterDescription, Condition } from '@fleetmq/client';
 import { type backupHealthOf, formatDuration } from '@fleetmq/client/formats';
 import { BrokerState } from '@fleetmq/gen/common/metadata';
+import { concernsNodes } from '@fleetmq/shared/internal';
 import { countOf } from '../output/words.ts';
 import { lagOf } from './node-tables.ts';
 
@@ -58,6 +59,13 @@ export function reportWith(
   };
 }
 
+/** For `--nodes`. The other conditions are still listed, but are not unhealthy. */
+export function judgeOnlyNodes(report: HealthReport): HealthReport {
+  const conditions = report.conditions.map((each) => (concernsNodes(each) ? each : { ...each, unhealthy: false }));
+  const problems = messagesOf(conditions.filter(({ unhealthy }) => unhealthy));
+  return { ...report, healthy: problems.length === 0, problems, conditions };
+}
+
 function messagesOf(conditions: readonly Condition[]): string[] {
   return [...Map.groupBy(conditions, ({ code }) => code)].flatMap(([code, all]) => [
     ...all.slice(0, shownPerCode).map(({ message }) => message),
@@ -69,10 +77,13 @@ export function formatReport(report: HealthReport, withRemedies: boolean): strin
   const { healthy, problems, conditions, leaderId, controllers, activeBrokers, brokers, backup } = report;
   const voters = countOf(controllers.filter(({ voter }) => voter).length, 'voting controller');
   const summary = `${voters}, led by ${leaderId}; ${activeBrokers} of ${countOf(brokers, 'broker')} active`;
+  const others = (wanted: Condition['severity']): string[] =>
+    messagesOf(conditions.filter(({ unhealthy, severity }) => !unhealthy && severity === wanted));
   return [
     `${healthy ? 'healthy' : 'not healthy'}: ${controllers.length === 0 ? 'no controller leader is reachable' : summary}`,
     ...problems.map((each) => `  ${each}`),
-    ...messagesOf(conditions.filter(({ unhealthy }) => !unhealthy)).map((each) => `warning: ${each}`),
+    ...others('error').map((each) => `not judged: ${each}`),
+    ...others('warning').map((each) => `warning: ${each}`),
     ...(backup ? [formatBackup(backup)] : []),
     ...(withRemedies ? formatRemedies(conditions) : []),
   ];

@@ -1,17 +1,18 @@
 /** `fleetmq cluster health`: shows the cluster's conditions, and fails if the cluster marks one of them as unhealthy. */
-import type { Admin, ClusterDescription, Condition, TopicUsage } from '@fleetmq/client';
+import type { CallBounds, Client, ClusterDescription, Condition, TopicUsage } from '@fleetmq/client';
 import { backupHealthOf } from '@fleetmq/client/formats';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { Cancelled, CommandError, exitCode, Unhealthy } from '../failure.ts';
 import { printOne } from '../output/print.ts';
 import { type CommonOptions, ifAvailable, pause, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
-import { derivedConditions } from './health-fallback.ts';
-import { type BackupReport, formatReport, type HealthReport, reportWith } from './health-report.ts';
+import { derivedConditions, omittedCorruption } from './health-fallback.ts';
+import { type BackupReport, formatReport, type HealthReport, judgeOnlyNodes, reportWith } from './health-report.ts';
 
 interface HealthOptions extends CommonOptions {
   readonly watch?: boolean;
   readonly exitWhenHealthy?: boolean;
+  readonly nodes?: boolean;
   readonly interval: number;
 }
 
@@ -25,13 +26,14 @@ export async function clusterHealth(terminal: Terminal, options: HealthOptions):
   const { output, watch = false, exitWhenHealthy = false, interval } = options;
   const isWatching = watch || exitWhenHealthy;
   const format = isWatching && output === 'json' ? 'ndjson' : output;
-  await withClient(terminal, { ...options, waitsForGateway: isWatching }, async ({ admin }) => {
+  await withClient(terminal, { ...options, waitsForGateway: isWatching }, async (client) => {
     let last: HealthReport | undefined;
     let printed = '';
     do {
       const timeout = last === undefined ? options.timeout : Math.min(options.timeout, outageMs);
-      const report = await check(terminal, { ...options, timeout }, admin, isWatching).catch((error: unknown) =>
-        withoutResponse(error, last, terminal.interrupted.aborted),
+      const report = await check(terminal, { ...options, timeout }, client, isWatching).then(
+        (whole) => (options.nodes ? judgeOnlyNodes(whole) : whole),
+        (error: unknown) => withoutResponse(error, last, terminal.interrupted.aborted),
       );
       last = report;
       const lines = formatReport(report, !isWatching);
@@ -51,9 +53,10 @@ export async function clusterHealth(terminal: Terminal, options: HealthOptions):
 async function check(
   terminal: Terminal,
   options: HealthOptions,
-  admin: Admin,
+  client: Client,
   isWatching: boolean,
 ): Promise<HealthReport> {
+  const { admin } = client;
   const signal = terminal.interrupted;
   const bounds = { signal, timeoutMs: options.timeout };
   const [reported, backup] = await Promise.all([
@@ -79,8 +82,18 @@ async function check(
       : await ifAvailable(options, (bounds) => admin.metrics.topics({ ...bounds, signal }));
   // An interrupted lookup must not make a failing backup look healthy.
   if (signal.aborted) throw new DomainError('CANCELLED', 'the check was interrupted');
-  if (isComplete || cluster === undefined) return reportWith(reported ?? [], cluster, backup);
-  return reportOf(cluster, backup, usage?.topics, reported);
+  if (cluster === undefined) return reportWith(reported ?? [], cluster, backup);
+  if (!isComplete) return reportOf(cluster, backup, usage?.topics, reported);
+  const omitted = omittedCorruption(cluster, reported);
+  // The controllers list a repaired replica until its broker's next heartbeat, so the conditions outrank them if none is hidden.
+  const isHidden = omitted.length > 0 && !(await mayDescribeAll(client, bounds));
+  return reportWith(isHidden ? [...omitted, ...reported] : reported, cluster, backup);
+}
+
+async function mayDescribeAll(client: Client, bounds: CallBounds): Promise<boolean> {
+  const everyTopic = { operation: 'DESCRIBE', resourceType: 'topic', resourceName: '*' } as const;
+  const [isAllowed = false] = await client.checkPermissions([everyTopic], bounds);
+  return isAllowed;
 }
 
 /** For a cluster in which some nodes report no conditions. */

@@ -98,6 +98,6 @@ function assertNoneSkipped(skipped: readonly SkippedPartition[]): void {
   if (skipped.length === 0) return;
   throw new Unhealthy(
     describeSkipped(skipped).join('; '),
-    'fix what fleetmq cluster health reports, then rebalance again',
+    'fix what fleetmq cluster health --nodes reports, then rebalance again',
   );
 }

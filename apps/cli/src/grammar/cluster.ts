@@ -35,11 +35,12 @@ export function addCluster(program: Command, terminal: Terminal): void {
     .addHelpText('after', examples('fleetmq cluster describe --url gateway-1:7600,gateway-2:7600'))
     .action(action((m) => m.describeCluster));
   clusterCommand(cluster, 'health', 'list problems, and exit with code 1 if there are any')
+    .option('--nodes', 'judge only nodes and replicas, as a rolling restart needs')
     .option('--watch', 'keep checking, and print each change')
     .option('--exit-when-healthy', 'keep checking until there are no problems')
     .addOption(durationOption('--interval', 'the time between checks', '500ms'))
     .hook('preAction', onlyWith('--interval', '--watch', '--exit-when-healthy'))
-    .addHelpText('after', examples('fleetmq cluster health', 'fleetmq cluster health --exit-when-healthy'))
+    .addHelpText('after', examples('fleetmq cluster health', 'fleetmq cluster health --nodes --exit-when-healthy'))
     .action(health((m) => m.clusterHealth));
   destructive(clusterCommand(cluster, 'rebalance', 'spread all replicas and leaders evenly over the brokers'))
     .addOption(throttleOption())

@@ -199,7 +199,7 @@ function stalled({ reassignments }: ReassignmentList, id: string, timeoutMs: num
   );
   return new Unhealthy(
     `reassignment ${id} continues, but has come no closer to moving ${listOf(names)} for ${formatDuration(timeoutMs)}${unavailable.join('')}`,
-    `fleetmq cluster health; if the brokers are healthy, fleetmq partition cancel ${id} and rebalance with a higher --throttle`,
+    `fleetmq cluster health --nodes; if the brokers are healthy, fleetmq partition cancel ${id} and rebalance with a higher --throttle`,
   );
 }
 

@@ -19,7 +19,7 @@ export function Conditions({ seesCluster }: { seesCluster: boolean }) {
   const isUnknown = isGatewayLost.use() || error !== undefined;
   const conditions = isUnknown ? undefined : value;
   if ((!isUnknown && conditions === undefined) || (!seesCluster && !conditions?.length)) return null;
-  const { tone, sentence } = healthOfConditions(conditions);
+  const { tone, sentence } = healthOfConditions(conditions, seesCluster);
   return (
     <>
       <p class={`health ${tone}`} role="status">

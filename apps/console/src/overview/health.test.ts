@@ -18,3 +18,8 @@ test('the summary follows the severities of the conditions, and is good only wit
     ['good', 'danger'],
   );
 });
+
+test('a user who may not describe the cluster is not told that it is healthy', () => {
+  const { sentence } = healthOfConditions([{ severity: 'warning', unhealthy: false }], false);
+  assert.equal(sentence, 'The resources that you may see have 1 warning.');
+});

@@ -6,8 +6,11 @@ export interface Health {
   readonly sentence: string;
 }
 
-/** Sums up the conditions, which are undefined if the cluster has stopped responding. */
-export function healthOfConditions(conditions: readonly Condition[] | undefined): Health {
+/**
+ * Sums up the conditions, which are undefined if the cluster has stopped responding. Only a user who may describe the
+ * cluster learns of every error.
+ */
+export function healthOfConditions(conditions: readonly Condition[] | undefined, seesCluster = true): Health {
   if (conditions === undefined)
     return { tone: 'danger', sentence: 'The cluster is not responding, so its health is unknown.' };
   if (conditions.length === 0)
@@ -20,9 +23,11 @@ export function healthOfConditions(conditions: readonly Condition[] | undefined)
     ...(errors > 0 ? [plural(errors, 'error')] : []),
     ...(conditions.length > errors ? [plural(conditions.length - errors, 'warning')] : []),
   ].join(' and ');
+  const tone = errors > 0 ? 'danger' : 'warning';
+  if (!seesCluster) return { tone, sentence: `The resources that you may see have ${counts}.` };
   const isHealthy = !conditions.some(({ unhealthy }) => unhealthy);
   return {
-    tone: errors > 0 ? 'danger' : 'warning',
+    tone,
     sentence: isHealthy ? `The cluster is healthy, with ${counts}.` : `The cluster needs attention: it has ${counts}.`,
   };
 }

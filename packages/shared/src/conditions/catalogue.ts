@@ -8,6 +8,8 @@ export type Severity = 'warning' | 'error';
 export interface ConditionEntry {
   /** `error` means that calls are failing or data is at risk. */
   readonly severity: Severity;
+  /** `nodes` includes their replicas, and is all that `fleetmq cluster health --nodes` judges. `store` is the backup's store. */
+  readonly concerns: 'nodes' | 'applications' | 'store';
   /** Marks a warning that fails `fleetmq cluster health`, as every error does, because a node or replica is out of service. */
   readonly isUnhealthy?: true;
   /** How long the state must last before it is reported. Default 0. */
@@ -23,6 +25,7 @@ export interface ConditionEntry {
 const entries = {
   NO_CONTROLLER_LEADER: {
     severity: 'error',
+    concerns: 'nodes',
     meaning:
       'A gateway reaches no controller that leads. Its admin calls fail, and without a quorum no partition fails over.',
     remedy: 'restart a majority of the controllers, or repair the network to them',
@@ -30,12 +33,14 @@ const entries = {
   },
   METADATA_LOST: {
     severity: 'error',
+    concerns: 'nodes',
     meaning: 'The controllers lack metadata that a running broker has.',
     remedy: 'start the controllers with their latest data directories, and keep the data of the brokers',
     runbook: 'the-controllers-have-older-or-foreign-metadata',
   },
   CONTROLLER_UNREACHABLE: {
     severity: 'warning',
+    concerns: 'nodes',
     isUnhealthy: true,
     meaning: 'The controller leader does not hear from a controller.',
     remedy: 'restart it, or replace it with "fleetmq controller replace"',
@@ -43,6 +48,7 @@ const entries = {
   },
   CONTROLLER_CATCHING_UP: {
     severity: 'warning',
+    concerns: 'nodes',
     isUnhealthy: true,
     meaning: 'A new controller is not a voter yet.',
     remedy: 'wait until it has caught up',
@@ -50,12 +56,14 @@ const entries = {
   },
   NO_BROKERS: {
     severity: 'error',
+    concerns: 'nodes',
     meaning: 'No broker has registered.',
     remedy: 'start a broker, and check its controllers setting',
     runbook: 'add-drain-or-remove-a-broker',
   },
   BROKER_FENCED: {
     severity: 'warning',
+    concerns: 'nodes',
     isUnhealthy: true,
     meaning: 'A broker sends no heartbeats, or is still starting.',
     remedy: 'restart the broker, replace it or remove it',
@@ -63,6 +71,7 @@ const entries = {
   },
   BROKER_DRAINING: {
     severity: 'warning',
+    concerns: 'nodes',
     isUnhealthy: true,
     meaning: 'A broker is stopping, or an operator has drained it.',
     remedy: 'remove the broker, or run "fleetmq broker drain ID --cancel"',
@@ -70,6 +79,7 @@ const entries = {
   },
   BROKER_DEMOTED: {
     severity: 'warning',
+    concerns: 'nodes',
     isUnhealthy: true,
     meaning: 'A broker leads nothing, because its disk or network is much slower than its peers.',
     remedy: 'look for a throttled volume, a failing disk or a congested link',
@@ -77,12 +87,14 @@ const entries = {
   },
   DISK_FULL: {
     severity: 'error',
+    concerns: 'nodes',
     meaning: 'A broker rejects writes, or the controller leader rejects new topics.',
     remedy: 'enlarge the disk, or delete files or records',
     runbook: 'free-disk-space',
   },
   DELETION_PAUSED: {
     severity: 'warning',
+    concerns: 'nodes',
     isUnhealthy: true,
     meaning: 'A broker started under older metadata, and deletes nothing.',
     remedy: "check the topics' settings, then delete the file deletion-paused in the broker's data directory",
@@ -90,12 +102,14 @@ const entries = {
   },
   PARTITIONS_OFFLINE: {
     severity: 'error',
+    concerns: 'nodes',
     meaning: 'Partitions have no leader.',
     remedy: 'bring back a broker that has an in-sync replica',
     runbook: 'the-last-in-sync-replica-is-lost',
   },
   PARTITIONS_UNDER_REPLICATED: {
     severity: 'warning',
+    concerns: 'nodes',
     isUnhealthy: true,
     meaning: 'Partitions have a replica that is out of sync.',
     remedy: 'find the broker that is down or slow',
@@ -103,12 +117,14 @@ const entries = {
   },
   PARTITIONS_BELOW_MIN_INSYNC: {
     severity: 'error',
+    concerns: 'nodes',
     meaning: 'Partitions reject writes, because too few replicas are in sync.',
     remedy: 'bring the missing brokers back, or repair the network between them',
     runbook: 'writes-are-failing',
   },
   TOPIC_UNAVAILABLE: {
     severity: 'error',
+    concerns: 'nodes',
     afterMs: 15_000,
     meaning: 'Names a topic with partitions that are offline or below `min.insync.replicas`.',
     remedy: 'find the missing replicas with "fleetmq topic describe", and bring their brokers back',
@@ -116,12 +132,14 @@ const entries = {
   },
   LOG_FAILED: {
     severity: 'error',
+    concerns: 'nodes',
     meaning: 'An error has closed the log of a replica.',
     remedy: 'check the disk and restart the broker; if the log stays closed and has no other replica, salvage it',
     runbook: 'a-log-does-not-open',
   },
   BATCH_CORRUPT: {
     severity: 'error',
+    concerns: 'nodes',
     meaning:
       'A replica has corrupt or missing batches that no other in-sync replica has replaced yet. Reads of them fail.',
     remedy: 'run "fleetmq partition repair"',
@@ -129,12 +147,14 @@ const entries = {
   },
   BROKER_UNREACHABLE: {
     severity: 'error',
+    concerns: 'nodes',
     meaning: 'A gateway or a broker has been unable to reach a broker in service for several seconds.',
     remedy: "check the network, and the broker's advertised address and certificate",
     runbook: 'a-node-cannot-reach-another',
   },
   GATEWAY_CUT_OFF: {
     severity: 'error',
+    concerns: 'nodes',
     meaning:
       'A gateway reaches no controller leader, although other nodes do. Its own metric shows `NO_CONTROLLER_LEADER`.',
     remedy: "check that gateway's network, controllers setting and certificate",
@@ -142,12 +162,14 @@ const entries = {
   },
   LIMIT_REACHED: {
     severity: 'error',
+    concerns: 'applications',
     meaning: 'A capacity that callers share has refused one of them in the last 30 s.',
     remedy: 'free some of the capacity',
     runbook: 'a-limit-is-reached',
   },
   QUEUE_STALLED: {
     severity: 'error',
+    concerns: 'applications',
     afterMs: 10_000,
     meaning: "A queue's records cannot be read, or its state cannot be stored.",
     remedy: 'repair the cause that the message names, and the queue resumes automatically',
@@ -155,6 +177,7 @@ const entries = {
   },
   QUEUE_LIMIT_REACHED: {
     severity: 'error',
+    concerns: 'applications',
     afterMs: 10_000,
     meaning: 'A limit keeps a queue from reading or leasing more jobs.',
     remedy: 'run or discard the kind of jobs that the message names',
@@ -162,6 +185,7 @@ const entries = {
   },
   SCHEDULE_FAILING: {
     severity: 'error',
+    concerns: 'applications',
     afterMs: 5_000,
     meaning: 'A schedule cannot add its job.',
     remedy: 'correct the cause, set the schedule again with a valid job, or remove it',
@@ -169,36 +193,42 @@ const entries = {
   },
   TRANSACTION_STUCK: {
     severity: 'error',
+    concerns: 'applications',
     meaning: 'A transaction has been committing or aborting for 30 s, which holds up consumers.',
     remedy: 'find its partitions with "fleetmq txn describe", and make them available',
     runbook: 'a-transaction-is-stuck',
   },
   BACKUP_FAILING: {
     severity: 'error',
+    concerns: 'store',
     meaning: 'The backup is failing or behind, cannot delete expired objects, or lacks objects that a restore needs.',
     remedy: 'run "fleetmq backup status", and repair the cause that it names',
     runbook: 'the-backup-is-behind',
   },
   TIERING_FAILING: {
     severity: 'error',
+    concerns: 'store',
     meaning: "For a minute, a topic's old records could not move to the store or be read from it.",
     remedy: 'repair the store, and watch the disks meanwhile',
     runbook: 'tiered-storage-is-failing',
   },
   REMOTE_RECORDS_MISSING: {
     severity: 'error',
+    concerns: 'store',
     meaning: 'Objects of a tiered topic are missing from the store, or corrupt.',
     remedy: 'put the objects back, or give up those and all earlier records with "fleetmq topic delete-records"',
     runbook: 'tiered-storage-is-failing',
   },
   NODE_OUTDATED: {
     severity: 'error',
+    concerns: 'nodes',
     meaning: "A node is too old for the cluster's feature levels, and no longer follows the metadata.",
     remedy: 'upgrade the node',
     runbook: 'a-node-cannot-reach-another',
   },
   CONDITIONS_UNKNOWN: {
     severity: 'warning',
+    concerns: 'nodes',
     meaning:
       'A node did not respond, or a gateway stopped reporting in the last 10 minutes, so its conditions are missing.',
     remedy: 'check that the node is running, and the network to it',
@@ -206,6 +236,7 @@ const entries = {
   },
   METADATA_STALE: {
     severity: 'warning',
+    concerns: 'nodes',
     afterMs: 10_000,
     meaning: 'A broker or gateway has not heard from any controller, and serves the metadata that it has.',
     remedy: 'check its controllers setting, its certificate and the network',
@@ -213,6 +244,7 @@ const entries = {
   },
   CALLS_THROTTLED: {
     severity: 'warning',
+    concerns: 'applications',
     meaning:
       'In the last 30 s, a full buffer asked callers to retry, or a caller exceeded a quota or a limit of its own.',
     remedy: 'reduce the load',
@@ -220,54 +252,63 @@ const entries = {
   },
   NEAR_CAPACITY: {
     severity: 'warning',
+    concerns: 'applications',
     meaning: 'At least 80% of a capacity is in use.',
     remedy: 'free some of the capacity',
     runbook: 'a-limit-is-reached',
   },
   DISK_LOW: {
     severity: 'warning',
+    concerns: 'nodes',
     meaning: "At least 80% of the file system of a node's data directory is in use.",
     remedy: 'enlarge the disk, lower the retention or reassign partitions',
     runbook: 'free-disk-space',
   },
   OFFLOADING_EARLY: {
     severity: 'warning',
+    concerns: 'nodes',
     meaning: 'In the last 10 minutes, records moved to tiered storage early, because they did not fit on a disk.',
     remedy: 'enlarge the disk, or lower the local retention',
     runbook: 'free-disk-space',
   },
   DISK_SLOW: {
     severity: 'warning',
+    concerns: 'nodes',
     meaning: "A broker's disk is slow, but it is not demoted, because it is busy or its peers are as slow.",
     remedy: 'use faster disks, or spread the load over more brokers',
     runbook: 'a-broker-is-slow',
   },
   CORRUPTION_FOUND: {
     severity: 'warning',
+    concerns: 'nodes',
     meaning: 'Scrubbing found corrupt data on a disk in the last hour.',
     remedy: 'check the disk',
     runbook: 'disk-problems',
   },
   TASK_FAILING: {
     severity: 'warning',
+    concerns: 'nodes',
     meaning: 'A background task, such as retention or compaction, is failing or has made no progress for a minute.',
     remedy: 'repair the cause that the message names, and the task resumes automatically',
     runbook: 'disk-problems',
   },
   TRANSACTION_OPEN: {
     severity: 'warning',
+    concerns: 'applications',
     meaning: 'A transaction has been open for a minute, and consumers of committed records wait for it.',
     remedy: 'wait for its producer, or run "fleetmq txn abort"',
     runbook: 'a-transaction-is-stuck',
   },
   TOPIC_NOT_REPLICATED: {
     severity: 'warning',
+    concerns: 'nodes',
     meaning: 'A topic has a single replica although there are more brokers, so one lost disk loses its records.',
     remedy: 'run "fleetmq partition move TOPIC -r 3", or accept the risk by setting min.insync.replicas=1 on the topic',
     runbook: 'reassign-partitions',
   },
   QUEUE_UNATTENDED: {
     severity: 'warning',
+    concerns: 'applications',
     afterMs: 45_000,
     meaning: 'A queue that is not paused has waiting jobs and no workers.',
     remedy: 'start a worker, or pause the queue',
@@ -275,12 +316,14 @@ const entries = {
   },
   QUEUE_DEAD_JOBS: {
     severity: 'warning',
+    concerns: 'applications',
     meaning: 'A queue has jobs that have used all their attempts.',
     remedy: 'fix the cause and run "fleetmq queue retry QUEUE --dead", discard them, or set queue.dead.ms',
     runbook: 'jobs-are-dead-or-late',
   },
   CERTIFICATE_EXPIRING: {
     severity: 'warning',
+    concerns: 'nodes',
     meaning: 'A certificate in use expires within 14 days, and within a third of its lifetime.',
     remedy: 'replace its file with a renewed certificate, which needs no restart',
     runbook: 'a-certificate-is-expiring',

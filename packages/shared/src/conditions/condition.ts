@@ -1,4 +1,5 @@
 /** A condition is one thing that is wrong now. Servers decide what is one, and the tools only display them. */
+import { countOf } from '../count-of.ts';
 import { boundText } from '../errors.ts';
 import { type ConditionCode, conditionCatalogue, type Severity } from './catalogue.ts';
 
@@ -62,6 +63,26 @@ export function sortConditions<Each extends { readonly code: string }>(
   const ranks = new Map(Object.keys(conditionCatalogue).map((code, index) => [code, index]));
   const rankOf = (each: Each): number => (ranks.get(each.code) ?? ranks.size) + (isError(each) ? 0 : ranks.size + 1);
   return conditions.toSorted((left, right) => rankOf(left) - rankOf(right));
+}
+
+/** Stands for the conditions of `count` subjects of one type, such as `topic`, that the caller may not describe. */
+export function hiddenFinding<Code extends string>(
+  code: Code,
+  type: string,
+  count: number,
+): { readonly code: Code; readonly subject: 'cluster'; readonly message: string; readonly remedy: string } {
+  return {
+    code,
+    subject: 'cluster',
+    message: `${code} affects ${countOf(count, type)} that you may not describe`,
+    remedy: `run "fleetmq cluster health" as a user who may describe every ${type}`,
+  };
+}
+
+/** A code of a later release counts unless its subject shows that it concerns an application. */
+export function concernsNodes({ code, subject }: Pick<Condition, 'code' | 'subject'>): boolean {
+  if (!Object.hasOwn(conditionCatalogue, code)) return !/^(queue|group|transaction) /.test(subject);
+  return conditionCatalogue[code as ConditionCode].concerns === 'nodes';
 }
 
 /** A subject as part of a sentence. */
