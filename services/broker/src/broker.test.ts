@@ -209,7 +209,7 @@ test('P2: an unsafe flush policy is logged when a log is opened, and when it cha
     },
     child: () => logger,
   };
-  await using fleet = await TestFleet.start([1], logger);
+  await using fleet = await TestFleet.start([1], { logger });
   await topicOf(fleet, 'safe');
   const interval = { 'flush.policy': 'unsafe-interval', 'flush.interval.ms': '10' };
   const topicPartition = await topicOf(fleet, 'unsafe', interval);

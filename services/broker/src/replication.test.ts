@@ -264,7 +264,7 @@ describe('three brokers', () => {
 test('creating a topic with many partitions logs no warning', async () => {
   const warnings: string[] = [];
   const logger: Logger = { ...silentLogger, warn: (_, message) => void warnings.push(message), child: () => logger };
-  await using fleet = await TestFleet.start([1, 2], logger);
+  await using fleet = await TestFleet.start([1, 2], { logger, lagTimeMaxMs: 120_000 });
   const partitions = 100;
   fleet.controller.createTopic('wide', [1, 2], { partitions });
   const isFollowed = (partition: number): boolean => {

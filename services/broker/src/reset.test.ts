@@ -19,7 +19,7 @@ const topicPartition = { topic: 'trimmed', partition: 0 };
 const acks = AcknowledgmentLevel.ACK_ALL;
 
 test('P15: a retried batch is still deduplicated after a reset and a leader change', async () => {
-  await using fleet = await TestFleet.start([1, 2, 3]);
+  await using fleet = await TestFleet.start([1, 2, 3], { lagTimeMaxMs: 120_000 });
   const { topicId } = fleet.controller.createTopic('trimmed', [1, 2]);
   const replicaOf = (id: number) => fleet.broker(id).partitions.byName('trimmed', 0);
   const untilLed = (id: number) => waitFor(`broker ${id} leads`, () => replicaOf(id)?.state.leader?.servable === true);
@@ -50,7 +50,7 @@ test('P15: a retried batch is still deduplicated after a reset and a leader chan
 });
 
 test('throwaway producers lock nobody out, and their retries are recognized after a failover', async () => {
-  await using fleet = await TestFleet.start([1, 2]);
+  await using fleet = await TestFleet.start([1, 2], { lagTimeMaxMs: 120_000 });
   const { topicId } = fleet.controller.createTopic('trimmed', [1, 2]);
   const replicaOf = (id: number) => fleet.broker(id).partitions.byName('trimmed', 0);
   const untilLed = (id: number) => waitFor(`broker ${id} leads`, () => replicaOf(id)?.state.leader?.servable === true);

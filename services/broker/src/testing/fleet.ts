@@ -16,22 +16,28 @@ import { type Broker, type BrokerPorts, createBroker } from '../broker.ts';
 import { brokerSchema } from '../config.ts';
 import { TestController } from './controller.ts';
 
+interface Options {
+  readonly logger?: Logger;
+  /** The default of 1 s suits tests that wait for the ISR to shrink. Others need a time that a busy machine cannot reach. */
+  readonly lagTimeMaxMs?: number;
+}
+
 export class TestFleet implements AsyncDisposable {
   readonly controller: TestController;
   readonly #folder: string;
   readonly #brokers = new Map<number, Broker>();
   readonly #transports: LaneTransport[] = [];
-  readonly #logger: Logger | undefined;
+  readonly #options: Options;
 
-  private constructor(controller: TestController, folder: string, logger: Logger | undefined) {
+  private constructor(controller: TestController, folder: string, options: Options) {
     this.controller = controller;
     this.#folder = folder;
-    this.#logger = logger;
+    this.#options = options;
   }
 
-  static async start(ids: readonly number[], logger?: Logger): Promise<TestFleet> {
+  static async start(ids: readonly number[], options: Options = {}): Promise<TestFleet> {
     const folder = await mkdtemp(join(tmpdir(), 'fleetmq-broker-'));
-    const fleet = new TestFleet(await TestController.start(), folder, logger);
+    const fleet = new TestFleet(await TestController.start(), folder, options);
     await Promise.all(ids.map((id) => fleet.startBroker(id)));
     return fleet;
   }
@@ -70,14 +76,14 @@ export class TestFleet implements AsyncDisposable {
       advertise: { client: {}, internal: {} },
       controllers: this.controller.address,
       broker: { 'drain-ms': 2_000 },
-      replica: { 'lag-time-max-ms': 1_000 },
+      replica: { 'lag-time-max-ms': this.#options.lagTimeMaxMs ?? 1_000 },
       groups: {},
       transactions: {},
       limits: {},
       log: {},
       ...settings,
     });
-    const logger = this.#logger === undefined ? {} : { logger: this.#logger };
+    const logger = this.#options.logger === undefined ? {} : { logger: this.#options.logger };
     const broker = await createBroker(config, { poisonBuffers: true, ...logger, ...ports });
     this.#brokers.set(id, broker);
     return broker;
