@@ -96,7 +96,7 @@ function execute(
       detached: hasProcessGroups,
       stdio: ['ignore', 'pipe', 'pipe'],
       env: {
-        FLEETMQ_TEST_WAIT_MS: String(WAIT_MS),
+        FLEET_TEST_WAIT_MS: String(WAIT_MS),
         ...process.env,
         ...env,
         NODE_ENV: 'test',

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { DomainError } from '@fleetmq/shared';
 
 export interface WaitOptions {
-  /** Bounds a hang; it is not a way to assert speed. Default: FLEETMQ_TEST_WAIT_MS, or else 20 s. */
+  /** Bounds a hang; it is not a way to assert speed. Default: FLEET_TEST_WAIT_MS, or else 20 s. */
   readonly timeoutMs?: number;
   /** The pause between attempts. Default 5 ms. */
   readonly intervalMs?: number;
@@ -11,7 +11,7 @@ export interface WaitOptions {
   readonly retryErrors?: boolean;
 }
 
-const defaultTimeoutMs = Number(process.env['FLEETMQ_TEST_WAIT_MS']) || 20_000;
+const defaultTimeoutMs = Number(process.env['FLEET_TEST_WAIT_MS']) || 20_000;
 
 type Falsy = false | 0 | 0n | '' | null | undefined;
 
