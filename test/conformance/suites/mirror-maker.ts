@@ -85,7 +85,7 @@ export const suite: Suite = {
     await commit('billing', 100);
     await commit('lagging', 60);
 
-    await fleetmq('cluster alter -c retention.ms=30d');
+    await fleetmq('cluster alter -c retention.ms=30d -c max.message.bytes=3MiB');
     const [, properties] = /```properties\n(.*?)```/s.exec(readFileSync(page, 'utf8'));
     const local = properties.replace('kafka:9092', source.address).replace('fleetmq:7600', address);
     const mirrorMaker = stack.use(await startConnect(directory, 'mirror.MirrorMaker', local));
@@ -121,6 +121,21 @@ export const suite: Suite = {
     await check('the settings are copied', async () => {
       const { config } = (await fleet.client.admin.describeTopic(topic)).topic;
       assert.partialDeepStrictEqual(config, { ...settings, 'max.message.bytes': '3145728' });
+    });
+    await check("a large record is copied and compressed, and the page's check shows that", async () => {
+      const value = Buffer.alloc(1_500_000, 'x');
+      // Every partition gets one, because the aborted transaction's marker may otherwise be its last offset.
+      await producer.send({ topic, messages: partitions.map((partition) => ({ partition, value })) });
+      const ends = await admin.fetchTopicOffsets(topic);
+      const isCopied = async () => {
+        const progress = await fleetmq('topic values mm2-offsets.kafka.internal');
+        return ends.every(({ partition, high }) =>
+          new RegExp(`"partition":${partition},.*"offset":${Number(high) - 1}}`).test(progress),
+        );
+      };
+      await waitFor('the copy to reach the end', isCopied, jvmWait);
+      const logs = await fleet.client.admin.listOffsets(topic, 'latest', { sizes: true });
+      assert.ok(logs.every(({ sizeBytes }) => sizeBytes < value.length / 10));
     });
     await check('a group that has caught up continues with the next record', async () => {
       await admin.setOffsets({ groupId: 'billing', topic, partitions: await admin.fetchTopicOffsets(topic) });
