@@ -50,6 +50,11 @@ export class BaseStage<World extends RunWorld> {
     }
   }
 
+  cutBoth(left: readonly number[], right: readonly number[]): void {
+    this.cut(left, right);
+    this.cut(right, left);
+  }
+
   /** A run must count a fault to pass. */
   count(fault: string): void {
     this.world.counts.add(`fault: ${fault}, by script`);

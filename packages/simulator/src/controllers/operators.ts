@@ -24,6 +24,8 @@ const startMs = 300;
 /** The mean interval between checks for lost disks. */
 const restMs = 300;
 
+type Member = Pick<ControllerStatus, 'controllerId'>;
+
 export interface OperatorParts {
   readonly cluster: SimCluster;
   readonly reference: Reference;
@@ -88,16 +90,16 @@ export class SimOperator {
 
   /** All operations are equally likely. Each resolves with false if it had nothing to do. */
   readonly #operations: Record<string, () => Promise<boolean>> = {
-    add: async () => this.#add(this.#pick(await this.#outsiders())),
-    addSpare: async () => this.#add((await this.#outsiders()).find(({ isInUse }) => !isInUse)),
-    addLearner: async () => this.#add(this.#pick(await this.#outsiders()), { learnerOnly: true }),
+    add: async () => this.add(this.#pick(await this.#outsiders())),
+    addSpare: async () => this.add((await this.#outsiders()).find(({ isInUse }) => !isInUse)),
+    addLearner: async () => this.add(this.#pick(await this.#outsiders()), { learnerOnly: true }),
     addAsItIs: async () => this.#addAsItIs(this.#pick(await this.#outsiders())),
     promote: async () => this.#promote(this.#pick((await this.#members()).filter(({ voter }) => !voter))),
-    remove: async () => this.#remove(this.#pick(await this.#members())),
-    removeLeader: async () => this.#remove((await this.#members()).find(({ leader }) => leader)),
-    replace: async () => this.#replace(this.#pick((await this.#members()).filter(({ voter }) => voter))),
-    replaceLeader: async () => this.#replace((await this.#members()).find(({ leader }) => leader)),
-    removeLearner: async () => this.#remove(this.#pick((await this.#members()).filter(({ voter }) => !voter))),
+    remove: async () => this.remove(this.#pick(await this.#members())),
+    removeLeader: async () => this.remove((await this.#members()).find(({ leader }) => leader)),
+    replace: async () => this.replace(this.#pick((await this.#members()).filter(({ voter }) => voter))),
+    replaceLeader: async () => this.replace((await this.#members()).find(({ leader }) => leader)),
+    removeLearner: async () => this.remove(this.#pick((await this.#members()).filter(({ voter }) => !voter))),
     replaceLost: () => this.#replaceLost(),
   };
 
@@ -117,7 +119,7 @@ export class SimOperator {
   }
 
   /** Adds the controller with a new disk, unless it is already waiting to join. */
-  async #add(seat: Seat | undefined, { learnerOnly = false } = {}): Promise<boolean> {
+  async add(seat: Seat | undefined, { learnerOnly = false } = {}): Promise<boolean> {
     if (seat === undefined || !(await this.#prepare(seat))) return false;
     return this.#ask('add', seat, () => this.#addController(seat, learnerOnly));
   }
@@ -133,7 +135,7 @@ export class SimOperator {
   }
 
   /** Replaces a member with another controller in one step. */
-  async #replace(member: ControllerStatus | undefined): Promise<boolean> {
+  async replace(member: Member | undefined): Promise<boolean> {
     const { cluster, survival, history, reference } = this.#parts;
     const newcomer = this.#pick(await this.#outsiders());
     if (member === undefined || newcomer === undefined || !(await this.#prepare(newcomer))) return false;
@@ -160,7 +162,7 @@ export class SimOperator {
     return this.#ask('add', seat, () => this.#addController(seat, false));
   }
 
-  async #remove(member: ControllerStatus | undefined): Promise<boolean> {
+  async remove(member: Member | undefined): Promise<boolean> {
     if (member === undefined) return false;
     const { cluster, survival } = this.#parts;
     const seat = cluster.seat(member.controllerId);

@@ -5,6 +5,7 @@
 import { type Logger, silentLogger } from '@fleetmq/shared';
 import type { RunResult } from '../run-result.ts';
 import { newWorld, resultOf, watchingRejections } from '../run-world.ts';
+import { playScript } from '../script.ts';
 import { controllersSeed, type SeedPart } from '../seed.ts';
 import { SimBroker } from './brokers.ts';
 import { SimClient } from './clients.ts';
@@ -16,6 +17,7 @@ import { Invariants } from './invariants.ts';
 import { MemberHistory } from './member-history.ts';
 import { SimOperator } from './operators.ts';
 import { Settlement } from './settlement.ts';
+import { type ControllersScript, ControllersStage } from './stage.ts';
 import { Survival } from './survival.ts';
 import type { World } from './world.ts';
 
@@ -28,11 +30,13 @@ export interface RunOptions {
   readonly twists?: ClusterTwists;
   /** Overrides the values drawn from the seed. */
   readonly fixed?: SeedPart | undefined;
+  /** Replaces the seed's random faults. */
+  readonly script?: ControllersScript | undefined;
 }
 
 export async function runControllers(options: RunOptions): Promise<RunResult> {
   const run = new Run(options);
-  return watchingRejections(run.world, () => run.run());
+  return watchingRejections(run.world, () => run.run(options.script));
 }
 
 class Run {
@@ -67,7 +71,7 @@ class Run {
     this.#faults = new Faults(world, { cluster, brokers: this.#brokers, survival });
   }
 
-  async run(): Promise<RunResult> {
+  async run(script: ControllersScript | undefined): Promise<RunResult> {
     const { world } = this;
     const { seed, scheduler } = world;
     const startup = world.random('start');
@@ -78,26 +82,33 @@ class Run {
     for (const broker of this.#brokers) broker.start();
     for (const client of this.#clients) client.start();
     if (seed.operators !== 'none') this.#operator.start();
-    this.#faults.start();
     const look = (): boolean => {
       this.#invariants.look();
       return world.failure !== undefined;
     };
-    const hasFailed = await scheduler.run(seed.faultsMs, look);
-    if (!hasFailed) await this.#heal(look);
+    if (script === undefined) {
+      this.#faults.start();
+      await scheduler.run(seed.faultsMs, look);
+    } else {
+      const parts = { cluster: this.#cluster, brokers: this.#brokers, operator: this.#operator };
+      const playing = script(new ControllersStage(world, parts));
+      await playScript(world, playing, (untilMs, isDone) => scheduler.run(untilMs, () => look() || isDone()));
+    }
+    if (world.failure === undefined) await this.#heal(look);
     return this.#result();
   }
 
   async #heal(look: () => boolean): Promise<void> {
     const { world } = this;
     const { seed, scheduler } = world;
-    const deadlineMs = seed.faultsMs + seed.healMs;
+    const healedMs = scheduler.time.nowMs;
+    const deadlineMs = healedMs + seed.healMs;
     this.#faults.heal();
     for (const each of [...this.#clients, ...this.#brokers, this.#operator]) each.rest();
     void this.#probe();
     const isDone = await scheduler.run(deadlineMs, () => look() || this.#hasConverged());
     if (isDone) {
-      world.counts.add('converged after ms', Math.round(scheduler.time.nowMs - seed.faultsMs));
+      world.counts.add('converged after ms', Math.round(scheduler.time.nowMs - healedMs));
       for (const broker of this.#brokers) broker.compare();
       for (const node of this.#cluster.nodes) {
         if (node.stateMachine.appliedIndex > 0)

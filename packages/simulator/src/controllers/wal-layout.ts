@@ -17,7 +17,7 @@ interface Batch {
   readonly end: number;
 }
 
-const headBytes = 8;
+export const headBytes = 8;
 const lastOfBatch = 128;
 const endSlotBytes = 16;
 

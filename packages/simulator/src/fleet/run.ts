@@ -294,6 +294,7 @@ class FleetRun {
       operator: this.#operator,
       invariants: this.#invariants,
       reference: this.#controllerInvariants.reference,
+      history: this.#history,
     };
     await playScript(world, script(new Stage(world, parts)), (untilMs, isDone) => this.#until(untilMs, isDone));
   }

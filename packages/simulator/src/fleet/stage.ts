@@ -3,7 +3,7 @@
  * restore chosen nodes. As in any other run, the load continues, all invariants are checked, and the cluster must
  * converge after healing.
  */
-import type { MetadataImage, PartitionImage } from '@fleetmq/metadata';
+import type { MetadataImage } from '@fleetmq/metadata';
 import { DomainError } from '@fleetmq/shared';
 import type { SimCluster } from '../controllers/cluster.ts';
 import type { Reference } from '../controllers/reference.ts';
@@ -12,9 +12,11 @@ import type { CrashKind } from '../disk.ts';
 import { BaseStage } from '../script.ts';
 import type { BrokerSeat } from './broker-seat.ts';
 import type { SimBrokers } from './brokers.ts';
+import type { FleetHistory } from './checks/history.ts';
 import type { FleetInvariants } from './checks/invariants.ts';
 import { SimGateway } from './gateway.ts';
 import type { FleetOperator } from './operator.ts';
+import type { WatchedPartition } from './partition-watch.ts';
 import {
   addressesOfBroker,
   clientAddress,
@@ -32,15 +34,18 @@ export interface StageParts {
   readonly operator: FleetOperator;
   readonly invariants: FleetInvariants;
   readonly reference: Reference;
+  readonly history: FleetHistory;
 }
 
 export class Stage extends BaseStage<FleetWorld> {
   readonly operator: FleetOperator;
+  readonly history: FleetHistory;
   readonly #parts: StageParts;
 
   constructor(world: FleetWorld, parts: StageParts) {
     super(world);
     this.operator = parts.operator;
+    this.history = parts.history;
     this.#parts = parts;
   }
 
@@ -50,7 +55,7 @@ export class Stage extends BaseStage<FleetWorld> {
   }
 
   /** The first partition, according to the controllers. */
-  get partition(): PartitionImage {
+  get partition(): WatchedPartition {
     const found = this.#parts.invariants.partitions.find(
       ({ topic, partition }) => topic === topicName && partition === 0,
     );
@@ -71,6 +76,37 @@ export class Stage extends BaseStage<FleetWorld> {
   /** The first partition's followers. */
   get followers(): readonly number[] {
     return this.partition.replicas.filter((id) => id !== this.leader);
+  }
+
+  /** The leader of a topic's first partition, or 0 if it has none. */
+  leaderOf(topic: string): number {
+    return (
+      this.#parts.invariants.partitions.find((each) => each.topic === topic && each.partition === 0)?.leaderId ?? 0
+    );
+  }
+
+  /** The addresses that clients call. */
+  get servers(): readonly number[] {
+    return [...this.#parts.brokers.seats.map(({ id }) => clientListener + id), gatewayAddress];
+  }
+
+  get #producers(): readonly number[] {
+    return this.world.seed.producers.map((_, index) => clientAddress + index + 1);
+  }
+
+  isInSync(id: number): boolean {
+    return this.partition.inSyncReplicas.some((each) => each === id);
+  }
+
+  /** Waits until the first partition has committed more than this many further records. */
+  async grow(records = 20): Promise<void> {
+    const end = this.committedEnd + records;
+    await this.until('more records are committed', () => this.committedEnd > end);
+  }
+
+  /** Waits until another broker than `former` leads the topic's first partition. */
+  async failover(former: number, topic: string = topicName): Promise<void> {
+    await this.until('another broker leads', () => ![0, former].includes(this.leaderOf(topic)));
   }
 
   broker(id: number): BrokerSeat {
@@ -110,8 +146,10 @@ export class Stage extends BaseStage<FleetWorld> {
   }
 
   /** Starts a further gateway, which the usual load does not use. */
-  startGateway(address: number): void {
-    new SimGateway(this.world, this.#parts.reference, address).start();
+  startGateway(address: number): SimGateway {
+    const gateway = new SimGateway(this.world, this.#parts.reference, address);
+    gateway.start();
+    return gateway;
   }
 
   pause(...ids: readonly number[]): void {
@@ -130,24 +168,17 @@ export class Stage extends BaseStage<FleetWorld> {
 
   /** Cuts the broker's links to `others` in both directions. The default is all other nodes. */
   cutOff(id: number, others: readonly number[] = this.#otherNodes(id)): void {
-    this.count('cut');
-    const { network } = this.world;
-    for (const own of addressesOfBroker(id)) {
-      for (const other of others) {
-        network.cut(own, other);
-        network.cut(other, own);
-      }
-    }
+    this.cutBoth(addressesOfBroker(id), others);
   }
 
   /** Drops all responses to producers, whose requests still arrive. */
   muteForProducers(): void {
-    this.count('answers cut');
-    const { network, seed } = this.world;
-    const servers = [...this.#parts.brokers.seats.map(({ id }) => clientListener + id), gatewayAddress];
-    for (const server of servers) {
-      for (const index of seed.producers.keys()) network.cut(server, clientAddress + index + 1);
-    }
+    this.cut(this.servers, this.#producers);
+  }
+
+  /** Drops all requests of producers. */
+  cutProducers(): void {
+    this.cut(this.#producers, this.servers);
   }
 
   /** Incoming messages queue up during the pause, and connections stay open. */

@@ -20,6 +20,8 @@ import type { BackupSeed, FleetSeedPart } from '../fleet/seed.ts';
 import type { FleetMutant } from './fleet-mutant.ts';
 import { method, patch, patchGetter, together } from './mutant.ts';
 
+type PointName = Parameters<Archive['readPoint']>[0];
+
 export const backup: BackupSeed = {
   intervalMs: 1_000,
   chunkBytes: 4_096,
@@ -108,9 +110,24 @@ export const backupMutants: readonly FleetMutant[] = [
     name: 'expiry-deletes-needed-objects',
     about: 'expiry keeps only the objects that the newest point needs',
     caughtBy: 'verification finds no problem',
-    seed: 173,
-    fixed: short,
-    apply: () => method(History.prototype, 'kept').withAnswer((points) => points.toReversed()),
+    fixed: { ...short, cleanup: 'bytes', retentionBytes: 8_192, partitions: 1, burstMax: 16 },
+    apply: () => {
+      // Expiry keeps the objects that the oldest kept point needs, so this gives that point the newest one's contents.
+      const newestOf = new WeakMap<PointName, PointName>();
+      return together(
+        method(History.prototype, 'kept').withAnswer((points) => {
+          if (points[0] !== undefined) newestOf.set(points[0], points.at(-1) as PointName);
+          return points;
+        }),
+        patch(Archive.prototype, 'readPoint', (real) => {
+          return async function (this: Archive, name, signal) {
+            const point = await Reflect.apply(real, this, [name, signal]);
+            const { positions } = await Reflect.apply(real, this, [newestOf.get(name) ?? name, signal]);
+            return { ...point, positions };
+          };
+        }),
+      );
+    },
   },
   {
     name: 'cut-splits-transactions',

@@ -3,6 +3,8 @@ import { DiskRaftStorage, HardStateFiles, RaftWal, SnapshotFiles } from '@fleetm
 import { emptyConfState } from '@fleetmq/raft';
 import type { DiskFile } from '@fleetmq/shared';
 import { liar, type Mutant, method, patch, together, twist } from './mutant.ts';
+import { crashAfterRemoval } from './scripts/members.ts';
+import { losePowerInNewTerm, restartAfterSnapshot, tearLogWrite } from './scripts/raft.ts';
 
 /** Records of this kind are not written to the log. */
 function forgetRecords(forgotten: 'reset' | 'commit'): () => void {
@@ -85,14 +87,8 @@ export const durabilityMutants: readonly Mutant[] = [
     name: 'checksum-ignored',
     about: 'torn log records are treated as intact',
     caughtBy: { crash: /log has a record of unknown kind \d+/ },
-    seed: 86,
-    fixed: {
-      operationEveryMs: 100,
-      faults: ['slow-disk', 'slow-disk', 'power-loss', 'power-loss-of-all'],
-      faultEveryMs: 300,
-      faultLastsMs: 1_000,
-      keptOnPowerLoss: 0.5,
-    },
+    fixed: { keptOnPowerLoss: 1 },
+    script: tearLogWrite,
     twists: twist(() => ({ checksum: { crc32: () => 0 } })),
   },
   {
@@ -114,14 +110,15 @@ export const durabilityMutants: readonly Mutant[] = [
     name: 'old-log-behind-snapshot',
     about: 'the log is not emptied when a snapshot is installed',
     caughtBy: { crash: /has entry \d+ where \d+ was expected/ },
-    seed: 46,
+    fixed: { snapshotEntries: 20 },
+    script: restartAfterSnapshot,
     apply: () => forgetRecords('reset'),
   },
   {
     name: 'answered-before-durable',
     about: 'a write is reported as durable while it is still in flight',
     caughtBy: 'the term never decreases',
-    seed: 505,
+    script: losePowerInNewTerm,
     apply: () =>
       patch(
         HardStateFiles.prototype,
@@ -147,18 +144,8 @@ export const durabilityMutants: readonly Mutant[] = [
     name: 'committed-before-noted',
     about: 'a membership change takes effect before its commit is recorded',
     caughtBy: 'the cluster recovers within a bounded time',
-    seed: 477,
-    fixed: {
-      operators: 'change',
-      controllers: 1,
-      spares: 1,
-      memberChangeEveryMs: 300,
-      faults: ['crash-in-change'],
-      faultEveryMs: 500,
-      brokers: 1,
-      clients: 1,
-      operationEveryMs: 2_000,
-    },
+    fixed: { controllers: 1, spares: 1 },
+    script: crashAfterRemoval,
     apply: () => patch(DiskRaftStorage.prototype, 'noteCommit', () => async () => undefined),
   },
 ];

@@ -4,13 +4,20 @@ import { RaftLog, Tracker } from '@fleetmq/raft/sim';
 import type { LogIndex } from '@fleetmq/shared';
 import { calmNetwork } from '../seed.ts';
 import { type Mutant, method, patch, together, twist } from './mutant.ts';
+import {
+  askLongerLogForVote,
+  campaignWithShorterLog,
+  cutFollowerFromLeader,
+  isolateLeader,
+  restartTogether,
+} from './scripts/raft.ts';
 
 export const electionMutants: readonly Mutant[] = [
   {
     name: 'two-votes',
     about: 'a second candidate in the same term also gets a vote',
     caughtBy: 'a vote is durable before it is sent',
-    seed: 45,
+    script: askLongerLogForVote,
     apply: () =>
       method(RaftInbox.prototype, 'ask').withAwaited((answer, [message]) => {
         const isRefusal = answer.type === 'MsgVoteResp' && answer.reject && answer.term === message.term;
@@ -37,8 +44,8 @@ export const electionMutants: readonly Mutant[] = [
     name: 'timeouts-not-random',
     about: 'all nodes draw the same election timeout',
     caughtBy: 'the cluster recovers within a bounded time',
-    seed: 12,
-    fixed: { lockstep: true, clockDrift: 0, network: calmNetwork(2, 0) },
+    fixed: { lockstep: true, network: calmNetwork(40, 0) },
+    script: restartTogether,
     twists: twist(({ random }) => ({ random: { next: () => 0.5, bytes: (length) => random.bytes(length) } })),
   },
   {
@@ -66,21 +73,22 @@ export const electionMutants: readonly Mutant[] = [
     name: 'vote-for-shorter-log',
     about: "a voter does not check that the candidate's log is up to date",
     caughtBy: 'a leader has every committed entry',
-    seed: 24,
+    script: campaignWithShorterLog,
     apply: () => patch(RaftLog.prototype, 'isUpToDate', () => () => true),
   },
   {
     name: 'no-check-quorum',
     about: 'a leader that cannot reach a majority keeps leading',
     caughtBy: 'a leader without a majority steps down',
-    seed: 17,
+    script: isolateLeader,
     apply: () => patch(Tracker.prototype, 'isQuorumActive', () => () => true),
   },
   {
     name: 'no-lease',
     about: 'a node votes while it is in contact with a leader',
     caughtBy: 'no node votes while in contact with a leader',
-    seed: 29,
+    fixed: { operationEveryMs: 600_000 },
+    script: cutFollowerFromLeader,
     apply: () =>
       method(RaftInbox.prototype, 'ask').withArguments(([message, options]) => {
         const isVote = message.type === 'MsgVote' || message.type === 'MsgPreVote';

@@ -7,6 +7,7 @@ import { LatestMetadata } from '@fleetmq/metadata/link';
 import { type FleetSeedPart, type KafkaClientSeed, kafka } from '../fleet/seed.ts';
 import type { FleetMutant } from './fleet-mutant.ts';
 import { method, patch, together } from './mutant.ts';
+import { endAtDeposedCoordinator, stallInTransaction } from './scripts/kafka.ts';
 
 /** The Kafka clients and their own faults catch these mutants, so the rest of the run is as light as possible. */
 const fixed: FleetSeedPart = {
@@ -80,8 +81,8 @@ const mutants: readonly FleetMutant[] = [
     name: 'kept-epoch-survives-timeout',
     about: 'a producer whose transaction has timed out opens another, and commits only the rest of its work',
     caughtBy: 'the history of records is in order',
-    seed: 33,
-    fixed: { transactionTimeoutMs: 2_000, kafkaClients: stalling },
+    fixed: { transactionTimeoutMs: 2_000, sendEveryMs: 1_000 },
+    script: stallInTransaction,
     apply: () =>
       method(TransactionCoordinator.prototype, 'expire').withAnswer(function* (decisions) {
         for (const { answer, records } of decisions) {
@@ -118,12 +119,8 @@ const mutants: readonly FleetMutant[] = [
     name: 'end-resolved-by-deposed-coordinator',
     about: 'a deposed coordinator takes EndTxn for a retry of an earlier one, and reports success',
     caughtBy: 'the history of records is in order',
-    seed: 85,
-    fixed: {
-      transactionTimeoutMs: 10_000,
-      sendEveryMs: 1_500,
-      kafkaClients: { stallRate: 0, misroutedApis: ['EndTxn'] },
-    },
+    fixed: { transactionTimeoutMs: 10_000, sendEveryMs: 1_000 },
+    script: endAtDeposedCoordinator,
     apply: () => {
       let isEnd = false;
       return together(
@@ -149,10 +146,9 @@ const mutants: readonly FleetMutant[] = [
   },
 ];
 
-export const kafkaMutants: readonly FleetMutant[] = mutants.map((each) => ({
-  ...each,
-  fixed: { ...fixed, ...each.fixed },
-}));
+export const kafkaMutants: readonly FleetMutant[] = mutants.map((each) =>
+  each.script === undefined ? { ...each, fixed: { ...fixed, ...each.fixed } } : each,
+);
 
 /** Changes how many epochs the logs believe a batch to continue. */
 function continueEpochs(epochsOf: (batch: { readonly producerEpoch: number }) => number): () => void {

@@ -5,6 +5,13 @@ import { Tracker } from '@fleetmq/raft/sim';
 import type { LogIndex } from '@fleetmq/shared';
 import type { SeedPart } from '../seed.ts';
 import { type Mutant, method, patch, patchGetter, together, twist } from './mutant.ts';
+import {
+  addBeforeFirstCommit,
+  addLearnerAfterCompaction,
+  addSlowLearner,
+  electRemovedFollower,
+  loseOutgoingMajority,
+} from './scripts/members.ts';
 
 /** The highest index that a majority of `voters` has acknowledged. */
 function committedBy(voters: ReadonlySet<NodeId>, { progress }: Tracker): LogIndex {
@@ -93,8 +100,8 @@ export const memberMutants: readonly Mutant[] = [
     name: 'joint-election-by-one-half',
     about: 'a leader of a joint configuration is elected by a majority of its incoming half',
     caughtBy: 'the term rises only after a majority of pre-votes',
-    seed: 77,
-    fixed: { ...restless, faults: ['crash-in-change', 'isolate-in-change', 'split', 'isolate'], faultEveryMs: 500 },
+    fixed: { spares: 1 },
+    script: loseOutgoingMajority,
     apply: () => decideElections(({ config }) => config.voters.incoming),
   },
   {
@@ -126,8 +133,8 @@ export const memberMutants: readonly Mutant[] = [
     name: 'change-before-own-term',
     about: 'a leader changes the members before it has committed an entry of its own term',
     caughtBy: 'a leader commits in its own term before it changes the members',
-    seed: 38,
-    fixed: restless,
+    fixed: { spares: 1 },
+    script: addBeforeFirstCommit,
     apply: () =>
       together(
         patch(
@@ -146,8 +153,8 @@ export const memberMutants: readonly Mutant[] = [
     name: 'promoted-at-once',
     about: 'a learner is promoted before it has caught up',
     caughtBy: 'a promoted learner has caught up',
-    seed: 12,
-    fixed: restless,
+    fixed: { spares: 1 },
+    script: addSlowLearner,
     apply: () =>
       method(RaftDriver.prototype, 'status').withAnswer((known) => {
         // This mutation is safe, because each status has its own copies.
@@ -171,16 +178,15 @@ export const memberMutants: readonly Mutant[] = [
     name: 'removed-leader-goes-on',
     about: 'a removed leader keeps leading',
     caughtBy: 'a removed leader steps down',
-    seed: 30,
-    fixed: restless,
+    script: electRemovedFollower,
     twists: twist(() => ({ raftOptions: { stepDownOnRemoval: false } })),
   },
   {
     name: 'learners-lost-in-snapshot',
     about: 'a snapshot is installed without the learners of its configuration',
     caughtBy: 'the cluster recovers within a bounded time',
-    seed: 30,
-    fixed: restless,
+    fixed: { spares: 1, snapshotEntries: 20 },
+    script: addLearnerAfterCompaction,
     apply: () =>
       method(SnapshotReceiver.prototype, 'receive').withAwaited((received) => {
         const { message } = received;

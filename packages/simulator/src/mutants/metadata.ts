@@ -11,6 +11,7 @@ import {
 } from '@fleetmq/controller/sim';
 import type { LogIndex } from '@fleetmq/shared';
 import { type Mutant, method, patchCommands } from './mutant.ts';
+import { restartBrokers } from './scripts/raft.ts';
 
 export const metadataMutants: readonly Mutant[] = [
   {
@@ -35,7 +36,7 @@ export const metadataMutants: readonly Mutant[] = [
     name: 'broker-epoch-ignored',
     about: 'commands from an earlier incarnation of a broker are applied',
     caughtBy: 'commands of an old broker epoch change nothing',
-    seed: 13,
+    script: restartBrokers,
     apply: () =>
       patchCommands((entry, machine) => {
         const { timestampMs, command } = splitEntryData(entry.data);

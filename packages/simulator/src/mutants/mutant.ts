@@ -6,6 +6,7 @@
 import { type NodePorts, StateMachine } from '@fleetmq/controller/sim';
 import type { Entry } from '@fleetmq/raft';
 import type { ClusterTwists } from '../controllers/cluster.ts';
+import type { ControllersScript } from '../controllers/stage.ts';
 import type { SeedPart } from '../seed.ts';
 
 /** What the mutants of all scenarios have in common. */
@@ -18,7 +19,7 @@ export interface MutantBase {
    * guard stops the node first, a pattern for that error.
    */
   readonly caughtBy: string | { readonly crash: RegExp };
-  /** A seed that is known to catch it, where the search starts. The default is 1. */
+  /** Where the search starts, to save time. The default is 1. A mutant that few seeds catch needs a script instead. */
   readonly seed?: number;
   /** Patches classes and returns a function that undoes the patches. */
   readonly apply?: () => () => void;
@@ -26,8 +27,10 @@ export interface MutantBase {
 
 export interface Mutant extends MutantBase {
   readonly twists?: ClusterTwists;
-  /** Seed overrides that expose the mutant, if it needs a rare sequence of rare events. */
+  /** Seed overrides that expose the mutant. */
   readonly fixed?: SeedPart;
+  /** Replaces the random faults, if few seeds would create the situation that exposes the mutant. */
+  readonly script?: ControllersScript;
 }
 
 type Method = (this: never, ...args: never[]) => unknown;

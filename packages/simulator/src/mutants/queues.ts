@@ -7,6 +7,7 @@ import type { QueueSeed, QueuesSeedPart } from '../fleet/queues/seed.ts';
 import { queueName } from '../fleet/world.ts';
 import type { FleetMutant } from './fleet-mutant.ts';
 import { method, patch, patchGetter, together } from './mutant.ts';
+import { killQueueCoordinator, silenceWorkers, strandQueueCoordinator } from './scripts/coordinators.ts';
 
 const fixed: QueuesSeedPart = {
   queue: {
@@ -57,18 +58,18 @@ export const queueMutants: readonly FleetMutant[] = [
   },
   {
     name: 'chosen-leases-expire-early',
-    seed: 14,
     about: "a suspect's leases expire early although the queue sets its own lease",
     caughtBy: 'a job or key has one worker at a time',
-    fixed: suspected({ leaseMs: 10_000, slowRate: 0.2 }),
+    fixed: { ...suspected({ leaseMs: 10_000, slowRate: 0.2, keys: 100 }), faultsMs: 20_000 },
+    script: silenceWorkers,
     apply: () => patchGetter(QueueRunner.prototype, 'expiresEarly', () => true),
   },
   {
     name: 'cursor-passes-unstored-jobs',
-    seed: 18,
     about: 'the cursor is stored without the new jobs, so a failover loses them',
     caughtBy: 'no job is lost',
     fixed,
+    script: killQueueCoordinator,
     // Otherwise the check of trimming would find the lost jobs first.
     apply: () =>
       together(
@@ -86,10 +87,10 @@ export const queueMutants: readonly FleetMutant[] = [
   },
   {
     name: 'polls-respond-before-commit',
-    seed: 17,
     about: 'the coordinator responds once a change is appended, although its successor may not have it',
     caughtBy: 'no job runs after its completion was confirmed',
-    fixed: { ...fixed, fleetFaults: ['split'], faultLastsMs: 6_000 },
+    fixed,
+    script: strandQueueCoordinator,
     apply: () =>
       patch(QueueRunner.prototype, 'commit', (real) => {
         return async function (this: QueueRunner) {

@@ -4,6 +4,12 @@ import { noIndex, noTerm } from '@fleetmq/raft';
 import { RaftLog, ReadQueue, Tracker, Unstable } from '@fleetmq/raft/sim';
 import type { LogIndex } from '@fleetmq/shared';
 import { type Mutant, method, patch, twist } from './mutant.ts';
+import {
+  inheritUncommittedEntry,
+  readFromDeposedLeader,
+  returnAfterTwoElections,
+  returnWithShorterConflict,
+} from './scripts/raft.ts';
 
 export const replicationMutants: readonly Mutant[] = [
   {
@@ -26,7 +32,7 @@ export const replicationMutants: readonly Mutant[] = [
     name: 'old-terms-committed',
     about: 'a leader commits entries of earlier terms by counting',
     caughtBy: 'a leader commits by counting entries of its own term alone',
-    seed: 29,
+    script: inheritUncommittedEntry,
     apply: () =>
       method(RaftLog.prototype, 'maybeCommit').withArguments(([{ index, term }], log) => [
         { index, term: log.term(index) ?? term },
@@ -42,7 +48,7 @@ export const replicationMutants: readonly Mutant[] = [
     name: 'conflict-kept',
     about: 'entries that conflict with the leader stay in the log',
     caughtBy: 'the same command at the same index',
-    seed: 24,
+    script: returnWithShorterConflict,
     apply: () =>
       patch(
         Unstable.prototype,
@@ -68,8 +74,8 @@ export const replicationMutants: readonly Mutant[] = [
     name: 'read-confirmed-by-one',
     about: 'reads are served when any one node has confirmed them',
     caughtBy: 'a read is confirmed by a majority of its term',
-    seed: 84,
-    fixed: { faults: ['split'] },
+    fixed: { controllers: 5 },
+    script: readFromDeposedLeader,
     apply: () =>
       patch(
         ReadQueue.prototype,
@@ -89,8 +95,8 @@ export const replicationMutants: readonly Mutant[] = [
     name: 'previous-not-compared',
     about: 'a follower accepts entries without checking the term of the preceding one',
     caughtBy: 'the same command at the same index',
-    seed: 25,
-    fixed: { operators: 'none', operationEveryMs: 200, faults: ['split'], faultEveryMs: 1_000, faultLastsMs: 3_000 },
+    fixed: { electionMs: 2_000 },
+    script: returnAfterTwoElections,
     apply: () =>
       method(RaftLog.prototype, 'maybeAppend').withArguments(([{ previous, entries }, commit], log) => {
         const term = log.term(previous.index) ?? previous.term;

@@ -68,7 +68,7 @@ test('J5: five replicas share one history when one loses power and the others ar
     async (stage) => {
       const { leader } = stage;
       const [first, second, third, fourth] = stage.followers as [number, number, number, number];
-      await grow(stage);
+      await stage.grow();
       stage.pause(first, second);
       await stage.pass(500);
       stage.cutPower(third);
@@ -78,7 +78,7 @@ test('J5: five replicas share one history when one loses power and the others ar
       stage.resume(first, second);
       stage.pause(leader, fourth);
       await stage.until('another one leads', () => stage.leader !== leader && stage.leader !== 0);
-      await grow(stage);
+      await stage.grow();
       stage.resume(leader, fourth);
     },
     { brokers: 5, replicationFactor: 5, minInsyncReplicas: 3 },
@@ -99,7 +99,7 @@ test('J7: a full restart with corrupt snapshots on one controller orphans no log
       stage.cutPower(1, 2, 3);
       for (const seat of stage.controllers) stage.startController(seat);
       stage.start(1, 2, 3);
-      await grow(stage);
+      await stage.grow();
       for (const id of [1, 2, 3]) {
         await stage.until(`broker ${id} has its log`, () => stage.logOf(id) !== undefined);
         assert.deepEqual(
@@ -118,7 +118,7 @@ test('J7: a full restart with corrupt snapshots on one controller orphans no log
 test('J8: no acknowledged record is lost when one of five replicas is isolated, three are killed and one is removed', async () => {
   await play(
     async (stage) => {
-      await grow(stage);
+      await stage.grow();
       const { leader } = stage;
       const [cut, removed, ...killed] = stage.followers as [number, number, ...number[]];
       stage.cutOff(cut);
@@ -131,17 +131,11 @@ test('J8: no acknowledged record is lost when one of five replicas is isolated, 
       stage.start(leader, ...killed);
       await stage.pass(3_000);
       stage.reconnect();
-      await grow(stage);
+      await stage.grow();
     },
     { brokers: 5, replicationFactor: 5, minInsyncReplicas: 3 },
   );
 });
-
-/** Waits until more records are committed. */
-async function grow(stage: Stage): Promise<void> {
-  const end = stage.committedEnd;
-  await stage.until('more records are committed', () => stage.committedEnd > end + 20);
-}
 
 /** Fails the broker's disk until its log of the first partition has failed. */
 async function failLog(stage: Stage, id: number): Promise<void> {
@@ -175,10 +169,10 @@ for (const isKilled of [false, true]) {
 test('P25: the third in-sync replica becomes leader when the logs of the first two fail together', async () => {
   await play(async (stage) => {
     const [first, second, third] = stage.partition.replicas as readonly number[] as [number, number, number];
-    await grow(stage);
+    await stage.grow();
     stage.failLogs(first, second);
     await stage.until('the third one leads', () => stage.leader === third, 5_000);
-    await grow(stage);
+    await stage.grow();
   });
 });
 
@@ -186,17 +180,16 @@ test('P14: a replica that does not yet know it is eligible keeps its failed log'
   await play(
     async (stage) => {
       const [unaware, other] = stage.followers as [number, number];
-      const isInSync = (id: number): boolean => stage.partition.inSyncReplicas.some((each) => each === id);
       const controllers = stage.controllers.map(({ id }) => id);
-      await grow(stage);
+      await stage.grow();
       stage.cutOff(unaware, addressesOfBroker(stage.leader));
-      await stage.until('it is out of sync', () => !isInSync(unaware));
+      await stage.until('it is out of sync', () => !stage.isInSync(unaware));
       await stage.pass(500);
       stage.reconnect();
       stage.cutOff(unaware, controllers);
-      await stage.until('it is in sync again', () => isInSync(unaware));
+      await stage.until('it is in sync again', () => stage.isInSync(unaware));
       stage.kill(other);
-      await stage.until('two are left', () => !isInSync(other));
+      await stage.until('two are left', () => !stage.isInSync(other));
       await failLog(stage, unaware);
       await stage.pass(5_000);
       assert.deepEqual(stage.partition.eligibleReplicas, [unaware]);

@@ -3,6 +3,7 @@ import { Fetcher, IsrState, LeaderState, MessageGroup, PartitionState, Replica }
 import { DomainError } from '@fleetmq/shared';
 import type { FleetMutant } from '../fleet-mutant.ts';
 import { liar, method, patch, patchGetter, together } from '../mutant.ts';
+import { loseResponseToExpansion } from '../scripts/replicas.ts';
 
 const { disk: logsNotSynced } = liar(/\.log$/);
 
@@ -62,7 +63,8 @@ export const acknowledgmentMutants: readonly FleetMutant[] = [
     name: 'watermark-over-committed',
     about: 'a replica proposed for the ISR is not waited for until the controllers respond (P7)',
     caughtBy: 'every electable replica has all committed records',
-    seed: 83,
+    fixed: { sessionTimeoutMs: 30_000 },
+    script: loseResponseToExpansion,
     apply: () => patchGetter(IsrState.prototype, 'maximal', (_, isr) => isr.committed),
   },
   {

@@ -5,6 +5,7 @@ import { KeyMap, Log, TransactionIndex } from '@fleetmq/log/sim';
 import { type FleetSeedPart, tombstonesMs } from '../../fleet/seed.ts';
 import type { FleetMutant } from '../fleet-mutant.ts';
 import { method, patch } from '../mutant.ts';
+import { failOverAfterDeletion } from '../scripts/replicas.ts';
 
 const busy: FleetSeedPart = { sendEveryMs: 150, logSegmentBytes: 4_096, faultEveryMs: 2_000 };
 
@@ -46,16 +47,24 @@ export const deletionMutants: readonly FleetMutant[] = [
     name: 'deleted-records-come-back',
     about: 'DeleteRecords responds before all in-sync replicas have deleted the records',
     caughtBy: 'what was deleted does not come back',
-    seed: 511,
-    fixed: { ...busy, cleanup: 'none', fleetFaults: ['delete-records', 'delete-records', 'kill', 'isolate-leader'] },
+    fixed: { consumerLastsMs: 300 },
+    script: failOverAfterDeletion,
     apply: () => patch(LeaderState.prototype, 'isStartShared', () => () => true),
   },
   {
     name: 'newest-of-a-key-removed',
     about: 'compaction removes the newest record of a key, too',
     caughtBy: 'the history of records is in order',
-    seed: 26,
-    fixed: { ...busy, cleanup: 'compact', keys: 300, fleetFaults: ['transfer'] },
+    fixed: {
+      ...busy,
+      cleanup: 'compact',
+      keys: 300,
+      tombstonesMs: tombstonesMs.long,
+      fleetFaults: ['transfer'],
+      faultsMs: 10_000,
+      // A consumer that follows the log would read each record before it is removed.
+      consumers: [],
+    },
     apply: () =>
       method(KeyMap.prototype, 'newest').withAnswer((offset) => (offset === undefined ? offset : offset + 1)),
   },

@@ -5,6 +5,7 @@ import { GroupChange, Sessions } from '@fleetmq/coordinator/sim';
 import type { FleetSeedPart } from '../../fleet/seed.ts';
 import type { FleetMutant } from '../fleet-mutant.ts';
 import { method, patch } from '../mutant.ts';
+import { silenceOnlyMember, strandGroupCoordinator } from '../scripts/coordinators.ts';
 
 type Commit = GroupCoordinator['commit'];
 
@@ -55,10 +56,10 @@ export const groupMutants: readonly FleetMutant[] = [
   },
   {
     name: 'silence-needs-no-witness',
-    seed: 35,
     about: "a suspect's grace period runs although no other member reaches the coordinator",
     caughtBy: 'no live member is removed',
-    fixed: { ...suspected, groupMembers: 1 },
+    fixed: { ...suspected, groupMembers: 1, groupSessionMs: 30_000, doubledRate: 0, sendEveryMs: 1_000 },
+    script: silenceOnlyMember,
     apply: () =>
       method(Suspicions.prototype, 'suspect').withArguments((args, suspicions) => {
         suspicions.witness(args[2]);
@@ -160,9 +161,8 @@ export const groupMutants: readonly FleetMutant[] = [
       'committed offsets are returned without a confirming record, so a ' +
       'replaced coordinator returns stale ones (J16)',
     caughtBy: 'no committed offset is lost',
-    seed: 16,
-    // A split leaves a broker reachable by clients even when it is cut off from all other nodes.
-    fixed: { ...busy, fleetFaults: ['split'], faultEveryMs: 10_000, faultLastsMs: 9_000 },
+    fixed: { ...busy, doubledRate: 0, sendEveryMs: 500 },
+    script: strandGroupCoordinator,
     apply: () =>
       patch(
         CoordinatorHost.prototype,

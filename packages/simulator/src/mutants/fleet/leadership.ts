@@ -11,9 +11,9 @@ import type { EpochEntry } from '@fleetmq/log';
 import { MetadataImage, noBroker, type PartitionImage } from '@fleetmq/metadata';
 import { FrameCursor } from '@fleetmq/record';
 import type { LeaderEpoch, Offset } from '@fleetmq/shared';
-import { calmNetwork } from '../../seed.ts';
 import type { FleetMutant } from '../fleet-mutant.ts';
 import { method, patch, patchGetter, together } from '../mutant.ts';
+import { loseResponseToExpansion, returnWithLongerTail, unreplicatedWrites } from '../scripts/replicas.ts';
 
 type Message = Parameters<ReplicationReceiver['handle']>[0];
 
@@ -76,7 +76,8 @@ export const leadershipMutants: readonly FleetMutant[] = [
     name: 'truncated-by-offset',
     about: 'a follower compares offsets with its leader, not epochs (KIP-101)',
     caughtBy: 'replicas are equal below their watermarks',
-    seed: 52,
+    fixed: { ...unreplicatedWrites, lagTimeMaxMs: 30_000 },
+    script: returnWithLongerTail,
     apply: () => {
       let message: Message | undefined;
       return together(
@@ -131,15 +132,8 @@ export const leadershipMutants: readonly FleetMutant[] = [
     name: 'lost-answer-taken-for-no',
     about: 'an ISR change whose response is lost is treated as rejected (P7)',
     caughtBy: 'every electable replica has all committed records',
-    seed: 10,
-    fixed: {
-      fleetFaults: ['kill', 'pause'],
-      faultEveryMs: 1_000,
-      faultLastsMs: 500,
-      lagTimeMaxMs: 1_000,
-      sendEveryMs: 100,
-      network: calmNetwork(5, 20),
-    },
+    fixed: { ...unreplicatedWrites, sessionTimeoutMs: 30_000 },
+    script: loseResponseToExpansion,
     apply: () =>
       patch(
         IsrState.prototype,

@@ -11,22 +11,16 @@ import { Bookkeeper, EpochCache, LogState } from '@fleetmq/log/sim';
 import { FrameCursor } from '@fleetmq/record';
 import type { Offset } from '@fleetmq/shared';
 import { SimDisk } from '../../disk.ts';
-import type { FleetSeedPart } from '../../fleet/seed.ts';
 import type { FleetMutant } from '../fleet-mutant.ts';
 import { liar, method, patch, patchCommands, patchGetter, together } from '../mutant.ts';
+import {
+  losePowerAfterCheckpoint,
+  losePowerAfterFailedSync,
+  replaceEpochWithEarlierOne,
+  tearLastWrite,
+} from '../scripts/replicas.ts';
 
 const { disk: foldersNotSynced } = liar(/^partitions\/[^/]+$/);
-
-const powerLosses: FleetSeedPart = {
-  fleetFaults: ['slow-disk', 'slow-disk', 'power-loss', 'power-loss-of-all'],
-  faultEveryMs: 1_000,
-  faultLastsMs: 1_000,
-  durableWrites: false,
-  keptOnPowerLoss: 0.5,
-  partitions: 1,
-  sendEveryMs: 150,
-  burstMax: 20,
-};
 
 /**
  * Makes all disks look identical and intact. From metadata.version 4, the previous incarnation's broker epoch would
@@ -48,26 +42,17 @@ export const logMutants: readonly FleetMutant[] = [
   {
     name: 'torn-tail-believed',
     about: 'recovery treats torn batches as intact',
-    caughtBy: 'each partition takes writes again within a bounded time',
-    seed: 69,
-    fixed: {
-      ...powerLosses,
-      fleetFaults: ['power-loss', 'power-loss-of-all'],
-      producers: [
-        { acks: 'all', viaGateway: false, compression: 'none' },
-        { acks: 'all', viaGateway: false, compression: 'none' },
-      ],
-    },
-    // Slow syncs ensure that some write is always in flight.
-    twists: { disk: (state) => Object.assign(state, { syncMs: 30, syncSpreadMs: 60 }) },
+    caughtBy: 'the history of records is in order',
+    fixed: { replicationFactor: 1, minInsyncReplicas: 1, logSegmentBytes: 65_536, keptOnPowerLoss: 1 },
+    script: tearLastWrite,
     apply: () => patch(FrameCursor.prototype, 'hasValidChecksum', () => () => true),
   },
   {
     name: 'failed-sync-believed',
     about: 'a log continues after a failed fsync as if the data were durable (P21)',
-    caughtBy: 'no log is corrupt on an intact disk',
-    seed: 11,
-    fixed: { ...powerLosses, fleetFaults: ['failing-disk', 'power-loss', 'power-loss-of-all'] },
+    caughtBy: 'replicas are equal below their watermarks',
+    fixed: { logSegmentBytes: 4_096 },
+    script: losePowerAfterFailedSync,
     apply: () =>
       method(SimDisk.prototype, 'open').withAwaited((file) =>
         file.path.endsWith('.log') ? { ...file, sync: () => file.sync().catch(() => undefined) } : file,
@@ -77,8 +62,8 @@ export const logMutants: readonly FleetMutant[] = [
     name: 'checkpoint-ahead-of-disk',
     about: 'the recovery point covers data that is not yet durable',
     caughtBy: 'no log is corrupt on an intact disk',
-    seed: 137,
-    fixed: { ...powerLosses, logSegmentBytes: 4_096 },
+    fixed: { logSegmentBytes: 65_536 },
+    script: losePowerAfterCheckpoint,
     apply: () => {
       const states = new WeakMap<Bookkeeper, LogState>();
       return together(
@@ -126,13 +111,8 @@ export const logMutants: readonly FleetMutant[] = [
     name: 'epochs-not-cut',
     about: 'a truncated log keeps the epochs of the removed batches (KIP-101)',
     caughtBy: 'all replicas are in sync and equal within a bounded time',
-    seed: 80,
-    fixed: {
-      fleetFaults: ['isolate-leader', 'pause-leader', 'transfer'],
-      faultEveryMs: 2_000,
-      faultLastsMs: 6_000,
-      sendEveryMs: 150,
-    },
+    fixed: { producers: [{ acks: 'leader', viaGateway: false, compression: 'none' }], lagTimeMaxMs: 30_000 },
+    script: replaceEpochWithEarlierOne,
     apply: () => patch(EpochCache.prototype, 'truncateTo', () => () => undefined),
   },
   {

@@ -2,6 +2,7 @@
 import { Bookkeeper, ProducerTable } from '@fleetmq/log/sim';
 import type { FleetMutant } from '../fleet-mutant.ts';
 import { patch } from '../mutant.ts';
+import { truncateWithoutWrites, unreplicatedWrites } from '../scripts/replicas.ts';
 
 export const producerMutants: readonly FleetMutant[] = [
   {
@@ -13,9 +14,10 @@ export const producerMutants: readonly FleetMutant[] = [
   },
   {
     name: 'producers-lost-in-restart',
-    about: 'a reopened log has no producer state (J9)',
+    about: 'a log that is truncated after a restart has no producer state (J9)',
     caughtBy: 'replicas are equal below their watermarks',
-    seed: 12,
+    fixed: unreplicatedWrites,
+    script: truncateWithoutWrites,
     apply: () =>
       patch(Bookkeeper.prototype, 'rebuildProducers', () => async (memory) => {
         memory.clear();

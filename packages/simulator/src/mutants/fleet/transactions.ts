@@ -6,6 +6,8 @@ import { attribute } from '@fleetmq/record';
 import type { FleetSeedPart } from '../../fleet/seed.ts';
 import type { FleetMutant } from '../fleet-mutant.ts';
 import { method, patch, together } from '../mutant.ts';
+import { endDuringTransactions } from '../scripts/coordinators.ts';
+import { leadAfterTruncation } from '../scripts/replicas.ts';
 
 /** Many transactions, with coordinators that fail over. */
 const busy: FleetSeedPart = {
@@ -101,21 +103,12 @@ export const transactionMutants: readonly FleetMutant[] = [
     name: 'aborted-ones-forgotten-when-cut',
     about: 'a truncated log forgets which transactions were aborted',
     caughtBy: 'the history of records is in order',
-    seed: 67,
-    fixed: busy,
-    apply: () => {
-      const opened = new WeakSet<Bookkeeper>();
-      return patch(
-        Bookkeeper.prototype,
-        'rebuildProducers',
-        (real) =>
-          async function rebuildProducers(this: Bookkeeper, memory, upTo) {
-            await (real.call(this as never, memory as never, upTo as never) as Promise<void>);
-            if (opened.has(this)) memory.transactions.forgetBelow(Number.POSITIVE_INFINITY);
-            opened.add(this);
-          },
-      );
-    },
+    fixed: { transactionalIds: 2, transactionTimeoutMs: 2_000 },
+    script: leadAfterTruncation,
+    apply: () =>
+      method(Bookkeeper.prototype, 'rebuildProducers').withAwaited((_, [memory]) => {
+        memory.transactions.forgetBelow(Number.POSITIVE_INFINITY);
+      }),
   },
   {
     name: 'zombies-write-on',
@@ -139,8 +132,8 @@ export const transactionMutants: readonly FleetMutant[] = [
     name: 'overdue-transactions-stay',
     about: 'a transaction whose producer is gone is never ended',
     caughtBy: 'all replicas are in sync and equal within a bounded time',
-    seed: 11,
-    fixed: busy,
+    fixed: { transactionalIds: 4, transactionTimeoutMs: 2_000 },
+    script: endDuringTransactions,
     apply: () => patch(TransactionCoordinator.prototype, 'expire', () => function* expire() {}),
   },
   {
