@@ -1,6 +1,6 @@
 /**
- * `npm run sim -- [--scenario controllers|fleet|secured|kafka|backup|queues|tables|backends|tiering|health] [--seeds N] [--from S | --fresh]` runs seeds S to S+N-1 of a scenario and
- * prints what they covered.
+ * `npm run sim -- [--scenario controllers|fleet|secured|kafka|backup|queues|tables|backends|tiering|health|all] [--seeds N] [--from S | --fresh]` runs seeds S to S+N-1 of a scenario and
+ * prints what they covered. `all` runs every scenario in one process, which loads and compiles the code only once.
  *
  * - `--fresh` takes the first seed from the clock.
  * - `--twice` runs each seed twice and compares the traces.
@@ -8,6 +8,7 @@
  * - `--trace` prints every event.
  * - `--mutants [name,...]` applies each mutant in turn and runs seeds until the failure that it names occurs. Without
  *   `--from`, the search starts at the mutant's own seed. The exit code is 1 if a mutant survives `--seeds` seeds.
+ * - `--mutants --sample` applies only the scenario's fixed sample of mutants, which nearly every seed catches.
  * - `--journal FILE` records each seed and skips those that have already passed, so an interrupted run can resume.
  * - `--workers N` uses N threads, `--seconds T` starts no seed after that time, and `--keep-going` continues after a failure.
  * - `-o json` prints one JSON value instead of text.
@@ -20,7 +21,7 @@ import { currentCommit, Journal } from './journal.ts';
 import { describeMutant } from './mutants/describe.ts';
 import { performAll } from './pool.ts';
 import { describeFailure, Report } from './report.ts';
-import { type Scenario, scenarioOf, scenarios } from './scenarios.ts';
+import { type Scenario, scenarios } from './scenarios.ts';
 import type { MutantDone, MutantTask, SeedDone, SeedTask } from './tasks.ts';
 
 const { values, positionals } = readArguments('sim', {
@@ -32,6 +33,7 @@ const { values, positionals } = readArguments('sim', {
     trace: { type: 'boolean', default: false },
     twice: { type: 'boolean', default: false },
     mutants: { type: 'boolean', default: false },
+    sample: { type: 'boolean', default: false },
     'faults-ms': { type: 'string' },
     seconds: { type: 'string', default: '86400' },
     workers: { type: 'string', default: '1' },
@@ -58,11 +60,14 @@ const givenFrom = values.from === undefined ? undefined : wholeNumber('from', 0)
 const chosenFrom = values.fresh ? Date.now() % 1_000_000_000 : givenFrom;
 const from = chosenFrom ?? 1;
 
-const scenario = scenarioOf(values.scenario);
-if (scenario === undefined) {
-  refuse(`unknown scenario "${values.scenario}": expected one of ${scenarios.map(({ name }) => name).join(', ')}`);
+const chosenScenarios = scenarios.filter(({ name }) => values.scenario === name || values.scenario === 'all');
+if (chosenScenarios.length === 0) {
+  const expected = scenarios.map(({ name }) => name).join(', ');
+  refuse(`unknown scenario "${values.scenario}": expected all, or one of ${expected}`);
+} else if (values.sample && (!values.mutants || positionals.length > 0)) {
+  refuse('--sample needs --mutants, without names');
 } else if (values.mutants) {
-  process.exitCode = (await catchMutants(scenario)) ? 0 : 1;
+  process.exitCode = (await catchMutants()) ? 0 : 1;
 } else {
   process.exitCode = await runSeeds();
 }
@@ -105,23 +110,24 @@ function openJournal(): Journal | undefined {
 /** Yields the seeds that still have to run. Seeds that passed according to the journal go straight into the report. */
 function* seedTasks(journal: Journal | undefined, report: Report): Generator<SeedTask> {
   for (let seed = from; seed < from + seeds && Date.now() < untilMs; seed++) {
-    const task: SeedTask = { kind: 'seed', scenario: values.scenario, seed, twice: values.twice, faultsMs };
-    const earlier = journal?.passed(task);
-    if (earlier === undefined) yield task;
-    else report.addEarlier(earlier);
+    for (const { name: scenario } of chosenScenarios) {
+      const task: SeedTask = { kind: 'seed', scenario, seed, twice: values.twice, faultsMs };
+      const earlier = journal?.passed(task);
+      if (earlier === undefined) yield task;
+      else report.addEarlier(earlier);
+    }
   }
 }
 
 /** Returns true if all mutants are caught. */
-async function catchMutants({ name: scenario, mutants }: Scenario): Promise<boolean> {
-  const names = positionals.flatMap((text) => text.split(','));
-  const unknown = names.filter((name) => !mutants.some((mutant) => mutant.name === name));
+async function catchMutants(): Promise<boolean> {
+  const names = values.sample
+    ? chosenScenarios.flatMap(({ sample }) => sample)
+    : positionals.flatMap((text) => text.split(','));
+  const known = chosenScenarios.flatMap(mutantTasks);
+  const unknown = names.filter((name) => !known.some((task) => task.name === name));
   if (unknown.length > 0) refuse(`unknown mutant ${unknown.join(', ')}`);
-  const chosen = mutants.filter(({ name }) => names.length === 0 || names.includes(name));
-  const tasks = chosen.map(({ name, seed = 1 }): MutantTask => {
-    const first = chosenFrom === undefined ? seed : from;
-    return { kind: 'mutant', scenario, name, from: first, seedsMax: seeds, untilMs };
-  });
+  const tasks = known.filter(({ name }) => names.length === 0 || names.includes(name));
   const results: MutantDone[] = [];
   await performAll(tasks, {
     workers,
@@ -136,6 +142,12 @@ async function catchMutants({ name: scenario, mutants }: Scenario): Promise<bool
   if (isJson) print(JSON.stringify(results.map(({ task, ...rest }) => ({ name: task.name, ...rest }))));
   else print([...missed.map((each) => describeMutant(each, false)), summary].join('\n'));
   return missed.length === 0;
+}
+
+function mutantTasks({ name: scenario, mutants }: Scenario): MutantTask[] {
+  return mutants.map(({ name, seed = 1 }) => {
+    return { kind: 'mutant', scenario, name, from: chosenFrom ?? seed, seedsMax: seeds, untilMs };
+  });
 }
 
 /** Parses a numeric flag. An unchecked typo would run no seeds and pass. */

@@ -36,8 +36,9 @@ export interface ScenarioRun {
 export interface Scenario {
   readonly name: string;
   readonly run: (options: ScenarioRun) => Promise<RunResult>;
-  /** Each mutant names a seed that is known to catch it. */
   readonly mutants: readonly { readonly name: string; readonly seed?: number }[];
+  /** The mutants that `--sample` runs. Nearly every seed must catch them, so that no change of timing fails the run. */
+  readonly sample: readonly string[];
   readonly catchMutant: (name: string, options: CatchOptions) => Promise<CatchResult>;
 }
 
@@ -48,60 +49,70 @@ export const scenarios: readonly Scenario[] = [
     name: 'controllers',
     run: ({ seed, faultsMs, print }) => runControllers({ seed, fixed: lasting(faultsMs), print }),
     mutants,
+    sample: ['answered-before-durable', 'vote-for-shorter-log', 'joint-election-by-one-half', 'old-terms-committed'],
     catchMutant: (name, options) => catchMutant(named(mutants, name), options),
   },
   {
     name: 'fleet',
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...illness(seed), ...lasting(faultsMs) }, print }),
     mutants: fleetMutants,
+    sample: ['acknowledged-at-once', 'watermark-over-committed', 'truncated-by-offset', 'in-hand-is-committed'],
     catchMutant: (name, options) => catchFleetMutant(named(fleetMutants, name), options),
   },
   {
     name: 'secured',
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...secured, ...lasting(faultsMs) }, print }),
     mutants: accessMutants,
+    sample: ['write-not-checked', 'cluster-not-checked'],
     catchMutant: (name, options) => catchFleetMutant(named(accessMutants, name), options),
   },
   {
     name: 'kafka',
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...kafka, ...lasting(faultsMs) }, print }),
     mutants: kafkaMutants,
+    sample: ['sequences-not-continued', 'kept-epoch-survives-timeout'],
     catchMutant: (name, options) => catchFleetMutant(named(kafkaMutants, name), options),
   },
   {
     name: 'backup',
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...backup(seed), ...lasting(faultsMs) }, print }),
     mutants: backupMutants,
+    sample: ['plans-latest-history', 'restarts-lost-backup'],
     catchMutant: (name, options) => catchFleetMutant(named(backupMutants, name), options),
   },
   {
     name: 'queues',
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...queues(seed), ...lasting(faultsMs) }, print }),
     mutants: allQueueMutants,
+    sample: ['delay-ends-early', 'retries-without-backoff'],
     catchMutant: (name, options) => catchFleetMutant(named(allQueueMutants, name), options),
   },
   {
     name: 'tables',
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...tables(seed), ...lasting(faultsMs) }, print }),
     mutants: tableMutants,
+    sample: ['condition-ignored', 'stalled-feed-served'],
     catchMutant: (name, options) => catchFleetMutant(named(tableMutants, name), options),
   },
   {
     name: 'backends',
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...backends(seed), ...lasting(faultsMs) }, print }),
     mutants: backendMutants,
+    sample: ['pull-commits-on-delivery', 'pull-releases-during-handling'],
     catchMutant: (name, options) => catchFleetMutant(named(backendMutants, name), options),
   },
   {
     name: 'tiering',
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...tiering(seed), ...lasting(faultsMs) }, print }),
     mutants: tieringMutants,
+    sample: ['evicts-before-archiving', 'evicts-before-commit'],
     catchMutant: (name, options) => catchFleetMutant(named(tieringMutants, name), options),
   },
   {
     name: 'health',
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...health(seed), ...lasting(faultsMs) }, print }),
     mutants: healthMutants,
+    sample: ['condition-never-ends', 'working-queue-reported'],
     catchMutant: (name, options) => catchFleetMutant(named(healthMutants, name), options),
   },
 ];
