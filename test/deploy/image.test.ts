@@ -8,10 +8,9 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { testedNodeVersions } from '@fleetmq/rpc/internal';
 import { MetricsRegistry, Readiness, startOps } from '@fleetmq/shared/node';
-import { nodeVersion } from '../../apps/cli/bin/node-runtime.mjs';
+import { nodeVersion, oldest } from '../../apps/cli/bin/node-runtime.mjs';
 import { createProgram } from '../../apps/cli/src/program.ts';
 import { root } from '../../scripts/tools.ts';
-import { oldest } from '../../scripts/workspace-node.mjs';
 
 test('the image, the workspace and the launcher use tested versions of Node', () => {
   const images = readFileSync(join(root, 'Dockerfile'), 'utf8').match(/(?<=^FROM node:)[^-\s]+/gm);

@@ -1,25 +1,41 @@
 #!/usr/bin/env node
 /**
  * The installed `fleetmq` command. FleetMQ needs Node 24, so on Node 20 or 22 this file runs itself again under a private
- * copy of Node 24. It avoids recent syntax, so that even Node 12 reaches the version check.
+ * copy of Node 24. It does the same on a Node 24 before 24.21, if it can get that copy. It avoids recent syntax, so that even
+ * Node 12 reaches the version check.
  */
 const major = parseInt(process.versions.node, 10);
 
-if (major >= 24) {
-  if (process.env.FLEETMQ_RELAUNCHED !== undefined) dieWithLauncher();
-  void import('../src/main.ts');
-} else if (major >= 20) {
-  import('./node-runtime.mjs').then(relaunch).catch((error) => fail(error.message));
+if (major >= 20) {
+  import('./node-runtime.mjs').then(launch).catch((error) => fail(error.message));
 } else {
   fail(`Node ${process.versions.node} is not supported; install Node 24 or later`);
 }
 
-function relaunch({ privateNode, runNode }) {
-  const args = process.argv.slice(1);
+function launch(runtime) {
+  if (major < 24) {
+    relaunch(runtime, runtime.privateNode(), []);
+    return;
+  }
+  const binary = runtime.isRecent(process.versions.node) ? undefined : runtime.optionalPrivateNode();
+  const args = [...process.execArgv, ...process.argv.slice(1)];
+  if (binary === undefined) run();
+  // This keeps the process ID, so signals arrive as they would without the private Node.
+  else if (runtime.canReplaceProcess(args)) process.execve(binary, [binary, ...args], process.env);
+  else relaunch(runtime, binary, process.execArgv);
+}
+
+function run() {
+  if (process.env.FLEETMQ_RELAUNCHED !== undefined) dieWithLauncher();
+  void import('../src/main.ts');
+}
+
+function relaunch({ runNode }, binary, nodeFlags) {
+  const args = [...nodeFlags, ...process.argv.slice(1)];
   // `server` replaces its process and loses the IPC channel, so it detects the launcher's death by a pipe on stdin.
-  const needsPipe = args[1] === 'server' && !args.includes('--stop-with-stdin');
-  if (needsPipe) runNode(privateNode(), [...args, '--stop-with-stdin'], { stdin: 'pipe' });
-  else runNode(privateNode(), args, { env: { FLEETMQ_RELAUNCHED: '1' }, ipc: true });
+  const needsPipe = process.argv[2] === 'server' && !args.includes('--stop-with-stdin');
+  if (needsPipe) runNode(binary, [...args, '--stop-with-stdin'], { stdin: 'pipe' });
+  else runNode(binary, args, { env: { FLEETMQ_RELAUNCHED: '1' }, ipc: true });
 }
 
 /** The launcher cannot forward SIGKILL, but its death closes the IPC channel. */
