@@ -22,6 +22,9 @@ jobs:
         with:
           persist-credentials: false
       - run: .ci/package "$GITHUB_REF_NAME"
+        env:
+          # Where you will push the image, such as ghcr.io/OWNER/fleetmq. The default is the local name `fleetmq`.
+          IMAGE_REPOSITORY: ${{ vars.IMAGE_REPOSITORY }}
       - uses: actions/upload-artifact@v4
         with:
           name: release
