@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import type { Contents } from './reachable.ts';
+import { root } from './tools.ts';
 import { version } from './version.ts';
 
 export interface WorkspacePackage {
@@ -18,8 +19,9 @@ interface Manifest extends Contents {
   readonly engines?: { readonly node: string };
   readonly dependencies?: Dependencies;
   readonly optionalDependencies?: Dependencies;
-  /** All of them are optional. */
+  /** In a workspace package, all of them are optional. */
   readonly peerDependencies?: Dependencies;
+  readonly peerDependenciesMeta?: Readonly<Record<string, { readonly optional?: boolean }>>;
 }
 
 type Published = Record<string, unknown> & { readonly description: string };
@@ -71,6 +73,7 @@ export function publishedManifest(
     version,
     description: description ?? 'An internal package of FleetMQ, a distributed message log.',
     license,
+    ...registryFields(),
     type: 'module',
     // The CLI installs its dependencies under Node 20, although it runs them under Node 24.
     engines: engines ?? { node: '>=20' },
@@ -87,6 +90,23 @@ export function publishedManifest(
     peerDependencies: { ...siblings, ...optional },
     peerDependenciesMeta: mapValues(optional, () => ({ optional: true })),
   };
+}
+
+/** The manifest of the `fleetmq` archive: the root package without its scripts, which need the repository. */
+export function selfContainedManifest(): object {
+  return { ...readManifest(root), ...registryFields(), private: undefined, scripts: undefined };
+}
+
+/** What `npm publish` and a package's page on the registry need. GitHub Actions sets both variables. */
+function registryFields(): object {
+  const { GITHUB_SERVER_URL: server, GITHUB_REPOSITORY: repository } = process.env;
+  const fields = {
+    keywords: ['fleetmq', 'kafka', 'message-queue', 'job-queue', 'streaming', 'grpc'],
+    publishConfig: { access: 'public' },
+  };
+  if (!server || !repository) return fields;
+  const url = `${server}/${repository}`;
+  return { ...fields, repository: { type: 'git', url: `git+${url}.git` }, homepage: url, bugs: `${url}/issues` };
 }
 
 function conditionsOf(base: string, isDual: boolean): object {

@@ -1,18 +1,40 @@
 /**
- * `npm run package [-- DIRECTORY]` writes an npm archive of every package that users install to DIRECTORY (default:
- * dist/packages). The last line of its output is JSON with their number and location.
+ * `npm run package [-- DIRECTORY]` writes the self-contained `fleetmq` archive, and an archive of each package in it, to
+ * DIRECTORY (default: dist/packages). The last line of its output is JSON with their number and location.
  */
-import { globSync, rmSync } from 'node:fs';
+import { cpSync, globSync, mkdirSync, mkdtempDisposableSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { pack, withDependencies } from './packages.ts';
-import { print, root, runTool } from './tools.ts';
+import { writeArchive } from './package-archive.ts';
+import { completeCli } from './package-cli.ts';
+import { selfContainedManifest } from './package-manifest.ts';
+import { buildPackages, shippedPackages } from './packages.ts';
+import { print, root } from './tools.ts';
 
 const target = resolve(process.argv[2] ?? join(root, 'dist', 'packages'));
-process.stderr.write('package: compiling, which can take a minute or two\n');
-const { code } = await runTool('tsc', ['-b'], { show: true });
-if (code !== 0) process.exit(1);
+using scratch = mkdtempDisposableSync(join(tmpdir(), 'fleetmq-packages-'));
+const modules = join(scratch.path, 'modules');
+const selfContained = join(scratch.path, 'fleetmq');
+
+process.stderr.write('package: compiling, which can take a minute\n');
+await buildPackages(modules);
+writeSelfContained();
+
+process.stderr.write('package: writing the archives\n');
+mkdirSync(target, { recursive: true });
 // The archives of an earlier version would also match the patterns that the README installs.
 if (process.argv[2] === undefined) for (const name of globSync('*.tgz', { cwd: target })) rmSync(join(target, name));
-process.stderr.write('package: writing the archives\n');
-const archives = await pack(withDependencies('@fleetmq/cli', '@fleetmq/testkit'), target);
-print(JSON.stringify({ packages: archives.length, folder: target }));
+const directories = [selfContained, ...shippedPackages.map(({ manifest }) => join(modules, manifest.name))];
+await Promise.all(directories.map((directory) => writeArchive(directory, target)));
+print(JSON.stringify({ packages: directories.length, folder: target }));
+
+/** Writes the same files that an install from the git URL has. */
+function writeSelfContained(): void {
+  const cli = join(selfContained, 'dist', 'cli');
+  cpSync(modules, join(cli, 'node_modules'), { recursive: true });
+  completeCli(cli);
+  for (const file of ['LICENSE', 'README.md', 'scripts/fleetmq.mjs', ...globSync('proto/**/*.proto', { cwd: root })]) {
+    cpSync(join(root, file), join(selfContained, file));
+  }
+  writeFileSync(join(selfContained, 'package.json'), `${JSON.stringify(selfContainedManifest(), null, 2)}\n`);
+}

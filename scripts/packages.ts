@@ -1,8 +1,7 @@
-/** Lists the packages that users install, and packs them as npm archives: JavaScript and declarations, without tests. */
+/** Lists the packages that users install, and builds their contents: JavaScript and declarations, without tests. */
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { basename, dirname, join } from 'node:path';
+import { cpSync, existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { transform } from 'esbuild';
 import { buildConsole } from './build-console.ts';
 import { ClientContents, clientName } from './package-client.ts';
@@ -36,20 +35,20 @@ export function withDependencies(...names: string[]): WorkspacePackage[] {
   return [...found];
 }
 
-/** Writes one archive for each package into `target`, and returns their paths. `tsc -b` must have run. */
-export async function pack(packages: readonly WorkspacePackage[], target: string): Promise<string[]> {
+/** The command, the test kit and every package that they need. */
+export const shippedPackages: readonly WorkspacePackage[] = withDependencies('@fleetmq/cli', '@fleetmq/testkit');
+
+/** Compiles the shipped packages, and writes each into `modules` under its name. `npm run check` checks their types. */
+export async function buildPackages(modules: string): Promise<void> {
+  tsc('-b', '--noCheck', 'apps/cli', 'packages/testkit', 'packages/shared/released');
+  await buildConsole();
   const client = new ClientContents(clientPackages);
-  const scratch = mkdtempSync(join(tmpdir(), 'fleetmq-packages-'));
-  const stagedAt = ({ directory }: WorkspacePackage): string => join(scratch, basename(directory));
-  try {
-    if (packages.some(({ manifest }) => manifest.name === '@fleetmq/gateway')) await buildConsole();
-    await Promise.all(packages.map((entry) => writePackage(entry, stagedAt(entry), client)));
-    mkdirSync(target, { recursive: true });
-    const names = npm(target, 'pack', '--loglevel=error', '--json=false', ...packages.map(stagedAt));
-    return names.match(/^.+\.tgz$/gm)?.map((name) => join(target, name)) ?? [];
-  } finally {
-    rmSync(scratch, { recursive: true, force: true });
-  }
+  await Promise.all(shippedPackages.map((entry) => writePackage(entry, join(modules, entry.manifest.name), client)));
+}
+
+/** Returns the compiler's output. The launchers in node_modules/.bin need the workspace's Node, which prepare.mjs lacks. */
+export function tsc(...args: string[]): string {
+  return execFileSync(process.execPath, ['node_modules/typescript/bin/tsc', ...args], { cwd: root, encoding: 'utf8' });
 }
 
 /** Runs npm in a directory and returns its stdout. */

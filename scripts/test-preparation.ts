@@ -22,8 +22,13 @@ export const preparations: readonly Preparation[] = [
   },
   {
     name: 'npm archives',
-    neededBy: /^test\/install\/(archives|client|git|launcher)\./,
+    neededBy: /^test\/install\/(archives|client|managers|readme|release)\./,
     program: 'test/install/testing/prepare.ts',
+  },
+  {
+    name: 'package managers and an early Node 24',
+    neededBy: /^test\/install\/(git|launcher|managers)\./,
+    program: 'test/install/testing/prepare-tools.ts',
   },
 ];
 

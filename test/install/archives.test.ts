@@ -1,20 +1,20 @@
-/** The archives of `npm run package`, installed with npm and Node 20 into a project outside the checkout. */
+/** All the archives of `npm run package`, installed with npm and Node 20 into a project outside the checkout. */
 import assert from 'node:assert/strict';
-import { cpSync, globSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 import { publint } from 'publint';
 import { formatMessage } from 'publint/utils';
 import { root, runTool } from '../../scripts/tools.ts';
-import { assertCommandWorks, builtArchives, Project } from './testing/user.ts';
+import { version } from '../../scripts/version.ts';
+import { assertCommandWorks, builtArchives, installCommand, Project } from './testing/user.ts';
 
-const project = new Project();
+const [project, alone] = [new Project(), new Project()];
 const installed = join(project.directory, 'node_modules/@fleetmq');
-const archives = () => globSync(join(project.directory, 'archives/*.tgz'));
+const archives = () => globSync(join(builtArchives, '*.tgz'));
 
 before(async () => {
-  cpSync(builtArchives, join(project.directory, 'archives'), { recursive: true });
-  await project.run('npm install ./archives/*.tgz');
+  await project.run(installCommand('docs/install.md', 'For tests'));
   project.write(
     'embedded.ts',
     `import { codec } from '@fleetmq/client';
@@ -29,8 +29,39 @@ before(async () => {
   );
 });
 
-test('the command runs server, dev, produce and consume', () =>
-  assertCommandWorks(project, 'node_modules/.bin/fleetmq'));
+test('the command of @fleetmq/cli runs server, dev, produce and consume', () =>
+  assertCommandWorks(project, 'node_modules/@fleetmq/cli/bin/fleetmq.mjs'));
+
+test('the command is linked, although two archives provide it', async () => {
+  assert.ok((await project.run('node_modules/.bin/fleetmq --version')).includes(version));
+});
+
+test("the self-contained test kit shares classes with its own client, and serves the project's", async () => {
+  project.write(
+    'copies.mjs',
+    `import { connect, DomainError } from '@fleetmq/client/node';
+     import * as bundled from 'fleetmq/client';
+     import { startFleet } from 'fleetmq/testkit';
+
+     await using fleet = await startFleet({ controllers: 1, brokers: 1 });
+     await using client = await connect({ url: fleet.url });
+     const errorOf = ({ admin }) => admin.describeTopic('missing').catch((error) => error);
+     console.log((await errorOf(fleet.client)) instanceof bundled.DomainError, (await errorOf(client)) instanceof DomainError);`,
+  );
+  assert.equal(await project.run('"$NODE24" copies.mjs'), 'true true\n');
+});
+
+test('every library of the self-contained archive loads from inside it', async () => {
+  const cli = join(project.directory, 'node_modules/fleetmq/dist/cli');
+  const manifests = globSync(join(cli, 'node_modules/@fleetmq/*/package.json'));
+  const names = new Set(manifests.flatMap((path) => Object.keys(JSON.parse(readFileSync(path, 'utf8')).dependencies)));
+  assert.ok(names.has('@aws-sdk/client-s3'));
+  // Outside the project, the libraries of the other archives cannot stand in for missing ones.
+  await alone.run(`cp -R "${cli}/node_modules" .`);
+  // The certificate library needs its polyfill to be loaded first.
+  alone.write('load.mjs', ['reflect-metadata', ...names].map((name) => `import '${name}';`).join('\n'));
+  await alone.run('"$NODE24" load.mjs');
+});
 
 test('the test kit embeds a cluster', async () => {
   assert.equal(await project.run('"$NODE24" embedded.ts'), 'one coffee\n');
@@ -90,7 +121,8 @@ test('they contain the .proto files and the worker entry points, but no tests an
 for (const [name, profile] of Object.entries({ client: 'strict', gen: 'strict', testkit: 'esm-only' })) {
   test(`the types of ${name} resolve (attw, ${profile})`, async () => {
     const attw = '"$CLONE/test/node_modules/@arethetypeswrong/cli/dist/index.js"';
-    await project.run(`"$NODE24" ${attw} --profile ${profile} --no-definitely-typed archives/fleetmq-${name}-*.tgz`);
+    const archive = `"${builtArchives}"/fleetmq-${name}-*.tgz`;
+    await project.run(`"$NODE24" ${attw} --profile ${profile} --no-definitely-typed ${archive}`);
   });
 }
 
@@ -98,8 +130,10 @@ test('publint reports no problems', async () => {
   assert.ok(archives().length > 10);
   for (const archive of archives()) {
     const { messages, pkg } = await publint({ pack: { tarball: new Uint8Array(readFileSync(archive)).buffer } });
+    // In the self-contained archive, this export also reaches the files of other people's libraries.
+    const ours = messages.filter(({ path }) => pkg.name !== 'fleetmq' || path[1] !== './*');
     assert.deepEqual(
-      messages.map((message) => `${pkg.name}: ${formatMessage(message, pkg)}`),
+      ours.map((message) => `${pkg.name}: ${formatMessage(message, pkg)}`),
       [],
     );
   }

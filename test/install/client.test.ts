@@ -1,12 +1,12 @@
-/** The client alone, installed as docs/install.md says, in each of the ways that applications load it. */
+/** The client alone, installed as its README says, in each of the ways that applications load it. */
 import assert from 'node:assert/strict';
-import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import { build } from 'esbuild';
 import { root } from '../../scripts/tools.ts';
-import { builtArchives, Project } from './testing/user.ts';
+import { installCommand, Project } from './testing/user.ts';
 
 const [project, withoutPackages] = [new Project(), new Project()];
 const codecs = ['none', 'lz4', 'snappy', 'zstd'];
@@ -26,11 +26,8 @@ const program = (url) => `
   })();`;
 
 before(async () => {
-  cpSync(builtArchives, join(project.directory, 'dist/packages'), { recursive: true });
-  const [install] = /^npm install .*fleetmq-client-.*/m.exec(readFileSync(join(root, 'docs/install.md'), 'utf8'));
-  const { code, stderr } = await project.attempt(
-    `npm_config_loglevel=warn ${install.replace('/path/to/fleetmq', '.')}`,
-  );
+  const install = installCommand('packages/client/README.md', 'Install');
+  const { code, stderr } = await project.attempt(`npm_config_loglevel=warn ${install}`);
   assert.equal(code, 0, stderr);
   assert.doesNotMatch(stderr, /npm warn (EBADENGINE|ERESOLVE|deprecated)/);
   fleet = await startFleet({ controllers: 1, brokers: 1, topics: { texts: { partitions: 1 }, copies: {} } });

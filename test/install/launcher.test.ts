@@ -1,8 +1,10 @@
-/** The launcher of the installed `fleetmq` command under Node 20, with a small program in place of the CLI. */
+/** The launcher of the installed `fleetmq` command under Node 20 and an early Node 24, with a small program in place of the CLI. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { before, test } from 'node:test';
+import { createServer } from 'node:net';
+import { before, describe, test } from 'node:test';
 import { nodeVersion } from '../../apps/cli/bin/node-runtime.mjs';
+import { earlyNode24, earlyVersion } from './testing/tools.ts';
 import { Project } from './testing/user.ts';
 
 const project = new Project();
@@ -15,6 +17,7 @@ before(async () => {
      const [command, argument] = process.argv.slice(2);
      if (command === 'cat') process.stdout.write(readFileSync(argument ?? 0));
      if (command === 'version') process.stdout.write(process.versions.node);
+     if (command === 'process') console.log(process.pid, ...process.execArgv);
      if (command === 'fail') { console.error(argument); process.exitCode = 7; }
      if (command === 'wait') {
        for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(signal.length));
@@ -49,6 +52,53 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGKILL']) {
 
 test('uses the current Node if it is new enough', async () => {
   assert.equal(await project.run('echo direct | XDG_CACHE_HOME=/dev/null "$NODE24" bin/fleetmq.mjs cat'), 'direct\n');
+});
+
+describe(`on Node ${earlyVersion}`, { skip: process.platform !== 'linux' && 'may get other versions' }, () => {
+  const early = `"${earlyNode24()}"`;
+
+  test('prefers the private Node, and keeps its process ID, flags and open descriptors', async () => {
+    assert.equal(await project.run(`${early} bin/fleetmq.mjs version`), nodeVersion);
+    const output = await project.run(`echo $$; exec ${early} --no-deprecation bin/fleetmq.mjs process`);
+    assert.match(output, /^(\d+)\n\1 --no-deprecation\n$/);
+    assert.equal(await project.run(`${early} bin/fleetmq.mjs cat /dev/fd/5 5< <(echo substituted)`), 'substituted\n');
+  });
+
+  test('runs silently without the download, and attempts it only once a day', async () => {
+    project.write('npm', '#!/bin/sh\necho attempt >>"$ATTEMPTS"\nexit 1');
+    await project.run('mkdir failing && mv npm failing && chmod +x failing/npm');
+    const command = `ATTEMPTS="$PWD/attempts" PATH="$PWD/failing:$PATH" XDG_CACHE_HOME="$PWD/daily" ${early} bin/fleetmq.mjs version`;
+    assert.deepEqual(await project.attempt(command), { code: 0, stdout: earlyVersion, stderr: '' });
+    assert.equal(await project.run(`${command} && cat attempts`), `${earlyVersion}attempt\n`);
+    await project.run('touch -d "25 hours ago" daily/fleetmq/*/last-attempt');
+    assert.equal(await project.run(`${command} && cat attempts`), `${earlyVersion}attempt\nattempt\n`);
+  });
+
+  test('does not retry a registry that never responds', { timeout: 120_000 }, async (t) => {
+    let connections = 0;
+    const registry = createServer((socket) => {
+      connections += 1;
+      socket.on('error', () => undefined).resume();
+    });
+    t.after(() => registry.close());
+    await once(registry.listen(0, '127.0.0.1'), 'listening');
+    const npm = `npm_config_registry=http://127.0.0.1:${registry.address().port} npm_config_update_notifier=false`;
+    const caches = 'XDG_CACHE_HOME="$PWD/silent" npm_config_cache="$PWD/silent"';
+    assert.equal(await project.run(`${npm} ${caches} ${early} bin/fleetmq.mjs version`), earlyVersion);
+    // npm asks for the list of versions in two of its steps.
+    assert.ok(connections >= 1 && connections <= 2, `${connections} connections`);
+  });
+
+  test('runs if the cache is not writable, or has a copy that is broken or no newer', async () => {
+    assert.equal(await project.run(`XDG_CACHE_HOME=/dev/null ${early} bin/fleetmq.mjs version`), earlyVersion);
+    const copy = `other/fleetmq/node-${nodeVersion}-linux-${process.arch}`;
+    await project.run(`mkdir -p ${copy}`);
+    for (const script of ['exit 127', 'echo v24.1.0']) {
+      project.write(`${copy}/node`, `#!/bin/sh\n${script}`);
+      const command = `chmod +x ${copy}/node && XDG_CACHE_HOME="$PWD/other" ${early} bin/fleetmq.mjs version`;
+      assert.equal(await project.run(command), earlyVersion);
+    }
+  });
 });
 
 for (const [name, setup, message] of [

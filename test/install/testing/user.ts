@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -10,6 +10,7 @@ import { after } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { privateNode } from '../../../apps/cli/bin/node-runtime.mjs';
 import { root } from '../../../scripts/tools.ts';
+import { version } from '../../../scripts/version.ts';
 import { connectWire } from '../../kafka/testing/wire-client.ts';
 
 export const cache = join(root, 'node_modules', '.cache');
@@ -32,6 +33,14 @@ interface Result {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
+}
+
+/** Returns the first `npm install` line after a heading of a page, with the paths of the built archives. */
+export function installCommand(page: string, heading: string): string {
+  const section = readFileSync(join(root, page), 'utf8').split(`# ${heading}\n`)[1] ?? '';
+  const [command] = /^npm install .*/m.exec(section) ?? assert.fail(`${page} installs nothing under "${heading}"`);
+  const withVersion = command.replaceAll('VERSION', version);
+  return withVersion.replace(/(?<= )(\/path\/to\/fleetmq\/dist\/packages|\.)(?=\/)/g, () => `"${builtArchives}"`);
 }
 
 export class Project {
@@ -68,6 +77,20 @@ export class Project {
     assert.equal(code, 0, `${command}\n${stdout}${stderr}`);
     return stdout;
   }
+}
+
+/** Runs the README's first program on Node 20, against a server that an installed command starts. */
+export async function assertReadmeWorks(project: Project, fleetmq: string): Promise<void> {
+  const readme = readFileSync(join(root, 'README.md'), 'utf8');
+  const [, source, output] = /```ts\n(.*?)```\n\n```text\n(.*?)```/s.exec(readme)!;
+  const server = await serve(project, `${fleetmq} server --listen.client.port 0 --log.level error`);
+  try {
+    project.write('orders.mjs', source!.replace('http://127.0.0.1:7600', server.ready.url));
+    assert.deepEqual(await project.attempt('node orders.mjs'), { code: 0, stdout: output, stderr: '' });
+  } finally {
+    server.child.kill('SIGTERM');
+  }
+  assert.deepEqual(await server.ended, [[0, null], '']);
 }
 
 /** Writes a record to `server` and reads it from `dev` in the same data directory, with an installed command. */

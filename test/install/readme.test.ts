@@ -1,0 +1,33 @@
+/** The install commands of the README and the deployment guide, taken from those pages. managers.test.ts has the other tools. */
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { assertCommandWorks, assertReadmeWorks, installCommand, Project } from './testing/user.ts';
+
+const [project, server] = [new Project(), new Project()];
+const readme = installCommand('README.md', 'Use it from Node');
+const deployment = installCommand('docs/operating/deployment.md', 'Installing');
+
+test("the README's install adds two dependencies, and its program works as written", async () => {
+  const { code, stderr } = await project.attempt(`npm_config_loglevel=warn ${readme}`);
+  assert.equal(code, 0, stderr);
+  assert.doesNotMatch(stderr, /npm warn (EBADENGINE|ERESOLVE|deprecated)/);
+  const { dependencies } = JSON.parse(readFileSync(join(project.directory, 'package.json'), 'utf8'));
+  assert.deepEqual(Object.keys(dependencies), ['@fleetmq/client', 'fleetmq']);
+  assert.deepEqual(readdirSync(join(project.directory, 'node_modules/.bin')), ['fleetmq']);
+  await assertReadmeWorks(project, 'node_modules/.bin/fleetmq');
+});
+
+test("the deployment guide's install needs no network and no scripts, and runs server, dev, produce and consume", async () => {
+  const isolated = 'npm_config_offline=true npm_config_cache="$PWD/cache" npm_config_ignore_scripts=true';
+  await server.run(`${isolated} ${deployment} --prefix "$PWD"`);
+  await assertCommandWorks(server, 'bin/fleetmq');
+});
+
+test('the other pages install the same archives', async () => {
+  assert.equal(installCommand('docs/install.md', 'In a project'), readme);
+  assert.equal(installCommand('docs/tutorial.md', 'Tutorial: a café'), `${readme} esbuild`);
+  const alone = installCommand('docs/install.md', 'The command alone');
+  assert.equal(await project.run(`echo ${alone}`), await project.run(`echo ${deployment}`));
+});
