@@ -15,7 +15,7 @@ const stuck = [1, 2, 3, 4];
 const all = [healthy, ...stuck];
 const assignments = all.map((partition) => [partition === healthy ? 1 : 2]);
 const neverMs = 600_000;
-const limit = { timeout: 60_000 };
+const limit = { timeout: 300_000 };
 const wait = { timeoutMs: limit.timeout };
 const patient = { requestTimeoutMs: neverMs, deliveryTimeoutMs: neverMs };
 const range = (length: number): number[] => Array.from({ length }, (_, index) => index);

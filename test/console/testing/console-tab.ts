@@ -117,8 +117,13 @@ export class ConsoleTab {
   /** Clicks a copy button, and returns what it has copied. */
   async copy(label: string): Promise<string> {
     const button = this.#scope.getByRole('button', { name: `Copy ${label}`, exact: true });
-    await button.click();
-    await button.locator('..').getByText('Copied').waitFor();
+    // The confirmation disappears again, so a busy machine can miss it.
+    const isConfirmed = async () => {
+      await button.click();
+      await button.locator('..').getByText('Copied').waitFor({ timeout: 10_000 });
+      return true;
+    };
+    await waitFor(`the confirmation of copying ${label}`, isConfirmed, { retryErrors: true });
     return this.page.evaluate(() => navigator.clipboard.readText());
   }
 
