@@ -2,7 +2,7 @@
  * Decides when each test file starts, and its time limit. There are three workers on any machine, so every run puts the same
  * load on its clusters. That keeps two cores busy, because many files spend part of their time waiting for timeouts.
  */
-import { isExtendedTest } from './test-selection.ts';
+import { tierOf } from './test-selection.ts';
 
 /** These limit recovery or response times, so they run first, one at a time, and with only one other file beside them. */
 const timed = /^test\/(chaos\/|fleet\/hostile\.|backup\/disaster\.|liveness\/faults\.)/;
@@ -14,9 +14,9 @@ function isClusterTest(file: string): boolean {
   return file.startsWith('test/');
 }
 
-/** The limit only ends a hang. An extended test can need minutes of CPU time, for which the others compete. */
+/** The limit only ends a hang. A long test can need minutes of CPU time, for which the others compete. */
 export function timeoutMsOf(file: string): number {
-  return isExtendedTest(file) ? 900_000 : 450_000;
+  return tierOf(file) === 'default' ? 450_000 : 900_000;
 }
 
 /** Calls `run` once for each file, with a worker number from 0 to 2 that no other running file has. */

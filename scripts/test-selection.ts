@@ -7,67 +7,96 @@ import { root } from './tools.ts';
 const unitPath = /^(packages\/(coordinator|log|metadata|raft|record|shared)\/src|services\/[^/]+\/src\/domain)\//;
 
 /**
- * The tests that `npm test` leaves to `npm run test:all`, as directories or as files without `.test.ts`. Every feature must keep
- * an end-to-end test that is not listed here.
+ * The tests that `npm test` leaves to `.ci/run`, as directories or as files without `.test.ts`. Every main feature must keep an
+ * end-to-end test that is not listed here.
  */
 export const extendedTests: readonly string[] = [
   // Installs and other languages, which download packages.
-  'test/examples/{backlog,languages}',
+  'test/examples/languages',
   'test/foreign',
   'test/install',
   // Runbooks and upgrades.
   'test/docs/runbooks',
-  'test/docs/security',
   'test/releases',
   // Tests that need root, Helm, PostgreSQL, Prometheus or SeaweedFS.
   'packages/testkit/src/chaos/slot',
   'packages/testkit/src/power/image-disk',
-  'test/backup/{disaster,self-restore}',
+  'services/broker/src/stores/{s3-store,stores}',
+  'test/backup/{self-restore,stores}',
   'test/chaos',
   'test/deploy/helm',
   'test/examples/outbox',
   'test/fleet/disk-full',
   'test/metrics/prometheus',
-  'test/tiering/capacity',
   // Long fault and load tests.
-  'packages/log/src/{crash,crash-cut,compaction/compaction-crash,journal/journal}',
+  'packages/log/src/{crash,crash-cut,damage,compaction/compaction-crash,journal/journal}',
   'packages/simulator',
-  'services/broker/src/{catch-up,faults,full-disk,named-cases}',
-  'test/backup/{histories,status}',
-  'test/{backup,liveness,queues,tiering}/faults',
-  'test/tiering/{clones,costs,readers,kafka,status}',
+  'services/broker/src/{catch-up,compaction,faults,full-disk,groups,minimum,named-cases,reset,silence}',
+  'services/controller/src/{controller,membership,replacement}',
+  'test/backup/{histories,outcomes,status}',
+  'test/{backup,queues}/faults',
   'test/deploy/{server,windows}',
-  'test/fleet/{all-brokers,bad-start,exactly-once,hostile,kill,last-copy,lost-metadata,membership,memory,moves}',
-  'test/fleet/{controlled-shutdown,group-transactions,quorum-lost,rolling-restart,scale,table-counters,transactions-kill}',
-  'test/fleet/{isolation,slow-broker}',
+  'test/fleet/{all-brokers,controlled-shutdown,corrupt-batch,exactly-once,last-copy,membership,quorum-lost}',
+  'test/fleet/{drain,live-load,migrate,rebalance,slow-broker,transactions-kill,unclean-election}',
+  'test/liveness/killed',
   'test/schemas/restarts',
-  'test/streaming/{load-kill,oracle,query-processes}',
+  'test/tiering/{clones,kafka,restore,status}',
   // Exhaustive tests that start many programs or visit every screen.
-  'apps/cli/src/{dev,commands/load,commands/schema}',
-  'test/{backup,security}/cli',
+  'apps/cli/src/{dev,dev-secure,commands/{bench,load,queue,rebalance,schema}}',
+  'packages/shared/runtime/ops/lifecycle',
+  'packages/testkit/src/{processes,fleet/fleet}',
   'test/browser',
-  'test/console/{backup,open,queues,records,secured}',
-  'test/docs/{examples,operations}',
+  'test/console/{backup,open,queues}',
+  'test/docs/{examples,operations,tutorial}',
   'test/examples/examples',
-  'test/kafka/{isolation,large-requests,monitoring}',
+  'test/kafka/monitoring',
+  'test/security/cli',
   // The slower variants of features that have other end-to-end tests.
   'apps/cli/src/{commands/consume,query/commands,rebalance/plan}',
-  'packages/schema/src/compatibility/json-schema',
-  'packages/testkit/src/fleet/fleet',
-  'services/broker/src/stores/stores',
-  'services/controller/src/controller',
+  'packages/client/src/integration/many-partitions',
+  'packages/query/src/{engine/oracle,process-evaluator}',
+  'packages/schema/src/compatibility/protobuf',
+  'services/broker/src/shell/tiering/piece-reader',
   'services/gateway/src/stalled-member',
-  'test/contract/error-messages',
-  'test/docs/tutorial',
-  'test/end-users/{denials,jobs,limits}',
-  'test/fleet/{group-run,group-subscribe,journal}',
-  'test/kafka/{read-ahead,transactions}',
-  'test/health/{console,nodes}',
+  'test/backup/queues',
+  'test/contract/{error-messages,versions}',
+  'test/end-users/{access,denials,jobs,limits,writes}',
+  'test/fleet/{backup-frees-disk,codecs,group-run,group-subscribe,journal,partition-limits,recreated-topic}',
+  'test/health/{console,nodes,queues}',
+  'test/kafka/{append-time,closed-connections,fetch,gateways,read-ahead,security,transactions}',
   'test/messages/access',
-  'test/queues/following',
-  'test/security/{client,quota}',
-  'test/streaming/{browser,query-follow}',
+  'test/queues/{following,options,security}',
+  'test/security/{call-stream,client,nodes,partitions,quota,rotation,streams}',
+  'test/streaming/{browser,client,events,load-grpc,load-security,query-access,query-follow}',
   'test/tracing/servers',
+];
+
+/**
+ * The tests that only `.ci/run full` and `npm run test:all` run. This list outranks the one above. Every feature must keep an
+ * end-to-end test that is not listed here.
+ */
+export const preReleaseTests: readonly string[] = [
+  // Older releases, and the ways to install that the README does not show.
+  'test/install/{archives,git,launcher,managers,release}',
+  'test/releases/upgrade-0.{1,2,3,4}.0',
+  // The longest fault and load tests. The simulator and shorter tests check the same rules.
+  'test/backup/{disaster,parked-jobs}',
+  'test/chaos/{controllers,groups}',
+  'test/examples/backlog',
+  'test/fleet/{bad-start,group-transactions,hostile,isolation,kill,lost-metadata,memory,moves}',
+  'test/fleet/{rolling-restart,scale,table-counters}',
+  'test/kafka/{isolation,large-requests}',
+  'test/liveness/faults',
+  'test/streaming/{load-kill,oracle,query-processes}',
+  'test/tiering/{capacity,costs,faults,readers,upkeep}',
+  // These run whole seeds to test the simulator itself, and CI runs seeds of every scenario anyway.
+  'packages/simulator/src/{main,controllers/controllers,fleet/{changed,coordinated,fleet,habits,operated}}',
+  'packages/simulator/src/fleet/{backends,backup,health,illness,kafka,queues,tiering}',
+  // Exhaustive variants.
+  'packages/schema/src/compatibility/{json-modes,json-schema}',
+  'test/backup/cli',
+  'test/console/{records,secured}',
+  'test/docs/security',
 ];
 
 export function findTestFiles(): string[] {
@@ -81,7 +110,12 @@ export function isUnitTest(file: string): boolean {
   return unitPath.test(file);
 }
 
-export function isExtendedTest(file: string, patterns: readonly string[] = extendedTests): boolean {
+export function tierOf(file: string): 'default' | 'extended' | 'pre-release' {
+  if (isListed(file, preReleaseTests)) return 'pre-release';
+  return isListed(file, extendedTests) ? 'extended' : 'default';
+}
+
+export function isListed(file: string, patterns: readonly string[]): boolean {
   return patterns.some((pattern) => posix.matchesGlob(file, `${pattern}{.test.ts,/**}`));
 }
 

@@ -1,9 +1,9 @@
 /**
- * `npm test -- [--unit | --extended | --all] [--strict] [PATH ...]` runs test files, in the order of test-schedule.ts.
+ * `npm test -- [--unit | --extended | --pre-release | --all] [--strict] [PATH ...]` runs test files, in the order of test-schedule.ts.
  *
- * - By default, it leaves out the extended tests that test-selection.ts lists. `--extended` selects only those, `--unit` only
- *   the unit tests, and `--all` everything.
- * - PATH selects the files whose path contains it, including extended ones. Their services then run from the sources instead of
+ * - By default, it leaves out the extended and pre-release tests that test-selection.ts lists. `--extended`, `--pre-release` and
+ *   `--unit` each select only those tests, and `--all` everything.
+ * - PATH selects the files of any tier whose path contains it. Their services then run from the sources instead of
  *   bundles, so stack traces name the right lines.
  * - `--strict` fails on a skipped test unless test-skips.ts lists it. Without it, skipped tests are only reported.
  *
@@ -18,7 +18,7 @@ import { formatSlowest, recordDurations } from './test-durations.ts';
 import { type FileResult, formatFailure, runTestFile, stopRunningTests } from './test-file.ts';
 import { type Preparation, preparations, prepare } from './test-preparation.ts';
 import { runScheduled, timeoutMsOf } from './test-schedule.ts';
-import { applyFilters, findTestFiles, isExtendedTest, isUnitTest } from './test-selection.ts';
+import { applyFilters, findTestFiles, isUnitTest, tierOf } from './test-selection.ts';
 import { formatSkip, isExpectedSkip } from './test-skips.ts';
 import { formatSeconds, print, refuse } from './tools.ts';
 
@@ -46,19 +46,23 @@ process.exitCode = totals.failed === 0 ? 0 : 1;
 function readArguments() {
   const flag = { type: 'boolean' } as const;
   try {
-    return parseArgs({ options: { unit: flag, extended: flag, all: flag, strict: flag }, allowPositionals: true });
+    return parseArgs({
+      options: { unit: flag, extended: flag, 'pre-release': flag, all: flag, strict: flag },
+      allowPositionals: true,
+    });
   } catch (error) {
     return refuse(
       'test',
-      `${(error as Error).message}\nusage: npm test -- [--unit | --extended | --all] [--strict] [PATH ...]`,
+      `${(error as Error).message}\nusage: npm test -- [--unit | --extended | --pre-release | --all] [--strict] [PATH ...]`,
     );
   }
 }
 
 function isCandidate(file: string): boolean {
   if (flags.unit) return isUnitTest(file);
-  if (flags.extended) return isExtendedTest(file);
-  return flags.all === true || filters.length > 0 || !isExtendedTest(file);
+  if (flags.extended) return tierOf(file) === 'extended';
+  if (flags['pre-release']) return tierOf(file) === 'pre-release';
+  return flags.all === true || filters.length > 0 || tierOf(file) === 'default';
 }
 
 async function runPreparation(preparation: Preparation): Promise<void> {

@@ -6,6 +6,11 @@ on:
     branches: [main]
   pull_request:
   workflow_call:
+    inputs:
+      scope:
+        description: Set it to "full" to add what is needed only before a release.
+        type: string
+        default: ""
 
 permissions:
   contents: read
@@ -24,7 +29,7 @@ jobs:
           - { stage: test, name: tests, conda: true }
           # The fault tests need network namespaces and loop devices.
           - { stage: extended, name: extended tests, conda: true, languages: true, docker: --privileged --volume /dev:/dev }
-          - { stage: release, name: tests of the last release }
+          - { stage: release, name: tests of the last release, conda: true, languages: true, docker: --privileged --volume /dev:/dev }
           - { stage: conformance, name: Kafka clients, languages: true }
           - { stage: simulations, name: simulations }
     # The stages install Debian packages as root. Under Node 20, the workspace downloads its pinned Node.
@@ -50,4 +55,4 @@ jobs:
           cache: false
       - if: matrix.languages
         run: apt-get update && apt-get install -y --no-install-recommends python3-pip python3-venv
-      - run: .ci/run ${{ matrix.stage }}
+      - run: .ci/run ${{ inputs.scope }} ${{ matrix.stage }}

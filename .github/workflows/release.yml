@@ -12,6 +12,8 @@ permissions:
 jobs:
   ci:
     uses: ./.github/workflows/ci.yml
+    with:
+      scope: full
 
   # The runner has Node, Docker and Helm.
   build:
