@@ -83,7 +83,7 @@ function exitCodeOf(code: keyof typeof errorCatalogue): number {
 
 /** The client explains a failed connection in its message. These are the remedies at the command line. */
 const connectionAdvice: Readonly<Record<ConnectionFault, string>> = {
-  unreachable: 'fleetmq server to start a local cluster, or --url to use another gateway',
+  unreachable: 'fleetmq server to start a local cluster, or --url to use another gateway (a proxy must support HTTP/2)',
   'server-certificate-untrusted': "give the cluster's CA certificate with --tls-ca or FLEETMQ_TLS_CA",
   'server-certificate-dates': "check this machine's clock, and the server's certificate with fleetmq certs show",
   'server-certificate-host': 'use one of those names in --url, or issue the certificate again with this --host',
@@ -98,6 +98,8 @@ const connectionAdvice: Readonly<Record<ConnectionFault, string>> = {
 function adviceOf(error: DomainError): string | undefined {
   const { code, message, retriable } = error;
   const fault = connectionFaultOf(error);
+  if (fault === 'unreachable' && code === 'TIMEOUT')
+    return `a longer --timeout if the server is slow, ${connectionAdvice.unreachable}`;
   if (fault !== undefined) return connectionAdvice[fault];
   if (code === 'UNAUTHORIZED') return denialAdvice(message);
   if (code === 'USER_NOT_FOUND') return 'fleetmq user list';

@@ -254,9 +254,10 @@ test('only an explicit --timeout waits for a gateway that takes over 5 s to open
   const list = (...flags) => execute(['queue', 'list', '--url', relay.address, ...flags]);
   const [usual, explicit] = await Promise.all([list(), list('--timeout', '2m')]);
   assert.deepEqual([usual.code, explicit.code], [3, 0], explicit.err);
+  assert.match(usual.err, /try: a longer --timeout/);
 });
 
-test('--timeout limits the write of a job whose duplicates are checked', { timeout: 90_000 }, async () => {
+test('--timeout limits the write of a job whose duplicates are checked', async () => {
   await using pair = await startFleet({
     controllers: 1,
     brokers: 2,
