@@ -33,8 +33,9 @@ function writeSelfContained(): void {
   const cli = join(selfContained, 'dist', 'cli');
   cpSync(modules, join(cli, 'node_modules'), { recursive: true });
   completeCli(cli);
-  for (const file of ['LICENSE', 'README.md', 'scripts/fleetmq.mjs', ...globSync('proto/**/*.proto', { cwd: root })]) {
-    cpSync(join(root, file), join(selfContained, file));
-  }
+  const files = globSync(['{LICENSE,README.md}', 'scripts/fleetmq.mjs', 'deploy/systemd/*', 'proto/**/*.proto'], {
+    cwd: root,
+  });
+  for (const file of files) cpSync(join(root, file), join(selfContained, file));
   writeFileSync(join(selfContained, 'package.json'), `${JSON.stringify(selfContainedManifest(), null, 2)}\n`);
 }

@@ -22,7 +22,7 @@ export const preparations: readonly Preparation[] = [
   },
   {
     name: 'npm archives',
-    neededBy: /^test\/install\/(archives|client|managers|readme|release)\./,
+    neededBy: /^test\/install\/(archives|client|managers|readme|release|vendored)\./,
     program: 'test/install/testing/prepare.ts',
   },
   {

@@ -77,7 +77,7 @@ export const extendedTests: readonly string[] = [
  */
 export const preReleaseTests: readonly string[] = [
   // Older releases, and the ways to install that the README does not show.
-  'test/install/{archives,git,launcher,managers,release}',
+  'test/install/{archives,git,launcher,managers,release,vendored}',
   'test/releases/upgrade-0.{1,2,3,4}.0',
   // The longest fault and load tests. The simulator and shorter tests check the same rules.
   'test/backup/{disaster,parked-jobs}',
