@@ -29,7 +29,7 @@ export const extendedTests: readonly string[] = [
   'test/fleet/disk-full',
   'test/metrics/prometheus',
   // Long fault and load tests.
-  'packages/log/src/{crash,crash-cut,damage,compaction/compaction-crash,journal/journal}',
+  'packages/log/src/{crash,crash-cut,damage,compaction/compaction{,-crash},journal/journal}',
   'packages/simulator',
   'services/broker/src/{catch-up,compaction,faults,full-disk,groups,minimum,named-cases,reset,silence}',
   'services/controller/src/{controller,membership,replacement}',
@@ -42,7 +42,7 @@ export const extendedTests: readonly string[] = [
   'test/schemas/restarts',
   'test/tiering/{clones,kafka,restore,status}',
   // Exhaustive tests that start many programs or visit every screen.
-  'apps/cli/src/{dev,dev-secure,commands/{bench,load,queue,rebalance,schema}}',
+  'apps/cli/src/{dev,dev-secure,program,commands/{admin,bench,load,queue,rebalance,schema}}',
   'packages/shared/runtime/ops/lifecycle',
   'packages/testkit/src/{processes,fleet/fleet}',
   'test/browser',
@@ -53,8 +53,9 @@ export const extendedTests: readonly string[] = [
   'test/security/cli',
   // The slower variants of features that have other end-to-end tests.
   'apps/cli/src/{commands/consume,query/commands,rebalance/plan}',
-  'packages/client/src/integration/many-partitions',
+  'packages/client/src/integration/{background-producer,many-partitions}',
   'packages/query/src/{engine/oracle,process-evaluator}',
+  'packages/rpc/src/lane/conformance-clients',
   'packages/schema/src/compatibility/protobuf',
   'services/broker/src/shell/tiering/piece-reader',
   'services/gateway/src/stalled-member',
@@ -63,12 +64,13 @@ export const extendedTests: readonly string[] = [
   'test/end-users/{access,denials,jobs,limits,writes}',
   'test/fleet/{backup-frees-disk,codecs,group-run,group-subscribe,journal,partition-limits,recreated-topic}',
   'test/health/{console,nodes,queues}',
-  'test/kafka/{append-time,closed-connections,fetch,gateways,read-ahead,security,transactions}',
+  'test/kafka/{append-time,closed-connections,fetch,gateways,read-ahead,security,topics,transactions}',
   'test/messages/access',
-  'test/queues/{following,options,security}',
-  'test/security/{call-stream,client,nodes,partitions,quota,rotation,streams}',
-  'test/streaming/{browser,client,events,load-grpc,load-security,query-access,query-follow}',
-  'test/tracing/servers',
+  'test/metrics/usage',
+  'test/queues/{admin,following,options,security}',
+  'test/security/{call-stream,client,nodes,oidc,partitions,quota,rotation,streams}',
+  'test/streaming/{browser,client,events,load,load-grpc,load-security,query-access,query-follow}',
+  'test/tracing',
 ];
 
 /**

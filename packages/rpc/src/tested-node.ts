@@ -6,7 +6,7 @@
  */
 import type { Logger } from '@fleetmq/shared';
 
-export const testedNodeVersions: readonly string[] = ['24.21.0', '24.23.0', '24.24.0'];
+export const testedNodeVersions: readonly string[] = ['24.21.0', '24.23.0', '24.24.0', '26.15.1'];
 
 /** Other runtimes report a Node version too, but have their own internals. */
 export const isTestedNode: boolean =

@@ -21,8 +21,9 @@ export class DecompressionScratch {
 
   /** Frees the outputs so far, and the job's input unless it has been transferred. */
   free(input: Uint8Array): void {
-    // A smaller output may be a slice of Node's shared pool. An untested Node may share larger ones too.
-    const outputs = this.#outputs.splice(0).filter(({ buffer }) => isTestedNode && buffer.byteLength > Buffer.poolSize);
+    // A smaller output may be a slice of Node's shared pool, which Node 26 pads. An untested Node may share larger ones too.
+    const sharedBytesMax = 2 * Buffer.poolSize;
+    const outputs = this.#outputs.splice(0).filter(({ buffer }) => isTestedNode && buffer.byteLength > sharedBytesMax);
     for (const bytes of [input, ...outputs]) {
       const buffer = bytes.buffer as ArrayBuffer;
       if (!buffer.detached) buffer.transfer(0);
