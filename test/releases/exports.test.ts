@@ -5,7 +5,9 @@ import { test } from 'node:test';
 import { exportedNames, releases } from './testing/release.ts';
 
 /** The names for users that the next release adds, by entry point. Freezing that release empties this table. */
-const additions = {};
+const additions = {
+  '@fleetmq/gateway/sim': ['KeySubscription'],
+};
 
 const current = await exportedNames(join(import.meta.dirname, '../..'));
 const frozen = releases();
