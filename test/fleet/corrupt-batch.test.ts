@@ -279,6 +279,9 @@ test('records that no replica has are reported as given up on each', async () =>
     await untilInSync(fleet, 3);
   }
   for (const id of [1, 2, 3]) await flip(folder, id, 'order 25:');
+  // The leader cannot check a broker that has only just started.
+  const areChecked = async () => (await repair(fleet, topic, '--dry-run')).rows.length === 3;
+  await waitFor('all three replicas to be checked', areChecked, patiently);
   const { out, err } = await commandsFor(fleet.url).execute([
     'partition',
     'repair',

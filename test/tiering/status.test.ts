@@ -88,6 +88,8 @@ test('consume and a lookup by time say that they are waiting for the store', asy
   await createOld(fleet, 'orders');
   using _ = breakStore('hangs');
   await using consume = fleetmq(['consume', 'orders', '--from', 'earliest'], { FLEETMQ_URL: fleet.url });
-  await assert.rejects(fleet.client.admin.listOffsets('orders', new Date(1), { timeoutMs: 12_000 }), /the store/);
+  // The server responds just before the deadline, so on a busy machine the client's own timeout can come first.
+  const lookUp = () => fleet.client.admin.listOffsets('orders', new Date(1), { timeoutMs: 12_000 });
+  await waitFor('an error that names the store', async () => /the store/.test(await lookUp().then(() => '', String)));
   await waitFor('the notice', () => /tiered storage: .*the store/.test(consume.stderr()));
 });
