@@ -12,7 +12,6 @@ const unitPath = /^(packages\/(coordinator|log|metadata|raft|record|shared)\/src
  */
 export const extendedTests: readonly string[] = [
   // Installs and other languages, which download packages.
-  'test/examples/languages',
   'test/foreign',
   'test/install',
   // Runbooks and upgrades.
@@ -21,8 +20,8 @@ export const extendedTests: readonly string[] = [
   // Tests that need root, Helm, PostgreSQL, Prometheus or SeaweedFS.
   'packages/testkit/src/chaos/slot',
   'packages/testkit/src/power/image-disk',
-  'services/broker/src/stores/{s3-store,stores}',
-  'test/backup/{self-restore,stores}',
+  'services/broker/src/stores/s3-store',
+  'test/backup/stores',
   'test/chaos',
   'test/deploy/helm',
   'test/examples/outbox',
@@ -31,45 +30,36 @@ export const extendedTests: readonly string[] = [
   // Long fault and load tests.
   'packages/log/src/{crash,crash-cut,damage,compaction/compaction{,-crash},journal/journal}',
   'packages/simulator',
-  'services/broker/src/{catch-up,compaction,faults,full-disk,groups,minimum,named-cases,reset,silence}',
-  'services/controller/src/{controller,membership,replacement}',
-  'test/backup/{histories,outcomes,status}',
-  'test/{backup,queues}/faults',
+  'services/broker/src/{compaction,full-disk,groups,reset,silence}',
+  'test/backup/{outcomes,takeover}',
   'test/deploy/{server,windows}',
-  'test/fleet/{all-brokers,controlled-shutdown,corrupt-batch,exactly-once,last-copy,membership,quorum-lost}',
-  'test/fleet/{drain,live-load,migrate,rebalance,slow-broker,transactions-kill,unclean-election}',
+  'test/fleet/{corrupt-batch,drain,exactly-once,last-copy,membership,migrate,rebalance,slow-broker,unclean-election}',
   'test/liveness/killed',
-  'test/schemas/restarts',
-  'test/tiering/{clones,kafka,restore,status}',
-  // Exhaustive tests that start many programs or visit every screen.
-  'apps/cli/src/{dev,dev-secure,program,commands/{admin,bench,load,queue,rebalance,schema}}',
+  'test/tiering/restore',
+  // Exhaustive tests that start many programs or a browser.
+  'apps/cli/src/{dev,program,commands/{admin,bench,queue,rebalance}}',
   'packages/shared/runtime/ops/lifecycle',
-  'packages/testkit/src/{processes,fleet/fleet}',
   'test/browser',
-  'test/console/{backup,open,queues}',
   'test/docs/{examples,operations,tutorial}',
   'test/examples/examples',
-  'test/kafka/monitoring',
-  'test/security/cli',
-  // The slower variants of features that have other end-to-end tests.
-  'apps/cli/src/{commands/consume,query/commands,rebalance/plan}',
+  // Smaller features, and the slower variants of those that have other end-to-end tests.
+  'apps/cli/src/{commands/consume,query/commands}',
   'packages/client/src/integration/{background-producer,many-partitions}',
   'packages/query/src/{engine/oracle,process-evaluator}',
   'packages/rpc/src/lane/conformance-clients',
   'packages/schema/src/compatibility/protobuf',
-  'services/broker/src/shell/tiering/piece-reader',
   'services/gateway/src/stalled-member',
   'test/backup/queues',
   'test/contract/{error-messages,versions}',
   'test/end-users/{access,denials,jobs,limits,writes}',
-  'test/fleet/{backup-frees-disk,codecs,group-run,group-subscribe,journal,partition-limits,recreated-topic}',
-  'test/health/{console,nodes,queues}',
-  'test/kafka/{append-time,closed-connections,fetch,gateways,read-ahead,security,topics,transactions}',
+  'test/fleet/{backup-frees-disk,codecs,group-subscribe,journal}',
+  'test/health/{console,queues}',
+  'test/kafka/{append-time,closed-connections,fetch,gateways,security,topics,transactions}',
   'test/messages/access',
   'test/metrics/usage',
   'test/queues/{admin,following,options,security}',
-  'test/security/{call-stream,client,nodes,oidc,partitions,quota,rotation,streams}',
-  'test/streaming/{browser,client,events,load,load-grpc,load-security,query-access,query-follow}',
+  'test/security/{call-stream,oidc,partitions,quota,rotation}',
+  'test/streaming/{events,load,load-grpc,load-security,query-access}',
   'test/tracing',
 ];
 
@@ -79,26 +69,41 @@ export const extendedTests: readonly string[] = [
  */
 export const preReleaseTests: readonly string[] = [
   // Older releases, and the ways to install that the README does not show.
-  'test/install/{archives,git,launcher,managers,release,vendored}',
-  'test/releases/upgrade-0.{1,2,3,4}.0',
-  // The longest fault and load tests. The simulator and shorter tests check the same rules.
-  'test/backup/{disaster,parked-jobs}',
-  'test/chaos/{controllers,groups}',
+  'test/install/{archives,client,git,launcher,managers,release,vendored}',
+  'test/releases/{expiry,upgrade-0.{1,2,3,4}.0}',
+  // The longest fault and load tests.
+  'services/broker/src/{catch-up,faults,minimum,named-cases}',
+  'services/controller/src/{controller,membership,replacement}',
+  'test/backup/{disaster,faults,histories,parked-jobs,self-restore,status}',
+  'test/chaos/{controllers,fleet,gateway-cuts,groups}',
   'test/examples/backlog',
-  'test/fleet/{bad-start,group-transactions,hostile,isolation,kill,lost-metadata,memory,moves}',
-  'test/fleet/{rolling-restart,scale,table-counters}',
+  'test/fleet/{all-brokers,bad-start,controlled-shutdown,group-transactions,hostile,isolation,kill,live-load}',
+  'test/fleet/{lost-metadata,memory,moves,quorum-lost,rolling-restart,scale,table-counters,transactions-kill}',
   'test/kafka/{isolation,large-requests}',
-  'test/liveness/faults',
-  'test/streaming/{load-kill,oracle,query-processes}',
-  'test/tiering/{capacity,costs,faults,readers,upkeep}',
+  'test/{liveness,queues}/faults',
+  'test/schemas/restarts',
+  'test/streaming/{client,load-kill,oracle,query-processes}',
+  'test/tiering/{capacity,clones,costs,faults,kafka,readers,status,upkeep}',
   // These run whole seeds to test the simulator itself, and CI runs seeds of every scenario anyway.
-  'packages/simulator/src/{main,controllers/controllers,fleet/{changed,coordinated,fleet,habits,operated}}',
+  'packages/simulator/src/{main,controllers/controllers,fleet/{cases/load,changed,coordinated,fleet,habits,operated}}',
   'packages/simulator/src/fleet/{backends,backup,health,illness,kafka,queues,tiering}',
-  // Exhaustive variants.
-  'packages/schema/src/compatibility/{json-modes,json-schema}',
-  'test/backup/cli',
-  'test/console/{records,secured}',
+  // Exhaustive tests that start many programs or visit every screen.
+  'apps/cli/src/{dev-secure,commands/{load,schema},rebalance/plan}',
+  'packages/testkit/src/{processes,fleet/fleet}',
+  'test/{backup,security}/cli',
+  'test/browser/live',
+  'test/console/{backup,open,queues,records,secured}',
   'test/docs/security',
+  'test/examples/languages',
+  // The slowest variants of features that have other end-to-end tests.
+  'packages/schema/src/compatibility/{json-modes,json-schema}',
+  'services/broker/src/{shell/tiering/piece-reader,stores/stores}',
+  'test/fleet/{group-run,partition-limits,recreated-topic}',
+  'test/health/nodes',
+  'test/kafka/{monitoring,read-ahead}',
+  'test/security/{client,nodes,streams}',
+  'test/streaming/{browser,query-follow}',
+  'test/tracing/servers',
 ];
 
 export function findTestFiles(): string[] {

@@ -7,41 +7,14 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { connect } from '@fleetmq/client/node';
-import { s3Environment, seaweedSkip, startSeaweed } from '@fleetmq/shared/testing/seaweed';
+import { seaweedSkip, startSeaweed } from '@fleetmq/shared/testing/seaweed';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import { fleetmq } from '../deploy/testing/command.ts';
 import { remoteObjects, tiered, untilOffloaded } from '../tiering/cluster.ts';
-import { numbered, objectsOf, restore, startBackedUp, storeDirectory, valuesOf, write } from './cluster.ts';
+import { numbered, objectsOf, restore, startBackedUp, valuesOf, write } from './cluster.ts';
+import { hosts, startEmpty } from './hosts.ts';
 
 const patience = { timeoutMs: 120_000 };
-const startEmpty = '--backup.start-empty';
 const withoutSetting = '--backup.restore-on-start=false';
-
-/** Starts servers that share a store, which is a directory by default. They are killed when the test ends. */
-function hosts(t, ...shared) {
-  const stack = new AsyncDisposableStack();
-  t.after(() => stack.disposeAsync());
-  const { path } = stack.use(storeDirectory());
-  const store = join(path, 'store');
-  const common = [
-    `--backup.url=${pathToFileURL(store)}`,
-    '--backup.restore-on-start',
-    '--backup.interval-ms=300ms',
-    '--backup.lease-ms=2s',
-    '--listen.client.port=0',
-    ...shared,
-  ];
-  const spawn = (disk, ...flags) =>
-    stack.use(fleetmq(['server', `--data.folder=${join(path, disk)}`, ...common, ...flags], s3Environment));
-  const start = async (...args) => {
-    const server = spawn(...args);
-    const client = await connect({ url: (await server.ready()).url });
-    stack.defer(() => client.close({ timeoutMs: 0 }).catch(() => undefined));
-    await client.admin.createTopic('orders', { partitions: 1, ifNotExists: true });
-    return { ...server, client };
-  };
-  return { path, store, spawn, start };
-}
 
 test('a server whose disk is deleted five times, once during its restore, comes back with its records', {
   skip: seaweedSkip(),
@@ -91,23 +64,6 @@ test('a server whose disk is deleted five times, once during its restore, comes 
     values = await valuesOf(server.client, 'orders');
     assert.deepEqual(values, numbered(0, Math.max(values.length, safeCount), 500));
   }
-});
-
-test('a new server takes over every acknowledged record, and the old disk cannot take the history back', async (t) => {
-  const { spawn, start } = hosts(t, '--backup.interval-ms=1h', '--backup.lease-ms=15s');
-  const old = await start('old', startEmpty);
-  const producer = old.client.producer();
-  const acknowledged = [];
-  void (async () => {
-    for (let index = 0; ; acknowledged.push(String(index++))) await producer.send('orders', String(index));
-  })().catch(() => undefined);
-  const next = await start('next');
-  assert.equal((await old.stop()).code, 0);
-  assert.ok(acknowledged.length > 0);
-  assert.deepEqual((await valuesOf(next.client, 'orders')).slice(0, acknowledged.length), acknowledged);
-
-  await assert.rejects(spawn('old').ready(), /is not the newest state of this history/);
-  await write(next.client, 'orders', ['still serving']);
 });
 
 test('a server refuses writes without its store, and after it was replaced while frozen', async (t) => {
