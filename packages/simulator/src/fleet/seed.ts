@@ -96,6 +96,8 @@ export interface FleetSeed extends ControllersSeed {
   readonly keepaliveMs: number;
   /** The number of transactional producers, each with its own ID. */
   readonly transactionalIds: number;
+  /** Those producers commit every transaction, and inject no faults of their own. */
+  readonly hasSteadyTransactors?: boolean;
   /** How long a transaction may stay open. */
   readonly transactionTimeoutMs: number;
   /** Consumers that share the topic as one group. */
@@ -187,6 +189,8 @@ export type HistoryTrial = (typeof historyTrials)[number];
 export interface KafkaClientSeed {
   /** The fraction of a transaction's steps before which its producer stalls, often past its timeouts. */
   readonly stallRate: number;
+  /** The fraction of the accepted offset commits after which the member pauses for two sessions, before its EndTxn. */
+  readonly commitPauseRate?: number;
   /** The APIs that may be routed to a deposed leader. These are the ones that it might serve without a write. */
   readonly misroutedApis: readonly string[];
 }

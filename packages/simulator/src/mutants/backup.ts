@@ -19,6 +19,7 @@ import { BackupPeerService } from '@fleetmq/gen/broker/backup';
 import type { BackupSeed, FleetSeedPart } from '../fleet/seed.ts';
 import type { FleetMutant } from './fleet-mutant.ts';
 import { method, patch, patchGetter, together } from './mutant.ts';
+import { commitAcrossPartitions } from './scripts/coordinators.ts';
 
 type PointName = Parameters<Archive['readPoint']>[0];
 
@@ -133,8 +134,8 @@ export const backupMutants: readonly FleetMutant[] = [
     name: 'cut-splits-transactions',
     about: 'a restore does not move its cuts past the writes of the transactions that it commits',
     caughtBy: 'a transaction is restored wholly or not at all',
-    seed: 11,
-    fixed: { ...short, transactionalIds: 2, partitions: 3, clockDrift: 0.01 },
+    fixed: { backup: { ...backup, intervalMs: 500 }, partitions: 3, clockDrift: 0.01, sendEveryMs: 2_000 },
+    script: commitAcrossPartitions,
     apply: () => patch(Cut.prototype, 'close', () => () => 0),
   },
   {

@@ -68,8 +68,11 @@ const mutants: readonly FleetMutant[] = [
     name: 'unstable-offsets-returned',
     about: 'a new owner gets the offsets from before a transaction that is still open (KIP-447)',
     caughtBy: 'each input is in the output once',
-    seed: 17,
-    fixed: { groupSessionMs: 3_000, transactionTimeoutMs: 10_000, kafkaClients: stalling },
+    fixed: {
+      groupSessionMs: 3_000,
+      transactionTimeoutMs: 10_000,
+      kafkaClients: { stallRate: 0, commitPauseRate: 0.2, misroutedApis: [] },
+    },
     apply: () =>
       method(GroupCoordinator.prototype, 'kafkaOffsets').withArguments(([groupId, partitions, { topics }]) => [
         groupId,

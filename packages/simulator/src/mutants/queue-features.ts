@@ -5,6 +5,7 @@ import { occurrenceOf } from '@fleetmq/shared';
 import type { FleetMutant } from './fleet-mutant.ts';
 import { method, patch } from './mutant.ts';
 import { withQueue } from './queues.ts';
+import { loseCancellations } from './scripts/coordinators.ts';
 
 const rateLimit = { max: 40, perMs: 4_000 };
 const limited = withQueue({ rateLimit, keys: 100 });
@@ -109,10 +110,10 @@ export const queueFeatureMutants: readonly FleetMutant[] = [
   },
   {
     name: 'cancelled-lease-extended',
-    seed: 25,
     about: 'the coordinator accepts the extensions of a cancelled job',
     caughtBy: "a cancelled job's lease is not extended",
-    fixed: cancelling,
+    fixed: withQueue({ isSteady: true, cancelRate: 0.2, slowRate: 1, leaseMs: 4_000, addEveryMs: 2_000 }),
+    script: loseCancellations,
     apply: () =>
       patch(Queue.prototype, 'report', (real) => {
         return function (this: Queue, ...args) {

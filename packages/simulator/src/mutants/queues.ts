@@ -126,10 +126,10 @@ export const queueMutants: readonly FleetMutant[] = [
   },
   {
     name: 'backoff-frees-the-key',
-    seed: 27,
     about: 'a job gives up its key during its backoff, so later jobs overtake it',
     caughtBy: 'the jobs of a key run in order',
-    fixed,
+    // The order is judged last. A failover with two started jobs of one key would fail another check before that.
+    fixed: { ...withQueue({ isSteady: true, slowRate: 0 }), fleetFaults: ['transfer'], faultsMs: 4_000 },
     apply: () =>
       patch(Schedule.prototype, 'add', (real) => {
         return function (this: Schedule, job) {

@@ -29,7 +29,7 @@ const wideRate = 0.3;
 class Abandoned extends Error {}
 
 /** After this long, no request from an earlier holder of the ID is still in flight. */
-const successionMs = 15_000;
+export const successionMs = 15_000;
 
 interface Life {
   readonly process: SimProcess;
@@ -187,7 +187,8 @@ export class SimTransactor {
   }
 
   #moveCoordinator(): void {
-    if (!this.#isOver) this.#operator.transfer({ topic: transactionsTopic, partition: 0 });
+    if (this.#isOver || this.#world.seed.hasSteadyTransactors) return;
+    this.#operator.transfer({ topic: transactionsTopic, partition: 0 });
   }
 
   /** When the last incarnation ends, a successor starts after a delay. */
@@ -201,6 +202,7 @@ export class SimTransactor {
   }
 
   #fate(): Fate {
+    if (this.#world.seed.hasSteadyTransactors) return 'committed';
     let left = this.#random.next();
     for (const [fate, rate] of Object.entries(fates)) {
       left -= rate;

@@ -103,7 +103,10 @@ export class KafkaProducer {
         codeOf: ({ topics }) => topics[0]?.partitions.find(({ errorCode }) => errorCode !== 0)?.errorCode,
         expected: [...epochErrors, ...memberErrors],
       });
-      if (outcome === 'NONE') onAccepted();
+      if (outcome === 'NONE') {
+        onAccepted();
+        await this.#maybePause();
+      }
     }
     const committed = outcome === 'NONE' && random.next() >= abortRate;
     if (!epochErrors.includes(outcome)) outcome = await this.#step(EndTxn, { committed });
@@ -120,6 +123,17 @@ export class KafkaProducer {
   close(): void {
     this.#data.close();
     this.#coordinator.close();
+  }
+
+  /** The pause also stops the member's heartbeats, so it loses its partitions while its transaction is open. */
+  async #maybePause(): Promise<void> {
+    const { world, process, random, isCalm } = this.#client;
+    const rate = world.seed.kafkaClients?.commitPauseRate;
+    if (rate === undefined || isCalm() || random.next() >= rate) return;
+    world.counts.add('kafka: members paused before EndTxn');
+    process.pause();
+    await world.scheduler.time.pass(2 * world.seed.groupSessionMs);
+    process.resume();
   }
 
   /** If the epoch is refused, asks the coordinator whether that was right. */

@@ -30,6 +30,8 @@ export interface QueueSeed {
   /** Some jobs have their own attempts and backoff. */
   readonly hasJobOptions?: boolean;
   readonly runningLimit?: number | undefined;
+  /** The workload injects no faults of its own, so the coordinator and the workers keep running. */
+  readonly isSteady?: boolean;
   readonly trials?: readonly TrialName[];
 }
 

@@ -128,7 +128,8 @@ export class QueueWorkload {
     void this.#retryJobs();
     this.#workers.start();
     for (const side of this.#sides) side.start();
-    this.#times.start(5_000, () => this.#inject());
+    if (this.#context.seed.isSteady) this.#workers.rest();
+    else this.#times.start(5_000, () => this.#inject());
   }
 
   rest(): void {

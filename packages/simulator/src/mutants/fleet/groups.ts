@@ -5,7 +5,7 @@ import { GroupChange, Sessions } from '@fleetmq/coordinator/sim';
 import type { FleetSeedPart } from '../../fleet/seed.ts';
 import type { FleetMutant } from '../fleet-mutant.ts';
 import { method, patch } from '../mutant.ts';
-import { silenceOnlyMember, strandGroupCoordinator } from '../scripts/coordinators.ts';
+import { commitAfterReplacement, silenceOnlyMember, strandGroupCoordinator } from '../scripts/coordinators.ts';
 
 type Commit = GroupCoordinator['commit'];
 
@@ -139,9 +139,8 @@ export const groupMutants: readonly FleetMutant[] = [
   {
     name: 'replaced-members-stay',
     about: 'a static member keeps working after another with its instance ID has replaced it',
-    seed: 12,
     caughtBy: 'only the owner of a partition commits for it',
-    fixed: { ...busy, hasStaticMembers: true },
+    script: commitAfterReplacement,
     apply: () =>
       method(GroupCoordinator.prototype, 'join').withAnswer(({ answer, records }) => {
         return { answer, records: records.filter((record) => record.kind !== 'member' || record.value !== undefined) };

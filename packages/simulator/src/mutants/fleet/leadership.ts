@@ -13,7 +13,12 @@ import { FrameCursor } from '@fleetmq/record';
 import type { LeaderEpoch, Offset } from '@fleetmq/shared';
 import type { FleetMutant } from '../fleet-mutant.ts';
 import { method, patch, patchGetter, together } from '../mutant.ts';
-import { loseResponseToExpansion, returnWithLongerTail, unreplicatedWrites } from '../scripts/replicas.ts';
+import {
+  loseResponseToExpansion,
+  returnWithEmptyLog,
+  returnWithLongerTail,
+  unreplicatedWrites,
+} from '../scripts/replicas.ts';
 
 type Message = Parameters<ReplicationReceiver['handle']>[0];
 
@@ -176,8 +181,7 @@ export const leadershipMutants: readonly FleetMutant[] = [
     name: 'failed-logs-count',
     about: 'confirmations from a failed log still count after the follower starts an empty one (P14)',
     caughtBy: 'every electable replica has all committed records',
-    seed: 52,
-    fixed: { fleetFaults: ['failing-disk'], faultEveryMs: 2_000, faultLastsMs: 2_000, lagTimeMaxMs: 1_000 },
+    script: returnWithEmptyLog,
     apply: () =>
       together(
         patch(LeaderState.prototype, 'onFollowerFailed', () => () => undefined),

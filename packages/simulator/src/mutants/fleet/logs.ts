@@ -14,6 +14,7 @@ import { SimDisk } from '../../disk.ts';
 import type { FleetMutant } from '../fleet-mutant.ts';
 import { liar, method, patch, patchCommands, patchGetter, together } from '../mutant.ts';
 import {
+  corruptSegmentOfLeader,
   losePowerAfterCheckpoint,
   losePowerAfterFailedSync,
   replaceEpochWithEarlierOne,
@@ -138,19 +139,9 @@ export const logMutants: readonly FleetMutant[] = [
     name: 'rotten-replica-stays',
     about: 'a replica that finds corruption in its log stays in sync and is not rebuilt (J6, P20)',
     caughtBy: 'everything can be read within a bounded time',
-    seed: 3,
-    // A leader serves its newest records from memory, so it reads the corrupt ones only after a restart.
-    fixed: {
-      fleetFaults: ['bit-rot', 'bit-rot', 'kill'],
-      faultEveryMs: 2_000,
-      faultsMs: 40_000,
-      logSegmentBytes: 4_096,
-      cleanup: 'none',
-      changes: [],
-      partitions: 3,
-      sendEveryMs: 500,
-      burstMax: 16,
-    },
+    // Only the final check reads the log, so no earlier reader reveals the corruption.
+    fixed: { consumers: [] },
+    script: corruptSegmentOfLeader,
     apply: () => patchGetter(Replica.prototype, 'damage', () => undefined),
   },
 ];

@@ -6,7 +6,7 @@ import { attribute } from '@fleetmq/record';
 import type { FleetSeedPart } from '../../fleet/seed.ts';
 import type { FleetMutant } from '../fleet-mutant.ts';
 import { method, patch, together } from '../mutant.ts';
-import { endDuringTransactions } from '../scripts/coordinators.ts';
+import { duplicateCallsLate, endDuringTransactions } from '../scripts/coordinators.ts';
 import { leadAfterTruncation } from '../scripts/replicas.ts';
 
 /** Many transactions, with coordinators that fail over. */
@@ -24,8 +24,9 @@ export const transactionMutants: readonly FleetMutant[] = [
     name: 'markers-end-later-transactions',
     about: 'a delayed marker ends whichever transaction its producer has open by then (J12)',
     caughtBy: 'no producer is fenced without a successor',
-    seed: 10,
-    fixed: busy,
+    // A rate of 0 would create transports that never duplicate a call.
+    fixed: { transactionalIds: 1, hasSteadyTransactors: true, partitions: 3, doubledRate: Number.MIN_VALUE },
+    script: duplicateCallsLate,
     apply: () =>
       method(Log.prototype, 'endTransaction').withArguments(([end, at], log) => {
         const { producerEpoch = 0 } = log.producerState(end.producerId) ?? {};

@@ -6,6 +6,7 @@ import { segmentsOf } from '../../fleet/checks/committed.ts';
 import type { FleetSeedPart } from '../../fleet/seed.ts';
 import type { Stage } from '../../fleet/stage.ts';
 import { addressesOfBroker } from '../../fleet/world.ts';
+import { damaged } from '../../rot.ts';
 
 /** One producer, which keeps writing single records to a leader whose followers do not respond. */
 export const unreplicatedWrites: FleetSeedPart = {
@@ -151,6 +152,40 @@ export async function leadAfterTruncation(stage: Stage): Promise<void> {
   await stage.failover(former);
   stage.reconnect();
   await stage.until('it leads again', () => stage.leader === former);
+}
+
+/**
+ * A follower's log fails after it has confirmed every record. It leaves the ISR while it is cut off, and returns with an
+ * empty log. Nothing is written meanwhile, so its old confirmation would still admit it to the ISR.
+ */
+export async function returnWithEmptyLog(stage: Stage): Promise<void> {
+  await stage.grow();
+  stage.cutProducers();
+  await stage.pass(1_000);
+  const follower = stage.followers[0] as number;
+  stage.failLogs(follower);
+  await stage.when('it may rebuild its log', () => stage.replicaOf(follower)?.rebuildPermit !== undefined);
+  stage.cutOff(follower, addressesOfBroker(stage.leader));
+  await stage.until('it has an empty log', () => stage.logOf(follower)?.endOffset === 0);
+  // The slow disk keeps it from catching up before the leader can propose it.
+  stage.broker(follower).disk.syncMs = 1_000;
+  stage.reconnect();
+  stage.cutProducers();
+  await stage.pass(5_000);
+}
+
+/** A sealed segment of the leader is corrupted. It restarts and leads again, so it must read that segment from disk. */
+export async function corruptSegmentOfLeader(stage: Stage): Promise<void> {
+  const { leader } = stage;
+  const seat = stage.broker(leader);
+  await stage.until('two segments are sealed', () => segmentsOf(seat.memory, stage.partition).length > 2);
+  const [path] = segmentsOf(seat.memory, stage.partition) as [string];
+  stage.kill(leader);
+  seat.isDamaged = true;
+  seat.memory.damage(path, (bytes) => damaged(bytes, { kind: 'zero', from: 1_024, to: 1_536 }));
+  await stage.failover(leader);
+  await restart(stage, leader);
+  await stage.until('it leads again', () => stage.leader === leader);
 }
 
 function openLogOf(stage: Stage, id: number): PartitionLog {
