@@ -1,4 +1,5 @@
 /** The `queues` suite runs no-op jobs on `fleetmq server` and on BullMQ, and measures what parked jobs cost. */
+import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, type CreateQueueOptions, codec, connect } from '@fleetmq/client/node';
 import type { AppCase, AppContext, Comparison } from './apps/app-case.ts';
@@ -36,7 +37,16 @@ const value = { to: 'someone@example.com', template: 'order-confirmation', order
 const dayMs = 86_400_000;
 const parkedCount = 500_000;
 const priorityLevels = 8;
-const rankOf = (index: number, isRanked: boolean) => (isRanked ? { priority: 1 + (index % priorityLevels) } : {});
+const prefetch = 2;
+const rankOf = (index: number, isRanked = false) => (isRanked ? { priority: 1 + (index % priorityLevels) } : {});
+
+/** How a queue's jobs and its worker differ from the defaults. */
+interface Variant {
+  readonly isRanked?: boolean;
+  readonly hasIds?: boolean;
+  /** BullMQ has no such option. */
+  readonly prefetch?: number;
+}
 
 const bullmq: AppCase<Node> = {
   name: 'bullmq',
@@ -45,6 +55,7 @@ const bullmq: AppCase<Node> = {
     'BullMQ runs on Redis with `appendfsync always` and removes completed jobs. ' +
     'With results, both keep a small JSON object from each of the last 100,000 jobs. ' +
     'With priorities, the jobs cycle through eight of them. ' +
+    `With IDs, each job has a UUID. With prefetch, our worker holds ${prefetch} more jobs, for which BullMQ has no option. ` +
     'The time from add to handler is that of single jobs and an idle worker; the JSON results also have its 99th percentile.',
   async prepare(context) {
     const client = context.stack.use(await connect({ url: context.target.url }));
@@ -55,10 +66,18 @@ const bullmq: AppCase<Node> = {
       openBullQueue('results', 100_000),
     ] as const;
     const ranked = [
-      await openFleetQueue(client, 'ranked', { priorityLevels }),
-      openBullQueue('ranked', true, true),
+      await openFleetQueue(client, 'ranked', { priorityLevels }, { isRanked: true }),
+      openBullQueue('ranked', true, { isRanked: true }),
     ] as const;
-    const pairs = { '': [ours, theirs], ' with results': keeping, ' with priorities': ranked } as const;
+    const theirsWithIds = openBullQueue('ids', true, { hasIds: true });
+    const pairs = {
+      '': [ours, theirs],
+      ' with results': keeping,
+      ' with priorities': ranked,
+      ' with IDs': [await openFleetQueue(client, 'ids', {}, { hasIds: true }), theirsWithIds],
+      ' with prefetch': [fleetQueue(client, 'jobs', { prefetch }), theirs],
+      ' with prefetch and IDs': [fleetQueue(client, 'ids', { prefetch, hasIds: true }), theirsWithIds],
+    } as const;
     const rates = async (
       concurrency: number,
       count: number,
@@ -82,6 +101,9 @@ const bullmq: AppCase<Node> = {
       await rates(64, 25_000, 1.5, ' with results'),
       await rates(64, 25_000, 1.5, ' with priorities'),
       await rates(1, 2_000, 0.5),
+      await rates(1, 2_000, 0.4, ' with IDs'),
+      await rates(1, 2_000, 0.8, ' with prefetch'),
+      await rates(1, 2_000, 0.8, ' with prefetch and IDs'),
       await latencies(),
     ];
   },
@@ -149,17 +171,23 @@ export const queuesSuite: Suite = {
   extraCases: [onCluster(startSingleNode, parked)],
 };
 
-async function openFleetQueue(client: Client, name = 'jobs', settings: CreateQueueOptions = {}): Promise<JobQueue> {
+async function openFleetQueue(
+  client: Client,
+  name = 'jobs',
+  settings: CreateQueueOptions = {},
+  variant: Variant = {},
+): Promise<JobQueue> {
   await client.admin.queues.create(name, settings);
-  return fleetQueue(client, name, 'priorityLevels' in settings);
+  return fleetQueue(client, name, variant);
 }
 
-function fleetQueue(client: Client, name = 'jobs', isRanked = false): JobQueue {
+function fleetQueue(client: Client, name = 'jobs', { isRanked, hasIds, prefetch }: Variant = {}): JobQueue {
   const queue = client.queue(name, { value: codec.json<object>() });
+  const optionsOf = (index: number) => ({ ...rankOf(index, isRanked), ...(hasIds && { jobId: randomUUID() }) });
   return {
     add: () => queue.add(value),
-    addMany: (length) => queue.addMany(Array.from({ length }, (_, index) => ({ value, ...rankOf(index, isRanked) }))),
-    work: (handler, concurrency) => queue.work(async () => handler(), { concurrency }),
+    addMany: (length) => queue.addMany(Array.from({ length }, (_, index) => ({ value, ...optionsOf(index) }))),
+    work: (handler, concurrency) => queue.work(async () => handler(), { concurrency, prefetch }),
   };
 }
 
@@ -168,22 +196,21 @@ async function startBull({
   folder,
   stack,
   onPeer,
-}: AppContext<Node>): Promise<(name: string, removeOnComplete: true | number, isRanked?: boolean) => JobQueue> {
+}: AppContext<Node>): Promise<(name: string, removeOnComplete: true | number, variant?: Variant) => JobQueue> {
   const redis = stack.use(await redisWith('always')(folder));
   const driver = redis.entrances['direct']?.drivers[0];
   const { modules, port } = driver as { readonly modules: string; readonly port: number };
   const { Queue, Worker } = loadForeign<BullMq>(modules, 'bullmq');
   onPeer?.('BullMQ', loadForeign<{ version: string }>(modules, 'bullmq/package.json').version);
   const connection = { host: '127.0.0.1', port };
-  return (name, removeOnComplete, isRanked = false) => {
+  return (name, removeOnComplete, { isRanked, hasIds } = {}) => {
+    const optionsOf = (index: number) => ({ ...rankOf(index, isRanked), ...(hasIds && { jobId: randomUUID() }) });
     const queue = new Queue(name, { connection, defaultJobOptions: { removeOnComplete } });
     stack.defer(() => queue.close());
     return {
       add: () => queue.add('job', value),
       addMany: (length) =>
-        queue.addBulk(
-          Array.from({ length }, (_, index) => ({ name: 'job', data: value, opts: rankOf(index, isRanked) })),
-        ),
+        queue.addBulk(Array.from({ length }, (_, index) => ({ name: 'job', data: value, opts: optionsOf(index) }))),
       work: (handler, concurrency) => new Worker(name, async () => handler(), { connection, concurrency }),
     };
   };

@@ -57,7 +57,7 @@ function request(session: http2.ClientHttp2Session, path: string): http2.ClientH
 /** The in-flight groups and the promises that await their responses, in order. */
 class Groups {
   readonly #stream: http2.ClientHttp2Stream;
-  readonly #groupBytes: number;
+  readonly #recordBytes: number;
   readonly #room: number;
   readonly #waiting: (() => void)[][] = [];
   acknowledged = 0;
@@ -67,8 +67,8 @@ class Groups {
   #wake: (() => void) | undefined;
 
   constructor(session: http2.ClientHttp2Session, topic: string, size: number, bytes = groupBytes) {
-    this.#groupBytes = bytes;
-    this.#room = bytes + size + 64;
+    this.#recordBytes = size + 64;
+    this.#room = bytes + this.#recordBytes;
     this.#group = Buffer.allocUnsafe(this.#room);
     this.#stream = request(session, `/produce/${topic}`);
     let answered = 0;
@@ -91,7 +91,7 @@ class Groups {
       this.#used = writeVarint(this.#group, this.#used, length);
       this.#used += value.copy(this.#group, this.#used);
       this.#settlers.push(settle);
-      if (this.#used >= this.#groupBytes) this.flush();
+      if (this.#used + this.#recordBytes > this.#group.length) this.flush();
     });
   }
 
@@ -102,7 +102,8 @@ class Groups {
     this.#stream.write(this.#group.subarray(0, this.#used));
     this.#waiting.push(this.#settlers);
     this.#settlers = [];
-    this.#group = Buffer.allocUnsafe(this.#room);
+    const rest = this.#group.subarray(this.#used);
+    this.#group = rest.length >= this.#recordBytes ? rest : Buffer.allocUnsafe(this.#room);
     this.#used = 5;
   }
 

@@ -87,6 +87,6 @@ export interface Driver extends AsyncDisposable {
   /** Reads new records until it is disposed of. Resolves once no later write can be missed. */
   subscribe(topic: string, workload: Workload, see: See): Promise<AsyncDisposable>;
   openSender(workload: Workload): Promise<Sender>;
-  /** Only the clients of the `steady` suite have this. */
+  /** Without this, the `steady` suite uses `publish` and `subscribe`. */
   openPipeline?(topic: string, workload: Workload, see: See, fail: Fail): Promise<Pipeline>;
 }

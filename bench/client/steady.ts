@@ -5,7 +5,7 @@
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { valuesOf, type Workload } from '../workload.ts';
 import { type Delays, Deliveries } from './deliveries.ts';
-import type { Driver, Pipeline } from './driver.ts';
+import type { Driver, Pipeline, See } from './driver.ts';
 import { pace } from './pace.ts';
 
 export interface SteadyJob {
@@ -52,9 +52,10 @@ export class SteadyLoad implements AsyncDisposable {
   }
 
   static async open(driver: Driver, { topic, workload }: SteadyJob): Promise<SteadyLoad> {
-    if (driver.openPipeline === undefined) throw new Error('this client does not support the steady load');
     const load = new SteadyLoad(workload);
-    load.#pipeline = await driver.openPipeline(topic, workload, (value) => load.#see(value), load.#fail);
+    const see: See = (value) => load.#see(value);
+    load.#pipeline = await (driver.openPipeline?.(topic, workload, see, load.#fail) ??
+      openOneStream(driver, { topic, workload }, see));
     return load;
   }
 
@@ -108,5 +109,19 @@ export class SteadyLoad implements AsyncDisposable {
 
   readonly #fail = (error: unknown): void => {
     this.#failure ??= error;
+  };
+}
+
+/** For a system without partitions and groups. It ignores the keys, and reports a failed write only when it is closed. */
+async function openOneStream(driver: Driver, { topic, workload }: SteadyJob, see: See): Promise<Pipeline> {
+  const subscription = await driver.subscribe(topic, workload, see);
+  const publisher = await driver.publish(topic, workload);
+  return {
+    send: (_, value) => publisher.send(value),
+    flush: async () => undefined,
+    async [Symbol.asyncDispose]() {
+      await publisher.close();
+      await subscription[Symbol.asyncDispose]();
+    },
   };
 }

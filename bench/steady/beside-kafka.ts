@@ -1,4 +1,4 @@
-/** Starts and warms up FleetMQ and Kafka, each with its own client process, and measures them on a ladder of rates. */
+/** Starts and warms up FleetMQ, Kafka and the references, each with its own client process, and measures them on a ladder of rates. */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { DriverSpec } from '../client/driver.ts';
@@ -18,6 +18,8 @@ import { openSteadyClient } from './steady-client.ts';
 export interface Setup {
   readonly startFleetmq: StartTarget;
   readonly nodes: number;
+  /** By their names in `references`. */
+  readonly references?: Readonly<Record<string, StartTarget>>;
   /** Records per second, in rising order. */
   readonly rates: readonly number[];
   /** Those of the rates that have long rounds, and at which every system is measured. */
@@ -27,10 +29,10 @@ export interface Setup {
 }
 
 const roundSeconds = { required: 10, other: 3 };
-const warmUpSeconds = { pass: 5, fleetmq: 20 };
+const warmUpSeconds = { pass: 5, fleetmq: 20, reference: 4 };
 
 export async function besideKafka(setup: Setup, options: SuiteOptions): Promise<Rounds> {
-  const { nodes, rates, requiredRates, warmUpRate, jvmSecondsMax } = setup;
+  const { nodes, rates, requiredRates, warmUpRate, jvmSecondsMax, references = {} } = setup;
   const { folder, runs, scale, serverNodeOptions } = options;
   await using stack = new AsyncDisposableStack();
   const jvmWarmUp: Pass[] = [];
@@ -43,7 +45,11 @@ export async function besideKafka(setup: Setup, options: SuiteOptions): Promise<
   };
 
   /** `entrances` has the endpoint for each system's name. */
-  const prepare = async (target: Target, entrances: Readonly<Record<string, string>>): Promise<System[]> => {
+  const prepare = async (
+    target: Target,
+    entrances: Readonly<Record<string, string>>,
+    warmSeconds = warmUpSeconds.fleetmq,
+  ): Promise<System[]> => {
     const systems: System[] = [];
     const warmUps: (() => Promise<{ perSecond: number }>)[][] = [];
     for (const [name, entrance] of Object.entries(entrances)) {
@@ -68,15 +74,21 @@ export async function besideKafka(setup: Setup, options: SuiteOptions): Promise<
         },
       });
     }
-    await warmUp(context, target, warmUpSeconds.fleetmq, warmUps);
+    await warmUp(context, target, warmSeconds, warmUps);
     return systems;
   };
 
   const kafka = await start('Kafka', kafkaOf(nodes, { onlyPlatformatic: true }));
   const theirs = await prepare(kafka, { 'Kafka, default': 'default', 'Kafka, syncing': 'fsync' });
+  const versions: Record<string, string> = { Kafka: kafka.version };
+  for (const [name, startTarget] of Object.entries(references)) {
+    const target = await start(name, startTarget);
+    theirs.push(...(await prepare(target, { [name]: 'direct' }, warmUpSeconds.reference)));
+    if (target.version !== process.version) versions[name.split(',')[0] as string] = target.version;
+  }
   const fleetmq = await withNodeOptions(serverNodeOptions, () => start('FleetMQ', setup.startFleetmq));
   const ours = await prepare(fleetmq, { FleetMQ: 'gateway' });
   const rungs = rates.map((perSecond) => ({ perSecond, isRequired: requiredRates.includes(perSecond) }));
   const points = await climb([...ours, ...theirs], rungs, runs);
-  return { versions: { Kafka: kafka.version }, jvmWarmUp, rounds: roundsOf(points) };
+  return { versions, jvmWarmUp, rounds: roundsOf(points) };
 }

@@ -16,6 +16,13 @@ export interface Sample extends Delays {
   readonly cores: number;
 }
 
+/** These have one stream instead of partitions. They show what the machine allows, and only at the required rates. */
+export const references = { redis: 'Redis, syncing', bare: 'Bare server' } as const;
+
+export function isReference(system: string): boolean {
+  return Object.values<string>(references).includes(system);
+}
+
 export interface System {
   readonly name: string;
   /** Resolves only when the system has drained. */
@@ -41,7 +48,7 @@ export async function climb(systems: readonly System[], rungs: readonly Rung[], 
     return last !== undefined && medianOf(last, 'p99') >= overloadedP99Ms;
   };
   for (const rung of rungs) {
-    const climbing = systems.filter((system) => rung.isRequired || !isOverloaded(system));
+    const climbing = systems.filter((system) => rung.isRequired || !(isReference(system.name) || isOverloaded(system)));
     const samples = new Map(climbing.map((system) => [system, [] as Sample[]]));
     for (let round = 0; round < rounds; round++)
       for (const [system, own] of samples) own.push(await system.measure(rung));

@@ -3,7 +3,7 @@ import { cellsOf, formatFigures } from '../figures.ts';
 import { formatCount, formatRows } from '../page.ts';
 import { drawLineChart, type Series } from '../plot/line-chart.ts';
 import type { CaseReport, Rounds } from '../results.ts';
-import { highestSustained, medianOf, type Point, sustainedP99Ms } from './ladder.ts';
+import { highestSustained, isReference, medianOf, type Point, sustainedP99Ms } from './ladder.ts';
 import { pointsOf } from './rows.ts';
 
 /** The results of `one-node` and `three-nodes`. */
@@ -14,7 +14,7 @@ export const steadyChartPath = 'docs/img/bench-steady.svg';
 const titles = ['One node', 'Three nodes, three replicas'] as const;
 const tones: readonly Series['tone'][] = ['ours', 'other', 'third'];
 
-/** Every figure, with a dash where a system was not measured because it was overloaded at a lower rate. */
+/** Every figure, with a dash where a system was not measured at that rate. */
 export function formatSteadyFigures(reports: SteadyReports): string {
   const tables = reports.map((report, index) => {
     const dashes = Object.fromEntries([...pointsOf(report).keys()].map((system) => [system, '-']));
@@ -25,13 +25,18 @@ export function formatSteadyFigures(reports: SteadyReports): string {
 }
 
 export function formatSustainedRates(reports: readonly [Rounds, Rounds]): string {
-  const cases = reports.map(pointsOf);
+  const cases = reports.map(laddersOf);
   const systems = [...(cases[0]?.keys() ?? [])];
   const rows = cases.map((points, index) => [
     titles[index] as string,
     ...systems.map((system) => describeSustained(points.get(system) ?? [])),
   ]);
   return formatRows({ columns: [`Highest rate with a p99 under ${sustainedP99Ms} ms, records/s`, ...systems], rows });
+}
+
+/** The points of the systems that were offered every rate until they were overloaded. */
+function laddersOf(report: Rounds): Map<string, Point[]> {
+  return new Map([...pointsOf(report)].filter(([system]) => !isReference(system)));
 }
 
 /** A system that sustained its last rate was never overloaded, so that rate is the top of the ladder. */
@@ -44,7 +49,7 @@ function describeSustained(points: readonly Point[]): string {
 export function drawSteadyChart(reports: SteadyReports): string {
   const panels = reports.map((report, index) => ({
     title: titles[index] as string,
-    series: [...pointsOf(report)].map(([label, points], at) => ({
+    series: [...laddersOf(report)].map(([label, points], at) => ({
       label,
       tone: tones[at] ?? 'other',
       points: points.map((point) => ({

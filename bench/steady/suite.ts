@@ -1,18 +1,26 @@
 /**
  * The `steady` suite measures delays at fixed rates, as the OpenMessaging benchmark does. Its rounds, rates and warm-ups
- * are sized so that the two published cases take at most about 18 minutes together.
+ * are sized so that the two published cases take at most about 20 minutes together.
  */
+import { redisWith } from '../peers/redis.ts';
 import type { Case, Suite } from '../suite.ts';
+import { startBareLoop } from '../targets/bare.ts';
 import { fleetOf } from '../targets/fleet.ts';
 import { startSingleNode } from '../targets/single-node.ts';
 import { besideKafka, type Setup } from './beside-kafka.ts';
+import { references } from './ladder.ts';
 import { tenMinutes } from './ten-minutes.ts';
 
 function ladderCase(name: string, method: string, setup: Setup): Case {
   return { name, method, measure: (options) => besideKafka(setup, options) };
 }
 
-const oneNode = ladderCase('one-node', 'FleetMQ is `fleetmq server`, and Kafka is one node.', {
+const oneNodeMethod =
+  'FleetMQ is `fleetmq server`, and Kafka is one node. Redis (`appendfsync always`) and the bare server (`node:http2` and one ' +
+  'synced file) have a single stream, without partitions or a group.';
+
+const oneNode = ladderCase('one-node', oneNodeMethod, {
+  references: { [references.redis]: redisWith('always'), [references.bare]: startBareLoop },
   startFleetmq: startSingleNode,
   nodes: 1,
   rates: [1_000, 2_500, 5_000, 10_000, 15_000, 20_000, 30_000],

@@ -80,3 +80,21 @@ test("BullMQ's order of arguments is refused, and the application's own options 
   await client.queue('q').add('text', { tenant: 1 });
   assert.deepEqual([(await describe()).waiting, warn.mock.callCount()], [4, 1]);
 });
+
+test('a worker leases its prefetched jobs, and returns them on closing without using an attempt', async (t) => {
+  const { queue, describe, idle } = await startQueue(t);
+  await queue.addMany(numbered(5));
+  const runs = [];
+  const blocked = Promise.withResolvers();
+  const record = ({ value, attempt }) => runs.push(`${value}/${attempt}`);
+  const worker = queue.work((job) => record(job) && blocked.promise, { prefetch: 2 });
+  await waitFor('three leases', async () => runs.length > 0 && (await describe()).running === 3);
+  const closed = worker.close();
+  await waitFor('the release', async () => (await describe()).running === 1);
+  blocked.resolve();
+  await closed;
+  assert.equal(runs.length, 1);
+  queue.work(record, { prefetch: 2 });
+  await idle();
+  assert.deepEqual(runs.toSorted(), ['0/1', '1/1', '2/1', '3/1', '4/1']);
+});

@@ -48,8 +48,8 @@ export interface LogConfig {
   /** A checkpoint is written after this many new bytes, which limits the scan after a crash. Default 32 MiB. */
   readonly checkpointBytes: number;
   /**
-   * A checkpoint is also written at most this long after the log has grown by both 1 MiB and a sixteenth of its active segment,
-   * because a broker may have thousands of logs to scan. Default 10 s.
+   * A checkpoint is also written at most this long after the log has grown by a sixteenth of its active segment, and
+   * by 1 to 7 MiB depending on the log, because a broker may have thousands of logs to scan. Default 10 s.
    */
   readonly checkpointMs: number;
   /** The maximum number of callers waiting for durability. Default 100,000. */

@@ -407,18 +407,22 @@ test('an index that was rebuilt from the frames is saved for the next restart an
   );
 });
 
-test('logs that grow together spread their checkpoints over half of checkpointMs', async () => {
+test('logs that grow together spread their checkpoints over 1 to 7 MiB, and over half of checkpointMs', async () => {
   const perSecond = Array.from({ length: 10 }, () => 0);
+  const perMiB = Array.from({ length: 8 }, () => 0);
+  let isDue = false;
   const after = (delayMs: number) => {
     perSecond[Math.ceil(delayMs / 1_000) - 1]++;
+    isDue = true;
     return { cancel: () => undefined };
   };
-  const large = batch(['.'.repeat(600_000)]);
+  const large = batch(['.'.repeat(2 ** 19)]);
   for (let partition = 0; partition < 50; partition++) {
     const log = await openTestLog(new MemoryDisk(), {}, { folder: `topics/t-${partition}`, timers: { after } });
-    for (let i = 0; i < 2; i++) log.appendAsLeader(large, at(1_000));
-    await log.flush();
+    for (isDue = false; !isDue; await log.flush()) log.appendAsLeader(large, at(1_000));
+    perMiB[Math.ceil(log.endOffset / 2)]++;
   }
+  assert.ok(perMiB.length === 8 && perMiB.slice(2).every((count) => count >= 4 && count <= 16), `${perMiB}`);
   assert.deepEqual(perSecond.slice(0, 5), [0, 0, 0, 0, 0]);
   assert.ok(
     perSecond.slice(5).every((count) => count >= 4 && count <= 16),

@@ -10,21 +10,15 @@
  * (`maxPendingBytes`).
  */
 import { type BufferPool, CountedLease, type LeaderEpoch, type Lease, type Offset } from '@fleetmq/shared';
+import { CachedFrame, type HeldFrame } from './cached-frame.ts';
 import { emptyAnswer, type ReadAnswer, type ReadRequest } from './reader.ts';
 import type { IndexedFrame } from './sparse-index.ts';
 import type { TailKeeper, TailMemory } from './tail-memory.ts';
 
-export interface PendingFrame extends IndexedFrame {
+export interface PendingFrame extends IndexedFrame, HeldFrame {
   readonly baseOffset: Offset;
   readonly endOffset: Offset;
   readonly leaderEpoch: LeaderEpoch;
-  /** The frame's bytes, in order. */
-  readonly pieces: readonly Uint8Array[];
-  /**
-   * The lease on the memory of `pieces`. It is released when the frame leaves memory after becoming durable. If the
-   * frame is dropped before it is durable, the lease is never released.
-   */
-  readonly lease?: Lease | undefined;
   /** Whether the frame is likely to be read soon, which is the case on a leader. */
   readonly isWanted: boolean;
 }
@@ -34,8 +28,8 @@ const compactAt = 1024;
 
 export class PendingFrames implements TailKeeper {
   readonly #memory: TailMemory | undefined;
-  /** The slots before `#head` are cleared, so that dropped frames do not retain their memory. */
-  #frames: (PendingFrame | undefined)[] = [];
+  /** The slots before `#head` are cleared, and those from `#next` onward have `PendingFrame`s. */
+  #frames: (HeldFrame | undefined)[] = [];
   /** The index of the first frame that is still in memory. */
   #head = 0;
   /** The index of the first frame that is not durable. */
@@ -46,7 +40,7 @@ export class PendingFrames implements TailKeeper {
    * The result of the latest large read, while it is in use. All followers usually read the same frames at the same
    * time.
    */
-  #sharedCopy: { readonly first: PendingFrame; readonly last: PendingFrame; readonly lease: Lease } | undefined;
+  #sharedCopy: { readonly baseOffset: Offset; readonly nextOffset: Offset; readonly lease: Lease } | undefined;
   /** The total size of the frames that are not durable. */
   bytes = 0;
 
@@ -66,7 +60,7 @@ export class PendingFrames implements TailKeeper {
 
   /** The first frame that is not durable. */
   first(): PendingFrame | undefined {
-    return this.#frames[this.#next];
+    return this.#frames[this.#next] as PendingFrame | undefined;
   }
 
   /**
@@ -86,7 +80,8 @@ export class PendingFrames implements TailKeeper {
       this.bytes -= frame.byteLength;
       const isKept = frame.isWanted && this.#keep(frame);
       // The cached frames must be contiguous, so a frame that is not cached evicts all the earlier ones.
-      if (!isKept) this.forgetDurable();
+      if (isKept) this.#frames[this.#next] = this.#memory?.adopt(frame);
+      else this.forgetDurable();
       this.#next++;
       if (!isKept) this.#drop();
     }
@@ -125,19 +120,19 @@ export class PendingFrames implements TailKeeper {
     let end = start + 1;
     let total = first.byteLength;
     for (; end < this.#frames.length; end++) {
-      const frame = this.#frames[end] as PendingFrame;
+      const frame = this.#frames[end] as HeldFrame;
       if (frame.endOffset > request.upTo || total + frame.byteLength > request.maxBytes) break;
       total += frame.byteLength;
     }
-    const last = this.#frames[end - 1] as PendingFrame;
+    const last = this.#frames[end - 1] as HeldFrame;
     const shared = this.#sharedCopy;
     const range = { baseOffset: first.baseOffset, nextOffset: last.endOffset };
-    if (shared?.first === first && shared.last === last) {
+    if (shared?.baseOffset === range.baseOffset && shared.nextOffset === range.nextOffset) {
       shared.lease.retain();
       return { bytes: shared.lease.bytes, ...range, lease: shared.lease };
     }
     const pooled = buffers?.take(total);
-    const lease = pooled ? this.#share(first, last, pooled) : isBrief ? this.#memory?.takeForRead(total) : undefined;
+    const lease = pooled ? this.#share(range, pooled) : isBrief ? this.#memory?.takeForRead(total) : undefined;
     const bytes = lease?.bytes ?? new Uint8Array(total);
     this.#copy(start, end, bytes);
     return { bytes, ...range, lease };
@@ -158,18 +153,20 @@ export class PendingFrames implements TailKeeper {
     return this.#memory?.keep(this, Math.max(buffer.byteLength, frame.byteLength), buffer) === true;
   }
 
-  #share(first: PendingFrame, last: PendingFrame, pooled: Lease): Lease {
+  #share({ baseOffset, nextOffset }: Pick<ReadAnswer, 'baseOffset' | 'nextOffset'>, pooled: Lease): Lease {
     const lease = new CountedLease(pooled.bytes, () => {
       if (this.#sharedCopy?.lease === lease) this.#sharedCopy = undefined;
       pooled.release();
     });
-    this.#sharedCopy = { first, last, lease };
+    this.#sharedCopy = { baseOffset, nextOffset, lease };
     return lease;
   }
 
   #drop(): void {
-    if (this.#sharedCopy?.first === this.#frames[this.#head]) this.#sharedCopy = undefined;
-    this.#frames[this.#head]?.lease?.release();
+    const frame = this.#frames[this.#head];
+    if (this.#sharedCopy?.baseOffset === frame?.baseOffset) this.#sharedCopy = undefined;
+    if (frame instanceof CachedFrame) this.#memory?.recycle(frame);
+    else frame?.lease?.release();
     this.#frames[this.#head++] = undefined;
   }
 
@@ -183,7 +180,7 @@ export class PendingFrames implements TailKeeper {
   #copy(start: number, end: number, target: Uint8Array): void {
     let at = 0;
     for (let i = start; i < end; i++) {
-      for (const piece of (this.#frames[i] as PendingFrame).pieces) {
+      for (const piece of (this.#frames[i] as HeldFrame).pieces) {
         target.set(piece, at);
         at += piece.length;
       }
@@ -196,7 +193,7 @@ export class PendingFrames implements TailKeeper {
     let high = this.#frames.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if ((this.#frames[middle] as PendingFrame).endOffset <= offset) low = middle + 1;
+      if ((this.#frames[middle] as HeldFrame).endOffset <= offset) low = middle + 1;
       else high = middle;
     }
     const found = this.#frames[low];

@@ -7,7 +7,8 @@
  * slabs, so that the requests in which they arrived are free at once, and the cache's memory is reused.
  */
 import { assert, type BufferPool, type Lease, Ring } from '@fleetmq/shared';
-import { LeasedSlabs } from '@fleetmq/shared/internal';
+import { BusyMap, LeasedSlabs } from '@fleetmq/shared/internal';
+import { CachedFrame, type HeldFrame } from './cached-frame.ts';
 
 /** An owner of cached frames. */
 export interface TailKeeper {
@@ -21,19 +22,18 @@ interface Charge {
   frames: number;
 }
 
-interface Kept {
-  readonly keeper: TailKeeper;
-  readonly charge: Charge;
-}
-
 /** The maximum number of cached frames, however small they are. */
 const framesMax = 16_384;
 const slabBytes = 64 * 1024;
 
 export class TailMemory {
   readonly #bytesMax: number;
-  readonly #kept: Ring<Kept> = new Ring(framesMax);
-  readonly #charges = new Map<object | undefined, Charge>();
+  /** The owner and the charge of each cached frame, oldest first. */
+  readonly #keepers = new Ring<TailKeeper>(framesMax);
+  readonly #frameCharges = new Ring<Charge>(framesMax);
+  readonly #charges = new BusyMap<object | undefined, Charge>();
+  /** The objects of evicted frames. Together with those in use, they are at most `framesMax`. */
+  readonly #spares: CachedFrame[] = [];
   readonly #frameSlabs: LeasedSlabs | undefined;
   readonly #readSlabs: LeasedSlabs | undefined;
   #bytes = 0;
@@ -70,15 +70,27 @@ export class TailMemory {
       this.#bytes += bytes;
       if (buffer !== undefined) this.#charges.set(buffer, charge);
     }
-    while (this.#kept.size === framesMax || this.#bytes > this.#bytesMax) this.#dropOldest();
-    this.#kept.push({ keeper, charge });
+    while (this.#keepers.size === framesMax || this.#bytes > this.#bytesMax) this.#dropOldest();
+    this.#keepers.push(keeper);
+    this.#frameCharges.push(charge);
     return true;
   }
 
+  /** Returns the object that replaces a frame which `keep` has accepted. */
+  adopt(frame: HeldFrame): CachedFrame {
+    return (this.#spares.pop() ?? new CachedFrame()).fill(frame);
+  }
+
+  /** Releases the memory of a frame from `adopt`, which must not be used again. */
+  recycle(frame: CachedFrame): void {
+    frame.empty();
+    this.#spares.push(frame);
+  }
+
   #dropOldest(): void {
-    const oldest = this.#kept.shift();
-    assert(oldest !== undefined, 'the tail cache is full but has no entries');
-    const { keeper, charge } = oldest;
+    const keeper = this.#keepers.shift();
+    const charge = this.#frameCharges.shift();
+    assert(keeper !== undefined && charge !== undefined, 'the tail cache is full but has no entries');
     if (--charge.frames === 0) {
       this.#bytes -= charge.bytes;
       this.#charges.delete(charge.buffer);

@@ -30,6 +30,9 @@ const restoreRetryMs = 1_000;
 /** Rescanning fewer bytes than this costs less than writing a checkpoint. */
 const worthwhileBytes = 1024 * 1024;
 
+/** A checkpoint takes about 25 file operations, so a log waits for up to this many times `worthwhileBytes`. */
+const worthwhileFactorMax = 7;
+
 /** A checkpoint also writes the active segment's index, which is not worthwhile for less than this fraction of it. */
 const worthwhilePart = 1 / 16;
 
@@ -44,8 +47,8 @@ export class Upkeep {
   #syncTimer: Timer | undefined;
   #checkpointTimer: Timer | undefined;
   /**
-   * This log's share of `checkpointMs`, from a half to all of it. A topic's partitions grow at the same rate, and if all of
-   * them checkpointed at once, appends would wait behind hundreds of syncs.
+   * A number from 0 to 1 that varies the bytes and the delay before this log's checkpoints. A topic's partitions grow at the
+   * same rate, and if all of them checkpointed at once, appends would wait behind hundreds of syncs.
    */
   readonly #spread: number;
   #restoreTimer: Timer | undefined;
@@ -55,7 +58,7 @@ export class Upkeep {
   /** `unrecordedBytes` is the amount that recovery would rescan after a crash immediately after opening. */
   constructor(state: LogState, unrecordedBytes: number) {
     this.#state = state;
-    this.#spread = 1 - state.options.checksum.crc32(new TextEncoder().encode(state.options.folder)) / 2 ** 33;
+    this.#spread = state.options.checksum.crc32(new TextEncoder().encode(state.options.folder)) / 2 ** 32;
     this.#bytesSinceCheckpoint = unrecordedBytes;
     this.#bytesSinceSnapshot = unrecordedBytes;
     this.#checkpointWhenDue();
@@ -257,10 +260,12 @@ export class Upkeep {
   /** Checkpoints immediately after many new bytes, or after a delay for fewer, even if no more arrive. */
   #checkpointWhenDue(): void {
     const { config, options, parts } = this.#state;
-    const leastBytes = Math.max(worthwhileBytes, (parts.segments.active?.size ?? 0) * worthwhilePart);
+    const ownBytes = worthwhileBytes * (1 + (worthwhileFactorMax - 1) * this.#spread);
+    const leastBytes = Math.max(ownBytes, (parts.segments.active?.size ?? 0) * worthwhilePart);
     if (this.#bytesSinceCheckpoint >= config.checkpointBytes) this.#checkpointNow();
     else if (this.#bytesSinceCheckpoint >= leastBytes) {
-      this.#checkpointTimer ??= options.timers.after(config.checkpointMs * this.#spread, () => this.#checkpointNow());
+      const delayMs = config.checkpointMs * (1 - this.#spread / 2);
+      this.#checkpointTimer ??= options.timers.after(delayMs, () => this.#checkpointNow());
     }
   }
 

@@ -41,7 +41,7 @@ import {
   type Timers,
   toSafeInteger,
 } from '@fleetmq/shared';
-import { type Finding, LimitExceeded, type Subject, Waiters } from '@fleetmq/shared/internal';
+import { BusySet, type Finding, LimitExceeded, type Subject, Waiters } from '@fleetmq/shared/internal';
 import { authorityOf, type ControllerAddress, joinAddresses } from './addresses.ts';
 import { errorOf } from './errors.ts';
 
@@ -100,7 +100,7 @@ export class MetadataWatch implements AsyncDisposable {
   readonly #options: MetadataWatchOptions;
   readonly #logger: Logger;
   readonly #image = new MetadataImage();
-  readonly #listeners = new Set<MetadataListener>();
+  readonly #listeners = new BusySet<MetadataListener>();
   readonly #waiters = new Waiters();
   readonly #stopping = new AbortController();
   #running: Promise<void> | undefined;

@@ -39,7 +39,7 @@ export interface BatchBuilderOptions {
    */
   readonly initialBytes?: number;
   /** The pool that provides memory for large batches. By default, each batch allocates its own. */
-  readonly buffers?: BufferPool;
+  readonly buffers?: Pick<BufferPool, 'take'>;
 }
 
 const noHeaders: readonly RecordHeader[] = [];
@@ -50,7 +50,7 @@ const lastTime = { ms: 0, length: 0, bytes: new Uint8Array(timestampBytesMax) };
 export class BatchBuilder {
   readonly recordBytesMax: number;
   readonly recordsMax: number;
-  readonly #buffers: BufferPool | undefined;
+  readonly #buffers: Pick<BufferPool, 'take'> | undefined;
   #bytes: Uint8Array | undefined;
   #lease: Lease | undefined;
   readonly #initialBytes: number;

@@ -16,7 +16,9 @@
  *
  * Invariants: `bytes` is the sum of all held responses, and each is released exactly once, whoever releases it.
  */
+
 import { assert } from './assert.ts';
+import { BusySet } from './busy-collections.ts';
 import type { Clock } from './ports.ts';
 
 export interface AnswerMemoryOptions {
@@ -67,7 +69,7 @@ export class AnswerMemory {
   readonly bytesMax: number;
   readonly #options: AnswerMemoryOptions;
   /** The held responses, oldest first. */
-  readonly #held = new Set<Held>();
+  readonly #held = new BusySet<Held>();
   readonly #byHolder = new WeakMap<object, Holder>();
   #bytes = 0;
   #givenUp = 0;

@@ -7,7 +7,9 @@
  *
  * Invariants: a buffer has one lease at a time, and idle buffers total at most `idleBytesMax`.
  */
+
 import { assert } from './assert.ts';
+import { BusyMap } from './busy-collections.ts';
 
 /** A reference-counted buffer. The count starts at 1. */
 export interface Lease {
@@ -49,8 +51,9 @@ export class BufferPool {
    * The idle buffers by size. Each list is LIFO, because the most recently used buffer is still in the CPU cache. The
    * sizes are in LRU order, so that buffers from a past workload do not crowd out those of the current one.
    */
-  readonly #idle = new Map<number, Uint8Array[]>();
-  readonly #leases = new WeakMap<Uint8Array, Lease>();
+  readonly #idle = new BusyMap<number, Uint8Array[]>();
+  /** The latest lease of each buffer. An entry for each lease would outlive it until the next full garbage collection. */
+  readonly #leases = new WeakMap<ArrayBufferLike, Lease>();
   /** The buffers that have been idle since the last `freeUnused`. */
   readonly #unused = new WeakSet<Uint8Array>();
   #idleBytes = 0;
@@ -77,7 +80,7 @@ export class BufferPool {
     const buffer = idle ?? this.#allocate(size);
     this.#unused.delete(buffer);
     const lease = new CountedLease(buffer.subarray(0, length), () => this.#giveBack(buffer));
-    this.#leases.set(lease.bytes, lease);
+    this.#leases.set(buffer.buffer, lease);
     return lease;
   }
 
@@ -85,7 +88,8 @@ export class BufferPool {
    * Finds the lease of a `Lease.bytes` array. Returns undefined for any other array, including views of leased bytes.
    */
   leaseOf(bytes: Uint8Array): Lease | undefined {
-    return this.#leases.get(bytes);
+    const lease = bytes.length < sharedFrom ? undefined : this.#leases.get(bytes.buffer);
+    return lease?.bytes === bytes ? lease : undefined;
   }
 
   /**

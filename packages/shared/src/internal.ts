@@ -1,6 +1,7 @@
 /** Internal to FleetMQ's own packages. Any release may change or remove these names. */
 
 export * from './backup-health.ts';
+export * from './busy-collections.ts';
 export * from './conditions/catalogue.ts';
 export * from './conditions/condition.ts';
 export * from './conditions/conditions.ts';
@@ -13,5 +14,6 @@ export * from './latin1.ts';
 export * from './leased-slabs.ts';
 export * from './limit-log.ts';
 export * from './map-concurrently.ts';
+export * from './server-buffers.ts';
 export * from './unchanged-keys.ts';
 export * from './waiters.ts';

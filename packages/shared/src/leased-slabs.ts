@@ -6,10 +6,24 @@
  */
 import { type BufferPool, CountedLease, type Lease } from './buffer-pool.ts';
 
+/** A lease on a part of a slab, which holds one reference to the slab. */
+export class SlabPart extends CountedLease {
+  readonly slab: Lease;
+  /** The part's position in the slab. */
+  readonly start: number;
+
+  constructor(slab: Lease, start: number, length: number) {
+    super(slab.bytes.subarray(start, start + length), () => slab.release());
+    slab.retain();
+    this.slab = slab;
+    this.start = start;
+  }
+}
+
 export class LeasedSlabs {
   readonly #buffers: BufferPool;
   readonly #slabBytes: number;
-  #slab: { readonly lease: Lease; readonly release: () => void } | undefined;
+  #slab: Lease | undefined;
   #used = 0;
 
   constructor(buffers: BufferPool, slabBytes: number) {
@@ -24,12 +38,11 @@ export class LeasedSlabs {
       const lease = this.#buffers.take(this.#slabBytes);
       if (lease === undefined) return undefined;
       this.#slab?.release();
-      this.#slab = { lease, release: () => lease.release() };
+      this.#slab = lease;
       this.#used = 0;
     }
-    const { lease, release } = this.#slab;
-    lease.retain();
+    const part = new SlabPart(this.#slab, this.#used, length);
     this.#used += length;
-    return new CountedLease(lease.bytes.subarray(this.#used - length, this.#used), release);
+    return part;
   }
 }

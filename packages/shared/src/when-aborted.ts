@@ -3,7 +3,9 @@
  * listener with all existing ones, so ten thousand subscriptions that each add a listener whenever they wait would use
  * a whole CPU core.
  */
-const callbacksOf = new WeakMap<AbortSignal, Set<() => void>>();
+import { BusySet } from './busy-collections.ts';
+
+const callbacksOf = new WeakMap<AbortSignal, BusySet<() => void>>();
 
 /**
  * Runs `callback` when the signal aborts, but never if it already has. Returns a function that removes the callback.
@@ -15,8 +17,8 @@ export function whenAborted(signal: AbortSignal, callback: () => void): () => vo
   return () => callbacks.delete(callback);
 }
 
-function listenTo(signal: AbortSignal): Set<() => void> {
-  const callbacks = new Set<() => void>();
+function listenTo(signal: AbortSignal): BusySet<() => void> {
+  const callbacks = new BusySet<() => void>();
   callbacksOf.set(signal, callbacks);
   const onAbort = (): void => {
     for (const callback of callbacks) callback();

@@ -125,7 +125,7 @@ export const gatewaySchema = z.strictObject({
      * resubscribe is removed when its session expires.
      */
     'http1-member-ms': duration({ default: '45s', min: '1s', max: '30min' }),
-    /** Buffers of large responses kept for reuse. The rest are left to the garbage collector. */
+    /** Buffers of large responses kept for reuse, for up to two seconds. The rest are left to the garbage collector. */
     'idle-buffer-bytes': size({ default: '32 MiB', shrinksTo: '4 MiB', min: 0, max: '1 GiB' }),
     /** Open calls to each broker, and as many subscription streams. A secured cluster reserves as many again for backends. */
     'calls-per-broker': count({ default: 16_384, shrinksTo: 4_096, min: 1, max: 65_536 }),

@@ -20,7 +20,7 @@ import {
 import { processChecker } from '@fleetmq/schema/process';
 import { withReserve } from '@fleetmq/security/internal';
 import {
-  BufferPool,
+  type BufferPool,
   type Checksum,
   type Clock,
   type DomainError,
@@ -29,7 +29,7 @@ import {
   releaseVersion,
   type Timers,
 } from '@fleetmq/shared';
-import { Conditions, LimitLog, type Subject } from '@fleetmq/shared/internal';
+import { Conditions, LimitLog, openServerBuffers, type Subject } from '@fleetmq/shared/internal';
 import {
   addProcessMetrics,
   checkOidcSettings,
@@ -109,10 +109,8 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
   const readiness = new Readiness([metadataKnown]);
   const health = createHealthState();
 
-  const buffers = new BufferPool({
-    idleBytesMax: config.limits['idle-buffer-bytes'],
-    allocate: (length) => Buffer.allocUnsafeSlow(length),
-  });
+  const idleBytesMax = config.limits['idle-buffer-bytes'];
+  const buffers = openServerBuffers({ idleBytesMax, allocate: Buffer.allocUnsafeSlow }, nodeTimers, stack);
   const conditions = new Conditions('gateway starting', ports);
   conditions.watch(() => security.findings(conditions.node));
   stack.use(observeProcess(conditions, metrics));

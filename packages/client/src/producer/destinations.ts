@@ -6,7 +6,9 @@
  * calls that span several leaders, and retries their batches. Without idempotence that could duplicate records, so such a
  * producer always keeps leaders apart.
  */
+
 import { DomainError, type Timer } from '@fleetmq/shared';
+import { BusyMap } from '@fleetmq/shared/internal';
 import type { Channel } from '../rpc/channel.ts';
 import { lateMs, type Metadata } from '../rpc/metadata.ts';
 import type { PartitionRef } from '../rpc/offsets.ts';
@@ -17,7 +19,7 @@ export interface Destination {
   /** A leader's channel changes if only another gateway can reach it. */
   channel: Channel;
   /** The requests in flight, each with the time at which it was sent. */
-  readonly requests: Map<CarriedRequest, number>;
+  readonly requests: BusyMap<CarriedRequest, number>;
   readonly pace: Pace;
   /** Aborts their unary calls. */
   calls: AbortController;
@@ -49,7 +51,7 @@ export class Destinations {
     const key = this.#metadata.viaGateway && isApart ? this.#metadata.leaderOf(target) : channel;
     if (!this.#known.has(key)) {
       const pace = new Pace(this.#known.get(channel)?.pace);
-      this.#known.set(key, { channel, requests: new Map(), pace, calls: new AbortController() });
+      this.#known.set(key, { channel, requests: new BusyMap(), pace, calls: new AbortController() });
     }
     const destination = this.#known.get(key) as Destination;
     destination.channel = channel;

@@ -28,7 +28,7 @@ export interface QueueOptions {
   readonly onHeldUp: (queue: PartitionQueue) => void;
   readonly clock: Clock;
   /** Supplies the memory for batches. */
-  readonly buffers: BufferPool;
+  readonly buffers: Pick<BufferPool, 'take'>;
 }
 
 /** An open batch counts as held up this long after its linger time ends. */

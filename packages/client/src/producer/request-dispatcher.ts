@@ -3,8 +3,10 @@
  * server's ProduceStream, and all others unchanged in a ProduceBatch call. It only chooses between the two, and never
  * retries.
  */
+
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { DomainError, formatTopicPartition } from '@fleetmq/shared';
+import { BusyMap } from '@fleetmq/shared/internal';
 import type { Channel, RawMessage, StreamingChannel } from '../rpc/channel.ts';
 import { asRetriable, checkBody, errorOfResult, isDenied, toClientError } from '../rpc/errors.ts';
 import type { Acks } from './acks.ts';
@@ -23,10 +25,15 @@ import {
   type ProduceHead,
 } from './wire.ts';
 
-/** One batch of a request. */
-export interface Part {
+/** One batch of a request. It is a class for the same reason as `WindowEntry`. */
+export class Part {
   readonly queue: PartitionQueue;
   readonly entry: WindowEntry<ProducerBatch>;
+
+  constructor(queue: PartitionQueue, entry: WindowEntry<ProducerBatch>) {
+    this.queue = queue;
+    this.entry = entry;
+  }
 }
 
 export interface CarriedRequest {
@@ -63,7 +70,7 @@ export class RequestDispatcher {
   readonly #options: RequestDispatcherOptions;
   readonly #streams = new Map<Channel, ProduceStream>();
   /** The number of unary calls in flight that carry a batch of each queue. */
-  readonly #openCalls = new Map<PartitionQueue, number>();
+  readonly #openCalls = new BusyMap<PartitionQueue, number>();
 
   constructor(options: RequestDispatcherOptions) {
     this.#options = options;

@@ -6,15 +6,17 @@
  * Visits happen in a microtask, so records that are sent together share a batch. An extra visit is harmless. All queues
  * share one timer, which compares one number per queue when it fires.
  */
+
 import type { Timer } from '@fleetmq/shared';
+import { BusyMap } from '@fleetmq/shared/internal';
 import type { ClientPorts } from '../rpc/ports.ts';
 
 export class SendSchedule<Queue, Server> {
   readonly #ports: Pick<ClientPorts, 'clock' | 'timers'>;
   readonly #visit: (queues: Iterable<Queue>) => void;
   /** The time of each pending queue's next visit, on the monotonic clock. It is infinite if only an event can help. */
-  readonly #times = new Map<Queue, number>();
-  readonly #waiting = new Map<Server, Set<Queue>>();
+  readonly #times = new BusyMap<Queue, number>();
+  readonly #waiting = new BusyMap<Server, Set<Queue>>();
   /** Queues that waited for a response. They go first, so that a busy partition cannot take every free request. */
   #released: Queue[] = [];
   #due = new Set<Queue>();

@@ -21,7 +21,7 @@ import { type Destination, Destinations } from './destinations.ts';
 import type { Identities } from './identity.ts';
 import type { RetryReport } from './options.ts';
 import type { PartitionQueue } from './partition-queue.ts';
-import { type CarriedRequest, type Part, RequestDispatcher } from './request-dispatcher.ts';
+import { type CarriedRequest, Part, RequestDispatcher } from './request-dispatcher.ts';
 import { SendSchedule } from './schedule.ts';
 import { finalError } from './window.ts';
 
@@ -186,7 +186,7 @@ export class Sender {
       if (retry === undefined) queue.shiftReady();
       else window.resend(retry);
       const entry = retry ?? window.take(batch, batch.recordCount);
-      (requests[index] as Request).parts.push({ queue, entry });
+      (requests[index] as Request).parts.push(new Part(queue, entry));
       at = index + 1;
     }
     const openDueMs = queue.canTakeOpen ? queue.openDueMs : undefined;

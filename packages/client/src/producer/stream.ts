@@ -11,8 +11,10 @@
  * written. To avoid those retries, the stream stops taking requests well before its token expires, and is replaced once
  * the last of them has its response. Meanwhile requests go as separate calls.
  */
+
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import { DomainError, type Timer } from '@fleetmq/shared';
+import { BusyMap } from '@fleetmq/shared/internal';
 import type { BidiCall, RawMessage, StreamingChannel } from '../rpc/channel.ts';
 import { asRetriable, toClientError } from '../rpc/errors.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
@@ -36,7 +38,7 @@ export class ProduceStream {
   readonly #ports: Pick<ClientPorts, 'clock' | 'timers'>;
   readonly #signal: AbortSignal;
   readonly #breaking = new AbortController();
-  readonly #waiters = new Map<number, Waiter>();
+  readonly #waiters = new BusyMap<number, Waiter>();
   #call: BidiCall | undefined;
   #nextId = 1;
   /** The highest ID that has a response, now and at the last check. */

@@ -9,6 +9,7 @@
  */
 
 import { BufferPool, DomainError, formatTopicPartition, isDomainError, type Random } from '@fleetmq/shared';
+import { LeasedSlabs } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { toClientError } from '../rpc/errors.ts';
 import { lateMs, type Metadata, type TopicView } from '../rpc/metadata.ts';
@@ -70,11 +71,14 @@ const metadataAgeMaxMs = 30_000;
 const refreshAgeMs = 20_000;
 const stallKeptMs = 50;
 
+/** Batches that are too small for the pool share buffers of this size. */
+const slabBytes = 64 * 1024;
+
 export class TopicQueues {
   readonly #options: CheckedOptions;
   readonly #deps: TopicQueuesDeps;
   /** Reusable batch memory. The pool keeps up to a quarter of `bufferBytes` idle. */
-  readonly #buffers: BufferPool;
+  readonly #buffers: Pick<BufferPool, 'take'>;
   readonly #topics = new Map<string, TopicState>();
   /** The topics that were found so far. */
   readonly known: ReadonlyMap<string, unknown> = this.#topics;
@@ -88,7 +92,9 @@ export class TopicQueues {
   constructor(options: CheckedOptions, deps: TopicQueuesDeps) {
     this.#options = options;
     this.#deps = deps;
-    this.#buffers = new BufferPool({ idleBytesMax: options.bufferBytes / 4 });
+    const pool = new BufferPool({ idleBytesMax: options.bufferBytes / 4 });
+    const slabs = new LeasedSlabs(pool, slabBytes);
+    this.#buffers = { take: (length) => pool.take(length) ?? slabs.take(length) };
   }
 
   get isEnded(): boolean {

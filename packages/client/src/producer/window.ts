@@ -30,20 +30,30 @@ export interface ProducerIdentity {
   readonly producerEpoch: number;
 }
 
-export interface WindowEntry<Batch> {
+/**
+ * This is a class because V8 allocates all objects of a literal in its old generation once many of them have survived a
+ * collection, as they do in a burst. Each entry would then keep its batch and its promises until a full garbage collection.
+ */
+export class WindowEntry<Batch> {
   readonly batch: Batch;
   readonly recordCount: number;
   /** Increases with each batch of the partition, and is never reset. */
   ordinal: number;
   identity: ProducerIdentity | undefined;
-  baseSequence: number;
-  state: 'sent' | 'waiting';
-  attempts: number;
+  baseSequence = 0;
+  state: 'sent' | 'waiting' = 'sent';
+  attempts = 1;
   /** A waiting entry is not sent before this time. */
-  retryAtMs: number;
+  retryAtMs = 0;
   /** Some attempt may have been written. */
-  outcomeUnknown: boolean;
+  outcomeUnknown = false;
   lastError: DomainError | undefined;
+
+  constructor(batch: Batch, recordCount: number, ordinal: number) {
+    this.batch = batch;
+    this.recordCount = recordCount;
+    this.ordinal = ordinal;
+  }
 }
 
 export interface WindowOptions {
@@ -123,18 +133,7 @@ export class InFlightWindow<Batch> {
   /** Adds a batch in the `sent` state. */
   take(batch: Batch, recordCount: number): WindowEntry<Batch> {
     assert(this.canTake(), 'the window takes no batch now');
-    const entry: WindowEntry<Batch> = {
-      batch,
-      recordCount,
-      ordinal: this.#nextOrdinal++,
-      identity: undefined,
-      baseSequence: 0,
-      state: 'sent',
-      attempts: 1,
-      retryAtMs: 0,
-      outcomeUnknown: false,
-      lastError: undefined,
-    };
+    const entry = new WindowEntry(batch, recordCount, this.#nextOrdinal++);
     this.#number(entry);
     this.#entries.push(entry);
     return entry;

@@ -4,10 +4,11 @@ import type { ProducerDeps } from '../producer/deps.ts';
 import { LeaseLostError } from './job.ts';
 import { type LeasedJob, PollCalls } from './poll-calls.ts';
 import { jobRunner, type Task } from './run-job.ts';
-import { WorkerLoop } from './worker-loop.ts';
+import { WorkerLoop, type WorkerPorts } from './worker-loop.ts';
 
 type WorkerSettings = Parameters<typeof jobRunner>[2] & {
   readonly concurrency: number;
+  readonly prefetch: number;
   /** Cancels all calls. */
   readonly signal: AbortSignal;
   readonly onEnd: (cause?: DomainError) => void;
@@ -24,10 +25,10 @@ export function startWorker(
   deps: Pick<ProducerDeps, 'metadata' | 'clientId' | 'ports' | 'later'>,
 ): WorkerLoop<LeasedJob> {
   const { queue } = task;
-  const { concurrency, signal, onError, onEnd } = settings;
+  const { concurrency, prefetch, signal, onError, onEnd } = settings;
   const { ports, later } = deps;
   const calls = new PollCalls({ ...deps, queue, signal, onOutage: onError });
-  return new WorkerLoop(concurrency, {
+  const workerPorts: WorkerPorts<LeasedJob> = {
     clock: ports.clock,
     timers: ports.timers,
     later,
@@ -40,5 +41,6 @@ export function startWorker(
       return error;
     },
     onEnd,
-  });
+  };
+  return new WorkerLoop(concurrency, workerPorts, prefetch);
 }

@@ -5,11 +5,11 @@ import { TestTime } from '../testing/test-time.ts';
 import { WorkerLoop } from './worker-loop.ts';
 
 /** A loop whose requests and handlers the test finishes. Jobs are named by their offsets. */
-async function start(concurrency, leaseMs = 30_000) {
+async function start(concurrency, leaseMs = 30_000, prefetch = 0) {
   const time = new TestTime();
   const [calls, lost, ends] = [[], [], []];
   const running = new Map();
-  const loop = new WorkerLoop(concurrency, {
+  const ports = {
     clock: time.clock,
     timers: time.timers,
     later: (run) => time.timers.after(0, run),
@@ -18,7 +18,8 @@ async function start(concurrency, leaseMs = 30_000) {
     run: ({ offset }, abort, report) => new Promise((resolve) => running.set(offset, { resolve, abort, report })),
     onLost: ({ offset }, why) => lost.push(`${offset} ${why}`),
     onEnd: (error) => ends.push(error),
-  });
+  };
+  const loop = new WorkerLoop(concurrency, ports, prefetch);
   let seen = 0;
   await time.pass(0);
   return {
@@ -237,4 +238,47 @@ test('a burst of progress takes two calls, every extension repeats the last, and
   await worker.time.pass(20_000);
   await unconfirmed;
   assert.deepEqual(worker.lost, ['7 expired']);
+});
+
+test('a prefetched job starts when a handler returns, without a call, and never beside it', async () => {
+  const worker = await start(1, 30_000, 2);
+  await worker.respond(1, [1, 2, 3]);
+  assert.deepEqual([...worker.running.keys()], [1]);
+  await worker.finish('completed', 1);
+  assert.deepEqual([...worker.running.keys()], [1, 2]);
+  await worker.respond(2, [4]);
+  await worker.finish('completed', 2);
+  assert.deepEqual([...worker.running.keys()], [1, 2, 3]);
+  assert.deepEqual(worker.sent(), ['wait 3', '1 completed, take 1', '2 completed, take 1']);
+});
+
+test('the lease of a prefetched job is extended, and stopping releases the job', async () => {
+  const worker = await start(1, 30_000, 1);
+  await worker.respond(1, [1, 2]);
+  await worker.time.pass(10_000);
+  await worker.respond(2);
+  worker.loop.stop();
+  await worker.finish('completed', 1);
+  assert.deepEqual(worker.sent(), ['wait 2', '1 running, 2 running, take 0', '2 released, 1 completed, take 0']);
+  assert.deepEqual([...worker.running.keys()], [1]);
+});
+
+test('a prefetched job waits for its extension if little of its lease is left', async () => {
+  const worker = await start(1, 30_000, 1);
+  await worker.respond(1, [1, 2]);
+  await worker.time.pass(21_000);
+  await worker.finish('completed', 1);
+  assert.deepEqual([...worker.running.keys()], [1]);
+  await worker.respond(2);
+  assert.deepEqual([...worker.running.keys()], [1, 2]);
+});
+
+test('a prefetched job never starts once it is cancelled or its lease is refused or over', async () => {
+  const worker = await start(1, 30_000, 3);
+  await worker.respond(1, [1, 2, 3, 4]);
+  await worker.time.pass(10_000);
+  await worker.respond(2, [], { cancelled: [{ partition: 0, offset: 2 }], refusedReports: [1, 2] });
+  await worker.time.pass(30_000);
+  await worker.finish('completed', 1);
+  assert.deepEqual([[...worker.running.keys()], worker.lost], [[1], ['1 expired']]);
 });

@@ -3,11 +3,13 @@
  * ports.
  *
  * Every slot is free, reserved by a request in flight, or held by a job until its last report is sent. The worker
- * therefore never holds more jobs than it can run. A lease is counted from when its request was sent, so it expires
+ * therefore never holds more jobs than it can run and prefetch. A lease is counted from when its request was sent, so it expires
  * here before it does at the coordinator, unless that presumes the worker dead. After that no handler starts, and a
  * running one is signalled.
  */
+
 import { type Clock, type DomainError, jobsPerCallMax, type Offset, type Timer, type Timers } from '@fleetmq/shared';
+import { BusySet } from '@fleetmq/shared/internal';
 import type { Later } from '../producer/budget.ts';
 import { LazyAbortController } from '../rpc/signals.ts';
 import { JobProgress } from './job-progress.ts';
@@ -77,8 +79,11 @@ interface Lease<Job> {
   readonly job: Job;
   readonly requestId: number;
   readonly abort: LazyAbortController;
-  /** A job is unconfirmed, and does not start, while too little of its lease is known to remain. */
-  state: 'unconfirmed' | 'running' | 'finished';
+  /**
+   * A job is unconfirmed, and does not start, while too little of its lease is known to remain. It is then ready until
+   * another handler may run, which is at once unless the job was prefetched.
+   */
+  state: 'unconfirmed' | 'ready' | 'running' | 'finished';
   loss: Loss | undefined;
   isExtending: boolean;
   confirmedAtMs: number;
@@ -105,10 +110,14 @@ const released: Outcome = { outcome: 'released' };
 export class WorkerLoop<Job extends JobPlace> {
   readonly #ports: WorkerPorts<Job>;
   /** The jobs that are not finished. */
-  readonly #leases = new Set<Lease<Job>>();
+  readonly #leases = new BusySet<Lease<Job>>();
   readonly #reports: LeaseReport<Job>[] = [];
+  /** The ready jobs, in the order in which they start. */
+  readonly #ready = new BusySet<Lease<Job>>();
   readonly #reportsPerCall: number;
   #freeSlots: number;
+  /** How many more handlers may run now. */
+  #freeHandlers: number;
   #lastRequestId = 0;
   #reportCalls = 0;
   #calledAtMs = 0;
@@ -123,11 +132,12 @@ export class WorkerLoop<Job extends JobPlace> {
   #alarm: Timer | undefined;
   #alarmAtMs = Number.POSITIVE_INFINITY;
 
-  constructor(concurrency: number, ports: WorkerPorts<Job>) {
+  constructor(concurrency: number, ports: WorkerPorts<Job>, prefetch = 0) {
     this.#ports = ports;
-    this.#freeSlots = concurrency;
+    this.#freeSlots = concurrency + prefetch;
+    this.#freeHandlers = concurrency;
     // With two requests in flight, the worker runs one half of its jobs while the coordinator commits the other.
-    this.#reportsPerCall = Math.min(Math.max(Math.ceil(concurrency / reportCallsMax), 32), jobsPerCallMax);
+    this.#reportsPerCall = Math.min(Math.max(Math.ceil(this.#freeSlots / reportCallsMax), 32), jobsPerCallMax);
     this.#schedule();
   }
 
@@ -140,7 +150,7 @@ export class WorkerLoop<Job extends JobPlace> {
   stop(): void {
     if (this.#stoppedAtMs !== undefined) return;
     this.#stoppedAtMs = this.#ports.clock.monotonicMs();
-    for (const lease of this.#leases) if (lease.state === 'unconfirmed') this.#finish(lease, released);
+    for (const lease of this.#leases) if (lease.state !== 'running') this.#finish(lease, released);
     this.#schedule();
   }
 
@@ -287,27 +297,43 @@ export class WorkerLoop<Job extends JobPlace> {
     else this.#finish(lease, released);
   }
 
-  /** Notes a new or extended lease, and starts the job if at least a third of the lease is certain to be left. */
+  /** Notes a new or extended lease. */
   #renew(lease: Lease<Job>, { sentAtMs, leaseMs }: Polled<Job>): void {
     lease.isExtending = false;
     lease.confirmedAtMs = sentAtMs;
     lease.durationMs = leaseMs;
     if (lease.progress?.confirm()) this.#extend(lease);
     if (lease.state === 'unconfirmed') {
-      if (this.#ports.clock.monotonicMs() > sentAtMs + (2 * leaseMs) / 3) {
-        this.#extend(lease);
-        return;
-      }
-      lease.state = 'running';
-      const report = (progress: string): Promise<void> => this.#report(lease, progress);
-      void this.#ports.run(lease.job, lease.abort, report).then((outcome) => {
-        // A handler that has used its signal may have returned early, without doing the job.
-        const { isAborted, isSeenAborted } = lease.abort;
-        const isCutShort = outcome.outcome === 'completed' ? isSeenAborted : isAborted && !outcome.isTimeout;
-        if (lease.state === 'running') this.#finish(lease, isCutShort ? released : outcome);
-      });
+      lease.state = 'ready';
+      this.#ready.add(lease);
+      this.#startReady();
     }
     this.#wakeAt(sentAtMs + leaseMs / 3);
+  }
+
+  /** A job starts only if at least a third of its lease is certain to be left. */
+  #startReady(): void {
+    for (const lease of this.#ready) {
+      if (this.#freeHandlers === 0 || this.#stoppedAtMs !== undefined || this.#isEnded) return;
+      this.#ready.delete(lease);
+      if (this.#ports.clock.monotonicMs() <= lease.confirmedAtMs + (2 * lease.durationMs) / 3) this.#start(lease);
+      else {
+        lease.state = 'unconfirmed';
+        if (!lease.isExtending) this.#extend(lease);
+      }
+    }
+  }
+
+  #start(lease: Lease<Job>): void {
+    lease.state = 'running';
+    this.#freeHandlers--;
+    const report = (progress: string): Promise<void> => this.#report(lease, progress);
+    void this.#ports.run(lease.job, lease.abort, report).then((outcome) => {
+      // A handler that has used its signal may have returned early, without doing the job.
+      const { isAborted, isSeenAborted } = lease.abort;
+      const isCutShort = outcome.outcome === 'completed' ? isSeenAborted : isAborted && !outcome.isTimeout;
+      if (lease.state === 'running') this.#finish(lease, isCutShort ? released : outcome);
+    });
   }
 
   #report(lease: Lease<Job>, progress: string): Promise<void> {
@@ -325,11 +351,16 @@ export class WorkerLoop<Job extends JobPlace> {
   }
 
   #finish(lease: Lease<Job>, outcome: Outcome): void {
+    const wasRunning = lease.state === 'running';
     lease.state = 'finished';
     lease.progress?.end();
     this.#leases.delete(lease);
+    this.#ready.delete(lease);
     this.#reports.push({ lease, ...outcome });
     this.#schedule();
+    if (!wasRunning) return;
+    this.#freeHandlers++;
+    this.#startReady();
   }
 
   /** A running job keeps its slot until its handler returns or, if cancelled, until its lease ends. */
@@ -337,7 +368,7 @@ export class WorkerLoop<Job extends JobPlace> {
     if (lease.loss) return;
     lease.loss = why;
     lease.progress?.end();
-    if (lease.state === 'unconfirmed') this.#finish(lease, released);
+    if (lease.state === 'unconfirmed' || lease.state === 'ready') this.#finish(lease, released);
     else lease.abort.abort(this.#ports.onLost(lease.job, why));
   }
 
@@ -350,7 +381,7 @@ export class WorkerLoop<Job extends JobPlace> {
       const { confirmedAtMs, durationMs } = lease;
       // A job may have been cancelled because its handler hangs.
       if (lease.loss === 'cancelled' && this.#isPast(confirmedAtMs + durationMs, nowMs)) this.#finish(lease, released);
-      if (lease.state !== 'running' || lease.loss) continue;
+      if (lease.state === 'unconfirmed' || lease.state === 'finished' || lease.loss) continue;
       if (nowMs >= confirmedAtMs + durationMs) {
         this.#lose(lease, 'expired');
         continue;

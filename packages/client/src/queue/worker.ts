@@ -17,8 +17,13 @@ import type { Task, WorkerEvents } from './run-job.ts';
 import type { WorkerLoop } from './worker-loop.ts';
 
 export interface WorkOptions {
-  /** How many jobs run at once. The worker never leases more than that. Default 1, at most 10,000. */
+  /** How many jobs run at once. Default 1, at most 10,000. */
   readonly concurrency?: number | undefined;
+  /**
+   * How many more jobs the worker leases than it runs, so that the next one starts without a round trip. That speeds up
+   * short jobs, but no other worker can run them meanwhile, and a crash costs each an attempt. Default 0, at most 10,000.
+   */
+  readonly prefetch?: number | undefined;
   /**
    * An attempt that takes longer fails, and its `job.signal` aborts. The worker does not wait for a handler that ignores
    * the signal. Default: no limit.
@@ -45,6 +50,7 @@ export type WorkerDeps = Pick<
 
 const workRules: Rules<WorkOptions> = {
   concurrency: is.integer(1, 10_000),
+  prefetch: is.integer(0, 10_000),
   timeoutMs: is.number(0, Number.POSITIVE_INFINITY),
   jitter: is.number(0, 1),
   onError: is.function,
@@ -60,7 +66,7 @@ const hints = {
 };
 const workSettings: CheckSettings = {
   hints,
-  added: ['timeoutMs', 'jitter'],
+  added: ['timeoutMs', 'jitter', 'prefetch'],
   warnings: { rateLimit: queueSetting, keepResultsMs: queueSetting },
   demands: { role: 'settings' },
 };
@@ -90,7 +96,7 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
 
   constructor(task: Task, options: WorkOptions, deps: WorkerDeps) {
     const checked = checkOptions(deps, 'work()', options, workRules, workSettings);
-    const { concurrency = 1, closeTimeoutMs = 30_000, jitter = 0, signal, onError = warn } = checked;
+    const { concurrency = 1, prefetch = 0, closeTimeoutMs = 30_000, jitter = 0, signal, onError = warn } = checked;
     const timeoutMs = checked.timeoutMs ? Math.min(checked.timeoutMs, timerMsMax) : undefined;
     const { queue } = task;
     const report = (error: DomainError): void => queueMicrotask(() => onError(error));
@@ -112,7 +118,7 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
     };
     const start = ({ startWorker }: QueueCode): void => {
       if (ending.signal.aborted) return;
-      const settings = { concurrency, timeoutMs, jitter, events: this.#events, signal: ending.signal };
+      const settings = { concurrency, prefetch, timeoutMs, jitter, events: this.#events, signal: ending.signal };
       this.#loop = startWorker(task, { ...settings, onError: report, onEnd }, deps);
     };
     // Until its code has loaded, the worker holds no jobs and can end at once.

@@ -23,6 +23,8 @@ export class Backlog {
   /** Whether some of the bytes may not be durable in the journal, because their write or its sync may have failed. */
   isDoubtful = false;
   #bytes = new WireWriter(0);
+  /** The greatest length since the last `trim`. */
+  #peakLength = 0;
   readonly #writes = new Serial();
 
   constructor(path: string) {
@@ -51,6 +53,14 @@ export class Backlog {
       this.#bytes.raw(buffer);
       this.end += buffer.length;
     }
+    this.#peakLength = Math.max(this.#peakLength, this.length);
+  }
+
+  /** Frees the spare memory if less than a quarter of it has been used since the last call. */
+  trim(): void {
+    const bytes = this.#bytes.finish();
+    if (bytes.buffer.byteLength > 4 * this.#peakLength) this.#bytes = new WireWriter(0).raw(bytes);
+    this.#peakLength = bytes.length;
   }
 
   /** Makes the backlog durable in its file, or drops it if the file has been removed. */
@@ -84,8 +94,7 @@ export class Backlog {
       const { extent } = this;
       await write(extent);
       const all = this.#bytes.finish();
-      const isWellUsed = all.buffer.byteLength <= 4 * all.length;
-      this.#bytes = new WireWriter(isWellUsed ? new Uint8Array(all.buffer) : 0).raw(all.subarray(extent.bytes.length));
+      this.#bytes = new WireWriter(new Uint8Array(all.buffer)).raw(all.subarray(extent.bytes.length));
     });
   }
 }

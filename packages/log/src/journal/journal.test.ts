@@ -106,7 +106,9 @@ test('a busy file reuses the memory of its backlog, and one that has become quie
   const memoryAfter = async (records) => {
     await write(log, ...Array.from({ length: records }, () => 'value'));
     const [backlog] = journal.backlogs.all();
-    await backlog.writeBack(disk);
+    // A log's checkpoint writes the backlog back several times, and only the journal's trims it.
+    for (let count = 0; count < 3; count++) await backlog.writeBack(disk);
+    backlog.trim();
     return backlog.extent.bytes.buffer;
   };
   const busy = await memoryAfter(100);

@@ -385,6 +385,7 @@ export class Journal {
       const writeBacks = backlogs.map((backlog) => turns.run(() => backlog.writeBack(this.#options.disk)));
       await Promise.allSettled(writeBacks);
       await Promise.all(writeBacks);
+      for (const backlog of this.backlogs.all()) backlog.trim();
       this.#writtenBackBelow = previous.number + 1;
       await this.#save();
     });

@@ -24,6 +24,7 @@ import {
 import type { StreamResponse, Transport, UnaryResponse } from '@connectrpc/connect';
 import { CallService } from '@fleetmq/gen/client/calls';
 import { type BufferPool, DomainError, isDomainError } from '@fleetmq/shared';
+import { BusySet } from '@fleetmq/shared/internal';
 import { methodPath } from '../call/routes.ts';
 import { CallStreamClient } from '../multiplexer/client.ts';
 import { mayBeStreamed, streamedCallBytesMax } from '../multiplexer/messages.ts';
@@ -134,7 +135,7 @@ class LaneClient implements LaneTransport {
   readonly #tooManyCalls: LaneTransportOptions['tooManyCalls'];
   readonly #baseHeaders: readonly string[];
   readonly #buffers: BufferPool | undefined;
-  readonly #calls = new Set<ClientCall>();
+  readonly #calls = new BusySet<ClientCall>();
   readonly #bodies = new BodyTurns();
   readonly #callStream = new CallStreamClient(() => {
     if (!this.hasRoomForStream || 2 * this.#calls.size >= this.#limits.callsMax) return undefined;

@@ -6,8 +6,10 @@
  * Typed calls, calls to routes that the lane lacks, and all calls once the listener is closing, use the socket.
  * The listener's drain does not wait for these calls, so the caller must stop first.
  */
+
 import type { DescMethod } from '@bufbuild/protobuf';
 import { type BufferPool, DomainError, fromErrorResponse, WireWriter, whenAborted } from '@fleetmq/shared';
+import { BusySet } from '@fleetmq/shared/internal';
 import type { NodeIdentity } from '@fleetmq/shared/runtime/identity';
 import { Call } from '../call/call.ts';
 import { toErrorResponse } from '../call/errors.ts';
@@ -49,7 +51,7 @@ class LocalTransport implements LaneTransport {
   readonly #lane: Lane;
   readonly #caller: LocalCaller;
   readonly #connection: PeerConnection;
-  readonly #calls = new Set<Call>();
+  readonly #calls = new BusySet<Call>();
 
   constructor(lane: Lane, caller: LocalCaller) {
     this.#lane = lane;

@@ -53,11 +53,14 @@ export interface ServiceDefinition<Schema extends ConfigSchema, Service extends 
   readonly stopDeadlineMs?: (config: z.output<Schema>) => number;
 }
 
-/**
- * By default, V8 lets its heap grow to four times the live size before a full collection, and a busy process never returns
- * that memory. Closed HTTP/2 streams live until then (`closed-stream.ts` in `@fleetmq/rpc`), so unary calls fill all of it.
- */
-const heapGrowth = '--heap-growing-percent=50';
+const v8Flags = [
+  // By default, V8 lets its heap grow to four times the live size before a full collection, and a busy process never returns
+  // that memory. Closed HTTP/2 streams live until then (`closed-stream.ts` in `@fleetmq/rpc`), so unary calls fill all of it.
+  '--heap-growing-percent=50',
+  // After one burst in which a literal's objects survive a collection, V8 would allocate all later ones in the old generation.
+  // Each would then keep its whole request alive until a full collection.
+  '--no-allocation-site-pretenuring',
+];
 const stopWithStdin = '--stop-with-stdin';
 const LINGER_MS = 2_000;
 const OPEN_FILES_CHECK_MS = 30_000;
@@ -69,7 +72,7 @@ export async function runService<Schema extends ConfigSchema, Service extends As
 ): Promise<void> {
   const loaded = configure(definition);
   if (loaded === undefined) return;
-  setFlagsFromString(heapGrowth);
+  for (const flag of v8Flags) setFlagsFromString(flag);
   // The reader of the ready line may have exited, or stdout may be on a full disk.
   process.stdout.on('error', () => undefined);
   const { config } = loaded;

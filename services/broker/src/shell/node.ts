@@ -20,17 +20,8 @@ import {
 import type { LaneTransport } from '@fleetmq/rpc';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import { type ClientAccess, type ClientAccessDeps, createClientAccess } from '@fleetmq/security/gate';
-import {
-  type BrokerEpoch,
-  BufferPool,
-  type Checksum,
-  type Clock,
-  type Disk,
-  type Logger,
-  type Random,
-  type Timers,
-} from '@fleetmq/shared';
-import { Conditions, SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
+import type { BrokerEpoch, BufferPool, Checksum, Clock, Disk, Logger, Random, Timers } from '@fleetmq/shared';
+import { Conditions, openServerBuffers, SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
 import type { DataFolder, MetricsRegistry } from '@fleetmq/shared/node';
 import type { BrokerConfig } from '../config.ts';
 import { Alarm } from './alarm.ts';
@@ -117,7 +108,6 @@ export interface BrokerNode extends Omit<Core, 'follow' | 'beginStop'>, ClientAc
 
 /** One tick per second, because the scrub rate is configured per second. */
 const scrubTickMs = 1_000;
-const freeBuffersMs = 1_000;
 const diskCheckMs = 2_000;
 
 /** Opens everything below the RPC handlers. Nothing is sent and no log is opened before `start`. */
@@ -264,17 +254,11 @@ function createBuffers(
   ports: BrokerNodePorts,
   opened: AsyncDisposableStack,
 ): BufferPool {
-  const { clock, timers, allocate, poisonBuffers: poison } = ports;
-  const onRing = (nowMs: number): number => {
-    buffers.freeUnused();
-    return buffers.idleBytes > 0 ? nowMs + freeBuffersMs : Number.POSITIVE_INFINITY;
-  };
-  const freeing = opened.use(new Alarm({ clock, timers, onRing }));
-  const onIdle = (): void => freeing.within(freeBuffersMs);
+  const { timers, allocate, poisonBuffers: poison } = ports;
   // Uploads release whole chunks at once, and allocating those again would trigger frequent garbage collections.
   const uploadBytes = backup.url === undefined ? 0 : 4 * backup['chunk-bytes'];
-  const buffers = new BufferPool({ idleBytesMax: limits['idle-buffer-bytes'] + uploadBytes, allocate, poison, onIdle });
-  return buffers;
+  const idleBytesMax = limits['idle-buffer-bytes'] + uploadBytes;
+  return openServerBuffers({ idleBytesMax, allocate, poison }, timers, opened);
 }
 
 async function watchDisk({ budgets }: Core, timers: Timers, opened: AsyncDisposableStack): Promise<void> {

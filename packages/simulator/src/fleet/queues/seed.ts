@@ -30,6 +30,8 @@ export interface QueueSeed {
   /** Some jobs have their own attempts and backoff. */
   readonly hasJobOptions?: boolean;
   readonly runningLimit?: number | undefined;
+  /** How many jobs a worker leases besides those that it runs. */
+  readonly prefetch?: number;
   /** The workload injects no faults of its own, so the coordinator and the workers keep running. */
   readonly isSteady?: boolean;
   readonly trials?: readonly TrialName[];
@@ -77,6 +79,7 @@ export function queues(seed: number): QueuesSeedPart {
       parksJobs: seed % 3 === 1,
       hasJobOptions: isAtLevel20,
       runningLimit: seed % 6 === 2 ? 8 : undefined,
+      prefetch: seed % 5 < 2 ? 6 : 0,
       trials: seed % 3 === 2 ? trialNames.filter((_, index) => (seed + index) % 2 === 0) : [],
     },
     ...(isAtLevel20 && { upgrade: undefined }),

@@ -44,7 +44,8 @@ export class Workers {
   }
 
   #start(number: number): void {
-    const { world, random } = this.#context;
+    const { world, random, seed } = this.#context;
+    const { prefetch = 0 } = seed;
     const viaGateway = random.next() < 0.5;
     let newest: PollTap;
     const start = (): void => {
@@ -53,7 +54,8 @@ export class Workers {
       newest = tap;
       const client = openObservedClient(world, number, viaGateway, process, (lane) => tap.attach(lane));
       const onError = ({ code }: { readonly code: string }): void => world.counts.add(`workers reported: ${code}`);
-      const worker = client.queue(queueName).work((job) => this.#handle(job, process), { concurrency: 8, onError });
+      const options = { concurrency: 8 - prefetch, prefetch, onError };
+      const worker = client.queue(queueName).work((job) => this.#handle(job, process), options);
       const close = () => attempt(world, 'workers closed', () => worker.close({ timeoutMs: handlerMaxMs / 2 }));
       lives.befall({ process, leave: () => process.run(() => void close()), end: () => undefined });
       // No fault may end a worker, so a rejection fails the run.

@@ -6,7 +6,9 @@
  * next change. Ready partitions are read in order, and one that has delivered records goes to the back, so a full
  * response starves none.
  */
+
 import type { TopicId, TopicPartitionName } from '@fleetmq/shared';
+import { BusyMap, BusySet } from '@fleetmq/shared/internal';
 import type { FetchPartitionParams, PartitionAnswer } from '../../wire/fetch.ts';
 import { Wakeup } from '../wakeup.ts';
 import { type Fetcher, hasMore, type ReadPass } from './fetcher.ts';
@@ -23,18 +25,18 @@ export class ReadyPartitions implements Disposable {
   readonly #fetcher: Pick<Fetcher, 'park'>;
   readonly #isCommittedOnly: boolean;
   readonly #all: Map<TopicPartitionName, PartitionRead>;
-  readonly #ready: Set<PartitionRead>;
+  readonly #ready = new BusySet<PartitionRead>();
   /** The function that unparks each parked partition. */
-  readonly #parked = new Map<PartitionRead, () => void>();
+  readonly #parked = new BusyMap<PartitionRead, () => void>();
 
   constructor(reads: readonly PartitionRead[], fetcher: Pick<Fetcher, 'park'>, isCommittedOnly: boolean) {
     this.#fetcher = fetcher;
     this.#isCommittedOnly = isCommittedOnly;
     this.#all = new Map(reads.map((read) => [read.target, read]));
-    this.#ready = new Set(reads);
+    for (const read of reads) this.#ready.add(read);
   }
 
-  get ready(): ReadonlySet<PartitionRead> {
+  get ready(): Iterable<PartitionRead> & { readonly size: number } {
     return this.#ready;
   }
 

@@ -7,8 +7,10 @@
  * an error, whereas a refused request gets an ordinary response. Neither applies to a gateway's multiplexed stream,
  * whose requests come from different clients and must not affect each other.
  */
+
 import type { Rights } from '@fleetmq/security';
 import { type BufferPool, DomainError, isDomainError, Ring } from '@fleetmq/shared';
+import { BusyMap } from '@fleetmq/shared/internal';
 import type { StreamTrace } from '@fleetmq/telemetry';
 import { decodeProduce, encodeProduceAnswer, type ProduceParams, readCorrelationId } from '../../wire/produce.ts';
 import { Wakeup } from '../wakeup.ts';
@@ -92,7 +94,7 @@ class ProduceWindow {
   readonly room = new Wakeup();
   readonly #options: ProduceStreamOptions;
   /** Each partition's unsent responses, in request order. */
-  readonly #lanes = new Map<string, Ring<Slot>>();
+  readonly #lanes = new BusyMap<string, Ring<Slot>>();
   readonly #ready: Ring<Uint8Array>;
   #requests = 0;
   #bytes = 0;

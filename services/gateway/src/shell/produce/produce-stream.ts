@@ -20,6 +20,7 @@ import {
   type TopicPartitionName,
   whenAborted,
 } from '@fleetmq/shared';
+import { BusyMap } from '@fleetmq/shared/internal';
 import { type StreamTrace, streamTraceOf } from '@fleetmq/telemetry';
 import { deniedLocation, isKnown, type Leader } from '../../domain/locate.ts';
 import type { ProduceHead } from '../../domain/produce-pipeline.ts';
@@ -71,7 +72,7 @@ class ProduceStream {
   readonly #random: Random;
   readonly #headers: Readonly<Record<string, string>>;
   readonly #trace: StreamTrace | undefined;
-  readonly #pipelines = new Map<string, ProducePipeline>();
+  readonly #pipelines = new BusyMap<string, ProducePipeline>();
   readonly #leaders = new Map<string, ProduceUpstream<Attempt>>();
   readonly #answers: Ring<PipelinedRequest>;
   /** Each removes one. */

@@ -3,9 +3,11 @@
  * correlation IDs. A caller can use any IDs, so one that is already in flight is replaced. The replacement is simply
  * appended, because protobuf uses the last value of a field.
  */
+
 import { ProducerService } from '@fleetmq/gen/client/producer';
 import type { LaneTransport, RawBidiCall } from '@fleetmq/rpc';
 import { DomainError, fieldTag, isDomainError, WireWriter, wireVarint } from '@fleetmq/shared';
+import { BusyMap } from '@fleetmq/shared/internal';
 import type { Leader } from '../../domain/locate.ts';
 import type { ProduceHead } from '../../domain/produce-pipeline.ts';
 import { readProduceNumber } from '../../wire/produce.ts';
@@ -27,7 +29,7 @@ export class ProduceUpstream<Ticket> {
   readonly leader: Leader;
   readonly #call: RawBidiCall;
   readonly #options: ProduceUpstreamOptions<Ticket>;
-  readonly #underWay = new Map<bigint, { readonly correlationId: bigint; readonly ticket: Ticket }>();
+  readonly #underWay = new BusyMap<bigint, { readonly correlationId: bigint; readonly ticket: Ticket }>();
   #next = 1n;
   #isFull = false;
   #isOver = false;

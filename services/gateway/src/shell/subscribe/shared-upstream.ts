@@ -22,6 +22,7 @@ import {
 } from '@fleetmq/gen/client/consumer';
 import { DomainError, isDomainError, whenAborted } from '@fleetmq/shared';
 import type { LimitLog } from '@fleetmq/shared/internal';
+import { BusyMap } from '@fleetmq/shared/internal';
 import type { GatewayConfig } from '../../config.ts';
 import { readSubscribeResponse } from '../../wire/subscribe.ts';
 import { CountLimit } from '../count-limit.ts';
@@ -61,7 +62,7 @@ export class SharedUpstreams {
   /** How far a subscription may fall behind the fastest one on its stream. */
   readonly queueBytesMax: number;
   /** The upstreams that are at the end of their logs, by settings and cursor. */
-  readonly atTail = new Map<string, SharedUpstream>();
+  readonly atTail = new BusyMap<string, SharedUpstream>();
   /** For wakeups other than an upstream's, such as heartbeats and changes of the metadata. */
   readonly pacer: Pacer;
   readonly later: SharedUpstreamsDeps['later'];

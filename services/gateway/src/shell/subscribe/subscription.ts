@@ -32,6 +32,7 @@ import {
   type TopicPartitionName,
   whenAborted,
 } from '@fleetmq/shared';
+import { BusySet } from '@fleetmq/shared/internal';
 import type { Leader } from '../../domain/locate.ts';
 import { isPassing, type Reader, SubscriptionState } from '../../domain/subscription.ts';
 import { errorResult, fetchLayout, fieldHeader } from '../../wire/entries.ts';
@@ -82,7 +83,7 @@ export class Subscription implements Disposable {
   readonly #starts = new WeakMap<Reader, StartPosition | undefined>();
   /** Whether this is a group member's subscription, whose partitions change with its assignment. */
   readonly #isMember: boolean;
-  readonly #sources = new Set<SubscriptionSource>();
+  readonly #sources = new BusySet<SubscriptionSource>();
   /** Upstreams whose first message has not been taken yet. */
   readonly #unconfirmed = new WeakSet<SubscriptionSource>();
   readonly #stops: readonly (() => void)[];
