@@ -25,6 +25,8 @@ export class Backlog {
   #bytes = new WireWriter(0);
   /** The greatest length since the last `trim`. */
   #peakLength = 0;
+  /** Whether a write-back is reading the bytes. */
+  #isDraining = false;
   readonly #writes = new Serial();
 
   constructor(path: string) {
@@ -35,7 +37,7 @@ export class Backlog {
     return this.#bytes.length;
   }
 
-  /** A view, which appends do not affect. The end of the next write-back overwrites it. */
+  /** A view, which is valid until the next append. During a write-back, it is valid until that ends. */
   get extent(): Extent {
     return { position: this.end - this.length, bytes: this.#bytes.finish() };
   }
@@ -49,11 +51,14 @@ export class Backlog {
   append(buffers: readonly Uint8Array[], position: number): void {
     if (position !== this.end) this.#bytes = new WireWriter(0);
     this.end = position;
+    const memory = this.#bytes.finish().buffer as ArrayBuffer;
     for (const buffer of buffers) {
       this.#bytes.raw(buffer);
       this.end += buffer.length;
     }
     this.#peakLength = Math.max(this.#peakLength, this.length);
+    // V8 would count the outgrown memory of all backlogs toward its next full garbage collection.
+    if (this.length > memory.byteLength && memory.byteLength > 0 && !this.#isDraining) memory.transfer(0);
   }
 
   /** Frees the spare memory if less than a quarter of it has been used since the last call. */
@@ -92,7 +97,12 @@ export class Backlog {
   #drain(write: (extent: Extent) => Promise<void>): Promise<void> {
     return this.#writes.run(async () => {
       const { extent } = this;
-      await write(extent);
+      this.#isDraining = true;
+      try {
+        await write(extent);
+      } finally {
+        this.#isDraining = false;
+      }
       const all = this.#bytes.finish();
       this.#bytes = new WireWriter(new Uint8Array(all.buffer)).raw(all.subarray(extent.bytes.length));
     });

@@ -6,6 +6,7 @@ import { DomainError, seededRandom, silentLogger, tableChecksum, toOffset } from
 import { at, batch, contentOf, openTestLog } from '../testing/batches.ts';
 import { failNext } from '../testing/fail-next.ts';
 import { MemoryDisk } from '../testing/memory-disk.ts';
+import { Backlog } from './backlog.ts';
 import { dataPath, statePath } from './format.ts';
 import { openJournal } from './journal.ts';
 import { JournaledFile, journaledDisk } from './journaled-disk.ts';
@@ -393,4 +394,18 @@ test('a deleted data file is reported, and a checkpoint waits for disk space', a
   await write(log, 'two');
   await disk.remove(dataPath(0));
   await assert.rejects(start(disk), { code: 'CORRUPT_LOG', message: /0.journal at byte 0: missing/ });
+});
+
+test('a backlog frees the memory that it outgrows, unless a write-back is reading it', async () => {
+  const backlog = new Backlog('file');
+  backlog.append([Uint8Array.of(1, 2)], 0);
+  const outgrown = backlog.extent.bytes;
+  backlog.append([Uint8Array.of(3)], 2);
+  assert.equal(outgrown.length, 0);
+  const write = async ([bytes]) => {
+    backlog.append([new Uint8Array(100).fill(4)], 3);
+    assert.deepEqual([...bytes], [1, 2, 3]);
+  };
+  await backlog.writeThrough({ write, writesAreDurable: true }, []);
+  assert.deepEqual(backlog.extent, { position: 3, bytes: new Uint8Array(100).fill(4) });
 });

@@ -6,8 +6,10 @@
  * inherits the environment without the FLEETMQ_ variables, so flags are its only configuration. Its stdin is a pipe that closes when
  * the parent exits or is killed, and the child then stops.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import * as fs from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { createInterface } from 'node:readline';
 import { DomainError } from '@fleetmq/shared';
 import { allocatorEnvironment, semiSpaceFlag } from '../memory-limit.ts';
@@ -43,11 +45,12 @@ export const serviceEnvironment: Readonly<Record<string, string>> = {
   ...allocatorEnvironment(),
 };
 
-/**
- * Limits the young generation to three semi-spaces of at most 16 MiB. By default it grows four times as large and keeps that memory,
- * without a gain in speed (docs/operating/deployment.md, "Process settings").
- */
-export const serviceNodeFlags: readonly string[] = ['--disable-warning=ExperimentalWarning', semiSpaceFlag()];
+/** The reasons for these are in docs/operating/deployment.md, "Process settings". */
+export const serviceNodeFlags: readonly string[] = [
+  '--disable-warning=ExperimentalWarning',
+  semiSpaceFlag(),
+  `--v8-pool-size=${Math.max(1, Math.min(4, availableParallelism() - 1))}`,
+];
 
 /** How much of the end of the log is searched for the reason for a failed start. */
 const logTailBytes = 64 * 1024;
