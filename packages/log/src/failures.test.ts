@@ -207,7 +207,7 @@ test('a log that grows slowly is scanned once, not after each crash', async () =
   const time = new HandClock();
   const log = await openTestLog(disk, {}, { timers: time.timers });
   const value = 'a'.repeat(700_000);
-  for (let i = 0; i < 2; i++) log.appendAsLeader(batch([value]), at(1));
+  for (let i = 0; i < 11; i++) log.appendAsLeader(batch([value]), at(1));
   await log.flush();
   const crashed = disk.clone();
   const recorded = async (found: MemoryDisk) => (await openTestLog(found)).recovery.recordedEnd;
@@ -215,14 +215,14 @@ test('a log that grows slowly is scanned once, not after each crash', async () =
   time.moveTo(10_000);
   // Changes to a log are serialized, so this waits for the checkpoint.
   await log.advanceStartOffset(toOffset(0));
-  assert.equal(await recorded(disk.clone()), 2);
+  assert.equal(await recorded(disk.clone()), 11);
   assert.equal(time.timerCount, 0);
 
   const again = await openTestLog(crashed, {}, { timers: time.timers });
   assert.equal(time.timerCount, 1);
   time.moveTo(20_000);
   await again.advanceStartOffset(toOffset(0));
-  assert.equal(await recorded(crashed.clone()), 2);
+  assert.equal(await recorded(crashed.clone()), 11);
 });
 
 test('P21: a concurrent sync cannot consume a write error, which the kernel reports only once', async () => {
