@@ -98,3 +98,23 @@ test('a worker leases its prefetched jobs, and returns them on closing without u
   await idle();
   assert.deepEqual(runs.toSorted(), ['0/1', '1/1', '2/1', '3/1', '4/1']);
 });
+
+test('a worker gives up its prefetched jobs when the queue is paused or gets a limit', async (t) => {
+  const { client, queue, describe } = await startQueue(t);
+  await queue.addMany(numbered(5));
+  const blocked = Promise.withResolvers();
+  queue.work(() => blocked.promise, { prefetch: 2 });
+  const holds = (count) => waitFor(`${count} leases`, async () => (await describe()).running === count);
+  const { queues } = client.admin;
+  for (const [limit, lift] of [
+    [() => queues.pause('q'), () => queues.resume('q')],
+    [() => queues.configure('q', { runningLimit: 4 }), () => queues.configure('q', { runningLimit: false })],
+    [() => queues.configure('q', { rateLimit: { max: 9, perMs: 9 } }), () => undefined],
+  ]) {
+    await holds(3);
+    await limit();
+    await holds(1);
+    await lift();
+  }
+  blocked.resolve();
+});

@@ -136,8 +136,9 @@ export class PollCalls {
 }
 
 function decode(bytes: Uint8Array, queue: string): Omit<Polled<LeasedJob>, 'sentAtMs' | 'isRetry'> {
+  const response = checkBody(fromBinary(PollJobsResponseSchema, bytes), `queue ${queue}`);
   const { jobs, lease, refusedReports, deadReports, cancelledJobs, keepsResults, hasLongDelays, heartbeatInterval } =
-    checkBody(fromBinary(PollJobsResponseSchema, bytes), `queue ${queue}`);
+    response;
   return {
     jobs: jobs.map(({ partition, offset, record, attempt, addTime, error }) => ({
       partition,
@@ -153,6 +154,7 @@ function decode(bytes: Uint8Array, queue: string): Omit<Polled<LeasedJob>, 'sent
     })),
     leaseMs: lease === undefined ? 0 : durationMs(lease),
     heartbeatMs: heartbeatInterval && durationMs(heartbeatInterval),
+    allowsPrefetch: response.allowsPrefetch,
     refusedReports,
     deadReports,
     cancelled: cancelledJobs.map(({ partition, offset }) => ({ partition, offset: toOffset(offset) })),

@@ -43,7 +43,7 @@ async function start(concurrency, leaseMs = 30_000, prefetch = 0) {
     async respond(requestId, offsets = [], more = {}) {
       const { resolve, sentAtMs } = calls.find(({ request }) => request.requestId === requestId);
       const jobs = offsets.map((offset) => ({ partition: 0, offset }));
-      resolve({ jobs, leaseMs, refusedReports: [], sentAtMs, isRetry: false, ...more });
+      resolve({ jobs, leaseMs, refusedReports: [], sentAtMs, isRetry: false, allowsPrefetch: true, ...more });
       await time.pass(0);
     },
     async finish(outcome, ...offsets) {
@@ -240,45 +240,62 @@ test('a burst of progress takes two calls, every extension repeats the last, and
   assert.deepEqual(worker.lost, ['7 expired']);
 });
 
-test('a prefetched job starts when a handler returns, without a call, and never beside it', async () => {
-  const worker = await start(1, 30_000, 2);
-  await worker.respond(1, [1, 2, 3]);
-  assert.deepEqual([...worker.running.keys()], [1]);
+/** A worker with concurrency 1 that runs job 1, and has prefetched the others. */
+async function startPrefetching(...offsets) {
+  const worker = await start(1, 30_000, offsets.length);
+  await worker.respond(1, [1]);
+  await worker.respond(2, offsets);
+  assert.deepEqual(worker.sent(), ['wait 1', `wait ${offsets.length}`]);
+  return { ...worker, started: () => [...worker.running.keys()] };
+}
+
+test('a prefetched job starts when a handler has returned and its report is sent, without waiting for the response', async () => {
+  const worker = await startPrefetching(2, 3);
+  const { set } = worker.running;
+  const sentAtStart = [];
+  worker.running.set = (...args) => sentAtStart.push(worker.sent()) && set.apply(worker.running, args);
   await worker.finish('completed', 1);
-  assert.deepEqual([...worker.running.keys()], [1, 2]);
-  await worker.respond(2, [4]);
+  assert.deepEqual(worker.started(), [1, 2]);
+  await worker.respond(3, [4]);
   await worker.finish('completed', 2);
-  assert.deepEqual([...worker.running.keys()], [1, 2, 3]);
-  assert.deepEqual(worker.sent(), ['wait 3', '1 completed, take 1', '2 completed, take 1']);
+  assert.deepEqual(worker.started(), [1, 2, 3]);
+  assert.deepEqual(sentAtStart, [['1 completed, take 1'], ['2 completed, take 1']]);
 });
 
 test('the lease of a prefetched job is extended, and stopping releases the job', async () => {
-  const worker = await start(1, 30_000, 1);
-  await worker.respond(1, [1, 2]);
+  const worker = await startPrefetching(2);
   await worker.time.pass(10_000);
-  await worker.respond(2);
+  await worker.respond(3);
   worker.loop.stop();
   await worker.finish('completed', 1);
-  assert.deepEqual(worker.sent(), ['wait 2', '1 running, 2 running, take 0', '2 released, 1 completed, take 0']);
-  assert.deepEqual([...worker.running.keys()], [1]);
+  assert.deepEqual(worker.sent(), ['1 running, 2 running, take 0', '2 released, 1 completed, take 0']);
+  assert.deepEqual(worker.started(), [1]);
 });
 
 test('a prefetched job waits for its extension if little of its lease is left', async () => {
-  const worker = await start(1, 30_000, 1);
-  await worker.respond(1, [1, 2]);
+  const worker = await startPrefetching(2);
   await worker.time.pass(21_000);
   await worker.finish('completed', 1);
-  assert.deepEqual([...worker.running.keys()], [1]);
-  await worker.respond(2);
-  assert.deepEqual([...worker.running.keys()], [1, 2]);
+  assert.deepEqual(worker.started(), [1]);
+  await worker.respond(3);
+  assert.deepEqual(worker.started(), [1, 2]);
 });
 
 test('a prefetched job never starts once it is cancelled or its lease is refused or over', async () => {
-  const worker = await start(1, 30_000, 3);
-  await worker.respond(1, [1, 2, 3, 4]);
+  const worker = await startPrefetching(2, 3, 4);
   await worker.time.pass(10_000);
-  await worker.respond(2, [], { cancelled: [{ partition: 0, offset: 2 }], refusedReports: [1, 2] });
+  await worker.respond(3, [], { cancelled: [{ partition: 0, offset: 2 }], refusedReports: [1, 2] });
   await worker.time.pass(30_000);
   await worker.finish('completed', 1);
-  assert.deepEqual([[...worker.running.keys()], worker.lost], [[1], ['1 expired']]);
+  assert.deepEqual([worker.started(), worker.lost], [[1], ['1 expired']]);
+});
+
+test('a response that forbids prefetching makes the worker release those jobs, and request no more', async () => {
+  const worker = await startPrefetching(2, 3, 4);
+  await worker.finish('completed', 1);
+  await worker.respond(3, [], { allowsPrefetch: false });
+  await worker.respond(4, [], { allowsPrefetch: false });
+  await worker.finish('completed', 2);
+  assert.deepEqual(worker.sent(), ['1 completed, take 1', '3 released, 4 released, take 0', '2 completed, take 1']);
+  assert.deepEqual(worker.started(), [1, 2]);
 });

@@ -49,6 +49,7 @@ export interface Polled<Job> {
   readonly leaseMs: number;
   /** If set, the longest that the worker may go without a request while it runs jobs. */
   readonly heartbeatMs?: number | undefined;
+  readonly allowsPrefetch?: boolean;
   /** Indexes into the request's reports. */
   readonly refusedReports: readonly number[];
   readonly deadReports?: readonly number[];
@@ -115,6 +116,10 @@ export class WorkerLoop<Job extends JobPlace> {
   /** The ready jobs, in the order in which they start. */
   readonly #ready = new BusySet<Lease<Job>>();
   readonly #reportsPerCall: number;
+  readonly #prefetch: number;
+  /** The slots for prefetching, which exist only while the latest response allows it. */
+  #prefetchSlots = 0;
+  /** Negative while jobs or requests still hold slots for prefetching that no longer exist. */
   #freeSlots: number;
   /** How many more handlers may run now. */
   #freeHandlers: number;
@@ -134,10 +139,11 @@ export class WorkerLoop<Job extends JobPlace> {
 
   constructor(concurrency: number, ports: WorkerPorts<Job>, prefetch = 0) {
     this.#ports = ports;
-    this.#freeSlots = concurrency + prefetch;
+    this.#prefetch = prefetch;
+    this.#freeSlots = concurrency;
     this.#freeHandlers = concurrency;
     // With two requests in flight, the worker runs one half of its jobs while the coordinator commits the other.
-    this.#reportsPerCall = Math.min(Math.max(Math.ceil(this.#freeSlots / reportCallsMax), 32), jobsPerCallMax);
+    this.#reportsPerCall = Math.min(Math.max(Math.ceil((concurrency + prefetch) / reportCallsMax), 32), jobsPerCallMax);
     this.#schedule();
   }
 
@@ -186,6 +192,8 @@ export class WorkerLoop<Job extends JobPlace> {
     if (this.#stoppedAtMs !== undefined) this.#stepStopping(nowMs, this.#stoppedAtMs + stopWaitMs);
     else if (this.#freeSlots > 0 && !this.#isWaiting && this.#isPast(this.#pausedUntilMs, nowMs)) this.#wait(nowMs);
     this.#beat(nowMs);
+    // The reports leave first, and other events get a turn, in case the next handler blocks or ends the process.
+    if (this.#ready.size > 0 && this.#freeHandlers > 0) this.#ports.later(() => this.#startReady());
   }
 
   /** A heartbeat extends one lease, because a consume quota does not delay reports. */
@@ -233,7 +241,8 @@ export class WorkerLoop<Job extends JobPlace> {
   }
 
   #takeSlots(): number {
-    const count = this.#stoppedAtMs === undefined ? Math.min(this.#freeSlots, jobsPerCallMax) : 0;
+    if (this.#stoppedAtMs !== undefined || this.#freeSlots <= 0) return 0;
+    const count = Math.min(this.#freeSlots, jobsPerCallMax);
     this.#freeSlots -= count;
     return count;
   }
@@ -256,10 +265,18 @@ export class WorkerLoop<Job extends JobPlace> {
         if (this.#ports.clock.monotonicMs() >= this.#alarmAtMs) this.#review();
         this.#confirm(reports, polled);
         for (const job of polled.jobs) this.#accept(job, requestId, polled);
+        this.#adjustPrefetch(polled);
         this.#schedule();
       },
       (error: DomainError) => this.end(error),
     );
+  }
+
+  #adjustPrefetch({ allowsPrefetch }: Polled<Job>): void {
+    const slots = allowsPrefetch ? this.#prefetch : 0;
+    this.#freeSlots += slots - this.#prefetchSlots;
+    this.#prefetchSlots = slots;
+    if (slots === 0) for (const lease of this.#ready) this.#finish(lease, released);
   }
 
   #confirm(reports: readonly LeaseReport<Job>[], polled: Polled<Job>): void {
@@ -351,16 +368,13 @@ export class WorkerLoop<Job extends JobPlace> {
   }
 
   #finish(lease: Lease<Job>, outcome: Outcome): void {
-    const wasRunning = lease.state === 'running';
+    if (lease.state === 'running') this.#freeHandlers++;
     lease.state = 'finished';
     lease.progress?.end();
     this.#leases.delete(lease);
     this.#ready.delete(lease);
     this.#reports.push({ lease, ...outcome });
     this.#schedule();
-    if (!wasRunning) return;
-    this.#freeHandlers++;
-    this.#startReady();
   }
 
   /** A running job keeps its slot until its handler returns or, if cancelled, until its lease ends. */

@@ -21,7 +21,8 @@ export interface WorkOptions {
   readonly concurrency?: number | undefined;
   /**
    * How many more jobs the worker leases than it runs, so that the next one starts without a round trip. That speeds up
-   * short jobs, but no other worker can run them meanwhile, and a crash costs each an attempt. Default 0, at most 10,000.
+   * short jobs, but no other worker can run them meanwhile. It has no effect while the queue is paused, or has a
+   * `rateLimit` or a `runningLimit`. Default 0, at most 10,000.
    */
   readonly prefetch?: number | undefined;
   /**

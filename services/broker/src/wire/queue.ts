@@ -55,6 +55,7 @@ export interface Polled {
   readonly cancelled: readonly JobPosition[];
   readonly keepsResults: boolean;
   readonly hasLongDelays?: boolean;
+  readonly allowsPrefetch?: boolean;
 }
 
 export interface QueueDescription extends QueueOverview, Throughput {
@@ -206,7 +207,8 @@ export function pollResponse(polled: Polled, heartbeatMs = 0): Uint8Array {
   writer.varintField(7, Number(keepsResults));
   for (const job of cancelled) writer.bytesField(8, positionWriter(job).finish());
   for (const index of deadReports) writer.varint(fieldTag(9, wireVarint)).varint(index);
-  return writer.varintField(10, Number(polled.hasLongDelays === true)).finish();
+  writer.varintField(10, Number(polled.hasLongDelays === true));
+  return writer.varintField(11, Number(polled.allowsPrefetch === true)).finish();
 }
 
 /** Encodes a ListJobsResponse, an AwaitJobsResponse or a GetJobResponse. */

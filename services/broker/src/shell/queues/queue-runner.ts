@@ -282,7 +282,7 @@ export class QueueRunner implements Disposable {
     for (const job of cancelled) this.#announced.add(job);
     if (jobs.length > 0 && this.#settings.rateLimit) this.queue.rate.onDelivered(this.#options.wall.latestMs());
     if (jobs.some(({ record }) => record === undefined)) jobs = await this.withRecords(jobs);
-    const { leaseMs, keepResultsMs } = this.#settings;
+    const { leaseMs, keepResultsMs, isPaused, rateLimit, runningLimit } = this.#settings;
     return {
       jobs,
       leaseMs,
@@ -291,6 +291,7 @@ export class QueueRunner implements Disposable {
       cancelled,
       keepsResults: keepResultsMs > 0,
       hasLongDelays: moment.hasJobOptions === true,
+      allowsPrefetch: !isPaused && !rateLimit && !runningLimit,
     };
   }
 
