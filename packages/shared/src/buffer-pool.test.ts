@@ -115,3 +115,10 @@ test('poison mode overwrites every released buffer, whether or not the pool keep
     assert.ok(lease.bytes.every((byte) => byte === poisonByte));
   }
 });
+
+test('finds the leases of buffers that were allocated from the same memory', () => {
+  const memory = new Uint8Array(131_072);
+  const buffers = [memory.subarray(0, 65_536), memory.subarray(65_536)];
+  const pool = new BufferPool({ allocate: () => buffers.pop() });
+  for (const lease of [pool.take(65_536), pool.take(65_536)]) assert.equal(pool.leaseOf(lease.bytes), lease);
+});

@@ -52,8 +52,11 @@ export class BufferPool {
    * sizes are in LRU order, so that buffers from a past workload do not crowd out those of the current one.
    */
   readonly #idle = new BusyMap<number, Uint8Array[]>();
-  /** The latest lease of each buffer. An entry for each lease would outlive it until the next full garbage collection. */
-  readonly #leases = new WeakMap<ArrayBufferLike, Lease>();
+  /**
+   * The latest lease of each buffer, by its memory and its position there. An entry for each lease would outlive it until
+   * the next full garbage collection.
+   */
+  readonly #leases = new WeakMap<ArrayBufferLike, Map<number, Lease>>();
   /** The buffers that have been idle since the last `freeUnused`. */
   readonly #unused = new WeakSet<Uint8Array>();
   #idleBytes = 0;
@@ -80,7 +83,8 @@ export class BufferPool {
     const buffer = idle ?? this.#allocate(size);
     this.#unused.delete(buffer);
     const lease = new CountedLease(buffer.subarray(0, length), () => this.#giveBack(buffer));
-    this.#leases.set(buffer.buffer, lease);
+    const leases = this.#leases.get(buffer.buffer) ?? new Map<number, Lease>();
+    this.#leases.set(buffer.buffer, leases.set(buffer.byteOffset, lease));
     return lease;
   }
 
@@ -88,7 +92,7 @@ export class BufferPool {
    * Finds the lease of a `Lease.bytes` array. Returns undefined for any other array, including views of leased bytes.
    */
   leaseOf(bytes: Uint8Array): Lease | undefined {
-    const lease = bytes.length < sharedFrom ? undefined : this.#leases.get(bytes.buffer);
+    const lease = bytes.length < sharedFrom ? undefined : this.#leases.get(bytes.buffer)?.get(bytes.byteOffset);
     return lease?.bytes === bytes ? lease : undefined;
   }
 

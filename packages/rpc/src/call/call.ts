@@ -28,6 +28,15 @@ export const cancelledByClient = new DomainError('CANCELLED', 'the client cancel
 const done: IteratorResult<never> = { done: true, value: undefined };
 const unchanged = (value: unknown): never => value as never;
 
+/** A call's entry in `CallEnvironment.calls`. A long-lived Set retains deleted entries (see `BusySet`), so it lets go of the call. */
+class OpenCall {
+  call: Call | undefined;
+
+  fail(error: unknown): void {
+    this.call?.fail(error);
+  }
+}
+
 export class Call implements RawContext {
   readonly method: DescMethod;
   readonly connection: PeerConnection;
@@ -39,6 +48,7 @@ export class Call implements RawContext {
   readonly #source: CallSource;
   readonly #environment: CallEnvironment;
   readonly #startedAtMs: number;
+  readonly #entry = new OpenCall();
   #deadlineAtMs: number | undefined;
   #timer: Timer | undefined;
   #admission: Promise<void> | undefined;
@@ -60,7 +70,8 @@ export class Call implements RawContext {
     this.#source = source;
     this.#environment = environment;
     this.#startedAtMs = environment.clock.monotonicMs();
-    environment.calls.add(this);
+    this.#entry.call = this;
+    environment.calls.add(this.#entry);
   }
 
   /** Creating a signal is slow, and most handlers need none. */
@@ -213,7 +224,8 @@ export class Call implements RawContext {
     this.#isOver = true;
     this.#error = error;
     this.#timer?.cancel();
-    calls.delete(this);
+    calls.delete(this.#entry);
+    this.#entry.call = undefined;
     onCall?.({ method: this.method, code: error?.code ?? 'OK', durationMs: clock.monotonicMs() - this.#startedAtMs });
     this.#source.onEnd?.(error);
   }

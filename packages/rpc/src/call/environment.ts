@@ -1,5 +1,4 @@
 /** What all calls of one listener share, whichever transport carries them: limits, hooks and ports. */
-
 import type { DescMethod } from '@bufbuild/protobuf';
 import {
   type BufferPool,
@@ -10,7 +9,6 @@ import {
   silentLogger,
   type Timers,
 } from '@fleetmq/shared';
-import { BusySet } from '@fleetmq/shared/internal';
 import type { Gate } from './routes.ts';
 
 export interface LaneLimits {
@@ -63,21 +61,12 @@ export interface CallOptions {
   readonly onCall?: ((observation: CallObservation) => void) | undefined;
 }
 
-interface FailableCall {
-  fail(error: unknown): void;
-}
-
 export interface CallEnvironment extends Required<Omit<CallOptions, 'onLimit'>>, Pick<CallOptions, 'onLimit'> {
   readonly limits: LaneLimits;
   readonly clock: Clock;
   readonly timers: Timers;
   /** The calls that have not ended, so that a shutdown can fail them. */
-  readonly calls: Iterable<FailableCall> & {
-    readonly size: number;
-    add(call: FailableCall): unknown;
-    has(call: FailableCall): boolean;
-    delete(call: FailableCall): boolean;
-  };
+  readonly calls: Set<{ fail(error: unknown): void }>;
 }
 
 export function createCallEnvironment(
@@ -93,5 +82,5 @@ export function createCallEnvironment(
   { clock, timers }: Pick<CallEnvironment, 'clock' | 'timers'>,
 ): CallEnvironment {
   const allLimits = { ...defaultLaneLimits, ...limits };
-  return { limits: allLimits, logger, draining, gate, buffers, onCall, onLimit, clock, timers, calls: new BusySet() };
+  return { limits: allLimits, logger, draining, gate, buffers, onCall, onLimit, clock, timers, calls: new Set() };
 }
