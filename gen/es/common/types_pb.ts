@@ -14,7 +14,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file common/types.proto.
  */
 export const file_common_types: GenFile = /*@__PURE__*/
-  fileDesc("ChJjb21tb24vdHlwZXMucHJvdG8SDXJ1c3RtcS5jb21tb24iOQoKQXBpVmVyc2lvbhINCgVtYWpvchgBIAEoDRINCgVtaW5vchgCIAEoDRINCgVwYXRjaBgDIAEoDSIyCg5Ub3BpY1BhcnRpdGlvbhINCgV0b3BpYxgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0iJwoIQnJva2VySWQSCgoCaWQYASABKAkSDwoHcmFja19pZBgCIAEoCSL3AQoGUmVjb3JkEhAKA2tleRgBIAEoDEgAiAEBEhIKBXZhbHVlGAIgASgMSAGIAQESJgoHaGVhZGVycxgDIAMoCzIVLnJ1c3RtcS5jb21tb24uSGVhZGVyEi0KCXRpbWVzdGFtcBgEIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASGAoQY29tcHJlc3Npb25fdHlwZRgFIAEoDRIYChB0cmFuc2FjdGlvbmFsX2lkGAYgASgMEhkKDG9mZnNldF9kZWx0YRgHIAEoDUgCiAEBQgYKBF9rZXlCCAoGX3ZhbHVlQg8KDV9vZmZzZXRfZGVsdGEiOAoGSGVhZGVyEgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoDBISCgpudWxsX3ZhbHVlGAMgASgIIqIECgtSZWNvcmRCYXRjaBINCgVtYWdpYxgBIAEoDRIYChBjb21wcmVzc2lvbl90eXBlGAIgASgNEhMKC2Jhc2Vfb2Zmc2V0GAMgASgEEhkKEWxhc3Rfb2Zmc2V0X2RlbHRhGAQgASgEEjMKD2ZpcnN0X3RpbWVzdGFtcBgFIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASMQoNbWF4X3RpbWVzdGFtcBgGIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASJgoHcmVjb3JkcxgHIAMoCzIVLnJ1c3RtcS5jb21tb24uUmVjb3JkEg0KBWNyYzMyGAggASgNEhoKEmNvbXByZXNzZWRfcmVjb3JkcxgJIAEoDBIUCgxyZWNvcmRfY291bnQYCiABKA0SEwoLcHJvZHVjZXJfaWQYCyABKAQSFgoOcHJvZHVjZXJfZXBvY2gYDCABKA0SFQoNYmFzZV9zZXF1ZW5jZRgNIAEoDRISCgphdHRyaWJ1dGVzGA4gASgNEhcKD2lkZW1wb3RlbmN5X2tleRgPIAEoCRIUCgxsZWFkZXJfZXBvY2gYECABKAcSFgoOYXBwZW5kX3RpbWVfbXMYESABKAYSFgoOYmF0Y2hfY2hlY2tzdW0YEiABKAcSGAoQY29udGludWVkX2Vwb2NocxgTIAEoDRIYChB1c2VzX2FwcGVuZF90aW1lGBQgASgIKmIKE0Fja25vd2xlZGdtZW50TGV2ZWwSDAoIQUNLX05PTkUQABIOCgpBQ0tfTEVBREVSEAESEAoMQUNLX01BSk9SSVRZEAISCwoHQUNLX0FMTBADEg4KCkFDS19DVVNUT00QBCpqCg9Db21wcmVzc2lvblR5cGUSFAoQQ09NUFJFU1NJT05fTk9ORRAAEhMKD0NPTVBSRVNTSU9OX0xaNBABEhQKEENPTVBSRVNTSU9OX1pTVEQQAhIWChJDT01QUkVTU0lPTl9TTkFQUFkQA2IGcHJvdG8z", [file_google_protobuf_timestamp]);
+  fileDesc("ChJjb21tb24vdHlwZXMucHJvdG8SDXJ1c3RtcS5jb21tb24iOQoKQXBpVmVyc2lvbhINCgVtYWpvchgBIAEoDRINCgVtaW5vchgCIAEoDRINCgVwYXRjaBgDIAEoDSIyCg5Ub3BpY1BhcnRpdGlvbhINCgV0b3BpYxgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0iJwoIQnJva2VySWQSCgoCaWQYASABKAkSDwoHcmFja19pZBgCIAEoCSL3AQoGUmVjb3JkEhAKA2tleRgBIAEoDEgAiAEBEhIKBXZhbHVlGAIgASgMSAGIAQESJgoHaGVhZGVycxgDIAMoCzIVLnJ1c3RtcS5jb21tb24uSGVhZGVyEi0KCXRpbWVzdGFtcBgEIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASGAoQY29tcHJlc3Npb25fdHlwZRgFIAEoDRIYChB0cmFuc2FjdGlvbmFsX2lkGAYgASgMEhkKDG9mZnNldF9kZWx0YRgHIAEoDUgCiAEBQgYKBF9rZXlCCAoGX3ZhbHVlQg8KDV9vZmZzZXRfZGVsdGEiOAoGSGVhZGVyEgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoDBISCgpudWxsX3ZhbHVlGAMgASgIIssECgtSZWNvcmRCYXRjaBINCgVtYWdpYxgBIAEoDRIYChBjb21wcmVzc2lvbl90eXBlGAIgASgNEhMKC2Jhc2Vfb2Zmc2V0GAMgASgEEhkKEWxhc3Rfb2Zmc2V0X2RlbHRhGAQgASgEEjMKD2ZpcnN0X3RpbWVzdGFtcBgFIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASMQoNbWF4X3RpbWVzdGFtcBgGIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASJgoHcmVjb3JkcxgHIAMoCzIVLnJ1c3RtcS5jb21tb24uUmVjb3JkEg0KBWNyYzMyGAggASgNEhoKEmNvbXByZXNzZWRfcmVjb3JkcxgJIAEoDBIUCgxyZWNvcmRfY291bnQYCiABKA0SEwoLcHJvZHVjZXJfaWQYCyABKAQSFgoOcHJvZHVjZXJfZXBvY2gYDCABKA0SFQoNYmFzZV9zZXF1ZW5jZRgNIAEoDRISCgphdHRyaWJ1dGVzGA4gASgNEhcKD2lkZW1wb3RlbmN5X2tleRgPIAEoCRIUCgxsZWFkZXJfZXBvY2gYECABKAcSFgoOYXBwZW5kX3RpbWVfbXMYESABKAYSFgoOYmF0Y2hfY2hlY2tzdW0YEiABKAcSGAoQY29udGludWVkX2Vwb2NocxgTIAEoDRIYChB1c2VzX2FwcGVuZF90aW1lGBQgASgIEicKB2VyYXN1cmUYFSABKAsyFi5ydXN0bXEuY29tbW9uLkVyYXN1cmUiPgoHRXJhc3VyZRILCgNrZXkYASABKAwSEwoLZnJvbV9vZmZzZXQYAiABKAQSEQoJdG9fb2Zmc2V0GAMgASgEKmIKE0Fja25vd2xlZGdtZW50TGV2ZWwSDAoIQUNLX05PTkUQABIOCgpBQ0tfTEVBREVSEAESEAoMQUNLX01BSk9SSVRZEAISCwoHQUNLX0FMTBADEg4KCkFDS19DVVNUT00QBCpqCg9Db21wcmVzc2lvblR5cGUSFAoQQ09NUFJFU1NJT05fTk9ORRAAEhMKD0NPTVBSRVNTSU9OX0xaNBABEhQKEENPTVBSRVNTSU9OX1pTVEQQAhIWChJDT01QUkVTU0lPTl9TTkFQUFkQA2IGcHJvdG8z", [file_google_protobuf_timestamp]);
 
 /**
  * The version of the contract that the sender uses. The default is 1.0.0. A server refuses a newer major version with
@@ -374,6 +374,14 @@ export type RecordBatch = Message<"rustmq.common.RecordBatch"> & {
    * @generated from field: bool uses_append_time = 20;
    */
   usesAppendTime: boolean;
+
+  /**
+   * Present in an erasure marker: a control batch outside any transaction, which has no records and occupies one offset.
+   * Only the leader sets it. It needs metadata.version 21.
+   *
+   * @generated from field: rustmq.common.Erasure erasure = 21;
+   */
+  erasure?: Erasure | undefined;
 };
 
 /**
@@ -382,6 +390,41 @@ export type RecordBatch = Message<"rustmq.common.RecordBatch"> & {
  */
 export const RecordBatchSchema: GenMessage<RecordBatch> = /*@__PURE__*/
   messageDesc(file_common_types, 5);
+
+/**
+ * Erases the records of one key in a range of its marker's partition. The range lies before the marker.
+ *
+ * @generated from message rustmq.common.Erasure
+ */
+export type Erasure = Message<"rustmq.common.Erasure"> & {
+  /**
+   * The key, which is not empty.
+   *
+   * @generated from field: bytes key = 1;
+   */
+  key: Uint8Array;
+
+  /**
+   * The first offset of the range.
+   *
+   * @generated from field: uint64 from_offset = 2;
+   */
+  fromOffset: bigint;
+
+  /**
+   * The offset after the range.
+   *
+   * @generated from field: uint64 to_offset = 3;
+   */
+  toOffset: bigint;
+};
+
+/**
+ * Describes the message rustmq.common.Erasure.
+ * Use `create(ErasureSchema)` to create a new message.
+ */
+export const ErasureSchema: GenMessage<Erasure> = /*@__PURE__*/
+  messageDesc(file_common_types, 6);
 
 /**
  * When a produce call is acknowledged. docs/using/guarantees.md describes what each level can lose.

@@ -18,7 +18,7 @@ interface Feature {
 
 export const features = {
   'metadata.version': {
-    level: 20,
+    level: 21,
     brings: [
       'replicas move to other brokers, settings of the cluster change by compare-and-set, controllers are replaced in one step',
       'replicas that left the ISR with all committed records may lead (KIP-966), brokers stay drained, moves are throttled',
@@ -39,6 +39,7 @@ export const features = {
       'brokers replicate many partitions in one message',
       'tiered storage',
       'Pull in groups, tokens for end users, ACLs for certificate subjects and more operations, the setting retention.granularity, millions of producers per partition, restores that open tiered topics early, and jobs with priorities and other options',
+      'tokens whose keys come from a table, revoking the tokens of a subject, and erasing records',
     ],
   },
 } as const satisfies Record<string, Feature>;
@@ -122,6 +123,9 @@ export const unchangedKeysLevel = {
   level: 20,
   what: 'unchanged_keys, with which a table with onlyKeys updates a key,',
 } as const;
+
+/** The level at which every gateway checks membership. An older one could not verify such a token. */
+export const membershipLevel = { name: 'metadata.version', level: 21, what: 'a grant with keysFrom' } as const;
 
 /** The highest supported level of each feature, sorted by name. A node advertises these to the controllers. */
 export const supportedFeatures: FeatureLevels = new Map(

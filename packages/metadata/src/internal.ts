@@ -5,6 +5,7 @@ export {
   jobOptionsLevel,
   kafkaAclsLevel,
   manyProducersLevel,
+  membershipLevel,
   restoreOutcomeLevel,
   sessionTimeoutLevel,
   unchangedKeysLevel,

@@ -36,6 +36,8 @@ export interface BatchHeader {
   appendTimeMs: number;
   /** Whether `appendTimeMs` overrides the timestamps of the records. */
   usesAppendTime: boolean;
+  /** An encoded Erasure, which counts only in a control batch (erasure.ts). */
+  erasure: Uint8Array | undefined;
   /** Whether any field that only a leader sets is present. */
   hasLeaderFields: boolean;
   /** The number of `records` entries actually found. */
@@ -70,6 +72,7 @@ function emptyHeader(): BatchHeader {
     leaderEpoch: 0,
     appendTimeMs: 0,
     usesAppendTime: false,
+    erasure: undefined,
     hasLeaderFields: false,
     recordEntries: 0,
     recordsStart: 0,
@@ -209,6 +212,12 @@ function readRareField(reader: WireReader, header: BatchHeader, field: number, w
       expectType(wireType, wireFixed32, 'batch_checksum');
       reader.skip(wireFixed32);
       header.hasLeaderFields = true;
+      return;
+    case batchField.erasure:
+      // Earlier releases stored a producer's unknown fields, whatever their type.
+      header.unknownFields++;
+      if (wireType === wireBytes) header.erasure = reader.view();
+      else reader.skip(wireType);
       return;
     default:
       header.unknownFields++;

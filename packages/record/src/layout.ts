@@ -45,6 +45,7 @@ export const batchField = {
   batchChecksum: 18,
   continuedEpochs: 19,
   usesAppendTime: 20,
+  erasure: 21,
 } as const;
 
 /** Field numbers of Record. */

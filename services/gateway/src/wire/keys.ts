@@ -5,7 +5,8 @@ import {
   SubscribeKeysRequestSchema,
 } from '@fleetmq/gen/client/keys';
 import { durationFromProto } from '@fleetmq/metadata/wire';
-import { batchField, batchMagic, type OpenBatch, recordField, viewRecords } from '@fleetmq/record';
+import type { OpenBatch } from '@fleetmq/record';
+import { singleRecordsOf } from '@fleetmq/record/internal';
 import { DomainError, toSafeInteger, WireWriter } from '@fleetmq/shared';
 import { type KeySelection, toLatin1 } from '@fleetmq/shared/internal';
 import type { KeyedRecord } from '../domain/keys/block.ts';
@@ -34,8 +35,6 @@ export interface LastRequest extends KeyRead {
 const everyKey: KeySelection = { keys: new Set(), prefixes: [''] };
 const heartbeatMs = { min: 100, max: 30_000 };
 const maxAgeMs = 30 * 60_000;
-/** About what a batch of its own adds to a record. */
-const batchOverhead = 32;
 
 /** Throws INVALID_REQUEST, as `readFindLast` does. */
 export function readSubscribeKeys(bytes: Uint8Array): KeySubscriptionRequest {
@@ -106,23 +105,9 @@ function checkCount(count: number, min: number, max: number, what: string): void
 
 /** Encodes each record from this offset on as a `batches` field. The results share no memory with the batch. */
 export function* keyedRecordsOf(batch: OpenBatch, from: number): Generator<KeyedRecord> {
-  const { appendTimeMs, usesAppendTime } = batch.header;
-  const isThinned = batch.endOffset - batch.baseOffset !== batch.recordCount;
-  // These come last, so that no value can pass for a leader's trailer.
-  const shared = new WireWriter(24);
-  if (usesAppendTime) shared.varintField(batchField.usesAppendTime, 1);
-  shared.varint(batchField.appendTimeMs * 8 + 1).fixed64(BigInt(appendTimeMs));
-  const suffix = shared.varintField(batchField.magic, batchMagic).varintField(batchField.recordCount, 1).finish();
-  // The last value of a field wins.
-  const noDelta = Uint8Array.from(isThinned ? [recordField.offsetDelta * 8, 0] : []);
-  const writer = new WireWriter(batch.end - batch.start + batchOverhead * batch.recordCount);
-  for (const { offset, key, bytes } of viewRecords(batch)) {
-    if (offset < from) continue;
-    const start = writer.length;
-    const content = writer.beginMessage(6);
-    writer.varintField(batchField.baseOffset, offset).bytesHeader(batchField.records, bytes.length + noDelta.length);
-    const encoded = writer.raw(bytes).raw(noDelta).raw(suffix).endMessage(content).finish().subarray(start);
-    yield { key: key === undefined ? '' : toLatin1(key), offset, appendTimeMs, encoded };
+  const { appendTimeMs } = batch.header;
+  for (const { key, offset, frame } of singleRecordsOf(batch, from)) {
+    yield { key: key === undefined ? '' : toLatin1(key), offset, appendTimeMs, encoded: frame };
   }
 }
 

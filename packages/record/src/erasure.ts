@@ -1,0 +1,33 @@
+/** Reads erasure markers: control batches that remove the records of one key from a range of their partition. */
+import { readBytes, readUint53, visitFields, WireReader } from '@fleetmq/shared';
+import type { BatchHeader } from './header.ts';
+import { attribute } from './layout.ts';
+
+export interface Erasure {
+  readonly key: Uint8Array;
+  readonly fromOffset: number;
+  /** Exclusive. */
+  readonly toOffset: number;
+}
+
+/** Field numbers of Erasure. */
+const erasureField = { key: 1, fromOffset: 2, toOffset: 3 } as const;
+
+/** A producer can send any field, but never the control bit, so it cannot forge a marker. */
+export function erasureOf({ attributes, erasure }: BatchHeader): Erasure | undefined {
+  if (erasure === undefined || (attributes & attribute.control) === 0) return undefined;
+  let key: Uint8Array = new Uint8Array(0);
+  let fromOffset = 0;
+  let toOffset = 0;
+  visitFields(new WireReader(erasure), (field, reader) => {
+    if (field === erasureField.key) key = readBytes(reader, 'key');
+    else if (field === erasureField.fromOffset) fromOffset = readUint53(reader, 'from_offset');
+    else if (field === erasureField.toOffset) toOffset = readUint53(reader, 'to_offset');
+  });
+  return { key, fromOffset, toOffset };
+}
+
+/** Whether the erasure covers the record of its key at this offset. */
+export function erases({ fromOffset, toOffset }: Omit<Erasure, 'key'>, offset: number): boolean {
+  return fromOffset <= offset && offset < toOffset;
+}
