@@ -7,9 +7,9 @@ import { AuthService } from '@fleetmq/gen/client/auth';
 import type { Codecs } from '@fleetmq/record';
 import { type Checksum, type Clock, DomainError, type Timers } from '@fleetmq/shared';
 import { Admin } from './admin/admin.ts';
-import { authenticatedChannel } from './auth/authenticated-channel.ts';
+import { authentication } from './auth/authentication.ts';
 import type { AccessToken, AuthCalls, Identity, LoginMethods, PermissionCheck } from './auth/calls.ts';
-import { withDenialRetries } from './auth/denial-retries.ts';
+import { denialRetries } from './auth/denial-retries.ts';
 import { authPart } from './auth/on-demand.ts';
 import { assertEncrypted, checkAuth, type PasswordAuth } from './auth/options.ts';
 import { Session } from './auth/session.ts';
@@ -42,6 +42,7 @@ import { Queue, type QueueOptions } from './queue/queue.ts';
 import { type ChannelPool, createChannelPool } from './rpc/channel.ts';
 import { Connection, type ConnectionState } from './rpc/connection.ts';
 import { GatewayClock } from './rpc/gateway-clock.ts';
+import { intercept } from './rpc/interceptor.ts';
 import { type Entrance, Metadata } from './rpc/metadata.ts';
 import { Network } from './rpc/network.ts';
 import { type LoadedParts, Parts } from './rpc/parts.ts';
@@ -103,7 +104,7 @@ export class Client implements AsyncDisposable {
     const timers = hasTimers(clock) ? clock : ambientPorts.timers;
     const tracing = checked.tracing?.hooks;
     const platform = { ...ambientPorts, clock, timers, tracing, ...deps.ports };
-    const watched = createChannelPool((url) => this.#connection.watch(deps.pool.channel(url)));
+    const watched = createChannelPool((url) => intercept(deps.pool.channel(url), this.#connection.watch(url)));
     const ports = {
       ...platform,
       network: deps.canGoOffline ? this.#networkOf(platform, watched) : undefined,
@@ -122,8 +123,12 @@ export class Client implements AsyncDisposable {
     this.#metadata = new Metadata({
       entrance: deps.entrance,
       pool: createChannelPool((url) => {
-        const signed = authenticatedChannel(watched.channel(url), this.#session, allowPlaintextAuth);
-        const channel = denials ? withDenialRetries(signed, denials, ports.clock) : signed;
+        const retries = denials && denialRetries(denials, ports.clock);
+        const channel = intercept(
+          watched.channel(url),
+          retries,
+          authentication(url, this.#session, allowPlaintextAuth),
+        );
         return tracing?.channel(channel) ?? channel;
       }),
       ports: this.#ports,

@@ -17,6 +17,7 @@ import { checkTls, type TlsOptions, tlsRule } from './node/tls-options.ts';
 import { is } from './options/check-options.ts';
 import { type Addresses, parseAddresses } from './rpc/addresses.ts';
 import { createChannelPool } from './rpc/channel.ts';
+import { intercept } from './rpc/interceptor.ts';
 
 /** Give exactly one of `url` and `brokers`. */
 export interface NodeConnectOptions extends ClientOptions {
@@ -97,12 +98,13 @@ export async function connect(options: NodeConnectOptions): Promise<Client> {
   const tlsFailures = new TlsFailures(entrance.urls);
   const pool = createChannelPool(
     (baseUrl) =>
-      tlsFailures.watch(
+      intercept(
         laneChannel(
           baseUrl,
           () => calls.get(baseUrl),
           () => subscriptions.get(baseUrl),
         ),
+        tlsFailures.watch(baseUrl),
       ),
     async () => void (await Promise.all([calls.close(), subscriptions.close()])),
   );

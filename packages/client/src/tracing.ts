@@ -7,11 +7,12 @@ import { type Context, context, ROOT_CONTEXT, SpanKind, type TracerProvider, tra
 import { checkArgument } from './options/call-bounds.ts';
 import { checkOptions, is, lenient } from './options/check-options.ts';
 import type { TracingHooks } from './producer/tracing-hooks.ts';
+import { intercept } from './rpc/interceptor.ts';
 import type { TracedRecord } from './rpc/tracing-hooks.ts';
+import { callSpans } from './tracing/call-spans.ts';
 import { ProcessSpans, runInSpan } from './tracing/process-span.ts';
 import { SendSpan, sendsByBatch } from './tracing/send-span.ts';
 import { startCall } from './tracing/spans.ts';
-import { tracedChannel } from './tracing/traced-channel.ts';
 
 export interface TracingOptions {
   /** Default: the global provider, even if it is registered later. */
@@ -81,7 +82,7 @@ export function openTelemetry(options: TracingOptions = {}): Tracing {
     },
     hooks: {
       bind: (work) => context.bind(context.active(), work),
-      channel: (channel) => tracedChannel(channel, tracer),
+      channel: (channel) => intercept(channel, callSpans(channel, tracer)),
       startSend(topic) {
         const ambient = context.active();
         const parent = trace.getSpanContext(ambient);

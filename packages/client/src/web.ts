@@ -9,9 +9,10 @@ import { Client, whenReached } from './client.ts';
 import { type ClientOptions, checkConnectOptions } from './client-options.ts';
 import { is } from './options/check-options.ts';
 import { type Addresses, parseAddresses } from './rpc/addresses.ts';
-import { browserChannel, limitsOf, onPageHide } from './rpc/browser-channel.ts';
+import { browserLimits, limitsOf, onPageHide } from './rpc/browser-limits.ts';
 import { createChannelPool } from './rpc/channel.ts';
 import { createFetchChannel } from './rpc/fetch-channel.ts';
+import { intercept } from './rpc/interceptor.ts';
 import { webProtocols } from './rpc/web-protocols.ts';
 
 export interface WebConnectOptions extends ClientOptions {
@@ -55,7 +56,9 @@ export async function connect(options: WebConnectOptions): Promise<Client> {
     // With `keepalive`, the request outlives the page.
     return (checked.fetch ?? globalThis.fetch)(input, isLeaveGroup ? { ...init, keepalive: true } : init);
   };
-  const pool = createChannelPool((url) => browserChannel(createFetchChannel(url, webProtocols[protocol], fetch)));
+  const pool = createChannelPool((url) =>
+    intercept(createFetchChannel(url, webProtocols[protocol], fetch), browserLimits(url)),
+  );
   const client = new Client(checked, {
     entrance,
     pool,

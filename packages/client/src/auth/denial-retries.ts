@@ -2,27 +2,28 @@
  * Repeats a denied call once with a new token. It never repeats a call that may have changed anything. Producers retry the
  * denied batches of a response themselves, because only they can keep records in order.
  */
+import type { DescMethod } from '@bufbuild/protobuf';
 import type { Clock } from '@fleetmq/shared';
-import { type Channel, onlyReads, type ServerStreamCall, type UnaryCall } from '../rpc/channel.ts';
+import type { ServerStreamCall, UnaryCall } from '../rpc/channel.ts';
 import { asRetriable, isDenied, toClientError } from '../rpc/errors.ts';
+import type { Handlers, Interceptor, UnaryRequest } from '../rpc/interceptor.ts';
 import type { Denials } from '../rpc/ports.ts';
+import { isReadOnly } from '../rpc/read-only.ts';
 
 /** A stream's watchdog must not turn a denial into an outage while the token function hangs. */
 const streamWaitMs = 5000;
 
-export function withDenialRetries(channel: Channel, denials: Denials, clock: Clock): Channel {
-  async function unary<Response>(
-    call: UnaryCall,
-    run: (call: UnaryCall) => Promise<Response>,
-    hasDenial: (response: Response) => boolean,
-  ): Promise<Response> {
-    if (call.token !== undefined) return await run(call);
+export function denialRetries(denials: Denials, clock: Clock): Interceptor {
+  async function unary(next: Handlers['unary'], request: UnaryRequest): Promise<object> {
+    const { method, isRaw, call } = request;
+    if (call.token !== undefined) return await next(request);
+    const hasDenial = (response: object): boolean => !isRaw && isRepeatableDenial(method, response);
     const mark = denials.mark();
     const deadlineMs = clock.monotonicMs() + call.timeoutMs;
     const left = (): UnaryCall => ({ ...call, timeoutMs: Math.max(1, deadlineMs - clock.monotonicMs()) });
-    const first = run(call);
+    const first = next(request);
     if (!(await first.then(hasDenial, isDenialStatus)) || !(await denials.renew(mark, left()))) return await first;
-    const response = await run(left());
+    const response = await next({ ...request, call: left() });
     if (!hasDenial(response)) denials.noteAllowed();
     return response;
   }
@@ -57,20 +58,8 @@ export function withDenialRetries(channel: Channel, denials: Denials, clock: Clo
   }
 
   return {
-    ...channel,
-    unary: (method, request, call) =>
-      unary(
-        call,
-        (left) => channel.unary(method, request, left),
-        (response) => isRepeatableDenial(method.name, response),
-      ),
-    rawUnary: (method, request, call) =>
-      unary(
-        call,
-        (left) => channel.rawUnary(method, request, left),
-        () => false,
-      ),
-    rawServerStream: (method, request, call) => stream(call, () => channel.rawServerStream(method, request, call)),
+    unary: (next) => (request) => unary(next, request),
+    stream: (next) => (request) => stream(request.call, () => next(request)),
   };
 }
 
@@ -80,9 +69,9 @@ function isDenialStatus(thrown: unknown): boolean {
 }
 
 /** A response may have a result for each topic or partition. A change is repeated only if all of them were denied. */
-function isRepeatableDenial(method: string, response: object): boolean {
+function isRepeatableDenial(method: DescMethod, response: object): boolean {
   const results = Object.values(response).flatMap((field) =>
     Array.isArray(field) && field[0]?.errorCode !== undefined ? field : [],
   );
-  return isDenied(response) || (results.some(isDenied) && (onlyReads(method) || results.every(isDenied)));
+  return isDenied(response) || (results.some(isDenied) && (isReadOnly(method) || results.every(isDenied)));
 }

@@ -8,8 +8,8 @@ import * as http2 from 'node:http2';
 import { isIP } from 'node:net';
 import * as tls from 'node:tls';
 import { ConnectionError, connectionFaultOf, type DomainError } from '@fleetmq/shared';
-import type { Channel } from '../rpc/channel.ts';
 import { toClientError } from '../rpc/errors.ts';
+import type { Interceptor } from '../rpc/interceptor.ts';
 
 /** Node's and OpenSSL's codes for a certificate or protocol that one side refuses. The transport explains them. */
 const refusalCodes = /CERT|^UNABLE_TO_VERIFY_LEAF|^ERR_SSL_.*(UNKNOWN_CA|PROTOCOL|VERSION|PACKET_LENGTH)/;
@@ -31,19 +31,21 @@ export class TlsFailures {
   }
 
   /** Only typed calls are watched, since a client's first call is always one. */
-  watch(channel: Channel): Channel {
+  watch(address: string): Interceptor {
     return {
-      ...channel,
-      unary: async (method, request, call) => {
-        try {
-          const response = await channel.unary(method, request, call);
-          this.#hasConnected = true;
-          return response;
-        } catch (thrown) {
-          throw this.#hasConnected ? thrown : await this.#classify(channel.address, toClientError(thrown));
-        }
-      },
+      unary: (next) => (request) =>
+        this.#hasConnected || request.isRaw ? next(request) : this.#observe(address, next(request)),
     };
+  }
+
+  async #observe(address: string, called: Promise<object>): Promise<object> {
+    try {
+      const response = await called;
+      this.#hasConnected = true;
+      return response;
+    } catch (thrown) {
+      throw this.#hasConnected ? thrown : await this.#classify(address, toClientError(thrown));
+    }
   }
 
   async #classify(address: string, error: DomainError): Promise<DomainError> {

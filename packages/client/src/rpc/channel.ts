@@ -28,11 +28,6 @@ export function headersOf({ token, trace }: Pick<UnaryCall, 'token' | 'trace'>):
   return token ? { ...trace, authorization: `Bearer ${token}` } : trace;
 }
 
-/** Judges an RPC by its name, because few of them declare an idempotency level. */
-export function onlyReads(method: string): boolean {
-  return /^(Get|List|Fetch|Find|Describe|WhoAmI)/.test(method);
-}
-
 export interface UnaryCall extends CallCredentials {
   /** The context of the call's span, if it has one. */
   readonly trace?: TraceHeaders | undefined;

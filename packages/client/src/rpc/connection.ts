@@ -1,7 +1,7 @@
 /** Derives the state of a client's connection from the outcomes of its calls. It sends nothing itself. */
 import { connectionFaultOf } from '@fleetmq/shared';
-import type { Channel, StreamingChannel } from './channel.ts';
 import { toClientError } from './errors.ts';
+import type { Interceptor } from './interceptor.ts';
 
 export type ConnectionState = 'connecting' | 'connected' | 'reconnecting' | 'closed';
 
@@ -39,8 +39,8 @@ export class Connection {
     this.#set('closed');
   }
 
-  watch(channel: Channel): Channel {
-    const { address } = channel;
+  /** Observes the calls to one server. */
+  watch(address: string): Interceptor {
     let responses = 0;
     const hear = <Response>(response: Response): Response => {
       responses++;
@@ -60,10 +60,6 @@ export class Connection {
       if (!(isLost || retriable || signal?.aborted || code === 'INVALID_REQUEST')) hear(undefined);
       throw thrown;
     };
-    const unary = <Response>(called: Promise<Response>, signal: AbortSignal | undefined): Promise<Response> => {
-      const before = responses;
-      return called.then(hear, (thrown) => fail(thrown, signal, before));
-    };
     async function* stream(messages: AsyncIterable<Uint8Array>, signal: AbortSignal): AsyncGenerator<Uint8Array> {
       try {
         for await (const message of messages) yield hear(message);
@@ -71,22 +67,21 @@ export class Connection {
         fail(thrown, signal, responses);
       }
     }
-    const rawBidi: StreamingChannel['rawBidi'] = (method, call) => {
-      const opened = (channel as StreamingChannel).rawBidi(method, call);
-      return {
-        send: (message) => opened.send(message),
-        end: () => opened.end(),
-        responses: stream(opened.responses, call.signal),
-        isExpiring: () => opened.isExpiring?.() ?? false,
-      };
-    };
     return {
-      address,
-      unary: (method, request, call) => unary(channel.unary(method, request, call), call.signal),
-      rawUnary: (method, request, call) => unary(channel.rawUnary(method, request, call), call.signal),
-      rawServerStream: (method, request, call) => stream(channel.rawServerStream(method, request, call), call.signal),
-      hasRoomForBidi: () => channel.hasRoomForBidi?.() ?? true,
-      ...(channel.rawBidi !== undefined && { rawBidi }),
+      unary: (next) => (request) => {
+        const before = responses;
+        return next(request).then(hear, (thrown) => fail(thrown, request.call.signal, before));
+      },
+      stream: (next) => (request) => stream(next(request), request.call.signal),
+      bidi: (next) => (request) => {
+        const opened = next(request);
+        return {
+          send: (message) => opened.send(message),
+          end: () => opened.end(),
+          responses: stream(opened.responses, request.call.signal),
+          isExpiring: () => opened.isExpiring?.() ?? false,
+        };
+      },
     };
   }
 

@@ -9,9 +9,10 @@
  */
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { DomainError, type ErrorName, type Timer, whenAborted } from '@fleetmq/shared';
-import type { Channel, StreamingChannel, UnaryCall } from './channel.ts';
+import type { Channel } from './channel.ts';
 import { toClientError } from './errors.ts';
 import { GatewayReach, type Unreachable } from './gateway-reach.ts';
+import { channelOf, type Handlers, handlersOf } from './interceptor.ts';
 import type { ClientPorts } from './ports.ts';
 
 interface OpenCall {
@@ -65,42 +66,40 @@ export class Gateways {
   }
 
   #through(choose: () => number): Channel {
-    const unary = async <Result>(call: UnaryCall, run: (channel: Channel, call: UnaryCall) => Promise<Result>) => {
-      const open = this.#start(choose(), call.signal);
-      try {
-        return await run(this.#at(open.gateway), { ...call, signal: open.abort.signal });
-      } catch (thrown) {
-        throw this.#failed(open, thrown);
-      } finally {
-        open.close();
-      }
-    };
-    const rawBidi: StreamingChannel['rawBidi'] = (method, call) => {
-      const open = this.#start(choose(), call.signal);
-      try {
-        const channel = this.#at(open.gateway) as StreamingChannel;
-        const opened = channel.rawBidi(method, { ...call, signal: open.abort.signal });
-        return { ...opened, responses: this.#watched(open, opened.responses) };
-      } catch (thrown) {
-        open.close();
-        throw thrown;
-      }
-    };
-    const current = (): Channel => this.#at(choose());
-    return {
-      get address() {
-        return current().address;
+    const gateways = this.#channels.map(handlersOf);
+    const at = (gateway: number): Handlers => gateways[gateway] as Handlers;
+    const linked = <Request extends { readonly call: object }>(request: Request, { abort }: OpenCall): Request => ({
+      ...request,
+      call: { ...request.call, signal: abort.signal },
+    });
+    const handlers: Handlers = {
+      unary: async (request) => {
+        const open = this.#start(choose(), request.call.signal);
+        try {
+          return await at(open.gateway).unary(linked(request, open));
+        } catch (thrown) {
+          throw this.#failed(open, thrown);
+        } finally {
+          open.close();
+        }
       },
-      unary: (method, request, call) => unary(call, (channel, linked) => channel.unary(method, request, linked)),
-      rawUnary: (method, request, call) => unary(call, (channel, linked) => channel.rawUnary(method, request, linked)),
-      rawServerStream: (method, request, call) => {
-        const open = this.#start(choose(), call.signal);
-        const linked = { ...call, signal: open.abort.signal };
-        return this.#watched(open, this.#at(open.gateway).rawServerStream(method, request, linked));
+      stream: (request) => {
+        const open = this.#start(choose(), request.call.signal);
+        return this.#watched(open, at(open.gateway).stream(linked(request, open)));
       },
-      hasRoomForBidi: () => current().hasRoomForBidi?.() ?? true,
-      ...(this.#at(0).rawBidi !== undefined && { rawBidi }),
+      bidi: (request) => {
+        const open = this.#start(choose(), request.call.signal);
+        try {
+          const opened = at(open.gateway).bidi(linked(request, open));
+          return { ...opened, responses: this.#watched(open, opened.responses) };
+        } catch (thrown) {
+          open.close();
+          throw thrown;
+        }
+      },
+      hasRoomForBidi: () => at(choose()).hasRoomForBidi(),
     };
+    return channelOf(handlers, () => this.#at(choose()));
   }
 
   async *#watched(open: OpenCall, responses: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {

@@ -1,8 +1,9 @@
 /** Adapts a channel to a browser, which has few connections for all its clients, and can change networks at any time. */
 import { createLinkedAbortController } from '@connectrpc/connect/protocol';
 import { DomainError } from '@fleetmq/shared';
-import { type Channel, onlyReads, type UnaryCall } from './channel.ts';
+import type { Interceptor } from './interceptor.ts';
 import { ambientPorts, type ClientPorts } from './ports.ts';
+import { isReadOnly } from './read-only.ts';
 import { StreamSlots } from './stream-slots.ts';
 import { TabConnections } from './tab-connections.ts';
 
@@ -46,46 +47,39 @@ function joinTabs(origin: string, ports: ClientPorts): TabConnections | undefine
   return tabs;
 }
 
-export function browserChannel(channel: Channel): Channel {
-  const limits = limitsOf(channel.address);
-  if (limits === undefined) return channel;
+export function browserLimits(address: string): Interceptor | undefined {
+  const limits = limitsOf(address);
+  if (limits === undefined) return undefined;
   const { slots, tabs } = limits;
   let hasWarned = false;
 
   /** Tabs of other origins, and queries that cannot take turns, can still occupy every connection. */
   function warnOfStall(): void {
     const advice = 'if other tabs occupy all six connections, close some or use https://';
-    if (!hasWarned) console.warn(`fleetmq: no response from ${channel.address} for ${stallMs} ms: ${advice}`);
+    if (!hasWarned) console.warn(`fleetmq: no response from ${address} for ${stallMs} ms: ${advice}`);
     hasWarned = true;
   }
 
-  function unary<Response>(
-    name: string,
-    call: UnaryCall,
-    run: (call: UnaryCall) => Promise<Response>,
-  ): Promise<Response> {
-    // Hidden tabs end their overdue turns when they receive this.
-    if (tabs?.isCrowded()) tabs.announce();
-    const mayWait = name === 'PollJobs' || name === 'AwaitJobs';
-    const timer = tabs && !mayWait ? ambientPorts.timers.after(stallMs, warnOfStall) : undefined;
-    const ending = untilNetworkChanges(call.signal, () => mayWait || onlyReads(name));
-    return run({ ...call, signal: ending.signal }).finally(() => {
-      timer?.cancel();
-      ending.abort();
-    });
-  }
-
   return {
-    address: channel.address,
-    unary: (method, request, call) => unary(method.name, call, (linked) => channel.unary(method, request, linked)),
-    rawUnary: (method, request, call) =>
-      unary(method.name, call, (linked) => channel.rawUnary(method, request, linked)),
-    rawServerStream(method, request, call) {
+    unary: (next) => (request) => {
+      const { method, call } = request;
+      // Hidden tabs end their overdue turns when they receive this.
+      if (tabs?.isCrowded()) tabs.announce();
+      const mayWait = method.name === 'PollJobs' || method.name === 'AwaitJobs';
+      const timer = tabs && !mayWait ? ambientPorts.timers.after(stallMs, warnOfStall) : undefined;
+      const ending = untilNetworkChanges(call.signal, () => mayWait || isReadOnly(method));
+      return next({ ...request, call: { ...call, signal: ending.signal } }).finally(() => {
+        timer?.cancel();
+        ending.abort();
+      });
+    },
+    stream: (next) => (request) => {
+      const { call } = request;
       const { offerTurnEnd = () => call.keepsSlot !== true } = call;
       async function* open(signal: AbortSignal): AsyncGenerator<Uint8Array> {
         const ending = untilNetworkChanges(signal, offerTurnEnd);
         try {
-          yield* channel.rawServerStream(method, request, { ...call, signal: ending.signal });
+          yield* next({ ...request, call: { ...call, signal: ending.signal } });
         } finally {
           ending.abort();
         }

@@ -3,74 +3,67 @@
  * token, as the calls of a login do, passes unchanged. So does every call of a client without credentials.
  */
 import { DomainError, whenAborted } from '@fleetmq/shared';
-import type { BidiCall, Channel, ServerStreamCall, StreamingChannel, UnaryCall } from '../rpc/channel.ts';
+import type { ServerStreamCall } from '../rpc/channel.ts';
+import type { Handlers, Interceptor, UnaryRequest } from '../rpc/interceptor.ts';
 import { assertEncrypted } from './options.ts';
 import type { Session, Token } from './session.ts';
 
-export function authenticatedChannel(channel: Channel, session: Session, allowsPlaintext: boolean): Channel {
+export function authentication(address: string, session: Session, allowsPlaintext: boolean): Interceptor {
   // Brokers are reached at the addresses that they advertise, so each channel is checked before its first use.
   let isSafe = allowsPlaintext;
   const assertSafe = (): void => {
-    if (!isSafe) assertEncrypted(channel.address);
+    if (!isSafe) assertEncrypted(address);
     isSafe = true;
   };
 
-  async function withToken<Result>(call: UnaryCall, run: (call: UnaryCall) => Promise<Result>): Promise<Result> {
+  async function withToken(next: Handlers['unary'], request: UnaryRequest): Promise<object> {
+    const { call } = request;
     assertSafe();
-    if (call.token !== undefined) return await run(call);
+    if (call.token !== undefined) return await next(request);
     const startedAtMs = session.nowMs;
     const token = session.current() ?? (await session.renewed(call));
     const timeoutMs = Math.max(1, call.timeoutMs - (session.nowMs - startedAtMs));
     try {
-      return await run({ ...call, timeoutMs, token: token.value });
+      return await next({ ...request, call: { ...call, timeoutMs, token: token.value } });
     } catch (thrown) {
       throw session.onError(token, thrown);
     }
   }
 
-  function unary<Result>(call: UnaryCall, run: (call: UnaryCall) => Promise<Result>): Promise<Result> {
-    return session.hasCredentials || call.token !== undefined ? withToken(call, run) : run(call);
-  }
-
-  const rawBidi: StreamingChannel['rawBidi'] = (method, call): BidiCall => {
-    // `hasRoomForBidi` has made sure that a client with credentials has a token.
-    const token = session.current();
-    if (token === undefined) return (channel as StreamingChannel).rawBidi(method, call);
-    assertSafe();
-    const opened = (channel as StreamingChannel).rawBidi(method, { ...call, token: token.value });
-    return {
-      send(message) {
-        try {
-          opened.send(message);
-        } catch (thrown) {
-          throw session.onError(token, thrown);
-        }
-      },
-      end: () => opened.end(),
-      responses: responsesOf(session, token, opened.responses),
-      isExpiring: () => !session.isFresh(token),
-    };
-  };
-
   return {
-    address: channel.address,
-    unary: (method, request, call) => unary(call, (signed) => channel.unary(method, request, signed)),
-    rawUnary: (method, request, call) => unary(call, (signed) => channel.rawUnary(method, request, signed)),
-    rawServerStream(method, request, call) {
-      const open = (signed: ServerStreamCall) => {
+    unary: (next) => (request) =>
+      session.hasCredentials || request.call.token !== undefined ? withToken(next, request) : next(request),
+    stream: (next) => (request) => {
+      if (!session.hasCredentials) return next(request);
+      return serverStream(session, request.call, (call) => {
         assertSafe();
-        return channel.rawServerStream(method, request, signed);
-      };
-      return session.hasCredentials
-        ? serverStream(session, call, open)
-        : channel.rawServerStream(method, request, call);
+        return next({ ...request, call });
+      });
     },
-    hasRoomForBidi() {
+    bidi: (next) => (request) => {
+      // `hasRoomForBidi` has made sure that a client with credentials has a token.
+      const token = session.current();
+      if (token === undefined) return next(request);
+      assertSafe();
+      const opened = next({ ...request, call: { ...request.call, token: token.value } });
+      return {
+        send(message) {
+          try {
+            opened.send(message);
+          } catch (thrown) {
+            throw session.onError(token, thrown);
+          }
+        },
+        end: () => opened.end(),
+        responses: responsesOf(session, token, opened.responses),
+        isExpiring: () => !session.isFresh(token),
+      };
+    },
+    hasRoomForBidi: (next) => () => {
       const token = session.current();
       const isReady = token === undefined ? !session.hasCredentials : session.isFresh(token);
-      return isReady && (channel.hasRoomForBidi?.() ?? true);
+      return isReady && next();
     },
-    ...(channel.rawBidi !== undefined && { rawBidi }),
   };
 }
 
