@@ -33,6 +33,7 @@ export type {
   ClusterConfigDescription,
 } from './admin/cluster-config.ts';
 export type { Condition } from './admin/conditions.ts';
+export type { EraseOptions } from './admin/erase.ts';
 export type { Features, UpdateFeaturesOptions } from './admin/features.ts';
 export type { GroupDescription, Groups, ListGroupsOptions, ResetOptions } from './admin/groups.ts';
 export type { Leaders, WantedLeader } from './admin/leaders.ts';
@@ -108,6 +109,7 @@ export type { CreateTokenOptions, KeyGrant } from './auth/token-scope.ts';
 export { Client, type ClientDeps } from './client.ts';
 export type { ClientOptions } from './client-options.ts';
 export { Consumer } from './consumer/consumer.ts';
+export type { ConsumedErasure } from './consumer/erasure.ts';
 export type { CommitResult, GroupMemberRef, PartitionOffset } from './consumer/group/calls.ts';
 export type { GroupEvents, GroupListener, PartitionLag } from './consumer/group/events.ts';
 export { GroupConsumer } from './consumer/group/group-consumer.ts';

@@ -17,6 +17,8 @@ export const checkpointName = 'checkpoint';
 export const epochsName = 'epochs';
 /** This file records how far the log has been compacted. */
 export const compactionName = 'compaction';
+/** This file records up to which offset the erasure markers have been applied. */
+export const erasureName = 'erasure';
 /** This file records which segments a compacted segment replaces. */
 export const swapName = 'swap';
 /** This file holds the producer state that a log starts with after a reset. */

@@ -3,6 +3,7 @@
  * The bytes are left unchanged, and each frame allocates only one small object.
  */
 import { corruptBatch, FrameCursor, gapFrame, isGap, readBatchHeader } from '@fleetmq/record';
+import { isErasureMarker } from '@fleetmq/record/internal';
 import { type Checksum, DomainError, type LeaderEpoch, type Lease, toOffset } from '@fleetmq/shared';
 import type { PendingFrame } from './pending.ts';
 import { type IdentifiedBatch, identify } from './producers/producer-snapshot.ts';
@@ -12,6 +13,7 @@ export interface ReceivedFrame {
   readonly frame: PendingFrame;
   /** Undefined if the batch has neither a producer ID nor an idempotency key. */
   readonly batch: IdentifiedBatch | undefined;
+  readonly isErasure: boolean;
 }
 
 export interface FollowerEnd {
@@ -92,5 +94,5 @@ function takeFrame(cursor: FrameCursor, checksum: Checksum, lease: Lease | undef
     lease,
     isWanted: false,
   };
-  return { frame, batch: identify(bytes, header, trailer, checksum) };
+  return { frame, batch: identify(bytes, header, trailer, checksum), isErasure: isErasureMarker(header) };
 }

@@ -15,11 +15,13 @@ import {
   sealFrame,
   type ValidatedBatch,
 } from '@fleetmq/record';
+import { isErasureMarker } from '@fleetmq/record/internal';
 import { type BufferPool, DomainError, type LeaderEpoch, type Lease, type Offset, toOffset } from '@fleetmq/shared';
 import { type LogConfig, logConfig } from './config.ts';
 import type { Damage, OffsetRange } from './damage/damage.ts';
 import { type RepairRequest, replacementFrom } from './damage/repair.ts';
 import type { EpochEnd, EpochEntry } from './epochs.ts';
+import type { ErasureReport, ErasureRequest } from './erasure/request.ts';
 import { takeFrames } from './follower.ts';
 import type {
   AppendOutcome,
@@ -171,6 +173,7 @@ export class Log implements PartitionLog {
       isWanted: true,
     });
     parts.producers.note(batch, baseOffset, at);
+    if (isErasureMarker(batch)) parts.erasures.markersEnd = endOffset;
     this.#upkeep.writer.kick();
     return { kind: 'appended', baseOffset, endOffset, appendTimeMs };
   }
@@ -182,10 +185,11 @@ export class Log implements PartitionLog {
     const { producers, segments } = state.parts;
     const end = { offset: state.end, leaderEpoch: this.lastEpoch, maxFrameBytes: state.config.maxFrameBytes };
     const received = takeFrames(frames, end, segments.folder.checksum, lease);
-    for (const { frame, batch } of received) {
+    for (const { frame, batch, isErasure } of received) {
       lease?.retain();
       state.queue(frame);
       if (batch !== undefined) producers.note(batch, frame.baseOffset, frame);
+      if (isErasure) state.parts.erasures.markersEnd = frame.endOffset;
     }
     if (received.length > 0) this.#upkeep.writer.kick();
     return state.end;
@@ -322,6 +326,10 @@ export class Log implements PartitionLog {
 
   compact(request: CompactionRequest): Promise<CompactionReport> {
     return this.#upkeep.compact(request);
+  }
+
+  applyErasures(request: ErasureRequest): Promise<ErasureReport> {
+    return this.#upkeep.applyErasures(request);
   }
 
   replacementFrom(range: OffsetRange, copy: Uint8Array, isCommitted = false): Uint8Array | undefined {

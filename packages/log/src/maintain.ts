@@ -6,6 +6,7 @@
 import { assert, isDomainError, type Offset, toOffset } from '@fleetmq/shared';
 import type { Bookkeeper } from './bookkeeper.ts';
 import type { EpochCache } from './epochs.ts';
+import type { ErasureProgress } from './erasure/progress.ts';
 import { corruptLog, isOutOfRoom } from './files.ts';
 import type { Gate } from './gate.ts';
 import type { ProducerMemory } from './producers/producer-snapshot.ts';
@@ -19,6 +20,7 @@ export interface LogParts {
   readonly epochs: EpochCache;
   readonly producers: ProducerMemory;
   readonly books: Bookkeeper;
+  readonly erasures: ErasureProgress;
   readonly gate: Gate;
 }
 
@@ -79,6 +81,7 @@ export async function cutAt(parts: LogParts, cut: CutPoint): Promise<void> {
       await books.record({ recovery });
     }
     await books.cutCompaction(cut.offset);
+    await parts.erasures.rewind(cut.offset);
     await mustFinish(segments.folder, async () => {
       await books.dropSnapshotsAbove(cut.offset);
       await segments.truncate(cut.segment, cut.position, cut.offset);
@@ -96,6 +99,7 @@ export async function reset(parts: LogParts, offset: Offset, seed?: ProducerMemo
   const { segments, epochs, producers, books, gate } = parts;
   await gate.change(async () => {
     const seedBytes = seed === undefined ? undefined : books.encodeProducers(seed, offset);
+    await parts.erasures.rewind(offset);
     await books.saveSeed(seedBytes);
     const recovery = { segment: offset, position: 0, offset };
     await books.record({ startOffset: offset, voidOffsets: 0, recovery, discard: true });

@@ -13,6 +13,7 @@ import { finishSwap } from './compaction/swap.ts';
 import { defaultLogConfig, type LogConfig, logConfig } from './config.ts';
 import { addMissing } from './damage/missing.ts';
 import { decodeEpochs, EpochCache } from './epochs.ts';
+import { ErasureProgress } from './erasure/progress.ts';
 import {
   checkpointName,
   compactionName,
@@ -124,7 +125,8 @@ async function openState(options: LogOptions, config: LogConfig, found: FoundFil
   // A leftover seed file belongs to a reset that is no longer pending, for example because a crash preceded it.
   if (names.includes(seedName)) await books.saveSeed(undefined);
   await books.dropSnapshotsAbove(endOffset);
-  const parts = { segments, epochs, producers, books, gate: new Gate() };
+  const erasures = await ErasureProgress.open(folder, names, endOffset);
+  const parts = { segments, epochs, producers, books, erasures, gate: new Gate() };
   if (folder.isSalvaging || endOffset > tail.endOffset) await recordSalvage(parts, endOffset);
   return new Log(options, {
     parts,

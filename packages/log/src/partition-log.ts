@@ -8,6 +8,7 @@ import type { LogConfig } from './config.ts';
 import type { Damage, OffsetRange } from './damage/damage.ts';
 import type { RepairRequest } from './damage/repair.ts';
 import type { EpochEnd, EpochEntry } from './epochs.ts';
+import type { ErasureReport, ErasureRequest } from './erasure/request.ts';
 import type { OpenSegments } from './open-segments.ts';
 import type { ProducedBatch, ProducerState, SequenceCheck } from './producers/producers.ts';
 import type { EndedTransaction, OpenTransaction } from './producers/transactions.ts';
@@ -255,6 +256,11 @@ export interface PartitionLog {
    * compacted file), STORAGE_FAILED or SHUTTING_DOWN. None of these loses a record that the log must keep.
    */
   compact(request: CompactionRequest): Promise<CompactionReport>;
+  /**
+   * Removes the records that erasure markers cover, once those are due (erasure-pass.ts). It rejects like `compact`, and with
+   * NOT_AVAILABLE during another pass of either kind. It is optional for the implementations that were written for 0.5.0.
+   */
+  applyErasures?(request: ErasureRequest): Promise<ErasureReport>;
   /**
    * Returns the frames that can replace `range`, given another copy's frames from its start on, or from the log start.
    * Returns undefined if that copy is incomplete or corrupt, has diverged, or has records that were compacted away here.

@@ -7,9 +7,12 @@
  */
 import { DomainError, isDomainError, type Offset, type Timer, toOffset } from '@fleetmq/shared';
 import { Compaction } from './compaction/compaction.ts';
+import type { CompactionAccess } from './compaction/rewriter.ts';
 import { DamagedRangeError } from './damage/damage.ts';
 import { findDamage, hasTransactions, type RepairRequest, repairSegment } from './damage/repair.ts';
 import { endOfRecordsBefore } from './deleted-end.ts';
+import { ErasurePass } from './erasure/erasure-pass.ts';
+import type { ErasureReport, ErasureRequest } from './erasure/request.ts';
 import { endOfExpiredFrames } from './expired-frames.ts';
 import { isOutOfRoom } from './files.ts';
 import { Serial } from './gate.ts';
@@ -43,6 +46,7 @@ export class Upkeep {
   #bytesSinceCheckpoint: number;
   #bytesSinceSnapshot: number;
   #compacting: Promise<CompactionReport> | undefined;
+  #erasing: Promise<ErasureReport> | undefined;
   /** Set from the time of a write until its sync starts. */
   #syncTimer: Timer | undefined;
   #checkpointTimer: Timer | undefined;
@@ -157,6 +161,16 @@ export class Upkeep {
     return this.#compacting;
   }
 
+  /** See `PartitionLog.applyErasures`. */
+  async applyErasures(request: ErasureRequest): Promise<ErasureReport> {
+    this.#state.checkAlive();
+    if (this.#compacting !== undefined || this.#erasing !== undefined) throw passIsRunning();
+    this.#erasing = new ErasurePass(this.#access(), request).run().finally(() => {
+      this.#erasing = undefined;
+    });
+    return this.#erasing;
+  }
+
   /** See `PartitionLog.repair`. */
   async repair(request: RepairRequest): Promise<string> {
     const path = await this.#change(async () => {
@@ -202,6 +216,7 @@ export class Upkeep {
     const state = this.#state;
     // The log is now closed, so a running compaction stops at its next chunk.
     await this.#compacting?.catch(() => undefined);
+    if (this.#erasing !== undefined) await this.#erasing.catch(() => undefined);
     await this.writer.idle();
     this.#syncTimer?.cancel();
     this.#checkpointTimer?.cancel();
@@ -223,27 +238,28 @@ export class Upkeep {
   }
 
   async #compact(request: CompactionRequest): Promise<CompactionReport> {
+    this.#state.checkAlive();
+    if (this.#erasing !== undefined) throw passIsRunning();
+    return new Compaction(this.#access(), request).run();
+  }
+
+  #access(): CompactionAccess {
     const state = this.#state;
     const { books, segments } = state.parts;
-    state.checkAlive();
-    const compaction = new Compaction(
-      {
-        state,
-        change: (steps) => this.#change(() => this.#orFail(steps)),
-        rollIf: (isDue) =>
-          this.#change(async () => {
-            const { active } = segments;
-            if (active === undefined || active.size === 0) return;
-            if (await segments.with(active, async (_, index) => isDue(index.firstAppendMs))) await this.writer.roll();
-          }),
-        checkpoint: () =>
-          this.#change(async () => {
-            if (books.recorded.recovery.segment !== segments.active?.baseOffset) await this.#checkpoint(false);
-          }),
-      },
-      request,
-    );
-    return compaction.run();
+    return {
+      state,
+      change: (steps) => this.#change(() => this.#orFail(steps)),
+      rollIf: (isDue) =>
+        this.#change(async () => {
+          const { active } = segments;
+          if (active === undefined || active.size === 0) return;
+          if (await segments.with(active, async (_, index) => isDue(index.firstAppendMs))) await this.writer.roll();
+        }),
+      checkpoint: () =>
+        this.#change(async () => {
+          if (books.recorded.recovery.segment !== segments.active?.baseOffset) await this.#checkpoint(false);
+        }),
+    };
   }
 
   #onDurable(end: Offset, bytes: number): void {
@@ -461,4 +477,9 @@ export class Upkeep {
     if (isOutOfRoom(error)) return;
     this.#onFailed(deadLog(error));
   }
+}
+
+/** Two passes would write the same files. */
+function passIsRunning(): DomainError {
+  return new DomainError('NOT_AVAILABLE', 'the log is already being thinned');
 }

@@ -21,6 +21,7 @@ const limits = new Map<string, Limit>([
   ['cleanup.policy', { only: 'compact', risk: "the coordinators' state would be deleted" }],
   ['flush.policy', { only: 'fsync', risk: 'a power failure could undo commits and completed jobs' }],
   ['schema.enforce', { only: 'false', risk: refusedWrites }],
+  ['erasable', { only: 'false', risk: "the coordinators' state could be erased" }],
   ['max.message.bytes', { only: String(3 * 1024 * 1024), risk: refusedWrites }],
   ['message.timestamp.before.max.ms', timestampLimit],
   ['message.timestamp.after.max.ms', timestampLimit],

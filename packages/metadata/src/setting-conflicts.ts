@@ -22,6 +22,7 @@ export function assertNoConflict(config: Config, cluster: Pick<ClusterImage, 'co
     values.set('cleanup.policy', config.get('cleanup.policy') ?? cluster.config.get('cleanup.policy') ?? 'delete');
   const get: LookUp = (name) => values.get(name) ?? config.get(name) ?? kafkaSettings.get(name)?.defaultValue;
   assertAtMost(get, 'min.compaction.lag.ms', 'max.compaction.lag.ms');
+  assertErasable(get, previous);
   const flushDemand = flushDemandOf(config);
   if (flushDemand !== undefined) assertNeeded(get, flushDemand, 'flush.policy', 'fsync');
   if (isTiered(config)) {
@@ -32,6 +33,24 @@ export function assertNoConflict(config: Config, cluster: Pick<ClusterImage, 'co
     throw new DomainError(
       'INVALID_CONFIG',
       'remote.storage.enable=false deletes the records that are only in the store, so it needs remote.log.delete.on.disable=true. To keep them, and to keep new records on the disks, set local.retention.ms and local.retention.bytes to -2 instead',
+    );
+  }
+}
+
+function assertErasable(get: LookUp, previous: Config | undefined): void {
+  if (get('erasable') === 'true') {
+    if (get('remote.storage.enable') === 'true')
+      throw new DomainError(
+        'INVALID_CONFIG',
+        'erasable=true and remote.storage.enable=true conflict, because records in the store cannot be erased',
+      );
+    if (get('cleanup.policy') === 'queue')
+      throw new DomainError('INVALID_CONFIG', 'erasable=true does not apply to a queue: discard its jobs instead');
+  } else if (previous?.get('erasable') === 'true') {
+    // The controllers cannot know whether every replica has removed the erased records.
+    throw new DomainError(
+      'INVALID_CONFIG',
+      'erasable=true cannot be turned off, because erased records could then stay on disk',
     );
   }
 }

@@ -21,6 +21,7 @@ import {
 import { jobAttemptsMax, jobPriorityLevelsMax, longJobDelayMaxMs } from '@fleetmq/shared/internal';
 import {
   applicationsLevel,
+  erasureLevel,
   hasLevel,
   jobOptionsLevel,
   kafkaParityLevel,
@@ -98,7 +99,15 @@ export const topicSettings = {
     defaultValue: '-1',
     level: kafkaParityLevel.level,
     description:
-      'Compaction starts once a record has waited this many milliseconds for it, even in the active segment. -1 is unlimited.',
+      'Compaction starts once a record has waited this many milliseconds for it, even in the active segment. It also limits how long erased records stay on disk. -1 is unlimited, or 1 day with erasable=true.',
+  },
+  erasable: {
+    kind: 'choice',
+    choices: ['false', 'true'],
+    defaultValue: 'false',
+    level: erasureLevel.level,
+    description:
+      'If true, records can be erased by key. It cannot be turned off again, and does not apply to queues or with tiered storage.',
   },
   'retention.ms': {
     kind: 'duration',
@@ -341,6 +350,8 @@ export interface TopicConfig {
   readonly timestampAfterMaxMs: number | undefined;
   readonly enforcesSchema: boolean;
   readonly isQueue?: boolean;
+  /** If it is set, so is `maxCompactionLagMs`. */
+  readonly isErasable?: boolean;
   /** Whether each record expires at `retentionMs`, instead of with its segment. */
   readonly expiresRecords?: boolean;
   /** Present if the topic asks for tiered storage. */
@@ -372,6 +383,11 @@ export function isQueue({ config }: Pick<TopicImage, 'config'>): boolean {
   return config.get('cleanup.policy') === 'queue';
 }
 
+/** Whether a setting of ordinary topics has no cluster-wide default. */
+function isPerTopic(name: string): boolean {
+  return name === 'schema.enforce' || name === 'erasable';
+}
+
 /** Whether only a queue can have this setting. Such settings have no cluster-wide default. */
 function isOfQueue(name: string, value?: string): boolean {
   return name.startsWith('queue.') || (name === 'cleanup.policy' && value === 'queue');
@@ -397,7 +413,7 @@ export function normalizeTopicConfig(config: ReadonlyMap<string, string>): Map<s
 export function validateClusterConfig(config: ReadonlyMap<string, string>): void {
   for (const [name, value] of normalizeTopicConfig(config)) {
     if (isOfQueue(name, value)) throw invalid(name, value, 'cannot be a cluster-wide default: set it on each queue');
-    if (name === 'schema.enforce' || kafkaSettings.has(name))
+    if (isPerTopic(name) || kafkaSettings.has(name))
       throw invalid(name, value, 'cannot be a cluster-wide default: set it on each topic');
   }
 }
@@ -452,6 +468,7 @@ export function effectiveTopicConfig(
     timestampAfterMaxMs: limitOf(text('message.timestamp.after.max.ms')),
     enforcesSchema: text('schema.enforce') === 'true',
     ...(text('cleanup.policy') === 'queue' && { isQueue: true }),
+    ...(text('erasable') === 'true' && { isErasable: true }),
     ...(text('cleanup.policy') === 'compact,delete' &&
       text('retention.granularity') === 'record' && { expiresRecords: true }),
     ...(isTiered(topic.config) && { localRetention: localRetentionOf(topic.config) }),
@@ -501,7 +518,7 @@ export function describeKafkaSettings({ config }: Pick<TopicImage, 'config'>): T
 /** Returns the cluster-wide defaults with their sources, sorted by name. */
 export function describeClusterConfig(cluster: ConfiguredCluster): TopicConfigEntry[] {
   const entries = describeTopicConfig({ config: new Map() }, cluster, Number.POSITIVE_INFINITY);
-  return entries.filter(({ name }) => name !== 'schema.enforce');
+  return entries.filter(({ name }) => !isPerTopic(name));
 }
 
 function lookUp(
@@ -511,6 +528,8 @@ function lookUp(
   replicationFactor: number,
 ): Pick<TopicConfigEntry, 'value' | 'source' | 'note'> {
   const stored = lookUpStored(name, topic, cluster, replicationFactor);
+  if (name === 'max.compaction.lag.ms' && stored.value === '-1' && topic.config.get('erasable') === 'true')
+    return { ...stored, value: String(dayMs), note: 'instead of -1, because erased records must leave the disk' };
   const value = isInternalTopic(topic.name ?? '') ? safeInternalValue(name, stored.value) : stored.value;
   if (value === stored.value) return stored;
   return { ...stored, value, note: `instead of ${stored.value}, which is not safe for an internal topic` };

@@ -7,7 +7,8 @@
  *   the original record count, and therefore the next sequence number.
  * - Gap: nothing remains. One gap can replace many frames of one leader epoch, whose boundaries are lost.
  *
- * A batch loses its idempotency key with its first removed record, because its content can no longer be compared.
+ * A batch loses its idempotency key with its first removed record, because its content can no longer be compared. Erasing
+ * keeps the key, so that a late retry is refused instead of storing the erased record again.
  */
 import {
   type Checksum,
@@ -63,7 +64,12 @@ export function clipGap(bytes: Uint8Array, end: number, baseOffset: number, chec
 }
 
 /** Returns a frame for the batch without its records, which keeps the producer fields and the offset range. */
-export function emptiedFrame(header: BatchHeader, trailer: Trailer, checksum: Checksum): Uint8Array {
+export function emptiedFrame(
+  header: BatchHeader,
+  trailer: Trailer,
+  checksum: Checksum,
+  idempotencyKey = '',
+): Uint8Array {
   const { lastOffsetDelta } = trailer;
   const { producerId, producerEpoch, baseSequence, continuedEpochs, attributes } = header;
   const bytes = encodeHeader({
@@ -78,7 +84,7 @@ export function emptiedFrame(header: BatchHeader, trailer: Trailer, checksum: Ch
     firstTimestampMs: 0,
     maxTimestampMs: 0,
     crc: 0,
-    idempotencyKey: '',
+    idempotencyKey,
   });
   return joinFrame(sealFrame({ bytes, recordCount: 0, lastOffsetDelta }, trailer, checksum));
 }
@@ -92,7 +98,11 @@ export async function thinnedFrame(
   batch: OpenBatch,
   trailer: Trailer,
   keep: (record: RecordView) => boolean,
-  { codec, checksum }: { readonly codec: Codec | undefined; readonly checksum: Checksum },
+  {
+    codec,
+    checksum,
+    idempotencyKey = '',
+  }: { readonly codec: Codec | undefined; readonly checksum: Checksum; readonly idempotencyKey?: string },
 ): Promise<Uint8Array> {
   const { lastOffsetDelta } = trailer;
   const leader = { ...trailer };
@@ -110,7 +120,7 @@ export async function thinnedFrame(
     ...kept.facts,
     lastOffsetDelta,
     crc: checksum.crc32(carried),
-    idempotencyKey: '',
+    idempotencyKey,
   });
   const pieces = codec === undefined ? [header, carried] : [header, compressedField(carried), carried];
   const { recordCount } = kept.facts;

@@ -11,7 +11,7 @@ export interface Erasure {
 }
 
 /** Field numbers of Erasure. */
-const erasureField = { key: 1, fromOffset: 2, toOffset: 3 } as const;
+export const erasureField = { key: 1, fromOffset: 2, toOffset: 3 } as const;
 
 /** A producer can send any field, but never the control bit, so it cannot forge a marker. */
 export function erasureOf({ attributes, erasure }: BatchHeader): Erasure | undefined {
@@ -30,4 +30,9 @@ export function erasureOf({ attributes, erasure }: BatchHeader): Erasure | undef
 /** Whether the erasure covers the record of its key at this offset. */
 export function erases({ fromOffset, toOffset }: Omit<Erasure, 'key'>, offset: number): boolean {
   return fromOffset <= offset && offset < toOffset;
+}
+
+/** Whether a batch with these attributes is an erasure marker. The other control batches end transactions. */
+export function isErasureMarker({ attributes }: { readonly attributes: number }): boolean {
+  return attributes === attribute.control;
 }

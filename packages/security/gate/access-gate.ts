@@ -203,7 +203,10 @@ export class AccessGate implements Disposable {
     if (!this.options.servesEndUsers)
       throw this.#refuse(source, "may not use an end user's token at a broker: connect to a gateway");
     if (endUsers === 'refuse' || (traffic === 'produce' && endUsers !== 'filter')) {
-      const advice = 'write with Publish, as a client of release 0.5.0 or later does outside transactions';
+      const advice =
+        source.rpc === 'EraseRecords'
+          ? 'let the backend erase records'
+          : 'write with Publish, as a client of release 0.5.0 or later does outside transactions';
       throw this.#refuse(source, `may not call ${source.rpc} with an end user's token: ${advice}`);
     }
   }

@@ -116,6 +116,14 @@ const clientRules = [
     subscribe: { ...fetch, needs: [['READ', 'group', (r) => ifSet(r.groupId)]] },
     listOffsets: { ...authenticated, each: describeTopics, nodes: ['broker', 'gateway'], ...byKeyGrant },
     deleteRecords: { ...authenticated, each: [['DELETE', 'topic']] },
+    eraseRecords: {
+      ...needs<{ topicPartition?: { topic: string } | undefined }>([
+        'DELETE',
+        'topic',
+        (r) => r.topicPartition?.topic ?? '',
+      ]),
+      endUsers: 'refuse',
+    },
     repairPartition: administrator,
     joinGroup: {
       ...authenticated,

@@ -29,7 +29,7 @@ export interface Rule<Request = unknown> {
   readonly filters?: readonly Permission[];
   /**
    * What differs for a token with a subject or key grants. With `describe`, a key grant allows DESCRIBE on its topic. With `filter`,
-   * the handler checks `needs` with the key grants, and records the subject. `refuse` is for a write that could forge its author, and is the default
+   * the handler checks `needs` with the key grants, and records the subject. `refuse` is for a write that could forge its author or erase records, and is the default
    * for produce traffic. Otherwise, only the token's other grants count.
    */
   readonly endUsers?: 'describe' | 'filter' | 'refuse';

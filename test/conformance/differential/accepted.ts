@@ -87,7 +87,7 @@ export const accepted: Readonly<Record<string, readonly Rule[]>> = {
     ['descriptions/defaults', /\[file.delete.delay.ms\].value$/, '100', '60000'],
     [
       'descriptions/defaults',
-      /\[(flush.interval.ms|flush.policy|retention.granularity|schema.compatibility|schema.enforce)\]$/,
+      /\[(erasable|flush.interval.ms|flush.policy|retention.granularity|schema.compatibility|schema.enforce)\]$/,
       'absent',
       'NONE',
     ],

@@ -1,4 +1,4 @@
-/** `fleetmq topic delete-records` and `delete`. Both count the records that they would delete before they ask. */
+/** `fleetmq topic delete-records`, `delete` and `erase`. The first two count the records that they would delete before they ask. */
 import type { Admin, OffsetListing, PartitionRef } from '@fleetmq/client';
 import { describeTopicBackup } from '@fleetmq/client/formats';
 import { DomainError } from '@fleetmq/shared';
@@ -53,6 +53,23 @@ export async function deleteRecords(terminal: Terminal, topic: string, options: 
     await printRows(terminal, options.output, results, startColumns);
     await say(terminal, options, `deleted ${what}`);
   });
+}
+
+interface EraseRecordsOptions extends DestructiveOptions {
+  readonly key: string;
+  readonly offset?: number;
+  readonly partition?: number;
+}
+
+export async function eraseRecords(terminal: Terminal, topic: string, options: EraseRecordsOptions): Promise<void> {
+  const { key, offset, partition } = options;
+  const target = { key, ...(offset !== undefined && { offset }), ...(partition !== undefined && { partition }) };
+  const records = offset === undefined ? 'all records' : `the record at offset ${offset}`;
+  const what = `${records} with the key ${JSON.stringify(key)} in ${partition === undefined ? topic : `partition ${partition} of ${topic}`}`;
+  const plain = { topic, ...target };
+  if (!(await confirm(terminal, options, { action: `permanently erase ${what}`, plain }))) return;
+  await withClient(terminal, options, ({ admin }) => admin.erase(topic, target));
+  await sayDone(terminal, options, `erased ${what}`, { ...plain, erased: true });
 }
 
 /** An offset past the end of a partition is probably a mistake and must fail before any other partition loses records. */

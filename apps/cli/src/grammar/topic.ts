@@ -1,7 +1,7 @@
 /** The options and help of `fleetmq topic`. */
 import { parseByteSize } from '@fleetmq/shared';
 import type { Command } from 'commander';
-import { collectSetting, parsePosition, parsePositive } from '../arguments/parse.ts';
+import { collectSetting, parseId, parsePosition, parsePositive } from '../arguments/parse.ts';
 import type { Terminal } from '../terminal.ts';
 import {
   altering,
@@ -16,7 +16,6 @@ import {
 
 export function addTopic(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/topic.ts'));
-  const deletion = lazyActions(terminal, () => import('../commands/topic-delete.ts'));
   const values = lazyActions(terminal, () => import('../commands/topic-values.ts'));
   const topic = program.command('topic').description('create, inspect, change and delete topics');
   clusterCommand(topic, 'create <topic>', 'create a topic')
@@ -63,6 +62,11 @@ export function addTopic(program: Command, terminal: Terminal): void {
     .option('--dry-run', 'show the new partitions without creating them')
     .addHelpText('after', examples('fleetmq topic grow orders 12'))
     .action(action((m) => m.growTopic));
+  addDeletions(topic, terminal);
+}
+
+function addDeletions(topic: Command, terminal: Terminal): void {
+  const deletion = lazyActions(terminal, () => import('../commands/topic-delete.ts'));
   destructive(
     clusterCommand(topic, 'delete-records <topic>', "delete a topic's oldest records, permanently unless backup is on"),
   )
@@ -77,6 +81,20 @@ export function addTopic(program: Command, terminal: Terminal): void {
       ),
     )
     .action(deletion((m) => m.deleteRecords));
+  destructive(
+    clusterCommand(topic, 'erase <topic>', "erase one record, or all of a key's, in a topic with erasable=true"),
+  )
+    .requiredOption('-k, --key <key>', 'the key, as text')
+    .option('--offset <offset>', "the record's offset (default: all records of the key)", checked(parseId))
+    .option('-p, --partition <number>', "the record's partition (default: search all)", checked(parseId))
+    .addHelpText(
+      'after',
+      examples(
+        'fleetmq topic erase messages --key room-7 --offset 1042',
+        'fleetmq topic erase messages --key room-7 --yes',
+      ),
+    )
+    .action(deletion((m) => m.eraseRecords));
   destructive(
     clusterCommand(topic, 'delete <topic>', 'delete a topic and its records, permanently unless backup is on'),
   )

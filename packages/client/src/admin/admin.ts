@@ -15,6 +15,7 @@ import type { AdminDeps } from './calls.ts';
 import type { ClusterConfig } from './cluster-config.ts';
 import type { Condition } from './conditions.ts';
 import { deferredSections } from './deferred-sections.ts';
+import type { EraseOptions } from './erase.ts';
 import type { Features } from './features.ts';
 import type { Groups } from './groups.ts';
 import type { Leaders } from './leaders.ts';
@@ -284,6 +285,20 @@ export class Admin {
     options: CallBounds = {},
   ): Promise<readonly OffsetListing[]> {
     return this.#topics.deleteRecords(requests, options);
+  }
+
+  /**
+   * Erases one record, or without `offset` all earlier records of the key, in a topic with `erasable: true`. It resolves once
+   * the erasure is committed, and the replicas remove the bytes within the topic's `max.compaction.lag.ms`. In a compacted
+   * topic, the values that the record has replaced are erased with it. `timeoutMs` applies to each request.
+   *
+   * @throws INVALID_REQUEST if the key has no record at `offset`, or if `partition` is needed to tell which is meant.
+   * @throws INVALID_CONFIG if the topic is not erasable.
+   * @example
+   * await client.admin.erase('messages', { key: 'room-7', offset: 1042, partition: 3 });
+   */
+  erase(topic: string, options: EraseOptions): Promise<void> {
+    return this.#topics.erase(topic, options);
   }
 
   /**

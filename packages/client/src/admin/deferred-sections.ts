@@ -21,6 +21,7 @@ const methods: { readonly [Name in keyof Sections]: { [Key in keyof Sections[Nam
     listTopics: 'call',
     listOffsets: 'call',
     deleteRecords: 'call',
+    erase: 'call',
     repairPartition: 'call',
   },
   nodes: {

@@ -18,6 +18,7 @@ import {
 import type { Run } from '../rpc/or-done.ts';
 import { checkChanges, checkPartitions, createTopicRules, idRule, offsetRule, toSettings } from './arguments.ts';
 import { type AdminCalls, allPages } from './calls.ts';
+import { type EraseOptions, erase } from './erase.ts';
 import { type PartitionRepair, type RepairOptions, repairPartition, sourceRule } from './repair.ts';
 import type {
   ConfigChanges,
@@ -178,6 +179,10 @@ export class Topics {
     for (const { beforeOffset } of checked) checkArgument('beforeOffset', beforeOffset, offsetRule);
     const offsets = await deleteRecordsBefore(this.#metadata, this.#clientId, checked, this.#calls.bounds(options));
     return requests.map(({ topic, partition }, index) => ({ topic, partition, offset: offsets[index] as Offset }));
+  }
+
+  erase(topic: string, options: EraseOptions): Promise<void> {
+    return erase(this.#calls, this.#metadata, topic, options);
   }
 
   async repairPartition(target: PartitionRef, given: RepairOptions = {}): Promise<PartitionRepair> {

@@ -18,6 +18,7 @@ import { unavailableRule } from '../rpc/outages.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
 import type { Serde } from '../values/serde.ts';
 import { checkArgument, checkPartitions, checkPosition, nonEmptyString } from './arguments.ts';
+import type { ConsumedErasure } from './erasure.ts';
 import type { FetcherOptions } from './fetcher.ts';
 import { isLast, type Last, type OnlyKeys, onlyKeysRule, type Selection } from './keys.ts';
 import type { Until } from './progress.ts';
@@ -63,6 +64,11 @@ export interface ReaderOptions<Key, Value> {
    * With `onlyKeys`, it also applies to an end user's record that the codecs refuse, for which the default is `'skip'`.
    */
   readonly onUnreadable?: OnUnreadable;
+  /**
+   * Called for each erasure by `admin.erase`, after the partition's earlier records have been processed and before its later
+   * ones are delivered. The consumer awaits its result, and fails if it throws.
+   */
+  onErase?(erasure: ConsumedErasure<NoInfer<Key>>): unknown;
   /**
    * How often a server sends a heartbeat on an idle stream. The consumer reconnects after missing three. Default 2,000
    * ms, from 100 to 30,000. With `onlyKeys` or for an end user, the default is 20 s, with a reconnect after 35 s of silence.
@@ -136,6 +142,7 @@ export const readingRules: Rules<Omit<ConsumerOptions<never, never>, 'assignment
   isolation: is.anything,
   outOfRange: is.anything,
   onUnreadable: unreadablePolicy,
+  onErase: is.function,
   key: serde,
   value: serde,
   maxBytesInFlight: is.number(1, 2 ** 40),
@@ -166,7 +173,10 @@ export function checkConsumerOptions<Key, Value>(
     discoverMs: is.number(1),
     onlyKeys: onlyKeysRule,
   };
-  const options = checkOptions(mode, 'consumer()', given, rules, { ...selectionSettings(given), added: ['onlyKeys'] });
+  const options = checkOptions(mode, 'consumer()', given, rules, {
+    ...selectionSettings(given),
+    added: ['onlyKeys', 'onErase'],
+  });
   checkReading(
     mode,
     isLast(options.from) ? { ...options, from: 'latest' } : options,

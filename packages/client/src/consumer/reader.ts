@@ -11,6 +11,7 @@ import { findOffsets, type Isolation, type PartitionRef } from '../rpc/offsets.t
 import { sharedAbortController } from '../rpc/signals.ts';
 import { codec, type Serde } from '../values/serde.ts';
 import { ReceiveBuffer } from './buffer.ts';
+import { type ConsumedErasure, consumedErasureOf } from './erasure.ts';
 import { EventLoopYield } from './event-loop-yield.ts';
 import { Fetcher, type GroupHooks } from './fetcher.ts';
 import type { Selection } from './keys.ts';
@@ -19,12 +20,13 @@ import { type ConsumerDeps, fetcherOptionsOf, type ReaderOptions } from './optio
 import { Parking } from './parking.ts';
 import { type Placed, resolvePositions } from './plan.ts';
 import { countOf, type PartitionProgress } from './progress.ts';
-import { type BufferedBatch, type ConsumedRecord, isVoidAt, recordsOf, type Serdes } from './record.ts';
+import { type BufferedBatch, type ConsumedRecord, isErasure, isVoidAt, recordsOf, type Serdes } from './record.ts';
 import { assertDecodable, UnreadableBatches } from './unreadable.ts';
 
 export interface OpenedBatch<Key, Value> {
   readonly buffered: BufferedBatch;
   readonly records: readonly ConsumedRecord<Key, Value>[];
+  readonly erasure?: ConsumedErasure<Key> | undefined;
 }
 
 export class RecordReader<Key, Value> {
@@ -37,6 +39,7 @@ export class RecordReader<Key, Value> {
   readonly #fetcher: Fetcher;
   readonly #parking: Parking;
   readonly #unreadable: UnreadableBatches;
+  readonly #onErase: ((erasure: ConsumedErasure<Key>) => unknown) | undefined;
   readonly #partitions = new Map<string, PartitionProgress>();
   readonly #closing = sharedAbortController();
   #aborted: DomainError | undefined;
@@ -52,6 +55,8 @@ export class RecordReader<Key, Value> {
   pulls = 0;
   /** Called when partitions are paused, resumed, moved or removed, so that `run` can recheck its queued records. */
   onChange: () => void = () => undefined;
+  /** Resolves when the delivered records have been processed. A loop's have been once it requests more, unlike those of `run`. */
+  untilProcessed: () => Promise<void> | undefined = () => undefined;
   /** Whether some partitions are still waiting for their start offsets, so that reading must not end. */
   expectsMore: () => boolean = () => false;
   /** Resolves if some partitions can be read before the source has started all of them. */
@@ -73,6 +78,7 @@ export class RecordReader<Key, Value> {
     this.#requestTimeoutMs = fetching.requestTimeoutMs;
     this.#isolation = fetching.isolation;
     this.#unreadable = new UnreadableBatches(options.onUnreadable);
+    this.#onErase = options.onErase;
     const { codecs, checksum } = deps;
     this.#opener = new BatchOpener(options.verify === false ? { codecs } : { codecs, checksum }, this.#buffer);
     const onPartitionCount = (count: number): void => this.onPartitionCount(count);
@@ -256,11 +262,14 @@ export class RecordReader<Key, Value> {
       this.assertNotAborted();
       if (this.#closing.signal.aborted) return undefined;
       if (this.#countLeft <= 0 || this.#isFinished()) return undefined;
+      // The batches before an erasure have to be processed first.
+      if (!waits && this.#isErasureNext()) return undefined;
       const buffered = this.#buffer.shift();
       this.#taken = buffered;
       if (buffered !== undefined) {
         const opened = await this.#open(buffered).catch((thrown: unknown) => this.#onUnreadable(buffered, thrown));
         if (opened === undefined) continue;
+        if (opened.erasure !== undefined) await this.#report(opened.erasure, buffered);
         this.#taken = { ...buffered, records: opened.records };
         // A seek or a pause during decompression makes the batch stale.
         if (buffered.generation === buffered.progress.generation) return opened;
@@ -272,6 +281,23 @@ export class RecordReader<Key, Value> {
       if (end.error !== undefined) throw end.error;
       return undefined;
     }
+  }
+
+  #isErasureNext(): boolean {
+    for (let index = 0; this.#onErase !== undefined && index < this.#buffer.count; index++) {
+      const batch = this.#buffer.peek(index) as BufferedBatch;
+      if (batch.generation === batch.progress.generation) return isErasure(batch);
+    }
+    return false;
+  }
+
+  async #report(erasure: ConsumedErasure<Key>, buffered: BufferedBatch): Promise<void> {
+    if (this.#onErase === undefined) return;
+    await this.untilProcessed();
+    if (buffered.generation !== buffered.progress.generation) return;
+    // If the listener pauses the partition, the marker must not be reported again.
+    this.#taken = { ...buffered, records: [] };
+    await this.#onErase(erasure);
   }
 
   /** Counts delivered records toward the `until` limit. */
@@ -334,7 +360,8 @@ export class RecordReader<Key, Value> {
       if (batch === undefined) return;
       const { progress, generation, bytes, endOffset } = batch;
       if (!passed.has(progress) || generation !== progress.generation) continue;
-      if (bytes !== undefined && isVoidAt(progress.position, bytes)) progress.pass(endOffset);
+      const isAwaited = this.#onErase !== undefined && isErasure(batch);
+      if (bytes !== undefined && !isAwaited && isVoidAt(progress.position, bytes)) progress.pass(endOffset);
       else passed.delete(progress);
     }
   }
@@ -355,7 +382,7 @@ export class RecordReader<Key, Value> {
     const records = recordsOf(progress, batch, range, this.#serdes);
     // With a selection, each record is a batch of its own.
     if (this.selection !== undefined) for (const record of records) assertDecodable(record);
-    return { buffered, records };
+    return { buffered, records, erasure: consumedErasureOf(progress, batch, this.#serdes.key) };
   }
 
   /** Resolves with an empty batch to skip this one, or with undefined if there is nothing to deliver. */

@@ -13,6 +13,7 @@ import {
   recordBytesField,
   recordField,
 } from '@fleetmq/record';
+import { isErasureMarker } from '@fleetmq/record/internal';
 import type { DomainError, Offset } from '@fleetmq/shared';
 import { subjectHeader } from '@fleetmq/shared/internal';
 import { original } from '../producer/forwarding.ts';
@@ -210,7 +211,7 @@ export interface ConsumedBatch<Key, Value> {
   readonly records: readonly ConsumedRecord<Key, Value>[];
 }
 
-/** Returns a batch's records in [from, end). Control batches (transaction markers) have none. Throws CORRUPT_BATCH. */
+/** Returns a batch's records in [from, end). Control batches (markers) have none. Throws CORRUPT_BATCH. */
 export function recordsOf<Key, Value>(
   progress: PartitionProgress,
   batch: OpenBatch,
@@ -236,6 +237,14 @@ export function isVoidAt(position: number, bytes: Uint8Array): boolean {
     const { baseOffset, attributes, recordEntries, compressedEntries } = readBatchHeader(bytes);
     const isEmpty = (attributes & attribute.control) !== 0 || recordEntries + compressedEntries === 0;
     return isEmpty && baseOffset <= position;
+  } catch {
+    return false; // The error is reported when the batch is read.
+  }
+}
+
+export function isErasure({ bytes }: BufferedBatch): boolean {
+  try {
+    return bytes !== undefined && isErasureMarker(readBatchHeader(bytes));
   } catch {
     return false; // The error is reported when the batch is read.
   }

@@ -7,8 +7,10 @@
  * counts as absent until all but one are deleted.
  */
 
+import { erases } from '@fleetmq/record/internal';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { toLatin1 } from '@fleetmq/shared/internal';
+import type { ConsumedErasure } from '../consumer/erasure.ts';
 import type { ConsumedRecord } from '../consumer/record.ts';
 import { escapeText } from '../values/escape.ts';
 import { codec, type Serde } from '../values/serde.ts';
@@ -127,6 +129,17 @@ export class Entries<Key, Value> {
     if (elsewhere !== undefined && !isRepair && this.#deferred === undefined) this.#reportSplit(record, elsewhere);
     if (entry !== undefined) copies.push(entry);
     this.#replace(id, before, copies, changes);
+  }
+
+  /** Removes the key if its current record is among the erased ones. */
+  erase(erasure: ConsumedErasure<unknown>, changes: Changes<Key, Value>): void {
+    const { keyBytes, partition, offset } = erasure;
+    const id = toLatin1(keyBytes);
+    const slot = `${partition} ${id}`;
+    const copy = this.copiesOf(id).find((each) => each.partition === partition);
+    const current = copy ?? this.#undecodable.get(slot) ?? this.#deferred?.get(slot);
+    if (current !== undefined && erases(erasure, current.offset))
+      this.apply({ partition, offset, keyBytes, valueBytes: undefined }, changes);
   }
 
   /** Reports the invalid records that are still current. From now on, they are reported as they arrive. */

@@ -210,7 +210,7 @@ export class Scan<Key, Value> {
     }
   }
 
-  #apply({ buffered: { progress, endOffset, size }, records }: OpenedBatch<unknown, unknown>): void {
+  #apply({ buffered: { progress, endOffset, size }, records, erasure }: OpenedBatch<unknown, unknown>): void {
     this.#receivedBytes += size;
     const skipsOffsets = records.length < endOffset - progress.position;
     if (skipsOffsets && this.#ageMs() > this.#ageMaxMs) {
@@ -219,6 +219,7 @@ export class Scan<Key, Value> {
     }
     const changes = this.onChanges && [];
     for (const record of records) this.entries.apply(record, changes);
+    if (erasure !== undefined) this.entries.erase(erasure, changes);
     progress.deliver(endOffset);
     if (changes !== undefined) this.onChanges?.(changes);
     this.#waiters.check();

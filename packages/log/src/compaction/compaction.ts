@@ -6,38 +6,19 @@
  *
  * Compaction reads in chunks, concurrently with appends and reads, and locks the log only to swap in finished files
  * (swap.ts). It never changes the active segment, records at or above the high watermark, offsets, leader epochs, or
- * the data from which producer state is rebuilt. It keeps records without a key and batches that it cannot decode (a
+ * the data from which producer state is rebuilt. It keeps erasure markers, records without a key and batches that it cannot decode (a
  * missing codec or malformed records). It ignores everything above the last stable offset, whose outcome is undecided.
  */
-import { type BatchHeader, emptiedFrame, FrameCursor, noCodecs, readBatchHeader } from '@fleetmq/record';
-import { DomainError, type Offset, toOffset } from '@fleetmq/shared';
+import { noCodecs } from '@fleetmq/record';
+import { type Offset, toOffset } from '@fleetmq/shared';
 import { saveProducersBefore } from '../maintain.ts';
 import type { CompactionReport, CompactionRequest } from '../partition-log.ts';
-import { readSegment } from '../reader.ts';
 import type { Segment } from '../segment.ts';
-import type { LogState } from '../state.ts';
-import { CleanedFile } from './cleaned-file.ts';
 import { afterPass, tombstonesEnd } from './compaction-state.ts';
 import { KeyMap } from './key-map.ts';
-import { swapSegments } from './swap.ts';
+import { type CompactionAccess, SegmentRewriter } from './rewriter.ts';
 import { Thinning } from './thinning.ts';
 
-/** The operations that compaction may perform on the log. */
-export interface CompactionAccess {
-  readonly state: LogState;
-  /**
-   * Runs a change to the log exclusively. An error fails the log permanently, unless it was only out of disk space or
-   * file descriptors.
-   */
-  change<Result>(change: () => Promise<Result>): Promise<Result>;
-  /** Moves the recovery point into the active segment. */
-  checkpoint(): Promise<void>;
-  /** Seals the active segment if it has records and `isDue` holds for the append time of the first. */
-  rollIf(isDue: (firstAppendMs: number) => boolean): Promise<void>;
-}
-
-/** Compaction yields to other work after each chunk of this size. */
-const chunkBytes = 128 * 1024;
 const keyBytesMin = 16 * 1024 * 1024;
 
 export class Compaction {
@@ -45,15 +26,15 @@ export class Compaction {
   readonly #request: CompactionRequest;
   readonly #keys: KeyMap;
   readonly #thinning: Thinning;
+  readonly #rewriter: SegmentRewriter;
   /** Tombstones below this offset are removed. */
   readonly #tombstonesEnd: Offset;
   #mapEnd = toOffset(0);
-  #readBytes = 0;
-  #removedBytes = 0;
 
   constructor(access: CompactionAccess, request: CompactionRequest) {
     this.#access = access;
     this.#request = request;
+    this.#rewriter = new SegmentRewriter(access, request.pace);
     const { parts, config } = access.state;
     const { cleanedTo } = parts.books.compaction;
     const newOffsets = request.highWatermark - Math.max(cleanedTo, parts.segments.list[0]?.baseOffset ?? 0);
@@ -126,7 +107,7 @@ export class Compaction {
     for (const segment of parts.segments.list.slice(0, -1)) {
       if (segment.endOffset > stableEnd) break;
       if (minLagMs > 0 && segment.endOffset > Math.max(cleanedTo, agedOffset)) {
-        const lastAppendMs = await this.#reading(segment, () =>
+        const lastAppendMs = await this.#rewriter.reading(segment, () =>
           parts.segments.with(segment, async (_, index) => index.lastAppendMs),
         );
         if (nowMs - lastAppendMs < minLagMs) break;
@@ -151,7 +132,9 @@ export class Compaction {
     const { books, segments } = this.#access.state.parts;
     const oldest = cleanable.find(({ endOffset }) => endOffset > books.compaction.cleanedTo);
     if (oldest === undefined || this.#request.maxLagMs === undefined) return false;
-    return this.#reading(oldest, () => segments.with(oldest, async (_, index) => this.#isOverdue(index.firstAppendMs)));
+    return this.#rewriter.reading(oldest, () =>
+      segments.with(oldest, async (_, index) => this.#isOverdue(index.firstAppendMs)),
+    );
   }
 
   #isWorthwhile(cleanable: readonly Segment[]): boolean {
@@ -174,13 +157,17 @@ export class Compaction {
     for (const segment of cleanable) {
       if (segment.endOffset <= cleanedTo) continue;
       let isOpen = true;
-      await this.#eachFrame(segment, toOffset(Math.max(cleanedTo, segment.baseOffset)), async (cursor, header) => {
-        isOpen &&= !this.#keys.isFull && !this.#thinning.isKeyed(header, cursor.trailer);
-        if (!isOpen) return false;
-        if (this.#request.isNeeded === undefined) await this.#thinning.mapFrame(cursor, header);
-        this.#mapEnd = toOffset(cursor.trailer.endOffset);
-        return true;
-      });
+      await this.#rewriter.eachFrame(
+        segment,
+        { from: Math.max(cleanedTo, segment.baseOffset) },
+        async (cursor, header) => {
+          isOpen &&= !this.#keys.isFull && !this.#thinning.isKeyed(header, cursor.trailer);
+          if (!isOpen) return false;
+          if (this.#request.isNeeded === undefined) await this.#thinning.mapFrame(cursor, header);
+          this.#mapEnd = toOffset(cursor.trailer.endOffset);
+          return true;
+        },
+      );
       if (isOpen) continue;
       // A batch whose idempotency key is still remembered is left uncompacted, and so is everything after it.
       return this.#keys.isFull ? (cleanable.at(-1) as Segment).endOffset : this.#mapEnd;
@@ -219,86 +206,12 @@ export class Compaction {
   }
 
   async #rewriteGroup(group: readonly Segment[]): Promise<void> {
-    const { state } = this.#access;
-    const { segments } = state.parts;
-    const first = group[0] as Segment;
-    const { endOffset } = group.at(-1) as Segment;
-    const sizes = group.map(({ size }) => size);
-    const cleaned = await CleanedFile.create(segments.folder, first.baseOffset, state.config.indexIntervalBytes);
     const droppedBefore = this.#thinning.droppedRecords;
-    let isSwapped: boolean | undefined;
-    try {
-      for (const source of group) await this.#rewriteSegment(source, cleaned);
-      await cleaned.finish(endOffset);
-      const before = sizes.reduce((total, size) => total + size, 0);
-      const isSame = cleaned.size === before && this.#thinning.droppedRecords === droppedBefore;
-      if (group.length === 1 && isSame) return;
-      isSwapped = await this.#access.change(async () => {
-        if (!group.every((source) => isUnchanged(source, segments.active))) return false;
-        await swapSegments(state.parts, group, cleaned);
-        return true;
-      });
-      if (!isSwapped) throw cutMeanwhile();
-      this.#removedBytes += before - cleaned.size;
-    } finally {
-      if (isSwapped !== true) await cleaned.discard();
-    }
-  }
-
-  async #rewriteSegment(source: Segment, cleaned: CleanedFile): Promise<void> {
-    const { folder } = this.#access.state.parts.segments;
-    const copy = async (cursor: FrameCursor, header: BatchHeader): Promise<boolean> => {
-      const { trailer, bytes, start, end } = cursor;
-      const { baseOffset, endOffset, leaderEpoch, appendTimeMs } = trailer;
-      const left = await this.#thinning.whatIsLeft(cursor, header, this.#mapEnd);
-      if (left === 'all') cleaned.add(bytes.subarray(start, end));
-      else if (left === 'nothing') cleaned.addGap({ baseOffset, endOffset, leaderEpoch, appendTimeMs });
-      else cleaned.add(left === 'identity' ? emptiedFrame(header, trailer, folder.checksum) : left);
-      return true;
-    };
-    await this.#eachFrame(source, source.baseOffset, copy, () => cleaned.flush());
-  }
-
-  /**
-   * Visits the verified frames of a sealed segment, starting at `from`, until `visit` returns false. `chunkDone` runs
-   * before each chunk's memory is released.
-   */
-  async #eachFrame(
-    segment: Segment,
-    from: Offset,
-    visit: (cursor: FrameCursor, header: BatchHeader) => Promise<boolean>,
-    chunkDone: () => Promise<void> = async () => undefined,
-  ): Promise<void> {
-    for (let at = from; at < segment.endOffset; ) {
-      const { bytes, nextOffset, lease } = await this.#readChunk(segment, at);
-      const cursor = new FrameCursor(bytes);
-      while (cursor.next() === 'frame') {
-        if (!(await visit(cursor, readBatchHeader(bytes, cursor.batchStart, cursor.end)))) return;
-      }
-      await chunkDone();
-      const { length } = bytes;
-      lease?.release();
-      this.#readBytes += length;
-      await this.#request.pace?.(length);
-      at = nextOffset;
-    }
-  }
-
-  #readChunk(segment: Segment, from: Offset) {
-    const { parts, config, options } = this.#access.state;
-    const means = { intervalBytes: config.indexIntervalBytes, buffers: options.buffers };
-    const request = { from, upTo: segment.endOffset, maxBytes: chunkBytes };
-    return this.#reading(segment, () => readSegment(parts.segments, segment, request, means));
-  }
-
-  /** Runs `read` under the log's read lock, so that no truncation or deletion overlaps it. */
-  #reading<Result>(segment: Segment, read: () => Promise<Result>): Promise<Result> {
-    const { state } = this.#access;
-    return state.parts.gate.read(() => {
-      state.checkOpen();
-      if (!isUnchanged(segment, state.parts.segments.active)) throw cutMeanwhile();
-      return read();
-    });
+    await this.#rewriter.rewrite(
+      group,
+      (cursor, header) => this.#thinning.whatIsLeft(cursor, header, this.#mapEnd),
+      () => this.#thinning.droppedRecords > droppedBefore,
+    );
   }
 
   #report(cleanedTo: Offset, hasMore: boolean): CompactionReport {
@@ -306,18 +219,9 @@ export class Compaction {
     return {
       cleanedTo: toOffset(Math.max(cleanedTo, start)),
       hasMore,
-      readBytes: this.#readBytes,
+      readBytes: this.#rewriter.readBytes,
       removedRecords: this.#thinning.droppedRecords,
-      removedBytes: this.#removedBytes,
+      removedBytes: this.#rewriter.removedBytes,
     };
   }
-}
-
-/** A sealed segment changes only if it is removed, or if a truncation makes it active again. */
-function isUnchanged(segment: Segment, active: Segment | undefined): boolean {
-  return !segment.isRemoved && segment !== active;
-}
-
-function cutMeanwhile(): DomainError {
-  return new DomainError('NOT_AVAILABLE', 'the log was truncated during compaction');
 }

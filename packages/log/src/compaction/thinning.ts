@@ -17,6 +17,7 @@ import {
   thinnedFrame,
   viewRecords,
 } from '@fleetmq/record';
+import { isErasureMarker } from '@fleetmq/record/internal';
 import { type Checksum, isDomainError } from '@fleetmq/shared';
 import type { ProducerMemory } from '../producers/producer-snapshot.ts';
 import { noProducer } from '../producers/producers.ts';
@@ -69,6 +70,8 @@ export class Thinning {
   async whatIsLeft(cursor: FrameCursor, header: BatchHeader, mapEnd: number): Promise<Left> {
     const { trailer } = cursor;
     if (isGap(cursor)) return 'nothing';
+    // A reader that was offline for any length of time may still show the erased records.
+    if (isErasureMarker(header)) return 'all';
     if ((header.attributes & attribute.control) !== 0) return this.#needsMarker(header, trailer) ? 'all' : 'nothing';
     const left = await this.#leftOfBatch(cursor, header, mapEnd);
     if ((header.attributes & attribute.transactional) !== 0) {
@@ -182,17 +185,21 @@ export class Thinning {
   /** Opens the cursor's current batch. Returns undefined if it has no records or they cannot be decoded. */
   async #open(cursor: FrameCursor): Promise<OpenBatch | undefined> {
     if (cursor.trailer.recordCount === 0) return;
-    try {
-      const batch = await openBatchInBackground(cursor.bytes.subarray(cursor.batchStart, cursor.end), {
-        codecs: this.#rules.codecs,
-      });
-      if (batch.recordCount === cursor.trailer.recordCount && isWellFormed(batch)) return batch;
-    } catch (error) {
-      if (!isDomainError(error)) throw error;
-    }
-    this.isComplete = false;
-    return;
+    const batch = await openFrame(cursor, this.#rules.codecs);
+    if (batch === undefined) this.isComplete = false;
+    return batch;
   }
+}
+
+/** Opens the cursor's current batch. Returns undefined if its records cannot be decoded. */
+export async function openFrame(cursor: FrameCursor, codecs: Codecs): Promise<OpenBatch | undefined> {
+  try {
+    const batch = await openBatchInBackground(cursor.bytes.subarray(cursor.batchStart, cursor.end), { codecs });
+    if (batch.recordCount === cursor.trailer.recordCount && isWellFormed(batch)) return batch;
+  } catch (error) {
+    if (!isDomainError(error)) throw error;
+  }
+  return undefined;
 }
 
 /**

@@ -129,7 +129,12 @@ export async function repairSegment(
       return writeFile(parts, path, file, [before, ...head, frames, ...rest, after]);
     });
     if (copy !== undefined) await noteEpochs(parts, copy);
+    // The copy may have erased records, and markers that this log has not applied.
+    await parts.erasures.rewind(segment.baseOffset);
+    parts.erasures.markersEnd = Math.max(parts.erasures.markersEnd, request.endOffset);
     await swap(() => swapSegments(parts, [segment], { path, size, index: undefined }));
+    // A pass that began meanwhile has read the old segment.
+    await parts.erasures.rewind(segment.baseOffset);
     return keptPath;
   } finally {
     await disk.remove(path);

@@ -158,6 +158,8 @@ export class Journal {
   #hasState: boolean;
   /** See `JournalState`. */
   #files: number;
+  /** The data files that the next checkpoints must empty, as bits like `#files`. */
+  #filesToScrub = 0;
   #isWriting = false;
   #isClosed = false;
   #nextSave: Promise<void> | undefined;
@@ -234,6 +236,19 @@ export class Journal {
       if (this.backlogs.all().length > 0 || !this.#hasRoom()) this.#checkpointWhenDue();
     });
     return this.#checkpointing;
+  }
+
+  /**
+   * Removes the bytes of all current entries from the data files, which keep retired entries until they happen to be
+   * overwritten. Rejects with STORAGE_FAILED if a checkpoint fails.
+   */
+  async scrub(): Promise<void> {
+    if (!this.#hasState) return;
+    this.#filesToScrub = 0b11;
+    while (this.#filesToScrub !== 0) {
+      if (this.#isClosed) throw new DomainError('SHUTTING_DOWN', 'the journal is closed');
+      if (!(await this.checkpoint())) throw new DomainError('STORAGE_FAILED', 'the journal could not be emptied');
+    }
   }
 
   /** Call it after the logs are closed. Returns whether the journal is empty, in which case its files are removed. */
@@ -388,7 +403,20 @@ export class Journal {
       for (const backlog of this.backlogs.all()) backlog.trim();
       this.#writtenBackBelow = previous.number + 1;
       await this.#save();
+      if (this.#filesToScrub & (1 << (previous.number % 2))) await this.#empty(previous.number);
     });
+  }
+
+  /** The generation must be retired, and no other may use its file before the next checkpoint. */
+  async #empty(generation: number): Promise<void> {
+    const file = await this.#options.disk.open(dataPath(generation), 'create');
+    try {
+      await file.truncate(0);
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+    this.#filesToScrub &= ~(1 << (generation % 2));
   }
 
   /** Callers share a save that has not started yet. */

@@ -67,6 +67,7 @@ export const methodTable: Readonly<Record<string, Readonly<Record<string, Method
     subscribe: safe,
     listOffsets: safe,
     deleteRecords: safe,
+    eraseRecords: safe,
     repairPartition: safe,
     joinGroup: { ...group, caller: 'memberId' },
     groupHeartbeat: { ...group, caller: 'memberId' },

@@ -14,12 +14,14 @@ import { readsCommitted } from '../domain/committed.ts';
 import { assertConsumer, assertPartitionCount, assertTopicCount, boundFetch } from '../domain/fetch.ts';
 import { Reading } from '../shell/fetch/reading.ts';
 import { deleteRecords } from '../shell/partitions/delete-records.ts';
+import { eraseRecords } from '../shell/partitions/erase-records.ts';
+import { erasedRecordsOf, erasureTargets } from '../wire/erasure.ts';
 import { decodeFetch, decodeFetchBatch, decodeSubscribe, fetchMessage, type PartitionAnswer } from '../wire/fetch.ts';
 import { deletedToProto, failedDeletion, failedOffset, locatedToProto, positionOf, targetOf } from '../wire/offsets.ts';
 import type { RpcContext } from './context.ts';
 import { groupCalls } from './groups.ts';
 
-/** How long DeleteRecords waits for the in-sync replicas, unless the request has a shorter timeout. */
+/** How long DeleteRecords and EraseRecords wait for the in-sync replicas, unless the request has a shorter timeout. */
 const deleteTimeoutMs = 29_000;
 
 export function consumerRoutes(context: RpcContext): ServiceRoutes {
@@ -78,7 +80,10 @@ export function consumerRoutes(context: RpcContext): ServiceRoutes {
   );
 }
 
-type OffsetCalls = Pick<ServiceImpl<typeof ConsumerService>, 'listOffsets' | 'deleteRecords' | 'repairPartition'>;
+type OffsetCalls = Pick<
+  ServiceImpl<typeof ConsumerService>,
+  'listOffsets' | 'deleteRecords' | 'eraseRecords' | 'repairPartition'
+>;
 
 function offsetCalls(context: RpcContext, assertCount: (count: number) => void): OffsetCalls {
   const { fetcher, recordAges, tiering, listener } = context;
@@ -130,6 +135,13 @@ function offsetCalls(context: RpcContext, assertCount: (count: number) => void):
         }),
       );
       return create(DeleteRecordsResponseSchema, { partitions });
+    },
+    async eraseRecords(request) {
+      const target = targetOf(request.topicPartition);
+      const ask = { ...request, target, records: erasedRecordsOf(request), timeoutMs: deleteTimeoutMs };
+      const { found, endOffset } = await eraseRecords(context, ask);
+      const partitionCount = context.image.topicByName(target.topic)?.partitionCount ?? 0;
+      return { ...(found && { target: erasureTargets[found] }), endOffset: BigInt(endOffset), partitionCount };
     },
     async repairPartition(request) {
       const { topic, partition } = targetOf(request.topicPartition);

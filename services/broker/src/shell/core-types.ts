@@ -55,7 +55,7 @@ export interface CoreOptions extends BackupPorts {
   readonly disk: Disk;
   readonly timedDisk: TimedDisk;
   readonly freeBytes?: (() => Promise<number>) | undefined;
-  readonly journal: { readonly backlogBytes: number };
+  readonly journal: { readonly backlogBytes: number; scrub(): Promise<void> };
   readonly checksum: Checksum;
   readonly buffers: BufferPool;
   readonly inflater: BatchInflater;

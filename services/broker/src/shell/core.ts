@@ -301,7 +301,7 @@ function createProbes(
 const rebuildCheckMs = 1_000;
 
 function createMaintenance(
-  { config, clock, timers, random, logger, calls, watch, metrics, conditions }: CoreOptions,
+  { config, clock, timers, random, logger, calls, watch, metrics, conditions, journal }: CoreOptions,
   { partitions, brokerEpoch }: Pick<HandlerDependencies, 'partitions' | 'brokerEpoch'>,
   backup: { readonly removableEnd: RemovableEnd; readonly requestBackup: RequestBackup },
   brokers: BrokerCalls,
@@ -361,6 +361,7 @@ function createMaintenance(
     metrics,
     codecs: nodeCodecs,
     removableEnd,
+    scrubJournal: () => journal.scrub(),
   });
   return { isrProposer, retention, compactor, scrubber, purgatory, rebuilding };
 }

@@ -3,12 +3,14 @@
  *
  * A copy from before a compaction may have a value whose tombstone a later read lacks. Compaction keeps a tombstone for
  * `delete.retention.ms` after removing that value, so copies are used for half of that time, and the reader has the other half.
+ * A copy from before an erasure has the erased record, so it is used no longer than the log may keep that.
  */
 import { effectiveTopicConfig, type MetadataImage } from '@fleetmq/metadata';
 
-/** Returns Infinity unless the topic is compacted. */
+/** Returns Infinity unless the topic is compacted or erasable. */
 export function cacheAgeMaxMs(image: MetadataImage, topic: string): number {
   const found = image.topicByName(topic);
   const config = found && effectiveTopicConfig(found, image.cluster, 1);
-  return config?.compacts ? config.deleteRetentionMs / 2 : Number.POSITIVE_INFINITY;
+  const compactedMs = config?.compacts ? config.deleteRetentionMs / 2 : Number.POSITIVE_INFINITY;
+  return config?.isErasable ? Math.min(compactedMs, config.maxCompactionLagMs ?? compactedMs) : compactedMs;
 }

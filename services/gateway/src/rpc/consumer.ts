@@ -1,8 +1,8 @@
 /** ConsumerService: routes reads to the partitions' leaders, and group calls to the group's coordinator. */
 import type { DescMethod } from '@bufbuild/protobuf';
-import { ConsumerService, RepairPartitionRequestSchema } from '@fleetmq/gen/client/consumer';
+import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
-import type { Checksum, Random } from '@fleetmq/shared';
+import type { Checksum, Random, TopicPartitionName } from '@fleetmq/shared';
 import { type Answers, heldAnswer, heldAnswers } from '../shell/answers.ts';
 import { fetchBatch } from '../shell/fetch/fetch-batch.ts';
 import { fetchRaw } from '../shell/fetch/fetch-calls.ts';
@@ -35,6 +35,17 @@ export function consumerRoutes(deps: ConsumerDeps): ServiceRoutes {
   const { method } = ConsumerService;
   const toCoordinator = (call: DescMethod) => (request: Uint8Array, context: RawContext) =>
     callCoordinator(upstreams, call, request, context, random);
+  const toLeader = (
+    call: DescMethod,
+    named: TopicPartitionName | undefined,
+    request: Uint8Array,
+    context: RawContext,
+  ) => {
+    const target = { topic: named?.topic ?? '', partition: named?.partition ?? 0 };
+    const location = upstreams.locate(target);
+    if (location.kind === 'missing') throw location.error;
+    return callPartitionLeader(upstreams, { method: call, request, target }, context);
+  };
   const drops = watchMembers(deps);
   const fromMember = (call: DescMethod) => (request: Uint8Array, context: RawContext) => {
     drops.note(context, ...callerOf(call, request));
@@ -58,12 +69,13 @@ export function consumerRoutes(deps: ConsumerDeps): ServiceRoutes {
         callOffsets(upstreams, 'listOffsets', request, context, partitionsMax),
       deleteRecords: (request: Uint8Array, context: RawContext) =>
         callOffsets(upstreams, 'deleteRecords', request, context, partitionsMax),
+      eraseRecords(request: Uint8Array, context: RawContext) {
+        const { topicPartition } = decodeRequest(method.eraseRecords.input, request);
+        return toLeader(method.eraseRecords, topicPartition, request, context);
+      },
       repairPartition(request: Uint8Array, context: RawContext) {
-        const { topic = '', partition = 0 } = decodeRequest(RepairPartitionRequestSchema, request).topicPartition ?? {};
-        const target = { topic, partition };
-        const location = upstreams.locate(target);
-        if (location.kind === 'missing') throw location.error;
-        return callPartitionLeader(upstreams, { method: method.repairPartition, request, target }, context);
+        const { topicPartition } = decodeRequest(method.repairPartition.input, request);
+        return toLeader(method.repairPartition, topicPartition, request, context);
       },
       joinGroup: fromMember(method.joinGroup),
       leaveGroup: toCoordinator(method.leaveGroup),

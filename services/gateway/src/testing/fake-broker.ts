@@ -234,7 +234,7 @@ export class FakeBroker {
         commitOffsets: groupCall,
       },
       Object.fromEntries(
-        ['fetchBatch', 'listGroups', 'describeGroup', 'resetOffsets', 'repairPartition'].map((name) => [
+        ['fetchBatch', 'listGroups', 'describeGroup', 'resetOffsets', 'eraseRecords', 'repairPartition'].map((name) => [
           name,
           notThere,
         ]),

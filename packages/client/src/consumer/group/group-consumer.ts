@@ -175,6 +175,7 @@ export class GroupConsumer<Key = Uint8Array, Value = Uint8Array> extends Consume
   }
 
   async #feed(runner: RecordRunner<ConsumedRecord<Key, Value>>, deadLetters: DeadLetters | undefined): Promise<void> {
+    this.#reader.untilProcessed = () => runner.drainUnpaused();
     await Promise.all([this.begin(), deadLetters?.check(this.#reader.signal)]);
     for (let batch = await this.#reader.next(); batch !== undefined; batch = await this.#reader.next()) {
       const { records, buffered } = batch;

@@ -118,7 +118,7 @@ export function checkGroupOptions<Key, Value>(
 ): GroupConsumerOptions<Key, Value> {
   const selectsKeys = onlyKeysRule.accepts(Object(given).onlyKeys);
   const hints = selectsKeys ? { onlyKeys: 'a group reads whole partitions, so leave out the group' } : {};
-  const options = checkOptions(mode, 'consumer()', given, rules, { hints });
+  const options = checkOptions(mode, 'consumer()', given, rules, { hints, added: ['onErase'] });
   const { group, topic, topics = [], until } = options;
   checkArgument('group', group, nonEmptyString);
   const names = topics instanceof RegExp ? [] : topics;

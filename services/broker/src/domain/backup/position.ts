@@ -99,10 +99,19 @@ export const smallObjectBytes: number = 512 * 1024;
 export function chunkLimitsOf(limits: ChunkLimits, topic: TopicConfig): ChunkLimits {
   const isOffloaded = (topic.localRetention?.ms ?? topic.localRetention?.bytes) !== undefined;
   const retentionMs = (topic.deletes ? topic.retentionMs : undefined) ?? Number.POSITIVE_INFINITY;
-  const compactionLagMs = (topic.compacts ? topic.maxCompactionLagMs : undefined) ?? Number.POSITIVE_INFINITY;
+  const { maxCompactionLagMs: lagMs = Number.POSITIVE_INFINITY } = topic;
+  const compactionLagMs = topic.compacts ? lagMs : Number.POSITIVE_INFINITY;
+  // A marker must be in a chunk by the time that it is due.
+  const erasureLagMs = topic.isErasable ? lagMs / 2 : Number.POSITIVE_INFINITY;
   return {
     bytes: Math.min(limits.bytes, Math.max(topic.segmentBytes, isOffloaded ? smallObjectBytes : 0)),
-    ageMs: Math.min(limits.ageMs, isOffloaded ? limits.ageMs : topic.segmentMs, retentionMs, compactionLagMs),
+    ageMs: Math.min(
+      limits.ageMs,
+      isOffloaded ? limits.ageMs : topic.segmentMs,
+      retentionMs,
+      compactionLagMs,
+      erasureLagMs,
+    ),
   };
 }
 

@@ -2,13 +2,13 @@
  * Schedules the compaction of this broker's logs and handles its failures; the log package decides what to remove.
  * Every replica, leader or follower, compacts independently below its own high watermark. One log is compacted at a
  * time, with limits on the bytes per second and on the memory for keys. A queue's log keeps the records of
- * unfinished jobs instead of each key's newest.
+ * unfinished jobs instead of each key's newest. The same rounds remove the erased records of erasable topics.
  */
 
 import type { CompactionReport, CompactionRequest, PartitionLog } from '@fleetmq/log';
 import type { Codecs } from '@fleetmq/record';
 import { DomainError, isDomainError, type Offset, type Timers } from '@fleetmq/shared';
-import { SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
+import { type Conditions, SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
 import type { BrokerConfig } from '../../config.ts';
 import type { BrokerMetrics } from '../metrics.ts';
 import type { Partitions } from '../partitions/partitions.ts';
@@ -22,10 +22,17 @@ export interface CompactorOptions extends Supervision {
   readonly metrics: BrokerMetrics;
   readonly codecs: Codecs;
   readonly removableEnd?: RemovableEnd;
+  readonly conditions?: Pick<Conditions, 'node' | 'watch' | 'note'> | undefined;
+  /** Removes the journal's copies of the records that have been written so far. */
+  readonly scrubJournal: () => Promise<void>;
 }
 
 /** Most of a queue's records are neither decoded nor written again, so each byte counts for less. */
 const queueByteWeight = 1 / 8;
+/** An erasure is reported as overdue this long after `max.compaction.lag.ms`, which may be shorter than a round. */
+const overdueMs = 60_000;
+/** How long a batch that could not be erased stays among the conditions. */
+const intactReportMs = 86_400_000;
 
 export class Compactor {
   readonly #options: CompactorOptions;
@@ -56,10 +63,11 @@ export class Compactor {
 
   #round(): Promise<void> {
     const replicas = [...this.#options.partitions.all()].filter(
-      ({ config, neededJobs }) => config.compacts || neededJobs,
+      ({ config, neededJobs }) => config.compacts || config.isErasable || neededJobs,
     );
     return this.#task.forEach(replicas, async (replica) => {
       try {
+        while (!this.#task.isStopped && replica.config.isErasable && (await this.#erase(replica)));
         while (!this.#task.isStopped && (await this.#compact(replica)));
       } catch (error) {
         // The log was truncated or closed. The next round checks it again.
@@ -77,12 +85,47 @@ export class Compactor {
     if (log === undefined || failure !== undefined || isBusy) return false;
     const report = await (replica.config.compacts ? this.#pass(replica, log) : this.#queuePass(replica, log));
     if (report === undefined) return false;
-    const { metrics, logger } = this.#options;
+    this.#count(report);
+    if (report.readBytes > 0) this.#options.logger.info({ partition: replica.name, ...report }, 'log compacted');
+    return report.hasMore;
+  }
+
+  /** Returns whether there is more to erase. Markers wait for half of the lag, which leaves the other half for the pass. */
+  async #erase(replica: Replica): Promise<boolean> {
+    const { log, failure, isBusy, name, config } = replica;
+    if (log?.applyErasures === undefined || failure !== undefined || isBusy) return false;
+    const { clock, codecs, logger, conditions, removableEnd, scrubJournal } = this.#options;
+    const { maxCompactionLagMs: lagMs = 0 } = config;
+    const nowMs = clock.wallMs();
+    const report = await log.applyErasures({
+      nowMs,
+      delayMs: lagMs / 2,
+      highWatermark: () => replica.state.highWatermark,
+      removableEnd: removableEnd?.(replica) ?? Number.POSITIVE_INFINITY,
+      codecs,
+      pace: (bytes) => this.#pause(bytes),
+      removeCopies: scrubJournal,
+    });
+    this.#count(report);
+    const { removedRecords, removedBytes, intactOffsets, pendingSinceMs = nowMs } = report;
+    if (removedRecords > 0) logger.info({ partition: name, removedRecords, removedBytes }, 'erased records removed');
+    if (intactOffsets.length > 0) {
+      const message = `${name} may still have erased records in the batch at offset ${intactOffsets[0]}, which cannot be rewritten`;
+      logger.error({ partition: name, intactOffsets }, 'erased records could not be removed');
+      conditions?.note({ code: 'TASK_FAILING', key: `erased batches of ${name}`, message }, intactReportMs);
+    }
+    if (nowMs - pendingSinceMs > lagMs + overdueMs) {
+      const message = `${name} has kept erased records for longer than max.compaction.lag.ms, because its backup or its replicas are behind`;
+      conditions?.note({ code: 'TASK_FAILING', key: `erasing ${name}`, message });
+    }
+    return report.hasMore;
+  }
+
+  #count(report: Pick<CompactionReport, 'readBytes' | 'removedRecords' | 'removedBytes'>): void {
+    const { metrics } = this.#options;
     metrics.compactedBytes.add(report.readBytes);
     metrics.compactionRemovedRecords.add(report.removedRecords);
     metrics.compactionRemovedBytes.add(Math.max(0, report.removedBytes));
-    if (report.readBytes > 0) logger.info({ partition: replica.name, ...report }, 'log compacted');
-    return report.hasMore;
   }
 
   /** Uses each list of the coordinator's once. */

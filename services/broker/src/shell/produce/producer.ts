@@ -7,7 +7,7 @@
  * The outcome goes to a callback instead of a promise. It is reported exactly once, possibly before the method returns.
  */
 
-import type { AppendOutcome } from '@fleetmq/log';
+import type { AppendOutcome, LeaderStamp, PartitionLog } from '@fleetmq/log';
 import type { ListenerName } from '@fleetmq/metadata';
 import {
   type BatchLimits,
@@ -16,6 +16,7 @@ import {
   type ValidatedBatch,
   validateProduced,
 } from '@fleetmq/record';
+import { type Erasure, erasureBatch } from '@fleetmq/record/internal';
 import type { Rights } from '@fleetmq/security';
 import {
   type Checksum,
@@ -168,13 +169,26 @@ export class Producer {
 
   /** Writes a transaction's end marker to a partition, unless it is already there. It is acknowledged as ACK_ALL. */
   endTransaction(ask: Pick<AppendCommand, 'target' | 'timeoutMs'>, end: EndOfTransaction, tell: TellOutcome): void {
+    this.#writeMarker(ask, (log, stamp) => log.endTransaction(end, stamp), tell);
+  }
+
+  /** Writes an erasure marker to a partition. It is acknowledged as ACK_ALL. */
+  erase(ask: Pick<AppendCommand, 'target' | 'timeoutMs'>, erasure: Erasure, tell: TellOutcome): void {
+    this.#writeMarker(ask, (log, stamp) => log.appendAsLeader(erasureBatch(erasure), stamp), tell);
+  }
+
+  #writeMarker(
+    ask: Pick<AppendCommand, 'target' | 'timeoutMs'>,
+    append: (log: PartitionLog, stamp: LeaderStamp) => AppendOutcome,
+    tell: TellOutcome,
+  ): void {
     const whole = { ...ask, acks: ackLevel.all, customAckCount: 0, callMs: undefined, listener: 'internal' } as const;
     try {
       const replica = this.#replicaOf(whole);
       const leader = leaderOf(replica);
       const rule = this.#ruleOf(replica, leader, whole);
       const stamp = { leaderEpoch: leader.leaderEpoch as LeaderEpoch, appendTimeMs: this.#wall.latestMs() };
-      this.#answer(replica, rule, whole, replica.openLog().endTransaction(end, stamp), tell);
+      this.#answer(replica, rule, whole, append(replica.openLog(), stamp), tell);
     } catch (error) {
       this.#refuse(ask, error, tell);
     }

@@ -14,6 +14,7 @@ import {
   openBatch,
   viewRecords,
 } from '@fleetmq/record';
+import { erasureOf } from '@fleetmq/record/internal';
 import {
   type Checksum,
   type Clock,
@@ -158,6 +159,9 @@ export class TailKeys {
 
 /** Returns whether the batch still has all of its records. */
 function addKeys(window: KeyWindow, batch: OpenBatch): boolean {
+  // An update that is based on an erased value must conflict with the marker.
+  const erasure = erasureOf(batch.header);
+  if (erasure !== undefined) window.add(toLatin1(erasure.key), batch.baseOffset);
   if ((batch.header.attributes & attribute.control) !== 0) return true;
   for (const { key, offset } of viewRecords(batch)) if (key !== undefined) window.add(toLatin1(key), offset);
   return batch.recordCount === batch.endOffset - batch.baseOffset;

@@ -128,7 +128,8 @@ export class Repairs {
     for (const { startOffset: first, endOffset } of log.damaged) {
       if (first < from || first >= end) continue;
       for (let startOffset = first; startOffset < endOffset; ) {
-        const piece = await firstPiece(log, { startOffset, endOffset }, sources, replica.isThinned);
+        const isThinned = replica.isThinned || replica.config.isErasable === true;
+        const piece = await firstPiece(log, { startOffset, endOffset }, sources, isThinned);
         const range = await this.#repair(replica, piece, step);
         if (range.keptPath !== undefined) done.push(range);
         ranges.push(range);

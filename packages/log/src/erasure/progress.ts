@@ -1,0 +1,70 @@
+/**
+ * Tracks which erasure markers of a log have been applied (docs/internals/storage-format.md, "erasure"). Appends report
+ * their markers, so a log without new ones is not read. Only a log that has been asked to apply erasures has the file.
+ *
+ * Invariant: `stored <= appliedTo`. If the file is missing or corrupt, every marker is applied again, which is harmless.
+ */
+import { assert } from '@fleetmq/shared';
+import { erasureName, newEnvelope, openEnvelope, sealEnvelope } from '../files.ts';
+import type { LogFolder, Segment } from '../segment.ts';
+import type { KeyFilter } from './key-filter.ts';
+
+const magic = 'FMQX';
+
+export class ErasureProgress {
+  readonly #folder: LogFolder;
+  /** Every marker below this offset has been applied. */
+  appliedTo: number;
+  /** The `appliedTo` that a restart would find. */
+  stored: number;
+  /** The log has no marker from this offset on. */
+  markersEnd: number;
+  /** The append time of the marker at `appliedTo`, once a pass has found one there. */
+  pendingSinceMs: number | undefined;
+  /** Increases whenever frames are replaced, which invalidates what a running pass has read. */
+  generation = 0;
+  /** The keys of the sealed segments that a pass has read in full. */
+  filters = new WeakMap<Segment, KeyFilter>();
+
+  private constructor(folder: LogFolder, stored: number, endOffset: number) {
+    this.#folder = folder;
+    this.appliedTo = stored;
+    this.stored = stored;
+    this.markersEnd = endOffset;
+  }
+
+  static async open(folder: LogFolder, names: readonly string[], endOffset: number): Promise<ErasureProgress> {
+    const bytes = names.includes(erasureName) ? await folder.disk.readFile(`${folder.path}/${erasureName}`) : undefined;
+    const stored = openEnvelope(bytes, magic, folder.checksum, (reader) => reader.varint());
+    const progress = new ErasureProgress(folder, stored ?? 0, endOffset);
+    await progress.rewind(endOffset);
+    return progress;
+  }
+
+  /** Records that no marker below `offset` remains to be applied. */
+  advance(offset: number): void {
+    if (offset <= this.appliedTo) return;
+    this.appliedTo = offset;
+    this.pendingSinceMs = undefined;
+  }
+
+  save(): Promise<void> {
+    return this.#store(this.appliedTo);
+  }
+
+  /** Call this before the frames from `offset` on are truncated or replaced. */
+  async rewind(offset: number): Promise<void> {
+    this.generation++;
+    this.filters = new WeakMap();
+    this.pendingSinceMs = undefined;
+    if (this.stored > offset) await this.#store(offset);
+    this.appliedTo = Math.min(this.appliedTo, offset);
+  }
+
+  async #store(offset: number): Promise<void> {
+    assert(offset <= this.appliedTo, `erasures are applied up to offset ${this.appliedTo}, not ${offset}`);
+    const { disk, path, checksum } = this.#folder;
+    await disk.writeFileAtomic(`${path}/${erasureName}`, sealEnvelope(newEnvelope(magic).varint(offset), checksum));
+    this.stored = offset;
+  }
+}

@@ -1,0 +1,146 @@
+/** Erasing through a whole cluster: what `admin.erase` chooses, what readers are told, and what stays on the disks. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { codec } from '@fleetmq/client';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { startFleet } from '@fleetmq/testkit';
+import { Kafka } from 'kafkajs';
+
+const folder = mkdtempSync(join(tmpdir(), 'fleetmq-erase-'));
+const fleet = await startFleet({
+  controllers: 1,
+  storage: { folder },
+  settings: { broker: { 'broker.compaction-check-ms': 100 } },
+});
+after(async () => {
+  await fleet[Symbol.asyncDispose]();
+  rmSync(folder, { recursive: true });
+});
+const { client } = fleet;
+const { admin } = client;
+const producer = client.producer();
+const strings = { key: codec.string, value: codec.string };
+
+function create(topic, partitions = 1, config = {}) {
+  return admin.createTopic(topic, { partitions, config: { erasable: true, 'max.compaction.lag.ms': 1, ...config } });
+}
+
+async function valuesOf(topic, options = {}) {
+  const consumer = client.consumer({ topic, from: 'earliest', until: 'end', ...strings, ...options });
+  return (await Array.fromAsync(consumer, ({ value }) => value)).sort();
+}
+
+const untilValues = (topic, expected, options = {}) =>
+  waitFor(`${topic} to have ${expected}`, async () => String(await valuesOf(topic, options)) === String(expected));
+
+function filesWith(text) {
+  const entries = readdirSync(folder, { recursive: true, withFileTypes: true });
+  const paths = entries.filter((entry) => entry.isFile()).map(({ parentPath, name }) => join(parentPath, name));
+  return paths.filter((path) => {
+    try {
+      return readFileSync(path).includes(text);
+    } catch (error) {
+      if (error.code === 'ENOENT') return true;
+      throw error;
+    }
+  });
+}
+
+test('an erased record leaves every file of every replica, and other readers pass its marker', async () => {
+  await create('chat');
+  for (const value of ['first', 'top-secret', 'third']) await producer.send('chat', value, { key: 'room' });
+  assert.ok(filesWith('top-secret').length >= 3);
+  await admin.erase('chat', { key: 'room', offset: 1 });
+  await waitFor('the bytes to be gone', () => filesWith('top-secret').length === 0);
+  await admin.erase('chat', { key: 'room', offset: 1 });
+  await producer.send('chat', 'fourth', { key: 'room' });
+  assert.deepEqual(await valuesOf('chat'), ['first', 'fourth', 'third']);
+
+  const offsets = [];
+  const kafka = new Kafka({ brokers: fleet.kafkaBrokers, logLevel: 0 }).consumer({ groupId: 'k', maxWaitTimeInMs: 50 });
+  await kafka.subscribe({ topic: 'chat', fromBeginning: true });
+  await kafka.run({ eachMessage: async ({ message }) => void offsets.push(message.offset) });
+  await waitFor('the Kafka client', () => offsets.length === 3).finally(() => kafka.disconnect());
+  assert.deepEqual(offsets, ['0', '2', '5']);
+});
+
+test('every kind of loop reports an erasure in order with the records', async () => {
+  await create('ordered', 1, { 'max.compaction.lag.ms': '1h' });
+  await producer.send('ordered', 'a', { key: 'room' });
+  await admin.erase('ordered', { key: 'room' });
+  await producer.send('ordered', 'b', { key: 'room' });
+  const loops = {
+    records: async (consumer, see) => {
+      for await (const record of consumer) await see(record);
+    },
+    polls: async (consumer, see) => {
+      for await (const batches of consumer.polls())
+        for (const each of batches.flatMap(({ records }) => records)) await see(each);
+    },
+    run: (consumer, see) => consumer.run({ eachRecord: see }),
+  };
+  for (const [name, loop] of Object.entries(loops)) {
+    const seen = [];
+    const onErase = ({ key, partition, fromOffset, toOffset }) => seen.push([key, partition, fromOffset, toOffset]);
+    const options = { topic: 'ordered', from: 'earliest', until: 'end', ...strings, onErase };
+    await loop(client.consumer(name === 'run' ? { ...options, group: 'g' } : options), async ({ value }) => {
+      await new Promise(setImmediate);
+      seen.push(value);
+    });
+    assert.deepEqual(seen, ['a', ['room', 0, 0, 1], 'b'], name);
+  }
+});
+
+test('an offset is erased only where it is certain which record it means', async () => {
+  await create('spread', 3);
+  const send = (partition, key, value) => producer.send('spread', value, { key, partition });
+  for (const partition of [0, 1]) await send(partition, 'room', `twin ${partition}`);
+  await send(2, 'other', 'other');
+  await send(0, 'room', 'single');
+  const refused = (message) => ({ code: 'INVALID_REQUEST', message });
+  await assert.rejects(admin.erase('spread', { key: 'room', offset: 0 }), refused(/pass the record's partition/));
+  await assert.rejects(admin.erase('spread', { key: 'room', offset: 0, partition: 2 }), refused(/no record/));
+  await assert.rejects(admin.erase('spread', { key: 'room', offset: 99 }), refused(/no record/));
+  for (const options of [{ offset: undefined }, { offest: 1 }, { offset: -1 }, { key: '' }])
+    await assert.rejects(admin.erase('spread', { key: 'room', ...options }), { code: 'INVALID_REQUEST' });
+  await admin.erase('spread', { key: 'room', offset: 1 });
+  await admin.erase('spread', { key: 'room', offset: 0, partition: 0 });
+  await untilValues('spread', ['other', 'twin 1']);
+
+  await using writer = client.transactionalProducer({ transactionalId: 'open' });
+  await writer.transaction(async (transaction) => {
+    await transaction.send('spread', 'undecided', { key: 'room', partition: 2 });
+    await admin.erase('spread', { key: 'room' });
+    await untilValues('spread', ['other'], { isolation: 'uncommitted' });
+  });
+});
+
+test('a table drops an erased key, and no older value returns', async () => {
+  await create('profiles', 1, { 'cleanup.policy': 'compact', 'max.compaction.lag.ms': '1h' });
+  await using table = await client.table('profiles', strings);
+  for (const value of ['old', 'new']) await table.set('ann', value);
+  for (const value of ['old', 'new']) await table.set('bob', value);
+  await admin.erase('profiles', { key: 'ann', offset: 1 });
+  await admin.erase('profiles', { key: 'bob', offset: 2 });
+  await table.sync();
+  assert.deepEqual([table.get('ann'), table.get('bob')], [undefined, 'new']);
+  await admin.alterTopicConfig('profiles', { set: { 'max.compaction.lag.ms': 1 } });
+  await untilValues('profiles', ['new']);
+});
+
+test('the setting is needed, has a finite lag, is permanent, and excludes queues and tiering', async () => {
+  const invalid = (message) => ({ code: 'INVALID_CONFIG', message });
+  await admin.createTopic('plain');
+  await assert.rejects(admin.erase('plain', { key: 'a' }), invalid(/erasable=true/));
+  await admin.alterTopicConfig('plain', { set: { erasable: true } });
+  await admin.erase('plain', { key: 'a' });
+  const { config } = await admin.describeTopic('plain');
+  assert.equal(config.find(({ name }) => name === 'max.compaction.lag.ms').value, '86400000');
+  await assert.rejects(admin.alterTopicConfig('plain', { remove: ['erasable'] }), invalid(/turned off/));
+  await assert.rejects(create('tiered', 1, { 'remote.storage.enable': true }), invalid(/store cannot be erased/));
+  await assert.rejects(create('jobs', 1, { 'cleanup.policy': 'queue' }), invalid(/queue/));
+  await assert.rejects(admin.clusterConfig.alter({ set: { erasable: true } }), invalid(/cluster-wide/));
+});
