@@ -62,7 +62,7 @@ export type LookUpKeysRequest = Message<"rustmq.broker.LookUpKeysRequest"> & {
   order: LookupOrder;
 
   /**
-   * The most records of each range, including those of the responses that it continues. Default: no limit.
+   * The most records of each range, including markers and those of the responses that it continues. Default: no limit.
    *
    * @generated from field: uint32 limit = 6;
    */
@@ -189,7 +189,8 @@ export type KeyRangeResult = Message<"rustmq.broker.KeyRangeResult"> & {
   records: FoundRecord[];
 
   /**
-   * Present if the response was full or its time was over before the range or the limit was finished.
+   * Present if the response was full or its time was over before the range or the limit was finished. With a
+   * resume_offset, it is also present, and skips the unreadable records in every order.
    *
    * @generated from field: bytes continuation = 5;
    */
@@ -210,7 +211,7 @@ export type KeyRangeResult = Message<"rustmq.broker.KeyRangeResult"> & {
   logStartOffset: bigint;
 
   /**
-   * The end of the range: to_offset, or the last stable offset if that is lower.
+   * The end of the range: to_offset, or the last stable offset if that is lower. In descending order, a continuation keeps it.
    *
    * @generated from field: uint64 end_offset = 8;
    */

@@ -29,7 +29,7 @@ const nameDigits = 20;
 const version = 1;
 const crcBytes = 4;
 
-export type FileKind = 'log' | 'index' | 'producers' | 'cleaned' | 'repaired';
+export type FileKind = 'log' | 'index' | 'producers' | 'cleaned' | 'repaired' | 'keys';
 
 /** `00000000000000000042.log` */
 export function fileName(offset: number, kind: FileKind): string {

@@ -23,6 +23,7 @@ import { type RepairRequest, replacementFrom } from './damage/repair.ts';
 import type { EpochEnd, EpochEntry } from './epochs.ts';
 import type { ErasureReport, ErasureRequest } from './erasure/request.ts';
 import { takeFrames } from './follower.ts';
+import { type FramePart, type FramePartRequest, readFramePart } from './frame-part.ts';
 import type {
   AppendOutcome,
   CompactionReport,
@@ -240,6 +241,14 @@ export class Log implements PartitionLog {
     const recent = state.pending.read({ from, upTo, mustFit, maxBytes }, this.#buffers, true);
     if (recent !== undefined) state.servedEnd = Math.max(state.servedEnd, recent.nextOffset);
     return recent;
+  }
+
+  readPart(request: FramePartRequest): Promise<FramePart | undefined> {
+    const { gate, segments } = this.#state.parts;
+    return gate.read(async () => {
+      this.#state.checkOpen();
+      return request.offset < this.#state.start ? undefined : readFramePart(segments, request);
+    });
   }
 
   endOffsetForEpoch(epoch: LeaderEpoch): EpochEnd {

@@ -9,6 +9,7 @@ import type { Damage, OffsetRange } from './damage/damage.ts';
 import type { RepairRequest } from './damage/repair.ts';
 import type { EpochEnd, EpochEntry } from './epochs.ts';
 import type { ErasureReport, ErasureRequest } from './erasure/request.ts';
+import type { FramePart, FramePartRequest } from './frame-part.ts';
 import type { OpenSegments } from './open-segments.ts';
 import type { ProducedBatch, ProducerState, SequenceCheck } from './producers/producers.ts';
 import type { EndedTransaction, OpenTransaction } from './producers/transactions.ts';
@@ -180,6 +181,11 @@ export interface PartitionLog {
    * `read` would wait or fail.
    */
   readRecent(request: Omit<ReadRequest, 'fromDisk'>): ReadAnswer | undefined;
+  /**
+   * Reads unverified bytes from a frame that is larger than `indexIntervalBytes`, for a caller that knows their checksum.
+   * Returns undefined if the frame is not on disk. It is optional for the implementations that were written for 0.5.0.
+   */
+  readPart?(request: FramePartRequest): Promise<FramePart | undefined>;
   /**
    * Returns the largest leader epoch that is not above `epoch`, and its end offset (KIP-101). If there is none, it
    * returns epoch 0 and the log start.

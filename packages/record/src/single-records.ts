@@ -22,11 +22,16 @@ export interface SingleRecord {
 const batchOverhead = 32;
 const frameField = frameTag >> 3;
 
-/** Yields the records from this offset on. */
-export function* singleRecordsOf(batch: OpenBatch, from: number): Generator<SingleRecord> {
+/** Yields the records from this offset on, if their keys are selected. */
+export function* singleRecordsOf(
+  batch: OpenBatch,
+  from: number,
+  isSelected: (key: Uint8Array | undefined) => boolean = () => true,
+): Generator<SingleRecord> {
   const erasure = erasureOf(batch.header);
   if (erasure !== undefined) {
-    if (batch.baseOffset >= from) yield { key: erasure.key, offset: batch.baseOffset, frame: markerOf(batch), erasure };
+    if (batch.baseOffset >= from && isSelected(erasure.key))
+      yield { key: erasure.key, offset: batch.baseOffset, frame: markerOf(batch), erasure };
     return;
   }
   const { appendTimeMs, usesAppendTime } = batch.header;
@@ -39,8 +44,10 @@ export function* singleRecordsOf(batch: OpenBatch, from: number): Generator<Sing
   // The last value of a field wins.
   const noDelta = Uint8Array.from(isThinned ? [recordField.offsetDelta * 8, 0] : []);
   const writer = new WireWriter(batch.end - batch.start + batchOverhead * batch.recordCount);
-  for (const { offset, key, bytes } of viewRecords(batch)) {
-    if (offset < from) continue;
+  for (const record of viewRecords(batch)) {
+    const { offset, key } = record;
+    if (offset < from || !isSelected(key)) continue;
+    const { bytes } = record;
     const start = writer.length;
     const content = writer.beginMessage(frameField);
     writer.varintField(batchField.baseOffset, offset).bytesHeader(batchField.records, bytes.length + noDelta.length);

@@ -7,6 +7,7 @@ import type { DescMethod } from '@bufbuild/protobuf';
 import { BackupPeerService } from '@fleetmq/gen/broker/backup';
 import { HealthService } from '@fleetmq/gen/broker/health';
 import { KafkaGroupService, KafkaTransactionService } from '@fleetmq/gen/broker/kafka';
+import { KeyIndexService } from '@fleetmq/gen/broker/keys';
 import { PartitionManagementService } from '@fleetmq/gen/broker/partition';
 import { ProducerStateService } from '@fleetmq/gen/broker/producer_state';
 import { QueuePeerService } from '@fleetmq/gen/broker/queue';
@@ -408,6 +409,7 @@ const nodeRules = [
   ...rulesOf(TransactionService, { enlistInTransaction: brokers, endTransaction: brokers }),
   ...rulesOf(QueuePeerService, { readJobs: brokers, trimJobs: brokers, retainJobs: brokers, addJob: brokers }),
   ...rulesOf(SuspicionService, { suspectMember: gateways, suspectWorker: gateways }),
+  ...rulesOf(KeyIndexService, { lookUpKeys: gateways }),
   ...rulesOf(GatewayDirectoryService, { announceGateway: gateways }),
   ...rulesOf(NodeConditionService, { readConditions: gateways, reportConditions: gateways }),
   ...rulesOf(HealthService, { getHealth: anyNode, getMetrics: anyNode }),

@@ -5,6 +5,7 @@
  */
 import type { DescMethod, DescService, MessageShape } from '@bufbuild/protobuf';
 import type { KafkaGroupService, KafkaTransactionService } from '@fleetmq/gen/broker/kafka';
+import type { KeyIndexService } from '@fleetmq/gen/broker/keys';
 import type { ProducerStateService } from '@fleetmq/gen/broker/producer_state';
 import type { SuspicionService } from '@fleetmq/gen/broker/suspicion';
 import type { BackupService } from '@fleetmq/gen/client/backup';
@@ -119,6 +120,9 @@ export const methodTable: Readonly<Record<string, Readonly<Record<string, Method
     resolveTransaction: transaction,
     endResolvedTransaction: transaction,
   } satisfies ServiceTraits<typeof KafkaTransactionService>,
+  'rustmq.broker.KeyIndexService': {
+    lookUpKeys: safe,
+  } satisfies ServiceTraits<typeof KeyIndexService>,
   'rustmq.broker.ProducerStateService': {
     describeProducers: safe,
   } satisfies ServiceTraits<typeof ProducerStateService>,

@@ -21,6 +21,7 @@ import type { Budgets } from '../shell/core-types.ts';
 import type { Fetcher } from '../shell/fetch/fetcher.ts';
 import type { ReaderAdmission } from '../shell/fetch/reader-admission.ts';
 import type { RecordAges } from '../shell/fetch/record-ages.ts';
+import type { KeyLookups } from '../shell/keys/key-lookups.ts';
 import type { BrokerMetrics } from '../shell/metrics.ts';
 import type { MetricsHistory } from '../shell/metrics-history.ts';
 import type { Partitions } from '../shell/partitions/partitions.ts';
@@ -67,6 +68,7 @@ export interface RpcContext {
   readonly conditions: Conditions;
   readonly readerAdmission: ReaderAdmission;
   readonly recordAges: RecordAges;
+  readonly keyLookups: KeyLookups;
   readonly groups: Groups;
   readonly barriers: Barriers;
   /** Generates an ID for a member that joins without one. */

@@ -17,6 +17,7 @@ import { consumerRoutes } from './consumer.ts';
 import type { RpcContext } from './context.ts';
 import { healthRoutes } from './health.ts';
 import { kafkaGroupRoutes, kafkaTransactionRoutes } from './kafka.ts';
+import { keyIndexRoutes } from './keys.ts';
 import { monitoringRoutes } from './monitoring.ts';
 import { partitionRoutes } from './partition.ts';
 import { producerRoutes } from './producer.ts';
@@ -71,6 +72,7 @@ function internalRoutes(context: RpcContext): readonly ServiceRoutes[] {
     kafkaGroupRoutes(context),
     kafkaTransactionRoutes(context),
     producerStateRoutes(context),
+    onLane(keyIndexRoutes(context)),
     queueRoutes(context),
     queuePeerRoutes(context),
     suspicionRoutes(context),

@@ -27,6 +27,8 @@ import type { Fetcher } from './fetch/fetcher.ts';
 import type { BatchInflater } from './fetch/inflater.ts';
 import type { ReaderAdmission } from './fetch/reader-admission.ts';
 import type { RecordAges } from './fetch/record-ages.ts';
+import type { KeyIndexes } from './keys/key-indexes.ts';
+import type { KeyLookups } from './keys/key-lookups.ts';
 import type { Compactor } from './maintenance/compactor.ts';
 import type { Retention } from './maintenance/retention.ts';
 import type { Scrubber } from './maintenance/scrubber.ts';
@@ -103,6 +105,8 @@ export interface Handlers extends Coordinators {
   readonly limitLog: LimitLog;
   readonly readerAdmission: ReaderAdmission;
   readonly recordAges: RecordAges;
+  readonly keyIndexes: KeyIndexes;
+  readonly keyLookups: KeyLookups;
   /** The follower's side of replication. */
   readonly receiver: ReplicationReceiver;
   /** Queries other brokers for offsets and groups. */

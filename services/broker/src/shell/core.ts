@@ -31,6 +31,7 @@ import { linkLimits, partitionLimits } from './configured-limits.ts';
 import type { Budgets, Core, CoreOptions, Maintenance, ServingChecks } from './core-types.ts';
 import { DiskHeadroom } from './disk-headroom.ts';
 import { createHandlers, type HandlerDependencies } from './handlers.ts';
+import { KeyIndexes } from './keys/key-indexes.ts';
 import { Compactor } from './maintenance/compactor.ts';
 import type { RemovableEnd } from './maintenance/log-ages.ts';
 import { type RequestBackup, Retention } from './maintenance/retention.ts';
@@ -51,12 +52,12 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
   const { config, watch } = options;
   const [image, localId] = [watch.image, config.node.id];
   const budgets = createBudgets(options);
-  const life = { isStopping: false, ending: new AbortController() };
+  const life = new AbortController();
   const moves = (): MoveProgress[] => moveProgress({ image, partitions, replicator });
   const isDeletionPaused = (): boolean => options.deletionGuard.problem !== undefined;
   const headroomBytes = config.limits['disk-headroom-bytes'];
   const pressure = new DiskPressure({ ...options, localId, headroomBytes, partitions: () => partitions });
-  const { peers, meter } = createProbes(options, () => link, pressure, life.ending.signal);
+  const { peers, meter } = createProbes(options, () => link, pressure, life.signal);
   const link: ControllerLink = createLink(options, {
     peers,
     meter,
@@ -67,10 +68,12 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     freeBytesIfFull: () => budgets.disk.freeBytesIfFull,
     isDeletionPaused,
   });
-  const brokerEpoch = (): number => link.brokerEpoch;
-  const clusterId = (): string => image.cluster.clusterId;
-  const replicator = createReplicator(options, { clusterId, brokerEpoch }, peers);
+  const identity = { brokerEpoch: (): number => link.brokerEpoch, clusterId: (): string => image.cluster.clusterId };
+  const replicator = createReplicator(options, identity, peers);
+  const reader = createRemoteReader(options, () => backup, life.signal);
+  const keyIndexes = new KeyIndexes({ ...options, headroom: budgets.disk, remoteReader: reader });
   const partitions: Partitions = new Partitions({
+    keyIndexes,
     ...options,
     localId,
     image,
@@ -79,25 +82,29 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     hasStore: options.backupStore !== undefined,
     listener: replicaListener(() => core),
   });
-  const serving = servingChecks(localId, link, life, () => backup.assertWritable());
+  const serving = servingChecks(localId, link, life.signal, () => backup.assertWritable());
   const removableEnd: RemovableEnd = (replica) => tiering.removableEnd(replica);
-  const reader = createRemoteReader(options, () => backup, life.ending.signal);
   const handlers = createHandlers(options, {
     remoteReader: reader,
     partitions,
+    keyIndexes,
     budgets,
     serving,
-    brokerEpoch,
-    clusterId,
-    stopping: life.ending.signal,
+    ...identity,
+    stopping: life.signal,
     removableEnd,
     compact: () => void (isDeletionPaused() || core.compactor.tick()),
     isDeletionPaused,
   });
-  const headroom = budgets.disk;
-  const backup: Backup = new Backup({ ...options, ...handlers, partitions, headroom, tiering: () => tiering });
+  const backup: Backup = new Backup({
+    ...options,
+    ...handlers,
+    partitions,
+    headroom: budgets.disk,
+    tiering: () => tiering,
+  });
   const tiering: Tiering = createTiering(options, { backup, partitions, reader, isDeletionPaused, pressure });
-  const maintenance = createUpkeep(options, { partitions, brokerEpoch, backup, removableEnd }, life.ending.signal);
+  const maintenance = createUpkeep(options, { ...identity, partitions, backup, removableEnd }, life.signal);
   const core: Core = {
     link,
     meter,
@@ -114,10 +121,7 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     ...handlers,
     ...serving,
     follow: () => followMetadata(options, { link, replicator, partitions, isrProposer: maintenance.isrProposer }),
-    beginStop: (): void => {
-      life.isStopping = true;
-      life.ending.abort(new DomainError('SHUTTING_DOWN', `broker ${localId} is stopping`));
-    },
+    beginStop: () => life.abort(new DomainError('SHUTTING_DOWN', `broker ${localId} is stopping`)),
   };
   return core;
 }
@@ -390,11 +394,11 @@ function followerAddress(image: MetadataImage, brokerId: number) {
 function servingChecks(
   localId: number,
   link: ControllerLink,
-  life: { readonly isStopping: boolean },
+  stopping: AbortSignal,
   assertBackedUp: () => void,
 ): ServingChecks {
   const assertServing = (): void => {
-    if (life.isStopping) throw new DomainError('SHUTTING_DOWN', `broker ${localId} is stopping`);
+    if (stopping.aborted) throw new DomainError('SHUTTING_DOWN', `broker ${localId} is stopping`);
     if (link.isCaughtUp) return;
     throw new DomainError('NOT_AVAILABLE', `broker ${localId} has not caught up with the metadata yet`, {
       retryAfterMs: 100,

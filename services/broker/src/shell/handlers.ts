@@ -24,6 +24,8 @@ import type { Budgets, Coordinators, CoreOptions, Handlers, ServingChecks } from
 import { Fetcher } from './fetch/fetcher.ts';
 import { ReaderAdmission } from './fetch/reader-admission.ts';
 import { RecordAges } from './fetch/record-ages.ts';
+import type { KeyIndexes } from './keys/key-indexes.ts';
+import { KeyLookups } from './keys/key-lookups.ts';
 import type { RemovableEnd } from './maintenance/log-ages.ts';
 import type { Partitions } from './partitions/partitions.ts';
 import { AppendConditions } from './produce/append-conditions.ts';
@@ -41,6 +43,7 @@ export interface HandlerDependencies {
   readonly partitions: Partitions;
   readonly budgets: Budgets;
   readonly remoteReader: RemoteReader;
+  readonly keyIndexes: KeyIndexes;
   readonly serving: ServingChecks;
   readonly brokerEpoch: () => number;
   readonly clusterId: () => string;
@@ -54,7 +57,7 @@ export interface HandlerDependencies {
 
 export function createHandlers(options: CoreOptions, parts: HandlerDependencies): Handlers {
   const { config, clock, timers, logger, checksum, metrics, calls, watch, conditions } = options;
-  const { partitions, budgets, serving, brokerEpoch, clusterId } = parts;
+  const { partitions, budgets, serving, brokerEpoch, keyIndexes } = parts;
   const localId = config.node.id;
   const brokers = new BrokerCalls(watch.image, options.transportAt, parts.stopping);
   const peers = new TransactionPeers({ localId, brokers, local: () => handlers });
@@ -97,16 +100,6 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
     assertServing: serving.assertServing,
     onInflated: (bytes) => metrics.inflatedBytes.add(bytes),
   });
-  const receiver = new ReplicationReceiver({
-    headroom: budgets.disk,
-    localId,
-    partitions,
-    logger,
-    clusterId,
-    brokerEpoch,
-    knownEpochOf: (brokerId) => watch.image.broker(brokerId as BrokerId)?.brokerEpoch ?? 0,
-    onReceived: (bytes) => metrics.replicatedIn.add(bytes),
-  });
   const coordinators = createCoordinators(options, parts, { producer, fetcher, enlister, brokers, peers });
   const recordAges = new RecordAges(clock, checksum, parts.remoteReader);
   const handlers: Handlers = {
@@ -115,12 +108,31 @@ export function createHandlers(options: CoreOptions, parts: HandlerDependencies)
     limitLog,
     readerAdmission: new ReaderAdmission({ timers, placesMax: 4, placeMs: 250 }),
     recordAges,
-    receiver,
+    receiver: createReceiver(options, parts),
+    keyIndexes,
+    keyLookups: new KeyLookups({ ...options, ...serving, image: watch.image, partitions, keyIndexes, limitLog }),
     ...coordinators,
     peers: new PeerQuestions({ watch, partitions, recordAges, transportOf: options.transportAt }),
     producerIds: new ProducerIds({ localId, calls, brokerEpoch, blockSize: 1_000 }),
   };
   return handlers;
+}
+
+function createReceiver(
+  { config, logger, watch, metrics }: CoreOptions,
+  { partitions, budgets, brokerEpoch, clusterId, keyIndexes }: HandlerDependencies,
+): ReplicationReceiver {
+  return new ReplicationReceiver({
+    headroom: budgets.disk,
+    localId: config.node.id,
+    partitions,
+    logger,
+    clusterId,
+    brokerEpoch,
+    knownEpochOf: (brokerId) => watch.image.broker(brokerId as BrokerId)?.brokerEpoch ?? 0,
+    onReceived: (bytes) => metrics.replicatedIn.add(bytes),
+    onReadByKey: (replica) => void keyIndexes.of(replica),
+  });
 }
 
 function writeObservers(

@@ -17,7 +17,9 @@ import type { ControllerLink } from './cluster/controller-link.ts';
 import type { DeletionGuard } from './cluster/deletion-guard.ts';
 import type { Transactions } from './coordinators/transactions.ts';
 import type { BatchInflater } from './fetch/inflater.ts';
+import type { KeyIndexes } from './keys/key-indexes.ts';
 import { type GroupMetricsParts, observeGroups } from './monitoring/group-metrics.ts';
+import { observeKeyIndexes } from './monitoring/key-index-metrics.ts';
 import { observeQueues } from './monitoring/queue-metrics.ts';
 import { observeTiering, type TieredParts } from './monitoring/tiered-topics.ts';
 import { observeTopicSizes } from './monitoring/topic-sizes.ts';
@@ -35,6 +37,8 @@ export interface BrokerMetrics {
   readonly refused: { series(code: string): Counter };
   readonly replicatedIn: Counter;
   readonly inflatedBytes: Counter;
+  readonly keyLookups: Counter;
+  readonly keyIndexedBytes: Counter;
   readonly scrubbedBytes: Counter;
   readonly scrubbedDamage: Counter;
   readonly compactedBytes: Counter;
@@ -66,6 +70,8 @@ export function createBrokerMetrics(metrics: MetricsRegistry, clock: Clock, seri
     }),
     replicatedIn: counter('replication_bytes_in', 'Batch bytes received from leaders.'),
     inflatedBytes: counter('inflated_bytes', 'Response bytes decompressed for consumers that lack the codec.'),
+    keyLookups: counter('key_lookups', 'Partitions searched by key, once per call.'),
+    keyIndexedBytes: counter('key_indexed_bytes', 'Log bytes read to build key indexes.'),
     scrubbedBytes: counter('scrubbed_bytes', 'Log bytes reread to check for corruption.'),
     scrubbedDamage: counter('scrubbed_damage', 'Times that scrubbing found corruption.'),
     compactedBytes: counter('compacted_bytes', 'Log bytes read by compaction.'),
@@ -97,6 +103,7 @@ export interface ObservedParts extends GroupMetricsParts, TieredParts {
   readonly traffic: TrafficMeter;
   readonly transactions: Transactions;
   readonly queues: Queues;
+  readonly keyIndexes: KeyIndexes;
   readonly partitions: Partitions;
   readonly replicator: Replicator;
   readonly moves: () => readonly MoveProgress[];
@@ -145,6 +152,7 @@ export function observeBroker(metrics: MetricsRegistry, parts: ObservedParts): v
   );
   addMetadataMetrics(metrics, parts.watch);
   observeTopicSizes(metrics, partitions, parts.seriesMax);
+  observeKeyIndexes(metrics, parts.keyIndexes);
   observeTiering(metrics, parts, parts.seriesMax);
   observeGroups(metrics, parts, parts.seriesMax);
   observeQueues(metrics, parts.queues, parts.seriesMax);

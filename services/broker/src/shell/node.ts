@@ -303,6 +303,7 @@ function closeInOrder(
   // These are idle until a partition needs them.
   opened.use(core.purgatory);
   opened.use(core.rebuilding);
+  opened.defer(() => core.keyIndexes.stop());
   opened.defer(() => core.isrProposer.stop());
   return ending;
 }

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createClient } from '@connectrpc/connect';
 import { HealthService } from '@fleetmq/gen/broker/health';
+import { KeyIndexService } from '@fleetmq/gen/broker/keys';
 import { PartitionManagementService } from '@fleetmq/gen/broker/partition';
 import { BrokerReplicationService } from '@fleetmq/gen/broker/replication';
 import { TransactionService } from '@fleetmq/gen/broker/transaction';
@@ -113,6 +114,7 @@ export class TestFleet implements AsyncDisposable {
       replication: createClient(BrokerReplicationService, transport),
       transactions: createClient(TransactionService, transport),
       partitions: createClient(PartitionManagementService, transport),
+      keys: createClient(KeyIndexService, transport),
       health: createClient(HealthService, transport),
     };
   }

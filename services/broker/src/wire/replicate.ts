@@ -48,6 +48,7 @@ export interface ReplicateMessage {
    * `mayRebuild`, this is the leader's partition epoch.
    */
   readonly sincePartitionEpoch: number;
+  readonly isReadByKey: boolean;
 }
 
 const nothing: Uint8Array = new Uint8Array(0);
@@ -93,6 +94,7 @@ function writePosition(writer: WireWriter, message: ReplicateMessage): void {
   writer.varintField(16, message.leaderEndOffset);
   writeBool(writer, 17, message.mayRebuild);
   writer.varintField(19, message.sincePartitionEpoch);
+  writeBool(writer, 21, message.isReadByKey);
 }
 
 /** The maximum size of a cluster ID or topic ID. */
@@ -122,6 +124,7 @@ const partitionFields: FieldTable<ReplicateMessage> = {
   17: property('mayRebuild', 'may_rebuild', readBool),
   18: property('producerState', 'producer_state', readBytes),
   19: property('sincePartitionEpoch', 'since_partition_epoch', readUint32),
+  21: property('isReadByKey', 'is_read_by_key', readBool),
 };
 
 const requestLayout: GroupLayout<ReplicateMessage> = {
@@ -153,6 +156,7 @@ const requestLayout: GroupLayout<ReplicateMessage> = {
     mayRebuild: false,
     producerState: nothing,
     sincePartitionEpoch: 0,
+    isReadByKey: false,
   }),
 };
 

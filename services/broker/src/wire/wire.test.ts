@@ -252,6 +252,7 @@ test('replication messages match the contract in both directions', () => {
     batches: Uint8Array.of(1, 2, 3),
     producerState: Uint8Array.of(4, 5),
     sincePartitionEpoch: 9,
+    isReadByKey: true,
   };
   const encoded = join(encodeReplicate(message));
   assert.deepEqual(decodeReplicate(encoded), message);

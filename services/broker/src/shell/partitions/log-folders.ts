@@ -39,7 +39,7 @@ export class LogFolders {
 
   /** Returns the directory's path relative to the disk's root. */
   pathOf(folder: string): string {
-    return `${logsFolder}/${folder}`;
+    return pathOfLog(folder);
   }
 
   /**
@@ -141,6 +141,10 @@ export class LogFolders {
     this.#jobs.set(folder, settled);
     return running;
   }
+}
+
+export function pathOfLog(folder: string): string {
+  return `${logsFolder}/${folder}`;
 }
 
 /** Returns the name of a log's directory. */

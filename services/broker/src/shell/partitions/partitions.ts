@@ -43,7 +43,7 @@ import type { ByteBudget } from '../byte-budget.ts';
 import { folderOf, LogFolders, type LogId } from './log-folders.ts';
 import type { PartitionLimits } from './partition-limits.ts';
 import { Replica, type ReplicaListener } from './replica.ts';
-import { ReplicaLogs } from './replica-logs.ts';
+import { type ReplicaIndexes, ReplicaLogs } from './replica-logs.ts';
 import { UnassignedLogs } from './unassigned-logs.ts';
 import { type Watermark, watermarkKey } from './watermarks.ts';
 
@@ -61,6 +61,7 @@ export interface PartitionsOptions {
   readonly pendingBudget: ByteBudget;
   readonly watermarks: ReadonlyMap<string, number>;
   readonly limits: PartitionLimits;
+  readonly keyIndexes?: ReplicaIndexes;
   /** Whether there is a store for tiered topics. Default false. */
   readonly hasStore?: boolean;
 }

@@ -24,6 +24,12 @@ import { deduplicationLimits, type PartitionLimits } from './partition-limits.ts
 import type { Replica } from './replica.ts';
 import { joinHistory } from './unclean-election.ts';
 
+/** The key indexes, whose files are in the logs' directories. */
+export interface ReplicaIndexes {
+  restore(replica: Replica): Promise<void>;
+  close(replica: Replica): Promise<void>;
+}
+
 export interface ReplicaLogsOptions {
   readonly localId: number;
   readonly disk: Disk;
@@ -36,6 +42,7 @@ export interface ReplicaLogsOptions {
   readonly image: MetadataImage;
   readonly folders: LogFolders;
   readonly limits: PartitionLimits;
+  readonly keyIndexes?: ReplicaIndexes | undefined;
   /** Whether the replica still belongs to this broker and the broker is not stopping. */
   readonly isHeld: (replica: Replica) => boolean;
 }
@@ -67,6 +74,7 @@ export class ReplicaLogs {
       this.#report(replica, log);
       if (!isHeld(replica)) await log.close();
       else this.#attach(replica, log);
+      if (replica.log !== undefined) await this.#options.keyIndexes?.restore(replica);
     } catch (error) {
       if (!isDomainError(error)) throw error;
       this.#onFailure(replica, error);
@@ -84,6 +92,7 @@ export class ReplicaLogs {
   /** Returns false if the log could not be closed cleanly. */
   async close(replica: Replica): Promise<boolean> {
     const log = replica.detach();
+    await this.#options.keyIndexes?.close(replica);
     try {
       // Closing a log writes files, so closing all of them at once would double the number of open files.
       if (log !== undefined) await this.#opens.run(() => log.close());

@@ -68,6 +68,8 @@ export class Replica {
   hasLostRecords = false;
   /** Every other in-sync replica is known to be corrupt too (rebuild-check.ts). */
   hasNoIntactPeer = false;
+  /** Whether the replica has a key index. */
+  isReadByKey = false;
   /** For a queue: the records that its coordinator last needed. Another leader epoch may have reused their offsets. */
   neededJobs: { readonly runs: UnfinishedRuns; readonly leaderEpoch: number; readonly endOffset: number } | undefined;
   /** The latest state from the controllers. Either field may change while the replica waits for its log. */
@@ -284,6 +286,12 @@ export class Replica {
   /** Called after old records were deleted, so that the followers delete them too. */
   onLogStartMoved(): void {
     this.#options.listener.onProgress(this);
+  }
+
+  /** Called when the replica has got a key index, so that its followers build theirs too. */
+  onReadByKey(): void {
+    this.isReadByKey = true;
+    if (this.state.role === 'leader') this.#options.listener.onProgress(this);
   }
 
   /** Called when the log is durable up to `end`. */

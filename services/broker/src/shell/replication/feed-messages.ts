@@ -146,6 +146,7 @@ export class FeedMessages {
       mayRebuild,
       producerState: part.producerState,
       sincePartitionEpoch: mayRebuild ? leader.isr.partitionEpoch : feed.sinceEpoch,
+      isReadByKey: replica.isReadByKey,
     };
     // Rounding makes the watermarks of many feeds due together, so that they share a request.
     const { watermarkMs } = this.#options.limits;

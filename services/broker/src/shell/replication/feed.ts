@@ -43,6 +43,8 @@ export class Feed {
    * until the follower has matched.
    */
   #bytesBefore: number | undefined;
+  /** Whether a message has reported that the partition is read by key. */
+  #hasSentReadByKey = false;
   /** Whether the feed is waiting for its turn on the link. */
   isReady = false;
   /** Whether the feed is in the catch-up lane (send-turns.ts). */
@@ -116,6 +118,7 @@ export class Feed {
   hasWork(nowMs: number): boolean {
     const { progress, replica } = this;
     if (!progress.maySend(nowMs)) return false;
+    if (replica.isReadByKey && !this.#hasSentReadByKey) return true;
     const startOffset = replica.log?.startOffset ?? 0;
     const highWatermark = nowMs < this.watermarkDueAtMs ? unconfirmed : replica.state.highWatermark;
     return progress.wantsToSend({ sendableEnd: replica.sendableEnd, highWatermark, startOffset });
@@ -144,6 +147,7 @@ export class Feed {
   sent(log: PartitionLog, { bytes, nextOffset, reset, producerState }: FeedPart, correlationId: number): void {
     // A reset discards everything that the follower had copied.
     if (reset) this.#bytesBefore = undefined;
+    this.#hasSentReadByKey = this.replica.isReadByKey;
     this.progress.onSent({
       correlationId,
       bytes: bytes.length + producerState.length,

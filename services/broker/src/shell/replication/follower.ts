@@ -34,6 +34,8 @@ export interface ReceiverOptions {
   readonly knownEpochOf: (brokerId: number) => number;
   /** Receives the size of the batches that arrived. */
   readonly onReceived: (bytes: number) => void;
+  /** Called when a leader reports that the partition is read by key. The replica's log is open. */
+  readonly onReadByKey?: (replica: Replica) => void;
 }
 
 interface FinishedStep {
@@ -220,6 +222,7 @@ export class ReplicationReceiver {
       this.#options.onReceived(step.batches.length);
       replica.onAppended();
     }
+    if (message.isReadByKey && !replica.isReadByKey && replica.log === log) this.#options.onReadByKey?.(replica);
     const { matchedEnd } = step;
     assert(matchedEnd <= log.endOffset, `matched up to ${matchedEnd}, but the log ends at ${log.endOffset}`);
     replica.whenDurable(matchedEnd, (error) => {

@@ -1,0 +1,98 @@
+/**
+ * Reads the selected records for one lookup, either one by one or by scanning. Every record comes from the log and is
+ * verified there, so an index entry whose record has been removed finds nothing.
+ */
+import type { OpenBatch } from '@fleetmq/record';
+import { singleRecordsOf } from '@fleetmq/record/internal';
+import { type KeyRanges, storedKey } from './key-ranges.ts';
+import { readLocated } from './locator.ts';
+import type { KeyIndexPorts } from './resources.ts';
+import type { Offsets } from './run.ts';
+import type { Candidate } from './search.ts';
+import { type IndexSource, visitBatches } from './source.ts';
+
+export interface FoundRecord {
+  readonly key: Uint8Array;
+  readonly offset: number;
+  readonly appendTimeMs: number;
+  /** See `SingleRecord.frame`. */
+  readonly frame: Uint8Array;
+  readonly isMarker: boolean;
+}
+
+/** Consecutive frames, with all of their selected records and markers in ascending order. */
+export interface Window extends Offsets {
+  readonly records: readonly FoundRecord[];
+  readonly bytes: number;
+}
+
+const windowBytesMin = 64 * 1024;
+const windowBytesMax = 1024 * 1024;
+
+export class RecordReader {
+  readonly #source: Pick<IndexSource, 'log' | 'read'>;
+  readonly #keys: KeyRanges;
+  readonly #ports: KeyIndexPorts;
+  #last: Window = { from: 0, to: 0, records: [], bytes: 0 };
+  #lastByOffset: Map<number, FoundRecord> | undefined;
+  #windowBytes = windowBytesMin;
+
+  constructor(source: Pick<IndexSource, 'log' | 'read'>, keys: KeyRanges, ports: KeyIndexPorts) {
+    this.#source = source;
+    this.#keys = keys;
+    this.#ports = ports;
+  }
+
+  async find({ offset, locator }: Pick<Candidate, 'offset' | 'locator'>): Promise<FoundRecord | undefined> {
+    if (!contains(this.#last, offset)) {
+      const batch = locator && (await readLocated(this.#source.log, offset, locator, this.#ports.checksum));
+      if (batch !== undefined) return this.#selected(batch)[0];
+      await this.#read(offset, 1);
+    }
+    this.#lastByOffset ??= new Map(this.#last.records.map((record) => [record.offset, record]));
+    return this.#lastByOffset.get(offset);
+  }
+
+  /** Returns a window that includes the first offset of the range in this direction. Each is larger than the last. */
+  async scan({ from, to }: Offsets, isDescending: boolean): Promise<Window> {
+    const offset = isDescending ? to - 1 : from;
+    if (contains(this.#last, offset)) return this.#last;
+    const bytes = this.#windowBytes;
+    this.#windowBytes = Math.min(2 * bytes, windowBytesMax);
+    if (!isDescending) return this.#read(offset, bytes);
+    // A log can only be read forward, so the start is a guess from the last window. If it is too early, one frame will do.
+    const last = this.#last;
+    const span = Math.floor((0.75 * bytes * (last.to - last.from)) / Math.max(1, last.bytes));
+    const window = span > 1 ? await this.#read(Math.max(from, to - span), bytes, to) : last;
+    return contains(window, offset) ? window : this.#read(offset, 1);
+  }
+
+  async #read(offset: number, maxBytes: number, to: number = Number.POSITIVE_INFINITY): Promise<Window> {
+    const frames = await this.#source.read(offset, maxBytes);
+    const records: FoundRecord[] = [];
+    let bytes = 0;
+    const end = await visitBatches(frames, this.#ports.codecs, (batch, frame) => {
+      bytes += Math.max(frame.end - frame.start, batch === undefined ? 0 : batch.end - batch.start);
+      if (batch !== undefined) for (const record of this.#selected(batch)) records.push(record);
+      return frame.trailer.endOffset < to && bytes < maxBytes;
+    });
+    this.#last = { from: frames.baseOffset, to: end, records, bytes };
+    this.#lastByOffset = undefined;
+    return this.#last;
+  }
+
+  #selected(batch: OpenBatch): FoundRecord[] {
+    const isSelected = (key: Uint8Array | undefined): boolean =>
+      key !== undefined && this.#keys.has(storedKey(key, this.#ports.checksum));
+    const { appendTimeMs } = batch.header;
+    const found: FoundRecord[] = [];
+    for (const { key, offset, frame, erasure } of singleRecordsOf(batch, 0, isSelected)) {
+      found.push({ key: new Uint8Array(key ?? []), offset, appendTimeMs, frame, isMarker: erasure !== undefined });
+    }
+    return found;
+  }
+}
+
+function contains({ from, to }: Offsets, offset: number): boolean {
+  return from <= offset && offset < to;
+}
