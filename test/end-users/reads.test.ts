@@ -246,3 +246,29 @@ test('the last records are those before a time or an offset in until', async () 
   for (const until of [10, new Date(startMs + 10)]) assert.deepEqual(await before(until), [4, 6, 8]);
   assert.deepEqual(await before(new Date(startMs)), []);
 });
+
+test('the last records before an offset end, although other partitions are shorter', async () => {
+  const topic = await newTopic();
+  for (let index = 0; index < 6; index++) await producer.send(topic, `v${index}`, { key: 'room', partition: 1 });
+  const cases = [
+    [4, ['v2', 'v3']],
+    [99, ['v4', 'v5']],
+    [0, []],
+  ];
+  for (const selection of [{}, { onlyKeys: ['room'] }]) {
+    for (const [until, expected] of cases) {
+      const consumer = fleet.client.consumer({ topic, ...selection, ...text, from: { last: 2 }, until });
+      assert.deepEqual(await Array.fromAsync(consumer, ({ value }) => value), expected);
+    }
+  }
+});
+
+test('a table with onlyKeys opens although all of its values are invalid, and names their keys', async (t) => {
+  const topic = await newTopic(1, compact);
+  await producer.send(['room/ann', 'room/bob'].map((key) => ({ topic, key, value: '{' })));
+  const warn = t.mock.method(console, 'warn', () => undefined);
+  await using table = await fleet.client.table(topic, { onlyKeys: { prefix: 'room/' }, value: codec.json() });
+  assert.equal(table.size, 0);
+  assert.match(warn.mock.calls.map((call) => call.arguments[0]).join(), /room\/ann.*room\/bob/);
+  await assert.rejects(fleet.client.table(topic, { value: codec.json() }), /neither can any other/);
+});

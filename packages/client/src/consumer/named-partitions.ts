@@ -80,12 +80,21 @@ export class NamedPartitions<Key, Value> implements PartitionSource {
     const { from, assignment, until } = this.#options;
     const open = entries.filter((_, index) => (assignment?.[index]?.from ?? undefined) === undefined);
     if (!isLast(from) || open.length === 0) return entries;
-    const hasEnd = typeof until === 'number' || until instanceof Date;
-    const ends = hasEnd ? await this.#reader.resolve(open.map((entry) => ({ ...entry, position: until }))) : [];
+    const ends = await this.#endsOfLast(open);
     const wanted = { count: from.last, selection: this.#reader.selection, ends };
     const { starts, isPartial } = await findLast(this.#deps, open, wanted, this.#reader.bounds());
     this.isHistoryPartial = isPartial;
-    return entries.map((entry) => ({ ...entry, start: starts.get(entry) }));
+    const endOf = new Map(typeof until === 'number' ? open.map((entry, index) => [entry, ends[index]]) : []);
+    return entries.map((entry) => ({ ...entry, start: starts.get(entry), end: endOf.get(entry) }));
+  }
+
+  /** The last records before an offset are history, so a partition that is shorter ends where it does now. */
+  async #endsOfLast(entries: readonly Assignment[]): Promise<number[]> {
+    const { until } = this.#options;
+    const resolve = (position: Date | 'latest') =>
+      this.#reader.resolve(entries.map((entry) => ({ ...entry, position })));
+    if (typeof until === 'number') return (await resolve('latest')).map((end) => Math.min(end, until));
+    return until instanceof Date ? resolve(until) : [];
   }
 
   async #lookUp(entries: readonly Assignment[], signal: AbortSignal): Promise<PartitionProgress[]> {
@@ -97,6 +106,7 @@ export class NamedPartitions<Key, Value> implements PartitionSource {
     );
     const { until } = this.#options;
     if (until !== undefined && this.#delayMs(until) <= 0) await this.#setEnds(made, until, signal);
+    for (const [index, progress] of made.entries()) progress.end = entries[index]?.end ?? progress.end;
     return made;
   }
 

@@ -16,6 +16,8 @@ export interface Assignment extends PartitionRef {
   readonly topicId: string;
   /** What `from: { last }` has resolved to, in which case `from` applies only if this offset is deleted. */
   readonly start?: number | undefined;
+  /** With `from: { last }`, what an offset in `until` has resolved to. */
+  readonly end?: number | undefined;
 }
 
 export interface Placed extends PartitionRef {

@@ -74,11 +74,14 @@ export class Entries<Key, Value> {
   readonly #decodeValue: (bytes: Uint8Array) => Value;
   /** An ASCII string is then its own ID. */
   readonly #hasStringKeys: boolean;
+  readonly #isShared: boolean;
   #bytes = 0;
   #hasDecoded = false;
   #skipped = 0;
 
-  constructor(settings: Settings<Key, Value>) {
+  /** `isShared` means that end users may write the values, so that even a table of only invalid ones has to open. */
+  constructor(settings: Settings<Key, Value>, isShared = false) {
+    this.#isShared = isShared;
     this.#settings = settings;
     this.#decodeKey = copyingDecoder(settings.key);
     this.#decodeValue = copyingDecoder(settings.value);
@@ -229,7 +232,7 @@ export class Entries<Key, Value> {
   #reportDeferred(): void {
     const [first] = this.#deferred?.values() ?? [];
     // A wrong codec must not look like an empty table.
-    if (first !== undefined && !this.#hasDecoded && this.#undecodable.size > 1) {
+    if (first !== undefined && !this.#isShared && !this.#hasDecoded && this.#undecodable.size > 1) {
       const reason = `cannot be decoded (${describeThrown(first.cause)}), and neither can any other: check the codecs, or set onInvalid to open the table regardless`;
       throw this.#faultOf(first, reason, first.cause);
     }
@@ -246,9 +249,11 @@ export class Entries<Key, Value> {
     return new InvalidRecordError({ topic: this.#settings.topic, partition, offset, keyBytes }, reason, cause);
   }
 
-  /** Warns of the first record, the tenth, the hundredth and so on. */
+  /** Warns of the first record, the tenth, the hundredth and so on, and in a shared table of all up to the tenth. */
   #warn({ message }: InvalidRecordError): void {
-    if (!Number.isInteger(Math.log10(++this.#skipped))) return;
+    this.#skipped++;
+    const isDue = Number.isInteger(Math.log10(this.#skipped)) || (this.#isShared && this.#skipped < 10);
+    if (!isDue) return;
     console.warn(
       `fleetmq: a table skipped a record (${this.#skipped} so far; onInvalid receives each): ${escapeText(message)}`,
     );

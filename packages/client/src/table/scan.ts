@@ -54,7 +54,7 @@ export class Scan<Key, Value> {
 
   constructor(view: TopicView, settings: TableSettings<Key, Value>, deps: ConsumerDeps) {
     this.view = view;
-    this.entries = new Entries(settings);
+    this.entries = new Entries(settings, settings.selection !== undefined || deps.metadata.isEndUser);
     this.#settings = settings;
     this.#deps = deps;
     this.#reader = new RecordReader({ unavailableTimeoutMs: timerMsMax }, deps, settings.selection);
