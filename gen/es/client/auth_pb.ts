@@ -20,7 +20,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file client/auth.proto.
  */
 export const file_client_auth: GenFile = /*@__PURE__*/
-  fileDesc("ChFjbGllbnQvYXV0aC5wcm90bxINcnVzdG1xLmNsaWVudCI7Cg1Mb2dvdXRSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24iVQoOTG9nb3V0UmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkisAEKBUdyYW50EhEKCW9wZXJhdGlvbhgBIAEoCRIVCg1yZXNvdXJjZV90eXBlGAIgASgJEhUKDXJlc291cmNlX25hbWUYAyABKAkSEAoIcHJlZml4ZWQYBCABKAgSEgoKcGFydGl0aW9ucxgFIAMoDRIQCgNrZXkYBiABKAlIAIgBARIXCgprZXlfcHJlZml4GAcgASgJSAGIAQFCBgoEX2tleUINCgtfa2V5X3ByZWZpeCLHAQoSQ3JlYXRlVG9rZW5SZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEiMKBXNjb3BlGAMgAygLMhQucnVzdG1xLmNsaWVudC5HcmFudBIrCghsaWZldGltZRgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIUCgdzdWJqZWN0GAUgASgJSACIAQFCCgoIX3N1YmplY3QiqQEKE0NyZWF0ZVRva2VuUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSDQoFdG9rZW4YAyABKAkSLQoKZXhwaXJlc19pbhgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIPCgdzdWJqZWN0GAUgASgJImsKDVdob0FtSVJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIuCgZjaGVja3MYAiADKAsyHi5ydXN0bXEuY2xpZW50LlBlcm1pc3Npb25DaGVjayKPAQoPUGVybWlzc2lvbkNoZWNrEhEKCW9wZXJhdGlvbhgBIAEoCRIVCg1yZXNvdXJjZV90eXBlGAIgASgJEhUKDXJlc291cmNlX25hbWUYAyABKAkSFgoJcGFydGl0aW9uGAQgASgNSACIAQESFQoNYW55X3BhcnRpdGlvbhgFIAEoCEIMCgpfcGFydGl0aW9uIq4CCg5XaG9BbUlSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIRCglwcmluY2lwYWwYAyABKAkSDgoGZ3JvdXBzGAQgAygJEg4KBm1ldGhvZBgFIAEoCRIuCgpleHBpcmVzX2F0GAYgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIjCgVzY29wZRgHIAMoCzIULnJ1c3RtcS5jbGllbnQuR3JhbnQSDwoHYWxsb3dlZBgIIAMoCBIPCgdzdWJqZWN0GAkgASgJEi0KCmV4cGlyZXNfaW4YCiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iRQoXTGlzdExvZ2luTWV0aG9kc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbiKyAQoYTGlzdExvZ2luTWV0aG9kc1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEhUKDXNlY3VyaXR5X21vZGUYAyABKAkSDwoHbWV0aG9kcxgEIAMoCRIpCgRvaWRjGAUgASgLMhsucnVzdG1xLmNsaWVudC5PaWRjUHJvdmlkZXIiUwoMT2lkY1Byb3ZpZGVyEg4KBmlzc3VlchgBIAEoCRIQCghhdWRpZW5jZRgCIAEoCRIRCgljbGllbnRfaWQYAyABKAkSDgoGc2NvcGVzGAQgAygJMrMDCgtBdXRoU2VydmljZRJbCgxBdXRoZW50aWNhdGUSJC5ydXN0bXEuY29tbW9uLkF1dGhlbnRpY2F0aW9uUmVxdWVzdBolLnJ1c3RtcS5jb21tb24uQXV0aGVudGljYXRpb25SZXNwb25zZRJFCgZMb2dvdXQSHC5ydXN0bXEuY2xpZW50LkxvZ291dFJlcXVlc3QaHS5ydXN0bXEuY2xpZW50LkxvZ291dFJlc3BvbnNlElQKC0NyZWF0ZVRva2VuEiEucnVzdG1xLmNsaWVudC5DcmVhdGVUb2tlblJlcXVlc3QaIi5ydXN0bXEuY2xpZW50LkNyZWF0ZVRva2VuUmVzcG9uc2USRQoGV2hvQW1JEhwucnVzdG1xLmNsaWVudC5XaG9BbUlSZXF1ZXN0Gh0ucnVzdG1xLmNsaWVudC5XaG9BbUlSZXNwb25zZRJjChBMaXN0TG9naW5NZXRob2RzEiYucnVzdG1xLmNsaWVudC5MaXN0TG9naW5NZXRob2RzUmVxdWVzdBonLnJ1c3RtcS5jbGllbnQuTGlzdExvZ2luTWV0aG9kc1Jlc3BvbnNlYgZwcm90bzM", [file_common_errors, file_common_metadata, file_common_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
+  fileDesc("ChFjbGllbnQvYXV0aC5wcm90bxINcnVzdG1xLmNsaWVudCI7Cg1Mb2dvdXRSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24iVQoOTG9nb3V0UmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkisAEKBUdyYW50EhEKCW9wZXJhdGlvbhgBIAEoCRIVCg1yZXNvdXJjZV90eXBlGAIgASgJEhUKDXJlc291cmNlX25hbWUYAyABKAkSEAoIcHJlZml4ZWQYBCABKAgSEgoKcGFydGl0aW9ucxgFIAMoDRIQCgNrZXkYBiABKAlIAIgBARIXCgprZXlfcHJlZml4GAcgASgJSAGIAQFCBgoEX2tleUINCgtfa2V5X3ByZWZpeCLHAQoSQ3JlYXRlVG9rZW5SZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEiMKBXNjb3BlGAMgAygLMhQucnVzdG1xLmNsaWVudC5HcmFudBIrCghsaWZldGltZRgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIUCgdzdWJqZWN0GAUgASgJSACIAQFCCgoIX3N1YmplY3QiqQEKE0NyZWF0ZVRva2VuUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSDQoFdG9rZW4YAyABKAkSLQoKZXhwaXJlc19pbhgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIPCgdzdWJqZWN0GAUgASgJImUKE1Jldm9rZVRva2Vuc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDwoHc3ViamVjdBgDIAEoCSJbChRSZXZva2VUb2tlbnNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCSJrCg1XaG9BbUlSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SLgoGY2hlY2tzGAIgAygLMh4ucnVzdG1xLmNsaWVudC5QZXJtaXNzaW9uQ2hlY2sijwEKD1Blcm1pc3Npb25DaGVjaxIRCglvcGVyYXRpb24YASABKAkSFQoNcmVzb3VyY2VfdHlwZRgCIAEoCRIVCg1yZXNvdXJjZV9uYW1lGAMgASgJEhYKCXBhcnRpdGlvbhgEIAEoDUgAiAEBEhUKDWFueV9wYXJ0aXRpb24YBSABKAhCDAoKX3BhcnRpdGlvbiKuAgoOV2hvQW1JUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSEQoJcHJpbmNpcGFsGAMgASgJEg4KBmdyb3VwcxgEIAMoCRIOCgZtZXRob2QYBSABKAkSLgoKZXhwaXJlc19hdBgGIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASIwoFc2NvcGUYByADKAsyFC5ydXN0bXEuY2xpZW50LkdyYW50Eg8KB2FsbG93ZWQYCCADKAgSDwoHc3ViamVjdBgJIAEoCRItCgpleHBpcmVzX2luGAogASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIkUKF0xpc3RMb2dpbk1ldGhvZHNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24isgEKGExpc3RMb2dpbk1ldGhvZHNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIVCg1zZWN1cml0eV9tb2RlGAMgASgJEg8KB21ldGhvZHMYBCADKAkSKQoEb2lkYxgFIAEoCzIbLnJ1c3RtcS5jbGllbnQuT2lkY1Byb3ZpZGVyIlMKDE9pZGNQcm92aWRlchIOCgZpc3N1ZXIYASABKAkSEAoIYXVkaWVuY2UYAiABKAkSEQoJY2xpZW50X2lkGAMgASgJEg4KBnNjb3BlcxgEIAMoCTKMBAoLQXV0aFNlcnZpY2USWwoMQXV0aGVudGljYXRlEiQucnVzdG1xLmNvbW1vbi5BdXRoZW50aWNhdGlvblJlcXVlc3QaJS5ydXN0bXEuY29tbW9uLkF1dGhlbnRpY2F0aW9uUmVzcG9uc2USRQoGTG9nb3V0EhwucnVzdG1xLmNsaWVudC5Mb2dvdXRSZXF1ZXN0Gh0ucnVzdG1xLmNsaWVudC5Mb2dvdXRSZXNwb25zZRJUCgtDcmVhdGVUb2tlbhIhLnJ1c3RtcS5jbGllbnQuQ3JlYXRlVG9rZW5SZXF1ZXN0GiIucnVzdG1xLmNsaWVudC5DcmVhdGVUb2tlblJlc3BvbnNlElcKDFJldm9rZVRva2VucxIiLnJ1c3RtcS5jbGllbnQuUmV2b2tlVG9rZW5zUmVxdWVzdBojLnJ1c3RtcS5jbGllbnQuUmV2b2tlVG9rZW5zUmVzcG9uc2USRQoGV2hvQW1JEhwucnVzdG1xLmNsaWVudC5XaG9BbUlSZXF1ZXN0Gh0ucnVzdG1xLmNsaWVudC5XaG9BbUlSZXNwb25zZRJjChBMaXN0TG9naW5NZXRob2RzEiYucnVzdG1xLmNsaWVudC5MaXN0TG9naW5NZXRob2RzUmVxdWVzdBonLnJ1c3RtcS5jbGllbnQuTGlzdExvZ2luTWV0aG9kc1Jlc3BvbnNlYgZwcm90bzM", [file_common_errors, file_common_metadata, file_common_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
  * Ends a session.
@@ -237,6 +237,69 @@ export const CreateTokenResponseSchema: GenMessage<CreateTokenResponse> = /*@__P
   messageDesc(file_client_auth, 4);
 
 /**
+ * Revokes an end user's tokens.
+ *
+ * @generated from message rustmq.client.RevokeTokensRequest
+ */
+export type RevokeTokensRequest = Message<"rustmq.client.RevokeTokensRequest"> & {
+  /**
+   * The API version. Absent means 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 1;
+   */
+  version?: ApiVersion | undefined;
+
+  /**
+   * Identifies the client in logs, metrics and quotas.
+   *
+   * @generated from field: string client_id = 2;
+   */
+  clientId: string;
+
+  /**
+   * See CreateTokenRequest.subject.
+   *
+   * @generated from field: string subject = 3;
+   */
+  subject: string;
+};
+
+/**
+ * Describes the message rustmq.client.RevokeTokensRequest.
+ * Use `create(RevokeTokensRequestSchema)` to create a new message.
+ */
+export const RevokeTokensRequestSchema: GenMessage<RevokeTokensRequest> = /*@__PURE__*/
+  messageDesc(file_client_auth, 5);
+
+/**
+ * The result of RevokeTokens.
+ *
+ * @generated from message rustmq.client.RevokeTokensResponse
+ */
+export type RevokeTokensResponse = Message<"rustmq.client.RevokeTokensResponse"> & {
+  /**
+   * OK, or the cause of the failure.
+   *
+   * @generated from field: rustmq.common.ErrorCode error_code = 1;
+   */
+  errorCode: ErrorCode;
+
+  /**
+   * What went wrong and what to do next.
+   *
+   * @generated from field: string error_message = 2;
+   */
+  errorMessage: string;
+};
+
+/**
+ * Describes the message rustmq.client.RevokeTokensResponse.
+ * Use `create(RevokeTokensResponseSchema)` to create a new message.
+ */
+export const RevokeTokensResponseSchema: GenMessage<RevokeTokensResponse> = /*@__PURE__*/
+  messageDesc(file_client_auth, 6);
+
+/**
  * Asks for the caller's identity.
  *
  * @generated from message rustmq.client.WhoAmIRequest
@@ -262,7 +325,7 @@ export type WhoAmIRequest = Message<"rustmq.client.WhoAmIRequest"> & {
  * Use `create(WhoAmIRequestSchema)` to create a new message.
  */
 export const WhoAmIRequestSchema: GenMessage<WhoAmIRequest> = /*@__PURE__*/
-  messageDesc(file_client_auth, 5);
+  messageDesc(file_client_auth, 7);
 
 /**
  * An operation that the caller may or may not be allowed.
@@ -311,7 +374,7 @@ export type PermissionCheck = Message<"rustmq.client.PermissionCheck"> & {
  * Use `create(PermissionCheckSchema)` to create a new message.
  */
 export const PermissionCheckSchema: GenMessage<PermissionCheck> = /*@__PURE__*/
-  messageDesc(file_client_auth, 6);
+  messageDesc(file_client_auth, 8);
 
 /**
  * The caller's identity.
@@ -395,7 +458,7 @@ export type WhoAmIResponse = Message<"rustmq.client.WhoAmIResponse"> & {
  * Use `create(WhoAmIResponseSchema)` to create a new message.
  */
 export const WhoAmIResponseSchema: GenMessage<WhoAmIResponse> = /*@__PURE__*/
-  messageDesc(file_client_auth, 7);
+  messageDesc(file_client_auth, 9);
 
 /**
  * Asks how a client can log in.
@@ -416,7 +479,7 @@ export type ListLoginMethodsRequest = Message<"rustmq.client.ListLoginMethodsReq
  * Use `create(ListLoginMethodsRequestSchema)` to create a new message.
  */
 export const ListLoginMethodsRequestSchema: GenMessage<ListLoginMethodsRequest> = /*@__PURE__*/
-  messageDesc(file_client_auth, 8);
+  messageDesc(file_client_auth, 10);
 
 /**
  * The ways to log in.
@@ -465,7 +528,7 @@ export type ListLoginMethodsResponse = Message<"rustmq.client.ListLoginMethodsRe
  * Use `create(ListLoginMethodsResponseSchema)` to create a new message.
  */
 export const ListLoginMethodsResponseSchema: GenMessage<ListLoginMethodsResponse> = /*@__PURE__*/
-  messageDesc(file_client_auth, 9);
+  messageDesc(file_client_auth, 11);
 
 /**
  * The OpenID Connect provider whose access tokens the cluster accepts as bearer tokens.
@@ -507,12 +570,12 @@ export type OidcProvider = Message<"rustmq.client.OidcProvider"> & {
  * Use `create(OidcProviderSchema)` to create a new message.
  */
 export const OidcProviderSchema: GenMessage<OidcProvider> = /*@__PURE__*/
-  messageDesc(file_client_auth, 10);
+  messageDesc(file_client_auth, 12);
 
 /**
  * Served by gateways and on the client listener of brokers. Authenticate and ListLoginMethods need no credentials.
  * Every other call carries a token in the header "authorization: Bearer TOKEN", or uses a client certificate.
- * In open mode, Authenticate, Logout and CreateToken fail with INVALID_REQUEST.
+ * In open mode, Authenticate, Logout, CreateToken and RevokeTokens fail with INVALID_REQUEST.
  *
  * @generated from service rustmq.client.AuthService
  */
@@ -548,6 +611,17 @@ export const AuthService: GenService<{
     methodKind: "unary";
     input: typeof CreateTokenRequestSchema;
     output: typeof CreateTokenResponseSchema;
+  },
+  /**
+   * Revokes every token that the caller's principal has created for a subject so far, on every node. Later tokens are
+   * valid. Requires the permission of CreateToken and metadata.version 21. A scoped token cannot call it. Safe to retry.
+   *
+   * @generated from rpc rustmq.client.AuthService.RevokeTokens
+   */
+  revokeTokens: {
+    methodKind: "unary";
+    input: typeof RevokeTokensRequestSchema;
+    output: typeof RevokeTokensResponseSchema;
   },
   /**
    * Returns the identity of the caller, and whether it has the permissions in `checks`.

@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file controller/security_state.proto.
  */
 export const file_controller_security_state: GenFile = /*@__PURE__*/
-  fileDesc("Ch9jb250cm9sbGVyL3NlY3VyaXR5X3N0YXRlLnByb3RvEhFydXN0bXEuY29udHJvbGxlciLJAgoNU2VjdXJpdHlFbnRyeRIsCgR1c2VyGAEgASgLMhwucnVzdG1xLmNvbnRyb2xsZXIuVXNlclN0YXRlSAASKgoDYWNsGAIgASgLMhsucnVzdG1xLmNvbnRyb2xsZXIuQWNsU3RhdGVIABIuCgVxdW90YRgDIAEoCzIdLnJ1c3RtcS5jb250cm9sbGVyLlF1b3RhU3RhdGVIABI1Cgl0b2tlbl9rZXkYBCABKAsyIC5ydXN0bXEuY29udHJvbGxlci5Ub2tlbktleVN0YXRlSAASOAoKcmV2b2NhdGlvbhgFIAEoCzIiLnJ1c3RtcS5jb250cm9sbGVyLlJldm9jYXRpb25TdGF0ZUgAEjQKDXBhcnRpdGlvbl9hY2wYBiABKAsyGy5ydXN0bXEuY29udHJvbGxlci5BY2xTdGF0ZUgAQgcKBWVudHJ5InQKCVVzZXJTdGF0ZRIMCgRuYW1lGAEgASgJEhIKCml0ZXJhdGlvbnMYAiABKA0SDAoEc2FsdBgDIAEoDBISCgpzdG9yZWRfa2V5GAQgASgMEhIKCnNlcnZlcl9rZXkYBSABKAwSDwoHdmVyc2lvbhgGIAEoBCKzAQoIQWNsU3RhdGUSEQoJcHJpbmNpcGFsGAEgASgJEgwKBGhvc3QYAiABKAkSEQoJb3BlcmF0aW9uGAMgASgJEg0KBWFsbG93GAQgASgIEhUKDXJlc291cmNlX3R5cGUYBSABKAkSFQoNcmVzb3VyY2VfbmFtZRgGIAEoCRIQCghwcmVmaXhlZBgHIAEoCBIQCghzZXF1ZW5jZRgIIAEoBBISCgpwYXJ0aXRpb25zGAkgAygNIpABCgpRdW90YVN0YXRlEgwKBHVzZXIYASABKAkSEQoJY2xpZW50X2lkGAIgASgJEiAKGHByb2R1Y2VfYnl0ZXNfcGVyX3NlY29uZBgDIAEoBBIgChhjb25zdW1lX2J5dGVzX3Blcl9zZWNvbmQYBCABKAQSHQoVcmVxdWVzdF9tc19wZXJfc2Vjb25kGAUgASgBIkYKDVRva2VuS2V5U3RhdGUSDgoGa2V5X2lkGAEgASgNEg4KBnNlY3JldBgCIAEoDBIVCg1jcmVhdGVkX2F0X21zGAMgASgEIk8KD1Jldm9jYXRpb25TdGF0ZRISCgpzZXNzaW9uX2lkGAEgASgJEhEKCXByaW5jaXBhbBgCIAEoCRIVCg1leHBpcmVzX2F0X21zGAMgASgEIm8KFEFsdGVyU2VjdXJpdHlDb21tYW5kEi0KA3B1dBgBIAMoCzIgLnJ1c3RtcS5jb250cm9sbGVyLlNlY3VyaXR5RW50cnkSDgoGcmVtb3ZlGAIgAygJEhgKEG9ubHlfaWZfbm9fdXNlcnMYAyABKAhiBnByb3RvMw");
+  fileDesc("Ch9jb250cm9sbGVyL3NlY3VyaXR5X3N0YXRlLnByb3RvEhFydXN0bXEuY29udHJvbGxlciKSAwoNU2VjdXJpdHlFbnRyeRIsCgR1c2VyGAEgASgLMhwucnVzdG1xLmNvbnRyb2xsZXIuVXNlclN0YXRlSAASKgoDYWNsGAIgASgLMhsucnVzdG1xLmNvbnRyb2xsZXIuQWNsU3RhdGVIABIuCgVxdW90YRgDIAEoCzIdLnJ1c3RtcS5jb250cm9sbGVyLlF1b3RhU3RhdGVIABI1Cgl0b2tlbl9rZXkYBCABKAsyIC5ydXN0bXEuY29udHJvbGxlci5Ub2tlbktleVN0YXRlSAASOAoKcmV2b2NhdGlvbhgFIAEoCzIiLnJ1c3RtcS5jb250cm9sbGVyLlJldm9jYXRpb25TdGF0ZUgAEjQKDXBhcnRpdGlvbl9hY2wYBiABKAsyGy5ydXN0bXEuY29udHJvbGxlci5BY2xTdGF0ZUgAEkcKEnN1YmplY3RfcmV2b2NhdGlvbhgHIAEoCzIpLnJ1c3RtcS5jb250cm9sbGVyLlN1YmplY3RSZXZvY2F0aW9uU3RhdGVIAEIHCgVlbnRyeSJ0CglVc2VyU3RhdGUSDAoEbmFtZRgBIAEoCRISCgppdGVyYXRpb25zGAIgASgNEgwKBHNhbHQYAyABKAwSEgoKc3RvcmVkX2tleRgEIAEoDBISCgpzZXJ2ZXJfa2V5GAUgASgMEg8KB3ZlcnNpb24YBiABKAQiswEKCEFjbFN0YXRlEhEKCXByaW5jaXBhbBgBIAEoCRIMCgRob3N0GAIgASgJEhEKCW9wZXJhdGlvbhgDIAEoCRINCgVhbGxvdxgEIAEoCBIVCg1yZXNvdXJjZV90eXBlGAUgASgJEhUKDXJlc291cmNlX25hbWUYBiABKAkSEAoIcHJlZml4ZWQYByABKAgSEAoIc2VxdWVuY2UYCCABKAQSEgoKcGFydGl0aW9ucxgJIAMoDSKQAQoKUXVvdGFTdGF0ZRIMCgR1c2VyGAEgASgJEhEKCWNsaWVudF9pZBgCIAEoCRIgChhwcm9kdWNlX2J5dGVzX3Blcl9zZWNvbmQYAyABKAQSIAoYY29uc3VtZV9ieXRlc19wZXJfc2Vjb25kGAQgASgEEh0KFXJlcXVlc3RfbXNfcGVyX3NlY29uZBgFIAEoASJGCg1Ub2tlbktleVN0YXRlEg4KBmtleV9pZBgBIAEoDRIOCgZzZWNyZXQYAiABKAwSFQoNY3JlYXRlZF9hdF9tcxgDIAEoBCJPCg9SZXZvY2F0aW9uU3RhdGUSEgoKc2Vzc2lvbl9pZBgBIAEoCRIRCglwcmluY2lwYWwYAiABKAkSFQoNZXhwaXJlc19hdF9tcxgDIAEoBCJkChZTdWJqZWN0UmV2b2NhdGlvblN0YXRlEhEKCXByaW5jaXBhbBgBIAEoCRIPCgdzdWJqZWN0GAIgASgJEg8KB3ZlcnNpb24YAyABKAQSFQoNZXhwaXJlc19hdF9tcxgEIAEoBCJvChRBbHRlclNlY3VyaXR5Q29tbWFuZBItCgNwdXQYASADKAsyIC5ydXN0bXEuY29udHJvbGxlci5TZWN1cml0eUVudHJ5Eg4KBnJlbW92ZRgCIAMoCRIYChBvbmx5X2lmX25vX3VzZXJzGAMgASgIYgZwcm90bzM");
 
 /**
  * One stored security object.
@@ -72,6 +72,14 @@ export type SecurityEntry = Message<"rustmq.controller.SecurityEntry"> & {
      */
     value: AclState;
     case: "partitionAcl";
+  } | {
+    /**
+     * The revoked tokens of an end user. Requires metadata.version 21.
+     *
+     * @generated from field: rustmq.controller.SubjectRevocationState subject_revocation = 7;
+     */
+    value: SubjectRevocationState;
+    case: "subjectRevocation";
   } | { case: undefined; value?: undefined };
 };
 
@@ -336,6 +344,48 @@ export const RevocationStateSchema: GenMessage<RevocationState> = /*@__PURE__*/
   messageDesc(file_controller_security_state, 5);
 
 /**
+ * Revokes the earlier tokens that one principal has created for one end user.
+ *
+ * @generated from message rustmq.controller.SubjectRevocationState
+ */
+export type SubjectRevocationState = Message<"rustmq.controller.SubjectRevocationState"> & {
+  /**
+   * The principal that has created the tokens.
+   *
+   * @generated from field: string principal = 1;
+   */
+  principal: string;
+
+  /**
+   * The end user that the tokens are for.
+   *
+   * @generated from field: string subject = 2;
+   */
+  subject: string;
+
+  /**
+   * The metadata version of the revocation. It covers the tokens with a lower issued_version.
+   *
+   * @generated from field: uint64 version = 3;
+   */
+  version: bigint;
+
+  /**
+   * When all of those tokens have expired, in milliseconds since the epoch.
+   *
+   * @generated from field: uint64 expires_at_ms = 4;
+   */
+  expiresAtMs: bigint;
+};
+
+/**
+ * Describes the message rustmq.controller.SubjectRevocationState.
+ * Use `create(SubjectRevocationStateSchema)` to create a new message.
+ */
+export const SubjectRevocationStateSchema: GenMessage<SubjectRevocationState> = /*@__PURE__*/
+  messageDesc(file_controller_security_state, 6);
+
+/**
  * Removes and then stores security objects in one step.
  *
  * @generated from message rustmq.controller.AlterSecurityCommand
@@ -368,5 +418,5 @@ export type AlterSecurityCommand = Message<"rustmq.controller.AlterSecurityComma
  * Use `create(AlterSecurityCommandSchema)` to create a new message.
  */
 export const AlterSecurityCommandSchema: GenMessage<AlterSecurityCommand> = /*@__PURE__*/
-  messageDesc(file_controller_security_state, 6);
+  messageDesc(file_controller_security_state, 7);
 

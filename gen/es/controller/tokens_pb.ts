@@ -15,7 +15,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file controller/tokens.proto.
  */
 export const file_controller_tokens: GenFile = /*@__PURE__*/
-  fileDesc("Chdjb250cm9sbGVyL3Rva2Vucy5wcm90bxIRcnVzdG1xLmNvbnRyb2xsZXIiugIKC1Rva2VuQ2xhaW1zEhIKCnNlc3Npb25faWQYASABKAkSEQoJcHJpbmNpcGFsGAIgASgJEg4KBmdyb3VwcxgDIAMoCRIOCgZtZXRob2QYBCABKAkSFAoMdXNlcl92ZXJzaW9uGAUgASgEEhUKDWV4cGlyZXNfYXRfbXMYBiABKAQSIwoFc2NvcGUYByADKAsyFC5ydXN0bXEuY2xpZW50LkdyYW50EhkKEXBhcmVudF9zZXNzaW9uX2lkGAggASgJEh0KFWNoaWxkcmVuX2V4cGlyZV9ieV9tcxgJIAEoBBIUCgdzdWJqZWN0GAogASgJSACIAQESHwoSZGlzdGluZ3Vpc2hlZF9uYW1lGAsgASgJSAGIAQFCCgoIX3N1YmplY3RCFQoTX2Rpc3Rpbmd1aXNoZWRfbmFtZSKGAQoRU2NyYW1Db252ZXJzYXRpb24SFAoMY2xpZW50X2ZpcnN0GAEgASgJEhQKDHNlcnZlcl9maXJzdBgCIAEoCRIUCgxzZXJ2ZXJfbm9uY2UYAyABKAkSFQoNZXhwaXJlc19hdF9tcxgEIAEoBBIYChBtZXRhZGF0YV92ZXJzaW9uGAUgASgEYgZwcm90bzM", [file_client_auth]);
+  fileDesc("Chdjb250cm9sbGVyL3Rva2Vucy5wcm90bxIRcnVzdG1xLmNvbnRyb2xsZXIi0gIKC1Rva2VuQ2xhaW1zEhIKCnNlc3Npb25faWQYASABKAkSEQoJcHJpbmNpcGFsGAIgASgJEg4KBmdyb3VwcxgDIAMoCRIOCgZtZXRob2QYBCABKAkSFAoMdXNlcl92ZXJzaW9uGAUgASgEEhUKDWV4cGlyZXNfYXRfbXMYBiABKAQSIwoFc2NvcGUYByADKAsyFC5ydXN0bXEuY2xpZW50LkdyYW50EhkKEXBhcmVudF9zZXNzaW9uX2lkGAggASgJEh0KFWNoaWxkcmVuX2V4cGlyZV9ieV9tcxgJIAEoBBIUCgdzdWJqZWN0GAogASgJSACIAQESHwoSZGlzdGluZ3Vpc2hlZF9uYW1lGAsgASgJSAGIAQESFgoOaXNzdWVkX3ZlcnNpb24YDCABKARCCgoIX3N1YmplY3RCFQoTX2Rpc3Rpbmd1aXNoZWRfbmFtZSKGAQoRU2NyYW1Db252ZXJzYXRpb24SFAoMY2xpZW50X2ZpcnN0GAEgASgJEhQKDHNlcnZlcl9maXJzdBgCIAEoCRIUCgxzZXJ2ZXJfbm9uY2UYAyABKAkSFQoNZXhwaXJlc19hdF9tcxgEIAEoBBIYChBtZXRhZGF0YV92ZXJzaW9uGAUgASgEYgZwcm90bzM", [file_client_auth]);
 
 /**
  * The claims of a session token or a scoped token.
@@ -100,6 +100,13 @@ export type TokenClaims = Message<"rustmq.controller.TokenClaims"> & {
    * @generated from field: optional string distinguished_name = 11;
    */
   distinguishedName?: string | undefined;
+
+  /**
+   * With a subject: a metadata version that had been committed when the token was created. Release 0.5.0 leaves it at 0.
+   *
+   * @generated from field: uint64 issued_version = 12;
+   */
+  issuedVersion: bigint;
 };
 
 /**

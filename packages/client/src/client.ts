@@ -8,7 +8,14 @@ import type { Codecs } from '@fleetmq/record';
 import { type Checksum, type Clock, DomainError, type Timers } from '@fleetmq/shared';
 import { Admin } from './admin/admin.ts';
 import { authentication } from './auth/authentication.ts';
-import type { AccessToken, AuthCalls, Identity, LoginMethods, PermissionCheck } from './auth/calls.ts';
+import type {
+  AccessToken,
+  AuthCalls,
+  Identity,
+  LoginMethods,
+  PermissionCheck,
+  RevokeTokensOptions,
+} from './auth/calls.ts';
 import { denialRetries } from './auth/denial-retries.ts';
 import { authPart } from './auth/on-demand.ts';
 import { assertEncrypted, checkAuth, type PasswordAuth } from './auth/options.ts';
@@ -239,6 +246,19 @@ export class Client implements AsyncDisposable {
    */
   createToken(options: CreateTokenOptions): Promise<AccessToken> {
     return this.#auth([options], (calls, args) => calls.createToken(...args));
+  }
+
+  /**
+   * Ends every token that this client's principal has created for an end user so far, including their open streams. Tokens
+   * that are created afterward work, so a page with a token function continues with whatever that function grants it.
+   *
+   * @throws UNAUTHORIZED like `createToken()`.
+   * @throws UNSUPPORTED_VERSION if the cluster's `metadata.version` is below 21.
+   * @example
+   * await client.revokeTokens({ subject: 'ann' });
+   */
+  revokeTokens(options: RevokeTokensOptions): Promise<void> {
+    return this.#auth([options], (calls, args) => calls.revokeTokens(...args));
   }
 
   /** Returns whether the cluster is secured and how clients can log in. The call needs no credentials. */

@@ -102,6 +102,7 @@ export type {
   LoginMethods,
   OidcProvider,
   PermissionCheck,
+  RevokeTokensOptions,
 } from './auth/calls.ts';
 export type { Grant, Operation, ResourceType } from './auth/grants.ts';
 export type { Auth, PasswordAuth, PasswordProvider, TokenAuth, TokenProvider } from './auth/options.ts';

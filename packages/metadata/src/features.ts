@@ -127,6 +127,13 @@ export const unchangedKeysLevel = {
 /** The level at which every gateway checks membership. An older one could not verify such a token. */
 export const membershipLevel = { name: 'metadata.version', level: 21, what: 'a grant with keysFrom' } as const;
 
+/** The level at which every node refuses the revoked tokens of a subject. */
+export const subjectRevocationLevel = {
+  name: 'metadata.version',
+  level: 21,
+  what: "revoking a subject's tokens",
+} as const;
+
 /** The level at which every broker applies erasure markers. An older one would keep the records, and compact the markers away. */
 export const erasureLevel = { name: 'metadata.version', level: 21 } as const;
 

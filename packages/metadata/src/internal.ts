@@ -8,6 +8,7 @@ export {
   membershipLevel,
   restoreOutcomeLevel,
   sessionTimeoutLevel,
+  subjectRevocationLevel,
   unchangedKeysLevel,
 } from './features.ts';
 export { kafkaOperations } from './kafka-operations.ts';
@@ -20,4 +21,5 @@ export {
   segmentMarker,
   segmentSettingAt,
 } from './retention-granularity.ts';
+export { isOfRevokedSubject } from './subject-revocations.ts';
 export { copyOrigin } from './values.ts';

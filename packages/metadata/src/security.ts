@@ -1,5 +1,5 @@
 /**
- * The security objects in the metadata: users, ACLs, quotas, token keys and revoked sessions. Each is one entry under
+ * The security objects in the metadata: users, ACLs, quotas, token keys and revocations. Each is one entry under
  * one key, so that a single pair of events and a single command cover all of them. Requires `metadata.version` 6.
  */
 
@@ -83,7 +83,23 @@ export interface RevocationEntry {
   readonly expiresAtMs: number;
 }
 
-export type SecurityEntry = AclEntry | UserEntry | QuotaEntry | TokenKeyEntry | RevocationEntry;
+/** Revokes the earlier tokens that `principal` has created for `subject`. Requires `metadata.version` 21. */
+export interface SubjectRevocationEntry {
+  readonly kind: 'subject-revocation';
+  readonly principal: string;
+  readonly subject: string;
+  /** The metadata version of the revocation. The state machine assigns it, and `expiresAtMs` too. */
+  readonly version: number;
+  readonly expiresAtMs: number;
+}
+
+export type SecurityEntry =
+  | AclEntry
+  | UserEntry
+  | QuotaEntry
+  | TokenKeyEntry
+  | RevocationEntry
+  | SubjectRevocationEntry;
 export type SecurityKind = SecurityEntry['kind'];
 
 /** The fields that identify an entry. */
@@ -92,7 +108,10 @@ export type SecurityId =
   | Pick<UserEntry, 'kind' | 'name'>
   | Pick<QuotaEntry, 'kind' | 'user' | 'clientId'>
   | Pick<TokenKeyEntry, 'kind' | 'keyId'>
-  | Pick<RevocationEntry, 'kind' | 'sessionId'>;
+  | Pick<RevocationEntry, 'kind' | 'sessionId'>
+  | Pick<SubjectRevocationEntry, 'kind' | 'principal' | 'subject'>;
+
+export const subjectRevocationPrefix = 'subject-revocation:';
 
 /** The log stores these keys in removals, so their format must never change. */
 export function securityKey(id: SecurityId): string {
@@ -107,5 +126,7 @@ export function securityKey(id: SecurityId): string {
       return `token-key:${id.keyId}`;
     case 'revocation':
       return `revocation:${id.sessionId}`;
+    case 'subject-revocation':
+      return `${subjectRevocationPrefix}${JSON.stringify([id.principal, id.subject])}`;
   }
 }

@@ -28,6 +28,10 @@ export function securityEntryToProto(entry: SecurityEntry): EntryMessage {
       const value = { ...entry, expiresAtMs: BigInt(entry.expiresAtMs) };
       return create(SecurityEntrySchema, { entry: { case: 'revocation', value } });
     }
+    case 'subject-revocation': {
+      const value = { ...entry, version: BigInt(entry.version), expiresAtMs: BigInt(entry.expiresAtMs) };
+      return create(SecurityEntrySchema, { entry: { case: 'subjectRevocation', value } });
+    }
   }
 }
 
@@ -59,6 +63,16 @@ export function securityEntryFromProto({ entry }: EntryMessage): SecurityEntry {
       return { kind: 'token-key', ...fieldsOf(entry.value), createdAtMs: Number(entry.value.createdAtMs) };
     case 'revocation':
       return { kind: 'revocation', ...fieldsOf(entry.value), expiresAtMs: Number(entry.value.expiresAtMs) };
+    case 'subjectRevocation': {
+      const { principal, subject, version, expiresAtMs } = entry.value;
+      return {
+        kind: 'subject-revocation',
+        principal,
+        subject,
+        version: Number(version),
+        expiresAtMs: Number(expiresAtMs),
+      };
+    }
     case undefined:
       throw new DomainError(
         'UNSUPPORTED_VERSION',

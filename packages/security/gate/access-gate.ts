@@ -6,6 +6,7 @@
  * Client listeners never read the forwarding headers, and internal listeners never accept a token.
  */
 
+import { type MetadataEvent, securityKey } from '@fleetmq/metadata';
 import type { GateCall, PeerConnection } from '@fleetmq/rpc';
 import {
   type Access,
@@ -61,6 +62,8 @@ export class AccessGate implements Disposable {
   readonly counts = { authenticationFailures: 0, denials: 0, throttledMs: 0 };
   readonly #forwardedSubjects = new LRUCache<string, Subject>({ max: forwardedSubjectsMax });
   readonly #listeners = new Set<() => void>();
+  /** By the key of the revocation that they wait for, so that one revocation does not visit every stream. */
+  readonly #subjectListeners = new Map<string, Set<() => void>>();
   #revision = 0;
   #hasKafkaRules = false;
 
@@ -172,8 +175,21 @@ export class AccessGate implements Disposable {
     return () => this.#listeners.delete(listener);
   }
 
+  /** Calls `listener` when the subject with this `revocationKeyOf` is revoked. Returns its removal. */
+  onRevocation(key: string, listener: () => void): () => void {
+    const listeners = this.#subjectListeners.get(key) ?? new Set();
+    this.#subjectListeners.set(key, listeners.add(listener));
+    return () => {
+      if (listeners.delete(listener) && listeners.size === 0) this.#subjectListeners.delete(key);
+    };
+  }
+
   /** The node calls this after each change of its metadata. */
-  metadataChanged(): void {
+  metadataChanged(events: readonly MetadataEvent[] = []): void {
+    for (const event of events) {
+      if (event.kind !== 'security-changed' || event.entry.kind !== 'subject-revocation') continue;
+      for (const listener of this.#subjectListeners.get(securityKey(event.entry)) ?? []) listener();
+    }
     const metadata = this.options.metadata();
     const { revision } = metadata.security;
     if (revision === this.#revision && hasKafkaRules(metadata) === this.#hasKafkaRules) return;

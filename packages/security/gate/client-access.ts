@@ -29,7 +29,7 @@ export function createClientAccess(deps: ClientAccessDeps): ClientAccess {
     logger,
     servesEndUsers,
   });
-  watch.onChange(() => gate.metadataChanged());
+  watch.onChange((events) => gate.metadataChanged(events));
   const logins = createLogins({
     ...deps,
     logger: gate.audit.limit(logger),

@@ -6,6 +6,7 @@
 import { type DescMethod, type JsonObject, type Message, ScalarType, toJson } from '@bufbuild/protobuf';
 import type { Gate, GateCall, ServiceRoutes } from '@fleetmq/rpc';
 import type { Caller } from '@fleetmq/security';
+import { isSubjectRevoked } from '@fleetmq/security/internal';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import type { AccessGate, Credentials } from './access-gate.ts';
 import { type Admission, admissionKey, unrestrictedAdmission } from './admission.ts';
@@ -137,7 +138,16 @@ class GuardedCall implements Disposable {
 
   succeed(): void {
     if (streamsResponses(this.#call.method)) this.#guard?.throwIfEnded();
+    else this.#assertNotRevoked();
     this.#outcome = 'done';
+  }
+
+  /** A long poll must not return what was written after its token was revoked. */
+  #assertNotRevoked(): void {
+    const { caller } = this.#admission;
+    if (caller?.endUser === undefined || ruleOf(this.#call.method).traffic !== 'consume') return;
+    if (isSubjectRevoked(this.#gate.options.metadata().security, caller))
+      throw new DomainError('UNAUTHENTICATED', "the call's token has been revoked: authenticate again");
   }
 
   fail(error: unknown): never {

@@ -89,6 +89,7 @@ const clientRules = [
     logout: authenticated,
     whoAmI: authenticated,
     createToken: needs(['CREATE', 'token', (_, user) => user]),
+    revokeTokens: needs(['CREATE', 'token', (_, user) => user]),
   }),
   ...rulesOf(ProducerService, {
     produce,
@@ -369,6 +370,7 @@ const nodeRules = [
     watchMetadata: anyNode,
     getClusterConfig: anyNode,
     revokeSession: { nodes: ['broker', 'gateway'] },
+    revokeSubject: { nodes: ['broker', 'gateway'] },
     restoreMetadata: brokers,
     finishRestore: brokers,
     alterRemoteLog: brokers,

@@ -3,6 +3,7 @@
  * used. A raw handler sees this as a drain: it takes no more requests, responds to those that it has accepted and sends
  * its cursor. A typed handler has no drain signal and is aborted. Either way, the stream's status gives the cause.
  */
+import { revocationKeyOf } from '@fleetmq/security/internal';
 import { DomainError, whenAborted } from '@fleetmq/shared';
 import type { AccessGate, Credentials } from './access-gate.ts';
 import type { Admission } from './admission.ts';
@@ -31,6 +32,8 @@ export class StreamGuard implements Disposable {
       const leftMs = Math.max(0, admission.caller.expiresAtMs - clock.wallMs());
       const expiry = timers.after(leftMs, () => this.#end(unauthenticated('have expired')));
       this.#cleanup.defer(() => expiry.cancel());
+      const key = revocationKeyOf(admission.caller);
+      if (key !== undefined) this.#cleanup.defer(gate.onRevocation(key, () => this.check()));
     }
     // Something may have changed since the gate saw the headers.
     this.check();

@@ -5,7 +5,7 @@
  */
 
 import { type Caller, checkPrincipal } from '@fleetmq/security';
-import { subjectOfCertificate } from '@fleetmq/security/internal';
+import { isSubjectRevoked, subjectOfCertificate } from '@fleetmq/security/internal';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { endUserTokenPrefix } from '@fleetmq/shared/internal';
 import { LRUCache } from 'lru-cache';
@@ -150,6 +150,7 @@ export class Authenticator {
     if (session.parentId !== undefined && isLoggedOut(session.parentId)) {
       return 'the session that created the token was logged out';
     }
+    if (isSubjectRevoked(security, identity)) return "the subject's tokens were revoked";
     // The node that signed the token checked the password against newer metadata than this node has.
     if (method !== 'password' || this.#isNewer(identity)) return undefined;
     const user = security.get({ kind: 'user', name: principal.slice('User:'.length) });

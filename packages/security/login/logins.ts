@@ -19,7 +19,7 @@ export interface Logins {
    * @throws UNAUTHENTICATED, LIMIT_EXCEEDED after wrong passwords, or NOT_AVAILABLE if a token's key cannot be obtained.
    */
   authenticate(call: Credentials): Caller | Promise<Caller>;
-  /** False once the caller's credentials have expired or were revoked by Logout, a new password or deleting the user. */
+  /** False once the caller's credentials have expired or were revoked by Logout, RevokeTokens, a new password or deleting the user. */
   isValid(caller: Caller): boolean;
   /** Takes one step of a password login, for protocols that log in per connection. The last step has the caller. */
   logIn(

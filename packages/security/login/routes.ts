@@ -14,6 +14,7 @@ import type { LoginDeps } from './deps.ts';
 import type { PasswordLogins } from './password-logins.ts';
 import { hostOf, unauthenticated } from './refusals.ts';
 import { createScopedToken } from './scoped-tokens.ts';
+import { SubjectTokens } from './subject-tokens.ts';
 import type { TokenKeys } from './token-keys.ts';
 import { lastExpiryOf } from './tokens.ts';
 
@@ -27,14 +28,20 @@ export function authRoutes(deps: LoginDeps, keys: TokenKeys, passwords: Password
     if (caller === undefined) throw unauthenticated();
     return caller;
   };
+  const subjects = new SubjectTokens(deps);
   return typedRoutes(AuthService, {
     authenticate: (request, context) => passwords.step(request, hostOf(connectionOf(context)), context.signal),
     async logout(_request, context) {
       await revoke(deps, callerOf(context), context.signal);
       return {};
     },
-    createToken({ scope, subject, lifetime }, context) {
-      const request = { scope, subject, lifetimeMs: durationFromProto(lifetime, 'a lifetime') };
+    async revokeTokens({ subject }, context) {
+      await subjects.revoke(callerOf(context), subject, context.signal);
+      return {};
+    },
+    async createToken({ scope, subject, lifetime }, context) {
+      const issuedVersion = subject === undefined ? 0 : await subjects.issuedVersion();
+      const request = { scope, subject, issuedVersion, lifetimeMs: durationFromProto(lifetime, 'a lifetime') };
       const { token, lifetimeMs } = createScopedToken(deps, keys, callerOf(context), request);
       return { token, subject: subject ?? '', expiresIn: durationToProto(lifetimeMs) };
     },
@@ -75,6 +82,7 @@ function openRoutes(): ServiceRoutes {
     authenticate: refuse,
     logout: refuse,
     createToken: refuse,
+    revokeTokens: refuse,
     whoAmI: ({ checks }) => ({
       principal: 'User:ANONYMOUS',
       method: 'none',

@@ -25,6 +25,8 @@ interface TokenRequest {
   readonly scope: readonly ScopeGrant[];
   readonly subject: string | undefined;
   readonly lifetimeMs: number | undefined;
+  /** See `Session`. */
+  readonly issuedVersion: number;
 }
 
 /** The gate has already checked that the creator may create tokens. */
@@ -52,6 +54,7 @@ export function createScopedToken(
   const session = {
     id: randomId(random),
     userVersion: parent?.userVersion ?? 0,
+    issuedVersion: request.issuedVersion,
     ...(parent && { parentId: parent.id }),
   };
   const sealed = issueToken(keys, { ...creator, ...limits, session, expiresAtMs: nowMs + lifetimeMs });

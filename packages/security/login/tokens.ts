@@ -32,6 +32,7 @@ export function issueToken(keys: TokenKeys, identity: TokenIdentity): Buffer {
     subject: identity.endUser?.subject || undefined,
     parentSessionId: identity.session.parentId ?? '',
     childrenExpireByMs: BigInt(Math.floor(identity.session.childrenExpireByMs ?? 0)),
+    issuedVersion: BigInt(identity.session.issuedVersion ?? 0),
   });
   // An older node would ignore the subject, so it must not be able to verify the token.
   return keys.seal(identity.endUser ? 'end-user-token' : 'token', toBinary(TokenClaimsSchema, claims));
@@ -53,6 +54,7 @@ export function readToken(keys: TokenKeys, token: Uint8Array): TokenIdentity | u
       userVersion: Number(claims.userVersion),
       ...(claims.parentSessionId !== '' && { parentId: claims.parentSessionId }),
       ...(claims.childrenExpireByMs > 0n && { childrenExpireByMs: Number(claims.childrenExpireByMs) }),
+      ...(claims.issuedVersion > 0n && { issuedVersion: Number(claims.issuedVersion) }),
     },
     ...(claims.scope.length > 0 && checkTokenScope(claims.scope, claims.subject)),
   };

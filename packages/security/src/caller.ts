@@ -25,4 +25,6 @@ export interface Session {
   readonly parentId?: string;
   /** Of a login session: its scoped tokens expire no later than this, in milliseconds since the epoch. */
   readonly childrenExpireByMs?: number;
+  /** Of a token with a subject: the metadata version at its creation. A later revocation of the subject ends it. */
+  readonly issuedVersion?: number;
 }

@@ -4,4 +4,5 @@ export * from './distinguished-name.ts';
 export * from './end-user.ts';
 export * from './kafka-rules.ts';
 export * from './reserve.ts';
+export * from './revoked-subjects.ts';
 export * from './token-scope.ts';

@@ -56,6 +56,11 @@ function checkKeyGrant(input: ScopeGrant): KeyGrant {
   );
 }
 
+/** Throws INVALID_REQUEST. */
+export function checkSubject(subject: string): string {
+  return checkText('subject', subject);
+}
+
 /** Encoders replace invalid text with U+FFFD, which would give two users one name. */
 function checkText(what: string, text: string): string {
   if (text.length <= lengthMax && /^[^\p{Cc}\p{Cs}\uFFFD]+$/u.test(text)) return text;

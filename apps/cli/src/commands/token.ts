@@ -31,3 +31,13 @@ export async function revokeToken(terminal: Terminal, file: string, options: Com
     await sayDone(terminal, options, `revoked a token of ${principal}`, { principal, revoked: true });
   });
 }
+
+/** The result names the principal, because the tokens that other users have created for the subject stay valid. */
+export async function revokeSubject(terminal: Terminal, subject: string, options: CommonOptions): Promise<void> {
+  await withClient(terminal, options, async (client) => {
+    await client.revokeTokens({ subject });
+    const { principal } = await client.whoAmI();
+    const text = `revoked the tokens that ${principal} has created for ${JSON.stringify(subject)}`;
+    await sayDone(terminal, options, text, { principal, subject, revoked: true });
+  });
+}

@@ -21,4 +21,7 @@ export function addToken(program: Command, terminal: Terminal): void {
   clusterCommand(token, 'revoke <file>', 'revoke the token in a file, or on stdin if the file is -')
     .addHelpText('after', examples('fleetmq token revoke orders.token'))
     .action(action((m) => m.revokeToken));
+  clusterCommand(token, 'revoke-subject <subject>', 'revoke the tokens that your user has created for an end user')
+    .addHelpText('after', examples('fleetmq token revoke-subject ann --user chat-backend'))
+    .action(action((m) => m.revokeSubject));
 }

@@ -2,7 +2,7 @@
 import { AuthService } from '@fleetmq/gen/client/auth';
 import { chunksOf, DomainError } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { checkBounds, checkReadBounds } from '../options/call-bounds.ts';
+import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../options/call-bounds.ts';
 import { type CheckMode, is } from '../options/check-options.ts';
 import { checkBody, durationMs, toDuration } from '../rpc/errors.ts';
 import type { Metadata } from '../rpc/metadata.ts';
@@ -38,6 +38,12 @@ export interface AccessToken {
   readonly token: string;
   /** The expiry time according to this machine's clock. */
   readonly expiresAt: Date;
+}
+
+/** The options of `client.revokeTokens`. */
+export interface RevokeTokensOptions extends CallBounds {
+  /** The end user, as it was given to `createToken()`. */
+  readonly subject: string;
 }
 
 export interface LoginMethods {
@@ -150,6 +156,15 @@ export class AuthCalls {
       const expiresInMs = response.expiresIn === undefined ? 0 : durationMs(response.expiresIn);
       return { token: response.token, expiresAt: new Date(sentAtMs + expiresInMs) };
     });
+  }
+
+  async revokeTokens(options: RevokeTokensOptions): Promise<void> {
+    const { subject, ...bounds } = checkCall({ isStrict: true }, 'revokeTokens()', options, { subject: is.string });
+    checkArgument('subject', subject, is.string);
+    const request = { clientId: this.#clientId, subject };
+    await this.#metadata.call(bounds, async (channel, call) =>
+      checkBody(await channel.unary(AuthService.method.revokeTokens, request, call), 'revoke tokens'),
+    );
   }
 
   async login(auth: PasswordAuth, bounds: CallBounds): Promise<AccessToken> {

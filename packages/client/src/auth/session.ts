@@ -118,7 +118,8 @@ export class Session {
     const error = toClientError(thrown);
     if (error.code !== 'UNAUTHENTICATED' || this.#source === undefined) return error;
     if (token === this.#token) {
-      if (this.isFresh(token) && this.nowMs < token.onTrialUntilMs) return error;
+      // An end user's tokens can be revoked twice in quick succession.
+      if (!this.isEndUser && this.isFresh(token) && this.nowMs < token.onTrialUntilMs) return error;
       this.#token = undefined;
       this.#wasRefused = true;
     }

@@ -224,6 +224,7 @@ function someSecurityEntry(which: number, value: number, index: number): Securit
     },
     { kind: 'token-key', keyId: which, secret: bytes, createdAtMs: value },
     { kind: 'revocation', sessionId: name, principal: 'User:a', expiresAtMs: value },
+    { kind: 'subject-revocation', principal: 'User:a', subject: name, version: index, expiresAtMs: value },
   ];
   return entries[value % entries.length];
 }

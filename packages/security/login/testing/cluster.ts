@@ -1,7 +1,7 @@
 /** A cluster for authentication tests: nodes with their own copies of the metadata, on a clock that tests move by hand. */
 import { create } from '@bufbuild/protobuf';
 import { AuthService } from '@fleetmq/gen/client/auth';
-import { MetadataImage, securityKey } from '@fleetmq/metadata';
+import { emptyCluster, MetadataImage, securityKey } from '@fleetmq/metadata';
 import { deriveCredential, ScramClient } from '@fleetmq/security/scram';
 import { DomainError, seededRandom, silentLogger } from '@fleetmq/shared';
 import { securitySettings } from '@fleetmq/shared/node';
@@ -59,6 +59,13 @@ export class TestCluster {
     this.put({ kind: 'user', name, ...credential, version: this.history.length + 1 });
   }
 
+  setLevel(level) {
+    this.#commit({
+      kind: 'cluster-changed',
+      cluster: { ...emptyCluster, features: new Map([['metadata.version', level]]) },
+    });
+  }
+
   put(entry) {
     this.#commit({ kind: 'security-changed', entry });
   }
@@ -93,9 +100,13 @@ class TestNode {
         },
       },
       calls: {
-        unary: async (_method, { sessionId, principal, expiresAtMs }) => {
+        unary: async ({ name }, { sessionId, principal, expiresAtMs, subject }) => {
           if (!cluster.hasQuorum) throw new DomainError('NOT_AVAILABLE', 'no quorum');
-          cluster.put({ kind: 'revocation', sessionId, principal, expiresAtMs: Number(expiresAtMs) });
+          const version = cluster.history.length + 1;
+          if (name === 'RevokeSubject')
+            cluster.put({ kind: 'subject-revocation', principal, subject, version, expiresAtMs: 0 });
+          if (name === 'RevokeSession')
+            cluster.put({ kind: 'revocation', sessionId, principal, expiresAtMs: Number(expiresAtMs) });
           return { metadataVersion: BigInt(cluster.history.length) };
         },
       },

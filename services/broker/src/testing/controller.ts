@@ -264,6 +264,7 @@ export class TestController implements AsyncDisposable {
       },
       unregisterBroker: refuse,
       revokeSession: refuse,
+      revokeSubject: refuse,
       restoreMetadata: refuse,
       finishRestore: refuse,
       alterRemoteLog: refuse,

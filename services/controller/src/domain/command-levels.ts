@@ -16,7 +16,7 @@ import {
   tieringLevel,
   topicSettingLevel,
 } from '@fleetmq/metadata';
-import { borrowingLevel, kafkaAclsLevel, kafkaOperations } from '@fleetmq/metadata/internal';
+import { borrowingLevel, kafkaAclsLevel, kafkaOperations, subjectRevocationLevel } from '@fleetmq/metadata/internal';
 import { queuesTopic, unreachable } from '@fleetmq/shared';
 import type { MetadataCommand } from './commands.ts';
 
@@ -32,6 +32,7 @@ const securityEntryLevels: Readonly<Record<SecurityEntry['kind'], number>> = {
   quota: 6,
   'token-key': 6,
   revocation: 6,
+  'subject-revocation': subjectRevocationLevel.level,
 };
 
 /** Throws UNSUPPORTED_VERSION if the command needs a higher level than the cluster uses. */

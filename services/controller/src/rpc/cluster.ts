@@ -15,15 +15,17 @@ import {
   type ReassignPartitionsRequest,
   RegisterBrokerResponseSchema,
   type RevokeSessionRequest,
+  type RevokeSubjectRequest,
   UnregisterBrokerResponseSchema,
   UpdateClusterConfigResponseSchema,
   WatchMetadataResponseSchema,
 } from '@fleetmq/gen/controller/cluster';
-import type { RevocationEntry } from '@fleetmq/metadata';
+import type { RevocationEntry, SecurityEntry } from '@fleetmq/metadata';
 import { brokerIdFromProto, durationToProto, partitionToProto, topicIdFromProto } from '@fleetmq/metadata/wire';
 import { rawServerStream, type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { decodeRequest } from '@fleetmq/rpc/internal';
 import { checkPrincipal } from '@fleetmq/security';
+import { checkSubject } from '@fleetmq/security/internal';
 import { DomainError, type PartitionId, toSafeInteger } from '@fleetmq/shared';
 import type { RemovedReplicas } from '../domain/removed-replicas.ts';
 import type { BrokerSessions } from '../shell/metadata/broker-sessions.ts';
@@ -141,6 +143,11 @@ export function clusterRoutes(options: ClusterRoutesOptions): ServiceRoutes {
       await proposals.propose({ kind: 'alter-security', put, remove: [], onlyIfNoUsers: false }, signal);
       return { metadataVersion: BigInt(image().version) };
     },
+    async revokeSubject(request, { signal }) {
+      const put = [subjectRevocationFromProto(request)];
+      await proposals.propose({ kind: 'alter-security', put, remove: [], onlyIfNoUsers: false }, signal);
+      return { metadataVersion: BigInt(image().version) };
+    },
   });
   const { watchMetadata: method } = ControllerBrokerService.method;
   const rawWatch = rawServerStream(method, (bytes, { signal }) =>
@@ -174,6 +181,11 @@ function revocationFromProto({ sessionId, principal, expiresAtMs }: RevokeSessio
     principal: checkPrincipal(principal),
     expiresAtMs: toSafeInteger<number>(expiresAtMs, 'expires_at_ms'),
   };
+}
+
+function subjectRevocationFromProto({ principal, subject }: RevokeSubjectRequest): SecurityEntry {
+  const id = { principal: checkPrincipal(principal), subject: checkSubject(subject) };
+  return { kind: 'subject-revocation', ...id, version: 0, expiresAtMs: 0 };
 }
 
 /** Starts a reassignment, attaches to a running one, or cancels one. In each case, it then streams the progress. */

@@ -77,3 +77,23 @@ test('revocations are limited per principal, and dropped an hour after they expi
     ['more', 'other'],
   );
 });
+
+test('revoked subjects need level 21, pass the limits of logouts, and cannot be removed while they are in force', () => {
+  const revoked = (subject) => ({
+    kind: 'subject-revocation',
+    principal: 'User:a',
+    subject,
+    version: 0,
+    expiresAtMs: 0,
+  });
+  assert.equal(machineAt(20).try(alter({ put: [revoked('ann')] })), 'UNSUPPORTED_VERSION');
+  const machine = machineAt(21);
+  const { security } = machine.image;
+  const { revision } = security;
+  machine.do(alter({ put: Array.from({ length: 21_000 }, (_, id) => revoked(`u${id}`)) }));
+  machine.index += 9 * 86_400_000;
+  machine.do(alter({ put: [revoked('u0')] }));
+  machine.do(alter({ remove: [revoked('u0'), revoked('u1')].map(securityKey) }));
+  assert.deepEqual([security.get(revoked('u0'))?.version > 0, security.get(revoked('u1'))], [true, undefined]);
+  assert.deepEqual([security.revokedSubjects.countOf('User:a'), security.revision], [20_999, revision]);
+});

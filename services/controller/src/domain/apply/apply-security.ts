@@ -21,9 +21,13 @@ const entriesMax: Readonly<Record<SecurityKind, number>> = {
   quota: 10_000,
   'token-key': 100,
   revocation: 20_000,
+  'subject-revocation': 1_000_000,
 };
 /** Keeps one principal from using up the revocations of all others. */
 const revocationsPerPrincipalMax = 1_000;
+const revokedSubjectsPerPrincipalMax = 500_000;
+/** The maximum of `security.token-max-ms`, which each node sets for itself, plus a day for clock skew. */
+const subjectRevocationMs = 8 * 86_400_000;
 /** A revocation outlives its tokens by this long, in case a node's clock is behind. */
 const clockSkewMs = 3_600_000;
 
@@ -32,7 +36,10 @@ export function applyAlterSecurity(view: MetadataView, command: AlterSecurity, c
   const { security } = view;
   if (command.onlyIfNoUsers && security.list('user').length > 0) return { events: [], result: 0 };
 
-  const removed = new Set(command.remove.filter((key) => security.has(key)));
+  // A subject may have been revoked again since its removal was proposed.
+  const isInForce = (key: string): boolean =>
+    (security.revokedSubjects.get(key)?.expiresAtMs ?? -1) >= context.timestampMs;
+  const removed = new Set(command.remove.filter((key) => security.has(key) && !isInForce(key)));
   const result = removed.size;
   if (command.put.some(({ kind }) => kind === 'revocation')) {
     for (const entry of security.list('revocation')) {
@@ -44,6 +51,8 @@ export function applyAlterSecurity(view: MetadataView, command: AlterSecurity, c
   for (const entry of command.put) {
     const key = securityKey(entry);
     if (entry.kind === 'user') put.set(key, { ...entry, version: context.index });
+    else if (entry.kind === 'subject-revocation')
+      put.set(key, { ...entry, version: context.index, expiresAtMs: context.timestampMs + subjectRevocationMs });
     else if (entry.kind !== 'acl') put.set(key, entry);
     else if (!put.has(key) && (!security.has(key) || removed.has(key)))
       put.set(key, { ...entry, sequence: ++sequence });
@@ -62,6 +71,10 @@ function checkCapacity(
   removed: ReadonlySet<string>,
 ): void {
   for (const [kind, added] of Map.groupBy(put.values(), (entry) => entry.kind)) {
+    if (kind === 'subject-revocation') {
+      checkRevokedSubjects(security, added);
+      continue;
+    }
     const kept = security
       .list(kind)
       .filter((entry) => !put.has(securityKey(entry)) && !removed.has(securityKey(entry)));
@@ -80,5 +93,24 @@ function checkCapacity(
       const text = `${entry.principal} has logged out of ${revocationsPerPrincipalMax} sessions that have not expired yet`;
       throw new LimitExceeded(`${text}; change the password to revoke all sessions`);
     }
+  }
+}
+
+/** It only counts, because there may be too many entries to list them for each command. */
+function checkRevokedSubjects({ revokedSubjects }: SecurityView, put: readonly SecurityEntry[]): void {
+  const added = put.filter((entry) => revokedSubjects.get(securityKey(entry)) === undefined);
+  for (const entry of added) {
+    if (entry.kind !== 'subject-revocation') continue;
+    const full = {
+      isFull: true,
+      remedy: 'wait until older revocations expire, or change the password to revoke all tokens',
+    };
+    if (revokedSubjects.size + added.length > entriesMax[entry.kind])
+      throw new LimitExceeded(`the cluster has revoked ${revokedSubjects.size} subjects within 8 days`, full);
+    if (revokedSubjects.countOf(entry.principal) + added.length > revokedSubjectsPerPrincipalMax)
+      throw new LimitExceeded(
+        `${entry.principal} has revoked ${revokedSubjectsPerPrincipalMax} subjects within 8 days`,
+        full,
+      );
   }
 }

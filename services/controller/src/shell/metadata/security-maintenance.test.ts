@@ -138,3 +138,16 @@ test('a reset is retried until it commits, and then never repeated', async () =>
   await tick();
   assert.deepEqual([leader.logs.length, leader.commands.map((each) => each.onlyIfNoUsers)], [2, [false, false]]);
 });
+
+test("the leader removes a subject's revocation once it has expired", async () => {
+  const { leader, security, tick } = start({ level: 21 });
+  security.put({ kind: 'subject-revocation', principal: 'User:a', subject: 'ann', version: 1, expiresAtMs: dayMs });
+  for (const [nowMs, count] of [
+    [dayMs, 1],
+    [2 * dayMs, 0],
+  ]) {
+    leader.nowMs = nowMs;
+    await tick();
+    assert.equal(security.revokedSubjects.size, count);
+  }
+});

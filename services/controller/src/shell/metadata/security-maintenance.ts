@@ -1,6 +1,7 @@
 /**
  * The leader's background task for authentication: it creates the first administrator while no user exists, resets the
- * administrator if the operator has configured that, and creates and rotates the token keys. The administrator comes
+ * administrator if the operator has configured that, creates and rotates the token keys, and removes expired revocations of subjects.
+ * The administrator comes
  * first, because nodes ask clients to retry their login until a key exists. A failure is logged once and retried every
  * second.
  */
@@ -10,7 +11,7 @@ import { UpsertScramUserRequestSchema } from '@fleetmq/gen/controller/admin';
 import { levelOf, resourceTypes, type SecurityEntry, securityKey, type TokenKeyEntry } from '@fleetmq/metadata';
 import { checkAcl } from '@fleetmq/security';
 import { deriveCredential } from '@fleetmq/security/scram';
-import type { Clock, Logger, Random, Timer, Timers } from '@fleetmq/shared';
+import { type Clock, chunksOf, type Logger, type Random, type Timer, type Timers } from '@fleetmq/shared';
 import type { Conditions } from '@fleetmq/shared/internal';
 import { userFromProto } from '../../wire/security.ts';
 import type { LeadershipState } from '../raft/leadership.ts';
@@ -39,6 +40,9 @@ export interface SecurityMaintenanceOptions {
   readonly conditions?: Conditions;
 }
 
+const sweepEveryMs = 600_000;
+const sweptMax = 1_000;
+
 export class SecurityMaintenance implements Disposable {
   readonly #options: SecurityMaintenanceOptions;
   readonly #timer: Timer;
@@ -47,6 +51,7 @@ export class SecurityMaintenance implements Disposable {
   readonly #reported = new Set<string>();
   #isRunning = false;
   #isResetDue: boolean;
+  #sweptAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: SecurityMaintenanceOptions) {
     this.#options = options;
@@ -89,6 +94,7 @@ export class SecurityMaintenance implements Disposable {
       }
     }
     if (isSecured) await this.#try('rotate the token keys', this.#rotateKeys());
+    await this.#try('remove expired revocations', this.#sweep());
     this.#isRunning = false;
   }
 
@@ -135,6 +141,18 @@ export class SecurityMaintenance implements Disposable {
     });
     await proposals.propose({ kind: 'alter-security', put, remove: retired.map(securityKey), onlyIfNoUsers: false });
     logger.info({ created, retired: retired.map(({ keyId }) => keyId) }, 'token keys rotated');
+  }
+
+  async #sweep(): Promise<void> {
+    const { proposals, stateMachine, clock } = this.#options;
+    const nowMs = clock.wallMs();
+    if (Math.abs(nowMs - this.#sweptAtMs) < sweepEveryMs) return;
+    this.#sweptAtMs = nowMs;
+    const expired = stateMachine.image.security
+      .list('subject-revocation')
+      .filter(({ expiresAtMs }) => expiresAtMs < nowMs);
+    for (const some of chunksOf(expired, sweptMax))
+      await proposals.propose({ kind: 'alter-security', put: [], remove: some.map(securityKey), onlyIfNoUsers: false });
   }
 
   async #try(task: string, work: Promise<void>): Promise<void> {

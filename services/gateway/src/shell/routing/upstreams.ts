@@ -5,6 +5,7 @@
  */
 
 import type { MetadataImage } from '@fleetmq/metadata';
+import { isOfRevokedSubject } from '@fleetmq/metadata/internal';
 import type { LatestMetadata, MetadataWatch } from '@fleetmq/metadata/link';
 import type { LaneTransport, RawContext } from '@fleetmq/rpc';
 import { callerHeaders, rightsOf } from '@fleetmq/security/gate';
@@ -136,9 +137,11 @@ export class Upstreams {
     return [...brokers.slice(first), ...brokers.slice(0, first)];
   }
 
-  /** Calls `listener` after each metadata change. Returns a function that unsubscribes it. */
+  /** Calls `listener` after each metadata change, except that a revoked subject does not wake every stream. Returns a function that unsubscribes it. */
   onChange(listener: () => void): () => void {
-    return this.#options.watch.onChange(listener);
+    return this.#options.watch.onChange((events) => {
+      if (!events.every(isOfRevokedSubject)) listener();
+    });
   }
 
   /** Resolves when the metadata reaches this version, the timeout expires or the signal aborts. It never rejects. */
