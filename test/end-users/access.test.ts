@@ -1,10 +1,14 @@
 /** A token with a subject or key grants is an access boundary: every call either filters by it or refuses it. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { create, fromBinary, toBinary, toJsonString } from '@bufbuild/protobuf';
+import { createClient } from '@connectrpc/connect';
 import { connect } from '@fleetmq/client/node';
 import { AuthService } from '@fleetmq/gen/client/auth';
+import { FeedService, OpenFeedsRequestSchema } from '@fleetmq/gen/client/feeds';
 import { KeyService } from '@fleetmq/gen/client/keys';
 import { rules } from '@fleetmq/security/gate';
+import { errorName } from '@fleetmq/shared';
 import { Kafka, logLevel } from 'kafkajs';
 import { methods } from '../contract/testing/contract.ts';
 import { grantOf, outcomeOf, requestFor, startAccessCluster } from '../security/testing/access-cluster.ts';
@@ -56,6 +60,7 @@ const harmless = {
   ListOffsets: /"topicPartition"/,
   ListTopics: /^(?!.*(inbox|work))\{/,
   ListTopicUsage: /^(?!.*(inbox|work))\{/,
+  OpenFeeds: /^\{\}$/,
   ListQueues: /^\{\}$/,
   ListGroups: /^\{\}$/,
   ListTransactions: /^\{\}$/,
@@ -93,6 +98,25 @@ test("no RPC on any listener shows or changes another user's records or jobs", a
   assert.equal(await ends(), before);
   assert.equal((await backend.queue('work').job('secret')).state, 'waiting');
   assert.ok(cluster.audit({ subject: 'ann', rpc: 'Fetch' }).length > 0);
+});
+
+test('every call that can share a stream has the same outcome there as on its own', async () => {
+  const token = await tokenOf('ann', keyGrant({ key: 'ann' }, 'ALL'));
+  const { transport } = cluster.dial('gateway', { token });
+  for (const { localName } of OpenFeedsRequestSchema.field.calls.message.fields) {
+    const method = walked.find((each) => each.localName === localName && each.parent.typeName.includes('.client.'));
+    for (const name of ['inbox', 'work']) {
+      const request = trespassOf(method, name);
+      const value = toBinary(method.input, create(method.input, request));
+      const calls = [{ request: { case: localName, value } }];
+      const responses = await Array.fromAsync(createClient(FeedService, transport).openFeeds({ calls }));
+      const { error, message } = responses.find(({ id }) => id === 1);
+      const outcome = error
+        ? `${errorName(error.code)}: ${error.message}`
+        : toJsonString(method.output, fromBinary(method.output, message));
+      assert.equal(outcome, await outcomeOf(transport, method, request));
+    }
+  }
 });
 
 test('a subject with every permission still cannot write without being recorded', async () => {

@@ -10,9 +10,12 @@ import { type ClientOptions, checkConnectOptions } from './client-options.ts';
 import { is } from './options/check-options.ts';
 import { type Addresses, parseAddresses } from './rpc/addresses.ts';
 import { browserLimits, limitsOf, onPageHide } from './rpc/browser-limits.ts';
-import { createChannelPool } from './rpc/channel.ts';
+import { type Channel, createChannelPool } from './rpc/channel.ts';
 import { createFetchChannel } from './rpc/fetch-channel.ts';
-import { intercept } from './rpc/interceptor.ts';
+import { handlersOf, intercept } from './rpc/interceptor.ts';
+import { lookupTurns } from './rpc/lookup-turns.ts';
+import { ambientPorts } from './rpc/ports.ts';
+import { StreamSharing } from './rpc/stream-sharing.ts';
 import { webProtocols } from './rpc/web-protocols.ts';
 
 export interface WebConnectOptions extends ClientOptions {
@@ -56,9 +59,18 @@ export async function connect(options: WebConnectOptions): Promise<Client> {
     // With `keepalive`, the request outlives the page.
     return (checked.fetch ?? globalThis.fetch)(input, isLeaveGroup ? { ...init, keepalive: true } : init);
   };
-  const pool = createChannelPool((url) =>
-    intercept(createFetchChannel(url, webProtocols[protocol], fetch), browserLimits(url)),
-  );
+  const ports = { ...ambientPorts, tabsOf: (url: string) => limitsOf(url)?.tabs() };
+  const sharings = new Map<string, StreamSharing>();
+  const openChannel = (url: string): Channel => {
+    const direct = createFetchChannel(url, webProtocols[protocol], fetch);
+    const limited = intercept(direct, lookupTurns(ports.clock), browserLimits(url));
+    const sharing = new StreamSharing(direct, handlersOf(limited).stream, ports);
+    sharings.set(url, sharing);
+    return intercept(limited, sharing.interceptor);
+  };
+  const pool = createChannelPool(openChannel, async () => {
+    for (const sharing of sharings.values()) sharing.close();
+  });
   const client = new Client(checked, {
     entrance,
     pool,
@@ -66,7 +78,7 @@ export async function connect(options: WebConnectOptions): Promise<Client> {
     checksum: tableChecksum,
     // A browser sends on another thread, so there is no need to yield to the event loop.
     later: (run) => queueMicrotask(run),
-    ports: { onExit: onPageHide, tabsOf: (url) => limitsOf(url)?.tabs },
+    ports: { onExit: onPageHide, tabsOf: ports.tabsOf, sharesStream: (url) => sharings.get(url)?.isAvailable === true },
     canGoOffline: true,
   });
   return ping ? await whenReached(client, { timeoutMs, signal }) : client;

@@ -19,6 +19,7 @@ import { BackupService } from '@fleetmq/gen/client/backup';
 import { CallService } from '@fleetmq/gen/client/calls';
 import { ConditionService } from '@fleetmq/gen/client/conditions';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
+import { FeedService } from '@fleetmq/gen/client/feeds';
 import { KeyService } from '@fleetmq/gen/client/keys';
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { MonitoringService } from '@fleetmq/gen/client/monitoring';
@@ -152,6 +153,8 @@ const clientRules = [
     },
   }),
   ...rulesOf(KeyService, { subscribeKeys: readKeys, findLast: readKeys }),
+  // Each call on the stream is admitted by its own rule.
+  ...rulesOf(FeedService, { openFeeds: authenticated }),
   ...rulesOf(MessageService, {
     publish: { ...produce, each: [['WRITE', 'topic']], endUsers: 'filter' },
     pull: {

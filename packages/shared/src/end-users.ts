@@ -18,3 +18,6 @@ export interface KeySelection {
 export function selectsKey({ keys, prefixes }: KeySelection, key: string): boolean {
   return keys.has(key) || prefixes.some((prefix) => key.startsWith(prefix));
 }
+
+/** The most calls on one stream of FeedService.OpenFeeds. */
+export const feedsPerStreamMax = 1_000;

@@ -131,6 +131,10 @@ export const gatewaySchema = z.strictObject({
     'calls-per-broker': count({ default: 16_384, shrinksTo: 4_096, min: 1, max: 65_536 }),
     /** Open streams of one token subject, and as many other calls and connections. */
     'calls-per-subject': count({ default: 128, min: 1, max: 1_000_000 }),
+    /** Subscriptions and waits for jobs that scoped tokens have on shared streams. */
+    feeds: count({ default: 100_000, shrinksTo: 10_000, min: 1, max: 10_000_000 }),
+    /** Those of one token subject, or of one connection if the token has no subject. */
+    'feeds-per-subject': count({ default: 4_096, min: 1, max: 1_000_000 }),
     /** Client connections. A secured cluster reserves an eighth more for backends. */
     connections: count({ default: 14_000, shrinksTo: 10_000, min: 1, max: 1_000_000 }),
     /** Connections of tokens with a subject or key grants. Each needs about 150 KB with TLS. */

@@ -16,16 +16,17 @@ export type QueueCall = <Name extends keyof Methods>(
   name: Name,
   request: MessageInitShape<Methods[Name]['input']>,
   bounds: CallBounds,
+  awaitsJobs?: boolean,
 ) => Promise<MessageShape<Methods[Name]['output']>>;
 
 export function queueCalls(metadata: Metadata, clientId: string, queue: string): QueueCall {
   const coordinator = new CoordinatorCalls(metadata);
-  return (name, request, bounds) =>
+  return (name, request, bounds, awaitsJobs) =>
     coordinator.call(bounds, async (channel, call) => {
       const response = await channel.unary(
         QueueService.method[name] as DescMethodUnary,
         { ...request, clientId, queue },
-        call,
+        awaitsJobs ? { ...call, awaitsJobs } : call,
       );
       return checkBody(response as never, `queue ${queue}`);
     });

@@ -74,7 +74,7 @@ const discardedBytesMax = 2 * 1024 * 1024;
 const togetherMs = 10;
 /** A server may not yet know a topic that is in the metadata, so this many not-found errors are tolerated. */
 const goneErrorsMax = 8;
-/** A browser tab keeps its connection until the first response, which for an idle topic is a heartbeat. */
+/** Without a shared stream, a browser tab keeps its connection until the first response, which for an idle topic is a heartbeat. */
 const turnHeartbeatMs = 100;
 
 export class Fetcher {
@@ -218,14 +218,16 @@ export class Fetcher {
     if (abort.signal.aborted) return;
     const watchdog = new Watchdog(this.#options.silenceMaxMs, abort, channel.address, this.#ports);
     const { selection, onPartitionCount } = this.#options;
-    const takesTurns = this.#ports.tabsOf?.(channel.address)?.isCrowded(1);
+    const { sharesStream, tabsOf } = this.#ports;
+    const takesTurns = !sharesStream?.(channel.address) && tabsOf?.(channel.address)?.isCrowded(1);
     const head = takesTurns ? { ...this.#options, heartbeatMs: turnHeartbeatMs } : this.#options;
     let answers = 0;
     try {
       const [method, request] = selection
         ? [KeyService.method.subscribeKeys, encodeSubscribeKeys(this.#options, selection, [...members.keys()])]
         : [ConsumerService.method.subscribe, encodeSubscribe(head, [...members.keys()])];
-      const call = { signal: abort.signal, onData: () => watchdog.hear(), isDenial };
+      const isRetry = [...members.keys()].every(({ failures }) => failures > 0);
+      const call = { signal: abort.signal, onData: () => watchdog.hear(), isDenial, isRetry };
       for await (const bytes of channel.rawServerStream(method, request, call)) {
         if (abort.signal.aborted) return;
         answers++;

@@ -110,13 +110,17 @@ class ResultWaiter {
     const { clock, timers } = metadata.ports;
     const { signal } = this.#abandoned;
     const request = { jobs: batch.map(({ position }) => toWirePosition(position)), waiterId: this.#waiterId };
+    // On the shared stream, a wait needs no connection of its own. Each short one would reopen that stream.
+    const sharesStream = !takesTurns && metadata.ports.sharesStream?.(metadata.anyChannel().address);
+    const send = (mayWait: boolean) => {
+      const maxWait = toDuration(mayWait ? maxWaitMs : 0);
+      return this.#call('awaitJobs', { ...request, maxWait }, { timeoutMs, signal }, sharesStream);
+    };
     const nextMs = clock.monotonicMs() + turnMs;
     this.#inFlight++;
     for (const wanted of batch) wanted.requests++;
     try {
-      const { jobs } = await longPoll(metadata, signal, (mayWait) =>
-        this.#call('awaitJobs', { ...request, maxWait: toDuration(mayWait ? maxWaitMs : 0) }, { timeoutMs, signal }),
-      );
+      const { jobs } = await (sharesStream ? send(true) : longPoll(metadata, signal, send));
       for (const job of jobs) this.#wanted.get(keyOf(job))?.resolve(job);
       // A draining server responds at once.
       if (jobs.length === 0 && this.#inFlight === 1)

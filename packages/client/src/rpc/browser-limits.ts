@@ -1,6 +1,7 @@
 /** Adapts a channel to a browser, which has few connections for all its clients, and can change networks at any time. */
 import { createLinkedAbortController } from '@connectrpc/connect/protocol';
 import { DomainError } from '@fleetmq/shared';
+import { watchHttp1 } from './http-version.ts';
 import type { Interceptor } from './interceptor.ts';
 import { ambientPorts, type ClientPorts } from './ports.ts';
 import { isReadOnly } from './read-only.ts';
@@ -9,7 +10,8 @@ import { TabConnections } from './tab-connections.ts';
 
 interface Limits {
   readonly slots: StreamSlots;
-  readonly tabs: TabConnections | undefined;
+  /** Returns undefined unless the browser uses HTTP/1.1. */
+  readonly tabs: () => TabConnections | undefined;
 }
 
 const limitsByOrigin = new Map<string, Limits>();
@@ -24,18 +26,28 @@ export function onPageHide(listener: () => void): () => void {
 }
 
 /**
- * Without TLS a browser uses HTTP/1.1, with six connections per host. With TLS it uses one HTTP/2 connection, with 100
- * or so streams. Returns undefined outside browsers, where `fetch` has no such limits.
+ * Over HTTP/1.1 a browser has six connections per host. Over HTTP/2 it has one, with 100 or so streams. Returns undefined
+ * outside browsers, where `fetch` has no such limits.
  */
 export function limitsOf(baseUrl: string): Limits | undefined {
   if (!('document' in globalThis || 'WorkerNavigator' in globalThis)) return undefined;
-  const { origin, protocol } = new URL(baseUrl);
-  const limits = limitsByOrigin.get(origin) ?? {
-    slots: new StreamSlots(protocol === 'http:' ? 4 : 64, ambientPorts.timers),
-    tabs: protocol === 'http:' ? joinTabs(origin, { ...ambientPorts, onExit: onPageHide }) : undefined,
-  };
+  const { origin } = new URL(baseUrl);
+  const limits = limitsByOrigin.get(origin) ?? createLimits(origin);
   limitsByOrigin.set(origin, limits);
   return limits;
+}
+
+function createLimits(origin: string): Limits {
+  const isHttp1 = watchHttp1(origin);
+  let tabs: TabConnections | undefined;
+  return {
+    slots: new StreamSlots(() => (isHttp1() ? 4 : 64), ambientPorts.timers),
+    tabs() {
+      if (!isHttp1()) return undefined;
+      tabs ??= joinTabs(origin, { ...ambientPorts, onExit: onPageHide });
+      return tabs;
+    },
+  };
 }
 
 function joinTabs(origin: string, ports: ClientPorts): TabConnections | undefined {
@@ -50,12 +62,11 @@ function joinTabs(origin: string, ports: ClientPorts): TabConnections | undefine
 export function browserLimits(address: string): Interceptor | undefined {
   const limits = limitsOf(address);
   if (limits === undefined) return undefined;
-  const { slots, tabs } = limits;
   let hasWarned = false;
 
   /** Tabs of other origins, and queries that cannot take turns, can still occupy every connection. */
   function warnOfStall(): void {
-    const advice = 'if other tabs occupy all six connections, close some or use https://';
+    const advice = 'if other tabs occupy all six connections, close some or use HTTP/2 over https://';
     if (!hasWarned) console.warn(`fleetmq: no response from ${address} for ${stallMs} ms: ${advice}`);
     hasWarned = true;
   }
@@ -63,6 +74,7 @@ export function browserLimits(address: string): Interceptor | undefined {
   return {
     unary: (next) => (request) => {
       const { method, call } = request;
+      const tabs = limits.tabs();
       // Hidden tabs end their overdue turns when they receive this.
       if (tabs?.isCrowded()) tabs.announce();
       const mayWait = method.name === 'PollJobs' || method.name === 'AwaitJobs';
@@ -84,7 +96,10 @@ export function browserLimits(address: string): Interceptor | undefined {
           ending.abort();
         }
       }
-      return slots.run(call, (signal) => tabs?.run({ ...call, signal, offerTurnEnd }, open) ?? open(signal));
+      return limits.slots.run(
+        call,
+        (signal) => limits.tabs()?.run({ ...call, signal, offerTurnEnd }, open) ?? open(signal),
+      );
     },
   };
 }

@@ -34,12 +34,16 @@ export interface UnaryCall extends CallCredentials {
   /** At least 1 ms. When it expires, the call fails with TIMEOUT and its outcome is unknown. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
+  /** Lets a call of AwaitJobs wait on the client's shared stream, for as long as its jobs take. */
+  readonly awaitsJobs?: boolean | undefined;
 }
 
 export interface ServerStreamCall extends CallCredentials {
   readonly signal: AbortSignal;
   /** Called whenever bytes arrive, even part of a message: on a slow link, one message can take a minute. */
-  readonly onData?: (() => void) | undefined;
+  readonly onData?: ((bytes?: number) => void) | undefined;
+  /** The last attempt failed, so this one is not worth interrupting a shared stream at once. */
+  readonly isRetry?: boolean | undefined;
   /** The stream is costly to resume, so a browser that is short of connections must not make it take turns. */
   readonly keepsSlot?: boolean | undefined;
   /** Asks such a stream whether it could resume now. If it returns true, the stream is ended. */

@@ -83,10 +83,10 @@ function malformed(reason: unknown): DomainError {
 }
 
 /** Returns the response, and calls `onData` for each chunk of its body. */
-function watched(response: Response, onData: () => void): Response {
+function watched(response: Response, onData: (bytes: number) => void): Response {
   const pieces = new TransformStream<Uint8Array, Uint8Array>({
     transform(piece, to) {
-      onData();
+      onData(piece.length);
       to.enqueue(piece);
     },
   });

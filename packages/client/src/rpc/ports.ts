@@ -24,8 +24,10 @@ export interface ClientPorts {
   readonly tracing?: CallHooks | undefined;
   /** Present in the web client. */
   readonly network?: Network | undefined;
-  /** Returns what shares the connections to a gateway, in a browser without TLS: see `TabConnections`. */
+  /** Returns what shares the connections to a gateway, in a browser without HTTP/2: see `TabConnections`. */
   readonly tabsOf?: (address: string) => { hold(): () => void; isCrowded(more?: number): boolean } | undefined;
+  /** Whether subscriptions and waits for jobs share one stream to this gateway. */
+  readonly sharesStream?: (address: string) => boolean;
   /** Absent if the application supplies the clock. */
   readonly gatewayClock?: GatewayClock | undefined;
   /** Present if the client has a token function. */

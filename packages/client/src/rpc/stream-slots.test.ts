@@ -6,7 +6,7 @@ import { StreamSlots } from './stream-slots.ts';
 
 function setUp(count) {
   const time = new TestTime();
-  const slots = new StreamSlots(count, time.timers);
+  const slots = new StreamSlots(() => count, time.timers);
   const open = new Map();
   const subscribe = (name, call = { signal: new AbortController().signal }) =>
     slots.run(call, async function* (signal) {

@@ -1,6 +1,7 @@
 /**
- * Shares a limited number of connections among any number of subscriptions. A browser opens at most six HTTP/1.1
- * connections per host and queues further requests, so six subscriptions would block every other call.
+ * Shares a limited number of connections among a page's streams. A browser opens at most six HTTP/1.1 connections per host
+ * and queues further requests, so six streams would block every other call. A client's subscriptions need only one, unless its
+ * gateway is of release 0.5.0 or earlier.
  *
  * While there are more subscriptions than slots, they take turns in arrival order. A subscription whose turn is over
  * ends as if the server had ended it, and its consumer subscribes again at its next offsets. Queries and event feeds
@@ -16,13 +17,13 @@ const turnMs = 200;
 export class StreamSlots {
   readonly #timers: Timers;
   readonly #waiting = new Set<() => void>();
-  readonly #keptMax: number;
+  readonly #slots: () => number;
   #kept = 0;
-  #free: number;
+  #used = 0;
 
-  constructor(slots: number, timers: Timers) {
-    this.#free = slots;
-    this.#keptMax = slots - 1;
+  /** The number of slots changes when the page learns which HTTP version it uses. */
+  constructor(slots: () => number, timers: Timers) {
+    this.#slots = slots;
     this.#timers = timers;
   }
 
@@ -31,8 +32,9 @@ export class StreamSlots {
     open: (signal: AbortSignal) => AsyncIterable<Uint8Array>,
   ): AsyncGenerator<Uint8Array> {
     const kept = Number(call.keepsSlot === true);
-    if (this.#kept + kept > this.#keptMax) {
-      const text = `a page can run ${this.#keptMax} queries and event feeds at once; without https://, browsers allow few connections`;
+    const keptMax = this.#slots() - 1;
+    if (kept > 0 && this.#kept >= keptMax) {
+      const text = `a page can run ${keptMax} queries and event feeds at once; without HTTP/2 over https://, browsers allow few connections`;
       throw new DomainError('LIMIT_EXCEEDED', text);
     }
     this.#kept += kept;
@@ -70,8 +72,8 @@ export class StreamSlots {
 
   #acquire({ signal, onData }: ServerStreamCall): Promise<void> {
     if (signal.aborted) return Promise.reject(cancelled(signal.reason));
-    if (this.#free > 0) {
-      this.#free--;
+    if (this.#used < this.#slots()) {
+      this.#used++;
       return Promise.resolve();
     }
     return new Promise((resolve, reject) => {
@@ -91,7 +93,7 @@ export class StreamSlots {
 
   #release(): void {
     const [next] = this.#waiting;
-    if (next === undefined) this.#free++;
+    if (next === undefined) this.#used--;
     else next();
   }
 }

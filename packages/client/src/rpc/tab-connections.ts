@@ -50,7 +50,9 @@ export class TabConnections {
   isCrowded(more = 0): boolean {
     if (this.#total() + more <= openCallsMax) return false;
     if (!this.#hasWarned) {
-      console.warn("fleetmq: this browser's tabs take turns with six connections, which delays records: use https://");
+      console.warn(
+        "fleetmq: this browser's tabs take turns with six connections, which delays records: use HTTP/2 over https://",
+      );
     }
     this.#hasWarned = true;
     return true;

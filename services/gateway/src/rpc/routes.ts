@@ -13,6 +13,7 @@ import { adminRoutes } from './admin.ts';
 import { backupRoutes } from './backup.ts';
 import { conditionRoutes } from './conditions.ts';
 import { consumerRoutes } from './consumer.ts';
+import { feedRoutes } from './feeds.ts';
 import { keyRoutes } from './keys.ts';
 import { messageRoutes } from './messages.ts';
 import { monitoringRoutes } from './monitoring.ts';
@@ -58,9 +59,12 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
   ];
   const scopedLimits = new ScopedLimits(config, node.limitLog);
   node.conditions.watch(() => scopedLimits.findings(node.conditions.node));
-  return protectClientRoutes(
-    node.gate,
-    node.logins,
-    routes.map((each) => scopedLimits.applyTo(each)),
-  );
+  const protect = (all: readonly ServiceRoutes[]): readonly ServiceRoutes[] =>
+    protectClientRoutes(
+      node.gate,
+      node.logins,
+      all.map((each) => scopedLimits.applyTo(each)),
+    );
+  const guarded = protect(routes);
+  return [...guarded, ...protect([feedRoutes(node, guarded)])];
 }

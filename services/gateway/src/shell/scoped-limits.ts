@@ -4,6 +4,7 @@
  */
 
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
+import { FeedService } from '@fleetmq/gen/client/feeds';
 import { KeyService } from '@fleetmq/gen/client/keys';
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { QueueService } from '@fleetmq/gen/client/queue';
@@ -14,11 +15,13 @@ import { ownerOf } from '@fleetmq/security/internal';
 import type { Finding, LimitLog, Subject } from '@fleetmq/shared/internal';
 import type { GatewayConfig } from '../config.ts';
 import { CountLimit } from './count-limit.ts';
+import { isFeedKey } from './feeds/feed-stream.ts';
 
 /** These hold no call to a broker of their own. `SharedUpstreams` and `KeyFeeds` limit those that they share. */
 const sharingMethods = new Set<GateCall['method']>([
   ConsumerService.method.subscribe,
   KeyService.method.subscribeKeys,
+  FeedService.method.openFeeds,
   ...MetadataService.methods,
 ]);
 
@@ -26,6 +29,8 @@ export class ScopedLimits {
   readonly #counted = new WeakSet<PeerConnection>();
   readonly #connections: Readonly<Record<'scoped' | 'endUsers' | 'subject', CountLimit>>;
   readonly #calls: Readonly<Record<'scoped' | 'subject' | 'subjectStreams', CountLimit>>;
+  /** The calls on OpenFeeds streams. */
+  readonly #feeds: Readonly<Record<'scoped' | 'subject', CountLimit>>;
 
   constructor({ limits }: GatewayConfig, log: LimitLog) {
     const limit = (max: number, what: string, setting: string) => new CountLimit(log, max, what, setting);
@@ -40,11 +45,15 @@ export class ScopedLimits {
       subject: limit(perSubject, 'open calls of one subject', 'limits.calls-per-subject'),
       subjectStreams: limit(perSubject, 'open streams of one subject', 'limits.calls-per-subject'),
     };
+    this.#feeds = {
+      scoped: limit(limits.feeds, 'feeds of scoped tokens', 'limits.feeds'),
+      subject: limit(limits['feeds-per-subject'], 'feeds of one subject', 'limits.feeds-per-subject'),
+    };
   }
 
   findings(node: Subject): Finding[] {
     const { scoped, endUsers } = this.#connections;
-    return [scoped, endUsers, this.#calls.scoped].flatMap((limit) => limit.findings(node));
+    return [scoped, endUsers, this.#calls.scoped, this.#feeds.scoped].flatMap((limit) => limit.findings(node));
   }
 
   /** The result belongs behind the gate, which identifies the caller. */
@@ -72,9 +81,14 @@ export class ScopedLimits {
     const owner = caller?.endUser?.subject ? ownerOf(caller) : undefined;
     if (!this.#counted.has(call.connection)) this.#count(call.connection, caller?.endUser !== undefined, owner);
     using taken = new DisposableStack();
-    // A page that leaks feeds can still write.
-    const ownLimit = streamsResponses(call.method) ? this.#calls.subjectStreams : this.#calls.subject;
-    if (owner !== undefined) taken.defer(ownLimit.take(owner));
+    if (call.values.get(isFeedKey)) {
+      taken.defer(this.#feeds.subject.take(owner ?? call.connection.address));
+      taken.defer(this.#feeds.scoped.take());
+    } else if (owner !== undefined) {
+      // A page that leaks feeds can still write.
+      const ownLimit = streamsResponses(call.method) ? this.#calls.subjectStreams : this.#calls.subject;
+      taken.defer(ownLimit.take(owner));
+    }
     const isSharedWait = caller?.endUser !== undefined && call.method === QueueService.method.awaitJobs;
     if (!sharingMethods.has(call.method) && !isSharedWait) taken.defer(this.#calls.scoped.take());
     return taken.move();

@@ -76,6 +76,9 @@ function addRpcs(app: FastifyInstance, serve: NodeHandler): void {
     for (const [name, value] of Object.entries(reply.getHeaders())) {
       if (value !== undefined) reply.raw.setHeader(name, value);
     }
+    // This lets a page of an allowed origin see whether it has HTTP/2, or only six connections.
+    const origin = reply.getHeader('access-control-allow-origin');
+    if (origin !== undefined) reply.raw.setHeader('timing-allow-origin', origin);
     try {
       serve(request.raw, reply.raw);
     } catch {
