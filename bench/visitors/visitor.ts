@@ -12,6 +12,7 @@ import * as tls from 'node:tls';
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { durationFromMs } from '@bufbuild/protobuf/wkt';
 import { FetchResponseSchema, SubscribeRequestSchema } from '@fleetmq/gen/client/consumer';
+import { OpenFeedsRequestSchema } from '@fleetmq/gen/client/feeds';
 import { SubscribeKeysRequestSchema } from '@fleetmq/gen/client/keys';
 import { backoffMs, Semaphore } from '@fleetmq/shared';
 import { nodeRandom } from '@fleetmq/shared/node';
@@ -32,6 +33,13 @@ const timeoutMs = 35_000;
 /** As in the web client. */
 const backoff = { baseMs: 1_000, maxMs: 10_000 };
 const paths = { keys: '/rustmq.client.KeyService/SubscribeKeys', public: '/rustmq.client.ConsumerService/Subscribe' };
+/** A page with one feed calls it directly. Unless a small piece arrives within a second, it probes for a buffering proxy. */
+const probe = {
+  afterMs: 1_000,
+  smallBytes: 512,
+  path: '/rustmq.client.FeedService/OpenFeeds',
+  request: toBinary(OpenFeedsRequestSchema, create(OpenFeedsRequestSchema, { maxWaitMs: 1_500 })),
+};
 /** Chromium's flow-control windows. */
 const windowBytes = { stream: 6 * 2 ** 20, connection: 15 * 2 ** 20 };
 /** With more at once, this process would miss the server's handshake timeout. */
@@ -83,17 +91,9 @@ export class Visitor {
   /** Resolves when the stream ends, with whether it had a response. */
   async #subscribe(session: http2.ClientHttp2Session): Promise<boolean> {
     const { feed, counts, hasHeartbeats } = this.#site;
-    const body = envelope(this.#request());
-    const stream = session.request({
-      ':method': 'POST',
-      ':path': paths[feed],
-      'content-type': 'application/connect+proto',
-      'content-length': body.length,
-      'connect-protocol-version': '1',
-      'accept-encoding': 'gzip, deflate, br, zstd',
-      origin: 'http://localhost:5173',
-      authorization: `Bearer ${this.#token}`,
-    });
+    const stream = this.#call(session, paths[feed], this.#request());
+    const doubt = setTimeout(() => this.#probe(session), probe.afterMs);
+    stream.once('data', ({ length }) => length < probe.smallBytes && clearTimeout(doubt));
     const abort = (): void => stream.close(http2.constants.NGHTTP2_CANCEL);
     const watchdog = setTimeout(abort, timeoutMs);
     let isOnline = false;
@@ -104,11 +104,33 @@ export class Visitor {
       else clearTimeout(watchdog);
       this.#receive(message);
     });
-    await new Promise((resolve) => stream.on('data', read).on('error', ignore).on('close', resolve).end(body));
+    await new Promise((resolve) => stream.on('data', read).on('close', resolve));
+    clearTimeout(doubt);
     clearTimeout(watchdog);
     counts.online -= Number(isOnline);
     counts.interruptions += Number(isOnline);
     return isOnline;
+  }
+
+  #probe(session: http2.ClientHttp2Session): void {
+    if (session.closed || session.destroyed || !this.#site.hasHeartbeats) return;
+    const stream = this.#call(session, probe.path, probe.request);
+    stream.once('data', () => stream.close(http2.constants.NGHTTP2_CANCEL));
+  }
+
+  #call(session: http2.ClientHttp2Session, path: string, request: Uint8Array): http2.ClientHttp2Stream {
+    const body = envelope(request);
+    const stream = session.request({
+      ':method': 'POST',
+      ':path': path,
+      'content-type': 'application/connect+proto',
+      'content-length': body.length,
+      'connect-protocol-version': '1',
+      'accept-encoding': 'gzip, deflate, br, zstd',
+      origin: 'http://localhost:5173',
+      authorization: `Bearer ${this.#token}`,
+    });
+    return stream.on('error', ignore).end(body);
   }
 
   #request(): Uint8Array {

@@ -74,7 +74,12 @@ test('300 rooms, a table and an awaited job share a stream, which a denied feed 
 test('a reader that has stopped holds up no other, and misses nothing', async (t) => {
   const page = await openPage(t, 'bob');
   const feed = page.follow({ onlyKeys: ['bob'] });
-  const slow = page.client.consumer({ topic: 'bulk', from: 'earliest', maxBytesInFlight: 100_000, until: { count: 80 } });
+  const slow = page.client.consumer({
+    topic: 'bulk',
+    from: 'earliest',
+    maxBytesInFlight: 100_000,
+    until: { count: 80 },
+  });
   await slow.start();
   await say(['bob'], 'before');
   await assertAllGet([feed], ['before']);

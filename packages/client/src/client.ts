@@ -54,6 +54,7 @@ import { type Entrance, Metadata } from './rpc/metadata.ts';
 import { Network } from './rpc/network.ts';
 import { type LoadedParts, Parts } from './rpc/parts.ts';
 import { ambientPorts } from './rpc/ports.ts';
+import { ReportedState } from './rpc/reported-state.ts';
 import { tablePart } from './table/on-demand.ts';
 import type { TableOptions } from './table/options.ts';
 import type { Table } from './table/table.ts';
@@ -73,6 +74,8 @@ export interface ClientDeps {
   readonly parts?: LoadedParts | undefined;
   /** Whether an unreachable gateway means that this device is offline. */
   readonly canGoOffline?: boolean | undefined;
+  /** Whether this is a page, whose calls a navigation aborts. */
+  readonly canNavigate?: boolean | undefined;
   /** Each port defaults to the platform's. */
   readonly ports?: Partial<ProducerPorts> | undefined;
 }
@@ -93,6 +96,7 @@ export class Client implements AsyncDisposable {
   readonly #timeoutMs: number;
   readonly #ownTimeoutMs: number | undefined;
   readonly #connection = new Connection();
+  readonly #reported: ReportedState;
   readonly #children = new Children();
   readonly #disconnecting = new AbortController();
   /** Shared by all queues, and created for the first job. */
@@ -112,9 +116,17 @@ export class Client implements AsyncDisposable {
     const tracing = checked.tracing?.hooks;
     const platform = { ...ambientPorts, clock, timers, tracing, ...deps.ports };
     const watched = createChannelPool((url) => intercept(deps.pool.channel(url), this.#connection.watch(url)));
+    const probe = () => this.#probe(watched);
+    this.#reported = new ReportedState(this.#connection, platform, deps.canNavigate ? probe : undefined);
+    const network = {
+      ports: platform,
+      connection: this.#connection,
+      probe,
+      hasOwnTimeout: checked.timeoutMs !== undefined,
+    };
     const ports = {
       ...platform,
-      network: deps.canGoOffline ? this.#networkOf(platform, watched) : undefined,
+      network: deps.canGoOffline ? new Network(network) : undefined,
       gatewayClock: platform.clock === ambientPorts.clock ? new GatewayClock(clock) : undefined,
     };
     const { auth, allowPlaintextAuth = false } = checked;
@@ -166,9 +178,10 @@ export class Client implements AsyncDisposable {
   /**
    * `connecting` until a server has responded, and `reconnecting` while none responds any more. The state follows the
    * client's calls and a browser's `offline` and `online` events, so an idle client does not notice a server's outage.
+   * A page reports a failed call only after a further one has not succeeded within a second, because following a link fails calls too.
    */
   get connectionState(): ConnectionState {
-    return this.#connection.state;
+    return this.#reported.state;
   }
 
   /**
@@ -180,7 +193,7 @@ export class Client implements AsyncDisposable {
   on(name: 'connection', listener: (state: ConnectionState) => unknown): () => void {
     checkArgument('event', name, is.oneOf('connection'));
     checkArgument('listener', listener, is.function);
-    return this.#connection.onChange(async (state) => {
+    return this.#reported.onChange(async (state) => {
       try {
         await listener(state);
       } catch (error) {
@@ -538,15 +551,11 @@ export class Client implements AsyncDisposable {
     );
   }
 
-  #networkOf(ports: ProducerPorts, pool: ChannelPool): Network {
+  /** Makes a call that needs no credentials at every gateway. It never rejects. */
+  #probe(pool: ChannelPool): Promise<unknown> {
     const call = { timeoutMs: probeTimeoutMs, signal: this.#disconnecting.signal };
     const probeOne = (url: string) => pool.channel(url).unary(AuthService.method.listLoginMethods, {}, call);
-    return new Network({
-      ports,
-      connection: this.#connection,
-      probe: () => Promise.allSettled(this.#deps.entrance.urls.map(probeOne)),
-      hasOwnTimeout: this.#ownTimeoutMs !== undefined,
-    });
+    return Promise.allSettled(this.#deps.entrance.urls.map(probeOne));
   }
 
   /** Creates something that is closed with the client, unless it is closed earlier. */

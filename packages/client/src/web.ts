@@ -80,6 +80,7 @@ export async function connect(options: WebConnectOptions): Promise<Client> {
     later: (run) => queueMicrotask(run),
     ports: { onExit: onPageHide, tabsOf: ports.tabsOf, sharesStream: (url) => sharings.get(url)?.isAvailable === true },
     canGoOffline: true,
+    canNavigate: 'document' in globalThis,
   });
   return ping ? await whenReached(client, { timeoutMs, signal }) : client;
 }

@@ -4,6 +4,8 @@
  * file. Code below `rpc/` throws or returns `DomainError` and is independent of the transport.
  */
 
+import { toWellFormed } from './portable.ts';
+
 /** Names of gRPC status codes (https://grpc.io/docs/guides/status-codes), as Connect spells them. */
 export type StatusName =
   | 'canceled'
@@ -341,12 +343,12 @@ const errorTextMax = 1_000;
 
 /** Makes an error message safe to send: at most 1,000 characters, without lone surrogates. */
 export function boundText(text: string): string {
-  return (text.length > errorTextMax ? `${text.slice(0, errorTextMax - 3)}...` : text).toWellFormed();
+  return toWellFormed(text.length > errorTextMax ? `${text.slice(0, errorTextMax - 3)}...` : text);
 }
 
 /** The start of a user's text, for a message. */
 export function excerpt(text: string): string {
-  return text.length > 60 ? `${text.slice(0, 60).toWellFormed()}...` : text;
+  return text.length > 60 ? `${toWellFormed(text.slice(0, 60))}...` : text;
 }
 
 /** Whether the error reports a missing topic or partition, which was deleted or is not yet known to the server. */

@@ -14,6 +14,7 @@ export * from './latin1.ts';
 export * from './leased-slabs.ts';
 export * from './limit-log.ts';
 export * from './map-concurrently.ts';
+export * from './portable.ts';
 export * from './server-buffers.ts';
 export * from './unchanged-keys.ts';
 export * from './waiters.ts';

@@ -132,7 +132,7 @@ export const gatewaySchema = z.strictObject({
     /** Open streams of one token subject, and as many other calls and connections. */
     'calls-per-subject': count({ default: 128, min: 1, max: 1_000_000 }),
     /** Subscriptions and waits for jobs that scoped tokens have on shared streams. */
-    feeds: count({ default: 100_000, shrinksTo: 10_000, min: 1, max: 10_000_000 }),
+    feeds: count({ default: 200_000, shrinksTo: 4_096, fullFrom: '2 GiB', min: 1, max: 10_000_000 }),
     /** Those of one token subject, or of one connection if the token has no subject. */
     'feeds-per-subject': count({ default: 4_096, min: 1, max: 1_000_000 }),
     /** Client connections. A secured cluster reserves an eighth more for backends. */

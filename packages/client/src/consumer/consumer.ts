@@ -8,6 +8,7 @@
  * order.
  */
 import { type DomainError, formatTopicPartition, type Offset, type Timers } from '@fleetmq/shared';
+import { deferred } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkCloseBounds, checkReadBounds } from '../options/call-bounds.ts';
 import { type CheckMode, checkNoOptions, is, wholeNumber } from '../options/check-options.ts';
@@ -46,7 +47,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   readonly #mode: CheckMode;
   readonly #timers: Timers;
   /** Resolves with the reason when a caller of `close` stops waiting for work in progress. */
-  readonly #expired = Promise.withResolvers<DomainError>();
+  readonly #expired = deferred<DomainError>();
   /** Exists from the first pull, and resolves when the application's loop has ended. */
   #loop: PromiseWithResolvers<void> | undefined;
   #starting: Promise<void> | undefined;
@@ -315,7 +316,7 @@ export class Consumer<Key = Uint8Array, Value = Uint8Array>
   }
 
   async #next(): Promise<OpenedBatch<Key, Value> | undefined> {
-    this.#loop ??= Promise.withResolvers();
+    this.#loop ??= deferred();
     if (this.#starting === undefined && this.#reader.signal.aborted) throw cancelled(this.#reader.signal.reason);
     await this.begin();
     return await this.#reader.next();

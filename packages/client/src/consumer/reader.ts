@@ -5,6 +5,7 @@
  * Reading ends when every partition has reached its end, after a record count, or with an error that `next` throws.
  */
 import { DomainError, formatTopicPartition, type Offset } from '@fleetmq/shared';
+import { deferred } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { cancelled } from '../rpc/errors.ts';
 import { findOffsets, type Isolation, type PartitionRef } from '../rpc/offsets.ts';
@@ -60,7 +61,7 @@ export class RecordReader<Key, Value> {
   /** Whether some partitions are still waiting for their start offsets, so that reading must not end. */
   expectsMore: () => boolean = () => false;
   /** Resolves if some partitions can be read before the source has started all of them. */
-  readonly partlyStarted: PromiseWithResolvers<void> = Promise.withResolvers();
+  readonly partlyStarted: PromiseWithResolvers<void> = deferred();
   readonly selection: Selection | undefined;
   /** Called with each heartbeat, if there is a selection. */
   onPartitionCount: (count: number) => void = () => undefined;

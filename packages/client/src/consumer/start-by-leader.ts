@@ -4,6 +4,7 @@
  * joint lookup reports errors.
  */
 import { pause } from '@fleetmq/shared';
+import { deferred } from '@fleetmq/shared/internal';
 import { toClientError } from '../rpc/errors.ts';
 import { lateMs, type Metadata } from '../rpc/metadata.ts';
 import type { PartitionRef } from '../rpc/offsets.ts';
@@ -29,7 +30,7 @@ export function startByLeader<Target extends PartitionRef, Found>(
   const { clock, timers } = metadata.ports;
   const endMs = clock.monotonicMs() + retryMs;
   const pending = new Set(targets);
-  const allStarted = Promise.withResolvers<void>();
+  const allStarted = deferred();
 
   async function attempt(asked: readonly Target[], signal: AbortSignal): Promise<void> {
     const results = await lookUp(asked, signal);

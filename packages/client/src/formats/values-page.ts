@@ -62,7 +62,7 @@ export class ValuesPage {
   /** Sorted by the bytes of their keys, and then by partition. */
   records(): RawRecord[] {
     const keys = [...this.#byKey.keys()].sort();
-    return keys.flatMap((key) => this.#byKey.get(key)?.toSorted((a, b) => a.partition - b.partition) ?? []);
+    return keys.flatMap((key) => [...(this.#byKey.get(key) ?? [])].sort((a, b) => a.partition - b.partition));
   }
 
   #set(key: string, records: readonly RawRecord[]): void {

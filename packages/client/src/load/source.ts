@@ -1,5 +1,6 @@
 /** Reads the kinds of input that `client.load()` accepts as pieces of bytes. */
 import { DomainError } from '@fleetmq/shared';
+import { isWellFormed } from '@fleetmq/shared/internal';
 import { show } from '../options/check-options.ts';
 
 /** The part of `ReadableStream` that every browser has. Safari cannot iterate one. */
@@ -42,7 +43,7 @@ export async function* piecesOf(source: LoadSource): AsyncGenerator<Uint8Array> 
   const open = typeof source === 'function' ? source() : source;
   sizeOfSource(open);
   for await (const item of itemsOf(open)) {
-    const view = typeof item === 'string' && item.isWellFormed() ? encoder.encode(item) : item;
+    const view = typeof item === 'string' && isWellFormed(item) ? encoder.encode(item) : item;
     if (!ArrayBuffer.isView(view)) throw unusable('a piece of the input', item);
     const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength);
     for (let at = 0; at < bytes.length; at += pieceBytesMax) yield bytes.slice(at, at + pieceBytesMax);

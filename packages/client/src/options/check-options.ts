@@ -7,6 +7,7 @@
  * cannot do (`demands.ts`). A key that may be either gets a warning. A strict client refuses them all.
  */
 import { DomainError, type ErrorName } from '@fleetmq/shared';
+import { isWellFormed } from '@fleetmq/shared/internal';
 import { type DemandSettings, findDemands } from './demands.ts';
 import { warnOfIgnored } from './ignored-keys.ts';
 import { resemblanceOf } from './mistaken-keys.ts';
@@ -72,7 +73,7 @@ export const is = {
   anything: rule('anything', () => true),
   boolean: rule('true or false', (value) => typeof value === 'boolean'),
   /** UTF-8 cannot represent a lone surrogate. */
-  string: rule('a well-formed string', (value) => typeof value === 'string' && value.isWellFormed()),
+  string: rule('a well-formed string', (value) => typeof value === 'string' && isWellFormed(value)),
   function: rule('a function', (value) => typeof value === 'function'),
   signal: rule('an AbortSignal', (value) => hasMethods(value, ['addEventListener', 'removeEventListener'])),
   /** An object is recognized by its methods, because `instanceof` fails across realms. */

@@ -9,6 +9,7 @@
 import type { BatchBuilder, BuiltBatch, ClosedRecords, RecordHeader } from '@fleetmq/record';
 import { batchField, looseRecords } from '@fleetmq/record';
 import { assert, type DomainError, fieldTag, type Lease, WireWriter, wireVarint } from '@fleetmq/shared';
+import { deferred } from '@fleetmq/shared/internal';
 import type { WindowEntry } from './window.ts';
 
 /** Where a batch is stored in its partition. */
@@ -256,7 +257,7 @@ export class ProducerBatch {
   /** Settles with the batch, or when it is halved or moved. */
   settled(): Promise<Outcome> {
     if (this.#settling === undefined) {
-      this.#settling = Promise.withResolvers();
+      this.#settling = deferred();
       this.#settling.promise.catch(() => undefined); // Each derived promise reports its own rejection.
     }
     return this.#settling.promise;

@@ -4,6 +4,7 @@
  */
 import { defaultBatchLimits, type RecordHeader } from '@fleetmq/record';
 import { DomainError } from '@fleetmq/shared';
+import { isWellFormed } from '@fleetmq/shared/internal';
 import { show } from '../options/check-options.ts';
 import { encodeText, isBytes } from '../values/serde.ts';
 
@@ -55,7 +56,7 @@ function toHeader(entry: unknown): RecordHeader {
   }
   const key: unknown = isPair ? entry[0] : (entry as RecordHeader).key;
   const value: unknown = isPair ? entry[1] : (entry as RecordHeader).value;
-  if (typeof key !== 'string' || !key.isWellFormed()) {
+  if (typeof key !== 'string' || !isWellFormed(key)) {
     throw invalid(`header name ${show(key)} is not a well-formed string`);
   }
   if (typeof value === 'string') return { key, value: encodeText(value, key) };

@@ -9,7 +9,7 @@
  */
 
 import { BufferPool, DomainError, formatTopicPartition, isDomainError, type Random } from '@fleetmq/shared';
-import { LeasedSlabs } from '@fleetmq/shared/internal';
+import { deferred, LeasedSlabs } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { toClientError } from '../rpc/errors.ts';
 import { lateMs, type Metadata, type TopicView } from '../rpc/metadata.ts';
@@ -259,7 +259,7 @@ export class TopicQueues {
     state.view = view;
     for (const queue of state.queues.splice(view.partitions.length)) {
       if (queue === undefined || queue.isIdle) continue;
-      state.relocation ??= { queues: new Set(), held: [], ended: Promise.withResolvers() };
+      state.relocation ??= { queues: new Set(), held: [], ended: deferred() };
       state.relocation.queues.add(queue);
       this.#deps.sender.notify(queue);
     }

@@ -2,6 +2,8 @@
  * A running job's progress, which travels with the extensions of its lease. One of those is in flight at a time, so only the last
  * of the updates that arrive meanwhile is sent.
  */
+
+import { deferred } from '@fleetmq/shared/internal';
 export class JobProgress {
   #text = '';
   #unsent: PromiseWithResolvers<void> | undefined;
@@ -10,7 +12,7 @@ export class JobProgress {
   /** Resolves when this or a later text is confirmed, or at `end`. */
   set(text: string): Promise<void> {
     this.#text = text;
-    this.#unsent ??= Promise.withResolvers();
+    this.#unsent ??= deferred();
     return this.#unsent.promise;
   }
 

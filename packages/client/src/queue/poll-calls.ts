@@ -6,6 +6,7 @@ import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { JobOutcome, PollJobsRequestSchema, PollJobsResponseSchema, QueueService } from '@fleetmq/gen/client/queue';
 import type { RecordHeader } from '@fleetmq/record';
 import { DomainError, randomId, toOffset } from '@fleetmq/shared';
+import { toWellFormed } from '@fleetmq/shared/internal';
 import { longPoll } from '../admin/queue-calls.ts';
 import { CoordinatorCalls } from '../rpc/coordinator.ts';
 import { checkBody, durationMs, toClientError, toDuration } from '../rpc/errors.ts';
@@ -66,7 +67,7 @@ export class PollCalls {
     const { metadata, clientId } = options;
     this.#options = options;
     this.#coordinator = new CoordinatorCalls(metadata);
-    this.#workerId = `${clientId.slice(0, 50).toWellFormed()}-${randomId(metadata.ports.random, 12)}`;
+    this.#workerId = `${toWellFormed(clientId.slice(0, 50))}-${randomId(metadata.ports.random, 12)}`;
   }
 
   /** Rejects with an error that is not retriable, or with CANCELLED. */

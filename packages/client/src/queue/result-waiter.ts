@@ -4,6 +4,7 @@
  */
 import type { Job as JobMessage } from '@fleetmq/gen/client/queue';
 import { DomainError, jobsPerCallMax, pause, randomId } from '@fleetmq/shared';
+import { deferred } from '@fleetmq/shared/internal';
 import { longPoll, type QueueCall, queueCalls } from '../admin/queue-calls.ts';
 import type { JobPosition } from '../admin/queue-types.ts';
 import { toWirePosition } from '../admin/queue-wire.ts';
@@ -62,7 +63,7 @@ class ResultWaiter {
       throw new DomainError('LIMIT_EXCEEDED', `this client already waits for ${wantedMax} results of the queue`);
     const key = keyOf(position);
     const wanted = this.#wanted.get(key) ?? {
-      ...Promise.withResolvers<JobMessage>(),
+      ...deferred<JobMessage>(),
       position,
       callers: 0,
       requests: 0,

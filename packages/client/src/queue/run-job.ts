@@ -12,6 +12,7 @@ import {
   type Timers,
 } from '@fleetmq/shared';
 import {
+  deferred,
   jobAttemptsHeader,
   jobBackoffHeader,
   jobIfPendingHeader,
@@ -19,6 +20,7 @@ import {
   jobProgressBytesMax,
   scopedIdHeader,
   subjectHeader,
+  toWellFormed,
 } from '@fleetmq/shared/internal';
 import type { Emitter } from '../consumer/emitter.ts';
 import { NonRetriableError } from '../consumer/non-retriable-error.ts';
@@ -115,7 +117,7 @@ export function jobRunner(
 
 /** The attempt ends at its timeout even if the handler does not, since that may hang. */
 function startTimeout(timeoutMs: number, timers: Timers, abort: LazyAbortController) {
-  const { promise: expired, reject } = Promise.withResolvers<never>();
+  const { promise: expired, reject } = deferred<never>();
   const timer = timers.after(timeoutMs, () => {
     const error = new DomainError(
       'TIMEOUT',
@@ -249,8 +251,5 @@ function retryDelayOf(
 function framesOf(thrown: unknown): string {
   const stack = propertyOf(thrown, 'stack');
   if (typeof stack !== 'string') return '';
-  return stack
-    .slice(stack.indexOf('\n    at ') + 1)
-    .slice(0, jobStackBytesMax)
-    .toWellFormed();
+  return toWellFormed(stack.slice(stack.indexOf('\n    at ') + 1).slice(0, jobStackBytesMax));
 }

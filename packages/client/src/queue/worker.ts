@@ -2,6 +2,7 @@
  * A worker's public API. It starts a `WorkerLoop`, and limits how long closing takes.
  */
 import { DomainError, whenAborted } from '@fleetmq/shared';
+import { deferred } from '@fleetmq/shared/internal';
 import { Emitter } from '../consumer/emitter.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkCloseBounds } from '../options/call-bounds.ts';
@@ -102,7 +103,7 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
     const { queue } = task;
     const report = (error: DomainError): void => queueMicrotask(() => onError(error));
     const ending = sharedAbortController();
-    const done = Promise.withResolvers<void>();
+    const done = deferred();
     this.done = done.promise;
     this.#name = `the worker of queue ${queue}`;
     this.#deps = deps;

@@ -43,7 +43,7 @@ function toBaseUrl(option: Option, address: string, usesTls: boolean): string {
   const text = hasScheme ? address : `${usesTls ? 'https' : 'http'}://${address}`;
   // Without a scheme or a port, a word is more likely a relative path or a typo than a gateway on port 80.
   const isBare = !hasScheme && option === 'url' && !/^[^/]+:\d+(?:[/?#]|$)/.test(address);
-  if (isBare || !/^https?:\/\/[^\s/]\S*$/i.test(text) || !URL.canParse(text)) {
+  if (isBare || !/^https?:\/\/[^\s/]\S*$/i.test(text) || !isUrl(text)) {
     throw invalid('expected host:port, http://host:port or https://host');
   }
   const url = new URL(text);
@@ -58,4 +58,13 @@ function toBaseUrl(option: Option, address: string, usesTls: boolean): string {
     throw invalid('a path is not supported, because brokers are reached at the addresses that they advertise');
   }
   return url.origin + prefix;
+}
+
+/** Older browsers lack a built-in for this. */
+function isUrl(text: string): boolean {
+  try {
+    return Boolean(new URL(text));
+  } catch {
+    return false;
+  }
 }

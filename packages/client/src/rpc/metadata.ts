@@ -11,6 +11,7 @@ import type { MessageShape } from '@bufbuild/protobuf';
 import { type GetBrokerListResponseSchema, MetadataService } from '@fleetmq/gen/client/metadata';
 import { type BrokerMetadata, BrokerState } from '@fleetmq/gen/common/metadata';
 import { DomainError } from '@fleetmq/shared';
+import { deferred } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../options/call-bounds.ts';
 import type { Channel, ChannelPool, UnaryCall } from './channel.ts';
 import { checkBody, errorOfResult } from './errors.ts';
@@ -244,7 +245,7 @@ export class Metadata {
   hedgedCall<Result>(bounds: CallBounds, run: (channel: Channel, call: UnaryCall) => Promise<Result>): Promise<Result> {
     return this.call(bounds, (channel, { timeoutMs, signal: wanted }) =>
       withSignal([wanted], (signal) => {
-        const { promise, resolve, reject } = Promise.withResolvers<Result>();
+        const { promise, resolve, reject } = deferred<Result>();
         run(channel, { timeoutMs, signal }).then(resolve, reject);
         const tried = [channel];
         const timer = this.ports.timers.every(lateMs, () => {
@@ -305,8 +306,8 @@ export class Metadata {
     const view: TopicView = {
       name,
       topicId: result.topic.topicId,
-      partitions: result.topic.partitions
-        .toSorted((a, b) => a.partition - b.partition)
+      partitions: [...result.topic.partitions]
+        .sort((a, b) => a.partition - b.partition)
         .map(({ partition, leaderId, leaderEpoch }) => ({ partition, leaderId, leaderEpoch })),
       batchBytesMax: result.topic.maxMessageBytes || Number.POSITIVE_INFINITY,
       // Brokers of 0.2.0 report only a policy that is set on the topic itself.

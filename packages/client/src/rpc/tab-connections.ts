@@ -7,6 +7,7 @@
  * locks. Here no tab ever waits for another's permission.
  */
 import { randomId, type Timer, whenAborted } from '@fleetmq/shared';
+import { deferred } from '@fleetmq/shared/internal';
 import type { ServerStreamCall } from './channel.ts';
 import type { ClientPorts } from './ports.ts';
 
@@ -79,7 +80,7 @@ export class TabConnections {
   ): AsyncGenerator<Uint8Array> {
     const { clock, timers } = this.#ports;
     const turn = new AbortController();
-    const rested = Promise.withResolvers<void>();
+    const rested = deferred();
     // A subscription that did not expect turns may get its first response only with a late heartbeat.
     let dueMs = this.isCrowded(1) ? Number.POSITIVE_INFINITY : clock.monotonicMs() + unplannedTurnMs;
     const check = (): void => {

@@ -130,7 +130,7 @@ export class Scan<Key, Value> {
       ]);
       this.#hurryTo(partition, end);
       await this.reach(partition, end, signal);
-      this.#dropDeleted(this.#startOffsets.with(partition, start));
+      this.#dropDeleted(this.#startOffsets.map((offset, index) => (index === partition ? start : offset)));
     });
   }
 

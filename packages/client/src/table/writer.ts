@@ -7,6 +7,7 @@
  * An append with an unknown outcome is never planned again, because that could apply an update twice.
  */
 import { backoffMs, DomainError, isDomainError, isGone, OffsetConflictError } from '@fleetmq/shared';
+import { deferred } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { Appender } from '../producer/appender.ts';
 import type { ProducerDeps } from '../producer/deps.ts';
@@ -81,7 +82,7 @@ export class TableWriter<Key, Value> {
     }
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     const state = { isAlone: false, isSent: false, isSynced: false, retriesUntilMs: deadlineMs - timeoutMs / 10 };
-    const write: Pending<Value> = { ...given, ...state, deadlineMs, result: Promise.withResolvers() };
+    const write: Pending<Value> = { ...given, ...state, deadlineMs, result: deferred() };
     this.#enqueue(write, (this.#follower.current as Scan<Key, Value>).view);
     const settled = write.result.promise.catch(() => undefined);
     this.#pending.add(settled);

@@ -15,7 +15,7 @@
 import type { RecordHeader } from '@fleetmq/record';
 import { excerpt } from '@fleetmq/record/rows';
 import { DomainError } from '@fleetmq/shared';
-import { toLatin1 } from '@fleetmq/shared/internal';
+import { isWellFormed, toLatin1 } from '@fleetmq/shared/internal';
 import { escapeJson, toText } from './escape.ts';
 
 /** What the records of a consumer, a query and an event feed have in common. */
@@ -184,7 +184,7 @@ function bytesOf(name: string, value: unknown): Uint8Array {
 
 /** UTF-8 cannot represent half a surrogate pair. */
 function isText(value: unknown): value is string {
-  return typeof value === 'string' && value.isWellFormed();
+  return typeof value === 'string' && isWellFormed(value);
 }
 
 function invalidField(name: string, value: unknown): DomainError {

@@ -4,6 +4,7 @@
  */
 import { type DescMessage, fromBinary, type MessageShape, toBinary } from '@bufbuild/protobuf';
 import { DomainError } from '@fleetmq/shared';
+import { isWellFormed } from '@fleetmq/shared/internal';
 import { show } from '../options/check-options.ts';
 import { findJsonFault } from './json-check.ts';
 
@@ -29,7 +30,7 @@ export function isBytes(value: unknown): value is Uint8Array {
  * Encodes as UTF-8, which would replace a lone surrogate with U+FFFD. `header` names the header that has this value.
  */
 export function encodeText(text: string, header?: string): Uint8Array {
-  if (text.isWellFormed()) return encodeShortAscii(text) ?? encoder.encode(text);
+  if (isWellFormed(text)) return encodeShortAscii(text) ?? encoder.encode(text);
   const what = header === undefined ? 'the string' : `header ${header}`;
   const index = text.search(/\p{Surrogate}/u);
   throw new DomainError('INVALID_REQUEST', `${what} has a lone surrogate at index ${index}, which UTF-8 cannot encode`);

@@ -3,6 +3,8 @@
  * keywords are only annotations. The validator and the compatibility rules share it, so that they cannot disagree.
  */
 
+import { toWellFormed } from '@fleetmq/shared/internal';
+
 export type JsonObject = Record<string, unknown>;
 
 /** Keywords whose value is a schema or a list of schemas. */
@@ -85,5 +87,5 @@ export function quote(value: unknown): string {
 }
 
 export function shorten(text: string, maxLength: number): string {
-  return text.length <= maxLength ? text : `${text.slice(0, maxLength - 3).toWellFormed()}...`;
+  return text.length <= maxLength ? text : `${toWellFormed(text.slice(0, maxLength - 3))}...`;
 }

@@ -7,6 +7,7 @@
  */
 import { defaultBatchLimits, type RecordHeader } from '@fleetmq/record';
 import { DomainError, isDomainError } from '@fleetmq/shared';
+import { toWellFormed } from '@fleetmq/shared/internal';
 import type { ProducerDeps } from '../../producer/deps.ts';
 import type { CompressionName } from '../../producer/options.ts';
 import { Producer } from '../../producer/producer.ts';
@@ -61,7 +62,7 @@ export class DeadLetters {
     const headers = record.headers.filter(({ key }) => !key.startsWith(prefix));
     const origin = originOf(record);
     const text = describeThrown(error);
-    const shortText = text.slice(0, shortErrorLength).toWellFormed();
+    const shortText = toWellFormed(text.slice(0, shortErrorLength));
     const full = headersOf(origin, text);
     const short = headersOf(origin, shortText);
     try {

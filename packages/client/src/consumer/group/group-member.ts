@@ -8,6 +8,7 @@
  * the membership.
  */
 import { DomainError, formatTopicPartition, randomId } from '@fleetmq/shared';
+import { deferred } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../../options/call-bounds.ts';
 import { toClientError } from '../../rpc/errors.ts';
 import type { PartitionRef } from '../../rpc/offsets.ts';
@@ -101,7 +102,7 @@ export class GroupMember {
    */
   renew(partition: PartitionRef): Promise<void> {
     const name = nameOf(partition);
-    const renewal = this.#renewing.get(name) ?? Promise.withResolvers<void>();
+    const renewal = this.#renewing.get(name) ?? deferred();
     this.#renewing.set(name, renewal);
     this.beat();
     return renewal.promise;

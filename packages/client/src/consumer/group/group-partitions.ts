@@ -6,6 +6,7 @@
  * new partition, but it keeps committing and releasing partitions until its work in progress has finished.
  */
 import { DomainError, isGone, type Offset, pause, type Timer } from '@fleetmq/shared';
+import { deferred } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../../options/call-bounds.ts';
 import { cancelled, toClientError } from '../../rpc/errors.ts';
 import type { PartitionRef } from '../../rpc/offsets.ts';
@@ -60,7 +61,7 @@ export class GroupPartitions<Key, Value> implements PartitionSource {
   /** Aborts when `close` takes over the commits. */
   readonly #leaving = sharedAbortController();
   readonly #held = new Map<string, HeldPartition>();
-  readonly #ready = Promise.withResolvers<void>();
+  readonly #ready = deferred();
   #wanted: ReadonlySet<string> = new Set();
   #isLookingAtTopics = false;
   #ticking: Timer | undefined;

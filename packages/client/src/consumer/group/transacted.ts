@@ -6,6 +6,7 @@
  * during an open transaction only after `rebalanceTimeoutMs`, and never once that transaction has sent its offsets.
  */
 import { DomainError, isGone } from '@fleetmq/shared';
+import { deferred } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../../options/call-bounds.ts';
 import type { RecordReader } from '../reader.ts';
 import type { GroupCalls, TransactionRef } from './calls.ts';
@@ -47,7 +48,7 @@ export class TransactedPosition {
     if (this.#open !== undefined) {
       throw new DomainError('INVALID_REQUEST', 'the consumer is already part of an open transaction');
     }
-    this.#open = Promise.withResolvers();
+    this.#open = deferred();
   }
 
   /** Adds the offsets of all delivered records to the transaction. Throws STALE_EPOCH if a partition has been lost. */

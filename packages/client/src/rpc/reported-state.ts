@@ -1,0 +1,47 @@
+/**
+ * Decides which changes of a page's connection the application sees. A browser aborts every fetch when a navigation starts,
+ * Firefox even before `pagehide`, and that looks just like an outage. So a loss is first checked with a new call, and is reported
+ * only if that has not succeeded within `confirmMs`. The client's own retries do not wait for this.
+ */
+import type { Timer } from '@fleetmq/shared';
+import type { Connection, ConnectionState } from './connection.ts';
+import type { ClientPorts } from './ports.ts';
+
+const confirmMs = 750;
+
+export class ReportedState {
+  state: ConnectionState = 'connecting';
+  readonly #listeners = new Set<(state: ConnectionState) => void>();
+
+  /** Without `probe`, every change is reported at once. */
+  constructor(connection: Connection, { clock, timers }: ClientPorts, probe: (() => Promise<unknown>) | undefined) {
+    let timer: Timer | undefined;
+    let probedAtMs = Number.NEGATIVE_INFINITY;
+    connection.onChange((state) => {
+      timer?.cancel();
+      const isDoubtful = state === 'reconnecting' && this.state === 'connected' && navigatorIsOnline();
+      if (probe === undefined || !isDoubtful) return this.#set(state);
+      timer = timers.after(confirmMs, () => this.#set(state));
+      // A success restarts the retries' backoff, so a call that keeps failing must not cause one each time.
+      if (clock.monotonicMs() - probedAtMs < confirmMs) return;
+      probedAtMs = clock.monotonicMs();
+      void probe();
+    });
+  }
+
+  /** The listener must not throw. Returns a function that removes it. */
+  onChange(listener: (state: ConnectionState) => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  #set(state: ConnectionState): void {
+    if (state === this.state) return;
+    this.state = state;
+    for (const listener of [...this.#listeners]) listener(state);
+  }
+}
+
+function navigatorIsOnline(): boolean {
+  return globalThis.navigator?.onLine !== false;
+}

@@ -1,0 +1,26 @@
+/**
+ * Stands in for the built-ins that the oldest supported browsers lack (Safari 16.0, Chrome 105 and Firefox 104). It leaves a
+ * page's globals unchanged. test/browser/old-browsers.test.ts fails if the web client uses such a built-in directly.
+ */
+
+export function deferred<Value = void>(): PromiseWithResolvers<Value> {
+  const result = {} as PromiseWithResolvers<Value>;
+  result.promise = new Promise((resolve, reject) => {
+    result.resolve = resolve;
+    result.reject = reject;
+  });
+  return result;
+}
+
+/** With the `u` flag, a pair is one code point, so only a lone surrogate matches. */
+const loneSurrogates = /\p{Surrogate}/gu;
+/** The built-in is much faster, and producers check every string. */
+const hasBuiltIn = 'isWellFormed' in String.prototype;
+
+export function isWellFormed(text: string): boolean {
+  return hasBuiltIn ? text.isWellFormed() : text.search(loneSurrogates) < 0;
+}
+
+export function toWellFormed(text: string): string {
+  return text.replace(loneSurrogates, '\ufffd');
+}
