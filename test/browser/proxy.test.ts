@@ -65,8 +65,8 @@ test('five tabs with 300 rooms and three tables each, then two more', needsChrom
     for (const run of tabs) {
       const isDone = `return errors.length > 0 || Object.values(seen).every((list) => list.length >= ${values.length})`;
       await waitFor(`every room has "${values.at(-1)}"`, () => run(isDone));
-      const seen = await run('return [errors, states, [...new Set(Object.values(seen).map(String))]]');
-      assert.deepEqual(seen, [[], [], [String(values)]]);
+      const seen = await run('return [errors, [...new Set(Object.values(seen).map(String))]]');
+      assert.deepEqual(seen, [[], [String(values)]]);
     }
   };
   const assertAllSend = async (tabs) => {
@@ -82,8 +82,6 @@ test('five tabs with 300 rooms and three tables each, then two more', needsChrom
     [],
   );
 
-  // A navigation aborts a page's calls in the same way. The gateway still responds, so that is no outage.
-  for (const stream of streams) stream.destroy();
   await say('new');
   await assertAllSee(tabs, ['old', 'new']);
 
@@ -92,6 +90,16 @@ test('five tabs with 300 rooms and three tables each, then two more', needsChrom
   await say('crowded');
   await assertAllSee(tabs, ['old', 'new', 'crowded']);
 
+  // A navigation aborts a page's calls in the same way. The gateway still responds, so that is no outage.
+  const last = tabs.pop();
+  for (const run of tabs) await run('await client.close()');
+  await waitFor('the stream of the last tab', () => streams.size === 1);
+  await last('states.length = 0');
+  for (const stream of streams) stream.destroy();
+  await say('cut');
+  await assertAllSee([last], ['old', 'new', 'crowded', 'cut']);
+  assert.deepEqual(await last('return states'), []);
+
   proxy.close().closeAllConnections();
-  for (const run of tabs) await waitFor('the outage', () => run("return states.includes('reconnecting')"));
+  await waitFor('the outage', () => last("return states.includes('reconnecting')"));
 });

@@ -178,7 +178,7 @@ export class Client implements AsyncDisposable {
   /**
    * `connecting` until a server has responded, and `reconnecting` while none responds any more. The state follows the
    * client's calls and a browser's `offline` and `online` events, so an idle client does not notice a server's outage.
-   * A page reports a failed call only after a further one has not succeeded within a second, because following a link fails calls too.
+   * A page reports a failed call only if a further one fails too, or takes 2.5 s, because following a link fails calls too.
    */
   get connectionState(): ConnectionState {
     return this.#reported.state;

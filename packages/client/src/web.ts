@@ -59,12 +59,18 @@ export async function connect(options: WebConnectOptions): Promise<Client> {
     // With `keepalive`, the request outlives the page.
     return (checked.fetch ?? globalThis.fetch)(input, isLeaveGroup ? { ...init, keepalive: true } : init);
   };
-  const ports = { ...ambientPorts, tabsOf: (url: string) => limitsOf(url)?.tabs() };
+  const tabsOf = (url: string) => limitsOf(url)?.tabs();
   const sharings = new Map<string, StreamSharing>();
   const openChannel = (url: string): Channel => {
     const direct = createFetchChannel(url, webProtocols[protocol], fetch);
-    const limited = intercept(direct, lookupTurns(ports.clock), browserLimits(url));
-    const sharing = new StreamSharing(direct, handlersOf(limited).stream, ports);
+    const lookups = lookupTurns(ambientPorts.clock);
+    const limited = intercept(direct, lookups, browserLimits(url));
+    const sharing = new StreamSharing(direct, {
+      ports: ambientPorts,
+      open: handlersOf(limited).stream,
+      isCrowded: () => tabsOf(url)?.isCrowded(1) === true,
+      pendingLookups: lookups.pending,
+    });
     sharings.set(url, sharing);
     return intercept(limited, sharing.interceptor);
   };
@@ -78,7 +84,7 @@ export async function connect(options: WebConnectOptions): Promise<Client> {
     checksum: tableChecksum,
     // A browser sends on another thread, so there is no need to yield to the event loop.
     later: (run) => queueMicrotask(run),
-    ports: { onExit: onPageHide, tabsOf: ports.tabsOf, sharesStream: (url) => sharings.get(url)?.isAvailable === true },
+    ports: { onExit: onPageHide, tabsOf, sharesStream: (url) => sharings.get(url)?.isAvailable === true },
     canGoOffline: true,
     canNavigate: 'document' in globalThis,
   });

@@ -8,13 +8,16 @@ import { type Clock, DomainError, Semaphore } from '@fleetmq/shared';
 import { cancelled } from './errors.ts';
 import type { Interceptor } from './interceptor.ts';
 
-/** Eight tabs fit in the default limit. */
+/** Ten tabs fit in the default limit. */
 const lookupsMax = 12;
 
-export function lookupTurns(clock: Clock): Interceptor {
+/** `pending` returns the number of lookups that are waiting or in flight. */
+export function lookupTurns(clock: Clock): Interceptor & { pending(): number } {
+  let pending = 0;
   const turns = new Semaphore(lookupsMax);
   let succeededAtMs = Number.NEGATIVE_INFINITY;
   return {
+    pending: () => pending,
     unary: (next) => (request) => {
       const { method, call } = request;
       if (method.parent !== KeyService && method !== ConsumerService.method.listOffsets) return next(request);
@@ -27,9 +30,11 @@ export function lookupTurns(clock: Clock): Interceptor {
         succeededAtMs = clock.monotonicMs();
         return response;
       };
-      return turns.run(start, undefined, call.signal).catch((thrown: unknown) => {
-        throw call.signal?.aborted ? cancelled(call.signal.reason) : thrown;
-      });
+      pending++;
+      return turns
+        .run(start, undefined, call.signal)
+        .catch((thrown: unknown) => Promise.reject(call.signal?.aborted ? cancelled(call.signal.reason) : thrown))
+        .finally(() => pending--);
     },
   };
 }

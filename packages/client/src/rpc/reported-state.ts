@@ -1,13 +1,14 @@
 /**
  * Decides which changes of a page's connection the application sees. A browser aborts every fetch when a navigation starts,
  * Firefox even before `pagehide`, and that looks just like an outage. So a loss is first checked with a new call, and is reported
- * only if that has not succeeded within `confirmMs`. The client's own retries do not wait for this.
+ * only if that fails too, or takes too long. The client's own retries do not wait for this.
  */
 import type { Timer } from '@fleetmq/shared';
 import type { Connection, ConnectionState } from './connection.ts';
 import type { ClientPorts } from './ports.ts';
 
-const confirmMs = 750;
+/** A page that is being left fails the new call as well, but is gone before `min` has passed. */
+const confirmMs = { min: 500, max: 2500 };
 
 export class ReportedState {
   state: ConnectionState = 'connecting';
@@ -19,13 +20,20 @@ export class ReportedState {
     let probedAtMs = Number.NEGATIVE_INFINITY;
     connection.onChange((state) => {
       timer?.cancel();
+      timer = undefined;
       const isDoubtful = state === 'reconnecting' && this.state === 'connected' && navigatorIsOnline();
       if (probe === undefined || !isDoubtful) return this.#set(state);
-      timer = timers.after(confirmMs, () => this.#set(state));
+      const report = (): void => this.#set(state);
+      const waiting = timers.after(confirmMs.max, report);
+      timer = waiting;
       // A success restarts the retries' backoff, so a call that keeps failing must not cause one each time.
-      if (clock.monotonicMs() - probedAtMs < confirmMs) return;
+      if (clock.monotonicMs() - probedAtMs < confirmMs.min) return;
       probedAtMs = clock.monotonicMs();
-      void probe();
+      void probe().then(() => {
+        if (timer !== waiting) return;
+        waiting.cancel();
+        timer = timers.after(confirmMs.min, report);
+      });
     });
   }
 

@@ -22,6 +22,8 @@ export interface SharedStreamDeps {
   readonly open: Handlers['stream'];
   /** Whether another stream would have to take turns with those of other tabs. */
   readonly isCrowded: () => boolean;
+  /** The number of lookups that have not ended. Most lead to a new feed. */
+  readonly pendingLookups: () => number;
 }
 
 /** One request to the gateway. */
@@ -46,6 +48,8 @@ const unreadBytesMax = 2 * 1024 * 1024;
 const catchUpMs = 100;
 /** A burst is over after a pause that grows with its size. */
 const burst = { pauseMs: 10, perChangeMs: 5, pauseMaxMs: 200, maxMs: 1000 };
+/** While a page is loading many feeds, the stream is reopened only when their number has doubled, or after `maxMs`. */
+const loading = { lookupsMin: 3, checkMs: 100, maxMs: 3000 };
 /** How long a stream stays open at least: longer if reopening costs more, or only serves a feed that keeps failing. */
 const hold = { perFeedMs: 2, maxMs: 1000 };
 /** The gateway sends a heartbeat every 20 s. */
@@ -143,11 +147,20 @@ export class SharedStream {
     this.#clearTimer();
     const running = [...attempt.feeds.values()];
     const isCurrent = running.length === this.#feeds.size && running.every(({ hasEnded }) => !hasEnded);
-    if (isCurrent || this.#changes === undefined) this.#changes = undefined;
-    else if (attempt.isMidMessage && this.#nowMs - attempt.heardAtMs < hold.maxMs) {
-      this.#changes.isDue = true;
-      this.#applyAfter(attempt, hold.maxMs);
-    } else this.reopen();
+    const changes = this.#changes;
+    if (isCurrent || changes === undefined) {
+      this.#changes = undefined;
+      return;
+    }
+    const isLoading = this.#deps.pendingLookups() >= loading.lookupsMin && this.#feeds.size < 2 * running.length;
+    changes.isDue = !isLoading || this.#nowMs - changes.sinceMs >= loading.maxMs;
+    const isReceiving = attempt.isMidMessage && this.#nowMs - attempt.heardAtMs < hold.maxMs;
+    if (changes.isDue && !isReceiving) {
+      this.reopen();
+      return;
+    }
+    this.#reportLife();
+    this.#applyAfter(attempt, loading.checkMs);
   }
 
   #clearTimer(): void {

@@ -8,8 +8,7 @@ import { KeyService } from '@fleetmq/gen/client/keys';
 import { concatBytes, DomainError } from '@fleetmq/shared';
 import { type Channel, encodeRequest } from './channel.ts';
 import type { FeedRequest } from './feed.ts';
-import type { Handlers, Interceptor, UnaryRequest } from './interceptor.ts';
-import type { ClientPorts } from './ports.ts';
+import type { Interceptor, UnaryRequest } from './interceptor.ts';
 import { SharedStream, type SharedStreamDeps } from './shared-stream.ts';
 import { StreamPath } from './stream-path.ts';
 
@@ -22,13 +21,12 @@ export class StreamSharing {
   readonly #deps: SharedStreamDeps;
   readonly #streams: SharedStream[] = [];
 
-  /** `channel` reaches the gateway at once, and `open` within the browser's limits. */
-  constructor(channel: Channel, open: Handlers['stream'], ports: Pick<ClientPorts, 'clock' | 'timers' | 'tabsOf'>) {
-    const path = new StreamPath(channel, ports, () => {
+  /** `channel` reaches the gateway at once, and `deps.open` within the browser's limits. */
+  constructor(channel: Channel, deps: Omit<SharedStreamDeps, 'path'>) {
+    const path = new StreamPath(channel, deps.ports, () => {
       for (const stream of this.#streams) stream.reopen();
     });
-    const isCrowded = (): boolean => ports.tabsOf?.(channel.address)?.isCrowded(1) === true;
-    this.#deps = { ports, path, open, isCrowded };
+    this.#deps = { ...deps, path };
   }
 
   get isAvailable(): boolean {
