@@ -4,23 +4,28 @@ import { KeyRanges } from './key-ranges.ts';
 import type { Offsets, Run } from './run.ts';
 import { visitEntries } from './search.ts';
 
+/** By the stored key, in the form of `toLatin1`. */
+export type ErasedRanges = ReadonlyMap<string, readonly Offsets[]>;
+
 export class Erasures {
   readonly #runs: readonly Run[];
+  readonly #unstable: ErasedRanges;
   readonly #from: number;
   /** The erased ranges of each key. They are sorted, and neither overlap nor touch. */
   readonly #byKey = new Map<string, readonly Offsets[]>();
 
   /** It is valid for records from `from` on. A marker only covers earlier offsets, so those before it do not matter. */
-  constructor(runs: readonly Run[], from: number) {
+  constructor(runs: readonly Run[], unstable: ErasedRanges, from: number) {
+    this.#unstable = unstable;
     this.#runs = runs.filter(({ summary, to }) => summary.markers !== undefined && to > from);
     this.#from = from;
   }
 
   /** Whether all of these offsets are erased for a key in its stored form. */
   async cover(key: Uint8Array, { from, to }: Offsets): Promise<boolean> {
-    if (this.#runs.length === 0) return false;
+    if (this.#runs.length === 0 && this.#unstable.size === 0) return false;
     const name = toLatin1(key);
-    const ranges = this.#byKey.get(name) ?? (await this.#load(key));
+    const ranges = this.#byKey.get(name) ?? (await this.#load(key, name));
     this.#byKey.set(name, ranges);
     let low = 0;
     let high = ranges.length;
@@ -32,9 +37,9 @@ export class Erasures {
     return low > 0 && (ranges[low - 1] as Offsets).to >= to;
   }
 
-  async #load(key: Uint8Array): Promise<Offsets[]> {
+  async #load(key: Uint8Array, name: string): Promise<Offsets[]> {
     const filter = { keys: KeyRanges.of([key]), from: this.#from, to: Number.POSITIVE_INFINITY };
-    const found: { from: number; to: number }[] = [];
+    const found = (this.#unstable.get(name) ?? []).map(({ from, to }) => ({ from, to }));
     for (const run of this.#runs) {
       await visitEntries(run, run.summary.markers, filter, ({ payload }) => {
         found.push({ from: payload.varint(), to: payload.varint() });

@@ -13,6 +13,7 @@ import { RunFiles } from './run-files.ts';
 import { holesIn, RunList } from './run-list.ts';
 import { scanBytesMax, scanRun } from './scan-run.ts';
 import type { IndexSource } from './source.ts';
+import { UnstableMarkers } from './unstable-markers.ts';
 
 type Tier = 'local' | 'remote';
 
@@ -22,6 +23,7 @@ const staleRatio = 2;
 export class KeyIndex {
   readonly source: IndexSource;
   readonly resources: KeyIndexResources;
+  readonly unstableMarkers: UnstableMarkers;
   /** Why the last run could not be written, if that is so. */
   writeFailure: DomainError | undefined;
   readonly #files: RunFiles;
@@ -34,6 +36,7 @@ export class KeyIndex {
   constructor(source: IndexSource, logFolder: string, resources: KeyIndexResources) {
     this.source = source;
     this.resources = resources;
+    this.unstableMarkers = new UnstableMarkers(source, resources.ports.checksum);
     this.#files = new RunFiles(resources, logFolder);
     this.#list = new RunList(resources, this.#files);
   }

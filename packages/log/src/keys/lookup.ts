@@ -8,7 +8,7 @@
  */
 import { UnreadableFrameError } from '@fleetmq/record';
 import { assert, DomainError, isDomainError } from '@fleetmq/shared';
-import { Erasures } from './erasures.ts';
+import { type ErasedRanges, Erasures } from './erasures.ts';
 import type { KeyIndex } from './key-index.ts';
 import { compareKeys, KeyRanges, keyAfter, storedKey } from './key-ranges.ts';
 import { type FoundRecord, RecordReader } from './record-reader.ts';
@@ -73,7 +73,6 @@ class Lookup {
   readonly #request: LookupRequest;
   readonly #budget: LookupBudget;
   readonly #isDescending: boolean;
-  readonly #stableEnd: number;
   readonly #evictions: number;
   readonly #reader: RecordReader;
   readonly #records: FoundRecord[] = [];
@@ -83,6 +82,9 @@ class Lookup {
   #count: number;
   #key: Uint8Array;
   #canScan = true;
+  /** The markers before this offset are taken from the index, and the later ones from `#unstable`. */
+  #stableEnd: number;
+  #unstable: ErasedRanges = new Map();
 
   constructor(index: KeyIndex, request: LookupRequest, budget: LookupBudget) {
     const { source, resources } = index;
@@ -105,6 +107,7 @@ class Lookup {
   async run(): Promise<LookupResult> {
     try {
       await this.#index.prepare();
+      if (this.#request.mayHaveMarkers) await this.#findUnstableMarkers();
       if (this.#request.order === 'newest-per-key') await this.#walkEachKey();
       else await this.#walk(this.#request.keys);
       return this.#result(true, undefined);
@@ -113,6 +116,17 @@ class Lookup {
       if (!isDomainError(error)) throw error;
       return this.#result(false, this.#records.length === 0 ? error : undefined);
     }
+  }
+
+  async #findUnstableMarkers(): Promise<void> {
+    const { source, unstableMarkers } = this.#index;
+    const end = source.highWatermark();
+    let markers = unstableMarkers.upTo(end);
+    for (; markers === undefined; markers = unstableMarkers.upTo(end)) {
+      await this.#attempt(() => this.#wait(unstableMarkers.extend()));
+    }
+    this.#unstable = Map.groupBy(markers, ({ name }) => name);
+    this.#stableEnd = source.stableEnd();
   }
 
   #result(isFinished: boolean, error: DomainError | undefined): LookupResult {
@@ -204,7 +218,7 @@ class Lookup {
       return;
     }
     const part = { from: Math.max(run.from, remaining.from), to: Math.min(run.to, remaining.to) };
-    if (!run.isUnreadable) return this.#walkRun(run, part, keys, new Erasures(runs, part.from));
+    if (!run.isUnreadable) return this.#walkRun(run, part, keys, new Erasures(runs, this.#unstable, part.from));
     const error = await this.#confirmUnreadable(run);
     if (error !== undefined) this.#failOn(error, part);
   }

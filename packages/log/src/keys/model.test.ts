@@ -63,7 +63,7 @@ class World {
       () => this.#erase(),
       () => buildFully(this.#index),
       () => Promise.all([this.#check(), buildFully(this.#index), this.#check()]),
-      () => this.#pick([this.#compact, this.#truncate, this.#delete]).call(this),
+      () => this.#pick([this.#compact, this.#thin, this.#truncate, this.#delete]).call(this),
       () => this.#pick([this.#crash, this.#damage, this.#checkOnFullDisk]).call(this),
     ])();
     await this.#log.flush();
@@ -126,6 +126,12 @@ class World {
     this.#written = this.#written.filter(({ offset, erases }) => erases !== undefined || left.has(offset));
   }
 
+  /** The model leaves erased records out anyway. */
+  async #thin(): Promise<void> {
+    const highWatermark = (): number => this.#log.durableEndOffset;
+    await this.#log.applyErasures?.({ nowMs: this.#timeMs, delayMs: 0, highWatermark, codecs: nodeCodecs });
+  }
+
   /** Loses committed records without the index's knowledge, and continues in another epoch. */
   async #truncate(): Promise<void> {
     const log = this.#log;
@@ -186,7 +192,7 @@ class World {
     const to = this.#pick([end, from + this.#below(end - from)]);
     const query = { order: this.#pick(orders), limit: this.#pick([1, 3, 40, Number.POSITIVE_INFINITY]), from, to };
     const isSelected = (key: string) => keys.includes(key) || prefixes.some((prefix) => key.startsWith(prefix));
-    const visible = this.#written.filter(({ key, offset }) => isSelected(key) && offset < end);
+    const visible = this.#written.filter(({ key }) => isSelected(key));
     const nextBudget = () => budgetOf(this.#pick([3, 20, 1_000]), this.#pick([1, 25, 1_000]));
     const found = await lookUpAll(this.#index, { ...query, keys: select(keys, prefixes) }, nextBudget);
     assert.deepEqual(found.map(describe), expected(visible, query), JSON.stringify({ keys, prefixes, query }));

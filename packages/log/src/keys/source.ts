@@ -22,7 +22,8 @@ export interface IndexSource {
   startOffset(): number;
   /** The last stable offset. */
   stableEnd(): number;
-  /** Like `PartitionLog.read` up to the stable end. It throws UnreadableFrameError only for frames that readers may skip. */
+  highWatermark(): number;
+  /** Like `PartitionLog.read` up to the high watermark. It throws UnreadableFrameError only for frames that readers may skip. */
   read(from: number, maxBytes: number): Promise<CommittedFrames>;
 }
 

@@ -29,8 +29,9 @@ export function sourceOf(log: PartitionLog): IndexSource {
     log,
     startOffset: () => log.startOffset,
     stableEnd,
+    highWatermark: () => log.durableEndOffset,
     async read(from, maxBytes) {
-      const read = await log.read({ from: toOffset(from), upTo: toOffset(stableEnd()), maxBytes, fromDisk: true });
+      const read = await log.read({ from: toOffset(from), upTo: log.durableEndOffset, maxBytes, fromDisk: true });
       return { ...read, aborted: log.abortedTransactions(read.baseOffset, read.nextOffset) };
     },
   };

@@ -15,15 +15,16 @@ export function indexSource(
   { remoteReader, clock }: { readonly remoteReader: RemoteReader; readonly clock: Clock },
 ): IndexSource {
   const call = { isCommittedOnly: true };
-  const stableEnd = (): number => Math.min(log.lastStableOffset(replica.state.highWatermark), log.endOffset);
+  const highWatermark = (): number => Math.min(replica.state.highWatermark, log.endOffset);
   return {
     log,
     startOffset: () => replica.startOffset,
-    stableEnd,
+    stableEnd: () => log.lastStableOffset(highWatermark()),
+    highWatermark,
     async read(from, maxBytes) {
       const deadlineMs = clock.monotonicMs() + storeWaitMs;
       for (;;) {
-        const request = { from: from as Offset, upTo: stableEnd() as Offset, maxBytes };
+        const request = { from: from as Offset, upTo: highWatermark() as Offset, maxBytes };
         const read = await readWhole(remoteReader, replica, request, call);
         if (read.error !== undefined) throw read.error;
         if (read.loading === undefined) return read;
