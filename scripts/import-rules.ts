@@ -48,7 +48,7 @@ const clientLayers = [
   ['producer'],
   ['consumer'],
   ['admin', 'transaction'],
-  ['load', 'query', 'queue', 'table', 'tracing'],
+  ['history', 'load', 'query', 'queue', 'table', 'tracing'],
 ];
 const clientDirectories = clientLayers.flat();
 

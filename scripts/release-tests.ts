@@ -15,7 +15,20 @@ export interface Excuse {
   readonly reason: string;
 }
 
-export const excuses: readonly Excuse[] = [];
+export const excuses: readonly Excuse[] = [
+  {
+    file: 'test/end-users/reads.test.ts',
+    name: 'pages share one read of a table that fits in the index',
+    error: /: \d{5} bytes/,
+    reason: "The gateway loads only the pages' own records, instead of the whole table once.",
+  },
+  ...['values', 'keys'].map((what) => ({
+    file: 'test/end-users/reads.test.ts',
+    name: `a read is complete when the ${what} do not fit in the index, and a limited search says so`,
+    error: /\+ +7,\s+\+ +1007,/,
+    reason: 'The last records now include those before keys.search-records, which used to be missing.',
+  })),
+];
 
 /** Tests that use the product from outside, as globs that git also understands. */
 export const blackBoxTests: readonly string[] = [

@@ -79,7 +79,24 @@ const walked = methods.filter(
 );
 
 test("no RPC on any listener shows or changes another user's records or jobs", async () => {
-  const token = await tokenOf('ann', keyGrant({ key: 'ann' }, 'ALL'), keyGrant({ keyPrefix: 'ann/' }, 'ALL'));
+  await walkWith(await tokenOf('ann', keyGrant({ key: 'ann' }, 'ALL'), keyGrant({ keyPrefix: 'ann/' }, 'ALL')));
+});
+
+test('neither does one with keys from a table, in which only others have that key', async () => {
+  await backend.admin.createTopic('members', { config: { 'cleanup.policy': 'compact' } });
+  const rows = [
+    ['ann/ann', ''],
+    ['bob/secret', ''],
+    ['ann/secret', ''],
+    ['ann/secret', null],
+  ];
+  await backend.producer().send(rows.map(([key, value]) => ({ topic: 'members', key, value })));
+  const grants = ['inbox', 'work'].map((resourceName) => keyGrant({ keysFrom: 'members', resourceName }, 'ALL'));
+  await walkWith(await tokenOf('ann', ...grants), /UNAUTHORIZED/);
+});
+
+/** `alsoFine` matches the outcomes that are acceptable besides a harmless one. */
+async function walkWith(token, alsoFine = /^$/) {
   const before = await ends();
   const wrong = [];
   for (const listener of ['gateway', 'broker']) {
@@ -88,7 +105,9 @@ test("no RPC on any listener shows or changes another user's records or jobs", a
       for (const name of ['inbox', 'work']) {
         const outcome = await outcomeOf(transport, method, trespassOf(method, name));
         const expected = (listener === 'gateway' && harmless[method.name]) || /UNAUTHORIZED|^UNIMPLEMENTED/;
-        if (!expected.test(outcome) || /secret|c2VjcmV0/.test(outcome))
+        // A denial names the key that the caller has sent.
+        const isLeak = /secret|c2VjcmV0/.test(outcome.replace(/key \\?"secret/, ''));
+        if (!(expected.test(outcome) || alsoFine.test(outcome)) || isLeak)
           wrong.push(`${method.name} at ${listener}: ${outcome}`);
       }
     }
@@ -98,7 +117,7 @@ test("no RPC on any listener shows or changes another user's records or jobs", a
   assert.equal(await ends(), before);
   assert.equal((await backend.queue('work').job('secret')).state, 'waiting');
   assert.ok(cluster.audit({ subject: 'ann', rpc: 'Fetch' }).length > 0);
-});
+}
 
 test('every call that can share a stream has the same outcome there as on its own', async () => {
   const token = await tokenOf('ann', keyGrant({ key: 'ann' }, 'ALL'));

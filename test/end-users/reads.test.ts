@@ -133,7 +133,7 @@ test('a table has its own keys, and follows changes and new partitions', async (
   assert.deepEqual(await feed.has(1), ['new']);
 });
 
-test('pages share one read of a table that fits in the index', async () => {
+test('a page of a table loads only its own records', async () => {
   const topic = await newTopic(3, compact);
   await producer.send(numbered(topic, 5_000, (index) => `ann/${index % 500}/${index}`, 100));
   const before = await loadedBytes();
@@ -144,14 +144,14 @@ test('pages share one read of a table that fits in the index', async () => {
   for (const _ of ['cold', 'warm'])
     assert.deepEqual(await Promise.all(Array.from({ length: 15 }, open)), Array(15).fill(10));
   const loaded = (await loadedBytes()) - before;
-  assert.ok(loaded > 500_000 && loaded < 750_000, `${loaded} bytes`);
+  assert.ok(loaded > 30_000 && loaded < 100_000, `${loaded} bytes`);
 });
 
 for (const [what, keyLength, valueLength] of [
   ['values', 0, 600],
   ['keys', 400, 0],
 ]) {
-  test(`a read is complete when the ${what} do not fit in the index, and a limited search says so`, async () => {
+  test(`a read is complete when the ${what} do not fit in the cache, and keys.search-records does not limit the index`, async () => {
     const topic = await newTopic(1);
     const keyOf = (index) => (index % 1_000 === 7 ? 'ann' : `bob/${index}`.padEnd(keyLength));
     await producer.send(numbered(topic, 8_000, keyOf, valueLength));
@@ -160,8 +160,8 @@ for (const [what, keyLength, valueLength] of [
     const others = [...Array(8_000).keys()].filter((index) => !own.includes(index));
     assert.deepEqual(await numbersOf(bob, { topic, onlyKeys: { prefix: 'bob/' } }), others);
     await using feed = await follow(ann, { topic, onlyKeys: ['ann'], from: { last: 50 } });
-    assert.deepEqual((await feed.has(5)).map(Number), own.slice(3));
-    assert.equal(feed.consumer.isHistoryPartial, true);
+    assert.deepEqual((await feed.has(8)).map(Number), own);
+    assert.equal(feed.consumer.isHistoryPartial, false);
   });
 }
 

@@ -6,7 +6,7 @@
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
-import type { FetchResponseSchema } from "./consumer_pb.ts";
+import type { FetchPartitionResponse, FetchResponseSchema } from "./consumer_pb.ts";
 import { file_client_consumer } from "./consumer_pb.ts";
 import type { ErrorCode } from "../common/errors_pb.ts";
 import { file_common_errors } from "../common/errors_pb.ts";
@@ -20,7 +20,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file client/keys.proto.
  */
 export const file_client_keys: GenFile = /*@__PURE__*/
-  fileDesc("ChFjbGllbnQva2V5cy5wcm90bxINcnVzdG1xLmNsaWVudCIuCgxLZXlTZWxlY3Rpb24SDAoEa2V5cxgBIAMoDBIQCghwcmVmaXhlcxgCIAMoDCK6AgoUU3Vic2NyaWJlS2V5c1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFdG9waWMYAyABKAkSEAoIdG9waWNfaWQYBCABKAkSLgoJc2VsZWN0aW9uGAUgASgLMhsucnVzdG1xLmNsaWVudC5LZXlTZWxlY3Rpb24SLwoKcGFydGl0aW9ucxgGIAMoCzIbLnJ1c3RtcS5jbGllbnQuS2V5UGFydGl0aW9uEjUKEmhlYXJ0YmVhdF9pbnRlcnZhbBgHIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIqCgdtYXhfYWdlGAggASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIkkKDEtleVBhcnRpdGlvbhIRCglwYXJ0aXRpb24YASABKA0SDgoGb2Zmc2V0GAIgASgEEhYKDmF3YWl0ZWRfb2Zmc2V0GAMgASgEIscBCg9GaW5kTGFzdFJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFdG9waWMYAyABKAkSLgoJc2VsZWN0aW9uGAQgASgLMhsucnVzdG1xLmNsaWVudC5LZXlTZWxlY3Rpb24SEgoKcGFydGl0aW9ucxgFIAMoDRINCgVjb3VudBgGIAEoDRITCgtlbmRfb2Zmc2V0cxgHIAMoBCJ5ChBGaW5kTGFzdFJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEg8KB29mZnNldHMYAyADKAQSDwoHcGFydGlhbBgEIAEoCDK0AQoKS2V5U2VydmljZRJUCg1TdWJzY3JpYmVLZXlzEiMucnVzdG1xLmNsaWVudC5TdWJzY3JpYmVLZXlzUmVxdWVzdBocLnJ1c3RtcS5jbGllbnQuRmV0Y2hSZXNwb25zZTABElAKCEZpbmRMYXN0Eh4ucnVzdG1xLmNsaWVudC5GaW5kTGFzdFJlcXVlc3QaHy5ydXN0bXEuY2xpZW50LkZpbmRMYXN0UmVzcG9uc2UiA5ACAWIGcHJvdG8z", [file_client_consumer, file_common_errors, file_common_types, file_google_protobuf_duration]);
+  fileDesc("ChFjbGllbnQva2V5cy5wcm90bxINcnVzdG1xLmNsaWVudCIuCgxLZXlTZWxlY3Rpb24SDAoEa2V5cxgBIAMoDBIQCghwcmVmaXhlcxgCIAMoDCLVAgoUU3Vic2NyaWJlS2V5c1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFdG9waWMYAyABKAkSEAoIdG9waWNfaWQYBCABKAkSLgoJc2VsZWN0aW9uGAUgASgLMhsucnVzdG1xLmNsaWVudC5LZXlTZWxlY3Rpb24SLwoKcGFydGl0aW9ucxgGIAMoCzIbLnJ1c3RtcS5jbGllbnQuS2V5UGFydGl0aW9uEjUKEmhlYXJ0YmVhdF9pbnRlcnZhbBgHIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIqCgdtYXhfYWdlGAggASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhkKEXNraXBzX2RlbmllZF9rZXlzGAkgASgIIkkKDEtleVBhcnRpdGlvbhIRCglwYXJ0aXRpb24YASABKA0SDgoGb2Zmc2V0GAIgASgEEhYKDmF3YWl0ZWRfb2Zmc2V0GAMgASgEIscBCg9GaW5kTGFzdFJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFdG9waWMYAyABKAkSLgoJc2VsZWN0aW9uGAQgASgLMhsucnVzdG1xLmNsaWVudC5LZXlTZWxlY3Rpb24SEgoKcGFydGl0aW9ucxgFIAMoDRINCgVjb3VudBgGIAEoDRITCgtlbmRfb2Zmc2V0cxgHIAMoBCJ5ChBGaW5kTGFzdFJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEg8KB29mZnNldHMYAyADKAQSDwoHcGFydGlhbBgEIAEoCCKNAgoOSGlzdG9yeVJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFdG9waWMYAyABKAkSEAoIdG9waWNfaWQYBCABKAkSLgoJc2VsZWN0aW9uGAUgASgLMhsucnVzdG1xLmNsaWVudC5LZXlTZWxlY3Rpb24SDQoFbGltaXQYBiABKA0SEwoLZW5kX29mZnNldHMYByADKAQSDwoHcGVyX2tleRgIIAEoCBI2Cgp1bmZpbmlzaGVkGAkgAygLMiIucnVzdG1xLmNsaWVudC5VbmZpbmlzaGVkUGFydGl0aW9uIpoCCg9IaXN0b3J5UmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSOQoKcGFydGl0aW9ucxgDIAMoCzIlLnJ1c3RtcS5jbGllbnQuRmV0Y2hQYXJ0aXRpb25SZXNwb25zZRIQCgh0b3BpY19pZBgJIAEoCRIVCg1zdGFydF9vZmZzZXRzGAogAygEEhMKC2VuZF9vZmZzZXRzGAsgAygEEhEKCWhhc19vbGRlchgMIAEoCBI2Cgp1bmZpbmlzaGVkGA0gAygLMiIucnVzdG1xLmNsaWVudC5VbmZpbmlzaGVkUGFydGl0aW9uIj4KE1VuZmluaXNoZWRQYXJ0aXRpb24SEQoJcGFydGl0aW9uGAEgASgNEhQKDGNvbnRpbnVhdGlvbhgCIAEoDDKDAgoKS2V5U2VydmljZRJUCg1TdWJzY3JpYmVLZXlzEiMucnVzdG1xLmNsaWVudC5TdWJzY3JpYmVLZXlzUmVxdWVzdBocLnJ1c3RtcS5jbGllbnQuRmV0Y2hSZXNwb25zZTABElAKCEZpbmRMYXN0Eh4ucnVzdG1xLmNsaWVudC5GaW5kTGFzdFJlcXVlc3QaHy5ydXN0bXEuY2xpZW50LkZpbmRMYXN0UmVzcG9uc2UiA5ACARJNCgdIaXN0b3J5Eh0ucnVzdG1xLmNsaWVudC5IaXN0b3J5UmVxdWVzdBoeLnJ1c3RtcS5jbGllbnQuSGlzdG9yeVJlc3BvbnNlIgOQAgFiBnByb3RvMw", [file_client_consumer, file_common_errors, file_common_types, file_google_protobuf_duration]);
 
 /**
  * 1 to 1,000 keys and prefixes of 1 to 1,024 bytes, and of 64 KiB in total. The caller must be allowed to read them.
@@ -111,6 +111,14 @@ export type SubscribeKeysRequest = Message<"rustmq.client.SubscribeKeysRequest">
    * @generated from field: google.protobuf.Duration max_age = 8;
    */
   maxAge?: Duration | undefined;
+
+  /**
+   * For a token with keys_from: leaves out the whole keys that it does not grant, unless that is all of them, and reports
+   * those in the first response's denied_keys. Its stream ends with status OK whenever a membership has to be checked again.
+   *
+   * @generated from field: bool skips_denied_keys = 9;
+   */
+  skipsDeniedKeys: boolean;
 };
 
 /**
@@ -246,7 +254,8 @@ export type FindLastResponse = Message<"rustmq.client.FindLastResponse"> & {
   offsets: bigint[];
 
   /**
-   * Fewer records were found, and older ones were not searched because of the gateway's keys.search-records.
+   * Older records were not searched, because the brokers are still building their key index, or because they have none
+   * and the gateway's keys.search-records was reached.
    *
    * @generated from field: bool partial = 4;
    */
@@ -259,6 +268,183 @@ export type FindLastResponse = Message<"rustmq.client.FindLastResponse"> & {
  */
 export const FindLastResponseSchema: GenMessage<FindLastResponse> = /*@__PURE__*/
   messageDesc(file_client_keys, 4);
+
+/**
+ * The request of History.
+ *
+ * @generated from message rustmq.client.HistoryRequest
+ */
+export type HistoryRequest = Message<"rustmq.client.HistoryRequest"> & {
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 1;
+   */
+  version?: ApiVersion | undefined;
+
+  /**
+   * Identifies the calling application.
+   *
+   * @generated from field: string client_id = 2;
+   */
+  clientId: string;
+
+  /**
+   * The topic, which must not be a queue.
+   *
+   * @generated from field: string topic = 3;
+   */
+  topic: string;
+
+  /**
+   * The topic_id of the response that end_offsets come from. Default: any topic of that name.
+   *
+   * @generated from field: string topic_id = 4;
+   */
+  topicId: string;
+
+  /**
+   * The keys to read. Required.
+   *
+   * @generated from field: rustmq.client.KeySelection selection = 5;
+   */
+  selection?: KeySelection | undefined;
+
+  /**
+   * The most records, up to 10,000. Default: 50. A response has fewer if they would exceed 1 MiB.
+   *
+   * @generated from field: uint32 limit = 6;
+   */
+  limit: number;
+
+  /**
+   * For partitions 0, 1 and so on, the offset before which to read: the start_offsets of the next newer page, or the
+   * end_offsets of the response with unfinished. Default: the ends of all partitions.
+   *
+   * @generated from field: repeated uint64 end_offsets = 7;
+   */
+  endOffsets: bigint[];
+
+  /**
+   * Applies the limit to each key in each partition.
+   *
+   * @generated from field: bool per_key = 8;
+   */
+  perKey: boolean;
+
+  /**
+   * With per_key: from the previous response, to get the rest of its records.
+   *
+   * @generated from field: repeated rustmq.client.UnfinishedPartition unfinished = 9;
+   */
+  unfinished: UnfinishedPartition[];
+};
+
+/**
+ * Describes the message rustmq.client.HistoryRequest.
+ * Use `create(HistoryRequestSchema)` to create a new message.
+ */
+export const HistoryRequestSchema: GenMessage<HistoryRequest> = /*@__PURE__*/
+  messageDesc(file_client_keys, 5);
+
+/**
+ * The response of History. Its first fields have the numbers of FetchResponse.
+ *
+ * @generated from message rustmq.client.HistoryResponse
+ */
+export type HistoryResponse = Message<"rustmq.client.HistoryResponse"> & {
+  /**
+   * OK, or the cause of the failure.
+   *
+   * @generated from field: rustmq.common.ErrorCode error_code = 1;
+   */
+  errorCode: ErrorCode;
+
+  /**
+   * Describes the failure. Empty if and only if error_code is OK.
+   *
+   * @generated from field: string error_message = 2;
+   */
+  errorMessage: string;
+
+  /**
+   * The records, each in an uncompressed batch of its own. Without per_key they come oldest first, by the time at which they
+   * were stored, so a partition can appear several times.
+   *
+   * @generated from field: repeated rustmq.client.FetchPartitionResponse partitions = 3;
+   */
+  partitions: FetchPartitionResponse[];
+
+  /**
+   * The topic's ID.
+   *
+   * @generated from field: string topic_id = 9;
+   */
+  topicId: string;
+
+  /**
+   * Without per_key: where this page begins in each partition.
+   *
+   * @generated from field: repeated uint64 start_offsets = 10;
+   */
+  startOffsets: bigint[];
+
+  /**
+   * Where this page ends in each partition. A subscription from these offsets continues it.
+   *
+   * @generated from field: repeated uint64 end_offsets = 11;
+   */
+  endOffsets: bigint[];
+
+  /**
+   * Without per_key: whether there are selected records before start_offsets.
+   *
+   * @generated from field: bool has_older = 12;
+   */
+  hasOlder: boolean;
+
+  /**
+   * With per_key: the partitions whose records did not all fit.
+   *
+   * @generated from field: repeated rustmq.client.UnfinishedPartition unfinished = 13;
+   */
+  unfinished: UnfinishedPartition[];
+};
+
+/**
+ * Describes the message rustmq.client.HistoryResponse.
+ * Use `create(HistoryResponseSchema)` to create a new message.
+ */
+export const HistoryResponseSchema: GenMessage<HistoryResponse> = /*@__PURE__*/
+  messageDesc(file_client_keys, 6);
+
+/**
+ * Where History continues in one partition.
+ *
+ * @generated from message rustmq.client.UnfinishedPartition
+ */
+export type UnfinishedPartition = Message<"rustmq.client.UnfinishedPartition"> & {
+  /**
+   * The partition number.
+   *
+   * @generated from field: uint32 partition = 1;
+   */
+  partition: number;
+
+  /**
+   * An opaque value.
+   *
+   * @generated from field: bytes continuation = 2;
+   */
+  continuation: Uint8Array;
+};
+
+/**
+ * Describes the message rustmq.client.UnfinishedPartition.
+ * Use `create(UnfinishedPartitionSchema)` to create a new message.
+ */
+export const UnfinishedPartitionSchema: GenMessage<UnfinishedPartition> = /*@__PURE__*/
+  messageDesc(file_client_keys, 7);
 
 /**
  * Served by gateways, which read each partition once for all callers. These are the only reads that a key grant allows.
@@ -287,6 +473,16 @@ export const KeyService: GenService<{
     methodKind: "unary";
     input: typeof FindLastRequestSchema;
     output: typeof FindLastResponseSchema;
+  },
+  /**
+   * Returns a page of the newest records with the selected keys, or of those before an earlier page.
+   *
+   * @generated from rpc rustmq.client.KeyService.History
+   */
+  history: {
+    methodKind: "unary";
+    input: typeof HistoryRequestSchema;
+    output: typeof HistoryResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_client_keys, 0);

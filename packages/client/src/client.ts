@@ -27,6 +27,8 @@ import { type Consumer, createConsumer } from './consumer/consumer.ts';
 import { GroupConsumer } from './consumer/group/group-consumer.ts';
 import type { GroupConsumerOptions } from './consumer/group/options.ts';
 import type { ConsumerOptions } from './consumer/options.ts';
+import { historyPart } from './history/on-demand.ts';
+import type { HistoryOptions, HistoryPage } from './history/options.ts';
 import { loadPart } from './load/on-demand.ts';
 import type { LoadOptions, LoadProgress } from './load/options.ts';
 import type { LoadSource } from './load/source.ts';
@@ -393,6 +395,22 @@ export class Client implements AsyncDisposable {
         ? new GroupConsumer({ ...options, requestTimeoutMs }, deps)
         : createConsumer({ ...options, requestTimeoutMs }, deps),
     );
+  }
+
+  /**
+   * Returns the newest records with these keys, or the page before an earlier one. It costs what it returns, however long the
+   * topic is.
+   *
+   * @throws INVALID_REQUEST for an invalid or misspelled option.
+   * @throws TOPIC_NOT_FOUND if `before` belongs to a topic that has since been deleted.
+   * @example
+   * const room = { topic: 'messages', onlyKeys: ['lobby'], value: codec.string };
+   * const { records, older, newer } = await client.history(room);
+   * if (older) await client.history({ ...room, before: older });
+   * for await (const record of client.consumer({ ...room, from: newer })) console.log(record.value);
+   */
+  history<Key = Uint8Array, Value = Uint8Array>(options: HistoryOptions<Key, Value>): Promise<HistoryPage<Key, Value>> {
+    return this.#parts.call(historyPart, [options], ({ readHistory }, [given]) => readHistory(given, this.#childDeps));
   }
 
   /**

@@ -117,12 +117,14 @@ export { GroupConsumer } from './consumer/group/group-consumer.ts';
 export type { GroupConsumerOptions } from './consumer/group/options.ts';
 export type { RecordContext, RecordFailure, RetryPolicy, RunOptions } from './consumer/group/run.ts';
 export type { TransactedPosition } from './consumer/group/transacted.ts';
+export type { HistoryCursor } from './consumer/history-cursor.ts';
 export type { Last, OnlyKeys } from './consumer/keys.ts';
 export { NonRetriableError } from './consumer/non-retriable-error.ts';
 export type { ConsumerOptions } from './consumer/options.ts';
 export type { Until } from './consumer/progress.ts';
 export { type ConsumedBatch, ConsumedRecord } from './consumer/record.ts';
 export { type OnUnreadable, UnreadableBatchError } from './consumer/unreadable.ts';
+export type { HistoryOptions, HistoryPage } from './history/options.ts';
 export type { LoadRemedy } from './load/fault.ts';
 export { LoadError } from './load/load-error.ts';
 export type {

@@ -22,8 +22,9 @@ import {
   type Subject,
   unknownGroups,
 } from '@fleetmq/security';
-import { hasKafkaRules, scopeHint } from '@fleetmq/security/internal';
+import { denialDetails, hasKafkaRules, scopeHint } from '@fleetmq/security/internal';
 import { type Clock, DomainError, isDomainError, type Logger, type Timers, withoutStack } from '@fleetmq/shared';
+import type { KeySelection } from '@fleetmq/shared/internal';
 import type { MetricsRegistry } from '@fleetmq/shared/node';
 import { LRUCache } from 'lru-cache';
 import { type Admission, aclVersionHeader, admissionKey, callerHeader, userOf } from './admission.ts';
@@ -153,7 +154,7 @@ export class AccessGate implements Disposable {
   /** `aclVersion` is that of the node that forwarded the subject. */
   rightsFor(caller: Subject, source: AuditSource, aclVersion = 0): Rights {
     const { authorizer } = this;
-    const deny = (denied: Access, subject: Subject = caller): DomainError => {
+    const deny = (denied: Access, subject: Subject = caller, lacking?: KeySelection): DomainError => {
       // The ACLs that have not arrived here yet may allow it, so the gateway should retry.
       if (this.options.metadata().version < aclVersion)
         return notCurrent('this node does not have the latest ACLs yet');
@@ -164,7 +165,8 @@ export class AccessGate implements Disposable {
       const ruleHint = authorizer.isDeniedByRule(subject, access) ? ': a deny rule applies' : '';
       const hint = authorizer.isInScope(subject, access) ? ruleHint + groupsHint(subject) : scopeHint(subject, access);
       const extent = authorizer.dependsOnPartition(subject, access) ? extentOf(access) : '';
-      return this.#refuse(source, `may not ${operation} ${resource}${extent}${hint}`, { ...access, resourceName });
+      const text = `may not ${operation} ${resource}${extent}${hint}${denialDetails(subject, lacking)}`;
+      return this.#refuse(source, text, { ...access, resourceName });
     };
     return new Rights({ subject: caller, authorizer, deny });
   }
@@ -254,7 +256,10 @@ export class AccessGate implements Disposable {
 function withKeyedTopics(caller: Subject): Subject {
   const { scope = [], endUser } = caller;
   if (endUser === undefined) return caller;
-  const topics = endUser.keyGrants.map(({ grant }) => ({ ...grant, operation: 'DESCRIBE' as const }));
+  const topics = [...endUser.keyGrants, ...(endUser.memberGrants ?? [])].map(({ grant }) => ({
+    ...grant,
+    operation: 'DESCRIBE' as const,
+  }));
   return { ...caller, scope: [...scope, ...topics] };
 }
 

@@ -1,6 +1,6 @@
 /** What the handlers of end users' writes and job calls share, in gateways and in brokers. */
 import { type ContextValues, createContextValues } from '@connectrpc/connect';
-import { Rights, type Subject } from '@fleetmq/security';
+import type { Subject } from '@fleetmq/security';
 import { grantedKeys, hasKeys } from '@fleetmq/security/internal';
 import type { KeySelection } from '@fleetmq/shared/internal';
 import { admissionKey, type CallValues, rightsOf } from './admission.ts';
@@ -12,11 +12,16 @@ export function endUserOf(call: CallValues): Subject | undefined {
 }
 
 /** Returns the call's values with the rights of `Rights.forKeys`, for the inner calls that write these keys. */
-export function valuesForWriting(call: CallValues, topic: string, keys: ReadonlySet<string>): ContextValues {
+export function valuesForWriting(
+  call: CallValues,
+  topic: string,
+  keys: KeySelection,
+  memberKeys?: KeySelection,
+): ContextValues {
   const values = call.values ?? createContextValues();
   const admission = values.get(admissionKey);
   if (admission === undefined) return values;
-  const widened = { ...admission, rights: admission.rights.forKeys('WRITE', topic, { keys, prefixes: [] }) };
+  const widened = { ...admission, rights: admission.rights.forKeys('WRITE', topic, keys, memberKeys) };
   return {
     ...values,
     get: (key) => (key.id === admissionKey.id ? (widened as typeof key.defaultValue) : values.get(key)),
@@ -36,8 +41,7 @@ export function requireJobKeys(call: CallValues, operation: 'READ' | 'DELETE', q
     rights.require(operation, 'topic', queue);
     return 'all';
   }
-  const scope = [{ operation, resourceType: 'topic', resourceName: queue, prefixed: false } as const];
-  new Rights({ ...restriction, subject: { ...restriction.subject, scope } }).require(operation, 'topic', queue);
+  rights.ofCreator(operation, queue).require(operation, 'topic', queue);
   return {
     keys: new Set(grants.flatMap(({ keys }) => [...keys])),
     prefixes: grants.flatMap(({ prefixes }) => prefixes),

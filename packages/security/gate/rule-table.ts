@@ -152,7 +152,7 @@ const clientRules = [
       isForwardedByBrokers: true,
     },
   }),
-  ...rulesOf(KeyService, { subscribeKeys: readKeys, findLast: readKeys }),
+  ...rulesOf(KeyService, { subscribeKeys: readKeys, findLast: readKeys, history: readKeys }),
   // Each call on the stream is admitted by its own rule.
   ...rulesOf(FeedService, { openFeeds: authenticated }),
   ...rulesOf(MessageService, {

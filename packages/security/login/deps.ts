@@ -27,7 +27,7 @@ export interface LoginDeps {
   /** The caller that was authenticated for Logout, CreateToken or WhoAmI. Not called in open mode. */
   readonly callerOf: (context: HandlerContext) => Caller | undefined;
   /** Decides the checks of WhoAmI. */
-  readonly authorizer: Pick<Authorizer, 'allowsPattern' | 'allowsAnyPartition'>;
+  readonly authorizer: Pick<Authorizer, 'allows' | 'allowsPattern' | 'allowsAnyPartition'>;
   /** Called for every failed login that is written to the audit log, so that a metric can count them. */
   readonly onFailedLogin?: ((method: LoginMethod) => void) | undefined;
   /** Hashes the passwords of PLAIN logins. The default uses the thread pool, which a simulation does not control. */

@@ -11,6 +11,7 @@ import { toWireScope } from '@fleetmq/security/internal';
 import { scramMechanism } from '@fleetmq/security/scram';
 import { apiVersion, DomainError } from '@fleetmq/shared';
 import type { LoginDeps } from './deps.ts';
+import { withTableIds } from './member-tables.ts';
 import type { PasswordLogins } from './password-logins.ts';
 import { hostOf, unauthenticated } from './refusals.ts';
 import { createScopedToken } from './scoped-tokens.ts';
@@ -39,7 +40,8 @@ export function authRoutes(deps: LoginDeps, keys: TokenKeys, passwords: Password
       await subjects.revoke(callerOf(context), subject, context.signal);
       return {};
     },
-    async createToken({ scope, subject, lifetime }, context) {
+    async createToken({ scope: grants, subject, lifetime }, context) {
+      const scope = await withTableIds(deps, callerOf(context), grants);
       const issuedVersion = subject === undefined ? 0 : await subjects.issuedVersion();
       const request = { scope, subject, issuedVersion, lifetimeMs: durationFromProto(lifetime, 'a lifetime') };
       const { token, lifetimeMs } = createScopedToken(deps, keys, callerOf(context), request);

@@ -20,6 +20,8 @@ const grantsMax = 32;
 const partitionsMax = 256;
 /** Common proxies limit a header to 8 KiB. */
 const tokenLengthMax = 6_000;
+/** Release 0.5.0 did not have this claim, so it does not count. */
+const issuedVersionLength = 12;
 
 interface TokenRequest {
   readonly scope: readonly ScopeGrant[];
@@ -62,7 +64,7 @@ export function createScopedToken(
   // The creator cannot shorten its certificate's subject, so that field does not count.
   const subjectBytes = creator.distinguishedName === undefined ? 0 : Buffer.byteLength(creator.distinguishedName) + 4;
   const lengthMax = tokenLengthMax + Math.ceil((subjectBytes * 4) / 3);
-  if (token.length > lengthMax) {
+  if (token.length > lengthMax + issuedVersionLength) {
     const text = `the token would have ${token.length} characters (limit ${lengthMax}): use fewer grants, or prefixes`;
     throw new DomainError('INVALID_REQUEST', text);
   }

@@ -2,9 +2,11 @@
  * The end user that a token was created for, and its grants for some keys of a topic. Key grants are kept apart from the
  * token's scope, so every check that does not know them denies them. Only `Rights.forKeys` turns them into access to records.
  */
+
 import type { AclOperation, Grant } from '@fleetmq/metadata';
-import { type KeySelection, selectsKey, toLatin1 } from '@fleetmq/shared/internal';
+import { fromLatin1, type KeySelection, selectsKey, toLatin1 } from '@fleetmq/shared/internal';
 import { type Access, covers } from './acl-index.ts';
+import { type MemberGrant, memberGrantsFor } from './member-grant.ts';
 
 export interface KeyGrant {
   /** The grant for the whole topic, which `key` limits. */
@@ -18,6 +20,8 @@ export interface EndUser {
   /** Empty if the token has only key grants. */
   readonly subject: string;
   readonly keyGrants: readonly KeyGrant[];
+  /** Absent if there are none. */
+  readonly memberGrants?: readonly MemberGrant[];
 }
 
 const utf8 = new TextEncoder();
@@ -38,13 +42,12 @@ export function hasKeys({ keys, prefixes }: KeySelection): boolean {
   return keys.size + prefixes.length > 0;
 }
 
-/** Whether `wanted` selects something, and nothing outside `granted`. */
-export function isWithin(wanted: KeySelection, granted: KeySelection): boolean {
-  return (
-    hasKeys(wanted) &&
-    [...wanted.keys].every((key) => selectsKey(granted, key)) &&
-    wanted.prefixes.every((prefix) => granted.prefixes.some((shorter) => prefix.startsWith(shorter)))
-  );
+/** Returns the part of `wanted` that `granted` does not cover. */
+export function keysOutside(wanted: KeySelection, granted: KeySelection): KeySelection {
+  return {
+    keys: new Set([...wanted.keys].filter((key) => !selectsKey(granted, key))),
+    prefixes: wanted.prefixes.filter((prefix) => !granted.prefixes.some((shorter) => prefix.startsWith(shorter))),
+  };
 }
 
 /** Tells callers apart for limits and ownership. It stays the same when a token is renewed. */
@@ -56,11 +59,34 @@ export function ownerOf({ principal, endUser }: { readonly principal: string; re
 
 /** Explains a denial by the token's scope. */
 export function scopeHint({ endUser }: { readonly endUser?: EndUser }, access: Access): string {
-  const granted = (endUser?.keyGrants ?? [])
+  const fixed = (endUser?.keyGrants ?? [])
     .filter(({ grant }) => covers(grant, access))
-    .map(({ key, isPrefix }) => `the ${isPrefix ? 'prefix' : 'key'} ${JSON.stringify(key.slice(0, 80))}`);
+    .map(({ key, isPrefix }) => `the ${isPrefix ? 'prefix' : 'key'} ${quote(key)}`);
+  const tables = access.resourceType === 'topic' ? memberGrantsFor(endUser, access.operation, access.resourceName) : [];
+  const granted = [...tables.map(describeTable), ...fixed];
   if (granted.length === 0) return ": it is outside the token's scope";
   const list = granted.slice(0, 3).join(', ') + (granted.length > 3 ? ` and ${granted.length - 3} more` : '');
   const advice = access.operation === 'READ' ? 'read with onlyKeys, and name no others' : 'give each record such a key';
   return `: the token has only ${list}, so ${advice}`;
+}
+
+/** Names the end user of a denial, and the first of the keys that it lacks. */
+export function denialDetails({ endUser }: { readonly endUser?: EndUser }, lacking: KeySelection | undefined): string {
+  const details = endUser?.subject ? [`subject ${quote(endUser.subject)}`] : [];
+  const [key] = lacking?.keys ?? [];
+  const [prefix] = lacking?.prefixes ?? [];
+  const text = (latin1: string): string => quote(new TextDecoder().decode(fromLatin1(latin1.slice(0, 320))));
+  if (key === '') details.push('a record without a key');
+  else if (key !== undefined) details.push(`key ${text(key)}`);
+  else if (prefix) details.push(`prefix ${text(prefix)}`);
+  return details.length === 0 ? '' : ` (${details.join(', ')})`;
+}
+
+function describeTable({ table, tableId }: MemberGrant): string {
+  const state = tableId === '' ? ', which did not exist when the token was created' : '';
+  return `the keys with a row SUBJECT/KEY in the table ${quote(table)}${state}`;
+}
+
+function quote(text: string): string {
+  return JSON.stringify(text.slice(0, 80));
 }

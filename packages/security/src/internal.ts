@@ -3,6 +3,7 @@ export { hasKafkaRules } from './authorizer.ts';
 export * from './distinguished-name.ts';
 export * from './end-user.ts';
 export * from './kafka-rules.ts';
+export * from './member-grant.ts';
 export * from './reserve.ts';
 export * from './revoked-subjects.ts';
 export * from './token-scope.ts';

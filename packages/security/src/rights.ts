@@ -7,15 +7,15 @@ import type { DomainError } from '@fleetmq/shared';
 import type { KeySelection } from '@fleetmq/shared/internal';
 import type { Access } from './acl-index.ts';
 import type { Authorizer } from './authorizer.ts';
-import { grantedKeys, isWithin } from './end-user.ts';
+import { grantedKeys, hasKeys, keysOutside } from './end-user.ts';
 import type { Subject } from './subject.ts';
 import { UsedAccesses } from './used-accesses.ts';
 
 export interface Restriction {
   readonly subject: Subject;
   readonly authorizer: Authorizer;
-  /** Audits a denial and returns its error. `subject` may have gained a topic from `forKeys`. */
-  readonly deny: (access: Access, subject?: Subject) => DomainError;
+  /** Audits a denial and returns its error. `subject` may have gained a topic from `forKeys`, or lack these keys. */
+  readonly deny: (access: Access, subject?: Subject, lacking?: KeySelection) => DomainError;
 }
 
 export class Rights {
@@ -24,7 +24,7 @@ export class Rights {
 
   readonly restriction: Restriction | undefined;
   #tracked: UsedAccesses | undefined;
-  #widened: Rights[] | undefined;
+  #derived: Rights[] | undefined;
   #lastDenial: { readonly key: string; readonly error: DomainError } | undefined;
 
   constructor(restriction: Restriction | undefined) {
@@ -81,17 +81,30 @@ export class Rights {
   /**
    * Returns the rights for a handler that touches only these keys. If key grants cover them all, the scope gains the topic. The
    * handler must still `require` its access of the result, which also applies the ACLs of the token's creator.
+   * `memberKeys` are those that the token's membership tables have just granted.
    */
-  forKeys(operation: AclOperation, topic: string, keys: KeySelection): Rights {
+  forKeys(operation: AclOperation, topic: string, keys: KeySelection, memberKeys?: KeySelection): Rights {
+    const { restriction } = this;
+    if (restriction?.subject.endUser === undefined || !hasKeys(keys)) return this;
+    const ungranted = keysOutside(keys, grantedKeys(restriction.subject.endUser, operation, topic));
+    const lacking = memberKeys === undefined ? ungranted : keysOutside(ungranted, memberKeys);
+    if (!hasKeys(lacking)) return this.ofCreator(operation, topic);
+    return this.#derive({ ...restriction, deny: (access, subject) => restriction.deny(access, subject, lacking) });
+  }
+
+  /** Returns the rights for this one access without the token's scope, so that only its creator's ACLs decide. */
+  ofCreator(operation: AclOperation, topic: string): Rights {
     const { restriction } = this;
     if (restriction === undefined) return this;
-    const { subject } = restriction;
-    if (!isWithin(keys, grantedKeys(subject.endUser, operation, topic))) return this;
     const scope = [{ operation, resourceType: 'topic', resourceName: topic, prefixed: false } as const];
-    const rights = new Rights({ ...restriction, subject: { ...subject, scope } });
+    return this.#derive({ ...restriction, subject: { ...restriction.subject, scope } });
+  }
+
+  #derive(restriction: Restriction): Rights {
+    const rights = new Rights(restriction);
     if (this.#tracked !== undefined) {
       rights.track();
-      this.#widened = [...(this.#widened ?? []), rights];
+      this.#derived = [...(this.#derived ?? []), rights];
     }
     return rights;
   }
@@ -107,7 +120,7 @@ export class Rights {
       const error = this.denial(operation, resourceType, resourceName, partition);
       if (error !== undefined) return error;
     }
-    return this.#widened?.map((rights) => rights.revoked()).find((error) => error !== undefined);
+    return this.#derived?.map((rights) => rights.revoked()).find((error) => error !== undefined);
   }
 }
 

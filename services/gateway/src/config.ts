@@ -175,9 +175,9 @@ export const gatewaySchema = z.strictObject({
     .prefault({}),
   keys: z
     .strictObject({
-      /** The index from which readers of some keys get their older records. */
+      /** The cache from which readers of some keys get recent records. */
       'cache-bytes': size({ default: '256 MiB', shrinksTo: '8 MiB', min: '1 MiB', max: '16 GiB' }),
-      /** How many of a topic's newest records are searched for a reader's last ones. */
+      /** How many of a topic's newest records are searched for a reader's last ones, if its brokers have no key index. */
       'search-records': count({ default: 2_000_000, shrinksTo: 60_000, min: 1, max: 1_000_000_000 }),
     })
     .prefault({}),

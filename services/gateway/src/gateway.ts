@@ -224,12 +224,12 @@ function addKeyMetrics(metrics: MetricsRegistry, keys: KeyFeeds): void {
     () => keys.subscriberCount,
   );
   metrics.observed(
-    { name: 'fleetmq_gateway_key_index_bytes', help: 'Memory of the key index.' },
-    () => keys.index.bytes,
+    { name: 'fleetmq_gateway_key_index_bytes', help: 'Memory of the cache for readers of keys.' },
+    () => keys.blocks.cache.bytes,
   );
   metrics.observedCounter(
-    { name: 'fleetmq_gateway_key_loaded_bytes', help: 'Bytes fetched because the key index did not have them.' },
-    () => keys.index.loadedBytes,
+    { name: 'fleetmq_gateway_key_loaded_bytes', help: 'Bytes fetched because that cache did not have them.' },
+    () => keys.blocks.loadedBytes,
   );
 }
 

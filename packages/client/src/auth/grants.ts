@@ -61,6 +61,7 @@ const grantSettings: CheckSettings = {
     partitionIds: wholeTopic,
     key: everyKey,
     keyPrefix: everyKey,
+    keysFrom: everyKey,
   },
 };
 

@@ -7,7 +7,7 @@ import { type CallBounds, checkArgument, checkCall } from '../options/call-bound
 import { type CheckMode, checkOptions, is } from '../options/check-options.ts';
 import { type Complete, checkEach, completeGrant, type Grant, grantRules, grantToProto } from './grants.ts';
 
-/** READ, WRITE, DELETE or ALL for some keys of a topic or queue. Set exactly one of `key` and `keyPrefix`. */
+/** READ, WRITE, DELETE or ALL for some keys of a topic or queue. Set exactly one of `key`, `keyPrefix` and `keysFrom`. */
 export interface KeyGrant extends Pick<Grant, 'operation' | 'prefixed'> {
   readonly resourceType: 'key';
   /** The topic or queue. */
@@ -16,6 +16,13 @@ export interface KeyGrant extends Pick<Grant, 'operation' | 'prefixed'> {
   readonly key?: string | undefined;
   /** Every key that begins with this. End it with a separator that no user's ID contains, as in `${id}/`. */
   readonly keyPrefix?: string | undefined;
+  /**
+   * A table whose row `SUBJECT/KEY` grants `KEY` for as long as the row exists. The token needs a subject without `/`, and must
+   * not be able to write that table.
+   */
+  readonly keysFrom?: string | undefined;
+  /** With `keysFrom`: the row also grants every key that begins with `KEY` and this, such as `ROOM/USER` for `'/'`. */
+  readonly keySeparator?: string | undefined;
 }
 
 export interface CreateTokenOptions extends CallBounds {
@@ -53,13 +60,15 @@ export function checkTokenOptions(clientMode: CheckMode, options: CreateTokenOpt
 
 function checkKeyGrant(grant: KeyGrant): KeyGrant & { prefixed: boolean } {
   const { partitions: _, ...shared } = grantRules;
-  const rules = { ...shared, key: text, keyPrefix: text };
+  const rules = { ...shared, key: text, keyPrefix: text, keysFrom: text, keySeparator: text };
   const checked = checkOptions({ isStrict: true }, 'a key grant', grant, rules, { code: 'INVALID_REQUEST' });
-  checkArgument("a key grant's key or keyPrefix", checked.key ?? checked.keyPrefix, text);
+  checkArgument("a key grant's key or keyPrefix", checked.key ?? checked.keyPrefix ?? checked.keysFrom, text);
   return { ...checked, prefixed: checked.prefixed ?? false };
 }
 
 /** Converts a grant that the cluster has validated. */
-export function scopeGrantOf({ key, keyPrefix, ...grant }: GrantMessage): Complete<Grant> {
-  return { ...completeGrant(grant), ...(key !== undefined && { key }), ...(keyPrefix !== undefined && { keyPrefix }) };
+export function scopeGrantOf(grant: GrantMessage): Complete<Grant> {
+  const { key, keyPrefix, keysFrom, keySeparator } = grant;
+  const keys = Object.entries({ key, keyPrefix, keysFrom, keySeparator }).filter(([, value]) => value !== undefined);
+  return { ...completeGrant(grant), ...Object.fromEntries(keys) };
 }

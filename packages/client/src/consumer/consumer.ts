@@ -7,6 +7,7 @@
  * marks the previous one as processed. Leaving the loop closes the consumer. Overlapping calls of `next` are served in
  * order.
  */
+
 import { type DomainError, formatTopicPartition, type Offset, type Timers } from '@fleetmq/shared';
 import { deferred } from '@fleetmq/shared/internal';
 import type { CallBounds } from '../options/call-bounds.ts';
@@ -16,6 +17,7 @@ import { cancelled } from '../rpc/errors.ts';
 import type { PartitionRef, Position } from '../rpc/offsets.ts';
 import { withDeadline } from '../rpc/retry.ts';
 import { allowManyListeners } from '../rpc/signals.ts';
+import { codec, type Serde } from '../values/serde.ts';
 import { checkArgument, checkPartition, checkPartitions, checkPosition, notAssigned } from './arguments.ts';
 import { selectionOf } from './keys.ts';
 import { NamedPartitions } from './named-partitions.ts';
@@ -334,6 +336,18 @@ export function createConsumer<Key, Value>(
   deps: ConsumerDeps,
 ): Consumer<Key, Value> {
   const options = checkConsumerOptions(deps, given);
-  const reader = new RecordReader(options, deps, selectionOf(options.onlyKeys, options.key));
+  const { onDenied = warnOfDenied, key: serde = codec.bytes as Serde<Key> } = options;
+  const report = async (keys: readonly Uint8Array[]): Promise<void> => {
+    try {
+      await onDenied(keys.map((key) => serde.decode(key)));
+    } catch (error) {
+      console.warn('fleetmq: onDenied failed:', error);
+    }
+  };
+  const reader = new RecordReader(options, deps, selectionOf(options.onlyKeys, options.key), report);
   return new Consumer(reader, new NamedPartitions(options, deps, reader), { ...options, ...deps });
+}
+
+function warnOfDenied({ length }: readonly unknown[]): void {
+  console.warn(`fleetmq: a feed continues without ${length} of its keys, whose membership has ended (see onDenied)`);
 }

@@ -26,7 +26,7 @@ import type { ClientPorts } from '../rpc/ports.ts';
 import { retryDelayMs } from '../rpc/retry.ts';
 import { sharedAbortController } from '../rpc/signals.ts';
 import type { ReceiveBuffer } from './buffer.ts';
-import { encodeSubscribeKeys, explainKeyError, type Selection } from './keys.ts';
+import { encodeSubscribeKeys, explainKeyError, type Selection, withoutKeys } from './keys.ts';
 import type { PartitionProgress } from './progress.ts';
 import { reportedUnreadable } from './unreadable.ts';
 import { Watchdog } from './watchdog.ts';
@@ -46,6 +46,8 @@ export interface FetcherOptions {
   /** Reads only these keys. The partitions must then be of one topic, whose number of partitions the gateway reports. */
   readonly selection?: Selection | undefined;
   readonly onPartitionCount?: (count: number) => void;
+  /** With this, losing some keys of an open feed does not end it. */
+  readonly onDeniedKeys?: ((keys: readonly Uint8Array[]) => void) | undefined;
 }
 
 /**
@@ -95,12 +97,14 @@ export class Fetcher {
    * reopen their shared subscription.
    */
   readonly #spread: Pick<Random, 'next'>;
+  #selection: Selection | undefined;
   #group: GroupHooks | undefined;
   #isScheduled = false;
   #timer: Timer | undefined;
 
   constructor(options: FetcherOptions, metadata: Metadata, buffer: ReceiveBuffer) {
     this.#options = options;
+    this.#selection = options.selection;
     this.#ports = metadata.ports;
     this.#metadata = metadata;
     this.#buffer = buffer;
@@ -217,7 +221,8 @@ export class Fetcher {
     if (this.#ports.network?.isOffline) await this.#ports.network.nextTry(this.#pauseMaxMs(stream), abort.signal);
     if (abort.signal.aborted) return;
     const watchdog = new Watchdog(this.#options.silenceMaxMs, abort, channel.address, this.#ports);
-    const { selection, onPartitionCount } = this.#options;
+    const { onPartitionCount } = this.#options;
+    const selection = this.#selection;
     const { sharesStream, tabsOf } = this.#ports;
     const takesTurns = !sharesStream?.(channel.address) && tabsOf?.(channel.address)?.isCrowded(1);
     const head = takesTurns ? { ...this.#options, heartbeatMs: turnHeartbeatMs } : this.#options;
@@ -235,6 +240,7 @@ export class Fetcher {
         const answer = checkBody(decodeFetchResponse(bytes), `subscription at ${channel.address}`);
         for (const fetched of answer.partitions) this.#receive(stream, fetched);
         if (answer.partitionCount !== undefined) onPartitionCount?.(answer.partitionCount);
+        if (answers === 1) this.#narrow(answer.deniedKeys);
         if (answers === 1) this.#noteAlive(stream);
         if (members.size === 0 || stream.discardedBytes > discardedBytesMax) return this.#stop(stream);
         await this.#buffer.room(abort.signal);
@@ -249,6 +255,15 @@ export class Fetcher {
       watchdog.stop();
       abort.abort();
     }
+  }
+
+  /** A feed opens only with all of its keys. From then on, it continues with those that it still has. */
+  #narrow(deniedKeys: readonly Uint8Array[] = []): void {
+    const { onDeniedKeys } = this.#options;
+    const before = this.#selection;
+    if (before === undefined || onDeniedKeys === undefined) return;
+    this.#selection = { ...withoutKeys(before, deniedKeys), skipsDenied: true };
+    if (this.#selection.keys.length < before.keys.length) onDeniedKeys(deniedKeys);
   }
 
   /** Only a retry waits for its turn while the client is offline, and not beyond its timeout. */

@@ -1,7 +1,9 @@
 /** The options `onlyKeys` and `from: { last }`, and the calls of a gateway's KeyService that serve them. */
+
 import { create, toBinary } from '@bufbuild/protobuf';
 import { KeyService, SubscribeKeysRequestSchema } from '@fleetmq/gen/client/keys';
 import { DomainError, toOffset } from '@fleetmq/shared';
+import { toLatin1 } from '@fleetmq/shared/internal';
 import { type CallBounds, checkArgument } from '../options/call-bounds.ts';
 import { checkIfStrict, is, type Rule } from '../options/check-options.ts';
 import { checkBody, toClientError, toDuration } from '../rpc/errors.ts';
@@ -22,6 +24,8 @@ export interface Last {
 export interface Selection {
   readonly keys: Uint8Array[];
   readonly prefixes: Uint8Array[];
+  /** Whether a subscription may leave out the keys whose membership has ended. */
+  readonly skipsDenied?: boolean;
 }
 
 const expected = 'a list of 1 to 1,000 keys, or { prefix }';
@@ -52,6 +56,11 @@ export function selectionOf(onlyKeys: unknown, serde: Partial<Serde<unknown>> = 
   return { keys: keys.map((key) => Uint8Array.from(serde.encode?.(key) ?? plainSerde.encode(key))), prefixes: [] };
 }
 
+export function withoutKeys(selection: Selection, denied: readonly Uint8Array[]): Selection {
+  const names = new Set(denied.map(toLatin1));
+  return { ...selection, keys: selection.keys.filter((key) => !names.has(toLatin1(key))) };
+}
+
 /** The partitions must be of one topic. */
 export function encodeSubscribeKeys(
   { clientId, heartbeatMs, maxAgeMs }: SubscribeHead,
@@ -64,6 +73,7 @@ export function encodeSubscribeKeys(
     topic,
     topicId,
     selection,
+    skipsDeniedKeys: selection.skipsDenied ?? false,
     heartbeatInterval: toDuration(heartbeatMs),
     maxAge: toDuration(maxAgeMs),
     partitions: partitions.map(({ partition, fetched, end, awaited }) => {

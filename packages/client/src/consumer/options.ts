@@ -1,4 +1,5 @@
 /** A consumer's options, with their defaults and limits. They are validated once, when the consumer is created. */
+
 import type { Codecs } from '@fleetmq/record';
 import { type Checksum, DomainError, formatTopicPartition } from '@fleetmq/shared';
 import {
@@ -20,6 +21,7 @@ import type { Serde } from '../values/serde.ts';
 import { checkArgument, checkPartitions, checkPosition, nonEmptyString } from './arguments.ts';
 import type { ConsumedErasure } from './erasure.ts';
 import type { FetcherOptions } from './fetcher.ts';
+import { type HistoryCursor, isHistoryCursor } from './history-cursor.ts';
 import { isLast, type Last, type OnlyKeys, onlyKeysRule, type Selection } from './keys.ts';
 import type { Until } from './progress.ts';
 import type { OnUnreadable } from './unreadable.ts';
@@ -105,11 +107,16 @@ export interface ConsumerOptions<Key, Value> extends ReaderOptions<Key, Value> {
   readonly assignment?: readonly (PartitionRef & { readonly from?: Position })[];
   /**
    * Where to start: `'earliest'`, `'latest'` (default), an offset, the first record at or after a `Date`, or `{ last: 50 }`
-   * for the newest records of one topic, counted across its partitions.
+   * for the newest records of one topic, counted across its partitions. The `newer` of a page of `history()` continues that page.
    */
-  readonly from?: Position | Last;
+  readonly from?: Position | Last | HistoryCursor;
   /** Reads only the committed records with these keys, of one topic. A gateway filters them, and a key grant requires this. */
   readonly onlyKeys?: OnlyKeys<NoInfer<Key>>;
+  /**
+   * Called when an open feed loses some of its keys because their rows have left the token's `keysFrom` table. The feed
+   * continues with the others, and fails with UNAUTHORIZED once it has none. By default, `console.warn` reports it.
+   */
+  onDenied?(keys: NoInfer<Key>[]): unknown;
   /** How often to check the topics for new partitions. Default 30,000 ms. Kafka: `metadata.max.age.ms`. */
   readonly discoverMs?: number;
 }
@@ -135,7 +142,9 @@ const unreadablePolicy = is.rule(
 );
 
 /** The options marked `is.anything` fail with INVALID_REQUEST instead of INVALID_CONFIG: see `checkReading`. */
-export const readingRules: Rules<Omit<ConsumerOptions<never, never>, 'assignment' | 'discoverMs' | 'onlyKeys'>> = {
+export const readingRules: Rules<
+  Omit<ConsumerOptions<never, never>, 'assignment' | 'discoverMs' | 'onlyKeys' | 'onDenied'>
+> = {
   topic: is.anything,
   topics: is.anything,
   from: is.anything,
@@ -173,14 +182,15 @@ export function checkConsumerOptions<Key, Value>(
     assignment: is.anything,
     discoverMs: is.number(1),
     onlyKeys: onlyKeysRule,
+    onDenied: is.function,
   };
   const options = checkOptions(mode, 'consumer()', given, rules, {
     ...selectionSettings(given),
-    added: ['onlyKeys', 'onErase'],
+    added: ['onlyKeys', 'onErase', 'onDenied'],
   });
   checkReading(
     mode,
-    isLast(options.from) ? { ...options, from: 'latest' } : options,
+    isLast(options.from) || isHistoryCursor(options.from) ? { ...options, from: 'latest' } : options,
     'a list of topic names (use topic for one; a pattern needs a group)',
   );
   const { topic, topics, assignment } = options;

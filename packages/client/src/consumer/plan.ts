@@ -1,7 +1,9 @@
 /** Resolves the topics and positions that the caller named into partitions and offsets. */
-import type { Offset } from '@fleetmq/shared';
+
+import { DomainError, type Offset } from '@fleetmq/shared';
 import type { Metadata } from '../rpc/metadata.ts';
 import { findOffsets, type Isolation, type PartitionRef, type Position } from '../rpc/offsets.ts';
+import { decodeHistoryCursor, isHistoryCursor } from './history-cursor.ts';
 import { isLast } from './keys.ts';
 import type { ConsumerDeps, ConsumerOptions } from './options.ts';
 
@@ -33,7 +35,7 @@ export async function resolveAssignment(
   bounds: Bounds,
 ): Promise<Assignment[]> {
   const { topic, topics = topic === undefined ? [] : [topic], assignment } = options;
-  const from = options.from === undefined || isLast(options.from) ? 'latest' : options.from;
+  const fromOf = startsOf(options.from);
   const names = new Set(assignment?.map((entry) => entry.topic) ?? topics);
   const views = await Promise.all([...names].map((name) => metadata.refresh(name, bounds)));
   if (assignment !== undefined) {
@@ -42,12 +44,27 @@ export async function resolveAssignment(
       topic: entry.topic,
       topicId: topicIds.get(entry.topic) as string,
       partition: entry.partition,
-      from: entry.from ?? from,
+      from: entry.from ?? fromOf(entry.topic, topicIds.get(entry.topic) as string, entry.partition),
     }));
   }
   return views.flatMap(({ name, topicId, partitions }) =>
-    partitions.map(({ partition }) => ({ topic: name, topicId, partition, from })),
+    partitions.map(({ partition }) => ({ topic: name, topicId, partition, from: fromOf(name, topicId, partition) })),
   );
+}
+
+/** The result throws TOPIC_NOT_FOUND for a cursor of another topic. */
+function startsOf(
+  from: ConsumerOptions<never, never>['from'],
+): (topic: string, topicId: string, partition: number) => Position {
+  if (!isHistoryCursor(from)) return () => (from === undefined || isLast(from) ? 'latest' : from);
+  const position = decodeHistoryCursor(from);
+  return (topic, topicId, partition) => {
+    if (topicId === position.topicId) return position.offsets[partition] ?? 'earliest';
+    throw new DomainError(
+      'TOPIC_NOT_FOUND',
+      `the cursor in "from" belongs to another topic than ${topic}, or to one that was deleted`,
+    );
+  };
 }
 
 /**

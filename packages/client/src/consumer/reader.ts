@@ -14,7 +14,7 @@ import { codec, type Serde } from '../values/serde.ts';
 import { ReceiveBuffer } from './buffer.ts';
 import { type ConsumedErasure, consumedErasureOf } from './erasure.ts';
 import { EventLoopYield } from './event-loop-yield.ts';
-import { Fetcher, type GroupHooks } from './fetcher.ts';
+import { Fetcher, type FetcherOptions, type GroupHooks } from './fetcher.ts';
 import type { Selection } from './keys.ts';
 import { BatchOpener } from './opener.ts';
 import { type ConsumerDeps, fetcherOptionsOf, type ReaderOptions } from './options.ts';
@@ -66,7 +66,12 @@ export class RecordReader<Key, Value> {
   /** Called with each heartbeat, if there is a selection. */
   onPartitionCount: (count: number) => void = () => undefined;
 
-  constructor(options: ReaderOptions<Key, Value>, deps: ConsumerDeps, selection?: Selection) {
+  constructor(
+    options: ReaderOptions<Key, Value>,
+    deps: ConsumerDeps,
+    selection?: Selection,
+    onDeniedKeys?: FetcherOptions['onDeniedKeys'],
+  ) {
     this.selection = selection;
     this.#deps = deps;
     this.#serdes = {
@@ -83,7 +88,7 @@ export class RecordReader<Key, Value> {
     const { codecs, checksum } = deps;
     this.#opener = new BatchOpener(options.verify === false ? { codecs } : { codecs, checksum }, this.#buffer);
     const onPartitionCount = (count: number): void => this.onPartitionCount(count);
-    this.#fetcher = new Fetcher({ ...fetching, onPartitionCount }, deps.metadata, this.#buffer);
+    this.#fetcher = new Fetcher({ ...fetching, onPartitionCount, onDeniedKeys }, deps.metadata, this.#buffer);
     this.#parking = new Parking(this.#buffer, deps.ports, () => this.#fetcher.reconcile());
   }
 

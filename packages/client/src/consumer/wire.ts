@@ -62,6 +62,8 @@ export interface FetchedAnswer {
   readonly partitions: FetchedPartition[];
   /** Only in the heartbeats of a subscription to keys. */
   partitionCount?: number;
+  /** The keys that a subscription leaves out, because the caller is no longer a member. */
+  deniedKeys?: Uint8Array[];
 }
 
 const decoder = new TextDecoder();
@@ -76,6 +78,7 @@ export function decodeFetchResponse(bytes: Uint8Array): FetchedAnswer {
     else if (tag === 18) answer.errorMessage = decoder.decode(reader.view());
     else if (tag === 26) answer.partitions.push(decodePartition(reader.view()));
     else if (tag === 56) answer.partitionCount = reader.varint();
+    else if (tag === 66) answer.deniedKeys = [...(answer.deniedKeys ?? []), Uint8Array.from(reader.view())];
     else reader.skip(tag & 7);
   }
   return answer;

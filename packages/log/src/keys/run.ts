@@ -32,7 +32,7 @@ export class LostRunError extends DomainError {
   }
 }
 
-const magic = 'FMQK';
+const magic = 'FMQY';
 const lengthBytes = 4;
 const footerBytesMax = 4608;
 const readAheadBytes = 128 * 1024;

@@ -14,3 +14,17 @@ export function cacheAgeMaxMs(image: MetadataImage, topic: string): number {
   const compactedMs = config?.compacts ? config.deleteRetentionMs / 2 : Number.POSITIVE_INFINITY;
   return config?.isErasable ? Math.min(compactedMs, config.maxCompactionLagMs ?? compactedMs) : compactedMs;
 }
+
+/** A cached value is served for at most this long after compaction or erasing may have removed it. */
+const removedValueMs = 10_000;
+
+/** Returns Infinity unless the topic is compacted or erasable. */
+export function valueAgeMaxMs(image: MetadataImage, topic: string): number {
+  const ageMaxMs = cacheAgeMaxMs(image, topic);
+  return ageMaxMs === Number.POSITIVE_INFINITY ? ageMaxMs : Math.min(ageMaxMs, removedValueMs);
+}
+
+export function isErasable(image: MetadataImage, topic: string): boolean {
+  const found = image.topicByName(topic);
+  return found !== undefined && effectiveTopicConfig(found, image.cluster, 1).isErasable === true;
+}

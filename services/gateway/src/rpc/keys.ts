@@ -1,13 +1,14 @@
-/** KeyService: reads of some keys, from the feeds and the index that all callers share. */
+/** KeyService: reads of some keys, from the feeds that all callers share and from the brokers' indexes. */
 
 import { KeyService } from '@fleetmq/gen/client/keys';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
-import { heldAnswers } from '../shell/answers.ts';
-import { findLast } from '../shell/keys/find-last.ts';
+import { heldAnswer, heldAnswers } from '../shell/answers.ts';
+import { findLast, readHistory } from '../shell/keys/history.ts';
 import { admitKeyRead } from '../shell/keys/key-calls.ts';
 import { KeySubscription } from '../shell/keys/key-subscription.ts';
 import type { GatewayNode } from '../shell/node.ts';
-import { encodeLast, readFindLast, readSubscribeKeys } from '../wire/keys.ts';
+import { fetchBounds } from '../wire/fetch.ts';
+import { encodeHistory, encodeLast, readFindLast, readHistoryRequest, readSubscribeKeys } from '../wire/keys.ts';
 
 export function keyRoutes(node: GatewayNode): ServiceRoutes {
   const { answers, upstreams, keys, config } = node;
@@ -25,6 +26,11 @@ export function keyRoutes(node: GatewayNode): ServiceRoutes {
         const call = await admitKeyRead(node, readFindLast(request), context);
         return encodeLast(await findLast(keys, call, config.keys['search-records']));
       },
+      history: (request: Uint8Array, context: RawContext) =>
+        heldAnswer(answers, context, fetchBounds, async ({ bytesMax }) => {
+          const call = await admitKeyRead(node, readHistoryRequest(request), context);
+          return encodeHistory(await readHistory(keys, call, Math.min(bytesMax, fetchBounds.bytesDefault)));
+        }),
     },
     {},
   );

@@ -14,15 +14,10 @@ import type { FetchBounds } from '../wire/fetch.ts';
 import { encodeReceipts, readPublish } from '../wire/messages/publish.ts';
 import { encodePulled, readPull } from '../wire/messages/pull.ts';
 
-export function messageRoutes(
-  { config, ports, upstreams, latest, answers, endUserWrites, limitLog }: GatewayNode,
-  bounds: FetchBounds,
-): ServiceRoutes {
-  const reader = new MessageReader(upstreams, limitLog, {
-    cacheBytes: config.pull['cache-bytes'],
-    pollsMax: Math.floor(config.limits['calls-per-broker'] / 2),
-  });
-  const deps = { ...ports, upstreams, latest, reader, endUserWrites };
+export function messageRoutes(node: GatewayNode, bounds: FetchBounds): ServiceRoutes {
+  const { ports, upstreams, latest, answers, endUserWrites, memberships } = node;
+  const reader = new MessageReader(node);
+  const deps = { ...ports, upstreams, latest, reader, endUserWrites, memberships };
   return serviceRoutes(
     MessageService,
     {

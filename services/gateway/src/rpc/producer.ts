@@ -10,6 +10,7 @@ import { endUserOf } from '@fleetmq/security/gate/internal';
 import type { Random } from '@fleetmq/shared';
 import type { CallShare } from '../shell/end-users/call-share.ts';
 import { appendAs } from '../shell/end-users/writes.ts';
+import type { Memberships } from '../shell/membership/memberships.ts';
 import { append, produceBatch, produceOne } from '../shell/produce/produce-calls.ts';
 import type { ProduceMultiplexer } from '../shell/produce/produce-multiplexer.ts';
 import { produceStream, type StreamWindow } from '../shell/produce/produce-stream.ts';
@@ -22,6 +23,7 @@ export interface ProducerDeps {
   readonly upstreams: Upstreams;
   readonly multiplexer: ProduceMultiplexer;
   readonly endUserWrites: CallShare;
+  readonly memberships: Memberships;
   readonly partitionsMax: number;
   readonly window: StreamWindow;
   readonly random: Random;

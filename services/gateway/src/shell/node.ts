@@ -21,12 +21,15 @@ import type { BufferPool, Checksum, Clock, Logger, Random, Timers } from '@fleet
 import { Conditions, LimitLog, nearCapacity } from '@fleetmq/shared/internal';
 import type { OnWrite } from '@fleetmq/shared/node';
 import type { GatewayConfig } from '../config.ts';
+import { callsOf } from '../domain/call-shares.ts';
 import { Answers } from './answers.ts';
 import { ConditionReporter } from './conditions/reporter.ts';
 import { CallShare } from './end-users/call-share.ts';
 import { EndUserJobs } from './end-users/jobs.ts';
+import { Followers } from './follow/followers.ts';
 import { KeyFeeds } from './keys/key-feeds.ts';
 import { Loads } from './load/loads.ts';
+import { Memberships } from './membership/memberships.ts';
 import { ProduceMultiplexer } from './produce/produce-multiplexer.ts';
 import { Queries } from './query/queries.ts';
 import { Reachability } from './routing/reachability.ts';
@@ -79,7 +82,9 @@ export interface GatewayNode extends ClientAccess, AsyncDisposable {
   readonly conditions: Conditions;
   readonly reporter: ConditionReporter;
   readonly queries: Queries;
+  readonly followers: Followers;
   readonly keys: KeyFeeds;
+  readonly memberships: Memberships;
   readonly endUserWrites: CallShare;
   readonly endUserJobs: EndUserJobs;
   readonly loads: Loads;
@@ -116,10 +121,11 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
   });
   const upstreams = new Upstreams({ ...ports, watch, latest });
   const { later = (run) => timers.after(0, run) } = ports;
-  const keys = new KeyFeeds({ upstreams, logger, limitLog, config, later });
+  const followers = new Followers(upstreams, logger);
+  const keys = new KeyFeeds({ upstreams, followers, logger, limitLog, config, later });
+  const memberships = new Memberships({ keys, watch, logger, limitLog, config });
   const loads = new Loads({ ...ports, later, upstreams, settings: config.load });
   const multiplexer = new ProduceMultiplexer(upstreams);
-  const callsMax = config.limits['calls-per-broker'];
   const queries = new Queries({ ...ports, settings: config.query, upstreams, watch, gate });
   const capacity = { max: config.query.concurrent, what: 'open queries', setting: 'query.concurrent' };
   conditions.watch(() => nearCapacity(conditions.node, { ...capacity, used: queries.count }));
@@ -144,9 +150,11 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     queries,
     multiplexer,
     sharedUpstreams: new SharedUpstreams({ upstreams, limitLog, config, later }),
+    followers,
     keys,
-    endUserWrites: new CallShare(upstreams, limitLog, callsMax / 16),
-    endUserJobs: new EndUserJobs({ upstreams, random, limitLog }, callsMax / 16),
+    memberships,
+    endUserWrites: new CallShare(upstreams, limitLog, callsOf('endUserWrites', config.limits)),
+    endUserJobs: new EndUserJobs({ upstreams, random, limitLog }, config.limits),
     loads,
     refusedTopics,
     start: () => watch.start(),
@@ -154,6 +162,7 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     async [Symbol.asyncDispose]() {
       upstreams.stop();
       sampling[Symbol.dispose]();
+      memberships[Symbol.dispose]();
       keys[Symbol.dispose]();
       loads[Symbol.dispose]();
       multiplexer[Symbol.dispose]();

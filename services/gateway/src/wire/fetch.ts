@@ -10,6 +10,7 @@ import {
   DomainError,
   type ErrorName,
   encodeMs,
+  encodeTopicPartition,
   readBytes,
   readDurationMs,
   readErrorCode,
@@ -17,6 +18,7 @@ import {
   readUint32,
   readUint53,
   readUint64,
+  type TopicPartitionName,
   visitFields,
   WireReader,
   WireWriter,
@@ -74,7 +76,37 @@ export function readFetch(request: Uint8Array, bounds: FetchBounds): FetchParams
   return { ...split, ...clampBudget(budget, bounds) };
 }
 
-function clampBudget(budget: FetchBudget, bounds: FetchBounds): FetchBudget {
+/** A fetch that the gateway makes itself. Absent numbers mean what zero means in a FetchRequest. */
+export interface WantedFetch extends Partial<FetchBudget> {
+  readonly clientId?: string;
+  readonly partitions: readonly (TopicPartitionName & { readonly offset: number; readonly maxBytes?: number })[];
+  readonly isolationLevel: number;
+  readonly acceptedCodecs: readonly number[];
+}
+
+/** Returns what `readFetch` would for the same request. */
+export function fetchParamsOf(
+  wanted: WantedFetch,
+  bounds: Omit<FetchBounds, 'partitionsMax'> = fetchBounds,
+): FetchParams {
+  const { clientId = '', maxWaitMs = 0, minBytes = 0, maxBytes = 0 } = wanted;
+  const common = new WireWriter(32).textField(2, clientId).varintField(8, wanted.isolationLevel);
+  const codecs = common.beginMessage(9);
+  for (const codec of wanted.acceptedCodecs) common.varint(codec);
+  common.endMessage(codecs);
+  const entries = wanted.partitions.map((each): Entry => {
+    const { topic, partition } = each;
+    const writer = new WireWriter(32 + topic.length).bytesField(1, encodeTopicPartition(each));
+    writer.varintField(2, each.offset).varintField(4, each.maxBytes ?? 0);
+    const content = writer.finish();
+    const field = new WireWriter(4 + content.length).bytesField(fetchLayout.entries, content).finish();
+    return { topic, partition, content, field };
+  });
+  const budget = clampBudget({ maxWaitMs: Math.ceil(maxWaitMs), minBytes, maxBytes }, bounds);
+  return { common: [common.finish()], entries, ...budget };
+}
+
+function clampBudget(budget: FetchBudget, bounds: Omit<FetchBounds, 'partitionsMax'>): FetchBudget {
   const maxBytes = Math.min(budget.maxBytes === 0 ? bounds.bytesDefault : budget.maxBytes, bounds.bytesMax);
   const minBytes = Math.min(Math.max(1, budget.minBytes), maxBytes);
   return { maxWaitMs: Math.min(budget.maxWaitMs, bounds.waitMaxMs), minBytes, maxBytes };
@@ -141,10 +173,14 @@ export function summarize(content: Uint8Array): FetchSummary {
   return { code: code ?? 'OK', message, dataBytes, nextOffset, highWatermark, lastStableOffset };
 }
 
-/** Returns the summary of a FetchPartitionResponse, with its log start offset and its encoded batches. */
-export function readFetchResult(
-  content: Uint8Array,
-): FetchSummary & { logStartOffset: number; resumeOffset: number; batches: Uint8Array[] } {
+export interface FetchResult extends FetchSummary {
+  readonly logStartOffset: number;
+  readonly resumeOffset: number;
+  /** Encoded RecordBatch messages. */
+  readonly batches: readonly Uint8Array[];
+}
+
+export function readFetchResult(content: Uint8Array): FetchResult {
   let [logStartOffset, resumeOffset] = [0, 0];
   const batches: Uint8Array[] = [];
   visitFields(new WireReader(content), (field, reader) => {

@@ -1,24 +1,29 @@
-/** Reads the requests of KeyService, and encodes records so that they show nothing of their batch's other records or producer. */
+/** Converts the messages of KeyService. Records arrive here already encoded. */
+
 import {
   FindLastRequestSchema,
+  HistoryRequestSchema,
   type KeySelection as KeySelectionMessage,
   SubscribeKeysRequestSchema,
 } from '@fleetmq/gen/client/keys';
+import type { TopicImage } from '@fleetmq/metadata';
 import { durationFromProto } from '@fleetmq/metadata/wire';
-import type { OpenBatch } from '@fleetmq/record';
-import { singleRecordsOf } from '@fleetmq/record/internal';
-import { DomainError, toSafeInteger, WireWriter } from '@fleetmq/shared';
-import { type KeySelection, toLatin1 } from '@fleetmq/shared/internal';
-import type { KeyedRecord } from '../domain/keys/block.ts';
+import { openBatch, viewRecords } from '@fleetmq/record';
+import { DomainError, encodeTopicPartition, toSafeInteger, WireReader, WireWriter } from '@fleetmq/shared';
+import { fromLatin1, type KeySelection, toLatin1 } from '@fleetmq/shared/internal';
+import type { PlacedRecord } from '../domain/keys/newest.ts';
 import { decodeRequest } from './decode-request.ts';
 import { fetchLayout, fieldHeader } from './entries.ts';
+import type { LookupRange } from './key-lookup.ts';
 
 export interface KeyRead {
   readonly clientId: string;
   readonly topic: string;
   readonly topicId: string;
   readonly selection: KeySelection;
+  /** Empty for all of them. */
   readonly partitions: readonly { readonly partition: number }[];
+  readonly skipsDeniedKeys?: boolean;
 }
 
 export interface KeySubscriptionRequest extends KeyRead {
@@ -28,12 +33,34 @@ export interface KeySubscriptionRequest extends KeyRead {
 }
 
 export interface LastRequest extends KeyRead {
+  readonly hasSelection: boolean;
   readonly count: number;
   readonly endOffsets: readonly number[];
 }
 
+export interface LastOffsets {
+  readonly offsets: readonly number[];
+  readonly isPartial: boolean;
+}
+
+export interface HistoryRequest extends KeyRead {
+  readonly limit: number;
+  readonly isPerKey: boolean;
+  readonly endOffsets: readonly number[];
+  readonly unfinished: readonly LookupRange[];
+}
+
+/** See HistoryResponse. */
+export interface HistoryPage extends Pick<HistoryRequest, 'endOffsets' | 'unfinished'> {
+  readonly topic: TopicImage;
+  readonly records: readonly PlacedRecord[];
+  readonly startOffsets: readonly number[];
+  readonly hasOlder: boolean;
+}
+
 const everyKey: KeySelection = { keys: new Set(), prefixes: [''] };
 const heartbeatMs = { min: 100, max: 30_000 };
+const historyLimit = { default: 50, max: 10_000 };
 const maxAgeMs = 30 * 60_000;
 
 /** Throws INVALID_REQUEST, as `readFindLast` does. */
@@ -55,6 +82,7 @@ export function readSubscribeKeys(bytes: Uint8Array): KeySubscriptionRequest {
       offset: toSafeInteger<number>(offset, 'offset'),
       awaitedOffset: toSafeInteger<number>(awaitedOffset, 'awaited_offset'),
     })),
+    skipsDeniedKeys: request.skipsDeniedKeys,
     heartbeatMs: Math.min(heartbeatMs.max, Math.max(heartbeatMs.min, wantedMs)),
     maxAgeMs: Math.min(maxAgeMs, durationFromProto(request.maxAge, 'max_age') || maxAgeMs),
   };
@@ -72,8 +100,32 @@ export function readFindLast(bytes: Uint8Array): LastRequest {
     topicId: '',
     selection: selection === undefined ? everyKey : readSelection(selection),
     partitions: partitions.map((partition) => ({ partition })),
+    hasSelection: selection !== undefined,
     count,
     endOffsets: endOffsets.map(Number),
+  };
+}
+
+export function readHistoryRequest(bytes: Uint8Array): HistoryRequest {
+  const request = decodeRequest(HistoryRequestSchema, bytes);
+  const { clientId, topic, topicId, perKey, unfinished } = request;
+  const limit = request.limit || historyLimit.default;
+  const endOffsets = request.endOffsets.map((offset) => toSafeInteger<number>(offset, 'end_offsets'));
+  checkCount(clientId.length, 0, 249, 'characters in client_id');
+  checkCount(limit, 1, historyLimit.max, 'records');
+  const continued = new Set(unfinished.map(({ partition }) => partition));
+  if (continued.size < unfinished.length || unfinished.some(({ partition }) => partition >= endOffsets.length))
+    throw new DomainError('INVALID_REQUEST', 'unfinished and end_offsets must come from the same response');
+  return {
+    clientId,
+    topic,
+    topicId,
+    selection: readSelection(request.selection ?? { keys: [], prefixes: [] }),
+    partitions: endOffsets.map((_, partition) => ({ partition })),
+    limit,
+    isPerKey: perKey,
+    endOffsets,
+    unfinished: unfinished.map(({ partition, continuation }) => ({ partition, continuation })),
   };
 }
 
@@ -103,14 +155,6 @@ function checkCount(count: number, min: number, max: number, what: string): void
     throw new DomainError('INVALID_REQUEST', `expected ${min} to ${max} ${what}, got ${count}`);
 }
 
-/** Encodes each record from this offset on as a `batches` field. The results share no memory with the batch. */
-export function* keyedRecordsOf(batch: OpenBatch, from: number): Generator<KeyedRecord> {
-  const { appendTimeMs } = batch.header;
-  for (const { key, offset, frame } of singleRecordsOf(batch, from)) {
-    yield { key: key === undefined ? '' : toLatin1(key), offset, appendTimeMs, encoded: frame };
-  }
-}
-
 /** Returns what precedes `recordBytes` of encoded records in one partition's result. `place` is its encoded TopicPartition. */
 export function encodeResultHead(
   place: Uint8Array,
@@ -127,9 +171,57 @@ export function encodePartitionCount(count: number): Uint8Array {
   return WireWriter.transient(8).varintField(7, count).finish();
 }
 
-export function encodeLast({ offsets, isPartial }: { offsets: readonly number[]; isPartial: boolean }): Uint8Array {
+/** Whether the one record in an entry of `batches` has no value. */
+export function isTombstone(frame: Uint8Array): boolean {
+  const reader = new WireReader(frame);
+  reader.varint();
+  const [record] = viewRecords(openBatch(reader.view()));
+  return record?.value === undefined;
+}
+
+export function encodeDeniedKeys(keys: readonly string[]): Uint8Array {
   const writer = new WireWriter();
-  const start = writer.beginMessage(3);
+  for (const key of keys) writer.bytesField(8, fromLatin1(key));
+  return writer.finish();
+}
+
+export function encodeLast({ offsets, isPartial }: LastOffsets): Uint8Array {
+  return writeOffsets(new WireWriter(), 3, offsets).varintField(4, Number(isPartial)).finish();
+}
+
+export function encodeHistory(page: HistoryPage): Uint8Array {
+  const { name: topic, topicId } = page.topic;
+  const writer = new WireWriter(1_024);
+  for (const { partition, frames } of runsOf(page.records)) {
+    const start = writer.beginMessage(fetchLayout.results);
+    writer.bytesField(1, encodeTopicPartition({ topic, partition }));
+    for (const frame of frames) writer.raw(frame);
+    writer.endMessage(start);
+  }
+  writer.textField(9, topicId);
+  writeOffsets(writer, 10, page.startOffsets);
+  writeOffsets(writer, 11, page.endOffsets);
+  writer.varintField(12, Number(page.hasOlder));
+  for (const { partition, continuation = new Uint8Array(0) } of page.unfinished) {
+    const start = writer.beginMessage(13);
+    writer.varintField(1, partition).bytesField(2, continuation).endMessage(start);
+  }
+  return writer.finish();
+}
+
+/** Groups consecutive records of one partition. */
+function runsOf(records: readonly PlacedRecord[]): { partition: number; frames: Uint8Array[] }[] {
+  const runs: { partition: number; frames: Uint8Array[] }[] = [];
+  for (const { partition, record } of records) {
+    const last = runs.at(-1);
+    if (last?.partition === partition) last.frames.push(record.encoded);
+    else runs.push({ partition, frames: [record.encoded] });
+  }
+  return runs;
+}
+
+function writeOffsets(writer: WireWriter, field: number, offsets: readonly number[]): WireWriter {
+  const start = writer.beginMessage(field);
   for (const offset of offsets) writer.varint(offset);
-  return writer.endMessage(start).varintField(4, Number(isPartial)).finish();
+  return writer.endMessage(start);
 }

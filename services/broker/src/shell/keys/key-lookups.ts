@@ -2,7 +2,7 @@
  * Serves lookups by key on the leader, with the checks and errors of a READ_COMMITTED fetch. The ranges of a call are
  * searched in order, until its response is full or its time is over.
  */
-import { KeyRanges, type LookupResult, lookUp } from '@fleetmq/log/internal';
+import { type LookupResult, lookUp } from '@fleetmq/log/internal';
 import type { MetadataImage } from '@fleetmq/metadata';
 import { UnreadableFrameError } from '@fleetmq/record';
 import { type Clock, DomainError, isDomainError, Semaphore, type Timers, type TopicId } from '@fleetmq/shared';
@@ -13,7 +13,6 @@ import { EndCheck, type EndCheckOptions } from '../fetch/end-check.ts';
 import { extentOf } from '../fetch/whole-log.ts';
 import type { BrokerMetrics } from '../metrics.ts';
 import type { Partitions } from '../partitions/partitions.ts';
-import type { Replica } from '../partitions/replica.ts';
 import { CallBudget } from './call-budget.ts';
 import type { KeyIndexes } from './key-indexes.ts';
 
@@ -52,29 +51,6 @@ export class KeyLookups {
     } finally {
       this.#callCount--;
     }
-  }
-
-  /**
-   * Whether the key has a committed record that is not erased, from offset `from` up to `to`, in a partition that this
-   * broker leads. It waits for the index until the signal aborts, and rejects with the errors of a fetch.
-   */
-  async hasRecord(
-    { topicId, partition }: Pick<Replica, 'topicId' | 'partition'>,
-    key: Uint8Array,
-    { from, to }: { readonly from: number; readonly to: number },
-    signal: AbortSignal,
-  ): Promise<boolean> {
-    const keys = KeyRanges.of([key]);
-    const lookup = { topicId, keys, order: 'newest-first', limit: 1, maxBytes: 1, omitsFrames: true } as const;
-    let continuation: Continuation | undefined;
-    do {
-      const results = await this.lookUp({ ...lookup, ranges: [{ partition, from, to, continuation }] }, signal);
-      const [result] = results as [RangeResult];
-      if (result.error !== undefined) throw result.error;
-      if (result.records.length > 0) return true;
-      continuation = result.continuation;
-    } while (continuation !== undefined);
-    return false;
   }
 
   async #lookUpRanges(lookup: KeyLookup, signal: AbortSignal | undefined): Promise<RangeResult[]> {

@@ -16,6 +16,8 @@ export interface KeyedRecord extends Match {
   /** Empty if the record has none. */
   readonly key: string;
   readonly encoded: Uint8Array;
+  /** The offsets whose records of this key are erased, if this is an erasure marker that a fetch has returned. */
+  readonly erased?: { readonly fromOffset: number; readonly toOffset: number } | undefined;
 }
 
 export interface Block {
@@ -27,6 +29,8 @@ export interface Block {
   /** Returns the selected records from this offset on, in order. */
   select(selection: KeySelection, offset: number): Match[];
 }
+
+export const blockBytesMax = 1024 * 1024;
 
 /** The memory of a record's objects in an open block, of its entries in a sealed one, and of a sealed block's objects. */
 const overhead = { open: 200, sealed: 28, block: 1_500 };

@@ -25,7 +25,7 @@ export class CallShare {
   constructor(upstreams: Upstreams, limitLog: LimitLog, permits: number) {
     this.#upstreams = upstreams;
     this.#limitLog = limitLog;
-    this.#permits = Math.ceil(permits);
+    this.#permits = permits;
   }
 
   /** Gives `work` a context with what is left of the deadline. Throws LIMIT_EXCEEDED. */

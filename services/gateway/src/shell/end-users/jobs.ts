@@ -11,6 +11,8 @@ import { requireJobKeys } from '@fleetmq/security/gate/internal';
 import { ownerOf } from '@fleetmq/security/internal';
 import { queuesTopic, whenAborted } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
+import type { GatewayConfig } from '../../config.ts';
+import { callsOf } from '../../domain/call-shares.ts';
 import { decodeRequest } from '../../wire/decode-request.ts';
 import type { MessageContext } from '../messages/calls.ts';
 import { callCoordinator, callerOf, locationOf } from '../routing/coordinator-calls.ts';
@@ -36,10 +38,10 @@ export class EndUserJobs {
     sizeCalculation: (_, name) => 100 + name.length,
   });
 
-  constructor(deps: JobWatcherDeps, callsMax: number) {
+  constructor(deps: JobWatcherDeps, limits: GatewayConfig['limits']) {
     this.#deps = deps;
-    this.#share = new CallShare(deps.upstreams, deps.limitLog, callsMax / 4);
-    this.#watcher = new JobWatcher(deps, (3 * callsMax) / 4);
+    this.#share = new CallShare(deps.upstreams, deps.limitLog, callsOf('endUserJobCalls', limits));
+    this.#watcher = new JobWatcher(deps, callsOf('endUserJobWaits', limits));
   }
 
   serve(caller: Subject, method: DescMethod, request: Uint8Array, context: MessageContext): Promise<Uint8Array> {

@@ -3,6 +3,7 @@
  * with rights to the whole topic. Nothing about the topic is revealed before that check.
  */
 
+import type { ContextValues } from '@connectrpc/connect';
 import type { Subject } from '@fleetmq/security';
 import { rightsOf } from '@fleetmq/security/gate';
 import { valuesForWriting } from '@fleetmq/security/gate/internal';
@@ -12,6 +13,7 @@ import { type Author, keysOf, stampHeaders, stampPublication } from '../../domai
 import { invalid, type Publication, type Receipt } from '../../domain/messages/publish.ts';
 import { encodeEndUserAppend, readEndUserAppend } from '../../wire/end-user-append.ts';
 import { type AppendHead, readAppend } from '../../wire/produce.ts';
+import type { Memberships } from '../membership/memberships.ts';
 import { findTopic, type MessageContext } from '../messages/calls.ts';
 import { type PublishDeps, publish } from '../messages/publish.ts';
 import { append } from '../produce/produce-calls.ts';
@@ -19,9 +21,10 @@ import type { CallShare } from './call-share.ts';
 
 interface WriteDeps extends PublishDeps {
   readonly endUserWrites: CallShare;
+  readonly memberships: Memberships;
 }
 
-export function publishAs(
+export async function publishAs(
   deps: WriteDeps,
   caller: Subject,
   publication: Publication,
@@ -29,28 +32,30 @@ export function publishAs(
 ): Promise<Receipt[]> {
   const { upstreams, endUserWrites } = deps;
   const { topic, messages } = publication;
-  const values = valuesForWriting(context, topic, keysOf(messages));
+  const values = await admitWrite(deps, topic, keysOf(messages), context);
   const stamped = stampPublication(publication, authorOf(caller));
   // A request for several partitions counts at the leader of the first.
   const key = messages[0]?.key;
   const partition = key ? partitionOfKey(key, upstreams.image.topicByName(topic)?.partitionCount ?? 1) : 0;
   const location = upstreams.locate({ topic, partition });
-  return endUserWrites.run(caller, location, context, (left) => publish(deps, stamped, { ...left, values }));
+  return await endUserWrites.run(caller, location, context, (left) => publish(deps, stamped, { ...left, values }));
 }
 
 export async function appendAs(
-  { upstreams, endUserWrites }: WriteDeps,
+  deps: WriteDeps,
   caller: Subject,
   head: AppendHead,
   context: MessageContext,
 ): Promise<Uint8Array> {
+  const { upstreams, endUserWrites, memberships } = deps;
   const { topic, partition, unchanged } = head;
   const given = readEndUserAppend(head.request);
-  const values = valuesForWriting(context, topic, keysOf(given.records));
+  const values = await admitWrite(deps, topic, keysOf(given.records), context);
   rightsOf({ values }).require('WRITE', 'topic', topic, partition);
   if (unchanged !== undefined) {
     const selection = { keys: new Set(unchanged.keys), prefixes: [] };
-    rightsOf(context).forKeys('READ', topic, selection).require('READ', 'topic', topic, partition);
+    const membership = await memberships.check(context, 'READ', topic, selection);
+    rightsOf(context).forKeys('READ', topic, selection, membership?.granted).require('READ', 'topic', topic, partition);
   }
 
   await upstreams.lookFor([{ topic, partition: Math.max(partition, given.partitionCount - 1) }]);
@@ -67,6 +72,18 @@ export async function appendAs(
   const idempotencyKey = given.idempotencyKey && author.scope(given.idempotencyKey);
   const stamped = readAppend(encodeEndUserAppend(head, { ...given, records, idempotencyKey, partitionCount }));
   return await endUserWrites.run(caller, location, context, (left) => append(upstreams, stamped, { ...left, values }));
+}
+
+/** Returns the values for the inner call, which has the whole topic if the caller has these keys. */
+async function admitWrite(
+  { memberships }: WriteDeps,
+  topic: string,
+  keys: ReadonlySet<string>,
+  context: MessageContext,
+): Promise<ContextValues> {
+  const selection = { keys, prefixes: [] };
+  const membership = await memberships.check(context, 'WRITE', topic, selection);
+  return valuesForWriting(context, topic, selection, membership?.granted);
 }
 
 function authorOf(caller: Subject): Author {

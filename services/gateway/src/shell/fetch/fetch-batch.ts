@@ -4,8 +4,7 @@
  * given in the request.
  */
 
-import { create, toBinary } from '@bufbuild/protobuf';
-import { type FetchBatchRequest, FetchBatchRequestSchema, FetchRequestSchema } from '@fleetmq/gen/client/consumer';
+import { type FetchBatchRequest, FetchBatchRequestSchema } from '@fleetmq/gen/client/consumer';
 import { type CursorEntry, decodeCursor, encodeCursor, type TopicImage } from '@fleetmq/metadata';
 import { durationFromProto } from '@fleetmq/metadata/wire';
 import type { RawMessage } from '@fleetmq/rpc';
@@ -13,7 +12,7 @@ import { rightsOf } from '@fleetmq/security/gate';
 import { type Checksum, DomainError, type TopicPartitionName } from '@fleetmq/shared';
 import { decodeRequest } from '../../wire/decode-request.ts';
 import { errorResult, fetchLayout, fieldHeader, joinAnswer } from '../../wire/entries.ts';
-import { type FetchBounds, readFetch, summarize } from '../../wire/fetch.ts';
+import { type FetchBounds, fetchParamsOf, summarize } from '../../wire/fetch.ts';
 import { findOffsets } from '../routing/offset-calls.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
 import { type FetchContext, type FetchedResults, fetchPartitions, patienceMs } from './fetch-calls.ts';
@@ -130,21 +129,11 @@ async function fetchFrom(
   context: FetchContext,
   bounds: FetchBounds,
 ): Promise<FetchedResults> {
-  durationFromProto(request.maxWait, 'max_wait');
-  const message = create(FetchRequestSchema, {
-    clientId: request.clientId,
-    minBytes: request.minBytes,
-    maxBytes: request.maxBytes,
-    isolationLevel: request.isolationLevel,
-    acceptedCodecs: request.acceptedCodecs,
-    ...(request.maxWait === undefined ? {} : { maxWait: request.maxWait }),
-    partitions: places.map(({ topic, partition, nextOffset }) => ({
-      topicPartition: { topic, partition },
-      fetchOffset: BigInt(nextOffset ?? 0),
-    })),
-  });
-  const ask = readFetch(toBinary(FetchRequestSchema, message), bounds);
-  return fetchPartitions(upstreams, ask, context);
+  const { clientId, minBytes, maxBytes, isolationLevel, acceptedCodecs } = request;
+  const maxWaitMs = durationFromProto(request.maxWait, 'max_wait') ?? 0;
+  const partitions = places.map(({ topic, partition, nextOffset = 0 }) => ({ topic, partition, offset: nextOffset }));
+  const wanted = { clientId, partitions, maxWaitMs, minBytes, maxBytes, isolationLevel, acceptedCodecs };
+  return fetchPartitions(upstreams, fetchParamsOf(wanted, bounds), context);
 }
 
 /**

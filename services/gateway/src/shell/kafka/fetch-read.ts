@@ -1,6 +1,5 @@
 /** Reads the partitions of one Fetch response from their leaders, and transcodes as many records as its limits allow. */
-import { create, toBinary } from '@bufbuild/protobuf';
-import { ConsumerService, FetchRequestSchema } from '@fleetmq/gen/client/consumer';
+import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { CompressionType } from '@fleetmq/gen/common/types';
 import {
   compressKafkaRecords,
@@ -13,11 +12,10 @@ import {
   toKafkaRecords,
 } from '@fleetmq/kafka';
 import type { FetchResponse } from '@fleetmq/kafka/messages';
-import { durationToProto } from '@fleetmq/metadata/wire';
-import { DomainError, type ErrorName, isDomainError, type Lease } from '@fleetmq/shared';
+import { DomainError, type ErrorName, isDomainError, type Lease, toSafeInteger } from '@fleetmq/shared';
 import { isStoreOutage } from '../../domain/retry.ts';
 import type { Result } from '../../wire/entries.ts';
-import { fetchBounds, readFetch, readFetchResult } from '../../wire/fetch.ts';
+import { fetchBounds, fetchParamsOf, readFetchResult } from '../../wire/fetch.ts';
 import { type FetchedResults, fetchPartitions } from '../fetch/fetch-calls.ts';
 import type { LateReads } from '../fetch/late-reads.ts';
 import type { Portion } from './fetch-shares.ts';
@@ -123,27 +121,15 @@ export function fetchStored(
   shareBytes: number,
 ): Promise<FetchedResults> {
   const { node } = session;
-  const message = create(FetchRequestSchema, {
-    maxWait: durationToProto(waitMs),
-    minBytes: Math.max(0, minBytes),
-    maxBytes: bytesMax,
-    isolationLevel,
-    acceptedCodecs,
-    partitions: slots.map(({ topic, partition, fetchOffset, gapEnd, partitionMaxBytes }) => {
-      return {
-        topicPartition: { topic, partition },
-        fetchOffset: gapEnd ?? fetchOffset,
-        partitionMaxBytes: Math.max(1, Math.min(partitionMaxBytes, shareBytes)),
-      };
-    }),
-  });
-  const bounds = {
-    ...fetchBounds,
-    partitionsMax: slots.length,
-    bytesMax,
-    waitMaxMs: node.config.limits['fetch-wait-ms'],
-  };
-  const params = readFetch(toBinary(FetchRequestSchema, message), bounds);
+  const partitions = slots.map(({ topic, partition, fetchOffset, gapEnd, partitionMaxBytes }) => ({
+    topic,
+    partition,
+    offset: toSafeInteger<number>(gapEnd ?? fetchOffset, 'fetch_offset'),
+    maxBytes: Math.max(1, Math.min(partitionMaxBytes, shareBytes)),
+  }));
+  const budget = { maxWaitMs: waitMs, minBytes: Math.max(0, minBytes), maxBytes: bytesMax };
+  const bounds = { ...fetchBounds, bytesMax, waitMaxMs: node.config.limits['fetch-wait-ms'] };
+  const params = fetchParamsOf({ ...budget, partitions, isolationLevel, acceptedCodecs }, bounds);
   return fetchPartitions(node.upstreams, params, { ...session.admit(ConsumerService.method.fetch), lateReads }, 0);
 }
 

@@ -4,21 +4,36 @@ import type { RawContext } from '@fleetmq/rpc';
 import { callerOf, rightsOf, userOf } from '@fleetmq/security/gate';
 import { DomainError } from '@fleetmq/shared';
 import type { KeyRead } from '../../wire/keys.ts';
+import type { Membership } from '../membership/memberships.ts';
 import type { GatewayNode } from '../node.ts';
-import type { KeyCall } from './key-subscription.ts';
+import type { Borrower } from './cached-blocks.ts';
+
+export interface KeyCall<Request> extends Pick<Borrower, 'charge'> {
+  /** Its selection has only keys that the caller may read. */
+  readonly request: Request;
+  readonly topic: TopicImage;
+  readonly context: RawContext;
+  /** Present if the caller's token takes keys of this topic from a table. */
+  readonly membership: Membership | undefined;
+  /** The keys that were left out of the selection, because the request allowed that. */
+  readonly deniedKeys: readonly string[];
+}
 
 export async function admitKeyRead<Request extends KeyRead>(
-  { upstreams, gate }: GatewayNode,
-  request: Request,
+  { upstreams, gate, memberships }: GatewayNode,
+  asked: Request,
   context: RawContext,
 ): Promise<KeyCall<Request>> {
-  const { topic: name, selection, clientId } = request;
-  const targets = request.partitions.map(({ partition }) => ({ topic: name, partition }));
-  const rights = rightsOf(context).forKeys('READ', name, selection);
+  const { topic: name, clientId } = asked;
+  const membership = await memberships.check(context, 'READ', name, asked.selection);
+  const deniedKeys = membership !== undefined && asked.skipsDeniedKeys ? membership.deniedKeys : [];
+  const request = withoutKeys(asked, deniedKeys);
+  const rights = rightsOf(context).forKeys('READ', name, request.selection, membership?.granted);
   // A stream remembers what it has required, and the whole topic takes less memory than its partitions.
-  if (rights.allows('READ', 'topic', name)) rights.require('READ', 'topic', name);
-  else for (const { partition } of targets) rights.require('READ', 'topic', name, partition);
+  if (request.partitions.length === 0 || rights.allows('READ', 'topic', name)) rights.require('READ', 'topic', name);
+  else for (const { partition } of request.partitions) rights.require('READ', 'topic', name, partition);
 
+  const targets = [{ partition: 0 }, ...request.partitions].map(({ partition }) => ({ topic: name, partition }));
   await upstreams.lookFor(targets);
   for (const target of targets) {
     const location = upstreams.locate(target, request.topicId);
@@ -29,5 +44,15 @@ export async function admitKeyRead<Request extends KeyRead>(
     throw new DomainError('INVALID_CONFIG', `${name} is a queue: follow its jobs by their receipts or IDs`);
   const caller = callerOf(context);
   const client = { user: caller ? userOf(caller) : 'ANONYMOUS', subject: caller?.endUser?.subject, clientId };
-  return { request, topic, context, charge: (bytes) => gate.quotas.charge(client, 'consumeBytesPerSecond', bytes) };
+  const charge = (bytes: number): number => gate.quotas.charge(client, 'consumeBytesPerSecond', bytes);
+  return { request, topic, context, membership, deniedKeys, charge };
+}
+
+/** A request that would be left with nothing stays as it is, and is denied. */
+function withoutKeys<Request extends KeyRead>(request: Request, denied: readonly string[]): Request {
+  if (denied.length === 0) return request;
+  const { prefixes } = request.selection;
+  const keys = new Set(request.selection.keys);
+  for (const key of denied) keys.delete(key);
+  return keys.size + prefixes.length === 0 ? request : { ...request, selection: { keys, prefixes } };
 }

@@ -1,18 +1,22 @@
-/** A gateway's state for reads by key: the index, and the feeds and subscribers of each topic in use. */
+/** A gateway's state for reads by key: the cached blocks, and the feeds and subscribers of each topic in use. */
 
 import type { TopicImage } from '@fleetmq/metadata';
 import { DomainError, type Logger, type Timer, type TopicId } from '@fleetmq/shared';
 import type { LimitLog } from '@fleetmq/shared/internal';
 import type { GatewayConfig } from '../../config.ts';
+import { callsOf } from '../../domain/call-shares.ts';
 import { SubscriberMap } from '../../domain/keys/subscriber-map.ts';
+import type { Followers } from '../follow/followers.ts';
+import type { Log } from '../follow/log-reads.ts';
 import { Pacer } from '../pacer.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
-import { KeyIndex } from './key-index.ts';
-import type { Log } from './log-reads.ts';
-import { PartitionFeed, type Subscriber } from './partition-feed.ts';
+import { KeyBlocks } from './key-blocks.ts';
+import { KeyFeed, type Subscriber } from './key-feed.ts';
+import { KeyLookups } from './key-lookups.ts';
 
 interface KeyFeedsDeps {
   readonly upstreams: Upstreams;
+  readonly followers: Followers;
   readonly logger: Logger;
   readonly limitLog: LimitLog;
   readonly config: GatewayConfig;
@@ -22,7 +26,7 @@ interface KeyFeedsDeps {
 interface FollowedTopic {
   image: TopicImage;
   readonly subscribers: SubscriberMap<Subscriber>;
-  readonly feeds: Map<number, PartitionFeed>;
+  readonly feeds: Map<number, KeyFeed>;
 }
 
 /** A topic is followed for up to this long after its last subscriber, which often comes back. */
@@ -31,7 +35,9 @@ const sweepMs = 30_000;
 const tailShare = 1 / 8;
 
 export class KeyFeeds implements Disposable {
-  readonly index: KeyIndex;
+  readonly upstreams: Upstreams;
+  readonly lookups: KeyLookups;
+  readonly blocks: KeyBlocks;
   /** Each kind of caller has its own, so that a backend does not wait for visitors. */
   readonly pacers: Readonly<Record<'general' | 'scoped', Pacer>>;
   readonly #deps: KeyFeedsDeps;
@@ -44,8 +50,11 @@ export class KeyFeeds implements Disposable {
     const { upstreams, logger, limitLog, config, later } = deps;
     this.#deps = deps;
     this.pacers = { general: new Pacer(later), scoped: new Pacer(later) };
-    this.index = new KeyIndex({
+    this.upstreams = upstreams;
+    this.lookups = new KeyLookups(upstreams, callsOf('keyLookups', config.limits));
+    this.blocks = new KeyBlocks({
       upstreams,
+      lookups: this.lookups,
       logger,
       limitLog,
       cacheBytes: config.keys['cache-bytes'] * (1 - tailShare),
@@ -59,13 +68,13 @@ export class KeyFeeds implements Disposable {
     return [...this.#topics.values()].reduce((sum, { subscribers }) => sum + subscribers.all.size, 0);
   }
 
-  feedOf({ topicId, partition }: Pick<Log, 'topicId' | 'partition'>): PartitionFeed | undefined {
+  feedOf({ topicId, partition }: Pick<Log, 'topicId' | 'partition'>): KeyFeed | undefined {
     return this.#topics.get(topicId)?.feeds.get(partition);
   }
 
   /** Starts any missing feeds, and returns the subscriber's removal. Throws LIMIT_EXCEEDED. */
   subscribe(image: TopicImage, partitions: readonly number[], subscriber: Subscriber, isScoped: boolean): () => void {
-    const { upstreams, config } = this.#deps;
+    const { upstreams, followers, config } = this.#deps;
     const { name: topic, topicId } = image;
     this.#stopping.signal.throwIfAborted();
     this.#sweeper ??= upstreams.timers.every(sweepMs, () => this.#sweep());
@@ -75,8 +84,9 @@ export class KeyFeeds implements Disposable {
     if (missing.length > 0) this.#reserve(missing.length, isScoped);
     this.#topics.set(topicId, followed);
     const tailBytesMax = (): number => (config.keys['cache-bytes'] * tailShare) / this.#feedCount;
-    const deps = { index: this.index, subscribers, tailBytesMax };
-    for (const partition of missing) feeds.set(partition, new PartitionFeed({ topic, topicId, partition }, deps));
+    const deps = { blocks: this.blocks, followers, subscribers, tailBytesMax };
+    for (const partition of missing) feeds.set(partition, new KeyFeed({ topic, topicId, partition }, deps));
+    if (missing.length > 0) this.#startIndexing(image, missing);
     subscribers.add(subscriber);
     return () => subscribers.delete(subscriber);
   }
@@ -87,12 +97,21 @@ export class KeyFeeds implements Disposable {
     for (const topic of this.#topics.values()) this.#drop(topic);
   }
 
+  /** A leader indexes a partition from its first lookup on, so that the index is ready when a subscriber first falls behind. */
+  #startIndexing({ name: topic, topicId }: TopicImage, partitions: readonly number[]): void {
+    const selection = { keys: new Set(['-']), prefixes: [] };
+    const ranges = partitions.map((partition) => ({ partition, to: 0 }));
+    const lookup = { topic, topicId, selection, order: 'newest-first' } as const;
+    // Any later lookup has the same effect, and reports the error.
+    this.lookups.lookUp(lookup, ranges, this.#stopping.signal).catch(() => undefined);
+  }
+
   /** Each feed holds a call to a broker. */
   #reserve(count: number, isScoped: boolean): void {
     const { config, limitLog } = this.#deps;
-    const [share, name] = isScoped ? [1 / 4, 'for scoped tokens, a quarter'] : [1 / 2, 'in total, half'];
-    const feedsMax = Math.ceil(config.limits['calls-per-broker'] * share);
-    const text = `this gateway can follow the keys of ${feedsMax} partitions ${name} of limits.calls-per-broker`;
+    const name = isScoped ? 'for scoped tokens' : 'in total';
+    const feedsMax = callsOf('keyFeeds', config.limits, isScoped);
+    const text = `this gateway can follow the keys of ${feedsMax} partitions ${name} (see limits.calls-per-broker)`;
     if (this.#feedCount + count > feedsMax)
       throw limitLog.refusal(
         text,
@@ -110,14 +129,13 @@ export class KeyFeeds implements Disposable {
       const error = location.kind === 'missing' ? location.error : undefined;
       if (error === undefined) topic.image = upstreams.image.topicByName(name) as TopicImage;
       else this.#drop(topic);
-      for (const feed of topic.feeds.values()) feed.checkLeader();
       if (error === undefined && topic.image.partitionCount === partitionCount) continue;
-      for (const subscriber of topic.subscribers.all) subscriber.onTopicChange(error);
+      for (const subscriber of topic.subscribers.all) subscriber.onTopicChange?.(error);
     }
   }
 
   #sweep(): void {
-    this.index.prune((topicId, partition) => this.feedOf({ topicId, partition })?.start ?? 0);
+    this.blocks.prune((topicId, partition) => this.feedOf({ topicId, partition })?.start ?? 0);
     for (const topic of this.#topics.values()) if (topic.subscribers.all.size === 0) this.#drop(topic);
   }
 

@@ -12,12 +12,13 @@ function blockOf(readAtMs, ...values) {
   return block;
 }
 
-/** Reads with a subscription that accepts blocks from the time 100 on. Each load returns the next of `loads`. */
-async function readAll(tail, loads) {
-  const index = { deps: {}, finderOf: () => () => undefined, load: async () => loads.shift() };
+/** Reads with a subscription that accepts values from the time 100 on. Each load returns the next of `loads`. */
+async function readAll(tail, loads, erasedBefore = 0) {
+  const load = async () => loads.shift();
+  const blocks = { deps: {}, finderOf: () => () => undefined, load, reload: load };
   const selection = { keys: new Set(['k']), prefixes: [] };
-  const owner = { index, selection, mayUse: ({ readAtMs }) => readAtMs >= 100, schedule: () => undefined };
-  const reader = new KeyReader(owner, { tail, start: 0 }, 0, 0);
+  const owner = { blocks, selection, mayUse: ({ readAtMs }) => readAtMs >= 100, schedule: () => undefined };
+  const reader = new KeyReader(owner, { tail, start: 0, erasedBefore }, 0, 0);
   const values = [];
   for (let turn = 0; turn < 5; turn++) {
     values.push(...reader.read({ bytes: 1_000, blocks: 10 }));
@@ -34,4 +35,9 @@ test("a reader takes a recent tail, and loads a stalled feed's offsets again", a
 
 test('a reader that has joined a load from long before its subscription loads again', async () => {
   assert.deepEqual(await readAll(new OpenBlock(2, 100), [blockOf(99, 'deleted'), blockOf(100)]), []);
+});
+
+test('a cached record that a marker may have erased is read again', async () => {
+  assert.deepEqual(await readAll(blockOf(100, 'erased', 'kept'), [blockOf(100)], 1), []);
+  assert.deepEqual(await readAll(blockOf(100, 'cached'), [blockOf(100, 'stored')], 1), ['stored']);
 });

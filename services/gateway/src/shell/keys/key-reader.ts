@@ -2,20 +2,20 @@
  * One subscription's position in one partition. A reader that is behind searches the blocks from its position on. One that has
  * caught up is *live*: its position is the feed's end, and costs nothing to move, until the feed reports one of its records.
  *
- * It never uses a block that was already too old when its subscription began. The feed's tail is that old if the feed has
- * stalled, and so is a slow load that another reader started. The reader then loads those offsets again.
+ * It never sends a cached value that was already too old when its subscription began, or that may have been erased since. It
+ * reads such a record again from the leader, which no longer returns it if it has left the log.
  */
+
 import { DomainError, isDomainError } from '@fleetmq/shared';
-import type { KeySelection } from '@fleetmq/shared/internal';
-import type { Block, OpenBlock } from '../../domain/keys/block.ts';
-import type { Borrower, KeyIndex } from './key-index.ts';
-import { isTransient } from './log-reads.ts';
-import type { PartitionFeed } from './partition-feed.ts';
+import { type Block, OpenBlock } from '../../domain/keys/block.ts';
+import { isTransient } from '../follow/log-reads.ts';
+import type { Borrower } from './cached-blocks.ts';
+import type { KeyBlocks } from './key-blocks.ts';
+import type { KeyFeed } from './key-feed.ts';
 
 export interface ReaderOwner extends Borrower {
-  readonly index: KeyIndex;
-  readonly selection: KeySelection;
-  /** Whether the block is recent enough for this subscription. */
+  readonly blocks: KeyBlocks;
+  /** Whether the block's values are recent enough for this subscription. */
   mayUse(block: Block): boolean;
   /** Makes the subscription call `read` again. */
   schedule(reader: KeyReader): void;
@@ -30,7 +30,7 @@ export interface Allowance {
 const retryMs = 1_000;
 
 export class KeyReader {
-  readonly feed: PartitionFeed;
+  readonly feed: KeyFeed;
   /** The position that the caller was last sent. */
   reported: number;
   /** Why the last load failed. Unless that is transient, the reader has ended. */
@@ -44,7 +44,7 @@ export class KeyReader {
   #loaded: Block | undefined;
   #waiter: (() => void) | undefined;
 
-  constructor(owner: ReaderOwner, feed: PartitionFeed, offset: number, awaited: number) {
+  constructor(owner: ReaderOwner, feed: KeyFeed, offset: number, awaited: number) {
     this.#owner = owner;
     this.feed = feed;
     this.#next = offset;
@@ -97,28 +97,41 @@ export class KeyReader {
     this.#isInLog ||= this.#next <= tail.to;
     // The leader decides whether an offset is out of range, because the feed may be behind.
     if (this.#loaded === undefined && (!this.#isInLog || this.#next < start)) {
-      void this.#await(owner.index.lookUp(log, this.#next, owner));
+      void this.#await(owner.blocks.reload(log, this.#next, owner));
       return;
     }
-    const indexedTo = owner.mayUse(tail) ? tail.from : tail.to;
-    const find = this.#next < indexedTo ? owner.index.finderOf(log) : undefined;
+    const find = this.#next < tail.from ? owner.blocks.finderOf(log) : undefined;
     while (this.#state === 'behind' && this.#next < tail.to && allowance.bytes > 0 && allowance.blocks-- > 0) {
-      const block = this.#loaded ?? (this.#next >= indexedTo ? tail : find?.(this.#next));
-      if (block === undefined) void this.#await(owner.index.load(log, this.#next, indexedTo, owner));
+      const block = this.#loaded ?? (this.#next >= tail.from ? tail : find?.(this.#next));
+      if (block === undefined) void this.#await(owner.blocks.load(log, this.#next, tail.from, owner));
       else this.#take(block, allowance, records);
     }
     if (this.#state === 'loading') return;
     if (this.#next < tail.to) owner.schedule(this);
-    else [this.#state, this.#loaded] = ['live', undefined];
+    else this.#goLive();
+  }
+
+  #goLive(): void {
+    this.#state = 'live';
+    this.#loaded = undefined;
   }
 
   #take(block: Block, allowance: Allowance, records: Uint8Array[]): void {
     const owner = this.#owner;
+    const isLoaded = block === this.#loaded;
+    const isRecent = owner.mayUse(block);
     this.#loaded = undefined;
     for (const { offset, encoded } of block.select(owner.selection, this.#next)) {
       this.#next = offset;
-      if (encoded === undefined) void this.#await(owner.index.lookUp(this.feed.log, offset, owner));
-      if (encoded === undefined || allowance.bytes <= 0) return;
+      if (encoded === undefined || !isRecent || (!isLoaded && offset < this.feed.erasedBefore)) {
+        void this.#await(owner.blocks.reload(this.feed.log, offset, owner));
+        return;
+      }
+      if (allowance.bytes <= 0) {
+        // Only sealed blocks can be found again in the cache.
+        if (isLoaded && block instanceof OpenBlock) this.#loaded = block;
+        return;
+      }
       records.push(encoded);
       allowance.bytes -= encoded.length;
     }
@@ -126,12 +139,12 @@ export class KeyReader {
   }
 
   async #await(load: Promise<Block>): Promise<void> {
-    const { index, signal } = this.#owner;
-    const { upstreams, logger } = index.deps;
+    const { blocks, signal } = this.#owner;
+    const { upstreams, logger } = blocks.deps;
     this.#state = 'loading';
     try {
       const block = await load;
-      this.#loaded = this.#owner.mayUse(block) ? block : undefined;
+      this.#loaded = block;
       this.failure = undefined;
       // A new leader returns nothing until it has caught up.
       if (this.#isInLog && block.to === this.#next) await upstreams.pause(retryMs, signal);

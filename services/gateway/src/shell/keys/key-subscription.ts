@@ -3,35 +3,36 @@
  * neither other users' records nor other partitions cost it anything.
  */
 
-import type { TopicImage } from '@fleetmq/metadata';
 import { UnreadableFrameError } from '@fleetmq/record';
 import type { RawContext, RawMessage } from '@fleetmq/rpc';
 import { isThrottled, rightsOf } from '@fleetmq/security/gate';
 import { isScoped } from '@fleetmq/security/internal';
 import { DomainError, type Timer, whenAborted } from '@fleetmq/shared';
 import type { KeySelection } from '@fleetmq/shared/internal';
-import type { Block } from '../../domain/keys/block.ts';
+import { valueAgeMaxMs } from '../../domain/cache-age.ts';
+import type { Block, KeyedRecord } from '../../domain/keys/block.ts';
 import { errorResult, fetchLayout, joinAnswer } from '../../wire/entries.ts';
 import { withResumeOffset } from '../../wire/fetch.ts';
-import { encodePartitionCount, encodeResultHead, type KeySubscriptionRequest } from '../../wire/keys.ts';
+import {
+  encodeDeniedKeys,
+  encodePartitionCount,
+  encodeResultHead,
+  type KeySubscriptionRequest,
+} from '../../wire/keys.ts';
 import { nextHeartbeatAtMs, type Pacer } from '../pacer.ts';
+import { type Borrower, blocksPerTurn } from './cached-blocks.ts';
+import type { KeyBlocks } from './key-blocks.ts';
+import type { KeyCall } from './key-calls.ts';
+import type { KeyFeed, Subscriber } from './key-feed.ts';
 import type { KeyFeeds } from './key-feeds.ts';
-import { type Borrower, blocksPerTurn, type KeyIndex } from './key-index.ts';
 import { KeyReader, type ReaderOwner } from './key-reader.ts';
-import type { PartitionFeed, Subscriber } from './partition-feed.ts';
-
-export interface KeyCall<Request> extends Pick<Borrower, 'charge'> {
-  readonly request: Request;
-  readonly topic: TopicImage;
-  readonly context: RawContext;
-}
 
 /** With the record that exceeds it, a response still fits in a message. */
 const responseBytes = 48 * 1024;
 const ended = new DomainError('CANCELLED', 'the subscription has ended');
 
 export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
-  readonly index: KeyIndex;
+  readonly blocks: KeyBlocks;
   readonly selection: KeySelection;
   readonly charge: Borrower['charge'];
   readonly #topic: string;
@@ -42,6 +43,8 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
   readonly #readers = new Map<number, KeyReader>();
   readonly #ready = new Set<KeyReader>();
   readonly #stops: (() => void)[];
+  /** Until the first response has reported them. */
+  #deniedKeys: readonly string[];
   #closing: AbortController | undefined;
   #heartbeatTimer: Timer | undefined;
   #isHeartbeatDue = true;
@@ -49,19 +52,22 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
   #failure: DomainError | undefined;
   #resume: (() => void) | undefined;
 
-  constructor(feeds: KeyFeeds, { request, topic, context, charge }: KeyCall<KeySubscriptionRequest>) {
-    this.index = feeds.index;
+  constructor(feeds: KeyFeeds, call: KeyCall<KeySubscriptionRequest>) {
+    const { request, topic, context, charge, membership } = call;
+    const { image, clock, timers } = feeds.upstreams;
+    this.blocks = feeds.blocks;
     this.selection = request.selection;
     this.charge = charge;
     this.#topic = topic.name;
-    this.#oldestMs = this.index.oldestMs(topic.name);
+    this.#oldestMs = clock.monotonicMs() - valueAgeMaxMs(image, topic.name);
+    this.#deniedKeys = call.deniedKeys;
     this.#context = context;
     const numbers = request.partitions.map(({ partition }) => partition);
     const hasScope = isScoped(rightsOf(context));
     this.#pacer = hasScope ? feeds.pacers.scoped : feeds.pacers.general;
     const unsubscribe = feeds.subscribe(topic, numbers, this, hasScope);
     for (const { partition, offset, awaitedOffset } of request.partitions) {
-      const feed = feeds.feedOf({ topicId: topic.topicId, partition }) as PartitionFeed;
+      const feed = feeds.feedOf({ topicId: topic.topicId, partition }) as KeyFeed;
       const reader = new KeyReader(this, feed, offset, awaitedOffset);
       this.#readers.set(partition, reader);
       this.#ready.add(reader);
@@ -70,13 +76,14 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
       this.#isOver = true;
       this.#wake();
     };
-    const { timers } = this.index.deps.upstreams;
     this.#scheduleHeartbeat(request.heartbeatMs);
     const expiry = timers.after(request.maxAgeMs, end);
     const signals = [context.signal, context.draining];
     this.#isOver = signals.some(({ aborted }) => aborted);
     const listeners = signals.map((signal) => whenAborted(signal, end));
     this.#stops = [unsubscribe, () => this.#heartbeatTimer?.cancel(), () => expiry.cancel(), ...listeners];
+    // The caller subscribes again, and is then checked again.
+    if (membership !== undefined) this.#stops.push(membership.watch(end));
   }
 
   /** Aborts when the subscription ends. Most never load a block, and need none. */
@@ -89,11 +96,12 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
   async next(): Promise<RawMessage | undefined> {
     while (!this.#isOver && this.#readers.size > 0) {
       if (this.#failure !== undefined) throw this.#failure;
+      if (this.#deniedKeys.length > 0) return this.#reportDenied();
       if (isThrottled(this.#context)) return [];
       const pieces = this.#ready.size > 0 ? this.#readReady() : [];
       if (pieces.length > 0) return pieces;
       if (this.#isHeartbeatDue) return this.#heartbeat();
-      if (this.#ready.size > 0) await this.index.deps.nextTurn();
+      if (this.#ready.size > 0) await this.blocks.deps.nextTurn();
       else await this.#woken();
     }
     return undefined;
@@ -108,7 +116,7 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
     this.#wake();
   }
 
-  onRecord(partition: number, offset: number): void {
+  onRecord(partition: number, { offset }: KeyedRecord): void {
     this.#readers.get(partition)?.holdAt(offset);
   }
 
@@ -130,7 +138,7 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
   }
 
   #scheduleHeartbeat(intervalMs: number): void {
-    const { clock, timers } = this.index.deps.upstreams;
+    const { clock, timers } = this.blocks.deps.upstreams;
     const nowMs = clock.monotonicMs();
     this.#heartbeatTimer = timers.after(nextHeartbeatAtMs(nowMs, intervalMs) - nowMs, () => {
       this.#scheduleHeartbeat(intervalMs);
@@ -168,10 +176,16 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
     return pieces;
   }
 
+  #reportDenied(): Uint8Array {
+    const response = encodeDeniedKeys(this.#deniedKeys);
+    this.#deniedKeys = [];
+    return response;
+  }
+
   #heartbeat(): Uint8Array[] {
     this.#isHeartbeatDue = false;
     const pieces = [
-      encodePartitionCount(this.index.deps.upstreams.image.topicByName(this.#topic)?.partitionCount ?? 0),
+      encodePartitionCount(this.blocks.deps.upstreams.image.topicByName(this.#topic)?.partitionCount ?? 0),
     ];
     for (const reader of this.#readers.values()) {
       pieces.push(...(reader.position > reader.reported ? report(reader, 0) : failureOf(reader)));

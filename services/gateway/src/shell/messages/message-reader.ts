@@ -3,27 +3,28 @@
  * aborted records. A partition that has just failed is left out for a while, so that it does not delay the others.
  */
 
-import { create, toBinary } from '@bufbuild/protobuf';
-import { FetchRequestSchema, IsolationLevel } from '@fleetmq/gen/client/consumer';
-import type { CompressionType } from '@fleetmq/gen/common/types';
-import { durationToProto } from '@fleetmq/metadata/wire';
+import { IsolationLevel } from '@fleetmq/gen/client/consumer';
 import { type OpenBatch, openBatch } from '@fleetmq/record';
 import { nodeCodecs } from '@fleetmq/record/codecs/node';
-import { ownCallValues, rightsOf } from '@fleetmq/security/gate';
+import { rightsOf } from '@fleetmq/security/gate';
 import { isScoped } from '@fleetmq/security/internal';
 import { DomainError, isDomainError, type TopicId, whenAborted } from '@fleetmq/shared';
 import type { LimitLog } from '@fleetmq/shared/internal';
 import { LRUCache } from 'lru-cache';
+import type { GatewayConfig } from '../../config.ts';
 import { cacheAgeMaxMs } from '../../domain/cache-age.ts';
+import { callsOf } from '../../domain/call-shares.ts';
 import { inTurn, type KnownPosition, type PullCursor } from '../../domain/messages/cursor.ts';
 import type { MessageRun, Page } from '../../domain/messages/page.ts';
-import { fetchBounds, readFetch, readFetchResult } from '../../wire/fetch.ts';
+import { fetchBounds, fetchParamsOf, readFetchResult } from '../../wire/fetch.ts';
 import { encodeRun } from '../../wire/messages/message-run.ts';
 import { fetchPartitions } from '../fetch/fetch-calls.ts';
+import type { Arrival, Followers } from '../follow/followers.ts';
+import { type Log, nameOfLog } from '../follow/log-reads.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
 import { idle, leaderFailure, type MessageContext, within } from './calls.ts';
+import { Crowd } from './crowd.ts';
 import { RunCache } from './run-cache.ts';
-import { SharedPolls } from './shared-polls.ts';
 
 export interface Read {
   /** Its positions move past the messages that are added to `page`. */
@@ -36,15 +37,15 @@ export interface Read {
   readonly context: MessageContext;
 }
 
-interface ReaderLimits {
-  readonly cacheBytes: number;
-  /** Further calls wait without polling the brokers, whose connections other calls need too. */
-  readonly pollsMax: number;
+interface ReaderDeps {
+  readonly upstreams: Upstreams;
+  readonly followers: Followers;
+  readonly limitLog: LimitLog;
+  readonly config: GatewayConfig;
 }
 
 /** A call's own poll covers all its partitions, which is cheaper while there are few calls. */
 const ownPollsMax = 16;
-const sharedPollMs = 5_000;
 /** How soon a waiting call looks again at a partition that has failed. */
 const recheckMs = 500;
 const restMs = 3_000;
@@ -56,17 +57,18 @@ const runBytesMin = 16 * 1024;
 export class MessageReader {
   readonly #upstreams: Upstreams;
   readonly #limitLog: LimitLog;
-  readonly #limits: ReaderLimits;
+  readonly #config: GatewayConfig;
   readonly #cache: RunCache;
   readonly #resting = new LRUCache<string, { readonly error: DomainError; readonly untilMs: number }>({ max: 10_000 });
-  readonly #shared = new SharedPolls();
+  readonly #crowd: Crowd;
   #polls = 0;
 
-  constructor(upstreams: Upstreams, limitLog: LimitLog, limits: ReaderLimits) {
+  constructor({ upstreams, followers, limitLog, config }: ReaderDeps) {
     this.#upstreams = upstreams;
     this.#limitLog = limitLog;
-    this.#limits = limits;
-    this.#cache = new RunCache(limits.cacheBytes, upstreams.clock);
+    this.#config = config;
+    this.#cache = new RunCache(config.pull['cache-bytes'], upstreams.clock);
+    this.#crowd = new Crowd(followers, (log, arrival, asText) => this.#cacheArrival(log, arrival, asText));
   }
 
   /** Fills the page from the partitions in turn. It waits up to `waitMs` if none has anything. In a crowd, the cache is enough. */
@@ -91,20 +93,21 @@ export class MessageReader {
   }
 
   /**
-   * If many calls are waiting, this waits on shared polls until there may be something to read. Otherwise it returns false at
+   * If many calls are waiting, this waits on the partitions' followers until there may be something to read. Otherwise it returns false at
    * once, and the caller waits in `read`.
    */
   async waitInCrowd(read: Read, waitMs: number): Promise<boolean> {
     if (waitMs <= 0 || this.#polls < ownPollsMax || read.context.draining.aborted) return false;
     const positions = inTurn(read.cursor).filter((position) => this.#knownFailure(read, position) === undefined);
     if (positions.some((each) => this.#cache.find(this.#keyOf(read, each), each.offset) !== undefined)) return true;
-    const unpolled = positions.filter((position) => !this.#shared.has(this.#pollKeyOf(read, position)));
-    if (this.#polls + this.#shared.size + unpolled.length > this.#pollsMax(read)) return false;
+    const places = positions.map((position) => this.#crowd.placeOf(logOf(read, position), position.offset));
+    if (places.includes('behind')) return true;
+    const added = positions.filter((position) => !this.#crowd.has(logOf(read, position))).length;
+    if (places.includes('unknown') || this.#polls + this.#crowd.size + added > this.#pollsMax(read)) return false;
     const limitMs = positions.length < read.cursor.positions.length ? Math.min(waitMs, recheckMs) : waitMs;
     await this.#upstreams.pause(limitMs, read.context.signal, (wake) => {
-      const stops = positions.map(({ ...position }) =>
-        this.#shared.join(this.#pollKeyOf(read, position), () => this.#pollForAll(read, position), wake),
-      );
+      const waiter = { asText: read.asText, wake };
+      const stops = positions.map((position) => this.#crowd.join(logOf(read, position), position.offset, waiter));
       stops.push(whenAborted(read.context.draining, wake));
       return () => {
         for (const stop of stops) stop();
@@ -113,18 +116,24 @@ export class MessageReader {
     return true;
   }
 
-  /** Fills the cache on the gateway's own behalf, and returns whether there is news. The gate has authorized each caller. */
-  async #pollForAll(read: Read, position: KnownPosition): Promise<boolean> {
-    const { signal } = new AbortController();
-    const { draining } = read.context;
-    const context = { signal, draining, values: ownCallValues(), deadlineMs: undefined, header: () => undefined };
-    const failures = new Map<number, DomainError>();
-    const runs = await this.#fetch({ ...read, failures, context }, [position], sharedPollMs);
-    return runs.size + failures.size > 0;
+  /** The gate has authorized each caller that reads from the cache. */
+  #cacheArrival({ topic, partition }: Log, arrival: Arrival, asText: boolean): void {
+    const { from, logName, sentAtMs } = arrival;
+    const open = (bytes: Uint8Array): OpenBatch => openBatch(bytes, { codecs: nodeCodecs });
+    try {
+      const run = encodeRun(arrival, { partition, from, asText, open, bytesMax: 2 * this.#runBytes(topic) });
+      this.#cache.add(`${logName} ${asText}`, run, sentAtMs + cacheAgeMaxMs(this.#upstreams.image, topic));
+    } catch (error) {
+      // Each call then fetches the batch itself, and reports this error.
+      if (!isDomainError(error)) throw error;
+    }
   }
 
-  #pollKeyOf(read: Read, position: KnownPosition): string {
-    return `${this.#keyOf(read, position)} ${position.offset}`;
+  /** The runs of all partitions must fit in the cache together, because they take turns. */
+  #runBytes(topic: string): number {
+    const partitionCount = this.#upstreams.image.topicByName(topic)?.partitionCount ?? 1;
+    const share = Math.floor(this.#config.pull['cache-bytes'] / 4 / partitionCount);
+    return Math.max(runBytesMin, Math.min(share, fetchBounds.bytesDefault));
   }
 
   async #fetchMissing(
@@ -136,7 +145,7 @@ export class MessageReader {
     const readable = missing.filter((position) => {
       const error = this.#knownFailure(read, position);
       if (error !== undefined) read.failures.set(position.partition, error);
-      const isQuiet = wantedMs === 0 && this.#shared.has(this.#pollKeyOf(read, position));
+      const isQuiet = wantedMs === 0 && this.#crowd.waitsAt(logOf(read, position), position.offset);
       return error === undefined && !isQuiet;
     });
     let waitMs = missing.length < positions.length ? 0 : wantedMs;
@@ -159,24 +168,13 @@ export class MessageReader {
     const { cursor, clientId, asText } = read;
     const { topic } = cursor;
     const keys = positions.map((position) => this.#keyOf(read, position));
-    // The runs of all partitions must fit in the cache together, because they take turns.
-    const partitionCount = this.#upstreams.image.topicByName(topic)?.partitionCount ?? 1;
-    const share = Math.floor(this.#limits.cacheBytes / 4 / partitionCount);
-    const partitionMaxBytes = Math.max(runBytesMin, Math.min(share, fetchBounds.bytesDefault));
-    const request = create(FetchRequestSchema, {
+    const partitionMaxBytes = this.#runBytes(topic);
+    const params = fetchParamsOf({
       clientId,
-      partitions: positions.map(({ partition, offset }) => ({
-        topicPartition: { topic, partition },
-        fetchOffset: BigInt(offset),
-        partitionMaxBytes,
-      })),
-      maxWait: durationToProto(Math.ceil(waitMs)),
+      partitions: positions.map(({ partition, offset }) => ({ topic, partition, offset, maxBytes: partitionMaxBytes })),
+      maxWaitMs: waitMs,
       isolationLevel: IsolationLevel.READ_COMMITTED,
-      acceptedCodecs: [...nodeCodecs.keys()] as CompressionType[],
-    });
-    const params = readFetch(toBinary(FetchRequestSchema, request), {
-      ...fetchBounds,
-      partitionsMax: positions.length,
+      acceptedCodecs: [...nodeCodecs.keys()],
     });
     const context = within(read.context, waitMs + fetchMarginMs);
     const expiresAtMs = this.#upstreams.clock.monotonicMs() + cacheAgeMaxMs(this.#upstreams.image, topic);
@@ -211,9 +209,8 @@ export class MessageReader {
     return runs;
   }
 
-  /** The leader epoch is part of it, because an unclean election can give an offset another record. */
-  #keyOf({ cursor: { topicId }, asText }: Read, { partition }: KnownPosition): string {
-    return `${topicId} ${partition} ${this.#upstreams.image.partition(topicId as TopicId, partition)?.leaderEpoch} ${asText}`;
+  #keyOf(read: Read, position: KnownPosition): string {
+    return `${nameOfLog(this.#upstreams, logOf(read, position))} ${read.asText}`;
   }
 
   #knownFailure(read: Read, position: KnownPosition): DomainError | undefined {
@@ -222,13 +219,13 @@ export class MessageReader {
     return leaderFailure(this.#upstreams, read.cursor.topic, position.partition);
   }
 
-  /** Scoped tokens leave half of the polls to backends. */
+  /** Further calls wait without polling the brokers, whose connections other calls need too. */
   #pollsMax({ context }: Read): number {
-    return this.#limits.pollsMax / (isScoped(rightsOf(context)) ? 2 : 1);
+    return callsOf('pullPolls', this.#config.limits, isScoped(rightsOf(context)));
   }
 
   #admitPoll(read: Read): boolean {
-    if (this.#polls + this.#shared.size < this.#pollsMax(read)) {
+    if (this.#polls + this.#crowd.size < this.#pollsMax(read)) {
       this.#polls++;
       return true;
     }
@@ -238,6 +235,10 @@ export class MessageReader {
     );
     return false;
   }
+}
+
+function logOf({ cursor: { topic, topicId } }: Read, { partition }: KnownPosition): Log {
+  return { topic, topicId: topicId as TopicId, partition };
 }
 
 /** A failure may come from the caller's own short deadline, so it holds back only that reader. */

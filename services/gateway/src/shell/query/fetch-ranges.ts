@@ -1,11 +1,9 @@
 /** Fetches batches for a scan through the gateway's ordinary fetch path, which follows leaders and checks ACLs. */
-import { create, toBinary } from '@bufbuild/protobuf';
-import { FetchRequestSchema, type IsolationLevel } from '@fleetmq/gen/client/consumer';
+import type { IsolationLevel } from '@fleetmq/gen/client/consumer';
 import { CompressionType } from '@fleetmq/gen/common/types';
-import { durationToProto } from '@fleetmq/metadata/wire';
 import { DomainError, isDomainError, readBytes, visitFields, WireReader } from '@fleetmq/shared';
 import type { FetchRange } from '../../domain/query/partition-scan.ts';
-import { fetchBounds, readFetch, summarize } from '../../wire/fetch.ts';
+import { fetchParamsOf, summarize } from '../../wire/fetch.ts';
 import { type FetchContext, fetchPartitions } from '../fetch/fetch-calls.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
 
@@ -34,21 +32,9 @@ export async function fetchRanges(
   { ranges, maxBytes, waitMs, isolationLevel, clientId }: RangesRequest,
   context: FetchContext,
 ): Promise<FetchedRanges> {
-  const partitions = ranges.map(({ topic, partition, offset }) => ({
-    topicPartition: { topic, partition },
-    fetchOffset: BigInt(offset),
-  }));
-  const maxWait = durationToProto(waitMs);
-  const request = create(FetchRequestSchema, {
-    clientId,
-    partitions,
-    maxBytes,
-    maxWait,
-    isolationLevel,
-    acceptedCodecs,
-  });
+  const wanted = { clientId, partitions: ranges, maxBytes, maxWaitMs: waitMs, isolationLevel, acceptedCodecs };
   try {
-    const params = readFetch(toBinary(FetchRequestSchema, request), fetchBounds);
+    const params = fetchParamsOf(wanted);
     const { results, release } = await fetchPartitions(upstreams, params, context);
     return { results: results.map(batchesOf), [Symbol.dispose]: release };
   } catch (error) {

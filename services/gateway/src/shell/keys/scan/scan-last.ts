@@ -1,18 +1,16 @@
 /**
- * FindLast: searches each partition backward in growing steps. A new user has no records at all, so the search has a limit, or
- * each of that user's page loads would read the whole topic.
+ * FindLast without a key index: searches each partition backward in growing steps. A new user has no records at all, so the search
+ * has a limit, or each of that user's page loads would read the whole topic.
  */
-import type { KeySelection } from '@fleetmq/shared/internal';
-import type { Match } from '../../domain/keys/block.ts';
-import type { LastRequest } from '../../wire/keys.ts';
-import type { KeyFeeds } from './key-feeds.ts';
-import { type Borrower, blocksPerTurn } from './key-index.ts';
-import type { KeyCall } from './key-subscription.ts';
-import { findRanges, type Log, type LogRange } from './log-reads.ts';
+import type { Match } from '../../../domain/keys/block.ts';
+import type { LastOffsets, LastRequest } from '../../../wire/keys.ts';
+import { findRanges, type Log, type LogRange } from '../../follow/log-reads.ts';
+import { type Borrower, blocksPerTurn } from '../cached-blocks.ts';
+import type { KeyCall } from '../key-calls.ts';
+import type { KeyFeeds } from '../key-feeds.ts';
 
 interface Search extends Borrower {
   readonly feeds: KeyFeeds;
-  readonly selection: KeySelection;
   readonly count: number;
   blocksLeft: number;
 }
@@ -20,14 +18,14 @@ interface Search extends Borrower {
 type Found = Pick<Match, 'offset' | 'appendTimeMs'>;
 
 /** `recordsMax` is shared among the partitions by their lengths, so that it reaches about equally far back in each. */
-export async function findLast(
+export async function scanLast(
   feeds: KeyFeeds,
   { request, topic, context: { signal }, charge }: KeyCall<LastRequest>,
   recordsMax: number,
-): Promise<{ offsets: number[]; isPartial: boolean }> {
+): Promise<LastOffsets> {
   const { selection, count } = request;
   const logs = request.partitions.map(({ partition }) => ({ topic: topic.name, topicId: topic.topicId, partition }));
-  const ranges = (await findRanges(feeds.index.deps.upstreams, logs, signal)).map(({ start, end }, index) => ({
+  const ranges = (await findRanges(feeds.upstreams, logs, signal)).map(({ start, end }, index) => ({
     start,
     end: Math.max(start, Math.min(end, request.endOffsets[index] ?? end)),
   }));
@@ -63,18 +61,18 @@ async function lastIn(search: Search, log: Log, { start, end }: LogRange): Promi
 /** Returns the last `count` matches in the range. */
 async function scan(search: Search, log: Log, { start, end }: LogRange): Promise<Found[]> {
   const { feeds, selection, count, signal } = search;
-  const { index } = feeds;
+  const { blocks } = feeds;
   let found: Found[] = [];
-  let find = index.finderOf(log);
+  let find = blocks.finderOf(log);
   for (let next = start; next < end; ) {
     const tail = feeds.feedOf(log)?.tail;
     let block = tail !== undefined && tail.from <= next && next < tail.to ? tail : find(next);
     if (block === undefined || search.blocksLeft-- <= 0) {
-      await index.deps.nextTurn();
+      await blocks.deps.nextTurn();
       signal.throwIfAborted();
-      block ??= await index.load(log, next, end, search);
+      block ??= await blocks.scans.load(log, next, end, search);
       search.blocksLeft = blocksPerTurn(selection);
-      find = index.finderOf(log);
+      find = blocks.finderOf(log);
     }
     const matches = block.select(selection, next).filter(({ offset }) => offset < end);
     if (matches.length > 0)

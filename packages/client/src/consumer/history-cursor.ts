@@ -1,0 +1,23 @@
+/** A position between two pages of a topic's history: the topic's ID and an offset in each partition, as text that fits in a URL. */
+
+/** From `client.history()`. Treat it as opaque. It stays valid for as long as the topic exists. */
+export type HistoryCursor = `h1.${string}`;
+
+export interface HistoryPosition {
+  readonly topicId: string;
+  /** For partitions 0, 1 and so on. Partitions that were added later have only newer records. */
+  readonly offsets: readonly number[];
+}
+
+export function isHistoryCursor(value: unknown): value is HistoryCursor {
+  return typeof value === 'string' && /^h1\.[\w-]+(\.\d{1,16})+$/.test(value);
+}
+
+export function encodeHistoryCursor({ topicId, offsets }: HistoryPosition): HistoryCursor {
+  return `h1.${topicId}.${offsets.join('.')}`;
+}
+
+export function decodeHistoryCursor(cursor: HistoryCursor): HistoryPosition {
+  const [, topicId = '', ...offsets] = cursor.split('.');
+  return { topicId, offsets: offsets.map(Number) };
+}

@@ -1,0 +1,154 @@
+/** Serves History and FindLast from the leaders' key indexes, so that both cost what they return. */
+import { DomainError } from '@fleetmq/shared';
+import { NewestPage, type PlacedRecord } from '../../domain/keys/newest.ts';
+import type { Lookup, LookupRange } from '../../wire/key-lookup.ts';
+import type { HistoryPage, HistoryRequest, LastOffsets, LastRequest } from '../../wire/keys.ts';
+import { findRanges } from '../follow/log-reads.ts';
+import { budgetMs } from '../routing/leader-calls.ts';
+import type { KeyCall } from './key-calls.ts';
+import type { KeyFeeds } from './key-feeds.ts';
+import { lacksIndex } from './key-lookups.ts';
+import { scanLast } from './scan/scan-last.ts';
+
+interface Search {
+  readonly ranges: readonly LookupRange[];
+  readonly limit: number;
+  /** Without it, only the offsets are found. */
+  readonly bytesMax?: number;
+  /** After this long, it stops waiting for an index that is still being built. */
+  readonly timeoutMs: number;
+}
+
+interface Newest {
+  readonly page: NewestPage;
+  /** In the order of the ranges: where the page's records begin, and where the ranges end. */
+  readonly startOffsets: number[];
+  readonly endOffsets: number[];
+  readonly isPartial: boolean;
+}
+
+/** Applies to a call without a deadline. */
+const deadlineDefaultMs = 30_000;
+
+export async function findLast(feeds: KeyFeeds, call: KeyCall<LastRequest>, recordsMax: number): Promise<LastOffsets> {
+  const { request, topic, context } = call;
+  const { partitions, endOffsets, count } = request;
+  const hasIndex = partitions.every(({ partition }) => feeds.lookups.hasIndex({ topicId: topic.topicId, partition }));
+  if (!request.hasSelection || !hasIndex) return await scanLast(feeds, call, recordsMax);
+  const ranges = partitions.map(({ partition }, index) => ({ partition, to: endOffsets[index] }));
+  const timeoutMs = budgetMs(context.deadlineMs, deadlineDefaultMs) / 2;
+  try {
+    const { startOffsets, isPartial } = await findNewest(feeds, call, { ranges, limit: count, timeoutMs });
+    return { offsets: startOffsets, isPartial };
+  } catch (error) {
+    if (!lacksIndex(error)) throw error;
+    return await scanLast(feeds, call, recordsMax);
+  }
+}
+
+export async function readHistory(
+  feeds: KeyFeeds,
+  call: KeyCall<HistoryRequest>,
+  bytesMax: number,
+): Promise<HistoryPage> {
+  try {
+    return await (call.request.isPerKey ? readPerKey : readNewest)(feeds, call, bytesMax);
+  } catch (cause) {
+    if (!lacksIndex(cause)) throw cause;
+    throw new DomainError('UNSUPPORTED_VERSION', 'history needs brokers of release 0.6.0 or later', { cause });
+  }
+}
+
+async function readNewest(feeds: KeyFeeds, call: KeyCall<HistoryRequest>, bytesMax: number): Promise<HistoryPage> {
+  const { request, topic, context } = call;
+  const given = request.endOffsets.map((to, partition) => ({ partition, to }));
+  const ranges =
+    given.length > 0 ? given : Array.from({ length: topic.partitionCount }, (_, partition) => ({ partition }));
+  const timeoutMs = budgetMs(context.deadlineMs, deadlineDefaultMs) / 2;
+  const { page, isPartial, ...offsets } = await findNewest(feeds, call, {
+    ranges,
+    limit: request.limit,
+    bytesMax,
+    timeoutMs,
+  });
+  if (isPartial) throw new DomainError('NOT_AVAILABLE', `the brokers are still indexing the keys of ${topic.name}`);
+  return { ...offsets, topic, records: page.records, hasOlder: page.hasOlder, unfinished: [] };
+}
+
+async function findNewest(
+  feeds: KeyFeeds,
+  call: KeyCall<LastRequest | HistoryRequest>,
+  search: Search,
+): Promise<Newest> {
+  const { clock } = feeds.upstreams;
+  const { limit, bytesMax } = search;
+  const untilMs = clock.monotonicMs() + search.timeoutMs;
+  const page = new NewestPage(limit, bytesMax ?? Number.POSITIVE_INFINITY);
+  // One more record tells whether there are older ones.
+  const wanted = { order: 'newest-first', limit: limit + 1, omitsFrames: bytesMax === undefined } as const;
+  const ends = new Map<number, number>();
+  let open = search.ranges;
+  while (open.length > 0 && (ends.size < search.ranges.length || clock.monotonicMs() < untilMs)) {
+    const results = await feeds.lookups.lookUp({ ...lookupOf(call), ...wanted }, open, call.context.signal);
+    const unfinished: LookupRange[] = [];
+    for (const [index, range] of open.entries()) {
+      const found = results[index];
+      if (found instanceof Error) throw found;
+      if (found === undefined) {
+        unfinished.push(range);
+        continue;
+      }
+      const { partition } = range;
+      const { records, continuation, end } = found;
+      ends.set(partition, end);
+      page.add(partition, records);
+      if (continuation !== undefined) unfinished.push({ partition, to: end, continuation });
+    }
+    // Ranges without a response go first, so that one whose index is being built does not hold them up.
+    open = unfinished
+      .filter(({ partition }) => page.needsMoreOf(partition))
+      .sort((a, b) => Number(ends.has(a.partition)) - Number(ends.has(b.partition)));
+  }
+  const starts = new Map(ends);
+  for (const { partition, record } of page.records.reverse()) starts.set(partition, record.offset);
+  const inOrder = (offsets: Map<number, number>) =>
+    search.ranges.map(({ partition }) => offsets.get(partition) as number);
+  return { page, startOffsets: inOrder(starts), endOffsets: inOrder(ends), isPartial: open.length > 0 };
+}
+
+/** Makes one lookup. The caller continues the ranges that it has not finished. */
+async function readPerKey(feeds: KeyFeeds, call: KeyCall<HistoryRequest>, bytesMax: number): Promise<HistoryPage> {
+  const { request, topic, context } = call;
+  const endOffsets = request.endOffsets.length > 0 ? request.endOffsets : await findEnds(feeds, call);
+  const wanted = request.unfinished.length > 0 ? request.unfinished : endOffsets.map((_, partition) => ({ partition }));
+  const ranges = wanted.map((range): LookupRange => ({ ...range, to: endOffsets[range.partition] }));
+  const lookup = { ...lookupOf(call), order: 'newest-per-key', limit: request.limit, maxBytes: bytesMax } as const;
+  const results = await feeds.lookups.lookUp(lookup, ranges, context.signal);
+  const records: PlacedRecord[] = [];
+  const unfinished: LookupRange[] = [];
+  let bytes = 0;
+  for (const [index, range] of ranges.entries()) {
+    const { partition } = range;
+    const found = results[index];
+    if (found instanceof Error) throw found;
+    const size = (found?.records ?? []).reduce((sum, { encoded }) => sum + encoded.length, 0);
+    if (found === undefined || (bytes > 0 && bytes + size > bytesMax)) {
+      unfinished.push(range);
+      continue;
+    }
+    bytes += size;
+    for (const record of found.records.toReversed()) records.push({ partition, record });
+    if (found.continuation !== undefined) unfinished.push({ partition, continuation: found.continuation });
+  }
+  return { topic, records, startOffsets: [], endOffsets, hasOlder: false, unfinished };
+}
+
+async function findEnds({ upstreams }: KeyFeeds, { topic, context }: KeyCall<unknown>): Promise<number[]> {
+  const { name, topicId, partitionCount: length } = topic;
+  const logs = Array.from({ length }, (_, partition) => ({ topic: name, topicId, partition }));
+  return (await findRanges(upstreams, logs, context.signal)).map(({ end }) => end);
+}
+
+function lookupOf({ topic, request }: KeyCall<LastRequest | HistoryRequest>): Omit<Lookup, 'order'> {
+  return { topic: topic.name, topicId: topic.topicId, selection: request.selection };
+}

@@ -1,0 +1,47 @@
+/**
+ * Gives readers of keys the records that they have missed: from the cached blocks, and otherwise from the leader's index. So a
+ * reader never gets less than the log has.
+ */
+import { type Block, OpenBlock } from '../../domain/keys/block.ts';
+import type { Log } from '../follow/log-reads.ts';
+import { type Borrower, CachedBlocks } from './cached-blocks.ts';
+import { lacksIndex } from './key-lookups.ts';
+import { LogScans } from './scan/log-scans.ts';
+
+/** A reader holds one lookup's records for each partition, so they share `total`. */
+const lookupBytes = { total: 1024 * 1024, min: 16 * 1024, max: 256 * 1024 };
+
+export class KeyBlocks extends CachedBlocks {
+  readonly scans = new LogScans(this);
+
+  /** The bytes that were fetched for readers that are behind. */
+  get loadedBytes(): number {
+    return this.deps.lookups.loadedBytes + this.scans.loadedBytes;
+  }
+
+  /** Returns a block that has `offset`, which no cached one has. Nothing from `end` on is missing. */
+  async load(log: Log, offset: number, end: number, borrower: Borrower): Promise<Block> {
+    return (await this.#lookUp(log, offset, borrower)) ?? (await this.scans.load(log, offset, end, borrower));
+  }
+
+  /** Returns a block with the values that the log has now. It is empty at the end of the log. */
+  async reload(log: Log, offset: number, borrower: Borrower): Promise<Block> {
+    return (await this.#lookUp(log, offset, borrower)) ?? (await this.scans.readValues(log, offset, borrower));
+  }
+
+  /** The block has only the borrower's records. Returns undefined if the leader has no index. */
+  async #lookUp(log: Log, offset: number, { selection, signal }: Borrower): Promise<Block | undefined> {
+    const { upstreams, lookups } = this.deps;
+    if (!lookups.hasIndex(log)) return undefined;
+    const share = lookupBytes.total / (upstreams.image.topicByName(log.topic)?.partitionCount ?? 1);
+    const maxBytes = Math.ceil(Math.min(lookupBytes.max, Math.max(lookupBytes.min, share)));
+    const block = new OpenBlock(offset, upstreams.clock.monotonicMs());
+    const lookup = { ...log, selection, order: 'oldest-first', maxBytes } as const;
+    const [found] = await lookups.lookUp(lookup, [{ partition: log.partition, from: offset }], signal);
+    if (lacksIndex(found)) return undefined;
+    if (found instanceof Error) throw found;
+    for (const record of found?.records ?? []) block.add(record);
+    block.to = Math.max(block.to, found?.reached ?? offset);
+    return block;
+  }
+}

@@ -1,0 +1,98 @@
+/**
+ * Calls the key indexes of a topic's leaders, on the gateway's own behalf. Callers must have authorized whoever gets the records.
+ * A broker before 0.6.0 has no index, and is not asked again for a while.
+ */
+import { KeyIndexService } from '@fleetmq/gen/broker/keys';
+import { DomainError, isDomainError, Semaphore } from '@fleetmq/shared';
+import type { Leader } from '../../domain/locate.ts';
+import { encodeLookup, type Found, type Lookup, type LookupRange, readLookupResults } from '../../wire/key-lookup.ts';
+import type { Log } from '../follow/log-reads.ts';
+import { type AttemptOptions, callLeaders, type PartOutcome } from '../routing/leader-calls.ts';
+import { leaderEntriesMax, type Upstreams } from '../routing/upstreams.ts';
+
+/** Undefined if the leader's response had no capacity for this range, which must be requested again. */
+export type LookupResult = Found | DomainError | undefined;
+
+interface Part extends LookupRange {
+  readonly topic: string;
+  result: LookupResult;
+}
+
+const timeoutMs = 10_000;
+const recheckIndexMs = 10_000;
+const noContent = new Uint8Array(0);
+
+export class KeyLookups {
+  /** The bytes of all responses. */
+  loadedBytes = 0;
+  readonly #upstreams: Upstreams;
+  readonly #callsMax: number;
+  readonly #permits = new Map<number, Semaphore>();
+  readonly #lacksIndexUntilMs = new Map<number | undefined, number>();
+
+  /** `callsMax` applies to each broker. Further calls wait, and topics take turns. */
+  constructor(upstreams: Upstreams, callsMax: number) {
+    this.#upstreams = upstreams;
+    this.#callsMax = callsMax;
+  }
+
+  /** False if the partition's leader has recently turned out to have no index. */
+  hasIndex({ topicId, partition }: Pick<Log, 'topicId' | 'partition'>): boolean {
+    const { image, clock } = this.#upstreams;
+    const untilMs = this.#lacksIndexUntilMs.get(image.partition(topicId, partition)?.leaderId);
+    return untilMs === undefined || clock.monotonicMs() >= untilMs;
+  }
+
+  /** Returns a result for each range. A leader without an index gives UNIMPLEMENTED. */
+  async lookUp(lookup: Lookup, ranges: readonly LookupRange[], signal: AbortSignal): Promise<LookupResult[]> {
+    const parts = ranges.map((range): Part => ({ ...range, topic: lookup.topic, result: undefined }));
+    await callLeaders(this.#upstreams, {
+      parts,
+      topicId: lookup.topicId,
+      denial: () => undefined,
+      isWrite: false,
+      isSafe: () => true,
+      send: (leader, led, options) => this.#send(leader, lookup, led, options),
+      refuse(part, error) {
+        part.result = error;
+        return noContent;
+      },
+      retryMs: timeoutMs / 2,
+      attemptMs: timeoutMs,
+      signal,
+    });
+    return parts.map(({ result }) => result);
+  }
+
+  async #send(leader: Leader, lookup: Lookup, parts: readonly Part[], options: AttemptOptions): Promise<PartOutcome[]> {
+    const upstreams = this.#upstreams;
+    const permits = this.#permits.get(leader.brokerId) ?? new Semaphore(this.#callsMax);
+    this.#permits.set(leader.brokerId, permits);
+    const request = encodeLookup(lookup, parts.slice(0, leaderEntriesMax));
+    const call = (): Promise<Uint8Array> =>
+      upstreams.transportTo(leader).rawUnary(KeyIndexService.method.lookUpKeys, request, options);
+    try {
+      const response = await permits.run(call, upstreams.image.topicByName(lookup.topic), options.signal);
+      this.loadedBytes += response.length;
+      const results = readLookupResults(response);
+      for (const [index, part] of parts.entries()) part.result = results[index];
+      return parts.map(({ result }) => outcomeOf(result));
+    } catch (error) {
+      if (isDomainError(error) && error.code === 'UNIMPLEMENTED')
+        this.#lacksIndexUntilMs.set(leader.brokerId, upstreams.clock.monotonicMs() + recheckIndexMs);
+      throw error;
+    }
+  }
+}
+
+export function lacksIndex(error: unknown): boolean {
+  return isDomainError(error) && error.code === 'UNIMPLEMENTED';
+}
+
+/** An unreadable batch is a final result, whatever its code. */
+function outcomeOf(result: LookupResult): PartOutcome {
+  const mayRetry = result instanceof DomainError && !('resumeOffset' in result);
+  return mayRetry
+    ? { code: result.code, message: result.message, content: noContent }
+    : { code: 'OK', message: '', content: noContent };
+}
