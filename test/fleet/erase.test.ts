@@ -8,6 +8,7 @@ import { codec } from '@fleetmq/client';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 import { Kafka } from 'kafkajs';
+import { commandsFor } from '../../apps/cli/src/testing/terminal.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'fleetmq-erase-'));
 const fleet = await startFleet({
@@ -58,6 +59,20 @@ test('an erased record leaves every file of every replica, and other readers pas
   await admin.erase('chat', { key: 'room', offset: 1 });
   await producer.send('chat', 'fourth', { key: 'room' });
   assert.deepEqual(await valuesOf('chat'), ['first', 'fourth', 'third']);
+  const queried = await client.query({ topic: 'chat', value: codec.string }).toArray();
+  assert.deepEqual(
+    queried.map(({ value }) => value),
+    ['first', 'third', 'fourth'],
+  );
+  const pulled = await fetch(`${fleet.url}/fleetmq.v1.MessageService/Pull`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ topic: 'chat', start: 'START_EARLIEST', asText: true }),
+  });
+  assert.deepEqual(
+    (await pulled.json()).messages.map(({ text }) => text),
+    ['first', 'third', 'fourth'],
+  );
 
   const offsets = [];
   const kafka = new Kafka({ brokers: fleet.kafkaBrokers, logLevel: 0 }).consumer({ groupId: 'k', maxWaitTimeInMs: 50 });
@@ -107,7 +122,7 @@ test('an offset is erased only where it is certain which record it means', async
   for (const options of [{ offset: undefined }, { offest: 1 }, { offset: -1 }, { key: '' }])
     await assert.rejects(admin.erase('spread', { key: 'room', ...options }), { code: 'INVALID_REQUEST' });
   await admin.erase('spread', { key: 'room', offset: 1 });
-  await admin.erase('spread', { key: 'room', offset: 0, partition: 0 });
+  await commandsFor(fleet.url).succeed(['topic', 'erase', 'spread', '-k', 'room', '--offset', '0', '-p', '0', '--yes']);
   await untilValues('spread', ['other', 'twin 1']);
 
   await using writer = client.transactionalProducer({ transactionalId: 'open' });

@@ -325,6 +325,7 @@ test('every other command works for the administrator', async () => {
     'group delete-offsets g other --yes',
     'group delete g --yes',
     'topic delete-records t --before latest --yes',
+    'token revoke-subject ann',
     'txn list',
     'partition move t -p 0 --to 2,1',
     'partition moves',

@@ -15,7 +15,7 @@ import {
   type MetadataImage,
   type PartitionImage,
 } from '@fleetmq/metadata';
-import { concatBytes, type TopicId, WireWriter } from '@fleetmq/shared';
+import { chunksOf, concatBytes, type TopicId, WireWriter } from '@fleetmq/shared';
 import { PartitionWriter } from './partition-bytes.ts';
 import { securityEntryToProto } from './security.ts';
 import { brokerStateMessage, clusterStateMessage, reassignmentStateMessage, topicStateMessage } from './values.ts';
@@ -40,6 +40,8 @@ export class SnapshotPages {
   readonly #stale = new Set<number>();
   /** Undefined after a security entry has changed. */
   #security: readonly Uint8Array[] | undefined;
+  /** The pieces of the last encoding by their first entry, so that a new revocation does not encode all others again. */
+  #securityPages = new WeakMap<SecurityEntry, { readonly entries: SecurityEntry[]; readonly bytes: Uint8Array }>();
 
   constructor(image: MetadataImage) {
     this.#image = image;
@@ -114,15 +116,17 @@ export class SnapshotPages {
 
   #securityPieces(): readonly Uint8Array[] {
     if (this.#security !== undefined) return this.#security;
-    const entries = this.#image.security.all();
-    const pieces: Uint8Array[] = [];
-    for (let from = 0; from < entries.length; from += pieceSecurityEntries) {
-      pieces.push(
-        encodeFields({ security: entries.slice(from, from + pieceSecurityEntries).map(securityEntryToProto) }),
-      );
-    }
-    this.#security = pieces;
-    return pieces;
+    const known = this.#securityPages;
+    this.#securityPages = new WeakMap();
+    this.#security = securityPagesOf(this.#image.security.all()).map((entries) => {
+      const first = entries[0] as SecurityEntry;
+      const old = known.get(first);
+      const isSame = old?.entries.length === entries.length && entries.every((entry, at) => entry === old.entries[at]);
+      const bytes = isSame ? old.bytes : encodeFields({ security: entries.map(securityEntryToProto) });
+      this.#securityPages.set(first, { entries, bytes });
+      return bytes;
+    });
+    return this.#security;
   }
 
   #head(brokers: readonly BrokerImage[]): Uint8Array {
@@ -183,6 +187,14 @@ export class SnapshotPages {
 /** The page number is the ID's first three hexadecimal digits, which gives 4,096 pages. */
 function pageOf(topicId: TopicId): number {
   return Number.parseInt(topicId.slice(0, 3), 16);
+}
+
+/** Revoked subjects are grouped by version, so that removing one does not move the others to another page. */
+function securityPagesOf(entries: readonly SecurityEntry[]): SecurityEntry[][] {
+  const groups = Map.groupBy(entries, (entry) =>
+    entry.kind === 'subject-revocation' ? Math.floor(entry.version / pieceSecurityEntries) : -1,
+  );
+  return [...groups.values()].flatMap((group) => [...chunksOf(group, pieceSecurityEntries)].map((page) => [...page]));
 }
 
 function encodeFields(fields: MessageInitShape<typeof MetadataSnapshotSchema>): Uint8Array {

@@ -118,6 +118,20 @@ test('compaction keeps markers, and a truncation lets new ones at the same offse
   assert.deepEqual(await textsOf(log), []);
 });
 
+test('a record that a repair has brought back is erased again', async () => {
+  const disk = new MemoryDisk();
+  const log = await openTestLog(disk);
+  await write(log, keyedBatch(['a=secret', 'b=2']));
+  const frames = (await readAll(log)).slice();
+  await write(log, markerOf('a', 0, 1));
+  await erase(log);
+  disk.damage(`${folder}/${'0'.repeat(20)}.log`, (bytes) => bytes.with(10, bytes[10] ^ 1));
+  await assert.rejects(readAll(log), { code: 'CORRUPT_LOG' });
+  await log.repair({ startOffset: 0, endOffset: 2, frames, keep: { folder: 'kept', name: 'bytes' }, nowMs: 2_000 });
+  assert.equal((await erase(log)).removedRecords, 1);
+  assert.deepEqual(await textsOf(log), ['1:b=2']);
+});
+
 test('a batch that cannot be decoded stays, and is reported', async () => {
   const log = await openTestLog(new MemoryDisk());
   await write(log, keyedBatch(['a=1'], { codec: nodeCodecs.get(codecId.lz4) }), markerOf('a', 0, 1));
