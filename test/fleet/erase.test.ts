@@ -64,15 +64,19 @@ test('an erased record leaves every file of every replica, and other readers pas
     queried.map(({ value }) => value),
     ['first', 'third', 'fourth'],
   );
-  const pulled = await fetch(`${fleet.url}/fleetmq.v1.MessageService/Pull`, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json' },
-    body: JSON.stringify({ topic: 'chat', start: 'START_EARLIEST', asText: true }),
-  });
-  assert.deepEqual(
-    (await pulled.json()).messages.map(({ text }) => text),
-    ['first', 'third', 'fourth'],
-  );
+  const pulled = [];
+  for (let position = { start: 'START_EARLIEST' }; pulled.length < 3; ) {
+    const response = await fetch(`${fleet.url}/fleetmq.v1.MessageService/Pull`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ topic: 'chat', asText: true, ...position }),
+    });
+    assert.equal(response.status, 200);
+    const { messages = [], cursor } = await response.json();
+    pulled.push(...messages.map(({ text }) => text));
+    position = { cursor };
+  }
+  assert.deepEqual(pulled, ['first', 'third', 'fourth']);
 
   const offsets = [];
   const kafka = new Kafka({ brokers: fleet.kafkaBrokers, logLevel: 0 }).consumer({ groupId: 'k', maxWaitTimeInMs: 50 });
