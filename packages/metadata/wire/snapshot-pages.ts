@@ -8,6 +8,7 @@
  */
 import { create, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
 import { type MetadataSnapshot, MetadataSnapshotSchema } from '@fleetmq/gen/controller/metadata_log';
+import type { SecurityEntry } from '@fleetmq/metadata';
 import {
   type BrokerImage,
   compareText,
