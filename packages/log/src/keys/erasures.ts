@@ -2,7 +2,7 @@
 import { toLatin1 } from '@fleetmq/shared/internal';
 import { KeyRanges } from './key-ranges.ts';
 import type { Offsets, Run } from './run.ts';
-import { visitEntries } from './search.ts';
+import { firstWhere, visitEntries } from './search.ts';
 
 /** By the stored key, in the form of `toLatin1`. */
 export type ErasedRanges = ReadonlyMap<string, readonly Offsets[]>;
@@ -27,14 +27,8 @@ export class Erasures {
     const name = toLatin1(key);
     const ranges = this.#byKey.get(name) ?? (await this.#load(key, name));
     this.#byKey.set(name, ranges);
-    let low = 0;
-    let high = ranges.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((ranges[middle] as Offsets).from <= from) low = middle + 1;
-      else high = middle;
-    }
-    return low > 0 && (ranges[low - 1] as Offsets).to >= to;
+    const last = ranges[firstWhere(ranges, (range) => range.from > from) - 1];
+    return last !== undefined && last.to >= to;
   }
 
   async #load(key: Uint8Array, name: string): Promise<Offsets[]> {

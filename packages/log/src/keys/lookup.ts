@@ -54,9 +54,9 @@ export interface LookupResult {
   readonly error: DomainError | undefined;
 }
 
-/** The lookup begins to scan after this many consecutive entries that are at most `denseGap` offsets apart. */
-const denseStreak = 16;
-const denseGap = 32;
+/** The lookup begins to scan once this many entries were, on average, at most `denseGap` offsets apart. */
+const denseEntries = 16;
+const denseGap = 128;
 /** Reading one record costs about as much as scanning this many bytes. */
 const bytesPerRead = 16 * 1024;
 /** Scanning is this many times more expensive in tiered storage. */
@@ -66,6 +66,24 @@ const interruption = new Error('the lookup was interrupted');
 
 export function lookUp(index: KeyIndex, request: LookupRequest, budget: LookupBudget): Promise<LookupResult> {
   return new Lookup(index, request, budget).run();
+}
+
+class Density {
+  #firstOffset: number;
+  #count = 0;
+
+  constructor(firstOffset: number) {
+    this.#firstOffset = firstOffset;
+  }
+
+  /** Counts an entry, and returns whether it completes a dense group. */
+  isHighAt(offset: number): boolean {
+    if (++this.#count < denseEntries) return false;
+    const distance = Math.abs(offset - this.#firstOffset);
+    this.#firstOffset = offset;
+    this.#count = 0;
+    return distance <= denseEntries * denseGap;
+  }
 }
 
 class Lookup {
@@ -256,18 +274,17 @@ class Lookup {
     const isDescending = this.#isDescending;
     const isErased = (key: Uint8Array, offsets: Offsets) => erasures.cover(key, offsets);
     const search = new RunSearch(run, { keys, isDescending, includesMarkers: !isDescending, isErased });
-    let streak = 0;
+    const density = new Density(this.#offset);
+    let isScanning = false;
     while (this.#remainingCount > 0) {
       const range = isDescending ? { from: part.from, to: this.#offset } : { from: this.#offset, to: part.to };
       if (range.from >= range.to) return;
-      if (streak >= denseStreak && this.#canScan) {
-        if (!(await this.#scan(range, keys, erasures))) streak = 0;
-      } else {
+      if (isScanning) isScanning = await this.#scan(range, keys, erasures);
+      else {
         const next = await search.next(range, this.#pagesMax());
         if (next === 'done') return this.#pass(range);
-        const isNear = next !== 'costly' && Math.abs(next.offset - this.#offset) <= denseGap;
-        if (next === 'costly') streak = denseStreak;
-        else streak = (await this.#take(next, erasures)) && isNear ? streak + 1 : 0;
+        const prefersScan = next === 'costly' || ((await this.#take(next, erasures)) && density.isHighAt(next.offset));
+        isScanning = prefersScan && this.#canScan;
       }
       if (this.#remainingCount > 0 && this.#budget.isLate()) throw interruption;
     }

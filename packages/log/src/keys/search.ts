@@ -4,7 +4,7 @@
  */
 import type { WireReader } from '@fleetmq/shared';
 import { Heap } from './heap.ts';
-import { compareKeys, type KeyRanges } from './key-ranges.ts';
+import { compareKeys, type KeyRange, type KeyRanges } from './key-ranges.ts';
 import { Entry, type PageRef } from './pages.ts';
 import type { Offsets, Run } from './run.ts';
 
@@ -19,12 +19,35 @@ function mayMatch(ref: PageRef, { keys, from, to }: Filter): boolean {
   return ref.maxOffset >= from && ref.minOffset < to && keys.overlaps(ref.firstKey, ref.lastKey);
 }
 
+function matchingChildren(children: readonly PageRef[], filter: Filter): PageRef[] {
+  const { ranges } = filter.keys;
+  const lowest = (ranges[0] as KeyRange).low;
+  const highest = (ranges.at(-1) as KeyRange).high;
+  const first = firstWhere(children, ({ lastKey }) => compareKeys(lastKey, lowest) >= 0);
+  const end = firstWhere(children, ({ firstKey }) => compareKeys(firstKey, highest) >= 0);
+  return children.slice(first, end).filter((child) => mayMatch(child, filter));
+}
+
+/** Returns the index from which `holds` is true for all items. */
+export function firstWhere<Item>(items: readonly Item[], holds: (item: Item) => boolean): number {
+  let low = 0;
+  let high = items.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (holds(items[middle] as Item)) high = middle;
+    else low = middle + 1;
+  }
+  return low;
+}
+
 function visitLeaf(leaf: Uint8Array, { keys, from, to }: Filter, visit: (entry: Entry) => boolean): boolean {
-  for (entry.open(leaf); entry.next(); ) {
-    const range = keys.firstEndingAfter(entry.key, entry.keyLength);
-    if (range === undefined) break;
-    if (entry.offset < from || entry.offset >= to || compareKeys(entry.key, range.low, entry.keyLength) < 0) continue;
-    if (!visit(entry)) return false;
+  let range = keys.ranges[0];
+  for (entry.open(leaf); range !== undefined && entry.next(); ) {
+    const { key, keyLength, offset } = entry;
+    if (compareKeys(key, range.low, keyLength) < 0) continue;
+    range = keys.firstEndingAfter(key, keyLength);
+    const isSelected = range !== undefined && compareKeys(key, range.low, keyLength) >= 0;
+    if (isSelected && offset >= from && offset < to && !visit(entry)) return false;
   }
   return true;
 }
@@ -39,8 +62,8 @@ export async function visitEntries(
   if (ref === undefined || !mayMatch(ref, filter)) return true;
   const page = await run.page(ref);
   if (page instanceof Uint8Array) return visitLeaf(page, filter, visit);
-  for (const child of page) {
-    if (mayMatch(child, filter) && !(await visitEntries(run, child, filter, visit))) return false;
+  for (const child of matchingChildren(page, filter)) {
+    if (!(await visitEntries(run, child, filter, visit))) return false;
   }
   return true;
 }
@@ -116,7 +139,7 @@ export class RunSearch {
   async #expand({ ref, isOfMarkers }: PendingPage, filter: Filter): Promise<void> {
     const page = await this.#run.page(ref);
     if (!(page instanceof Uint8Array)) {
-      for (const child of page) if (mayMatch(child, filter)) this.#push(child, isOfMarkers);
+      for (const child of matchingChildren(page, filter)) this.#push(child, isOfMarkers);
       return;
     }
     const ranks: number[] = [];
