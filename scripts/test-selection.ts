@@ -28,7 +28,7 @@ export const extendedTests: readonly string[] = [
   'test/fleet/disk-full',
   'test/metrics/prometheus',
   // Long fault and load tests.
-  'packages/log/src/{crash,crash-cut,damage,compaction/compaction{,-crash},journal/journal}',
+  'packages/log/src/{crash,crash-cut,damage,compaction/compaction{,-crash},journal/journal,keys/cost}',
   'packages/simulator',
   'services/broker/src/{compaction,full-disk,groups,reset,silence}',
   'test/backup/{outcomes,takeover}',

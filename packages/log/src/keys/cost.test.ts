@@ -84,10 +84,17 @@ test('without an index, lookups start at their own end of the log and share thei
     return source.read(from, maxBytes);
   };
   const index = newIndex({ ...source, read });
-  const lookups = Array.from({ length: 100 }, (_, user) => lookUpAll(index, { keys: select([`user-${user}`]), limit: 2 }));
+  const lookups = Array.from({ length: 100 }, (_, user) =>
+    lookUpAll(index, { keys: select([`user-${user}`]), limit: 2 }),
+  );
   assert.deepEqual(offsetsOf((await Promise.all(lookups))[7] ?? []), [19_907, 19_807]);
   assert.deepEqual(starts, [19_500]);
-  const oldest = await lookUpAll(index, { keys: select(['user-7']), limit: 1, order: 'oldest-first', mayHaveMarkers: false });
+  const oldest = await lookUpAll(index, {
+    keys: select(['user-7']),
+    limit: 1,
+    order: 'oldest-first',
+    mayHaveMarkers: false,
+  });
   assert.deepEqual([offsetsOf(oldest), starts], [[7], [19_500, 0]]);
 });
 
@@ -129,7 +136,10 @@ test('the index shrinks with compaction and retention', async () => {
   await log.advanceStartOffset(log.endOffset);
   await buildFully(index);
   await index.close();
-  assert.deepEqual(disk.paths().filter((path) => path.endsWith('.keys')), []);
+  assert.deepEqual(
+    disk.paths().filter((path) => path.endsWith('.keys')),
+    [],
+  );
 });
 
 test('records in tiered storage stay indexed, and only their own frames are downloaded', async () => {
