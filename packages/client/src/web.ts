@@ -63,7 +63,7 @@ export async function connect(options: WebConnectOptions): Promise<Client> {
   const sharings = new Map<string, StreamSharing>();
   const openChannel = (url: string): Channel => {
     const direct = createFetchChannel(url, webProtocols[protocol], fetch);
-    const lookups = lookupTurns(ambientPorts.clock);
+    const lookups = lookupTurns(ambientPorts.clock, () => tabsOf(url) !== undefined);
     const limited = intercept(direct, lookups, browserLimits(url));
     const sharing = new StreamSharing(direct, {
       ports: ambientPorts,

@@ -5,16 +5,18 @@
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { KeyService } from '@fleetmq/gen/client/keys';
 import { type Clock, DomainError, Semaphore } from '@fleetmq/shared';
-import { cancelled } from './errors.ts';
+import { cancelled, toClientError } from './errors.ts';
 import type { Interceptor } from './interceptor.ts';
 
-/** Ten tabs fit in the default limit. */
-const lookupsMax = 12;
+/** Ten tabs fit in the default limit. Over HTTP/1.1, more would only wait in the browser, where their timeouts run. */
+const lookupsMax = { http2: 12, http1: 4 };
+/** The caller of a lookup that has waited long has no time left for its own retries. */
+const lateAttemptsMax = 3;
 
 /** `pending` returns the number of lookups that are waiting or in flight. */
-export function lookupTurns(clock: Clock): Interceptor & { pending(): number } {
+export function lookupTurns(clock: Clock, isHttp1: () => boolean): Interceptor & { pending(): number } {
   let pending = 0;
-  const turns = new Semaphore(lookupsMax);
+  const turns = { http2: new Semaphore(lookupsMax.http2), http1: new Semaphore(lookupsMax.http1) };
   let succeededAtMs = Number.NEGATIVE_INFINITY;
   return {
     pending: () => pending,
@@ -26,12 +28,19 @@ export function lookupTurns(clock: Clock): Interceptor & { pending(): number } {
         // Waiting behind lookups that succeed is no sign of an outage, so it does not use up the timeout.
         const timeoutMs = call.timeoutMs - Math.floor(clock.monotonicMs() - Math.max(queuedAtMs, succeededAtMs));
         if (timeoutMs <= 0) throw new DomainError('TIMEOUT', `${method.name} waited behind lookups without a response`);
-        const response = await next({ ...request, call: { ...call, timeoutMs } });
-        succeededAtMs = clock.monotonicMs();
-        return response;
+        const isLate = clock.monotonicMs() - queuedAtMs > call.timeoutMs;
+        for (let attempt = 1; ; attempt++) {
+          try {
+            const response = await next({ ...request, call: { ...call, timeoutMs } });
+            succeededAtMs = clock.monotonicMs();
+            return response;
+          } catch (thrown) {
+            if (!isLate || attempt === lateAttemptsMax || toClientError(thrown).code !== 'TIMEOUT') throw thrown;
+          }
+        }
       };
       pending++;
-      return turns
+      return turns[isHttp1() ? 'http1' : 'http2']
         .run(start, undefined, call.signal)
         .catch((thrown: unknown) => Promise.reject(call.signal?.aborted ? cancelled(call.signal.reason) : thrown))
         .finally(() => pending--);
