@@ -8,13 +8,13 @@
  */
 import { create, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
 import { type MetadataSnapshot, MetadataSnapshotSchema } from '@fleetmq/gen/controller/metadata_log';
-import type { SecurityEntry } from '@fleetmq/metadata';
 import {
   type BrokerImage,
   compareText,
   type MetadataEvent,
   type MetadataImage,
   type PartitionImage,
+  type SecurityEntry,
 } from '@fleetmq/metadata';
 import { chunksOf, concatBytes, type TopicId, WireWriter } from '@fleetmq/shared';
 import { PartitionWriter } from './partition-bytes.ts';
