@@ -128,7 +128,7 @@ test('each visitor of the React app has its own feed, table and job, across rene
   const subscribeTokens = new Set();
   page.on(
     'request',
-    (request) => request.url().endsWith('/SubscribeKeys') && subscribeTokens.add(request.headers().authorization),
+    (request) => /SubscribeKeys|OpenFeeds/.test(request.url()) && subscribeTokens.add(request.headers().authorization),
   );
   await page.goto(url);
   const other = await browser.newPage({ ignoreHTTPSErrors: true });
