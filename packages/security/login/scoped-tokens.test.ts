@@ -97,6 +97,7 @@ test('an invalid scope or lifetime is refused with the cause', async () => {
   assert.equal((await mint()).lifetimeMs, 60_000);
   for (const [request, message] of [
     [{ scope: [] }, /1 to 32 grants, not 0/],
+    [{ scope: Array(33).fill({ ...readChat, resourceType: 'key', key: 'room' }) }, /not 33: .* keysFrom/],
     [{ scope: Array(33).fill(readChat) }, /not 33/],
     [{ scope: [{ ...readChat, operation: 'PUBLISH' }] }, /invalid operation "PUBLISH"/],
     [{ scope: [{ ...readChat, resourceType: 'token' }] }, /cannot create tokens/],

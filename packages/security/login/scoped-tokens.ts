@@ -22,6 +22,7 @@ const partitionsMax = 256;
 const tokenLengthMax = 6_000;
 /** Release 0.5.0 did not have this claim, so it does not count. */
 const issuedVersionLength = 12;
+const manyKeysAdvice = 'grant many keys with keyPrefix, or list them in a table and use keysFrom';
 
 interface TokenRequest {
   readonly scope: readonly ScopeGrant[];
@@ -65,7 +66,8 @@ export function createScopedToken(
   const subjectBytes = creator.distinguishedName === undefined ? 0 : Buffer.byteLength(creator.distinguishedName) + 4;
   const lengthMax = tokenLengthMax + Math.ceil((subjectBytes * 4) / 3);
   if (token.length > lengthMax + issuedVersionLength) {
-    const text = `the token would have ${token.length} characters (limit ${lengthMax}): use fewer grants, or prefixes`;
+    const advice = `use fewer grants, or ${endUser ? manyKeysAdvice : 'prefixes'}`;
+    const text = `the token would have ${token.length} characters (limit ${lengthMax}): ${advice}`;
     throw new DomainError('INVALID_REQUEST', text);
   }
   logger.info({ audit: true, principal, host, scope, ...endUser, lifetimeMs }, 'token created');
@@ -74,10 +76,9 @@ export function createScopedToken(
 
 function checkScope({ scope: grants, subject }: TokenRequest): TokenScope {
   if (grants.length < 1 || grants.length > grantsMax) {
-    throw new DomainError(
-      'INVALID_REQUEST',
-      `a token's scope must have 1 to ${grantsMax} grants, not ${grants.length}`,
-    );
+    const advice = grants.some(({ resourceType }) => resourceType === 'key') ? `: ${manyKeysAdvice}` : '';
+    const text = `a token's scope must have 1 to ${grantsMax} grants, not ${grants.length}${advice}`;
+    throw new DomainError('INVALID_REQUEST', text);
   }
   const checked = checkTokenScope(grants, subject);
   const { scope } = checked;
