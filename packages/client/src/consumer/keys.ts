@@ -83,7 +83,7 @@ export function encodeSubscribeKeys(
   return toBinary(SubscribeKeysRequestSchema, request);
 }
 
-/** Returns where the last records begin in partitions of one topic. Without `ends`, it leaves out offline ones, unless all are. */
+/** Returns where the last records begin in partitions of one topic. */
 export async function findLast<Target extends PartitionRef>(
   { metadata, clientId }: { readonly metadata: Metadata; readonly clientId: string },
   targets: readonly Target[],
@@ -93,18 +93,16 @@ export async function findLast<Target extends PartitionRef>(
   }: { readonly count: number; readonly selection: Selection | undefined; readonly ends: readonly number[] },
   bounds: CallBounds,
 ): Promise<{ readonly starts: ReadonlyMap<Target, number>; readonly isPartial: boolean }> {
-  const online = targets.filter((target) => metadata.leaderOf(target) !== 0);
-  const searched = online.length > 0 && ends.length === 0 ? online : targets;
   const { topic } = targets[0] as Target;
-  const partitions = searched.map(({ partition }) => partition);
+  const partitions = targets.map(({ partition }) => partition);
   const request = { ...wanted, clientId, topic, partitions, endOffsets: ends.map(BigInt) };
   const { offsets, partial } = await metadata
     .call(bounds, async (channel, call) =>
       checkBody(await channel.unary(KeyService.method.findLast, request, call), topic),
     )
     .catch((thrown: unknown) => Promise.reject(explainKeyError(thrown)));
-  const starts = new Map(searched.map((target, index) => [target, toOffset(offsets[index] as bigint)]));
-  return { starts, isPartial: partial || searched.length < targets.length };
+  const starts = new Map(targets.map((target, index) => [target, toOffset(offsets[index] as bigint)]));
+  return { starts, isPartial: partial };
 }
 
 export function explainKeyError(thrown: unknown): DomainError {

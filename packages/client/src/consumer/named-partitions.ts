@@ -36,7 +36,7 @@ export class NamedPartitions<Key, Value> implements PartitionSource {
     const isOpenEnded = until === undefined || (typeof until === 'object' && 'count' in until);
     const open = <Result>(wanted: AbortSignal, step: () => Promise<Result>): Promise<Result> =>
       isOpenEnded ? keepOpening(this.#deps.ports, unavailableTimeoutMs ?? requestTimeoutMs, wanted, step) : step();
-    const assignment = await open(signal, async () => this.#withLast(await this.#assign()));
+    const assignment = await open(signal, async () => this.#withLast(await this.#assign(), isOpenEnded));
     reader.expect(assignment);
     await startByLeader(this.#deps.metadata, assignment, {
       signal,
@@ -76,16 +76,34 @@ export class NamedPartitions<Key, Value> implements PartitionSource {
     return resolveAssignment(this.#deps.metadata, this.#options, this.#reader.bounds());
   }
 
-  async #withLast(entries: Assignment[]): Promise<Assignment[]> {
-    const { from, assignment, until } = this.#options;
-    const open = entries.filter((_, index) => (assignment?.[index]?.from ?? undefined) === undefined);
-    if (!isLast(from) || open.length === 0) return entries;
-    const ends = await this.#endsOfLast(open);
+  /** An open-ended consumer does not wait for offline partitions. They get their own last records when they return. */
+  async #withLast(entries: Assignment[], isOpenEnded: boolean): Promise<Assignment[]> {
+    const { from, assignment } = this.#options;
+    if (!isLast(from)) return entries;
+    const marked = entries.map((entry, index) => ({
+      ...entry,
+      wantsLast: (assignment?.[index]?.from ?? undefined) === undefined,
+    }));
+    const wanted = marked.filter(({ wantsLast }) => wantsLast);
+    const online = wanted.filter((entry) => this.#deps.metadata.leaderOf(entry) !== 0);
+    const searched = isOpenEnded && online.length > 0 ? online : wanted;
+    this.isHistoryPartial = searched.length < wanted.length;
+    return await this.#findLast(marked, searched);
+  }
+
+  /** Returns the entries, in which those that were searched have their offsets. */
+  async #findLast(entries: readonly Assignment[], searched: Assignment[], signal?: AbortSignal): Promise<Assignment[]> {
+    const { from, until } = this.#options;
+    if (!isLast(from) || searched.length === 0) return [...entries];
+    const ends = await this.#endsOfLast(searched);
     const wanted = { count: from.last, selection: this.#reader.selection, ends };
-    const { starts, isPartial } = await findLast(this.#deps, open, wanted, this.#reader.bounds());
-    this.isHistoryPartial = isPartial;
-    const endOf = new Map(typeof until === 'number' ? open.map((entry, index) => [entry, ends[index]]) : []);
-    return entries.map((entry) => ({ ...entry, start: starts.get(entry), end: endOf.get(entry) }));
+    const bounds = this.#reader.bounds({ signal });
+    const { starts, isPartial } = await findLast(this.#deps, searched, wanted, bounds);
+    this.isHistoryPartial ||= isPartial;
+    const endOf = new Map(typeof until === 'number' ? searched.map((entry, index) => [entry, ends[index]]) : []);
+    return entries.map((entry) =>
+      starts.has(entry) ? { ...entry, wantsLast: false, start: starts.get(entry), end: endOf.get(entry) } : entry,
+    );
   }
 
   /** The last records before an offset are history, so a partition that is shorter ends where it does now. */
@@ -97,7 +115,9 @@ export class NamedPartitions<Key, Value> implements PartitionSource {
     return until instanceof Date ? resolve(until) : [];
   }
 
-  async #lookUp(entries: readonly Assignment[], signal: AbortSignal): Promise<PartitionProgress[]> {
+  async #lookUp(asked: readonly Assignment[], signal: AbortSignal): Promise<PartitionProgress[]> {
+    const late = asked.filter(({ wantsLast }) => wantsLast);
+    const entries = await this.#findLast(asked, late, signal);
     const places = entries.map((entry) => ({ ...entry, position: entry.start ?? entry.from }));
     const starts = await this.#reader.resolve(places, { signal });
     const made = entries.map(

@@ -16,6 +16,8 @@ interface Bounds {
 export interface Assignment extends PartitionRef {
   readonly from: Position;
   readonly topicId: string;
+  /** `from: { last }` applies, and is not resolved yet. */
+  readonly wantsLast?: boolean;
   /** What `from: { last }` has resolved to, in which case `from` applies only if this offset is deleted. */
   readonly start?: number | undefined;
   /** With `from: { last }`, what an offset in `until` has resolved to. */
