@@ -1,4 +1,4 @@
-/** A secured cluster moves to a new CA in the three steps of docs/operating/deployment.md, while it is written and read. */
+/** A secured cluster moves to a new CA in the three steps of docs/operating/tls.md, while it is written and read. */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
