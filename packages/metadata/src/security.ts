@@ -111,8 +111,6 @@ export type SecurityId =
   | Pick<RevocationEntry, 'kind' | 'sessionId'>
   | Pick<SubjectRevocationEntry, 'kind' | 'principal' | 'subject'>;
 
-export const subjectRevocationPrefix = 'subject-revocation:';
-
 /** The log stores these keys in removals, so their format must never change. */
 export function securityKey(id: SecurityId): string {
   switch (id.kind) {
@@ -127,6 +125,6 @@ export function securityKey(id: SecurityId): string {
     case 'revocation':
       return `revocation:${id.sessionId}`;
     case 'subject-revocation':
-      return `${subjectRevocationPrefix}${JSON.stringify([id.principal, id.subject])}`;
+      return `subject-revocation:${JSON.stringify([id.principal, id.subject])}`;
   }
 }

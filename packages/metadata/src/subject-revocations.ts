@@ -3,7 +3,7 @@
  * apart, and a change costs the same however many there are.
  */
 import type { MetadataEvent } from './events.ts';
-import { type SubjectRevocationEntry, securityKey, subjectRevocationPrefix } from './security.ts';
+import { type SubjectRevocationEntry, securityKey } from './security.ts';
 import { compareText } from './values.ts';
 
 export class SubjectRevocations {
@@ -49,6 +49,6 @@ export class SubjectRevocations {
 
 /** Whether the event adds or expires a subject's revocation, which concerns nothing but that subject's calls. */
 export function isOfRevokedSubject(event: MetadataEvent): boolean {
-  if (event.kind === 'security-removed') return event.key.startsWith(subjectRevocationPrefix);
+  if (event.kind === 'security-removed') return event.key.startsWith('subject-revocation:');
   return event.kind === 'security-changed' && event.entry.kind === 'subject-revocation';
 }
