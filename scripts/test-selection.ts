@@ -41,7 +41,7 @@ export const extendedTests: readonly string[] = [
   'packages/shared/runtime/ops/lifecycle',
   'test/browser',
   'test/docs/{examples,operations,tutorial}',
-  'test/examples/examples',
+  'test/examples/{chat,examples}',
   // Smaller features, and the slower variants of those that have other end-to-end tests.
   'apps/cli/src/{commands/{consume,produce},query/commands}',
   'packages/client/src/integration/{background-producer,linger,many-partitions,producer-retries}',

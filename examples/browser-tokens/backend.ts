@@ -1,68 +1,67 @@
-/** Serves the web app, creates its tokens and runs its jobs. The browser reads and writes at the gateway itself. */
-
-import { hash, randomUUID } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
+/** Serves the web app and its few calls. Messages do not pass through here: pages read and write them at the gateway. */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { codec } from '@fleetmq/client/node';
+import { basename, extname } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { build } from 'esbuild';
-import { backendPassword, connectAs, url } from './cluster.ts';
-
-const client = await connectAs('backend', backendPassword());
-
-/** Stands in for your own login: each browser gets a secret cookie, from which its user ID is derived. */
-function userOf(request: IncomingMessage, response: ServerResponse): string {
-  const session = /\bvisitor=([\w-]{36})/.exec(request.headers.cookie ?? '')?.[1] ?? randomUUID();
-  response.setHeader('set-cookie', `visitor=${session}; HttpOnly; SameSite=Strict`);
-  return `user-${hash('sha256', session).slice(0, 24)}`;
-}
-
-async function tokenFor(user: string): Promise<string> {
-  const { token } = await client.createToken({
-    subject: user,
-    lifetimeMs: Number(process.env.TOKEN_MS ?? 900_000),
-    scope: [
-      { operation: 'READ', resourceType: 'key', resourceName: 'app.inbox', key: user },
-      { operation: 'READ', resourceType: 'key', resourceName: 'app.inbox', key: 'everyone' },
-      { operation: 'ALL', resourceType: 'key', resourceName: 'app.todos', keyPrefix: `${user}/` },
-      { operation: 'ALL', resourceType: 'key', resourceName: 'app.reports', key: user },
-    ],
-  });
-  return token;
-}
-
-const producer = client.producer();
-client.queue('app.reports', { value: codec.json<boolean[]>(), result: codec.string }).work(async (job) => {
-  // The gateway has recorded the subject, so the page cannot have forged it.
-  await producer.send('app.inbox', 'Your report is ready.', { key: job.subject });
-  return `${job.value.filter(Boolean).length} of ${job.value.length} done`;
-});
+import { logIn, logOut, userOf } from './accounts.ts';
+import { url } from './cluster.ts';
+import { createRoom, createToken, deleteMessage, invite, markOnline, remove } from './rooms.ts';
+import { Refusal } from './service.ts';
 
 const { outputFiles } = await build({
-  entryPoints: [`${import.meta.dirname}/app.tsx`],
+  entryPoints: ['index.html', 'style.css', 'app.tsx'].map((name) => `${import.meta.dirname}/web/${name}`),
+  loader: { '.html': 'copy' },
+  define: { GATEWAY_URL: JSON.stringify(process.env.GATEWAY_URL ?? url) },
   bundle: true,
+  minify: true,
   format: 'esm',
   target: 'es2022',
+  outdir: 'web',
   write: false,
-  define: { GATEWAY_URL: JSON.stringify(url) },
 });
+const types: Record<string, string> = { '.html': 'text/html', '.css': 'text/css', '.js': 'text/javascript' };
 
-const routes = new Map<string, [type: string, respond: (user: string) => Promise<string | Uint8Array>]>([
-  ['POST /login', ['text/plain', async (user) => user]],
-  ['POST /token', ['text/plain', tokenFor]],
-  ['GET /', ['text/html', () => readFile(`${import.meta.dirname}/index.html`)]],
-  ['GET /app.js', ['text/javascript', async () => outputFiles[0]!.contents]],
-]);
+async function call(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
+  // A form on another site cannot send this header.
+  if (request.headers['x-chat'] === undefined) throw new Refusal(403, 'The header X-Chat is missing.');
+  if (!(Number(request.headers['content-length']) <= 4096)) throw new Refusal(413, 'The request is too large.');
+  const form = new URLSearchParams(await text(request));
+  const field = (name: string): string => form.get(name) ?? '';
+  if (request.url === '/login') {
+    const session = await logIn(field('user'), field('password'));
+    const secure = request.headers['x-forwarded-proto'] === 'https' ? '; Secure' : '';
+    response.setHeader('set-cookie', `chat=${session}; Max-Age=2592000; HttpOnly; SameSite=Strict${secure}`);
+    return;
+  }
+  const session = /(?:^|; )chat=([\w-]+)/.exec(request.headers.cookie ?? '')?.[1] ?? '';
+  const user = await userOf(session);
+  if (request.url === '/user') return user;
+  if (user === undefined) throw new Refusal(401, 'Please log in.');
+  if (request.url === '/logout') return logOut(user, session);
+  if (request.url === '/token') return createToken(user);
+  if (request.url === '/create') return createRoom(user, field('name'));
+  if (request.url === '/invite') return invite(user, field('room'), field('user'));
+  if (request.url === '/remove') return remove(user, field('room'), field('user'));
+  if (request.url === '/online') return markOnline(user, field('room'));
+  if (request.url === '/delete') return deleteMessage(user, field('room'), Number(field('offset')));
+  throw new Refusal(404, 'Not found.');
+}
 
 const server = createServer(async (request, response) => {
-  const [type, respond] = routes.get(`${request.method} ${request.url}`) ?? [];
-  if (respond === undefined) return void response.writeHead(404).end();
+  const send = (status: number, body: unknown, type = 'text/plain'): void => {
+    response.writeHead(status, { 'content-type': `${type}; charset=utf-8`, 'cache-control': 'no-store' }).end(body);
+  };
   try {
-    const body = await respond(userOf(request, response));
-    response.writeHead(200, { 'content-type': type, 'cache-control': 'no-store' }).end(body);
+    if (request.method === 'POST') return send(200, await call(request, response));
+    const name = request.url?.split('?')[0]?.slice(1) || 'index.html';
+    const file = outputFiles.find(({ path }) => basename(path) === name);
+    if (file === undefined) throw new Refusal(404, 'Not found.');
+    send(200, file.contents, types[extname(name)]);
   } catch (error) {
+    if (error instanceof Refusal) return send(error.status, error.message);
     console.error(error);
-    response.writeHead(503).end();
+    send(503, 'The chat is unavailable. Please try again.');
   }
 });
 server.listen(Number(process.env.PORT ?? 8000), '127.0.0.1', () => {

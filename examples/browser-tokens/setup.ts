@@ -7,15 +7,26 @@ await using client = await connectAs('admin', password.trimEnd());
 const { admin } = client;
 
 const table = { 'cleanup.policy': 'compact', 'max.compaction.lag.ms': '10min' };
-await admin.createTopic('app.inbox', { partitions: 1, ifNotExists: true });
-await admin.createTopic('app.todos', { config: table, ifNotExists: true });
-await admin.queues.create('app.reports', { keepResultsMs: 3_600_000, ifNotExists: true });
+const expiring = { ...table, 'cleanup.policy': 'compact,delete' };
+const topics = {
+  'chat.messages': { erasable: true, 'retention.ms': -1, 'max.message.bytes': '32KiB' }, // ROOM: text
+  'chat.members': table, // USER/ROOM: the room's name. This row is what grants access.
+  'chat.rosters': table, // ROOM/USER: true
+  'chat.online': { ...expiring, 'retention.ms': '45s' }, // ROOM/USER: true
+  'chat.read': table, // USER/ROOM: the offset of the last message that the user has seen
+  'chat.accounts': table, // USER: a password hash
+  'chat.sessions': { ...expiring, 'retention.ms': '30d' }, // a cookie's hash: USER
+};
+for (const [name, config] of Object.entries(topics)) await admin.createTopic(name, { config, ifNotExists: true });
+
 await admin.users.set('backend', backendPassword());
-const topics = { principal: 'User:backend', resourceType: 'topic', resourceName: 'app.', prefixed: true } as const;
+const principal = 'User:backend';
 await admin.acls.create([
-  { ...topics, operation: 'READ' },
-  { ...topics, operation: 'WRITE' },
-  { principal: 'User:backend', operation: 'CREATE', resourceType: 'token', resourceName: 'backend' },
+  { principal, operation: 'READ', resourceType: 'topic', resourceName: 'chat.', prefixed: true },
+  { principal, operation: 'WRITE', resourceType: 'topic', resourceName: 'chat.', prefixed: true },
+  { principal, operation: 'DELETE', resourceType: 'topic', resourceName: 'chat.messages' },
+  { principal, operation: 'CREATE', resourceType: 'token', resourceName: 'backend' },
 ]);
-await client.producer().send('app.inbox', 'Welcome! Every visitor gets this message.', { key: 'everyone' });
+// The backend and each of its end users get this rate separately.
+await admin.quotas.set({ user: 'backend', produceBytesPerSecond: 100_000 });
 console.log('created the topics and the user "backend"');

@@ -1,4 +1,4 @@
-/** Runs the JavaScript programs in examples/ as its README describes, against one open cluster and one secured one. */
+/** Runs the JavaScript programs in examples/ as its README describes, against one open cluster. */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -108,47 +108,4 @@ test('a chat message reaches another tab as text, over gRPC-Web', needsChromium,
   const [request] = await Promise.all([writer.waitForRequest(/Produce/), writer.getByText('Send').click()]);
   assert.match(request.headers()['content-type'], /grpc-web/);
   assert.match(await reader.getByRole('listitem').textContent(), /^Ada .* offset 0<i>hello<\/i>$/);
-});
-
-test('each visitor of the React app has its own feed, table and job, across renewals', needsChromium, async (t) => {
-  await using secured = await startFleet({ controllers: 1, brokers: 1, secure: true });
-  const settings = {
-    FLEETMQ_URL: secured.url,
-    FLEETMQ_TLS_CA: secured.security.caFile,
-    ADMIN_PASSWORD_FILE: secured.security.passwordFile,
-    BACKEND_PASSWORD: 'a password for the test',
-    TOKEN_MS: '2000',
-  };
-  assert.deepEqual(await start(t, 'browser-tokens/setup.ts', settings).closed, [0, null]);
-  const backend = start(t, 'browser-tokens/backend.ts', settings);
-  const [url] = await waitFor('the page is served', () => /http:\S+(?=\n)/.exec(backend.output));
-  await using browser = await launchChromium();
-  // Chromium does not know the cluster's CA.
-  const page = await browser.newPage({ ignoreHTTPSErrors: true });
-  const subscribeTokens = new Set();
-  page.on(
-    'request',
-    (request) => /SubscribeKeys|OpenFeeds/.test(request.url()) && subscribeTokens.add(request.headers().authorization),
-  );
-  await page.goto(url);
-  const other = await browser.newPage({ ignoreHTTPSErrors: true });
-  await other.goto(url);
-  const add = async (tab, title) => {
-    await tab.getByLabel('New to-do').fill(title);
-    await tab.getByRole('button', { name: 'Add' }).click();
-    await tab.getByLabel(title).waitFor();
-  };
-  await add(page, 'buy milk');
-  const tokensBefore = subscribeTokens.size;
-  await waitFor('the subscriptions have outlived two tokens', () => subscribeTokens.size >= tokensBefore + 2);
-  await page.getByLabel('buy milk').click();
-  await page.getByRole('checkbox', { checked: true }).waitFor();
-  await page.getByText('Create a report').click();
-  for (const text of ['1 of 1 done', 'Your report is ready.']) await page.getByText(text).waitFor();
-  await add(other, 'call home');
-  const welcome = 'Welcome! Every visitor gets this message.';
-  const shown = (tab) => tab.locator('label, li, [role=alert]').allTextContents();
-  assert.deepEqual(await shown(page), ['buy milk', 'Your report is ready.', welcome]);
-  assert.deepEqual(await shown(other), ['call home', welcome]);
-  await page.getByText('connected', { exact: true }).waitFor();
 });

@@ -1,0 +1,77 @@
+/** Decides who may do what: the grants of a page's token, and the changes that a page must ask the backend for. */
+import { randomUUID } from 'node:crypto';
+import { codec } from '@fleetmq/client/node';
+import { hasAccount } from './accounts.ts';
+import { client, Refusal } from './service.ts';
+
+const members = await client.table('chat.members', { value: codec.json<string>() });
+const producer = client.producer({ value: codec.json<true>() });
+
+export async function createToken(user: string): Promise<string> {
+  const ofOwnRooms = { resourceType: 'key', keysFrom: 'chat.members' } as const;
+  const ofUser = { resourceType: 'key', keyPrefix: `${user}/` } as const;
+  const { token } = await client.createToken({
+    subject: user,
+    lifetimeMs: Number(process.env.TOKEN_MS ?? 900_000),
+    scope: [
+      { operation: 'ALL', resourceName: 'chat.messages', ...ofOwnRooms },
+      { operation: 'READ', resourceName: 'chat.rosters', ...ofOwnRooms, keySeparator: '/' },
+      { operation: 'READ', resourceName: 'chat.online', ...ofOwnRooms, keySeparator: '/' },
+      { operation: 'READ', resourceName: 'chat.members', ...ofUser },
+      { operation: 'ALL', resourceName: 'chat.read', ...ofUser },
+    ],
+  });
+  return token;
+}
+
+/** Returns the room's ID, which is random so that nobody can join a room by creating it again. */
+export async function createRoom(user: string, name: string): Promise<string> {
+  if (name.trim() === '' || name.length > 60) throw new Refusal(400, 'A room name has 1 to 60 characters.');
+  const room = randomUUID();
+  await addMember(room, name, user);
+  return room;
+}
+
+export async function invite(user: string, room: string, guest: string): Promise<void> {
+  const name = await requireMember(user, room);
+  if (!(await hasAccount(guest))) throw new Refusal(404, `There is no user "${guest}".`);
+  await addMember(room, name, guest);
+}
+
+/** Any member may remove any other. The roster changes last, so a failure never leaves a member that it does not list. */
+export async function remove(user: string, room: string, member: string): Promise<void> {
+  await requireMember(user, room);
+  await members.delete(`${member}/${room}`);
+  await producer.send('chat.rosters', null, { key: `${room}/${member}` });
+}
+
+/** Pages cannot write this table themselves, because a grant for the room's rows would include other members' rows. */
+export async function markOnline(user: string, room: string): Promise<void> {
+  await requireMember(user, room);
+  await producer.send('chat.online', true, { key: `${room}/${user}` });
+}
+
+export async function deleteMessage(user: string, room: string, offset: number): Promise<void> {
+  await requireMember(user, room);
+  if (!Number.isSafeInteger(offset) || offset < 0) throw new Refusal(400, 'The offset is invalid.');
+  const lookup = client.consumer({ topic: 'chat.messages', onlyKeys: [room], from: { last: 1 }, until: offset + 1 });
+  for await (const record of lookup) {
+    if (record.offset !== offset) continue;
+    // The gateway has recorded the subject, so a page cannot have forged it.
+    if (record.subject !== user) throw new Refusal(403, 'You can delete only your own messages.');
+    await client.admin.erase('chat.messages', { key: room, partition: record.partition, offset });
+  }
+}
+
+async function addMember(room: string, name: string, user: string): Promise<void> {
+  await producer.send('chat.rosters', true, { key: `${room}/${user}` });
+  await members.create(`${user}/${room}`, name);
+}
+
+/** Returns the room's name. */
+async function requireMember(user: string, room: string): Promise<string> {
+  await members.sync();
+  const name = members.get(`${user}/${room}`);
+  if (name === undefined) throw new Refusal(403, 'You are not a member of this room.');
+  return name;
+}

@@ -1,0 +1,33 @@
+/** The page's connections to the backend and to the gateway. */
+import { type Client, connect } from '@fleetmq/client/web';
+
+/** Set by backend.ts. */
+declare const GATEWAY_URL: string;
+
+export async function post(path: string, fields: Record<string, string> = {}): Promise<string> {
+  const response = await fetch(path, { method: 'POST', headers: { 'x-chat': '1' }, body: new URLSearchParams(fields) });
+  // The session has ended, so show the login form.
+  if (response.status === 401) location.reload();
+  if (!response.ok) throw new Error(await response.text());
+  return response.text();
+}
+
+let errorTimer: number | undefined;
+
+export function showError(error: Error): void {
+  const banner = document.querySelector('#error')!;
+  banner.textContent = error.message;
+  clearTimeout(errorTimer);
+  errorTimer = window.setTimeout(() => banner.replaceChildren(), 8000);
+}
+
+/** Empty until the user has logged in. */
+export const user: string = await post('/user');
+
+/** It asks for a token at its first call, and again before each one expires. */
+export const client: Client = await connect({
+  url: GATEWAY_URL,
+  auth: { token: () => post('/token') },
+  ping: false,
+  strict: true,
+});
