@@ -55,10 +55,9 @@ describe('the team chat', { skip: needsNginx.skip || needsChromium.skip || needs
       .replace('http://127.0.0.1:8000', backendUrl)
       .replace('https://127.0.0.1:7600', fleet.url);
     nginx = stack.use(await startNginx(path, server));
-    browsers = {
-      chromium: stack.use(await launchBrowser('chromium', 'chat.test')),
-      firefox: stack.use(await launchBrowser('firefox', 'chat.test')),
-    };
+    const launch = async (name) => stack.use(await launchBrowser(name, 'chat.test'));
+    const [chromium, firefox] = await Promise.all([launch('chromium'), launch('firefox')]);
+    browsers = { chromium, firefox };
   });
   after(() => stack.disposeAsync());
 

@@ -25,9 +25,14 @@ function Chat(): ReactNode {
   const recent = useRecent(rooms, unreadMax + 1);
 
   function unreadIn(room: string): ReactNode {
-    const unread = recent[room]?.filter(({ offset, subject }) => offset > (seen.get(room) ?? -1) && subject !== user);
-    if (markers === undefined || !unread?.length) return null;
-    return <b title="Unread messages">{unread.length > unreadMax ? `${unreadMax}+` : unread.length}</b>;
+    const messages = recent[room] ?? [];
+    // A user who has written a message has seen those before it.
+    const lastSeen = messages.findLastIndex(
+      ({ offset, subject }) => offset <= (seen.get(room) ?? -1) || subject === user,
+    );
+    const count = messages.length - lastSeen - 1;
+    if (markers === undefined || count === 0) return null;
+    return <b title="Unread messages">{count > unreadMax ? `${unreadMax}+` : count}</b>;
   }
   const markSeen = useCallback(
     // Another tab may be further ahead, so a marker only moves forward.
