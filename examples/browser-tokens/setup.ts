@@ -9,7 +9,7 @@ const { admin } = client;
 const table = { 'cleanup.policy': 'compact', 'max.compaction.lag.ms': '10min' };
 const expiring = { ...table, 'cleanup.policy': 'compact,delete' };
 const topics = {
-  'chat.messages': { erasable: true, 'retention.ms': -1, 'max.message.bytes': '32KiB' }, // ROOM: text
+  'chat.messages': { erasable: 'true', 'retention.ms': '-1', 'max.message.bytes': '32KiB' }, // ROOM: text
   'chat.members': table, // USER/ROOM: the room's name. This row is what grants access.
   'chat.rosters': table, // ROOM/USER: true
   'chat.online': { ...expiring, 'retention.ms': '45s' }, // ROOM/USER: true
