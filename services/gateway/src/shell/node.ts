@@ -123,7 +123,7 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
   const { later = (run) => timers.after(0, run) } = ports;
   const followers = new Followers(upstreams, logger);
   const keys = new KeyFeeds({ upstreams, followers, logger, limitLog, config, later });
-  const memberships = new Memberships({ keys, watch, logger, limitLog, config });
+  const memberships = new Memberships({ keys, logger, limitLog, config });
   const loads = new Loads({ ...ports, later, upstreams, settings: config.load });
   const multiplexer = new ProduceMultiplexer(upstreams);
   const queries = new Queries({ ...ports, settings: config.query, upstreams, watch, gate });

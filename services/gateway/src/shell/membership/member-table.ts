@@ -2,13 +2,14 @@
  * A gateway's copy of one membership table. It has only the rows of subjects that have called recently: each subject's rows are
  * looked up once in the brokers' index, and then follow the table's live feed.
  *
- * The copy is confirmed by asking the leaders for their ends, and waiting until the feeds have reached them. All callers share
- * these rounds, so any number of denials costs a few calls a second.
+ * The copy is confirmed by asking the controllers' quorum for the latest metadata, then the leaders for their ends, and waiting until
+ * the feeds have reached them. All callers share these rounds, so any number of denials costs a few calls a second.
  */
 import { IsolationLevel } from '@fleetmq/gen/client/consumer';
 import type { TopicImage } from '@fleetmq/metadata';
 import { assert, DomainError, type Logger, type Timer } from '@fleetmq/shared';
 import { SupervisedTask, Waiters } from '@fleetmq/shared/internal';
+import { cacheAgeMaxMs } from '../../domain/cache-age.ts';
 import type { KeyedRecord } from '../../domain/keys/block.ts';
 import { type Row, SubjectRows } from '../../domain/keys/subject-rows.ts';
 import type { LookupRange } from '../../wire/key-lookup.ts';
@@ -36,6 +37,8 @@ interface Watch {
 /** The time between two confirmations while a caller waits for one, and otherwise. */
 const roundMs = { wanted: 200, idle: 1_000 };
 const catchUpMs = 5_000;
+/** However briefly a table keeps its tombstones, the usual time between two rounds does not close its copy. */
+const gapAllowedMs = 3 * roundMs.idle;
 
 export class MemberTable {
   readonly image: TopicImage;
@@ -231,6 +234,9 @@ export class MemberTable {
     const { signal } = this.#closing;
     const startedAtMs = upstreams.clock.monotonicMs();
     this.#roundAtMs = startedAtMs;
+    // A leader that has been replaced without knowing it would still report its end.
+    if (!(await upstreams.reachLatest())) throw new DomainError('NOT_AVAILABLE', 'it cannot reach the controllers');
+    signal.throwIfAborted();
     // An open transaction holds back later removals, so the copy has to reach the high watermark.
     const ranges = await findRanges(upstreams, this.#logs, signal, IsolationLevel.READ_UNCOMMITTED);
     this.#expire(ranges.map(({ start }) => start));
@@ -247,8 +253,16 @@ export class MemberTable {
         signal.throwIfAborted();
       }
     }
+    if (this.#mayHaveMissedTombstones()) return this.close();
     this.confirmedAtMs = startedAtMs;
     this.waiters.check();
+  }
+
+  /** A feed that has been behind for long enough continues without the tombstones that compaction has removed meanwhile. */
+  #mayHaveMissedTombstones(): boolean {
+    const { clock, image } = this.#keys.upstreams;
+    const gapMaxMs = Math.max(gapAllowedMs, cacheAgeMaxMs(image, this.image.name));
+    return this.#subjects.size > 0 && clock.monotonicMs() - this.confirmedAtMs > gapMaxMs;
   }
 
   #expire(starts: readonly number[]): void {

@@ -6,7 +6,6 @@
  * - A stream is never narrowed in place. Whatever may have changed its keys ends it, and its caller is then checked again.
  */
 import type { AclOperation, TopicImage } from '@fleetmq/metadata';
-import type { MetadataWatch } from '@fleetmq/metadata/link';
 import type { RawContext } from '@fleetmq/rpc';
 import type { Rights } from '@fleetmq/security';
 import { rightsOf } from '@fleetmq/security/gate';
@@ -25,7 +24,6 @@ import type { Row } from '../../domain/keys/subject-rows.ts';
 import { MemberTable, type MemberTableDeps } from './member-table.ts';
 
 interface MembershipsDeps extends MemberTableDeps {
-  readonly watch: Pick<MetadataWatch, 'ageMs'>;
   readonly limitLog: LimitLog;
   readonly config: GatewayConfig;
 }
@@ -94,7 +92,7 @@ export class Memberships implements Disposable {
     const prefix = rowPrefixOf(endUser.subject);
     const sources = await this.#sourcesOf(grants, rights);
     for (const { table } of sources) {
-      await table.waiters.until(() => table.isClosed || this.#whyStale(table) === undefined, limits);
+      await table.waiters.until(() => table.isClosed || !this.#isStale(table), limits);
       this.#requireCurrent(table);
       await table.load(prefix);
     }
@@ -144,17 +142,13 @@ export class Memberships implements Disposable {
     return table;
   }
 
-  /** A leader that has been replaced would still confirm the copy, and revocations come with the metadata. */
-  #whyStale(table: MemberTable): string | undefined {
-    const { watch, keys } = this.#deps;
-    if (watch.ageMs() > staleMs) return 'it cannot reach the controllers';
-    const isConfirmed = keys.upstreams.clock.monotonicMs() - table.confirmedAtMs <= staleMs;
-    return isConfirmed ? undefined : 'its leaders have not responded';
+  #isStale({ confirmedAtMs }: MemberTable): boolean {
+    return this.#deps.keys.upstreams.clock.monotonicMs() - confirmedAtMs > staleMs;
   }
 
   #requireCurrent(table: MemberTable): void {
-    const reason = table.isClosed ? 'it has to be read again' : this.#whyStale(table);
-    if (reason !== undefined) throw unconfirmed(table, reason);
+    if (table.isClosed) throw unconfirmed(table, 'it has to be read again');
+    if (this.#isStale(table)) throw unconfirmed(table, 'the controllers or its leaders have not responded');
   }
 
   #closeChanged(): void {
@@ -168,7 +162,7 @@ export class Memberships implements Disposable {
     for (const [topicId, { table, usedAtMs }] of this.#tables) {
       if (!table.isWatched && nowMs - usedAtMs > idleMs) table.close();
       if (table.isClosed) this.#tables.delete(topicId);
-      else if (this.#whyStale(table) !== undefined) table.lapseAll();
+      else if (this.#isStale(table)) table.lapseAll();
       if (table.shrinkTo(rowsMax)) {
         const text = 'the cache of memberships is full, so some are looked up again (see keys.cache-bytes)';
         limitLog.warn(text, { table: table.image.name });

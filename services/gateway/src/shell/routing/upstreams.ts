@@ -106,6 +106,11 @@ export class Upstreams {
     }
   }
 
+  /** Resolves with whether the metadata now has every change that was acknowledged before this call. */
+  reachLatest(): Promise<boolean> {
+    return this.#options.latest.reach();
+  }
+
   /** Returns the transport for calls other than subscriptions. Call this again for each operation. */
   transportTo(leader: Leader): LaneTransport {
     return this.#options.transportAt(leader.url);
