@@ -18,6 +18,7 @@ import {
 } from '@fleetmq/shared';
 import { toLatin1 } from '@fleetmq/shared/internal';
 import { assertServable } from '../../domain/fetch.ts';
+import { EndCheck } from '../fetch/end-check.ts';
 import type { Producer } from '../produce/producer.ts';
 import type { Partitions } from './partitions.ts';
 import type { Replica } from './replica.ts';
@@ -25,7 +26,7 @@ import type { Replica } from './replica.ts';
 export interface EraseRecordsContext {
   readonly partitions: Partitions;
   readonly producer: Pick<Producer, 'erase'>;
-  readonly latest: Pick<LatestMetadata, 'reachUnlessDown'>;
+  readonly latest: Pick<LatestMetadata, 'reach' | 'reachUnlessDown'>;
   readonly listener: ListenerName;
   readonly assertServing: () => void;
 }
@@ -66,12 +67,20 @@ export async function eraseRecords(context: EraseRecordsContext, ask: EraseRecor
       );
     });
   };
+  // A former leader lacks its successor's records. The caller would leave them in place, and take them for erased or absent.
+  const confirmEnd = async (): Promise<void> => {
+    if ((await new EndCheck(context).doubt(replica, leader.leaderEpoch)) === undefined) return;
+    const text = `the controllers do not confirm that this broker still leads ${replica.name}`;
+    throw new DomainError('NOT_AVAILABLE', text, { retryAfterMs: 100 });
+  };
   if ('beforeOffset' in records) {
     const toOffset = Math.min(records.beforeOffset, endOffset);
     if (!validateOnly && toOffset > 0) await append({ fromOffset: 0, toOffset });
+    else await confirmEnd();
     return { found: undefined, endOffset };
   }
   const lookup = await lookUp(log, key, records.offset);
+  if (lookup.kind === 'absent') await confirmEnd();
   if (!validateOnly) await append(rangeOf(replica, lookup, records.offset));
   return { found: lookup.kind, endOffset };
 }
