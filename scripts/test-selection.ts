@@ -91,7 +91,7 @@ export const preReleaseTests: readonly string[] = [
   'test/tiering/{capacity,clones,costs,faults,kafka,readers,status,upkeep}',
   // These run whole seeds to test the simulator itself, and CI runs seeds of every scenario anyway.
   'packages/simulator/src/{main,controllers/controllers,fleet/{cases/load,changed,coordinated,fleet,habits,operated}}',
-  'packages/simulator/src/fleet/{backends,backup,health,illness,kafka,queues,tiering}',
+  'packages/simulator/src/fleet/{backends,backup,health,illness,kafka,queues,rooms,tiering}',
   // Exhaustive tests that start many programs or visit every screen.
   'apps/cli/src/{dev-secure,commands/{load,schema},rebalance/plan}',
   'packages/testkit/src/{processes,fleet/fleet}',

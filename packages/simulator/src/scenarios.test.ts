@@ -9,3 +9,8 @@ test("each scenario's sample has at least two of its own mutants, and none that 
     assert.deepEqual(unpinned.map((mutant) => mutant.name).sort(), sample.toSorted());
   }
 });
+
+test('every mutant finds the methods that it patches', () => {
+  for (const { name, apply } of scenarios.flatMap(({ mutants }) => mutants))
+    assert.doesNotThrow(() => apply?.()(), name);
+});

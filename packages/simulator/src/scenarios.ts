@@ -6,6 +6,7 @@ import { catchFleetMutant } from './fleet/catch-mutant.ts';
 import { health } from './fleet/health/seed.ts';
 import { illness } from './fleet/illness/seed.ts';
 import { queues } from './fleet/queues/seed.ts';
+import { rooms } from './fleet/rooms/seed.ts';
 import { runFleet } from './fleet/run.ts';
 import { backup, kafka, secured } from './fleet/seed.ts';
 import { tables } from './fleet/tables/seed.ts';
@@ -17,9 +18,11 @@ import type { CatchOptions, CatchResult } from './mutants/catch.ts';
 import { fleetMutants } from './mutants/fleet.ts';
 import { healthMutants } from './mutants/health.ts';
 import { kafkaMutants } from './mutants/kafka.ts';
+import type { MutantBase } from './mutants/mutant.ts';
 import { queueFeatureMutants } from './mutants/queue-features.ts';
 import { queueOptionMutants } from './mutants/queue-options.ts';
 import { queueMutants } from './mutants/queues.ts';
+import { roomMutants } from './mutants/rooms.ts';
 import { tableMutants } from './mutants/tables.ts';
 import { tieringMutants } from './mutants/tiering.ts';
 import { mutants } from './mutants.ts';
@@ -36,7 +39,7 @@ export interface ScenarioRun {
 export interface Scenario {
   readonly name: string;
   readonly run: (options: ScenarioRun) => Promise<RunResult>;
-  readonly mutants: readonly { readonly name: string; readonly seed?: number }[];
+  readonly mutants: readonly MutantBase[];
   /** The mutants that `--sample` runs. Nearly every seed must catch them, so that no change of timing fails the run. */
   readonly sample: readonly string[];
   readonly catchMutant: (name: string, options: CatchOptions) => Promise<CatchResult>;
@@ -114,6 +117,13 @@ export const scenarios: readonly Scenario[] = [
     mutants: healthMutants,
     sample: ['condition-never-ends', 'working-queue-reported'],
     catchMutant: (name, options) => catchFleetMutant(named(healthMutants, name), options),
+  },
+  {
+    name: 'rooms',
+    run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...rooms(seed), ...lasting(faultsMs) }, print }),
+    mutants: roomMutants,
+    sample: ['membership-ignores-tombstones', 'lookups-ignore-markers'],
+    catchMutant: (name, options) => catchFleetMutant(named(roomMutants, name), options),
   },
 ];
 

@@ -12,9 +12,11 @@ import type { ClientOptions } from '../client-options.ts';
 import { allParts } from '../node/all-parts.ts';
 import { laneChannel } from '../node/lane-channel.ts';
 import type { ProducerPorts } from '../producer/deps.ts';
-import { type ChannelPool, createChannelPool } from '../rpc/channel.ts';
+import { type Channel, type ChannelPool, createChannelPool } from '../rpc/channel.ts';
 import { CoordinatorCalls } from '../rpc/coordinator.ts';
+import { handlersOf, intercept } from '../rpc/interceptor.ts';
 import { type Entrance, Metadata } from '../rpc/metadata.ts';
+import { StreamSharing } from '../rpc/stream-sharing.ts';
 
 export interface SimClientParts {
   readonly entrance: Entrance;
@@ -22,13 +24,16 @@ export interface SimClientParts {
   readonly transportAt: (url: string) => LaneTransport;
   readonly checksum: Checksum;
   readonly ports: ProducerPorts;
+  /** Puts all feeds on one stream, as the web client does. */
+  readonly sharesStream?: boolean;
 }
 
 const codecs: Codecs = new Map([...nodeCodecs].map(([id, { background: _, ...codec }]) => [id, codec]));
 
 /** Nothing is sent before the first call. */
 export function createSimClient(options: ClientOptions, parts: SimClientParts): Client {
-  const { entrance, checksum, ports } = parts;
+  const { entrance, checksum, sharesStream } = parts;
+  const ports = sharesStream ? { ...parts.ports, sharesStream: () => true } : parts.ports;
   const pool = poolOf(parts);
   const later = (run: () => void): void => void ports.timers.after(0, run);
   return new Client(options, { entrance, pool, codecs, checksum, later, ports, parts: allParts });
@@ -40,8 +45,28 @@ export function createSimCoordinatorCalls(clientId: string, parts: Omit<SimClien
   return new CoordinatorCalls(new Metadata({ entrance, ports, clientId, pool: poolOf(parts), timeoutMs: 10_000 }));
 }
 
-function poolOf({ transportAt }: Pick<SimClientParts, 'transportAt'>): ChannelPool {
-  return createChannelPool((baseUrl) => laneChannel(baseUrl, () => transportAt(baseUrl)));
+function poolOf({ transportAt, ports, sharesStream }: Omit<SimClientParts, 'checksum'>): ChannelPool {
+  return createChannelPool((baseUrl) => {
+    const channel = laneChannel(baseUrl, () => transportAt(baseUrl));
+    return sharesStream ? withSharedStream(channel, ports) : channel;
+  });
+}
+
+function withSharedStream(channel: Channel, ports: ProducerPorts): Channel {
+  const { stream } = handlersOf(channel);
+  const sharing = new StreamSharing(channel, {
+    ports,
+    // Unlike `fetch`, the lane does not report the bytes that arrive.
+    async *open(request) {
+      for await (const message of stream(request)) {
+        request.call.onData?.(message.length);
+        yield message;
+      }
+    },
+    isCrowded: () => false,
+    pendingLookups: () => 0,
+  });
+  return intercept(channel, sharing.interceptor);
 }
 
 export { ReceiveBuffer } from '../consumer/buffer.ts';

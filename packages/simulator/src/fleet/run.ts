@@ -50,6 +50,8 @@ import { MoveTrial } from './move-trial.ts';
 import { FleetOperator } from './operator.ts';
 import { limitLookAhead, type QueuesSeedPart } from './queues/seed.ts';
 import { QueueWorkload } from './queues/workload.ts';
+import { type RoomsSeedPart, shrinkKeyIndexes } from './rooms/seed.ts';
+import { RoomWorkload } from './rooms/workload.ts';
 import { fleetSeed } from './seed.ts';
 import { type FleetScript, Stage } from './stage.ts';
 import { startAtLevel } from './start-level.ts';
@@ -70,7 +72,15 @@ export interface FleetRunOptions {
   readonly twists?: FleetTwists;
   /** Overrides the values drawn from the seed. */
   readonly fixed?:
-    | Partial<QueuesSeedPart & TablesSeedPart & IllnessSeedPart & TieringSeedPart & BackendsSeedPart & HealthSeedPart>
+    | Partial<
+        QueuesSeedPart &
+          TablesSeedPart &
+          IllnessSeedPart &
+          TieringSeedPart &
+          BackendsSeedPart &
+          HealthSeedPart &
+          RoomsSeedPart
+      >
     | undefined;
   /** Replaces the seed's random faults. */
   readonly script?: FleetScript | undefined;
@@ -81,6 +91,7 @@ const topicByMs = 30_000;
 
 export async function runFleet(options: FleetRunOptions): Promise<RunResult> {
   using _lookAhead = limitLookAhead(options.fixed?.queue);
+  using _indexes = shrinkKeyIndexes(options.fixed?.rooms);
   const run = new FleetRun(options);
   using _level = startAtLevel(run.world.seed.upgrade);
   return await watchingRejections(run.world, async () => {
@@ -135,6 +146,7 @@ class FleetRun {
   readonly #table: TableWorkload | undefined;
   readonly #backend: BackendWorkload | undefined;
   readonly #health: HealthWorkload | undefined;
+  readonly #rooms: RoomWorkload | undefined;
   readonly #store: SimStore | undefined;
   readonly #backup: BackupWatch | undefined;
   readonly #tiering: TieringWorkload | undefined;
@@ -202,8 +214,8 @@ class FleetRun {
     // With transforms, a reset would duplicate the output of the records that are read again.
     const hasResets = seed.resetsOffsets && seed.groupMembers > 0 && !seed.transforms;
     this.#resets = hasResets ? new OffsetResets(world, this.#group, this.#members) : undefined;
-    this.#secured =
-      seed.securityMode === 'secured' ? new SecuredWorkload(world, { ...watchers, reference }) : undefined;
+    const hasGuests = seed.securityMode === 'secured' && seed.rooms === undefined;
+    this.#secured = hasGuests ? new SecuredWorkload(world, { ...watchers, reference }) : undefined;
     const checks = { history: this.#history, ledger: this.#group, invariants: this.#invariants };
     this.#kafka =
       seed.kafkaClients && new KafkaWorkload(world, seed.kafkaClients, { ...watchers, ...checks, reference });
@@ -211,6 +223,7 @@ class FleetRun {
     this.#table = seed.table && new TableWorkload(world, seed.table, { ...targets, ...checks });
     this.#backend = seed.backend && new BackendWorkload(world, seed.backend, this.#invariants, reference);
     this.#health = seed.health && new HealthWorkload(world, seed.health);
+    this.#rooms = seed.rooms && new RoomWorkload(world, seed.rooms, { ...targets, ...checks, reference });
   }
 
   #newWorld(seed: FleetWorld['seed'], print: FleetRunOptions['print']): FleetWorld {
@@ -241,6 +254,7 @@ class FleetRun {
       this.#tiering,
       this.#backend,
       this.#health,
+      this.#rooms,
     ];
     return [...clients, ...auditors, ...watchers, ...others, ...scenarios].filter((each) => each !== undefined);
   }
@@ -273,7 +287,8 @@ class FleetRun {
     }
     Object.assign(seed.network, { lossRate, straggleRate });
     if (this.#script === undefined) {
-      const isFaultless = options.fixed?.backend?.isOrderly || options.fixed?.health?.hasFaults === false;
+      const { backend, health, rooms } = options.fixed ?? {};
+      const isFaultless = backend?.isOrderly || health?.hasFaults === false || rooms?.hasRandomFaults === false;
       if (!isFaultless) for (const each of [this.#faults, ...this.#operators]) each.start();
       await this.#until(scheduler.time.nowMs + seed.faultsMs, () => false);
     } else {
@@ -307,6 +322,7 @@ class FleetRun {
       await this.world.scheduler.time.pass(100);
     }
     await this.#secured?.prepare();
+    await this.#rooms?.prepare();
     await this.#operator.createTopic();
     await this.#queue?.prepare();
     await this.#table?.prepare();
@@ -315,6 +331,7 @@ class FleetRun {
     if (this.#hasGroup) await this.#operator.createGroup();
     for (const each of this.#load) each.start();
     this.#operator.scheduleUpgrade();
+    await this.#rooms?.passCalmPeriod();
   }
 
   /** Continues the run. Returns whether `isDone` became true before `untilMs` and before any failure. */
@@ -396,6 +413,7 @@ class FleetRun {
     if (this.#table !== undefined) yield this.#table.settlePhase(elapsedMs);
     if (this.#backend !== undefined) yield this.#backend.settlePhase(elapsedMs);
     if (this.#health !== undefined) yield this.#health.clearedPhase(elapsedMs, convergence.lost);
+    if (this.#rooms !== undefined) yield* this.#rooms.phases(healedMs);
   }
 
   #newMoveTrial(): MoveTrial {
@@ -420,6 +438,7 @@ class FleetRun {
     if (this.#table !== undefined) needed.push('updates: confirmed');
     if (this.#backend !== undefined) needed.push('messages: handled');
     if (this.#health !== undefined) needed.push('conditions: readings');
+    if (this.#rooms !== undefined) needed.push('rooms: records read');
     return resultOf(this.world, needed);
   }
 }

@@ -14,7 +14,7 @@ export interface FleetWorld extends World {
 export const clientListener = 100;
 export const internalListener = 120;
 export const gatewayAddress = 150;
-/** Only Kafka clients, backends and trials use it. */
+/** Only Kafka clients, backends, pages and trials use it. */
 export const secondGatewayAddress = 151;
 export const clientAddress = 200;
 
@@ -111,6 +111,9 @@ const others = [
   'client of two gateways',
   'prober',
   'queue trials',
+  'room backend',
+  'room moderator',
+  'pages',
 ] as const;
 const firstOther = 60;
 

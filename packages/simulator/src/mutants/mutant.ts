@@ -5,6 +5,7 @@
  */
 import { type NodePorts, StateMachine } from '@fleetmq/controller/sim';
 import type { Entry } from '@fleetmq/raft';
+import { assert } from '@fleetmq/shared';
 import type { ClusterTwists } from '../controllers/cluster.ts';
 import type { ControllersScript } from '../controllers/stage.ts';
 import type { SeedPart } from '../seed.ts';
@@ -42,6 +43,7 @@ export function patch<Instance extends object, Name extends keyof Instance>(
   make: (real: Instance[Name] & Method) => Instance[Name],
 ): () => void {
   const real = prototype[name];
+  assert(typeof real === 'function', `there is no method ${String(name)} to patch`);
   prototype[name] = make(real as Instance[Name] & Method);
   return () => {
     prototype[name] = real;
@@ -86,6 +88,7 @@ export function patchGetter<Instance extends object, Name extends keyof Instance
   make: (value: Instance[Name], instance: Instance) => Instance[Name],
 ): () => void {
   const real = Object.getOwnPropertyDescriptor(prototype, name) as PropertyDescriptor;
+  assert(real?.get !== undefined, `there is no getter ${String(name)} to patch`);
   Object.defineProperty(prototype, name, {
     ...real,
     get(this: Instance) {

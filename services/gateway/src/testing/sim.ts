@@ -4,10 +4,12 @@
  */
 export { inlineEvaluator } from '@fleetmq/query/inline';
 export { type GatewayConfig, gatewaySchema } from '../config.ts';
+export { SubjectRows } from '../domain/keys/subject-rows.ts';
 export { ProducePipeline, ProducePipeline as ProduceLane } from '../domain/produce-pipeline.ts';
 export { SubscriptionState } from '../domain/subscription.ts';
 export { gatewayRoutes } from '../rpc/routes.ts';
 export { KafkaServer } from '../shell/kafka/server.ts';
 export { KeySubscription } from '../shell/keys/key-subscription.ts';
+export { MemberTable } from '../shell/membership/member-table.ts';
 export { createGatewayNode, type GatewayNode, type GatewayNodePorts } from '../shell/node.ts';
 export { Upstreams } from '../shell/routing/upstreams.ts';

@@ -47,18 +47,23 @@ export class AclOperator {
     this.#admin = openClient(world, clientNumberOf('acl operator'), true).admin;
   }
 
-  /**
-   * Creates the first ACLs at the controllers, because no client is allowed anything yet, and then the guests' topics.
-   */
-  async prepare(): Promise<void> {
+  /** Creates the first ACLs at the controllers, because no client is allowed anything yet. */
+  async createRules(): Promise<void> {
     const world = this.#world;
-    const { controllers, replicationFactor } = world.seed;
+    const { controllers } = world.seed;
     const process = new SimProcess({ name: 'acl operator', time: world.scheduler.time });
     const address = clientAddress + clientNumberOf('acl operator');
     const controllerIds = Array.from({ length: controllers }, (_, index) => index + 1);
     const calls = new ControllerCalls(callOptions(world, { process, address, controllerIds, random: this.#random }));
     const request = { version: apiVersion, acls: [...permanentRules, ...broadRules].map(toWireGrant) };
     await insist(world, () => calls.unary(AdminService.method.createAcls, request, { timeoutMs }));
+  }
+
+  /** Creates the first ACLs, and then the guests' topics. */
+  async prepare(): Promise<void> {
+    const world = this.#world;
+    const { replicationFactor } = world.seed;
+    await this.createRules();
     for (const topic of guestTopics) {
       await insist(world, () =>
         this.#admin.createTopic(topic, { partitions: 1, replicationFactor, ifNotExists: true }),

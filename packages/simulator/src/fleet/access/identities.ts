@@ -7,7 +7,14 @@ import type { PeerConnection } from '@fleetmq/rpc';
 import type { NodeIdentity } from '@fleetmq/shared/node';
 import { plainConnection } from '../../network/endpoint.ts';
 import { wallStartMs } from '../../process.ts';
-import { clientAddress, clientListener, clientNumberOf, gatewayAddress, internalListener } from '../world.ts';
+import {
+  clientAddress,
+  clientListener,
+  clientNumberOf,
+  gatewayAddress,
+  internalListener,
+  secondGatewayAddress,
+} from '../world.ts';
 
 export interface Guest {
   readonly name: string;
@@ -66,7 +73,7 @@ export function simulatedConnections(): (from: number, to: number) => PeerConnec
 
 function certificateOf(from: number, to: number): Partial<PeerConnection> {
   const guest = guests.find(({ number }) => clientAddress + number === from);
-  if (guest?.tokens !== undefined) return {};
+  if (guest?.tokens !== undefined || from === clientAddress + clientNumberOf('pages')) return {};
   const node = guest === undefined ? nodeOf(from, to) : undefined;
   if (node !== undefined) return { node, certificateExpiresAtMs };
   return { commonName: (guest?.principal ?? workloadPrincipal).slice('User:CN='.length), certificateExpiresAtMs };
@@ -75,7 +82,7 @@ function certificateOf(from: number, to: number): Partial<PeerConnection> {
 function nodeOf(from: number, to: number): NodeIdentity | undefined {
   if (from < clientListener) return { role: 'controller', id: from };
   if (from < gatewayAddress) return { role: 'broker', id: from - clientListener };
-  if (from === gatewayAddress) return { role: 'gateway' };
+  if (from === gatewayAddress || from === secondGatewayAddress) return { role: 'gateway' };
   // Operators call internal listeners with a controller's certificate.
   const isInternal = to < clientListener || (to > internalListener && to < gatewayAddress);
   return isInternal ? { role: 'controller' } : undefined;

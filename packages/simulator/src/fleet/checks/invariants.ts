@@ -8,7 +8,7 @@ import type { Reference } from '../../controllers/reference.ts';
 import type { BrokerSeat } from '../broker-seat.ts';
 import { PartitionWatch, type WatchedPartition } from '../partition-watch.ts';
 import type { SimAcks } from '../seed.ts';
-import { type FleetWorld, type PartitionId, partitionName, tableName, topicName } from '../world.ts';
+import { type FleetWorld, type PartitionId, partitionName, topicName } from '../world.ts';
 import { CommittedLog } from './committed.ts';
 import type { Deletions } from './deletions.ts';
 import { DurableCopies } from './durable-copies.ts';
@@ -318,10 +318,11 @@ export class FleetInvariants {
       const from = Math.max(seen.compared, replica.log.startOffset);
       const { isDamaged, memory } = seat;
       const committed = this.#logOf(replica.topicId, replica.partition);
+      const { compacts, isQueue, isErasable } = replica.config;
       const isCompacted =
         replica.topic === topicName
           ? this.#world.seed.cleanup === 'compact'
-          : isInternalTopic(replica.topic) || replica.topic === tableName || replica.config.isQueue === true;
+          : isInternalTopic(replica.topic) || compacts || isQueue === true || isErasable === true;
       const compared = committed.compare(replica, memory, from, { isDamaged, isCompacted });
       if (typeof compared === 'number') seen.compared = compared;
       else this.#fail('replicas are equal below their watermarks', `${where(seat, replica)}: ${compared}`);

@@ -27,6 +27,22 @@ export function openClientOfGateways(world: FleetWorld, number: number, gateways
   return createSimClient({ clientId: `client-${number}` }, parts);
 }
 
+/** The client bootstraps only from this broker. */
+export function openClientOfBroker(world: FleetWorld, number: number, broker: number): Client {
+  const process = new SimProcess({ name: `client-${number}`, time: world.scheduler.time });
+  const parts = { ...partsOf(world, number, { broker }, process), checksum: nodeChecksum };
+  return createSimClient({ clientId: `client-${number}`, timeoutMs: 10_000 }, parts);
+}
+
+/** Opens an end user's client, which has one stream for all its feeds. */
+export function openPage(world: FleetWorld, number: number, gateway: number, token: string): Client {
+  const process = new SimProcess({ name: `client-${number}`, time: world.scheduler.time });
+  const entrance = { kind: 'gateway', urls: [urlOf(gateway)] } as const;
+  const parts = { ...partsOf(world, number, true, process), entrance, checksum: nodeChecksum, sharesStream: true };
+  const options = { clientId: `client-${number}`, timeoutMs: 5_000, auth: { token }, allowPlaintextAuth: true };
+  return createSimClient(options, parts);
+}
+
 /** `onLane` receives each of the client's transports before its first call. */
 export function openObservedClient(
   world: FleetWorld,
