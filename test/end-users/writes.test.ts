@@ -58,6 +58,14 @@ test('records are stored once, in order and with their subject, although respons
   assert.deepEqual([ann.losses, own.buffered.records], [[], 0]);
 });
 
+test('a granted key is not reported as denied when the retry of its request is denied for another', async () => {
+  const topic = await newTopic();
+  await using own = ann.client.producer();
+  ann.losses.push('Publish');
+  const unknown = { code: 'NOT_AVAILABLE', outcomeUnknown: true, message: /several keys/ };
+  await Promise.all(['ann/1', 'bob/1'].map((key) => assert.rejects(own.send(topic, 'x', { key }), unknown)));
+});
+
 test('a record that an end user may not write fails alone', async () => {
   const topic = await newTopic();
   await using own = ann.client.producer();

@@ -6,6 +6,7 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { type MessageSchema, MessageService, type Receipt } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { DomainError, isDomainError, jobDelayHeader, jobIdHeader } from '@fleetmq/shared';
+import { toLatin1 } from '@fleetmq/shared/internal';
 import type { UnaryCall } from '../rpc/channel.ts';
 import { durationMs, isOutcomeUnknown, toClientError, toDuration, withOutcome } from '../rpc/errors.ts';
 import type { TopicView } from '../rpc/metadata.ts';
@@ -103,7 +104,8 @@ export class Publisher {
       await this.#deliver(topic, entries.slice(0, entries.length >> 1));
       await this.#deliver(topic, entries.slice(entries.length >> 1));
     } else {
-      for (const { record, onPlaced } of entries) this.#setup.reports.refuse(record, outcome, onPlaced);
+      const error = errorOfEach(entries, outcome);
+      for (const { record, onPlaced } of entries) this.#setup.reports.refuse(record, error, onPlaced);
     }
   }
 
@@ -142,6 +144,15 @@ export class Publisher {
     onPlaced?.({ batch, index: 0 });
     this.#setup.reports.settle(batch, { baseOffset: Number(offset), timestampMs: time ? durationMs(time) : 0 });
   }
+}
+
+/** A request that may have been stored cannot be halved, and its denial must not look like that of a key which is granted. */
+function errorOfEach(entries: readonly Entry[], cause: DomainError): DomainError {
+  if (cause.code !== 'UNAUTHORIZED') return cause;
+  const keys = new Set(entries.map(({ record: { key } }) => key && toLatin1(key)));
+  if (keys.size === 1) return cause;
+  const text = `the outcome of a request for several keys is unknown, and its retry was denied: ${cause.message}`;
+  return new DomainError('NOT_AVAILABLE', text, { retriable: false, outcomeUnknown: true, cause });
 }
 
 function messageOf({ key, value, headers = [], isJob }: Accepted): MessageInitShape<typeof MessageSchema> {
