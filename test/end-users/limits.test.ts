@@ -58,6 +58,10 @@ async function pageOf(t, subject) {
     subscribe: (partition) =>
       opened(consumer.subscribe({ partitions: at(partition), heartbeatInterval: { seconds: 1n } }, options)),
     follow: (partition) => opened(keys.subscribeKeys({ topic, selection, partitions: [{ partition }] }, options)),
+    followKeys: (count) => {
+      const many = { keys: times(count, (index) => Buffer.from(String(index))) };
+      return opened(keys.subscribeKeys({ topic, selection: many, partitions: [{ partition: 0 }] }, options));
+    },
   };
 }
 
@@ -103,6 +107,13 @@ test('a subject has a few calls, whichever tokens and connections it uses', asyn
   await second.poll(11);
   first.close();
   await eventually(() => second.follow(0));
+});
+
+test('a subject can follow only so many keys in all its feeds', async (t) => {
+  const page = await pageOf(t, 'cat');
+  await page.followKeys(2_000);
+  await assertRefusedWhileBackendWorks(page.followKeys(1_001), /3000 followed keys of one subject/);
+  await page.followKeys(1_000);
 });
 
 test('a record for more subscribers than the response memory holds reaches them all', async (t) => {

@@ -90,6 +90,56 @@ test('a removal ends only that room, also in a feed of several', async () => {
   assert.equal(both.values.length, 3);
 });
 
+test('with onDenied, a feed continues a page although a room was lost in between', async () => {
+  const { topic, members, ann } = await newChat();
+  for (const room of ['a', 'b']) await members.set(`ann/${room}`, '');
+  const rooms = { topic, onlyKeys: ['a', 'b'] };
+  const { newer } = await ann.history(rooms);
+  await members.delete('ann/b');
+  await waitFor('the removal', () =>
+    ann.history(rooms).then(
+      () => false,
+      ({ message }) => /not a member/.test(message),
+    ),
+  );
+  await producer.send(['b', 'a'].map((key) => ({ topic, key, value: key })));
+  const lost = [];
+  const feed = await follow(ann, { ...rooms, from: newer, onDenied: (keys) => lost.push(...keys) });
+  assert.deepEqual([await feed.has(1), lost], [['a'], ['b']]);
+});
+
+test('a user can have no room, or thousands', async () => {
+  const { topic, table, ann } = await newChat();
+  await producer.send(topic, 'private', { key: 'other' });
+  const none = { topic, onlyKeys: [] };
+  const { records, older, newer } = await ann.history(none);
+  assert.deepEqual([records, older], [[], undefined]);
+  for (const from of [newer, 'earliest', { last: 5 }])
+    assert.deepEqual(await Array.fromAsync(ann.consumer({ ...none, from, until: 'end' })), []);
+  await assert.rejects(backend.table(table, { onlyKeys: [] }), { code: 'INVALID_REQUEST' });
+
+  const onlyKeys = Array.from({ length: 5_000 }, (_, index) => String(index).padStart(36, '0'));
+  await producer.send(onlyKeys.map((room) => ({ topic: table, key: `ann/${room}`, value: '' })));
+  await producer.send(topic, 'hello', { key: onlyKeys.at(-1) });
+  assert.equal((await ann.history({ topic, onlyKeys, perKey: true })).records.length, 1);
+  const feed = await follow(ann, { topic, onlyKeys, from: newer });
+  assert.deepEqual(await feed.has(1), ['hello']);
+});
+
+test('a page can end at a time', async () => {
+  const topic = await newTopic();
+  const startMs = Date.now() - 60_000;
+  for (const second of [0, 1, 2, 3])
+    await producer.send(topic, String(second), { key: 'a', timestamp: startMs + 1_000 * second });
+  const room = { topic, onlyKeys: ['a'], ...text };
+  const { records, newer } = await backend.history({ ...room, limit: 2, before: new Date(startMs + 2_001) });
+  const later = await Array.fromAsync(backend.consumer({ ...room, from: newer, until: 'end' }));
+  assert.deepEqual(
+    [records, later].map((each) => each.map(({ value }) => value)),
+    [['1', '2'], ['3']],
+  );
+});
+
 const endings = {
   'deleted and created again': async ({ table }) => {
     await admin.deleteTopic(table);

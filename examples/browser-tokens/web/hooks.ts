@@ -81,11 +81,9 @@ export function useRecent(rooms: Map<string, unknown>, limit: number): Record<st
   const [recent, setRecent] = useState<Record<string, Message[]>>({});
   const follow = useCallback(
     async (signal: AbortSignal) => {
-      if (rooms.size === 0) return;
       const change = (room: string, update: (old: Message[]) => Message[]) =>
         setRecent((old) => ({ ...old, [room]: update(old[room] ?? []) }));
-      // One feed can have 1,000 keys.
-      const options = { ...source, onlyKeys: [...rooms.keys()].slice(0, 1000), signal };
+      const options = { ...source, onlyKeys: [...rooms.keys()], signal };
       const { records, newer } = await client.history({ ...options, perKey: true, limit });
       const loaded: Record<string, Message[]> = {};
       for (const message of records) loaded[message.key!] = [...(loaded[message.key!] ?? []), message];

@@ -66,6 +66,7 @@ export function scopeHint({ endUser }: { readonly endUser?: EndUser }, access: A
   const granted = [...tables.map(describeTable), ...fixed];
   if (granted.length === 0) return ": it is outside the token's scope";
   const list = granted.slice(0, 3).join(', ') + (granted.length > 3 ? ` and ${granted.length - 3} more` : '');
+  if (tables.length > 0) return `: the subject is not a member, and its token has only ${list}`;
   const advice = access.operation === 'READ' ? 'read with onlyKeys, and name no others' : 'give each record such a key';
   return `: the token has only ${list}, so ${advice}`;
 }

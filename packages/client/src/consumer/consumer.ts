@@ -344,7 +344,9 @@ export function createConsumer<Key, Value>(
       console.warn('fleetmq: onDenied failed:', error);
     }
   };
-  const reader = new RecordReader(options, deps, selectionOf(options.onlyKeys, options.key), report);
+  const selection = selectionOf(options.onlyKeys, options.key);
+  const skipsDenied = options.onDenied !== undefined;
+  const reader = new RecordReader(options, deps, selection && { ...selection, skipsDenied }, report);
   return new Consumer(reader, new NamedPartitions(options, deps, reader), { ...options, ...deps });
 }
 

@@ -257,7 +257,7 @@ export class Fetcher {
     }
   }
 
-  /** A feed opens only with all of its keys. From then on, it continues with those that it still has. */
+  /** Without `onDenied`, a feed opens only with all of its keys. From then on, it continues with those that it still has. */
   #narrow(deniedKeys: readonly Uint8Array[] = []): void {
     const { onDeniedKeys } = this.#options;
     const before = this.#selection;

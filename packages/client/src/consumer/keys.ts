@@ -13,7 +13,7 @@ import { type Plain, plainSerde, type Serde } from '../values/serde.ts';
 import type { PartitionProgress } from './progress.ts';
 import type { SubscribeHead } from './wire.ts';
 
-/** 1 to 1,000 keys, or the text or bytes that the encoded keys begin with. */
+/** Up to 5,000 keys, or the text or bytes that the encoded keys begin with. */
 export type OnlyKeys<Key> = readonly (Key extends Uint8Array ? Plain : Key)[] | { readonly prefix: Plain };
 
 /** The newest 1 to 10,000 records. */
@@ -28,7 +28,7 @@ export interface Selection {
   readonly skipsDenied?: boolean;
 }
 
-const expected = 'a list of 1 to 1,000 keys, or { prefix }';
+const expected = 'a list of up to 5,000 keys, or { prefix }';
 const isPlain = (value: unknown): value is Plain => typeof value === 'string' || value instanceof Uint8Array;
 
 /** Accepts every evident attempt to select keys, which `selectionOf` then checks, because ignoring it would read them all. */
@@ -47,13 +47,18 @@ export function selectionOf(onlyKeys: unknown, serde: Partial<Serde<unknown>> = 
     return { keys: [], prefixes: [Uint8Array.from(plainSerde.encode(prefix))] };
   }
   const keys = Array.isArray(onlyKeys) ? [...onlyKeys] : [];
-  const isValid = keys.length > 0 && keys.length <= 1_000 && keys.every((key) => (key ?? '') !== '');
+  const isValid = Array.isArray(onlyKeys) && keys.length <= 5_000 && keys.every((key) => (key ?? '') !== '');
   checkArgument(
     'onlyKeys',
     onlyKeys,
     is.rule(expected, () => isValid),
   );
   return { keys: keys.map((key) => Uint8Array.from(serde.encode?.(key) ?? plainSerde.encode(key))), prefixes: [] };
+}
+
+/** A gateway refuses such a selection, so its caller must not send it. */
+export function selectsNothing(selection: Selection | undefined): boolean {
+  return selection !== undefined && selection.keys.length + selection.prefixes.length === 0;
 }
 
 export function withoutKeys(selection: Selection, denied: readonly Uint8Array[]): Selection {

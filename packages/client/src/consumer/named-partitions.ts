@@ -5,7 +5,7 @@
 import { formatTopicPartition, type Offset, type Timer } from '@fleetmq/shared';
 import { cancelled, toClientError } from '../rpc/errors.ts';
 import { keepOpening, unavailableMsDefault } from '../rpc/outages.ts';
-import { findLast, isLast } from './keys.ts';
+import { findLast, isLast, selectsNothing } from './keys.ts';
 import type { ConsumerDeps, ConsumerOptions } from './options.ts';
 import { type Assignment, originOf, resolveAssignment } from './plan.ts';
 import { PartitionProgress, type Until } from './progress.ts';
@@ -72,8 +72,9 @@ export class NamedPartitions<Key, Value> implements PartitionSource {
     return Promise.resolve();
   }
 
-  #assign(): Promise<Assignment[]> {
-    return resolveAssignment(this.#deps.metadata, this.#options, this.#reader.bounds());
+  async #assign(): Promise<Assignment[]> {
+    const entries = await resolveAssignment(this.#deps.metadata, this.#options, this.#reader.bounds());
+    return selectsNothing(this.#reader.selection) ? [] : entries;
   }
 
   /** An open-ended consumer does not wait for offline partitions. They get their own last records when they return. */

@@ -114,7 +114,8 @@ export interface ConsumerOptions<Key, Value> extends ReaderOptions<Key, Value> {
   readonly onlyKeys?: OnlyKeys<NoInfer<Key>>;
   /**
    * Called when an open feed loses some of its keys because their rows have left the token's `keysFrom` table. The feed
-   * continues with the others, and fails with UNAUTHORIZED once it has none. By default, `console.warn` reports it.
+   * continues with the others, and fails with UNAUTHORIZED once it has none. By default, `console.warn` reports it. With this
+   * option, a feed also opens without keys that it has already lost, unless `from` is `{ last }`.
    */
   onDenied?(keys: NoInfer<Key>[]): unknown;
   /** How often to check the topics for new partitions. Default 30,000 ms. Kafka: `metadata.max.age.ms`. */

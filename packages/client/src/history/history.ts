@@ -10,14 +10,21 @@ import {
 import { type OpenBatch, openBatch, viewRecords } from '@fleetmq/record';
 import { DomainError } from '@fleetmq/shared';
 import { toLatin1 } from '@fleetmq/shared/internal';
-import { decodeHistoryCursor, encodeHistoryCursor } from '../consumer/history-cursor.ts';
-import { selectionOf } from '../consumer/keys.ts';
+import {
+  decodeHistoryCursor,
+  encodeHistoryCursor,
+  type HistoryCursor,
+  type HistoryPosition,
+  isHistoryCursor,
+} from '../consumer/history-cursor.ts';
+import { selectionOf, selectsNothing } from '../consumer/keys.ts';
 import type { ConsumerDeps } from '../consumer/options.ts';
 import { PartitionProgress } from '../consumer/progress.ts';
 import { type ConsumedRecord, recordsOf, type Serdes } from '../consumer/record.ts';
 import { assertDecodable, UnreadableBatches } from '../consumer/unreadable.ts';
 import { decodeFetchResponse } from '../consumer/wire.ts';
 import { checkBody, toClientError } from '../rpc/errors.ts';
+import { findOffsets } from '../rpc/offsets.ts';
 import { codec } from '../values/serde.ts';
 import { checkHistoryOptions, type HistoryOptions, type HistoryPage } from './options.ts';
 
@@ -40,12 +47,15 @@ export async function readHistory<Key, Value>(
 ): Promise<HistoryPage<Key, Value>> {
   const options = checkHistoryOptions(given);
   const { topic, limit = 50, perKey = false, before, timeoutMs, signal } = options;
-  const position = before === undefined ? undefined : decodeHistoryCursor(before);
+  const selection = selectionOf(options.onlyKeys, options.key);
+  const isEmpty = selectsNothing(selection);
+  const position = await positionOf(deps, options, before ?? (isEmpty ? 'latest' : undefined));
+  if (isEmpty) return { records: [], newer: encodeHistoryCursor(position as HistoryPosition) };
   const first = {
     clientId: deps.clientId,
     topic,
     topicId: position?.topicId ?? '',
-    selection: selectionOf(options.onlyKeys, options.key),
+    selection,
     endOffsets: position?.offsets.map(BigInt) ?? [],
     limit,
     perKey,
@@ -69,6 +79,25 @@ export async function readHistory<Key, Value>(
     records: await decode(perKey ? newestOfEachKey(stored, limit) : stored, topicId, options),
     ...(last.hasOlder && { older: cursorAt(last.startOffsets) }),
     newer: cursorAt(endOffsets),
+  };
+}
+
+async function positionOf(
+  { metadata, clientId }: Pick<ConsumerDeps, 'metadata' | 'clientId'>,
+  {
+    topic,
+    timeoutMs = metadata.timeoutMs,
+    signal,
+  }: Pick<HistoryOptions<never, never>, 'topic' | 'timeoutMs' | 'signal'>,
+  position: HistoryCursor | Date | 'latest' | undefined,
+): Promise<HistoryPosition | undefined> {
+  if (position === undefined) return undefined;
+  if (isHistoryCursor(position)) return decodeHistoryCursor(position);
+  const { topicId, partitions } = await metadata.refresh(topic, { timeoutMs, signal });
+  const places = partitions.map(({ partition }) => ({ topic, partition, position }));
+  return {
+    topicId,
+    offsets: await findOffsets(metadata, clientId, places, { timeoutMs, signal, isolation: 'committed' }),
   };
 }
 

@@ -15,8 +15,8 @@ export interface HistoryOptions<Key, Value>
   readonly onlyKeys: OnlyKeys<NoInfer<Key>>;
   /** How many records to return, from 1 to 10,000. Default 50. */
   readonly limit?: number | undefined;
-  /** The `older` of a page, to get the records before it. By default, the page has the newest records. */
-  readonly before?: HistoryCursor | undefined;
+  /** The `older` of a page, or a time, to get the records before it. By default, the page has the newest records. */
+  readonly before?: HistoryCursor | Date | undefined;
   /** Applies `limit` to each key instead of to all together, as for a list of rooms. Such a page has no `older`. */
   readonly perKey?: boolean | undefined;
 }
@@ -36,7 +36,10 @@ export function checkHistoryOptions<Key, Value>(options: HistoryOptions<Key, Val
     topic: nonEmptyString,
     onlyKeys: onlyKeysRule,
     limit: is.integer(1, 10_000),
-    before: is.rule('the cursor in "older" of a page', isHistoryCursor),
+    before: is.rule(
+      'the cursor in "older" of a page, or a Date',
+      (value) => isHistoryCursor(value) || value instanceof Date,
+    ),
     perKey: is.boolean,
     key: readingRules.key,
     value: readingRules.value,

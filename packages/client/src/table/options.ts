@@ -1,6 +1,7 @@
 /** A table's options, with their defaults and limits. They are validated once, when the table is opened. */
 
-import { type OnlyKeys, onlyKeysRule, type Selection, selectionOf } from '../consumer/keys.ts';
+import { DomainError } from '@fleetmq/shared';
+import { type OnlyKeys, onlyKeysRule, type Selection, selectionOf, selectsNothing } from '../consumer/keys.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkCall } from '../options/call-bounds.ts';
 import { type CheckMode, checkOptions, is, type Rules } from '../options/check-options.ts';
@@ -100,9 +101,15 @@ export function checkTableOptions<Key, Value>(
     topic,
     key,
     value,
-    selection: selectionOf(options.onlyKeys, key),
+    selection: tableSelectionOf(options.onlyKeys, key),
     maxBytes,
     timeoutMs,
     callTimeoutMs,
   };
+}
+
+function tableSelectionOf(...args: Parameters<typeof selectionOf>): Selection | undefined {
+  const selection = selectionOf(...args);
+  if (selectsNothing(selection)) throw new DomainError('INVALID_REQUEST', "a table's onlyKeys needs at least one key");
+  return selection;
 }

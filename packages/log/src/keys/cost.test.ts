@@ -1,6 +1,8 @@
 /** What lookups cost, in bytes read and in files, and how the index copes with the limits of its disk. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { codecId } from '@fleetmq/record';
+import { nodeCodecs } from '@fleetmq/record/codecs/node';
 import { type DiskFile, DomainError, toOffset } from '@fleetmq/shared';
 import { nodeChecksum } from '@fleetmq/shared/node';
 import { at, openTestLog } from '../testing/batches.ts';
@@ -40,12 +42,12 @@ class CountingDisk extends MemoryDisk {
 }
 
 /** A log of about 2 MB in frames of 50 kB. */
-async function logOf(keyOf: (offset: number) => string) {
+async function logOf(keyOf: (offset: number) => string, options = {}) {
   const disk = new CountingDisk();
   const log = await openTestLog(disk, { segmentBytes: 256 * 1024, retentionMs: -1 }, { checksum: nodeChecksum });
   for (let base = 0; base < recordCount; base += batchSize) {
     const texts = Array.from({ length: batchSize }, (_, index) => `${keyOf(base + index)}=${'x'.repeat(90)}`);
-    log.appendAsLeader(keyedBatch(texts), at(1));
+    log.appendAsLeader(keyedBatch(texts, options), at(1));
     await log.flush();
   }
   async function bytesRead(work: () => Promise<unknown>): Promise<number> {
@@ -73,6 +75,24 @@ test('after a restart, a lookup reads a few pages and only its own records', asy
     assert.ok(bytes < log.sizeBytes / 50, `${key} cost ${bytes} bytes`);
     assert.ok(index.runs.length <= 6, `${index.runs.length} runs`);
   }
+});
+
+test('the newest record of each key costs one read of each compressed batch that has any', async () => {
+  const codec = nodeCodecs.get(codecId.lz4);
+  // Neighboring keys are in different batches.
+  const { log, newIndex } = await logOf((offset) => `room-${(offset * 7) % 2_000}`, { codec });
+  const source = sourceOf(log);
+  let reads = 0;
+  const read: IndexSource['read'] = (...range) => {
+    reads++;
+    return source.read(...range);
+  };
+  const index = newIndex({ ...source, read });
+  await buildFully(index);
+  reads = 0;
+  const keys = select(Array.from({ length: 300 }, (_, room) => `room-${room}`));
+  const records = await lookUpAll(index, { keys, limit: 1, order: 'newest-per-key' });
+  assert.deepEqual([records.length, records.every(({ offset }) => offset >= 18_000), reads], [300, true, 4]);
 });
 
 test('without an index, lookups start at their own end of the log and share their scans', async () => {

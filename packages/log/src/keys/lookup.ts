@@ -164,6 +164,7 @@ class Lookup {
   }
 
   async #walkEachKey(): Promise<void> {
+    this.#reader.keepRecords();
     for (;;) {
       const range = this.#request.keys.firstEndingAfter(this.#key);
       if (range === undefined) return;

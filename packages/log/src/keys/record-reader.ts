@@ -28,6 +28,9 @@ export interface Window extends Offsets {
 
 const windowBytesMin = 64 * 1024;
 const windowBytesMax = 1024 * 1024;
+const keptBytesMax = 2 * 1024 * 1024;
+/** What a kept record takes besides its frame. */
+const keptRecordBytes = 256;
 
 export class RecordReader {
   readonly #source: Pick<IndexSource, 'log' | 'read'>;
@@ -36,6 +39,9 @@ export class RecordReader {
   #last: Window = { from: 0, to: 0, records: [], bytes: 0 };
   #lastByOffset: Map<number, FoundRecord> | undefined;
   #windowBytes = windowBytesMin;
+  /** The selected records of earlier windows, by offset, if `keepRecords` was called. */
+  #kept: Map<number, FoundRecord> | undefined;
+  #keptBytes = 0;
 
   constructor(source: Pick<IndexSource, 'log' | 'read'>, keys: KeyRanges, ports: KeyIndexPorts) {
     this.#source = source;
@@ -43,7 +49,14 @@ export class RecordReader {
     this.#ports = ports;
   }
 
+  /** For a lookup that goes key by key, which would otherwise read a compressed or thinned batch once for each of its keys. */
+  keepRecords(): void {
+    this.#kept ??= new Map();
+  }
+
   async find({ offset, locator }: Pick<Candidate, 'offset' | 'locator'>): Promise<FoundRecord | undefined> {
+    const kept = this.#kept?.get(offset);
+    if (kept !== undefined) return kept;
     if (!contains(this.#last, offset)) {
       const batch = locator && (await readLocated(this.#source.log, offset, locator, this.#ports.checksum));
       if (batch !== undefined) return this.#selected(batch)[0];
@@ -76,9 +89,21 @@ export class RecordReader {
       if (batch !== undefined) for (const record of this.#selected(batch)) records.push(record);
       return frame.trailer.endOffset < to && bytes < maxBytes;
     });
+    this.#keep(this.#last.records);
     this.#last = { from: frames.baseOffset, to: end, records, bytes };
     this.#lastByOffset = undefined;
     return this.#last;
+  }
+
+  #keep(records: readonly FoundRecord[]): void {
+    const kept = this.#kept;
+    if (kept === undefined) return;
+    for (const record of records) {
+      if (this.#keptBytes >= keptBytesMax) return;
+      // The frame is a view of a buffer of the batch's size.
+      kept.set(record.offset, { ...record, frame: record.frame.slice() });
+      this.#keptBytes += keptRecordBytes + record.frame.length;
+    }
   }
 
   #selected(batch: OpenBatch): FoundRecord[] {

@@ -48,7 +48,7 @@ export interface RangeResult {
 }
 
 const rangesMax = 1_000;
-const keysMax = 1_000;
+const keysMax = 5_000;
 const prefixesMax = 32;
 const responseBytesMax = 3 * 1024 * 1024;
 const continuationVersion = 1;

@@ -26,13 +26,13 @@ export class CountLimit {
   }
 
   /** Returns the release, which must be called once. Throws LIMIT_EXCEEDED. */
-  take(key?: string): () => void {
+  take(key?: string, amount = 1): () => void {
     const count = this.#counts.get(key) ?? 0;
     const limit = { retryAfterMs, setting: this.#setting, isFull: key === undefined };
-    if (count >= this.#max) throw this.#log.refusal(this.#text, limit, { for: key });
-    this.#counts.set(key, count + 1);
+    if (count + amount > this.#max) throw this.#log.refusal(this.#text, limit, { for: key });
+    this.#counts.set(key, count + amount);
     return () => {
-      const left = (this.#counts.get(key) as number) - 1;
+      const left = (this.#counts.get(key) as number) - amount;
       if (left === 0) this.#counts.delete(key);
       else this.#counts.set(key, left);
     };

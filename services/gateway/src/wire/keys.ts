@@ -130,14 +130,14 @@ export function readHistoryRequest(bytes: Uint8Array): HistoryRequest {
 }
 
 function readSelection({ keys, prefixes }: Pick<KeySelectionMessage, 'keys' | 'prefixes'>): KeySelection {
-  checkCount(keys.length + prefixes.length, 1, 1_000, 'keys and prefixes');
+  checkCount(keys.length + prefixes.length, 1, 5_000, 'keys and prefixes');
   checkCount(prefixes.length, 0, 32, 'prefixes');
   const lengths = [...keys, ...prefixes].map(({ length }) => length);
   for (const length of lengths) checkCount(length, 1, 1_024, 'bytes in a key or prefix');
   checkCount(
     lengths.reduce((sum, length) => sum + length),
     1,
-    65_536,
+    262_144,
     'bytes of keys and prefixes',
   );
   return { keys: new Set(keys.map(toLatin1)), prefixes: prefixes.map(toLatin1) };

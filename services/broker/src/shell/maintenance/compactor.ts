@@ -107,8 +107,8 @@ export class Compactor {
       removeCopies: scrubJournal,
     });
     this.#count(report);
-    const { removedRecords, removedBytes, intactOffsets, pendingSinceMs = nowMs } = report;
-    if (removedRecords > 0) logger.info({ partition: name, removedRecords, removedBytes }, 'erased records removed');
+    const { removedRecords, intactOffsets, pendingSinceMs = nowMs } = report;
+    if (removedRecords > 0) logger.info({ partition: name, removedRecords }, 'erased records removed');
     if (intactOffsets.length > 0) {
       const message = `${name} may still have erased records in the batch at offset ${intactOffsets[0]}, which cannot be rewritten`;
       logger.error({ partition: name, intactOffsets }, 'erased records could not be removed');

@@ -2,6 +2,7 @@
 import { effectiveTopicConfig, type TopicImage } from '@fleetmq/metadata';
 import type { RawContext } from '@fleetmq/rpc';
 import { callerOf, rightsOf, userOf } from '@fleetmq/security/gate';
+import { ownerOf } from '@fleetmq/security/internal';
 import { DomainError } from '@fleetmq/shared';
 import type { KeyRead } from '../../wire/keys.ts';
 import type { Membership } from '../membership/memberships.ts';
@@ -15,6 +16,8 @@ export interface KeyCall<Request> extends Pick<Borrower, 'charge'> {
   readonly context: RawContext;
   /** Present if the caller's token takes keys of this topic from a table. */
   readonly membership: Membership | undefined;
+  /** Identifies an end user with a subject. */
+  readonly owner?: string | undefined;
   /** The keys that were left out of the selection, because the request allowed that. */
   readonly deniedKeys: readonly string[];
 }
@@ -45,7 +48,8 @@ export async function admitKeyRead<Request extends KeyRead>(
   const caller = callerOf(context);
   const client = { user: caller ? userOf(caller) : 'ANONYMOUS', subject: caller?.endUser?.subject, clientId };
   const charge = (bytes: number): number => gate.quotas.charge(client, 'consumeBytesPerSecond', bytes);
-  return { request, topic, context, membership, deniedKeys, charge };
+  const owner = caller?.endUser?.subject ? ownerOf(caller) : undefined;
+  return { request, topic, context, membership, owner, deniedKeys, charge };
 }
 
 /** A request that would be left with nothing stays as it is, and is denied. */

@@ -14,6 +14,8 @@ import { keyedRecordsIn } from './keyed-records.ts';
 
 export interface Subscriber {
   readonly selection: KeySelection;
+  /** Present for an end user with a subject, whose keys are limited. */
+  readonly owner?: string | undefined;
   /** The feed has added one of its records. */
   onRecord(partition: number, record: KeyedRecord): void;
   /** The feed is about to start at the end of the log, without reporting the records before that. */

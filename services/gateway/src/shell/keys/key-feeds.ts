@@ -6,6 +6,7 @@ import type { LimitLog } from '@fleetmq/shared/internal';
 import type { GatewayConfig } from '../../config.ts';
 import { callsOf } from '../../domain/call-shares.ts';
 import { SubscriberMap } from '../../domain/keys/subscriber-map.ts';
+import { CountLimit } from '../count-limit.ts';
 import type { Followers } from '../follow/followers.ts';
 import type { Log } from '../follow/log-reads.ts';
 import { Pacer } from '../pacer.ts';
@@ -33,6 +34,8 @@ interface FollowedTopic {
 const sweepMs = 30_000;
 /** The share of `keys.cache-bytes` for the feeds' open blocks. */
 const tailShare = 1 / 8;
+/** A subject may follow this many keys for each of its `limits.calls-per-subject`. */
+const keysPerCall = 1_000;
 
 export class KeyFeeds implements Disposable {
   readonly upstreams: Upstreams;
@@ -42,6 +45,7 @@ export class KeyFeeds implements Disposable {
   readonly pacers: Readonly<Record<'general' | 'scoped', Pacer>>;
   readonly #deps: KeyFeedsDeps;
   readonly #topics = new Map<TopicId, FollowedTopic>();
+  readonly #subjectKeys: CountLimit;
   readonly #stopping = new AbortController();
   #sweeper: Timer | undefined;
   #feedCount = 0;
@@ -49,6 +53,8 @@ export class KeyFeeds implements Disposable {
   constructor(deps: KeyFeedsDeps) {
     const { upstreams, logger, limitLog, config, later } = deps;
     this.#deps = deps;
+    const keysMax = keysPerCall * config.limits['calls-per-subject'];
+    this.#subjectKeys = new CountLimit(limitLog, keysMax, 'followed keys of one subject', 'limits.calls-per-subject');
     this.pacers = { general: new Pacer(later), scoped: new Pacer(later) };
     this.upstreams = upstreams;
     this.lookups = new KeyLookups(upstreams, callsOf('keyLookups', config.limits));
@@ -81,6 +87,10 @@ export class KeyFeeds implements Disposable {
     const followed = this.#topics.get(topicId) ?? { image, subscribers: new SubscriberMap(), feeds: new Map() };
     const { subscribers, feeds } = followed;
     const missing = partitions.filter((partition) => !feeds.has(partition));
+    const { selection, owner } = subscriber;
+    using taken = new DisposableStack();
+    if (owner !== undefined)
+      taken.defer(this.#subjectKeys.take(owner, selection.keys.size + selection.prefixes.length));
     if (missing.length > 0) this.#reserve(missing.length, isScoped);
     this.#topics.set(topicId, followed);
     const tailBytesMax = (): number => (config.keys['cache-bytes'] * tailShare) / this.#feedCount;
@@ -88,7 +98,9 @@ export class KeyFeeds implements Disposable {
     for (const partition of missing) feeds.set(partition, new KeyFeed({ topic, topicId, partition }, deps));
     if (missing.length > 0) this.#startIndexing(image, missing);
     subscribers.add(subscriber);
-    return () => subscribers.delete(subscriber);
+    taken.defer(() => subscribers.delete(subscriber));
+    const held = taken.move();
+    return () => held.dispose();
   }
 
   [Symbol.dispose](): void {

@@ -34,6 +34,7 @@ const ended = new DomainError('CANCELLED', 'the subscription has ended');
 export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
   readonly blocks: KeyBlocks;
   readonly selection: KeySelection;
+  readonly owner: string | undefined;
   readonly charge: Borrower['charge'];
   readonly #topic: string;
   /** Fixed at the start, because the time that passes after that is the caller's share of `delete.retention.ms`. */
@@ -57,6 +58,7 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
     const { image, clock, timers } = feeds.upstreams;
     this.blocks = feeds.blocks;
     this.selection = request.selection;
+    this.owner = call.owner;
     this.charge = charge;
     this.#topic = topic.name;
     this.#oldestMs = clock.monotonicMs() - valueAgeMaxMs(image, topic.name);
