@@ -6,7 +6,8 @@ import { exportedNames, releases } from './testing/release.ts';
 
 /** The names for users that the next release adds, by entry point. Freezing that release empties this table. */
 const additions = {
-  '@fleetmq/gateway/sim': ['KeySubscription'],
+  '@fleetmq/gateway/sim': ['KeySubscription', 'MemberTable', 'SubjectRows'],
+  '@fleetmq/log/sim': ['Erasures'],
 };
 
 const current = await exportedNames(join(import.meta.dirname, '../..'));

@@ -37,6 +37,7 @@ export class NamedPartitions<Key, Value> implements PartitionSource {
     const open = <Result>(wanted: AbortSignal, step: () => Promise<Result>): Promise<Result> =>
       isOpenEnded ? keepOpening(this.#deps.ports, unavailableTimeoutMs ?? requestTimeoutMs, wanted, step) : step();
     const assignment = await open(signal, async () => this.#withLast(await this.#assign(), isOpenEnded));
+    reader.isEmpty = !isOpenEnded && selectsNothing(reader.selection);
     reader.expect(assignment);
     await startByLeader(this.#deps.metadata, assignment, {
       signal,

@@ -60,6 +60,8 @@ export class RecordReader<Key, Value> {
   untilProcessed: () => Promise<void> | undefined = () => undefined;
   /** Whether some partitions are still waiting for their start offsets, so that reading must not end. */
   expectsMore: () => boolean = () => false;
+  /** Set for a bounded read that has no partitions, because it selects no key. */
+  isEmpty = false;
   /** Resolves if some partitions can be read before the source has started all of them. */
   readonly partlyStarted: PromiseWithResolvers<void> = deferred();
   readonly selection: Selection | undefined;
@@ -409,6 +411,7 @@ export class RecordReader<Key, Value> {
    * Runs for every batch, so it visits all partitions only when none of those that it remembers is still being read.
    */
   #isFinished(): boolean {
+    if (this.isEmpty) return true;
     for (let last = this.#unfinished.at(-1); last !== undefined; last = this.#unfinished.at(-1)) {
       if (!last.isFinished && !last.isStopped) return false;
       this.#unfinished.pop();
