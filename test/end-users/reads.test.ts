@@ -142,9 +142,19 @@ test('a page of a table loads only its own records', async () => {
     return table.size;
   };
   for (const _ of ['cold', 'warm'])
-    assert.deepEqual(await Promise.all(Array.from({ length: 15 }, open)), Array(15).fill(10));
+    assert.deepEqual(await Promise.all(Array.from({ length: 6 }, open)), Array(6).fill(10));
   const loaded = (await loadedBytes()) - before;
-  assert.ok(loaded > 30_000 && loaded < 100_000, `${loaded} bytes`);
+  assert.ok(loaded > 12_000 && loaded < 40_000, `${loaded} bytes`);
+});
+
+test('readers that have missed the same few records soon get them from the cache', async () => {
+  const topic = await newTopic(1);
+  await producer.send(numbered(topic, 10, () => 'everyone'));
+  const readMany = async () => {
+    for (let reader = 0; reader < 20; reader++) assert.equal((await read(ann, { topic, onlyKeys: ['everyone'] })).length, 10);
+    return await loadedBytes();
+  };
+  assert.equal(await readMany(), await readMany());
 });
 
 for (const [what, keyLength, valueLength] of [

@@ -114,8 +114,7 @@ test('a user can have no room, or thousands', async () => {
   const none = { topic, onlyKeys: [] };
   const { records, older, newer } = await ann.history(none);
   assert.deepEqual([records, older], [[], undefined]);
-  for (const from of [newer, 'earliest', { last: 5 }])
-    assert.deepEqual(await Array.fromAsync(ann.consumer({ ...none, from, until: 'end' })), []);
+  assert.deepEqual(await Array.fromAsync(ann.consumer({ ...none, from: newer, until: 'end' })), []);
   await assert.rejects(backend.table(table, { onlyKeys: [] }), { code: 'INVALID_REQUEST' });
 
   const onlyKeys = Array.from({ length: 5_000 }, (_, index) => String(index).padStart(36, '0'));
@@ -289,4 +288,13 @@ test('an erased record is reported to open feeds, and no later reader gets it fr
     (await backend.history(room)).records.map(({ value }) => value),
     ['first', 'third'],
   );
+});
+
+test('a crowd that has missed the same records fills the cache, and still gets no erased one', async () => {
+  const topic = await newTopic(1, { erasable: true });
+  await producer.send(['first', 'secret', 'third'].map((value) => ({ topic, key: 'a', value })));
+  await admin.erase(topic, { key: 'a', offset: 1 });
+  const options = { topic, onlyKeys: ['a'], from: 'earliest', until: 'end', ...text };
+  for (let reader = 0; reader < 40; reader++)
+    assert.deepEqual(await Array.fromAsync(backend.consumer(options), ({ value }) => value), ['first', 'third']);
 });

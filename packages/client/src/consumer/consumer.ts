@@ -19,7 +19,8 @@ import { withDeadline } from '../rpc/retry.ts';
 import { allowManyListeners } from '../rpc/signals.ts';
 import { codec, type Serde } from '../values/serde.ts';
 import { checkArgument, checkPartition, checkPartitions, checkPosition, notAssigned } from './arguments.ts';
-import { selectionOf } from './keys.ts';
+import { isHistoryCursor } from './history-cursor.ts';
+import { nonEmptySelectionOf, selectionOf } from './keys.ts';
 import { NamedPartitions } from './named-partitions.ts';
 import { type ConsumerDeps, type ConsumerOptions, checkConsumerOptions, type ReaderOptions } from './options.ts';
 import { originOf } from './plan.ts';
@@ -344,7 +345,8 @@ export function createConsumer<Key, Value>(
       console.warn('fleetmq: onDenied failed:', error);
     }
   };
-  const selection = selectionOf(options.onlyKeys, options.key);
+  const select = isHistoryCursor(options.from) ? selectionOf : nonEmptySelectionOf;
+  const selection = select(options.onlyKeys, options.key);
   const skipsDenied = options.onDenied !== undefined;
   const reader = new RecordReader(options, deps, selection && { ...selection, skipsDenied }, report);
   return new Consumer(reader, new NamedPartitions(options, deps, reader), { ...options, ...deps });

@@ -61,6 +61,13 @@ export function selectsNothing(selection: Selection | undefined): boolean {
   return selection !== undefined && selection.keys.length + selection.prefixes.length === 0;
 }
 
+/** Like `selectionOf`, but an empty list is taken for a mistake. */
+export function nonEmptySelectionOf(...args: Parameters<typeof selectionOf>): Selection | undefined {
+  const selection = selectionOf(...args);
+  if (!selectsNothing(selection)) return selection;
+  throw new DomainError('INVALID_REQUEST', "onlyKeys is empty, which only history() and a consumer from its cursor accept");
+}
+
 export function withoutKeys(selection: Selection, denied: readonly Uint8Array[]): Selection {
   const names = new Set(denied.map(toLatin1));
   return { ...selection, keys: selection.keys.filter((key) => !names.has(toLatin1(key))) };

@@ -1,7 +1,6 @@
 /** A table's options, with their defaults and limits. They are validated once, when the table is opened. */
 
-import { DomainError } from '@fleetmq/shared';
-import { type OnlyKeys, onlyKeysRule, type Selection, selectionOf, selectsNothing } from '../consumer/keys.ts';
+import { nonEmptySelectionOf, type OnlyKeys, onlyKeysRule, type Selection } from '../consumer/keys.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkCall } from '../options/call-bounds.ts';
 import { type CheckMode, checkOptions, is, type Rules } from '../options/check-options.ts';
@@ -101,15 +100,9 @@ export function checkTableOptions<Key, Value>(
     topic,
     key,
     value,
-    selection: tableSelectionOf(options.onlyKeys, key),
+    selection: nonEmptySelectionOf(options.onlyKeys, key),
     maxBytes,
     timeoutMs,
     callTimeoutMs,
   };
-}
-
-function tableSelectionOf(...args: Parameters<typeof selectionOf>): Selection | undefined {
-  const selection = selectionOf(...args);
-  if (selectsNothing(selection)) throw new DomainError('INVALID_REQUEST', "a table's onlyKeys needs at least one key");
-  return selection;
 }

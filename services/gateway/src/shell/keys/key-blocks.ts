@@ -10,9 +10,15 @@ import { LogScans } from './scan/log-scans.ts';
 
 /** A reader holds one lookup's records for each partition, so they share `total`. */
 const lookupBytes = { total: 1024 * 1024, min: 16 * 1024, max: 256 * 1024 };
+/**
+ * After a restart, all readers have missed the same records, which are cheaper to fetch once than to look up for each. A fetch
+ * costs about as much as `lookups` lookups, so one follows that many that were within `offsets` of the end.
+ */
+const nearEnd = { offsets: 20_000, lookups: 16 };
 
 export class KeyBlocks extends CachedBlocks {
   readonly scans = new LogScans(this);
+  readonly #nearLookups = new WeakMap<Log, number>();
 
   /** The bytes that were fetched for readers that are behind. */
   get loadedBytes(): number {
@@ -21,12 +27,22 @@ export class KeyBlocks extends CachedBlocks {
 
   /** Returns a block that has `offset`, which no cached one has. Nothing from `end` on is missing. */
   async load(log: Log, offset: number, end: number, borrower: Borrower): Promise<Block> {
+    if (end - offset <= nearEnd.offsets && this.#countNearLookup(log) % nearEnd.lookups === 0) {
+      // This only fills the cache, because the log may still have erased records. The lookup reports any error.
+      this.scans.load(log, offset, end, borrower).catch(() => undefined);
+    }
     return (await this.#lookUp(log, offset, borrower)) ?? (await this.scans.load(log, offset, end, borrower));
   }
 
   /** Returns a block with the values that the log has now. It is empty at the end of the log. */
   async reload(log: Log, offset: number, borrower: Borrower): Promise<Block> {
     return (await this.#lookUp(log, offset, borrower)) ?? (await this.scans.readValues(log, offset, borrower));
+  }
+
+  #countNearLookup(log: Log): number {
+    const count = (this.#nearLookups.get(log) ?? 0) + 1;
+    this.#nearLookups.set(log, count);
+    return count;
   }
 
   /** The block has only the borrower's records. Returns undefined if the leader has no index. */

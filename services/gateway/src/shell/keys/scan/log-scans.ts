@@ -1,6 +1,7 @@
 /**
  * Fills the cache of blocks by fetching whole ranges of a log. This serves readers of keys whose leader has no index, because it is
- * older than 0.6.0, and counts the newest records of any key. Readers that need the same range share one fetch.
+ * older than 0.6.0, and many readers that are just behind the end. It also counts the newest records of any key. Readers that need
+ * the same range share one fetch.
  */
 import { DomainError, Semaphore } from '@fleetmq/shared';
 import { type Block, blockBytesMax, OpenBlock } from '../../../domain/keys/block.ts';
