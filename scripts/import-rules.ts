@@ -49,6 +49,7 @@ const clientLayers = [
   ['consumer'],
   ['admin', 'transaction'],
   ['history', 'load', 'query', 'queue', 'table', 'tracing'],
+  ['outbox'],
 ];
 const clientDirectories = clientLayers.flat();
 

@@ -1,21 +1,40 @@
 /** A temporary PostgreSQL server on loopback, with logical replication. `pg_config` must be on the PATH. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts, Server } from '../../bench/targets/server-process.ts';
 import { run } from './tools.ts';
 
+// PostgreSQL and PgBouncer do not run as root.
+const isRoot = process.getuid() === 0;
+const [program, ...asUser] = isRoot ? ['setpriv', '--reuid=65534', '--regid=65534', '--clear-groups'] : ['env'];
+
+async function newDirectory(stack: AsyncDisposableStack) {
+  const path = stack.adopt(mkdtempSync(join(tmpdir(), 'fleetmq-postgres-')), (path) =>
+    rmSync(path, { recursive: true }),
+  );
+  if (isRoot) await run('chown', ['65534', path]);
+  return path;
+}
+
+/** Pools the connections to a local server, in transaction mode and otherwise with the default settings. */
+export async function startPgBouncer(serverPort: number, logFile: string) {
+  const [port] = await freePorts(1);
+  await using stack = new AsyncDisposableStack();
+  const cwd = await newDirectory(stack);
+  const databases = `[databases]\npostgres=host=127.0.0.1 port=${serverPort} user=postgres`;
+  const listener = `listen_addr=127.0.0.1\nlisten_port=${port}\nunix_socket_dir=\nauth_type=any`;
+  writeFileSync(join(cwd, 'pool.ini'), `${databases}\n[pgbouncer]\n${listener}\npool_mode=transaction\n`);
+  const parameters = [...asUser, 'pgbouncer', 'pool.ini'];
+  stack.use(await Server.start({ program, parameters, cwd, logFile, port, stopSignal: 'SIGKILL' }));
+  return Object.assign(stack.move(), { port });
+}
+
 export async function startPostgres(logFile: string) {
   const bin = (await run('pg_config', ['--bindir'])).trim();
   const [port] = await freePorts(1);
   await using stack = new AsyncDisposableStack();
-  const cwd = stack.adopt(mkdtempSync(join(tmpdir(), 'fleetmq-postgres-')), (path) =>
-    rmSync(path, { recursive: true }),
-  );
-  // PostgreSQL does not run as root.
-  const isRoot = process.getuid() === 0;
-  const [program, ...asUser] = isRoot ? ['setpriv', '--reuid=65534', '--regid=65534', '--clear-groups'] : ['env'];
-  if (isRoot) await run('chown', ['65534', cwd]);
+  const cwd = await newDirectory(stack);
   await run(
     program,
     [

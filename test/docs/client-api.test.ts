@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as node from '@fleetmq/client/node';
+import * as outbox from '@fleetmq/client/outbox';
 import * as tracing from '@fleetmq/client/tracing';
 import * as web from '@fleetmq/client/web';
 import { namesIn, readPage, tableRows } from './testing/markdown.ts';
@@ -34,7 +35,7 @@ async function exportedMembers(): Promise<string[]> {
 
 test('the page has a row or a section for every exported value', () => {
   const listed = listedIn(page, 'Export');
-  const exported = Object.keys({ ...node, ...web, ...tracing });
+  const exported = Object.keys({ ...node, ...web, ...tracing, ...outbox });
   const missing = exported.filter((name) => !listed.includes(name) && !page.includes(`# ${name}\n`));
   assert.deepEqual(missing, []);
 });

@@ -1,4 +1,4 @@
-/** Runs examples/outbox against a real PostgreSQL server. */
+/** Runs `@fleetmq/client/outbox` and its example against a real PostgreSQL server, and behind PgBouncer. */
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -6,18 +6,27 @@ import { randomBytes } from 'node:crypto';
 import { mkdtempDisposableSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, before, describe, test } from 'node:test';
-import { codec } from '@fleetmq/client';
+import { after, afterEach, before, describe, test } from 'node:test';
+import { codec, headerBytes, headerText } from '@fleetmq/client';
+import { Outbox } from '@fleetmq/client/outbox';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import pg from 'pg';
-import { startPostgres } from '../conformance/postgres.ts';
+import { startPgBouncer, startPostgres } from '../conformance/postgres.ts';
 import { startupCaches } from '../deploy/testing/startup-caches.ts';
-import { startProgram } from './testing/programs.ts';
+import { hasCommand } from '../foreign/toolchains.ts';
+import { longWait, startProgram } from './testing/programs.ts';
 
 const hasPostgres = spawnSync('sh', ['-c', '"$(pg_config --bindir)/postgres" --version']).status === 0;
 
+const needsPgBouncer = { skip: !hasCommand('pgbouncer', '--version') && 'PgBouncer is not installed' };
+const exampleSchema = readFileSync(join(import.meta.dirname, '../../examples/outbox/schema.sql'), 'utf8');
+const outbox = new Outbox();
+
 describe('the PostgreSQL outbox', { skip: !hasPostgres && "PostgreSQL's server or pg_config is not installed" }, () => {
   const stack = new AsyncDisposableStack();
+  const { path } = stack.use(mkdtempDisposableSync(join(tmpdir(), 'fleetmq-outbox-')));
+  let port: number;
   let fleet: Fleet;
   let env: Record<string, string>;
   let database: pg.Client;
@@ -25,8 +34,7 @@ describe('the PostgreSQL outbox', { skip: !hasPostgres && "PostgreSQL's server o
   let other: pg.Client;
 
   before(async () => {
-    const { path } = stack.use(mkdtempDisposableSync(join(tmpdir(), 'fleetmq-outbox-')));
-    const { port } = stack.use(await startPostgres(join(path, 'postgres.log')));
+    ({ port } = stack.use(await startPostgres(join(path, 'postgres.log'))));
     fleet = stack.use(await startFleet({ controllers: 1, brokers: 1 }));
     env = {
       ...startupCaches,
@@ -39,8 +47,9 @@ describe('the PostgreSQL outbox', { skip: !hasPostgres && "PostgreSQL's server o
       return stack.adopt(session, () => session.end());
     };
     [database, other] = [await open(), await open()];
-    await database.query(readFileSync(join(import.meta.dirname, '../../examples/outbox/schema.sql'), 'utf8'));
+    await database.query(exampleSchema);
   });
+  afterEach(() => database.query('DELETE FROM outbox'));
   after(() => stack.disposeAsync());
 
   const startRelay = () => startProgram([process.execPath, 'outbox/relay.ts'], env);
@@ -55,6 +64,15 @@ describe('the PostgreSQL outbox', { skip: !hasPostgres && "PostgreSQL's server o
   /** This lock lets a relay select rows and add their jobs, but makes its DELETE wait. */
   const blockDeletes = () => other.query('BEGIN; LOCK TABLE outbox IN SHARE MODE');
   const blockedRelays = () => count("pg_locks WHERE relation = 'outbox'::regclass AND NOT granted");
+
+  const until = (what, probe) => waitFor(what, probe, longWait);
+
+  function relayInProcess({ of = outbox, url = env.DATABASE_URL, max = 10 } = {}) {
+    const pool = new pg.Pool({ connectionString: url, max, application_name: 'relay' }).on('error', () => undefined);
+    const errors = [];
+    const relay = of.relay({ pool, client: fleet.client, pollMs: 20, onError: ({ message }) => errors.push(message) });
+    return { errors, [Symbol.asyncDispose]: () => relay.close().then(() => pool.end()) };
+  }
 
   /** Creates a queue with a worker, and returns the values of the jobs that it runs. */
   async function work(queue, settings = {}) {
@@ -99,38 +117,141 @@ describe('the PostgreSQL outbox', { skip: !hasPostgres && "PostgreSQL's server o
     await relay.stop();
   });
 
-  test('two relays take different rows', async () => {
-    await fleet.client.admin.queues.create('shared');
-    await insert(database, 'shared', numbers);
-    await blockDeletes();
-    using first = startRelay();
-    using second = startRelay();
-    await first.until('both have added their jobs', async () => (await blockedRelays()) === 2);
-    await other.query('COMMIT');
-    assert.deepEqual(await Promise.all([first.stop(), second.stop()]), [0, 0]);
-    assert.deepEqual([...first.lines, ...second.lines].sort(), ['relayed 100', 'relayed 50']);
-    const records = fleet.client.consumer({ topic: 'shared', from: 'earliest', until: 'end', value: codec.json() });
-    assert.deepEqual(
-      (await Array.fromAsync(records, ({ value }) => value)).sort((a, b) => a - b),
-      numbers,
-    );
-    assert.equal(await count('outbox'), 0);
+  test('several relays add each job once, in the order of its queue', async () => {
+    const many = Array.from({ length: 1_000 }, (_, index) => index);
+    const runs = await work('shared');
+    await insert(database, 'shared', many);
+    await using _first = relayInProcess();
+    await using _second = relayInProcess();
+    await until('the jobs have run', () => runs.length >= many.length);
+    assert.deepEqual(runs, many);
+    assert.equal(await recordsIn('shared'), many.length);
   });
 
-  test('refused rows are kept, and the rows after them run in order', async () => {
+  test('a refused job steps aside, and a missing queue keeps its order and holds up no other', async () => {
     const runs = await work('small', { config: { 'max.message.bytes': '4096' } });
     await insert(database, 'missing', numbers);
     await insert(database, 'not a name', [0]);
     await insert(database, 'small', ['first', randomBytes(8192).toString('hex'), ...numbers]);
-    using relay = startRelay();
-    await relay.until('only refused rows remain', async () => runs.length >= 151 && (await count('outbox')) === 152);
+    await database.query(`INSERT INTO outbox (queue, value, options) VALUES ('small', '0', '{"delay": 1}')`);
+    await using relay = relayInProcess({ max: 1 });
+    await until('only failed rows remain', async () => runs.length >= 151 && (await count('outbox')) === 153);
     assert.deepEqual(runs, ['first', ...numbers]);
-    assert.equal(await count('outbox WHERE error IS NOT NULL'), 152);
+    await until('the refusals', async () => (await count('outbox WHERE retry_at > now()')) === 3);
+    assert.equal(await count("outbox WHERE error LIKE '%use delayMs%'"), 1);
+    await until('the error', () => relay.errors.some((text) => /and 99 more .* "missing": TOPIC_NOT_FOUND/.test(text)));
 
+    await insert(database, 'missing', ['newer']);
     const late = await work('missing');
-    await database.query('UPDATE outbox SET retry_at = now()');
-    await relay.until('the rows are retried', async () => late.length >= 150 && (await count('outbox')) === 2);
-    assert.deepEqual(late, numbers);
-    await relay.stop();
+    await until('the rows are retried', () => late.length >= 151);
+    assert.deepEqual(late, [...numbers, 'newer']);
+  });
+
+  test('a new row goes before any number of refused ones', async () => {
+    const runs = await work('starved');
+    await database.query(`INSERT INTO outbox (queue, value, options, error, retry_at)
+      SELECT 'starved', '{}', '[]', 'earlier', now() FROM generate_series(1, 40000)`);
+    await insert(database, 'starved', ['new']);
+    // The relay can then finish only one batch.
+    await blockDeletes();
+    await using _relay = relayInProcess();
+    await until('the new job', () => runs.length === 1).finally(() => other.query('COMMIT'));
+  });
+
+  test('a job that breaks the schema does not keep the others of its batch from running', async () => {
+    const runs = await work('typed');
+    await fleet.client.admin.schemas.set('typed', { jsonSchema: { type: 'number' } });
+    await fleet.client.admin.alterTopicConfig('typed', { set: { 'schema.enforce': 'true' } });
+    await insert(database, 'typed', [1, 'two', 3]);
+    await using _relay = relayInProcess();
+    await until('the valid jobs', async () => runs.length === 2 && (await count('outbox')) === 1);
+    assert.deepEqual(runs, [1, 3]);
+  });
+
+  test('every option of add reaches the job', async () => {
+    const { queues } = fleet.client.admin;
+    await queues.create('options', { priorityLevels: 2 });
+    const add = (value, options) => outbox.add(database, 'options', value, options);
+    const bytes = Uint8Array.of(0, 255);
+    await add('last', { delayMs: 3_600_000 });
+    await database.query("UPDATE outbox SET created_at = now() - interval '1 hour'");
+    await add('replaced', { jobId: 'id', ifPending: 'replace', priority: 1 });
+    const headers = { text: 'é', bytes };
+    await add(bytes, { jobId: 'id', ifPending: 'replace', priority: 1, key: 'k', headers, attempts: 2, backoff: 1 });
+    await add('later', { at: new Date(Date.now() + 3_600_000) });
+    await add('later', { delayMs: 3_600_000 });
+    await using relay = relayInProcess();
+    await until('the delayed jobs', async () => (await queues.describe('options')).delayed === 2);
+
+    const jobs = [];
+    await using _worker = fleet.client.queue('options').work((job) => {
+      jobs.push(job);
+      if (job.id === 'id') throw new Error('failed');
+    });
+    await until('three runs', async () => jobs.length === 3 && (await queues.describe('options')).dead === 1);
+    const [first] = jobs;
+    assert.deepEqual([first.id, first.key, [...first.value]], ['id', 'k', [...bytes]]);
+    assert.deepEqual([headerText(first, 'text'), [...headerBytes(first, 'bytes')]], ['é', [...bytes]]);
+    assert.equal(codec.string.decode(jobs.find(({ id }) => id !== 'id').value), '"last"');
+    assert.deepEqual(relay.errors, []);
+
+    for (const options of [{ delay: 1 }, { ifPending: 'keep' }, { key: 7 }, { at: 'soon' }, { headers: 1 }])
+      await assert.rejects(add('invalid', options), { code: 'INVALID_REQUEST' }, JSON.stringify(options));
+    await assert.rejects(add(undefined), { code: 'INVALID_REQUEST' });
+  });
+
+  test('a refused job cannot come back after a newer one has replaced it', async () => {
+    const runs = await work('replace', { config: { 'max.message.bytes': '4096' } });
+    const large = randomBytes(8192).toString('hex');
+    await outbox.add(database, 'replace', large, { jobId: 'other', ifPending: 'replace' });
+    await outbox.add(database, 'replace', large, { jobId: 'id', ifPending: 'replace' });
+    await using _relay = relayInProcess();
+    await until('the refusals', async () => (await count('outbox WHERE error IS NOT NULL')) === 2);
+    await outbox.add(database, 'replace', 'newer', { jobId: 'id', ifPending: 'replace' });
+    await until('the newer job', async () => runs.length === 1 && (await count('outbox')) < 3);
+    assert.deepEqual((await database.query('SELECT options FROM outbox')).rows, [
+      { options: { jobId: 'other', ifPending: 'replace' } },
+    ]);
+  });
+
+  test('a relay continues after the database has ended its connections', async () => {
+    const runs = await work('restart');
+    await insert(database, 'restart', [1]);
+    await blockDeletes();
+    await using relay = relayInProcess();
+    await until('a blocked batch', async () => (await blockedRelays()) === 1);
+    await database.query("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'relay'");
+    await other.query('COMMIT');
+    await insert(database, 'restart', [2]);
+    await until('both jobs', async () => runs.includes(2) && (await count('outbox')) === 0);
+    assert.deepEqual(runs, [1, 2]);
+    assert.match(relay.errors[0], /the outbox's database failed/);
+  });
+
+  test("the schema is the example's, and upgrades a table of release 0.5.0 as the error advises", async () => {
+    assert.ok(exampleSchema.includes(outbox.schema));
+    const runs = await work('old');
+    const old = new Outbox({ table: 'app.order' });
+    const [create] = old.schema.split(';');
+    await database.query(`CREATE SCHEMA app; ${create.replace('value json', 'value json NOT NULL')}`);
+    await database.query(`INSERT INTO app."order" (queue, value) VALUES ('old', '1')`);
+    await using relay = relayInProcess({ of: old });
+    await until('the advice', () => relay.errors.some((text) => text.endsWith('run the SQL in outbox.schema')));
+    await database.query(old.schema + old.schema);
+    await old.add(database, 'old', new TextEncoder().encode('2'));
+    await until('both jobs', () => runs.length === 2);
+    assert.deepEqual(runs, [1, 2]);
+    assert.throws(() => new Outbox({ table: 'outbox; --' }), { code: 'INVALID_REQUEST' });
+  });
+
+  test('the example works behind PgBouncer in transaction mode', needsPgBouncer, async () => {
+    const runs = await work('pooled');
+    await using pooler = await startPgBouncer(port, join(path, 'pgbouncer.log'));
+    const DATABASE_URL = `postgresql://postgres@127.0.0.1:${pooler.port}/postgres`;
+    await insert(database, 'pooled', numbers);
+    using relay = startProgram([process.execPath, 'outbox/relay.ts'], { ...env, DATABASE_URL });
+    await relay.until('the jobs have run', () => runs.length >= numbers.length);
+    assert.equal(await relay.stop(), 0);
+    assert.deepEqual([runs, relay.log], [numbers, '']);
   });
 });

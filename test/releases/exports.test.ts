@@ -6,6 +6,7 @@ import { exportedNames, releases } from './testing/release.ts';
 
 /** The names for users that the next release adds, by entry point. Freezing that release empties this table. */
 const additions = {
+  '@fleetmq/client/outbox': ['Outbox'],
   '@fleetmq/gateway/sim': ['KeySubscription', 'MemberTable', 'SubjectRows'],
   '@fleetmq/log/sim': ['Erasures'],
 };

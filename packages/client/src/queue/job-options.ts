@@ -119,6 +119,19 @@ export function checkListedJob<Key, Value>(mode: CheckMode, job: NewJob<Key, Val
   return checkOptions(mode, 'addMany()', job, withGiven(listedJobRules, laterJobRules, job), listedJobSettings);
 }
 
+/** For a job that is stored now and added later, so unknown options are always refused. */
+export function checkJobOptions(what: string, options: JobOptions): JobOptions {
+  const rules = { ...jobRules, ...laterJobRules };
+  const checked = checkOptions({ isStrict: true }, what, options, rules, { code: 'INVALID_REQUEST', hints });
+  checkIfPending(checked);
+  return checked;
+}
+
+export function checkIfPending({ ifPending, jobId }: Pick<JobOptions, 'ifPending' | 'jobId'>): void {
+  if (ifPending !== undefined && jobId === undefined)
+    throw new DomainError('INVALID_REQUEST', 'ifPending needs a jobId');
+}
+
 export function checkList(mode: CheckMode, options: AddOptions): AddOptions {
   return checkOptions(mode, 'addMany()', options, withGiven(addRules, laterAddRules, options), listSettings);
 }

@@ -24,6 +24,7 @@ import type { JobCalls } from './job-calls.ts';
 import {
   type AddOptions,
   advice,
+  checkIfPending,
   checkList,
   checkListedJob,
   checkNameFirst,
@@ -299,8 +300,7 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
     { checkDuplicate, transaction }: AddOptions,
   ): ProducerRecord<never, never> {
     checkArgument('value', value, valueRule);
-    if (options.ifPending !== undefined && options.jobId === undefined)
-      throw new DomainError('INVALID_REQUEST', 'ifPending needs a jobId');
+    checkIfPending(options);
     if (checkDuplicate && transaction !== undefined)
       throw new DomainError(
         'INVALID_REQUEST',

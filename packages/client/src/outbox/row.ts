@@ -1,0 +1,71 @@
+/** Converts between a job and its row. Both directions check the options, because any program can insert rows with SQL. */
+import { DomainError, isTopicName } from '@fleetmq/shared';
+import { checkArgument } from '../options/call-bounds.ts';
+import { is } from '../options/check-options.ts';
+import { toHeaders } from '../producer/record-fields.ts';
+import { delayOf } from '../queue/job.ts';
+import { checkJobOptions, type JobOptions } from '../queue/job-options.ts';
+import { fromBase64, toBase64 } from '../values/record-json.ts';
+import { codec } from '../values/serde.ts';
+
+export interface NewRow {
+  readonly queue: string;
+  readonly key: string | null;
+  /** JSON. It is null if `bytes` is not. */
+  readonly value: string | null;
+  /** Base64. */
+  readonly bytes: string | null;
+  /** JSON. */
+  readonly options: string;
+}
+
+export interface Row extends Omit<NewRow, 'queue'> {
+  readonly id: string;
+  readonly job_id: string;
+  /** By the database's clock. */
+  readonly age_ms: string;
+}
+
+const queueRule = is.rule('a valid queue name', (value) => typeof value === 'string' && isTopicName(value));
+const valueRule = is.rule('bytes or a JSON value', (value) => value !== undefined && value !== null);
+const json = codec.json<unknown>();
+
+export function rowOf(queue: string, value: unknown, given: JobOptions, nowMs: number): NewRow {
+  checkArgument('the queue', queue, queueRule);
+  checkArgument('value', value, valueRule);
+  const { key = null, headers, ...options } = checkJobOptions('outbox.add()', given);
+  if (key !== null) checkArgument('key', key, is.string);
+  delayOf(options, nowMs);
+  const pairs = headers && toHeaders(headers).map((header) => [header.key, { base64: toBase64(header.value) }]);
+  const isBytes = value instanceof Uint8Array;
+  return {
+    queue,
+    key,
+    value: isBytes ? null : codec.string.decode(json.encode(value)),
+    bytes: isBytes ? toBase64(value) : null,
+    options: JSON.stringify({ ...options, headers: pairs }),
+  };
+}
+
+/** Throws INVALID_REQUEST. */
+export function jobOf(row: Row): { readonly value: string | Uint8Array; readonly options: JobOptions } {
+  const stored: unknown = JSON.parse(row.options, withBytes);
+  if (typeof stored !== 'object' || stored === null || Array.isArray(stored)) {
+    throw new DomainError('INVALID_REQUEST', 'the column "options" must hold a JSON object');
+  }
+  const at = 'at' in stored && typeof stored.at === 'string' ? { at: new Date(stored.at) } : {};
+  const checked = checkJobOptions('the column "options"', { ...stored, ...at });
+  // The delay counts from the insert, however long the row has waited.
+  const delayMs = checked.delayMs && Math.max(0, checked.delayMs - Math.max(0, Number(row.age_ms)));
+  return {
+    value: row.value ?? (fromBase64(row.bytes as string) as Uint8Array),
+    // With an ID, the queue drops the job if a relay has added it and then crashed before its commit.
+    options: { ...checked, key: row.key ?? checked.key, jobId: checked.jobId ?? row.job_id, delayMs },
+  };
+}
+
+/** Reads a header's value in the form `{ base64 }`. */
+function withBytes(name: string, value: unknown): unknown {
+  const { base64 } = Object(value);
+  return name !== '' && name !== 'headers' && typeof base64 === 'string' ? (fromBase64(base64) ?? value) : value;
+}
