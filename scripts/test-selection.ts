@@ -56,7 +56,7 @@ export const extendedTests: readonly string[] = [
   'test/backup/{erase,queues}',
   'test/console/schemas',
   'test/contract/{error-messages,lag-and-size,versions}',
-  'test/end-users/{access,denials,jobs,limits,offline,revocation,shared-stream,writes}',
+  'test/end-users/{access,denials,jobs,limits,offline,revocation,rooms,shared-stream,writes}',
   'test/fleet/{backup-frees-disk,bad-records,codecs,group-subscribe,journal,old-generation}',
   'test/health/{console,queues}',
   'test/kafka/{append-time,closed-connections,fetch,gateways,protocol,security,topics,transactions}',

@@ -47,13 +47,13 @@ export async function measureTable(options: SuiteOptions): Promise<Rounds> {
   await Promise.all(opened);
   const pageMs = (1_000 * (totalCpuSeconds(node.processes) - beforeSeconds)) / pages;
   const megabytes = async (name: string) => (await sumMetric(Number(new URL(url).port) + opsPortOffset, name)) / 1e6;
-  const [value, baseline] = [
-    await megabytes('fleetmq_broker_bytes_out_total'),
-    await megabytes('fleetmq_broker_bytes_in_total'),
-  ];
+  // The lookups' own reads are not counted, but their cost is in the CPU time.
+  const indexed = await megabytes('fleetmq_broker_key_indexed_bytes_total');
+  const value = indexed + (await megabytes('fleetmq_broker_bytes_out_total'));
+  const baseline = await megabytes('fleetmq_broker_bytes_in_total');
   const rows: Row[] = [
     {
-      title: 'Table: bytes read for all pages against bytes written',
+      title: 'Table: bytes indexed or fetched for all pages against bytes written',
       unit: 'MB',
       value,
       baseline,
