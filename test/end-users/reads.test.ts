@@ -151,7 +151,8 @@ test('readers that have missed the same few records soon get them from the cache
   const topic = await newTopic(1);
   await producer.send(numbered(topic, 10, () => 'everyone'));
   const readMany = async () => {
-    for (let reader = 0; reader < 20; reader++) assert.equal((await read(ann, { topic, onlyKeys: ['everyone'] })).length, 10);
+    for (let reader = 0; reader < 20; reader++)
+      assert.equal((await read(ann, { topic, onlyKeys: ['everyone'] })).length, 10);
     return await loadedBytes();
   };
   assert.equal(await readMany(), await readMany());

@@ -65,7 +65,10 @@ export function selectsNothing(selection: Selection | undefined): boolean {
 export function nonEmptySelectionOf(...args: Parameters<typeof selectionOf>): Selection | undefined {
   const selection = selectionOf(...args);
   if (!selectsNothing(selection)) return selection;
-  throw new DomainError('INVALID_REQUEST', "onlyKeys is empty, which only history() and a consumer from its cursor accept");
+  throw new DomainError(
+    'INVALID_REQUEST',
+    'onlyKeys is empty, which only history() and a consumer from its cursor accept',
+  );
 }
 
 export function withoutKeys(selection: Selection, denied: readonly Uint8Array[]): Selection {
