@@ -14,12 +14,11 @@ import { type Fleet, startFleet } from '@fleetmq/testkit';
 import pg from 'pg';
 import { startPgBouncer, startPostgres } from '../conformance/postgres.ts';
 import { startupCaches } from '../deploy/testing/startup-caches.ts';
-import { hasCommand } from '../foreign/toolchains.ts';
 import { longWait, startProgram } from './testing/programs.ts';
 
 const hasPostgres = spawnSync('sh', ['-c', '"$(pg_config --bindir)/postgres" --version']).status === 0;
 
-const needsPgBouncer = { skip: !hasCommand('pgbouncer', '--version') && 'PgBouncer is not installed' };
+const needsPgBouncer = { skip: spawnSync('pgbouncer', ['--version']).status !== 0 && 'PgBouncer is not installed' };
 const exampleSchema = readFileSync(join(import.meta.dirname, '../../examples/outbox/schema.sql'), 'utf8');
 const outbox = new Outbox();
 
