@@ -96,6 +96,7 @@ class Lookup {
   readonly #records: FoundRecord[] = [];
   /** The unreadable runs that have been confirmed in this call. */
   readonly #unreadable = new Map<Run, UnreadableFrameError>();
+  readonly #firstOffset: number;
   #offset: number;
   #count: number;
   #key: Uint8Array;
@@ -115,6 +116,7 @@ class Lookup {
     this.#evictions = resources.evictions;
     assert(to <= this.#stableEnd, `a lookup up to ${to} would pass the last stable offset`);
     this.#offset = this.#isDescending ? Math.min(position?.offset ?? to, to) : Math.max(position?.offset ?? from, from);
+    this.#firstOffset = this.#offset;
     this.#count = position?.count ?? 0;
     this.#key = position?.key ?? new Uint8Array(0);
     const read = (offset: number, maxBytes: number) =>
@@ -353,6 +355,8 @@ class Lookup {
   }
 
   #failOn(error: UnreadableFrameError, unreadable: Offsets): never {
+    // A reader first learns how far it has got, so that the error names only the unreadable offsets.
+    if (!this.#isDescending && this.#offset > this.#firstOffset) throw interruption;
     if (this.#records.length === 0) this.#pass(unreadable);
     throw error;
   }
