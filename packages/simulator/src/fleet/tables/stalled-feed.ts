@@ -25,18 +25,16 @@ export async function openDuringStalledFeed(stage: Stage): Promise<void> {
   await stage.until('the feed has the value', () => first.has('deleted'));
   await first.close();
 
-  // The response to the feed's next poll is lost.
+  // The responses to the feed's polls are lost.
   const { topicId } = stage.image.topicByName(tableName) ?? {};
   const partition = stage.image.partition(topicId as TopicId, 0) as PartitionImage;
   const leader = addressesOfBroker(partition.leaderId);
   stage.cut(leader, [gatewayAddress]);
   await writer.delete('deleted');
-  await stage.pass(100);
-  stage.reconnect();
-
   for (let count = 0; count < 6; count++) await writer.set('filler', 'x'.repeat(2_000));
   const stored = () => [...recordsOf(stage.broker(partition.leaderId).memory, partition)];
   await stage.until('the tombstone is removed', () => stored().every(({ offset }) => offset > 1));
+  stage.reconnect();
 
   const opening = viaGateway.table(tableName, { onlyKeys: ['deleted'] });
   await stage.pass(200);
