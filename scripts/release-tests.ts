@@ -34,12 +34,6 @@ export const excuses: readonly Excuse[] = [
     error: /\+ \[\n(\s*\+ +'(OpenFeeds at gateway: \{\}|.* UNAUTHORIZED: .* key "secret"\))',?\n)+\s*\+ \]/,
     reason: 'A denial now repeats the key that its caller named, and the test does not know OpenFeeds.',
   },
-  {
-    file: 'test/end-users/reads.test.ts',
-    name: 'pages share one read of a table that fits in the index',
-    error: /: \d{5} bytes/,
-    reason: "The gateway loads only the pages' own records, instead of the whole table once.",
-  },
   ...['values', 'keys'].map((what) => ({
     file: 'test/end-users/reads.test.ts',
     name: `a read is complete when the ${what} do not fit in the index, and a limited search says so`,
