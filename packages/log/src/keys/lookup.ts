@@ -166,7 +166,7 @@ class Lookup {
   }
 
   async #walkEachKey(): Promise<void> {
-    this.#reader.keepRecords();
+    this.#reader.keepRecords(this.#request.limit);
     for (;;) {
       const range = this.#request.keys.firstEndingAfter(this.#key);
       if (range === undefined) return;

@@ -4,6 +4,7 @@
  */
 import type { OpenBatch } from '@fleetmq/record';
 import { singleRecordsOf } from '@fleetmq/record/internal';
+import { toLatin1 } from '@fleetmq/shared/internal';
 import { type KeyRanges, storedKey } from './key-ranges.ts';
 import { readLocated } from './locator.ts';
 import type { KeyIndexPorts } from './resources.ts';
@@ -42,6 +43,7 @@ export class RecordReader {
   /** The selected records of earlier windows, by offset, if `keepRecords` was called. */
   #kept: Map<number, FoundRecord> | undefined;
   #keptBytes = 0;
+  #keptPerKey = 0;
 
   constructor(source: Pick<IndexSource, 'log' | 'read'>, keys: KeyRanges, ports: KeyIndexPorts) {
     this.#source = source;
@@ -50,7 +52,8 @@ export class RecordReader {
   }
 
   /** For a lookup that goes key by key, which would otherwise read a compressed or thinned batch once for each of its keys. */
-  keepRecords(): void {
+  keepRecords(perKey: number): void {
+    this.#keptPerKey = perKey;
     this.#kept ??= new Map();
   }
 
@@ -98,7 +101,9 @@ export class RecordReader {
   #keep(records: readonly FoundRecord[]): void {
     const kept = this.#kept;
     if (kept === undefined) return;
-    for (const record of records) {
+    // Only each key's newest, so that one busy key does not take all the memory.
+    const byKey = Map.groupBy(records, ({ key }) => toLatin1(key));
+    for (const record of [...byKey.values()].flatMap((own) => own.slice(-this.#keptPerKey))) {
       if (this.#keptBytes >= keptBytesMax) return;
       // The frame is a view of a buffer of the batch's size.
       kept.set(record.offset, { ...record, frame: record.frame.slice() });
