@@ -38,7 +38,7 @@ export const excuses: readonly Excuse[] = [
     file: 'test/end-users/reads.test.ts',
     name: `a read is complete when the ${what} do not fit in the index, and a limited search says so`,
     error: /\+ +7,\s+\+ +1007,/,
-    reason: 'The last records now include those before keys.search-records, which used to be missing.',
+    reason: 'The key index also finds the records before keys.search-records, which the test expects to be left out.',
   })),
 ];
 

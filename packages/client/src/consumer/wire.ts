@@ -78,8 +78,10 @@ export function decodeFetchResponse(bytes: Uint8Array): FetchedAnswer {
     else if (tag === 18) answer.errorMessage = decoder.decode(reader.view());
     else if (tag === 26) answer.partitions.push(decodePartition(reader.view()));
     else if (tag === 56) answer.partitionCount = reader.varint();
-    else if (tag === 66) answer.deniedKeys = [...(answer.deniedKeys ?? []), Uint8Array.from(reader.view())];
-    else reader.skip(tag & 7);
+    else if (tag === 66) {
+      answer.deniedKeys ??= [];
+      answer.deniedKeys.push(Uint8Array.from(reader.view()));
+    } else reader.skip(tag & 7);
   }
   return answer;
 }

@@ -129,8 +129,9 @@ function newestOfEachKey(stored: readonly Stored[], limit: number): Stored[] {
   const kept: Stored[] = [];
   for (const each of newestFirst(stored)) {
     const [{ key = new Uint8Array(0) } = {}] = viewRecords(each.batch);
-    const count = counts.get(toLatin1(key)) ?? 0;
-    counts.set(toLatin1(key), count + 1);
+    const name = toLatin1(key);
+    const count = counts.get(name) ?? 0;
+    counts.set(name, count + 1);
     if (count < limit) kept.push(each);
   }
   return kept.reverse();

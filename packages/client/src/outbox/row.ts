@@ -1,10 +1,10 @@
 /** Converts between a job and its row. Both directions check the options, because any program can insert rows with SQL. */
-import { DomainError, isTopicName } from '@fleetmq/shared';
+import { DomainError } from '@fleetmq/shared';
 import { checkArgument } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
 import { toHeaders } from '../producer/record-fields.ts';
 import { delayOf } from '../queue/job.ts';
-import { checkJobOptions, type JobOptions } from '../queue/job-options.ts';
+import { checkJobOptions, type JobOptions, queueNameRule } from '../queue/job-options.ts';
 import { fromBase64, toBase64 } from '../values/record-json.ts';
 import { codec } from '../values/serde.ts';
 
@@ -26,12 +26,11 @@ export interface Row extends Omit<NewRow, 'queue'> {
   readonly age_ms: string;
 }
 
-const queueRule = is.rule('a valid queue name', (value) => typeof value === 'string' && isTopicName(value));
 const valueRule = is.rule('bytes or a JSON value', (value) => value !== undefined && value !== null);
 const json = codec.json<unknown>();
 
 export function rowOf(queue: string, value: unknown, given: JobOptions, nowMs: number): NewRow {
-  checkArgument('the queue', queue, queueRule);
+  checkArgument('the queue', queue, queueNameRule);
   checkArgument('value', value, valueRule);
   const { key = null, headers, ...options } = checkJobOptions('outbox.add()', given);
   if (key !== null) checkArgument('key', key, is.string);

@@ -1,6 +1,6 @@
 /** The options of new jobs, and their validation. */
 
-import { DomainError, jobIdBytesMax } from '@fleetmq/shared';
+import { DomainError, isTopicName, jobIdBytesMax } from '@fleetmq/shared';
 import {
   type CheckMode,
   type CheckSettings,
@@ -53,6 +53,10 @@ export interface JobReceipt extends Receipt {
   readonly isDuplicate?: boolean;
 }
 
+export const queueNameRule: Rule = is.rule(
+  'a valid queue name',
+  (value) => typeof value === 'string' && isTopicName(value),
+);
 const addRules: Rules<Omit<AddOptions, 'checkDuplicate'>> = {
   transaction: is.objectWith('the transaction that producer.transaction() passes to its work', 'send'),
   signal: is.signal,

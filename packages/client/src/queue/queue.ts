@@ -5,7 +5,7 @@
 
 import type { JobSchedule } from '@fleetmq/gen/client/queue';
 import type { RecordHeader } from '@fleetmq/record';
-import { DomainError, isTopicName, jobDelayHeader, jobDelayMaxMs, jobIdHeader } from '@fleetmq/shared';
+import { DomainError, jobDelayHeader, jobDelayMaxMs, jobIdHeader } from '@fleetmq/shared';
 import type { QueueCall } from '../admin/queue-calls.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkBounds, checkCall, checkReadBounds } from '../options/call-bounds.ts';
@@ -33,6 +33,7 @@ import {
   type JobOptions,
   type JobReceipt,
   type NewJob,
+  queueNameRule,
   queueSetting,
   withGiven,
 } from './job-options.ts';
@@ -73,7 +74,6 @@ export interface QueueDeps extends ResultDeps {
   own(create: (deps: WorkerDeps) => Worker): Worker;
 }
 
-const nameRule = is.rule('a valid queue name', (value) => typeof value === 'string' && isTopicName(value));
 const valueRule = is.rule("a value for the queue's codec", (value) => value !== undefined && value !== null);
 const producerRule = is.rule('the result of client.producer()', (value) => value instanceof Producer);
 const jobOrQueue = 'pass it to add(), or set it for all jobs with admin.queues.create() or configure()';
@@ -111,7 +111,7 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
   #calls: JobCalls<Key, Value, Result> | undefined;
 
   constructor(name: string, options: QueueOptions<Key, Value, Result>, deps: QueueDeps) {
-    checkArgument('the name', name, nameRule);
+    checkArgument('the name', name, queueNameRule);
     const rules = {
       key: producerRules.key,
       value: producerRules.value,

@@ -15,7 +15,7 @@
 import type { RecordHeader } from '@fleetmq/record';
 import { excerpt } from '@fleetmq/record/rows';
 import { DomainError } from '@fleetmq/shared';
-import { isWellFormed, toLatin1 } from '@fleetmq/shared/internal';
+import { fromLatin1, isWellFormed, toLatin1 } from '@fleetmq/shared/internal';
 import { escapeJson, toText } from './escape.ts';
 
 /** What the records of a consumer, a query and an event feed have in common. */
@@ -113,10 +113,7 @@ export function toBase64(bytes: Uint8Array): string {
 export function fromBase64(text: string): Uint8Array | undefined {
   const digits = /^([\w+/-]*)={0,2}$/.exec(text.replace(/\s/g, ''))?.[1];
   if (digits === undefined || digits.length % 4 === 1) return undefined;
-  const latin1 = atob(digits.replaceAll('-', '+').replaceAll('_', '/'));
-  const bytes = new Uint8Array(latin1.length);
-  for (let at = 0; at < bytes.length; at++) bytes[at] = latin1.charCodeAt(at);
-  return bytes;
+  return fromLatin1(atob(digits.replaceAll('-', '+').replaceAll('_', '/')));
 }
 
 /** Whether a file's first record is an exported one. Undefined if `start` ends before that is known. */
