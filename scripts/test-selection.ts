@@ -60,7 +60,7 @@ export const extendedTests: readonly string[] = [
   'test/fleet/{backup-frees-disk,bad-records,codecs,group-subscribe,journal,old-generation}',
   'test/health/{console,queues}',
   'test/kafka/{append-time,closed-connections,fetch,gateways,protocol,security,topics,transactions}',
-  'test/messages/access',
+  'test/messages/{access,work-access}',
   'test/metrics/{label-limits,usage}',
   'test/queues/{admin,following,options,security}',
   'test/security/{call-stream,login,oidc,partitions,quota,rotation}',

@@ -81,6 +81,7 @@ const deleteOffsets = needs<{ groupId: string; topic: string; partitions?: numbe
   ['READ', 'topic', (r) => r.topic, (r) => r.partitions],
 );
 
+const ownTokens: Rule = needs(['CREATE', 'token', (_, user) => user]);
 const administrator: Rule = needs(['ALTER', 'cluster']);
 
 const clientRules = [
@@ -89,8 +90,8 @@ const clientRules = [
     listLoginMethods: anyone,
     logout: authenticated,
     whoAmI: authenticated,
-    createToken: needs(['CREATE', 'token', (_, user) => user]),
-    revokeTokens: needs(['CREATE', 'token', (_, user) => user]),
+    createToken: ownTokens,
+    revokeTokens: ownTokens,
   }),
   ...rulesOf(ProducerService, {
     produce,
@@ -165,6 +166,9 @@ const clientRules = [
       ],
       traffic: 'consume',
     },
+    work: { ...onQueue('READ'), traffic: 'consume' },
+    createToken: ownTokens,
+    revokeTokens: ownTokens,
   }),
   ...rulesOf(QueueService, {
     pollJobs: { ...onQueue('READ'), traffic: 'consume' },

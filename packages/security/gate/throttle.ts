@@ -41,7 +41,7 @@ const utf8 = new TextDecoder();
 const throttledKey = createContextKey(false, { description: 'throttled' });
 
 /**
- * Whether a quota is holding up this stream or Pull. Its handler must not read more records meanwhile. If a stream's handler
+ * Whether a quota is holding up this stream, Pull or Work. Its handler must not read more records meanwhile. If a stream's handler
  * is asked for a response, it must send a heartbeat at once.
  */
 export function isThrottled({ values }: CallValues): boolean {
@@ -78,9 +78,9 @@ class Meter {
     const reportsOnly = this.#reportsOnly(request);
     const { traffic } = ruleOf(this.#method);
     const { clock } = this.#gate.options;
-    const isPull = this.#method === MessageService.method.pull;
-    await this.#wait(this.#unaryDelayMs(request, isPull || reportsOnly !== undefined));
-    const hold = isPull ? this.#holdReads() : undefined;
+    const hasCursor = this.#method === MessageService.method.pull || this.#method === MessageService.method.work;
+    await this.#wait(this.#unaryDelayMs(request, hasCursor || reportsOnly !== undefined));
+    const hold = hasCursor ? this.#holdReads() : undefined;
     const startedAtMs = clock.monotonicMs();
     const chargeTime = () => this.#charge('requestMsPerSecond', clock.monotonicMs() - startedAtMs);
     try {
@@ -96,7 +96,7 @@ class Meter {
     }
   }
 
-  /** A Pull that is over its quota still commits and keeps its member alive, or its messages would be delivered again. */
+  /** A Pull or Work that is over its quota still commits or extends its cursor, or its messages would be delivered again. */
   #holdReads(): Timer | undefined {
     const { values } = this.#context;
     const debtMs = this.#charge(byteLimits.consume, 0);

@@ -2,7 +2,7 @@
 // @generated from file fleetmq/v1/fleetmq.proto (package fleetmq.v1, syntax proto3)
 /* eslint-disable */
 
-// Publishing and consuming from any language. This file is self-contained: copy it, and generate stubs from it.
+// Messages, jobs and tokens for any language. This file is self-contained: copy it, and generate stubs from it.
 
 import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
@@ -14,7 +14,7 @@ import type { Message as Message$1, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file fleetmq/v1/fleetmq.proto.
  */
 export const file_fleetmq_v1_fleetmq: GenFile = /*@__PURE__*/
-  fileDesc("ChhmbGVldG1xL3YxL2ZsZWV0bXEucHJvdG8SCmZsZWV0bXEudjEicgoOUHVibGlzaFJlcXVlc3QSDQoFdG9waWMYASABKAkSJQoIbWVzc2FnZXMYAiADKAsyEy5mbGVldG1xLnYxLk1lc3NhZ2USFwoPaWRlbXBvdGVuY3lfa2V5GAMgASgJEhEKCWNsaWVudF9pZBgEIAEoCSKwAgoHTWVzc2FnZRILCgNrZXkYASABKAkSDAoEdGV4dBgCIAEoCRIMCgRkYXRhGAMgASgMEjEKB2hlYWRlcnMYBCADKAsyIC5mbGVldG1xLnYxLk1lc3NhZ2UuSGVhZGVyc0VudHJ5EhQKB3Jhd19rZXkYBSABKAxIAIgBARIRCgl0b21ic3RvbmUYBiABKAgSDgoGam9iX2lkGAcgASgJEigKBWRlbGF5GAggASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEioKC3Jhd19oZWFkZXJzGAkgAygLMhUuZmxlZXRtcS52MS5SYXdIZWFkZXIaLgoMSGVhZGVyc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAFCCgoIX3Jhd19rZXkiKAoJUmF3SGVhZGVyEgwKBG5hbWUYASABKAkSDQoFdmFsdWUYAiABKAwiOAoPUHVibGlzaFJlc3BvbnNlEiUKCHJlY2VpcHRzGAEgAygLMhMuZmxlZXRtcS52MS5SZWNlaXB0IlYKB1JlY2VpcHQSEQoJcGFydGl0aW9uGAEgASgNEg4KBm9mZnNldBgCIAEoBBIoCgR0aW1lGAMgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCK2AgoLUHVsbFJlcXVlc3QSDQoFdG9waWMYASABKAkSDQoFZ3JvdXAYAiABKAkSDgoGY3Vyc29yGAMgASgJEiAKBXN0YXJ0GAQgASgOMhEuZmxlZXRtcS52MS5TdGFydBIUCgxtYXhfbWVzc2FnZXMYBSABKA0SJwoEd2FpdBgGIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhI1ChJwcm9jZXNzaW5nX3RpbWVvdXQYByABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDQoFbGVhdmUYCCABKAgSDwoHYXNfdGV4dBgJIAEoCBIuCgpzdGFydF90aW1lGAogASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIRCgljbGllbnRfaWQYCyABKAkibwoMUHVsbFJlc3BvbnNlEisKCG1lc3NhZ2VzGAEgAygLMhkuZmxlZXRtcS52MS5QdWxsZWRNZXNzYWdlEg4KBmN1cnNvchgCIAEoCRIQCghyZWpvaW5lZBgDIAEoCBIQCgh3YXJuaW5ncxgEIAMoCSLPAgoNUHVsbGVkTWVzc2FnZRILCgNrZXkYASABKAkSDAoEdGV4dBgCIAEoCRIMCgRkYXRhGAMgASgMEjcKB2hlYWRlcnMYBCADKAsyJi5mbGVldG1xLnYxLlB1bGxlZE1lc3NhZ2UuSGVhZGVyc0VudHJ5EhQKB3Jhd19rZXkYBSABKAxIAIgBARIRCgl0b21ic3RvbmUYBiABKAgSEQoJcGFydGl0aW9uGAcgASgNEg4KBm9mZnNldBgIIAEoBBIqCgtyYXdfaGVhZGVycxgJIAMoCzIVLmZsZWV0bXEudjEuUmF3SGVhZGVyEigKBHRpbWUYCiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wGi4KDEhlYWRlcnNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBQgoKCF9yYXdfa2V5KkQKBVN0YXJ0EhUKEVNUQVJUX1VOU1BFQ0lGSUVEEAASEgoOU1RBUlRfRUFSTElFU1QQARIQCgxTVEFSVF9MQVRFU1QQAjKPAQoOTWVzc2FnZVNlcnZpY2USQgoHUHVibGlzaBIaLmZsZWV0bXEudjEuUHVibGlzaFJlcXVlc3QaGy5mbGVldG1xLnYxLlB1Ymxpc2hSZXNwb25zZRI5CgRQdWxsEhcuZmxlZXRtcS52MS5QdWxsUmVxdWVzdBoYLmZsZWV0bXEudjEuUHVsbFJlc3BvbnNlQiZCDEZsZWV0bXFQcm90b1ABWhRmbGVldG1xL3YxO2ZsZWV0bXF2MWIGcHJvdG8z", [file_google_protobuf_duration, file_google_protobuf_timestamp]);
+  fileDesc("ChhmbGVldG1xL3YxL2ZsZWV0bXEucHJvdG8SCmZsZWV0bXEudjEicgoOUHVibGlzaFJlcXVlc3QSDQoFdG9waWMYASABKAkSJQoIbWVzc2FnZXMYAiADKAsyEy5mbGVldG1xLnYxLk1lc3NhZ2USFwoPaWRlbXBvdGVuY3lfa2V5GAMgASgJEhEKCWNsaWVudF9pZBgEIAEoCSKwAgoHTWVzc2FnZRILCgNrZXkYASABKAkSDAoEdGV4dBgCIAEoCRIMCgRkYXRhGAMgASgMEjEKB2hlYWRlcnMYBCADKAsyIC5mbGVldG1xLnYxLk1lc3NhZ2UuSGVhZGVyc0VudHJ5EhQKB3Jhd19rZXkYBSABKAxIAIgBARIRCgl0b21ic3RvbmUYBiABKAgSDgoGam9iX2lkGAcgASgJEigKBWRlbGF5GAggASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEioKC3Jhd19oZWFkZXJzGAkgAygLMhUuZmxlZXRtcS52MS5SYXdIZWFkZXIaLgoMSGVhZGVyc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAFCCgoIX3Jhd19rZXkiKAoJUmF3SGVhZGVyEgwKBG5hbWUYASABKAkSDQoFdmFsdWUYAiABKAwiOAoPUHVibGlzaFJlc3BvbnNlEiUKCHJlY2VpcHRzGAEgAygLMhMuZmxlZXRtcS52MS5SZWNlaXB0IlYKB1JlY2VpcHQSEQoJcGFydGl0aW9uGAEgASgNEg4KBm9mZnNldBgCIAEoBBIoCgR0aW1lGAMgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCK2AgoLUHVsbFJlcXVlc3QSDQoFdG9waWMYASABKAkSDQoFZ3JvdXAYAiABKAkSDgoGY3Vyc29yGAMgASgJEiAKBXN0YXJ0GAQgASgOMhEuZmxlZXRtcS52MS5TdGFydBIUCgxtYXhfbWVzc2FnZXMYBSABKA0SJwoEd2FpdBgGIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhI1ChJwcm9jZXNzaW5nX3RpbWVvdXQYByABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDQoFbGVhdmUYCCABKAgSDwoHYXNfdGV4dBgJIAEoCBIuCgpzdGFydF90aW1lGAogASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIRCgljbGllbnRfaWQYCyABKAkibwoMUHVsbFJlc3BvbnNlEisKCG1lc3NhZ2VzGAEgAygLMhkuZmxlZXRtcS52MS5QdWxsZWRNZXNzYWdlEg4KBmN1cnNvchgCIAEoCRIQCghyZWpvaW5lZBgDIAEoCBIQCgh3YXJuaW5ncxgEIAMoCSLPAgoNUHVsbGVkTWVzc2FnZRILCgNrZXkYASABKAkSDAoEdGV4dBgCIAEoCRIMCgRkYXRhGAMgASgMEjcKB2hlYWRlcnMYBCADKAsyJi5mbGVldG1xLnYxLlB1bGxlZE1lc3NhZ2UuSGVhZGVyc0VudHJ5EhQKB3Jhd19rZXkYBSABKAxIAIgBARIRCgl0b21ic3RvbmUYBiABKAgSEQoJcGFydGl0aW9uGAcgASgNEg4KBm9mZnNldBgIIAEoBBIqCgtyYXdfaGVhZGVycxgJIAMoCzIVLmZsZWV0bXEudjEuUmF3SGVhZGVyEigKBHRpbWUYCiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wGi4KDEhlYWRlcnNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBQgoKCF9yYXdfa2V5IuMCCgtXb3JrUmVxdWVzdBINCgVxdWV1ZRgBIAEoCRIOCgZjdXJzb3IYAiABKAkSEAoIbWF4X2pvYnMYAyABKA0SJwoEd2FpdBgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIPCgdhc190ZXh0GAUgASgIEg4KBmV4dGVuZBgGIAEoCBINCgVsZWF2ZRgHIAEoCBIRCgljbGllbnRfaWQYCCABKAkSJQoGZmFpbGVkGAkgAygLMhUuZmxlZXRtcS52MS5GYWlsZWRKb2ISKwoJcG9zdHBvbmVkGAogAygLMhguZmxlZXRtcS52MS5Qb3N0cG9uZWRKb2ISEAoIcmVsZWFzZWQYCyADKAkSJgoHcmVzdWx0cxgMIAMoCzIVLmZsZWV0bXEudjEuSm9iUmVzdWx0EikKCHByb2dyZXNzGA0gAygLMhcuZmxlZXRtcS52MS5Kb2JQcm9ncmVzcyJzCglGYWlsZWRKb2ISCwoDcmVmGAEgASgJEg0KBWVycm9yGAIgASgJEigKBWRlbGF5GAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCXBlcm1hbmVudBgEIAEoCBINCgVzdGFjaxgFIAEoCSJVCgxQb3N0cG9uZWRKb2ISCwoDcmVmGAEgASgJEigKBWRlbGF5GAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg4KBnJlYXNvbhgDIAEoCSI0CglKb2JSZXN1bHQSCwoDcmVmGAEgASgJEgwKBHRleHQYAiABKAkSDAoEZGF0YRgDIAEoDCIoCgtKb2JQcm9ncmVzcxILCgNyZWYYASABKAkSDAoEanNvbhgCIAEoCSKcAQoMV29ya1Jlc3BvbnNlEh0KBGpvYnMYASADKAsyDy5mbGVldG1xLnYxLkpvYhIOCgZjdXJzb3IYAiABKAkSKAoFbGVhc2UYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SIQoEbG9zdBgEIAMoCzITLmZsZWV0bXEudjEuTG9zdEpvYhIQCgh3YXJuaW5ncxgFIAMoCSL9AgoDSm9iEgsKA2tleRgBIAEoCRIMCgR0ZXh0GAIgASgJEgwKBGRhdGEYAyABKAwSLQoHaGVhZGVycxgEIAMoCzIcLmZsZWV0bXEudjEuSm9iLkhlYWRlcnNFbnRyeRIUCgdyYXdfa2V5GAUgASgMSACIAQESEQoJdG9tYnN0b25lGAYgASgIEhEKCXBhcnRpdGlvbhgHIAEoDRIOCgZvZmZzZXQYCCABKAQSKgoLcmF3X2hlYWRlcnMYCSADKAsyFS5mbGVldG1xLnYxLlJhd0hlYWRlchIoCgR0aW1lGAogASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBILCgNyZWYYCyABKAkSDgoGam9iX2lkGAwgASgJEg8KB2F0dGVtcHQYDSABKA0SEgoKbGFzdF9lcnJvchgOIAEoCRouCgxIZWFkZXJzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4AUIKCghfcmF3X2tleSIpCgdMb3N0Sm9iEgsKA3JlZhgBIAEoCRIRCgljYW5jZWxsZWQYAiABKAgieAoSQ3JlYXRlVG9rZW5SZXF1ZXN0Eg8KB3N1YmplY3QYASABKAkSJAoGZ3JhbnRzGAIgAygLMhQuZmxlZXRtcS52MS5LZXlHcmFudBIrCghsaWZldGltZRgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiKJAQoIS2V5R3JhbnQSEQoJb3BlcmF0aW9uGAEgASgJEg0KBXRvcGljGAIgASgJEgsKA2tleRgDIAEoCRISCgprZXlfcHJlZml4GAQgASgJEhEKCWtleXNfZnJvbRgFIAEoCRIVCg1rZXlfc2VwYXJhdG9yGAYgASgJEhAKCGFsbF9rZXlzGAcgASgIIlMKE0NyZWF0ZVRva2VuUmVzcG9uc2USDQoFdG9rZW4YASABKAkSLQoKZXhwaXJlc19pbhgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiImChNSZXZva2VUb2tlbnNSZXF1ZXN0Eg8KB3N1YmplY3QYASABKAkiFgoUUmV2b2tlVG9rZW5zUmVzcG9uc2UqRAoFU3RhcnQSFQoRU1RBUlRfVU5TUEVDSUZJRUQQABISCg5TVEFSVF9FQVJMSUVTVBABEhAKDFNUQVJUX0xBVEVTVBACMu0CCg5NZXNzYWdlU2VydmljZRJCCgdQdWJsaXNoEhouZmxlZXRtcS52MS5QdWJsaXNoUmVxdWVzdBobLmZsZWV0bXEudjEuUHVibGlzaFJlc3BvbnNlEjkKBFB1bGwSFy5mbGVldG1xLnYxLlB1bGxSZXF1ZXN0GhguZmxlZXRtcS52MS5QdWxsUmVzcG9uc2USOQoEV29yaxIXLmZsZWV0bXEudjEuV29ya1JlcXVlc3QaGC5mbGVldG1xLnYxLldvcmtSZXNwb25zZRJOCgtDcmVhdGVUb2tlbhIeLmZsZWV0bXEudjEuQ3JlYXRlVG9rZW5SZXF1ZXN0Gh8uZmxlZXRtcS52MS5DcmVhdGVUb2tlblJlc3BvbnNlElEKDFJldm9rZVRva2VucxIfLmZsZWV0bXEudjEuUmV2b2tlVG9rZW5zUmVxdWVzdBogLmZsZWV0bXEudjEuUmV2b2tlVG9rZW5zUmVzcG9uc2VCJkIMRmxlZXRtcVByb3RvUAFaFGZsZWV0bXEvdjE7ZmxlZXRtcXYxYgZwcm90bzM", [file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
  * The request of Publish. It may have up to 4 MiB.
@@ -445,6 +445,616 @@ export const PulledMessageSchema: GenMessage<PulledMessage> = /*@__PURE__*/
   messageDesc(file_fleetmq_v1_fleetmq, 7);
 
 /**
+ * The request of Work. It may have up to 4 MiB. Its lists can name only jobs of the cursor, and each at most once.
+ *
+ * @generated from message fleetmq.v1.WorkRequest
+ */
+export type WorkRequest = Message$1<"fleetmq.v1.WorkRequest"> & {
+  /**
+   * The queue, which must exist.
+   *
+   * @generated from field: string queue = 1;
+   */
+  queue: string;
+
+  /**
+   * The cursor of the previous response. Sending it completes the jobs that came with it. Repeating a call returns the jobs
+   * that it has leased already. Without a cursor, each call is a new worker, so the jobs of a lost response wait until
+   * their lease ends. Send one call at a time.
+   *
+   * @generated from field: string cursor = 2;
+   */
+  cursor: string;
+
+  /**
+   * The most jobs to lease. Default: 1. Maximum: 1,000. A response ends earlier at about 1 MiB.
+   *
+   * @generated from field: uint32 max_jobs = 3;
+   */
+  maxJobs: number;
+
+  /**
+   * How long to wait for a first job. Default: 5 s. It is adjusted to between 0.2 and 30 s, and to fit in the call's deadline.
+   *
+   * @generated from field: google.protobuf.Duration wait = 4;
+   */
+  wait?: Duration | undefined;
+
+  /**
+   * Returns each value that is valid UTF-8 in text instead of data, which JSON would encode as base64.
+   *
+   * @generated from field: bool as_text = 5;
+   */
+  asText: boolean;
+
+  /**
+   * Keeps the cursor's jobs for another lease, completes nothing, and responds at once without jobs. Afterwards, either
+   * cursor can be sent. Without a cursor, it returns one, with which even a worker's first lease is safe from a lost response.
+   *
+   * @generated from field: bool extend = 6;
+   */
+  extend: boolean;
+
+  /**
+   * Settles the cursor's jobs like any call, and takes no more. It also releases the jobs of an abandoned call with this
+   * cursor. Set at most one of extend and leave.
+   *
+   * @generated from field: bool leave = 7;
+   */
+  leave: boolean;
+
+  /**
+   * Identifies the application in quotas. Optional, and at most 249 bytes.
+   *
+   * @generated from field: string client_id = 8;
+   */
+  clientId: string;
+
+  /**
+   * The jobs whose attempt has failed.
+   *
+   * @generated from field: repeated fleetmq.v1.FailedJob failed = 9;
+   */
+  failed: FailedJob[];
+
+  /**
+   * The jobs to run later, without using up an attempt.
+   *
+   * @generated from field: repeated fleetmq.v1.PostponedJob postponed = 10;
+   */
+  postponed: PostponedJob[];
+
+  /**
+   * The refs of jobs that were not started. They are available again at once, without using up an attempt.
+   *
+   * @generated from field: repeated string released = 11;
+   */
+  released: string[];
+
+  /**
+   * What completed jobs have returned. The queue keeps it if it sets queue.results.ms.
+   *
+   * @generated from field: repeated fleetmq.v1.JobResult results = 12;
+   */
+  results: JobResult[];
+
+  /**
+   * Only with extend, which allows none of the other lists: how far jobs have come.
+   *
+   * @generated from field: repeated fleetmq.v1.JobProgress progress = 13;
+   */
+  progress: JobProgress[];
+};
+
+/**
+ * Describes the message fleetmq.v1.WorkRequest.
+ * Use `create(WorkRequestSchema)` to create a new message.
+ */
+export const WorkRequestSchema: GenMessage<WorkRequest> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 8);
+
+/**
+ * A failed attempt. The job is retried after a backoff, or is dead if that was its last attempt.
+ *
+ * @generated from message fleetmq.v1.FailedJob
+ */
+export type FailedJob = Message$1<"fleetmq.v1.FailedJob"> & {
+  /**
+   * The job's ref.
+   *
+   * @generated from field: string ref = 1;
+   */
+  ref: string;
+
+  /**
+   * Describes the failure. 1,000 characters are kept.
+   *
+   * @generated from field: string error = 2;
+   */
+  error: string;
+
+  /**
+   * Replaces the backoff. At most 366 days, or 30 below metadata.version 20.
+   *
+   * @generated from field: google.protobuf.Duration delay = 3;
+   */
+  delay?: Duration | undefined;
+
+  /**
+   * The job is dead at once, whatever attempts it has left.
+   *
+   * @generated from field: bool permanent = 4;
+   */
+  permanent: boolean;
+
+  /**
+   * A stack trace, of which a dead job keeps 3,000 bytes.
+   *
+   * @generated from field: string stack = 5;
+   */
+  stack: string;
+};
+
+/**
+ * Describes the message fleetmq.v1.FailedJob.
+ * Use `create(FailedJobSchema)` to create a new message.
+ */
+export const FailedJobSchema: GenMessage<FailedJob> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 9);
+
+/**
+ * A job that cannot run yet.
+ *
+ * @generated from message fleetmq.v1.PostponedJob
+ */
+export type PostponedJob = Message$1<"fleetmq.v1.PostponedJob"> & {
+  /**
+   * The job's ref.
+   *
+   * @generated from field: string ref = 1;
+   */
+  ref: string;
+
+  /**
+   * When it runs again. Default: the queue's backoff. The maximum is that of FailedJob.
+   *
+   * @generated from field: google.protobuf.Duration delay = 2;
+   */
+  delay?: Duration | undefined;
+
+  /**
+   * Why it waits, which becomes its last_error.
+   *
+   * @generated from field: string reason = 3;
+   */
+  reason: string;
+};
+
+/**
+ * Describes the message fleetmq.v1.PostponedJob.
+ * Use `create(PostponedJobSchema)` to create a new message.
+ */
+export const PostponedJobSchema: GenMessage<PostponedJob> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 10);
+
+/**
+ * The result of a completed job. Above 64 KiB, the job is completed without it, and the response has a warning.
+ *
+ * @generated from message fleetmq.v1.JobResult
+ */
+export type JobResult = Message$1<"fleetmq.v1.JobResult"> & {
+  /**
+   * The job's ref.
+   *
+   * @generated from field: string ref = 1;
+   */
+  ref: string;
+
+  /**
+   * The result as text, which is stored as UTF-8. Set at most one of text and data.
+   *
+   * @generated from field: string text = 2;
+   */
+  text: string;
+
+  /**
+   * The result as bytes.
+   *
+   * @generated from field: bytes data = 3;
+   */
+  data: Uint8Array;
+};
+
+/**
+ * Describes the message fleetmq.v1.JobResult.
+ * Use `create(JobResultSchema)` to create a new message.
+ */
+export const JobResultSchema: GenMessage<JobResult> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 11);
+
+/**
+ * The progress of a running job.
+ *
+ * @generated from message fleetmq.v1.JobProgress
+ */
+export type JobProgress = Message$1<"fleetmq.v1.JobProgress"> & {
+  /**
+   * The job's ref.
+   *
+   * @generated from field: string ref = 1;
+   */
+  ref: string;
+
+  /**
+   * Up to 4,096 bytes of JSON, such as 40 or {"sent":3}. Repeat it with each extend, because a failover forgets it.
+   *
+   * @generated from field: string json = 2;
+   */
+  json: string;
+};
+
+/**
+ * Describes the message fleetmq.v1.JobProgress.
+ * Use `create(JobProgressSchema)` to create a new message.
+ */
+export const JobProgressSchema: GenMessage<JobProgress> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 12);
+
+/**
+ * The response of Work.
+ *
+ * @generated from message fleetmq.v1.WorkResponse
+ */
+export type WorkResponse = Message$1<"fleetmq.v1.WorkResponse"> & {
+  /**
+   * The leased jobs, whose keys all differ. None does not mean that the queue is empty.
+   *
+   * @generated from field: repeated fleetmq.v1.Job jobs = 1;
+   */
+  jobs: Job[];
+
+  /**
+   * The cursor for the next call, also if there are no jobs. Empty after leaving.
+   *
+   * @generated from field: string cursor = 2;
+   */
+  cursor: string;
+
+  /**
+   * How long the jobs stay with this worker, from now. Send extend after a third of it.
+   *
+   * @generated from field: google.protobuf.Duration lease = 3;
+   */
+  lease?: Duration | undefined;
+
+  /**
+   * The jobs of the request's cursor that this worker no longer held, so that the call did nothing to them. Stop running
+   * them. A retry that comes after the lease may also list jobs that its first try has settled.
+   *
+   * @generated from field: repeated fleetmq.v1.LostJob lost = 4;
+   */
+  lost: LostJob[];
+
+  /**
+   * Problems that did not stop this call, such as lost jobs or a quota. Log them.
+   *
+   * @generated from field: repeated string warnings = 5;
+   */
+  warnings: string[];
+};
+
+/**
+ * Describes the message fleetmq.v1.WorkResponse.
+ * Use `create(WorkResponseSchema)` to create a new message.
+ */
+export const WorkResponseSchema: GenMessage<WorkResponse> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 13);
+
+/**
+ * A job that Work returns.
+ *
+ * @generated from message fleetmq.v1.Job
+ */
+export type Job = Message$1<"fleetmq.v1.Job"> & {
+  /**
+   * The key. Empty if there is none, or if it is in raw_key.
+   *
+   * @generated from field: string key = 1;
+   */
+  key: string;
+
+  /**
+   * Only with as_text: the value, if it is valid UTF-8.
+   *
+   * @generated from field: string text = 2;
+   */
+  text: string;
+
+  /**
+   * The value, whether it was published as text or as data, unless it is in text.
+   *
+   * @generated from field: bytes data = 3;
+   */
+  data: Uint8Array;
+
+  /**
+   * The last header of each name, if its value is valid UTF-8. Those that hold the job's options are left out.
+   *
+   * @generated from field: map<string, string> headers = 4;
+   */
+  headers: { [key: string]: string };
+
+  /**
+   * The key, if it is empty or is not valid UTF-8.
+   *
+   * @generated from field: optional bytes raw_key = 5;
+   */
+  rawKey?: Uint8Array | undefined;
+
+  /**
+   * The job has no value.
+   *
+   * @generated from field: bool tombstone = 6;
+   */
+  tombstone: boolean;
+
+  /**
+   * The partition, from 0.
+   *
+   * @generated from field: uint32 partition = 7;
+   */
+  partition: number;
+
+  /**
+   * The job's position in its partition, from 0.
+   *
+   * @generated from field: uint64 offset = 8;
+   */
+  offset: bigint;
+
+  /**
+   * The headers that are not in the map.
+   *
+   * @generated from field: repeated fleetmq.v1.RawHeader raw_headers = 9;
+   */
+  rawHeaders: RawHeader[];
+
+  /**
+   * When the job was added.
+   *
+   * @generated from field: google.protobuf.Timestamp time = 10;
+   */
+  time?: Timestamp | undefined;
+
+  /**
+   * Names the job in the lists of the next request, and in the commands of "fleetmq queue". It is PARTITION:OFFSET.
+   *
+   * @generated from field: string ref = 11;
+   */
+  ref: string;
+
+  /**
+   * The ID that the job was published with, if any.
+   *
+   * @generated from field: string job_id = 12;
+   */
+  jobId: string;
+
+  /**
+   * The number of this attempt, from 1.
+   *
+   * @generated from field: uint32 attempt = 13;
+   */
+  attempt: number;
+
+  /**
+   * Why the previous attempt ended. Empty if there was none.
+   *
+   * @generated from field: string last_error = 14;
+   */
+  lastError: string;
+};
+
+/**
+ * Describes the message fleetmq.v1.Job.
+ * Use `create(JobSchema)` to create a new message.
+ */
+export const JobSchema: GenMessage<Job> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 14);
+
+/**
+ * A job that a worker no longer holds.
+ *
+ * @generated from message fleetmq.v1.LostJob
+ */
+export type LostJob = Message$1<"fleetmq.v1.LostJob"> & {
+  /**
+   * The job's ref.
+   *
+   * @generated from field: string ref = 1;
+   */
+  ref: string;
+
+  /**
+   * The job was cancelled or its queue was deleted. Otherwise, its lease has ended, and it may run again elsewhere.
+   *
+   * @generated from field: bool cancelled = 2;
+   */
+  cancelled: boolean;
+};
+
+/**
+ * Describes the message fleetmq.v1.LostJob.
+ * Use `create(LostJobSchema)` to create a new message.
+ */
+export const LostJobSchema: GenMessage<LostJob> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 15);
+
+/**
+ * The request of CreateToken.
+ *
+ * @generated from message fleetmq.v1.CreateTokenRequest
+ */
+export type CreateTokenRequest = Message$1<"fleetmq.v1.CreateTokenRequest"> & {
+  /**
+   * The end user, in 1 to 256 printable characters. Quotas count by it, and its messages have it in a header.
+   *
+   * @generated from field: string subject = 1;
+   */
+  subject: string;
+
+  /**
+   * What the token may do, as 1 to 32 grants.
+   *
+   * @generated from field: repeated fleetmq.v1.KeyGrant grants = 2;
+   */
+  grants: KeyGrant[];
+
+  /**
+   * How long the token is valid. Default: 15 minutes. Maximum: security.token-max-ms. The token also ends with the
+   * password, certificate or OIDC token of its creator.
+   *
+   * @generated from field: google.protobuf.Duration lifetime = 3;
+   */
+  lifetime?: Duration | undefined;
+};
+
+/**
+ * Describes the message fleetmq.v1.CreateTokenRequest.
+ * Use `create(CreateTokenRequestSchema)` to create a new message.
+ */
+export const CreateTokenRequestSchema: GenMessage<CreateTokenRequest> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 16);
+
+/**
+ * Access to some keys of a topic or queue. Set exactly one of key, key_prefix, keys_from and all_keys.
+ *
+ * @generated from message fleetmq.v1.KeyGrant
+ */
+export type KeyGrant = Message$1<"fleetmq.v1.KeyGrant"> & {
+  /**
+   * "READ", "WRITE", "DELETE" or "ALL".
+   *
+   * @generated from field: string operation = 1;
+   */
+  operation: string;
+
+  /**
+   * The topic or queue.
+   *
+   * @generated from field: string topic = 2;
+   */
+  topic: string;
+
+  /**
+   * One key, of 1 to 256 printable characters.
+   *
+   * @generated from field: string key = 3;
+   */
+  key: string;
+
+  /**
+   * Every key that begins with this. End it with a separator that no user's ID contains, as in "ann/".
+   *
+   * @generated from field: string key_prefix = 4;
+   */
+  keyPrefix: string;
+
+  /**
+   * A table whose row SUBJECT/KEY grants KEY for as long as it exists. The subject must not contain "/", and the token
+   * must not be able to write that table. It needs metadata.version 21.
+   *
+   * @generated from field: string keys_from = 5;
+   */
+  keysFrom: string;
+
+  /**
+   * With keys_from: a row also grants every key that begins with its KEY and this separator.
+   *
+   * @generated from field: string key_separator = 6;
+   */
+  keySeparator: string;
+
+  /**
+   * The whole topic, such as public announcements. It allows only READ and WRITE.
+   *
+   * @generated from field: bool all_keys = 7;
+   */
+  allKeys: boolean;
+};
+
+/**
+ * Describes the message fleetmq.v1.KeyGrant.
+ * Use `create(KeyGrantSchema)` to create a new message.
+ */
+export const KeyGrantSchema: GenMessage<KeyGrant> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 17);
+
+/**
+ * The response of CreateToken.
+ *
+ * @generated from message fleetmq.v1.CreateTokenResponse
+ */
+export type CreateTokenResponse = Message$1<"fleetmq.v1.CreateTokenResponse"> & {
+  /**
+   * The token, for the client's option auth, or the header "authorization: Bearer TOKEN".
+   *
+   * @generated from field: string token = 1;
+   */
+  token: string;
+
+  /**
+   * How long the token is valid.
+   *
+   * @generated from field: google.protobuf.Duration expires_in = 2;
+   */
+  expiresIn?: Duration | undefined;
+};
+
+/**
+ * Describes the message fleetmq.v1.CreateTokenResponse.
+ * Use `create(CreateTokenResponseSchema)` to create a new message.
+ */
+export const CreateTokenResponseSchema: GenMessage<CreateTokenResponse> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 18);
+
+/**
+ * The request of RevokeTokens.
+ *
+ * @generated from message fleetmq.v1.RevokeTokensRequest
+ */
+export type RevokeTokensRequest = Message$1<"fleetmq.v1.RevokeTokensRequest"> & {
+  /**
+   * The end user, as it was given to CreateToken.
+   *
+   * @generated from field: string subject = 1;
+   */
+  subject: string;
+};
+
+/**
+ * Describes the message fleetmq.v1.RevokeTokensRequest.
+ * Use `create(RevokeTokensRequestSchema)` to create a new message.
+ */
+export const RevokeTokensRequestSchema: GenMessage<RevokeTokensRequest> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 19);
+
+/**
+ * The response of RevokeTokens.
+ *
+ * @generated from message fleetmq.v1.RevokeTokensResponse
+ */
+export type RevokeTokensResponse = Message$1<"fleetmq.v1.RevokeTokensResponse"> & {
+};
+
+/**
+ * Describes the message fleetmq.v1.RevokeTokensResponse.
+ * Use `create(RevokeTokensResponseSchema)` to create a new message.
+ */
+export const RevokeTokensResponseSchema: GenMessage<RevokeTokensResponse> = /*@__PURE__*/
+  messageDesc(file_fleetmq_v1_fleetmq, 20);
+
+/**
  * Where a new reader or group starts.
  *
  * @generated from enum fleetmq.v1.Start
@@ -515,6 +1125,39 @@ export const MessageService: GenService<{
     methodKind: "unary";
     input: typeof PullRequestSchema;
     output: typeof PullResponseSchema;
+  },
+  /**
+   * Leases a queue's next jobs. Call it, run the jobs, and call it again with the cursor, which completes all that the
+   * request does not list as failed, postponed or released. An invalid request changes nothing.
+   *
+   * @generated from rpc fleetmq.v1.MessageService.Work
+   */
+  work: {
+    methodKind: "unary";
+    input: typeof WorkRequestSchema;
+    output: typeof WorkResponseSchema;
+  },
+  /**
+   * Creates a token for an end user's browser or app. It allows only what both its grants and the caller's ACLs allow.
+   * The caller needs CREATE on its own token resource, and the cluster must be secured and at metadata.version 20.
+   *
+   * @generated from rpc fleetmq.v1.MessageService.CreateToken
+   */
+  createToken: {
+    methodKind: "unary";
+    input: typeof CreateTokenRequestSchema;
+    output: typeof CreateTokenResponseSchema;
+  },
+  /**
+   * Ends the tokens that the calling user has created for a subject so far, at every gateway within 2 s. It needs the
+   * permission of CreateToken, and metadata.version 21.
+   *
+   * @generated from rpc fleetmq.v1.MessageService.RevokeTokens
+   */
+  revokeTokens: {
+    methodKind: "unary";
+    input: typeof RevokeTokensRequestSchema;
+    output: typeof RevokeTokensResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_fleetmq_v1_fleetmq, 0);

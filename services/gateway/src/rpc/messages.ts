@@ -1,5 +1,8 @@
-/** MessageService: Publish and Pull, on top of the gateway's produce, fetch and group calls. */
+/** MessageService: the calls for any language, on top of the gateway's produce, fetch, group, queue and token calls. */
 
+import { create } from '@bufbuild/protobuf';
+import type { ServiceImpl } from '@connectrpc/connect';
+import { type AuthService, RevokeTokensRequestSchema } from '@fleetmq/gen/client/auth';
 import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
 import { endUserOf } from '@fleetmq/security/gate/internal';
@@ -9,15 +12,19 @@ import { publishAs } from '../shell/end-users/writes.ts';
 import { MessageReader } from '../shell/messages/message-reader.ts';
 import { publish } from '../shell/messages/publish.ts';
 import { PullCall } from '../shell/messages/pull.ts';
+import { WorkCall } from '../shell/messages/work.ts';
 import type { GatewayNode } from '../shell/node.ts';
 import type { FetchBounds } from '../wire/fetch.ts';
 import { encodeReceipts, readPublish } from '../wire/messages/publish.ts';
 import { encodePulled, readPull } from '../wire/messages/pull.ts';
+import { readTokenRequest } from '../wire/messages/token.ts';
+import { encodeWorked, readWork } from '../wire/messages/work.ts';
 
 export function messageRoutes(node: GatewayNode, bounds: FetchBounds): ServiceRoutes {
   const { ports, upstreams, latest, answers, endUserWrites, memberships } = node;
   const reader = new MessageReader(node);
   const deps = { ...ports, upstreams, latest, reader, endUserWrites, memberships };
+  const auth = node.logins.routes.typed as unknown as ServiceImpl<typeof AuthService>;
   return serviceRoutes(
     MessageService,
     {
@@ -35,8 +42,24 @@ export function messageRoutes(node: GatewayNode, bounds: FetchBounds): ServiceRo
           const call = new PullCall(deps, readPull(request, trusted, ports.checksum), context);
           return encodePulled(await call.run().catch(rethrowForStubs), ports.checksum);
         }),
+      work: (request: Uint8Array, context: RawContext) =>
+        heldAnswer(answers, context, bounds, async (trusted) => {
+          const params = readWork(request, trusted, ports.checksum);
+          const worked = await new WorkCall(deps, params, context).run().catch(rethrowForStubs);
+          return encodeWorked(worked, params.asText, ports.checksum);
+        }),
     },
-    {},
+    {
+      async createToken(request, context) {
+        const { token = '', expiresIn } = await auth.createToken(readTokenRequest(request), context);
+        return { token, expiresIn };
+      },
+      async revokeTokens({ subject }, context) {
+        const revoking = auth.revokeTokens(create(RevokeTokensRequestSchema, { subject }), context);
+        await Promise.resolve(revoking).catch(rethrowForStubs);
+        return {};
+      },
+    },
   );
 }
 

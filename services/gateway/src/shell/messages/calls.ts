@@ -1,4 +1,4 @@
-/** What Publish and Pull share: each makes several calls within one deadline, for one topic. */
+/** What Publish, Pull and Work share: each makes several calls within one deadline, for one topic. */
 import type { TopicImage } from '@fleetmq/metadata';
 import type { RawContext } from '@fleetmq/rpc';
 import { DomainError, whenAborted } from '@fleetmq/shared';

@@ -89,7 +89,7 @@ export class PullCall {
     if (cursor !== undefined && cursor.topicId !== upstreams.image.topicByName(name)?.topicId) await latest.reach();
     const topic = await findTopic(upstreams, name);
     if (isQueue(topic))
-      throw new DomainError('INVALID_REQUEST', `${name} is a queue: lease its jobs with QueueService.PollJobs`);
+      throw new DomainError('INVALID_REQUEST', `${name} is a queue: lease its jobs with Work or QueueService.PollJobs`);
     if (cursor === undefined)
       return newCursor({ topic: name, topicId: topic.topicId, group, memberId: randomId(random) });
     if (cursor.topicId === topic.topicId) return cursor;

@@ -57,15 +57,24 @@ function* recordsOf(batches: readonly Uint8Array[], { open, from }: RunRequest):
   }
 }
 
-function writeMessage(writer: WireWriter, record: RecordView, { partition, asText }: RunRequest): WireWriter {
-  const { key, value, headers } = record;
+function writeMessage(writer: WireWriter, record: RecordView, request: RunRequest): WireWriter {
   const start = writer.beginMessage(1);
+  return writeMessageFields(writer, record, request).endMessage(start);
+}
+
+/** Writes the fields of a PulledMessage, which a Job has too. */
+export function writeMessageFields(
+  writer: WireWriter,
+  record: Pick<RecordView, 'key' | 'value' | 'headers' | 'offset' | 'timestampMs'>,
+  { partition, asText }: Pick<RunRequest, 'partition' | 'asText'>,
+): WireWriter {
+  const { key, value, headers } = record;
   if (key !== undefined) writer.bytesField(key.length > 0 && isText(key) ? 1 : 5, key);
   if (value === undefined) writer.varintField(6, 1);
   else writer.bytesField(asText && isText(value) ? 2 : 3, value);
   if (headers.length > 0) writeHeaders(writer, headers);
   writer.varintField(7, partition).varintField(8, record.offset);
-  return writer.bytesField(10, time.subarray(0, writeTimestamp(time, 0, record.timestampMs))).endMessage(start);
+  return writer.bytesField(10, time.subarray(0, writeTimestamp(time, 0, record.timestampMs)));
 }
 
 function writeHeaders(writer: WireWriter, headers: readonly RecordHeader[]): void {
