@@ -18,7 +18,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file client/queue.proto.
  */
 export const file_client_queue: GenFile = /*@__PURE__*/
-  fileDesc("ChJjbGllbnQvcXVldWUucHJvdG8SDXJ1c3RtcS5jbGllbnQiMAoLSm9iUG9zaXRpb24SEQoJcGFydGl0aW9uGAEgASgNEg4KBm9mZnNldBgCIAEoBCL9AgoDSm9iEhEKCXBhcnRpdGlvbhgBIAEoDRIOCgZvZmZzZXQYAiABKAQSJQoGcmVjb3JkGAMgASgLMhUucnVzdG1xLmNvbW1vbi5SZWNvcmQSJgoFc3RhdGUYBCABKA4yFy5ydXN0bXEuY2xpZW50LkpvYlN0YXRlEg8KB2F0dGVtcHQYBSABKA0SFgoOZXhwaXJlZF9sZWFzZXMYBiABKA0SLAoIYWRkX3RpbWUYByABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiwKCGR1ZV90aW1lGAggASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBINCgVlcnJvchgJIAEoCRIRCgl3b3JrZXJfaWQYCiABKAkSDQoFc3RhY2sYCyABKAkSEwoGcmVzdWx0GAwgASgMSACIAQESCgoCaWQYDSABKAkSEAoIcHJvZ3Jlc3MYDiABKAkSEAoIcHJpb3JpdHkYDyABKA1CCQoHX3Jlc3VsdCKXAgoJSm9iUmVwb3J0EhEKCXBhcnRpdGlvbhgBIAEoDRIOCgZvZmZzZXQYAiABKAQSGAoQbGVhc2VfcmVxdWVzdF9pZBgDIAEoDRIqCgdvdXRjb21lGAQgASgOMhkucnVzdG1xLmNsaWVudC5Kb2JPdXRjb21lEg0KBWVycm9yGAUgASgJEi4KC3JldHJ5X2FmdGVyGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCXBvc3Rwb25lZBgHIAEoCBIOCgZqaXR0ZXIYCCABKAISDQoFc3RhY2sYCSABKAkSEwoGcmVzdWx0GAogASgMSACIAQESEAoIcHJvZ3Jlc3MYCyABKAlCCQoHX3Jlc3VsdCKgAgoPUG9sbEpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEhEKCXdvcmtlcl9pZBgEIAEoCRISCgpyZXF1ZXN0X2lkGAUgASgNEikKB3JlcG9ydHMYBiADKAsyGC5ydXN0bXEuY2xpZW50LkpvYlJlcG9ydBIQCghtYXhfam9icxgHIAEoDRIrCghtYXhfd2FpdBgIIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIUCgxzdG9wX3dhaXRpbmcYCSABKAgSGAoQc2VuZHNfaGVhcnRiZWF0cxgKIAEoCCKGAwoQUG9sbEpvYnNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIgCgRqb2JzGAMgAygLMhIucnVzdG1xLmNsaWVudC5Kb2ISKAoFbGVhc2UYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFwoPcmVmdXNlZF9yZXBvcnRzGAUgAygNEjUKEmhlYXJ0YmVhdF9pbnRlcnZhbBgGIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIVCg1rZWVwc19yZXN1bHRzGAcgASgIEjIKDmNhbmNlbGxlZF9qb2JzGAggAygLMhoucnVzdG1xLmNsaWVudC5Kb2JQb3NpdGlvbhIUCgxkZWFkX3JlcG9ydHMYCSADKA0SFwoPaGFzX2xvbmdfZGVsYXlzGAogASgIEhcKD2FsbG93c19wcmVmZXRjaBgLIAEoCCJSChFMaXN0UXVldWVzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCSJpChJMaXN0UXVldWVzUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSDgoGcXVldWVzGAMgAygJImQKFERlc2NyaWJlUXVldWVSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJIpwHChVEZXNjcmliZVF1ZXVlUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSFAoMd2FpdGluZ19qb2JzGAMgASgEEhQKDGRlbGF5ZWRfam9icxgEIAEoBBIUCgxydW5uaW5nX2pvYnMYBSABKAQSEQoJZGVhZF9qb2JzGAYgASgEEhMKC3VucmVhZF9qb2JzGAcgASgEEi8KDGxvbmdlc3Rfd2FpdBgIIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhItCgpvbGRlc3RfYWdlGAkgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg8KB3dvcmtlcnMYCiABKA0SDwoHcHJvYmxlbRgLIAEoCRIWCg5jb29yZGluYXRvcl9pZBgMIAEoDRIXCg9wYXJ0aXRpb25fY291bnQYDSABKA0SDgoGcGF1c2VkGA4gASgIEhAKCGF0dGVtcHRzGA8gASgNEioKB2JhY2tvZmYYECABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLgoLbWF4X2JhY2tvZmYYESABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKAoFbGVhc2UYEiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SMAoNZGVkdXBsaWNhdGlvbhgTIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIQCghyYXRlX21heBgUIAEoDRIuCgtyYXRlX3dpbmRvdxgVIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIvCgxrZWVwX3Jlc3VsdHMYFiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SEQoJc2NoZWR1bGVzGBcgASgNEhQKDHJhdGVfbGltaXRlZBgYIAEoCBIsCglrZWVwX2RlYWQYGSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFwoPcHJpb3JpdHlfbGV2ZWxzGBogASgNEhMKC3J1bm5pbmdfbWF4GBsgASgNEhYKDmNvbXBsZXRlZF9qb2JzGBwgASgEEhwKFGNvbXBsZXRlZF9wZXJfc2Vjb25kGB0gASgBEhkKEWZhaWxlZF9wZXJfc2Vjb25kGB4gASgBItcBCg9MaXN0Sm9ic1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkSJgoFc3RhdGUYBCABKA4yFy5ydXN0bXEuY2xpZW50LkpvYlN0YXRlEikKBXN0YXJ0GAUgASgLMhoucnVzdG1xLmNsaWVudC5Kb2JQb3NpdGlvbhINCgVsaW1pdBgGIAEoDRIUCgxvbWl0X3JlY29yZHMYByABKAgiowEKEExpc3RKb2JzUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSIAoEam9icxgDIAMoCzISLnJ1c3RtcS5jbGllbnQuSm9iEigKBG5leHQYBCABKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uIpwBChBSZXRyeUpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEigKBGpvYnMYBCADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uEhAKCGFsbF9kZWFkGAUgASgIIpQBChFSZXRyeUpvYnNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRINCgVjb3VudBgDIAEoDRIrCgdza2lwcGVkGAQgAygLMhoucnVzdG1xLmNsaWVudC5Kb2JQb3NpdGlvbiLXAQoSRGlzY2FyZEpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEigKBGpvYnMYBCADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uEhAKCGFsbF9kZWFkGAUgASgIEjcKE2pvYnNfdW5sZXNzX3J1bm5pbmcYBiADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uIpYBChNEaXNjYXJkSm9ic1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEg0KBWNvdW50GAMgASgNEisKB3NraXBwZWQYBCADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uIuEBCg1HZXRKb2JSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEicKA2pvYhgEIAEoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24SDgoGam9iX2lkGAUgASgJEjAKC3N1YmplY3Rfam9iGAYgASgLMhsucnVzdG1xLmNsaWVudC5TdWJqZWN0Sm9iSWQSFwoPY2hlY2tfZHVwbGljYXRlGAcgASgIIisKDFN1YmplY3RKb2JJZBIPCgdzdWJqZWN0GAEgASgJEgoKAmlkGAIgASgJIpwBCg5HZXRKb2JSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIfCgNqb2IYAyABKAsyEi5ydXN0bXEuY2xpZW50LkpvYhIWCglkdXBsaWNhdGUYBCABKAhIAIgBAUIMCgpfZHVwbGljYXRlIsoBChBBd2FpdEpvYnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEigKBGpvYnMYBCADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uEisKCG1heF93YWl0GAUgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCXdhaXRlcl9pZBgGIAEoCSJ6ChFBd2FpdEpvYnNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIgCgRqb2JzGAMgAygLMhIucnVzdG1xLmNsaWVudC5Kb2Ii5AEKC0pvYlNjaGVkdWxlEgoKAmlkGAEgASgJEgwKBGNyb24YAiABKAkSEQoJdGltZV96b25lGAMgASgJEigKBWV2ZXJ5GAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEiUKBnJlY29yZBgFIAEoCzIVLnJ1c3RtcS5jb21tb24uUmVjb3JkEi0KCW5leHRfdGltZRgGIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDwoHcHJvYmxlbRgHIAEoCRIXCg9za2lwX2lmX3BlbmRpbmcYCCABKAgikAEKElNldFNjaGVkdWxlUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCRIsCghzY2hlZHVsZRgEIAEoCzIaLnJ1c3RtcS5jbGllbnQuSm9iU2NoZWR1bGUiiAEKE1NldFNjaGVkdWxlUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSLAoIc2NoZWR1bGUYAyABKAsyGi5ydXN0bXEuY2xpZW50LkpvYlNjaGVkdWxlImQKFExpc3RTY2hlZHVsZXNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJIosBChVMaXN0U2NoZWR1bGVzUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSLQoJc2NoZWR1bGVzGAMgAygLMhoucnVzdG1xLmNsaWVudC5Kb2JTY2hlZHVsZSJxChVEZWxldGVTY2hlZHVsZVJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkSCgoCaWQYBCABKAkibgoWRGVsZXRlU2NoZWR1bGVSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIPCgdkZWxldGVkGAMgASgIKrABCghKb2JTdGF0ZRIZChVKT0JfU1RBVEVfVU5TUEVDSUZJRUQQABIVChFKT0JfU1RBVEVfV0FJVElORxABEhUKEUpPQl9TVEFURV9ERUxBWUVEEAISFQoRSk9CX1NUQVRFX1JVTk5JTkcQAxISCg5KT0JfU1RBVEVfREVBRBAEEhcKE0pPQl9TVEFURV9DT01QTEVURUQQBRIXChNKT0JfU1RBVEVfQ0FOQ0VMTEVEEAYqqQEKCkpvYk91dGNvbWUSGwoXSk9CX09VVENPTUVfVU5TUEVDSUZJRUQQABIXChNKT0JfT1VUQ09NRV9SVU5OSU5HEAESGQoVSk9CX09VVENPTUVfQ09NUExFVEVEEAISFgoSSk9CX09VVENPTUVfRkFJTEVEEAMSGAoUSk9CX09VVENPTUVfUkVKRUNURUQQBBIYChRKT0JfT1VUQ09NRV9SRUxFQVNFRBAFMr4HCgxRdWV1ZVNlcnZpY2USSwoIUG9sbEpvYnMSHi5ydXN0bXEuY2xpZW50LlBvbGxKb2JzUmVxdWVzdBofLnJ1c3RtcS5jbGllbnQuUG9sbEpvYnNSZXNwb25zZRJWCgpMaXN0UXVldWVzEiAucnVzdG1xLmNsaWVudC5MaXN0UXVldWVzUmVxdWVzdBohLnJ1c3RtcS5jbGllbnQuTGlzdFF1ZXVlc1Jlc3BvbnNlIgOQAgESXwoNRGVzY3JpYmVRdWV1ZRIjLnJ1c3RtcS5jbGllbnQuRGVzY3JpYmVRdWV1ZVJlcXVlc3QaJC5ydXN0bXEuY2xpZW50LkRlc2NyaWJlUXVldWVSZXNwb25zZSIDkAIBElAKCExpc3RKb2JzEh4ucnVzdG1xLmNsaWVudC5MaXN0Sm9ic1JlcXVlc3QaHy5ydXN0bXEuY2xpZW50Lkxpc3RKb2JzUmVzcG9uc2UiA5ACARJOCglSZXRyeUpvYnMSHy5ydXN0bXEuY2xpZW50LlJldHJ5Sm9ic1JlcXVlc3QaIC5ydXN0bXEuY2xpZW50LlJldHJ5Sm9ic1Jlc3BvbnNlElQKC0Rpc2NhcmRKb2JzEiEucnVzdG1xLmNsaWVudC5EaXNjYXJkSm9ic1JlcXVlc3QaIi5ydXN0bXEuY2xpZW50LkRpc2NhcmRKb2JzUmVzcG9uc2USSgoGR2V0Sm9iEhwucnVzdG1xLmNsaWVudC5HZXRKb2JSZXF1ZXN0Gh0ucnVzdG1xLmNsaWVudC5HZXRKb2JSZXNwb25zZSIDkAIBEk4KCUF3YWl0Sm9icxIfLnJ1c3RtcS5jbGllbnQuQXdhaXRKb2JzUmVxdWVzdBogLnJ1c3RtcS5jbGllbnQuQXdhaXRKb2JzUmVzcG9uc2USVAoLU2V0U2NoZWR1bGUSIS5ydXN0bXEuY2xpZW50LlNldFNjaGVkdWxlUmVxdWVzdBoiLnJ1c3RtcS5jbGllbnQuU2V0U2NoZWR1bGVSZXNwb25zZRJfCg1MaXN0U2NoZWR1bGVzEiMucnVzdG1xLmNsaWVudC5MaXN0U2NoZWR1bGVzUmVxdWVzdBokLnJ1c3RtcS5jbGllbnQuTGlzdFNjaGVkdWxlc1Jlc3BvbnNlIgOQAgESXQoORGVsZXRlU2NoZWR1bGUSJC5ydXN0bXEuY2xpZW50LkRlbGV0ZVNjaGVkdWxlUmVxdWVzdBolLnJ1c3RtcS5jbGllbnQuRGVsZXRlU2NoZWR1bGVSZXNwb25zZWIGcHJvdG8z", [file_common_errors, file_common_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
+  fileDesc("ChJjbGllbnQvcXVldWUucHJvdG8SDXJ1c3RtcS5jbGllbnQiMAoLSm9iUG9zaXRpb24SEQoJcGFydGl0aW9uGAEgASgNEg4KBm9mZnNldBgCIAEoBCKkAwoDSm9iEhEKCXBhcnRpdGlvbhgBIAEoDRIOCgZvZmZzZXQYAiABKAQSJQoGcmVjb3JkGAMgASgLMhUucnVzdG1xLmNvbW1vbi5SZWNvcmQSJgoFc3RhdGUYBCABKA4yFy5ydXN0bXEuY2xpZW50LkpvYlN0YXRlEg8KB2F0dGVtcHQYBSABKA0SFgoOZXhwaXJlZF9sZWFzZXMYBiABKA0SLAoIYWRkX3RpbWUYByABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiwKCGR1ZV90aW1lGAggASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBINCgVlcnJvchgJIAEoCRIRCgl3b3JrZXJfaWQYCiABKAkSDQoFc3RhY2sYCyABKAkSEwoGcmVzdWx0GAwgASgMSACIAQESCgoCaWQYDSABKAkSEAoIcHJvZ3Jlc3MYDiABKAkSEAoIcHJpb3JpdHkYDyABKA0SEAoIcmVwbGFjZWQYECABKAgSEwoLaG9sZHNfcXVldWUYESABKAhCCQoHX3Jlc3VsdCLJAgoJSm9iUmVwb3J0EhEKCXBhcnRpdGlvbhgBIAEoDRIOCgZvZmZzZXQYAiABKAQSGAoQbGVhc2VfcmVxdWVzdF9pZBgDIAEoDRIqCgdvdXRjb21lGAQgASgOMhkucnVzdG1xLmNsaWVudC5Kb2JPdXRjb21lEg0KBWVycm9yGAUgASgJEi4KC3JldHJ5X2FmdGVyGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCXBvc3Rwb25lZBgHIAEoCBIOCgZqaXR0ZXIYCCABKAISDQoFc3RhY2sYCSABKAkSEwoGcmVzdWx0GAogASgMSACIAQESEAoIcHJvZ3Jlc3MYCyABKAkSEgoFdmFsdWUYDCABKAxIAYgBARISCgpob2xkX3F1ZXVlGA0gASgIQgkKB19yZXN1bHRCCAoGX3ZhbHVlIqACCg9Qb2xsSm9ic1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkSEQoJd29ya2VyX2lkGAQgASgJEhIKCnJlcXVlc3RfaWQYBSABKA0SKQoHcmVwb3J0cxgGIAMoCzIYLnJ1c3RtcS5jbGllbnQuSm9iUmVwb3J0EhAKCG1heF9qb2JzGAcgASgNEisKCG1heF93YWl0GAggASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhQKDHN0b3Bfd2FpdGluZxgJIAEoCBIYChBzZW5kc19oZWFydGJlYXRzGAogASgIIp8DChBQb2xsSm9ic1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEiAKBGpvYnMYAyADKAsyEi5ydXN0bXEuY2xpZW50LkpvYhIoCgVsZWFzZRgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIXCg9yZWZ1c2VkX3JlcG9ydHMYBSADKA0SNQoSaGVhcnRiZWF0X2ludGVydmFsGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhUKDWtlZXBzX3Jlc3VsdHMYByABKAgSMgoOY2FuY2VsbGVkX2pvYnMYCCADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uEhQKDGRlYWRfcmVwb3J0cxgJIAMoDRIXCg9oYXNfbG9uZ19kZWxheXMYCiABKAgSFwoPYWxsb3dzX3ByZWZldGNoGAsgASgIEhcKD2hhc19qb2JfdXBkYXRlcxgMIAEoCCJSChFMaXN0UXVldWVzUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCSJpChJMaXN0UXVldWVzUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSDgoGcXVldWVzGAMgAygJImQKFERlc2NyaWJlUXVldWVSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJIvAHChVEZXNjcmliZVF1ZXVlUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSFAoMd2FpdGluZ19qb2JzGAMgASgEEhQKDGRlbGF5ZWRfam9icxgEIAEoBBIUCgxydW5uaW5nX2pvYnMYBSABKAQSEQoJZGVhZF9qb2JzGAYgASgEEhMKC3VucmVhZF9qb2JzGAcgASgEEi8KDGxvbmdlc3Rfd2FpdBgIIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhItCgpvbGRlc3RfYWdlGAkgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg8KB3dvcmtlcnMYCiABKA0SDwoHcHJvYmxlbRgLIAEoCRIWCg5jb29yZGluYXRvcl9pZBgMIAEoDRIXCg9wYXJ0aXRpb25fY291bnQYDSABKA0SDgoGcGF1c2VkGA4gASgIEhAKCGF0dGVtcHRzGA8gASgNEioKB2JhY2tvZmYYECABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLgoLbWF4X2JhY2tvZmYYESABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKAoFbGVhc2UYEiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SMAoNZGVkdXBsaWNhdGlvbhgTIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIQCghyYXRlX21heBgUIAEoDRIuCgtyYXRlX3dpbmRvdxgVIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIvCgxrZWVwX3Jlc3VsdHMYFiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SEQoJc2NoZWR1bGVzGBcgASgNEhQKDHJhdGVfbGltaXRlZBgYIAEoCBIsCglrZWVwX2RlYWQYGSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFwoPcHJpb3JpdHlfbGV2ZWxzGBogASgNEhMKC3J1bm5pbmdfbWF4GBsgASgNEhYKDmNvbXBsZXRlZF9qb2JzGBwgASgEEhwKFGNvbXBsZXRlZF9wZXJfc2Vjb25kGB0gASgBEhkKEWZhaWxlZF9wZXJfc2Vjb25kGB4gASgBEhUKCGRlYWRfbWF4GB8gASgNSACIAQESLgoKaGVsZF91bnRpbBggIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXBCCwoJX2RlYWRfbWF4IocCCg9MaXN0Sm9ic1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkSJgoFc3RhdGUYBCABKA4yFy5ydXN0bXEuY2xpZW50LkpvYlN0YXRlEikKBXN0YXJ0GAUgASgLMhoucnVzdG1xLmNsaWVudC5Kb2JQb3NpdGlvbhINCgVsaW1pdBgGIAEoDRIUCgxvbWl0X3JlY29yZHMYByABKAgSLgoKc3RhcnRfdGltZRgIIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAi0gEKEExpc3RKb2JzUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSIAoEam9icxgDIAMoCzISLnJ1c3RtcS5jbGllbnQuSm9iEigKBG5leHQYBCABKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uEi0KCW5leHRfdGltZRgFIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAinAEKEFJldHJ5Sm9ic1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkSKAoEam9icxgEIAMoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24SEAoIYWxsX2RlYWQYBSABKAgilAEKEVJldHJ5Sm9ic1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEg0KBWNvdW50GAMgASgNEisKB3NraXBwZWQYBCADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlBvc2l0aW9uItcBChJEaXNjYXJkSm9ic1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkSKAoEam9icxgEIAMoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24SEAoIYWxsX2RlYWQYBSABKAgSNwoTam9ic191bmxlc3NfcnVubmluZxgGIAMoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24ilgEKE0Rpc2NhcmRKb2JzUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAkSDQoFY291bnQYAyABKA0SKwoHc2tpcHBlZBgEIAMoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24igAEKEURyYWluUXVldWVSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEg8KB2RlbGF5ZWQYBCABKAgSDAoEZW5kcxgFIAMoBCKEAQoSRHJhaW5RdWV1ZVJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEg0KBWNvdW50GAMgASgNEgwKBGRvbmUYBCABKAgSDAoEZW5kcxgFIAMoBCJxChNGb3JnZXRKb2JJZHNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEgwKBGVuZHMYBCADKAQiWwoURm9yZ2V0Sm9iSWRzUmVzcG9uc2USLAoKZXJyb3JfY29kZRgBIAEoDjIYLnJ1c3RtcS5jb21tb24uRXJyb3JDb2RlEhUKDWVycm9yX21lc3NhZ2UYAiABKAki4QEKDUdldEpvYlJlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkSJwoDam9iGAQgASgLMhoucnVzdG1xLmNsaWVudC5Kb2JQb3NpdGlvbhIOCgZqb2JfaWQYBSABKAkSMAoLc3ViamVjdF9qb2IYBiABKAsyGy5ydXN0bXEuY2xpZW50LlN1YmplY3RKb2JJZBIXCg9jaGVja19kdXBsaWNhdGUYByABKAgiKwoMU3ViamVjdEpvYklkEg8KB3N1YmplY3QYASABKAkSCgoCaWQYAiABKAkinAEKDkdldEpvYlJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEh8KA2pvYhgDIAEoCzISLnJ1c3RtcS5jbGllbnQuSm9iEhYKCWR1cGxpY2F0ZRgEIAEoCEgAiAEBQgwKCl9kdXBsaWNhdGUiygEKEEF3YWl0Sm9ic1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkSKAoEam9icxgEIAMoCzIaLnJ1c3RtcS5jbGllbnQuSm9iUG9zaXRpb24SKwoIbWF4X3dhaXQYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SEQoJd2FpdGVyX2lkGAYgASgJInoKEUF3YWl0Sm9ic1Jlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEiAKBGpvYnMYAyADKAsyEi5ydXN0bXEuY2xpZW50LkpvYiLkAQoLSm9iU2NoZWR1bGUSCgoCaWQYASABKAkSDAoEY3JvbhgCIAEoCRIRCgl0aW1lX3pvbmUYAyABKAkSKAoFZXZlcnkYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SJQoGcmVjb3JkGAUgASgLMhUucnVzdG1xLmNvbW1vbi5SZWNvcmQSLQoJbmV4dF90aW1lGAYgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIPCgdwcm9ibGVtGAcgASgJEhcKD3NraXBfaWZfcGVuZGluZxgIIAEoCCKQAQoSU2V0U2NoZWR1bGVSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEg0KBXF1ZXVlGAMgASgJEiwKCHNjaGVkdWxlGAQgASgLMhoucnVzdG1xLmNsaWVudC5Kb2JTY2hlZHVsZSKIAQoTU2V0U2NoZWR1bGVSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRIsCghzY2hlZHVsZRgDIAEoCzIaLnJ1c3RtcS5jbGllbnQuSm9iU2NoZWR1bGUiZAoUTGlzdFNjaGVkdWxlc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIRCgljbGllbnRfaWQYAiABKAkSDQoFcXVldWUYAyABKAkiiwEKFUxpc3RTY2hlZHVsZXNSZXNwb25zZRIsCgplcnJvcl9jb2RlGAEgASgOMhgucnVzdG1xLmNvbW1vbi5FcnJvckNvZGUSFQoNZXJyb3JfbWVzc2FnZRgCIAEoCRItCglzY2hlZHVsZXMYAyADKAsyGi5ydXN0bXEuY2xpZW50LkpvYlNjaGVkdWxlInEKFURlbGV0ZVNjaGVkdWxlUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEhEKCWNsaWVudF9pZBgCIAEoCRINCgVxdWV1ZRgDIAEoCRIKCgJpZBgEIAEoCSJuChZEZWxldGVTY2hlZHVsZVJlc3BvbnNlEiwKCmVycm9yX2NvZGUYASABKA4yGC5ydXN0bXEuY29tbW9uLkVycm9yQ29kZRIVCg1lcnJvcl9tZXNzYWdlGAIgASgJEg8KB2RlbGV0ZWQYAyABKAgqsAEKCEpvYlN0YXRlEhkKFUpPQl9TVEFURV9VTlNQRUNJRklFRBAAEhUKEUpPQl9TVEFURV9XQUlUSU5HEAESFQoRSk9CX1NUQVRFX0RFTEFZRUQQAhIVChFKT0JfU1RBVEVfUlVOTklORxADEhIKDkpPQl9TVEFURV9ERUFEEAQSFwoTSk9CX1NUQVRFX0NPTVBMRVRFRBAFEhcKE0pPQl9TVEFURV9DQU5DRUxMRUQQBiqpAQoKSm9iT3V0Y29tZRIbChdKT0JfT1VUQ09NRV9VTlNQRUNJRklFRBAAEhcKE0pPQl9PVVRDT01FX1JVTk5JTkcQARIZChVKT0JfT1VUQ09NRV9DT01QTEVURUQQAhIWChJKT0JfT1VUQ09NRV9GQUlMRUQQAxIYChRKT0JfT1VUQ09NRV9SRUpFQ1RFRBAEEhgKFEpPQl9PVVRDT01FX1JFTEVBU0VEEAUy6ggKDFF1ZXVlU2VydmljZRJLCghQb2xsSm9icxIeLnJ1c3RtcS5jbGllbnQuUG9sbEpvYnNSZXF1ZXN0Gh8ucnVzdG1xLmNsaWVudC5Qb2xsSm9ic1Jlc3BvbnNlElYKCkxpc3RRdWV1ZXMSIC5ydXN0bXEuY2xpZW50Lkxpc3RRdWV1ZXNSZXF1ZXN0GiEucnVzdG1xLmNsaWVudC5MaXN0UXVldWVzUmVzcG9uc2UiA5ACARJfCg1EZXNjcmliZVF1ZXVlEiMucnVzdG1xLmNsaWVudC5EZXNjcmliZVF1ZXVlUmVxdWVzdBokLnJ1c3RtcS5jbGllbnQuRGVzY3JpYmVRdWV1ZVJlc3BvbnNlIgOQAgESUAoITGlzdEpvYnMSHi5ydXN0bXEuY2xpZW50Lkxpc3RKb2JzUmVxdWVzdBofLnJ1c3RtcS5jbGllbnQuTGlzdEpvYnNSZXNwb25zZSIDkAIBEk4KCVJldHJ5Sm9icxIfLnJ1c3RtcS5jbGllbnQuUmV0cnlKb2JzUmVxdWVzdBogLnJ1c3RtcS5jbGllbnQuUmV0cnlKb2JzUmVzcG9uc2USVAoLRGlzY2FyZEpvYnMSIS5ydXN0bXEuY2xpZW50LkRpc2NhcmRKb2JzUmVxdWVzdBoiLnJ1c3RtcS5jbGllbnQuRGlzY2FyZEpvYnNSZXNwb25zZRJRCgpEcmFpblF1ZXVlEiAucnVzdG1xLmNsaWVudC5EcmFpblF1ZXVlUmVxdWVzdBohLnJ1c3RtcS5jbGllbnQuRHJhaW5RdWV1ZVJlc3BvbnNlElcKDEZvcmdldEpvYklkcxIiLnJ1c3RtcS5jbGllbnQuRm9yZ2V0Sm9iSWRzUmVxdWVzdBojLnJ1c3RtcS5jbGllbnQuRm9yZ2V0Sm9iSWRzUmVzcG9uc2USSgoGR2V0Sm9iEhwucnVzdG1xLmNsaWVudC5HZXRKb2JSZXF1ZXN0Gh0ucnVzdG1xLmNsaWVudC5HZXRKb2JSZXNwb25zZSIDkAIBEk4KCUF3YWl0Sm9icxIfLnJ1c3RtcS5jbGllbnQuQXdhaXRKb2JzUmVxdWVzdBogLnJ1c3RtcS5jbGllbnQuQXdhaXRKb2JzUmVzcG9uc2USVAoLU2V0U2NoZWR1bGUSIS5ydXN0bXEuY2xpZW50LlNldFNjaGVkdWxlUmVxdWVzdBoiLnJ1c3RtcS5jbGllbnQuU2V0U2NoZWR1bGVSZXNwb25zZRJfCg1MaXN0U2NoZWR1bGVzEiMucnVzdG1xLmNsaWVudC5MaXN0U2NoZWR1bGVzUmVxdWVzdBokLnJ1c3RtcS5jbGllbnQuTGlzdFNjaGVkdWxlc1Jlc3BvbnNlIgOQAgESXQoORGVsZXRlU2NoZWR1bGUSJC5ydXN0bXEuY2xpZW50LkRlbGV0ZVNjaGVkdWxlUmVxdWVzdBolLnJ1c3RtcS5jbGllbnQuRGVsZXRlU2NoZWR1bGVSZXNwb25zZWIGcHJvdG8z", [file_common_errors, file_common_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
  * Identifies a job in a queue by the position of its record.
@@ -158,6 +158,20 @@ export type Job = Message<"rustmq.client.Job"> & {
    * @generated from field: uint32 priority = 15;
    */
   priority: number;
+
+  /**
+   * Whether a newer job has replaced this running or dead one, so that it cannot be retried.
+   *
+   * @generated from field: bool replaced = 16;
+   */
+  replaced: boolean;
+
+  /**
+   * Whether no job of the queue starts until this delayed one is due, retried or discarded.
+   *
+   * @generated from field: bool holds_queue = 17;
+   */
+  holdsQueue: boolean;
 };
 
 /**
@@ -249,6 +263,21 @@ export type JobReport = Message<"rustmq.client.JobReport"> & {
    * @generated from field: string progress = 11;
    */
   progress: string;
+
+  /**
+   * For RUNNING, if has_job_updates is set: up to 512 KiB that replace the job's value in all later attempts. Send it once, and wait
+   * for the response before you send another.
+   *
+   * @generated from field: optional bytes value = 12;
+   */
+  value?: Uint8Array | undefined;
+
+  /**
+   * For FAILED with postponed, if has_job_updates is set: no job of the queue starts until this one is due.
+   *
+   * @generated from field: bool hold_queue = 13;
+   */
+  holdQueue: boolean;
 };
 
 /**
@@ -429,6 +458,13 @@ export type PollJobsResponse = Message<"rustmq.client.PollJobsResponse"> & {
    * @generated from field: bool allows_prefetch = 11;
    */
   allowsPrefetch: boolean;
+
+  /**
+   * Whether reports can have `value` and `hold_queue`, which require metadata.version 21.
+   *
+   * @generated from field: bool has_job_updates = 12;
+   */
+  hasJobUpdates: boolean;
 };
 
 /**
@@ -586,7 +622,7 @@ export type DescribeQueueResponse = Message<"rustmq.client.DescribeQueueResponse
 
   /**
    * The number of offsets past the coordinator's look-ahead, or from the start of an open transaction on. Some may
-   * prove to be delayed jobs, duplicates, aborted records or transaction markers. ListJobs does not show them.
+   * prove to be delayed jobs, duplicates, aborted records or transaction markers.
    *
    * @generated from field: uint64 unread_jobs = 7;
    */
@@ -752,6 +788,20 @@ export type DescribeQueueResponse = Message<"rustmq.client.DescribeQueueResponse
    * @generated from field: double failed_per_second = 30;
    */
   failedPerSecond: number;
+
+  /**
+   * The setting queue.dead.max. Absent if any number of dead jobs is kept.
+   *
+   * @generated from field: optional uint32 dead_max = 31;
+   */
+  deadMax?: number | undefined;
+
+  /**
+   * When jobs start again, if a postponed job holds the queue.
+   *
+   * @generated from field: google.protobuf.Timestamp held_until = 32;
+   */
+  heldUntil?: Timestamp | undefined;
 };
 
 /**
@@ -789,14 +839,14 @@ export type ListJobsRequest = Message<"rustmq.client.ListJobsRequest"> & {
   queue: string;
 
   /**
-   * Lists only the jobs in this state. Default: all.
+   * Lists only the jobs in this state. Default: all unfinished ones. COMPLETED fails with INVALID_CONFIG unless the queue keeps results.
    *
    * @generated from field: rustmq.client.JobState state = 4;
    */
   state: JobState;
 
   /**
-   * The first position to consider. Default: the start of partition 0.
+   * The first position to consider. Default: the start of partition 0 or, for COMPLETED, the newest job.
    *
    * @generated from field: rustmq.client.JobPosition start = 5;
    */
@@ -810,11 +860,18 @@ export type ListJobsRequest = Message<"rustmq.client.ListJobsRequest"> & {
   limit: number;
 
   /**
-   * Leaves out the jobs' records and stack traces.
+   * Leaves out the jobs' records, results and stack traces.
    *
    * @generated from field: bool omit_records = 7;
    */
   omitRecords: boolean;
+
+  /**
+   * For COMPLETED, with start: the next_time of the previous page, which is the due_time of the job at start.
+   *
+   * @generated from field: google.protobuf.Timestamp start_time = 8;
+   */
+  startTime?: Timestamp | undefined;
 };
 
 /**
@@ -852,11 +909,18 @@ export type ListJobsResponse = Message<"rustmq.client.ListJobsResponse"> & {
   jobs: Job[];
 
   /**
-   * The start of the next page. Absent on the last one.
+   * The start of the next page. Absent on the last one. A page can be short or empty without being the last.
    *
    * @generated from field: rustmq.client.JobPosition next = 4;
    */
   next?: JobPosition | undefined;
+
+  /**
+   * For COMPLETED: the start_time of the next page.
+   *
+   * @generated from field: google.protobuf.Timestamp next_time = 5;
+   */
+  nextTime?: Timestamp | undefined;
 };
 
 /**
@@ -943,7 +1007,7 @@ export type RetryJobsResponse = Message<"rustmq.client.RetryJobsResponse"> & {
   count: number;
 
   /**
-   * The requested jobs that were left alone because they are neither dead nor delayed.
+   * The requested jobs that were left alone because they are neither dead nor delayed, or have been replaced.
    *
    * @generated from field: repeated rustmq.client.JobPosition skipped = 4;
    */
@@ -1057,6 +1121,174 @@ export const DiscardJobsResponseSchema: GenMessage<DiscardJobsResponse> = /*@__P
   messageDesc(file_client_queue, 14);
 
 /**
+ * The request of DrainQueue.
+ *
+ * @generated from message rustmq.client.DrainQueueRequest
+ */
+export type DrainQueueRequest = Message<"rustmq.client.DrainQueueRequest"> & {
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 1;
+   */
+  version?: ApiVersion | undefined;
+
+  /**
+   * Identifies the calling application.
+   *
+   * @generated from field: string client_id = 2;
+   */
+  clientId: string;
+
+  /**
+   * The queue's name.
+   *
+   * @generated from field: string queue = 3;
+   */
+  queue: string;
+
+  /**
+   * Also removes the delayed jobs, including those in a backoff.
+   *
+   * @generated from field: bool delayed = 4;
+   */
+  delayed: boolean;
+
+  /**
+   * By partition: jobs from this offset on stay. Default: each partition's current end.
+   *
+   * @generated from field: repeated uint64 ends = 5;
+   */
+  ends: bigint[];
+};
+
+/**
+ * Describes the message rustmq.client.DrainQueueRequest.
+ * Use `create(DrainQueueRequestSchema)` to create a new message.
+ */
+export const DrainQueueRequestSchema: GenMessage<DrainQueueRequest> = /*@__PURE__*/
+  messageDesc(file_client_queue, 15);
+
+/**
+ * The response of DrainQueue.
+ *
+ * @generated from message rustmq.client.DrainQueueResponse
+ */
+export type DrainQueueResponse = Message<"rustmq.client.DrainQueueResponse"> & {
+  /**
+   * OK, or the cause of the failure.
+   *
+   * @generated from field: rustmq.common.ErrorCode error_code = 1;
+   */
+  errorCode: ErrorCode;
+
+  /**
+   * Describes the failure. Empty if and only if error_code is OK.
+   *
+   * @generated from field: string error_message = 2;
+   */
+  errorMessage: string;
+
+  /**
+   * The number of jobs that this call removed.
+   *
+   * @generated from field: uint32 count = 3;
+   */
+  count: number;
+
+  /**
+   * False if the call stopped after a few seconds, and there may be more to remove.
+   *
+   * @generated from field: bool done = 4;
+   */
+  done: boolean;
+
+  /**
+   * The ends that this call used.
+   *
+   * @generated from field: repeated uint64 ends = 5;
+   */
+  ends: bigint[];
+};
+
+/**
+ * Describes the message rustmq.client.DrainQueueResponse.
+ * Use `create(DrainQueueResponseSchema)` to create a new message.
+ */
+export const DrainQueueResponseSchema: GenMessage<DrainQueueResponse> = /*@__PURE__*/
+  messageDesc(file_client_queue, 16);
+
+/**
+ * The request of ForgetJobIds.
+ *
+ * @generated from message rustmq.client.ForgetJobIdsRequest
+ */
+export type ForgetJobIdsRequest = Message<"rustmq.client.ForgetJobIdsRequest"> & {
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 1;
+   */
+  version?: ApiVersion | undefined;
+
+  /**
+   * Identifies the calling application.
+   *
+   * @generated from field: string client_id = 2;
+   */
+  clientId: string;
+
+  /**
+   * The queue's name.
+   *
+   * @generated from field: string queue = 3;
+   */
+  queue: string;
+
+  /**
+   * By partition: the offset below which the records were deleted. Jobs whose records still exist keep their IDs.
+   *
+   * @generated from field: repeated uint64 ends = 4;
+   */
+  ends: bigint[];
+};
+
+/**
+ * Describes the message rustmq.client.ForgetJobIdsRequest.
+ * Use `create(ForgetJobIdsRequestSchema)` to create a new message.
+ */
+export const ForgetJobIdsRequestSchema: GenMessage<ForgetJobIdsRequest> = /*@__PURE__*/
+  messageDesc(file_client_queue, 17);
+
+/**
+ * The response of ForgetJobIds.
+ *
+ * @generated from message rustmq.client.ForgetJobIdsResponse
+ */
+export type ForgetJobIdsResponse = Message<"rustmq.client.ForgetJobIdsResponse"> & {
+  /**
+   * OK, or the cause of the failure.
+   *
+   * @generated from field: rustmq.common.ErrorCode error_code = 1;
+   */
+  errorCode: ErrorCode;
+
+  /**
+   * Describes the failure. Empty if and only if error_code is OK.
+   *
+   * @generated from field: string error_message = 2;
+   */
+  errorMessage: string;
+};
+
+/**
+ * Describes the message rustmq.client.ForgetJobIdsResponse.
+ * Use `create(ForgetJobIdsResponseSchema)` to create a new message.
+ */
+export const ForgetJobIdsResponseSchema: GenMessage<ForgetJobIdsResponse> = /*@__PURE__*/
+  messageDesc(file_client_queue, 18);
+
+/**
  * The request of GetJob.
  *
  * @generated from message rustmq.client.GetJobRequest
@@ -1117,7 +1349,7 @@ export type GetJobRequest = Message<"rustmq.client.GetJobRequest"> & {
  * Use `create(GetJobRequestSchema)` to create a new message.
  */
 export const GetJobRequestSchema: GenMessage<GetJobRequest> = /*@__PURE__*/
-  messageDesc(file_client_queue, 15);
+  messageDesc(file_client_queue, 19);
 
 /**
  * Identifies an end user's job to the user that created its token.
@@ -1145,7 +1377,7 @@ export type SubjectJobId = Message<"rustmq.client.SubjectJobId"> & {
  * Use `create(SubjectJobIdSchema)` to create a new message.
  */
 export const SubjectJobIdSchema: GenMessage<SubjectJobId> = /*@__PURE__*/
-  messageDesc(file_client_queue, 16);
+  messageDesc(file_client_queue, 20);
 
 /**
  * The response of GetJob.
@@ -1187,7 +1419,7 @@ export type GetJobResponse = Message<"rustmq.client.GetJobResponse"> & {
  * Use `create(GetJobResponseSchema)` to create a new message.
  */
 export const GetJobResponseSchema: GenMessage<GetJobResponse> = /*@__PURE__*/
-  messageDesc(file_client_queue, 17);
+  messageDesc(file_client_queue, 21);
 
 /**
  * The request of AwaitJobs.
@@ -1243,7 +1475,7 @@ export type AwaitJobsRequest = Message<"rustmq.client.AwaitJobsRequest"> & {
  * Use `create(AwaitJobsRequestSchema)` to create a new message.
  */
 export const AwaitJobsRequestSchema: GenMessage<AwaitJobsRequest> = /*@__PURE__*/
-  messageDesc(file_client_queue, 18);
+  messageDesc(file_client_queue, 22);
 
 /**
  * The response of AwaitJobs.
@@ -1279,7 +1511,7 @@ export type AwaitJobsResponse = Message<"rustmq.client.AwaitJobsResponse"> & {
  * Use `create(AwaitJobsResponseSchema)` to create a new message.
  */
 export const AwaitJobsResponseSchema: GenMessage<AwaitJobsResponse> = /*@__PURE__*/
-  messageDesc(file_client_queue, 19);
+  messageDesc(file_client_queue, 23);
 
 /**
  * Adds a job at each occurrence, and one for all that an outage missed. The job's ID is
@@ -1350,7 +1582,7 @@ export type JobSchedule = Message<"rustmq.client.JobSchedule"> & {
  * Use `create(JobScheduleSchema)` to create a new message.
  */
 export const JobScheduleSchema: GenMessage<JobSchedule> = /*@__PURE__*/
-  messageDesc(file_client_queue, 20);
+  messageDesc(file_client_queue, 24);
 
 /**
  * The request of SetSchedule.
@@ -1392,7 +1624,7 @@ export type SetScheduleRequest = Message<"rustmq.client.SetScheduleRequest"> & {
  * Use `create(SetScheduleRequestSchema)` to create a new message.
  */
 export const SetScheduleRequestSchema: GenMessage<SetScheduleRequest> = /*@__PURE__*/
-  messageDesc(file_client_queue, 21);
+  messageDesc(file_client_queue, 25);
 
 /**
  * The response of SetSchedule.
@@ -1427,7 +1659,7 @@ export type SetScheduleResponse = Message<"rustmq.client.SetScheduleResponse"> &
  * Use `create(SetScheduleResponseSchema)` to create a new message.
  */
 export const SetScheduleResponseSchema: GenMessage<SetScheduleResponse> = /*@__PURE__*/
-  messageDesc(file_client_queue, 22);
+  messageDesc(file_client_queue, 26);
 
 /**
  * The request of ListSchedules.
@@ -1462,7 +1694,7 @@ export type ListSchedulesRequest = Message<"rustmq.client.ListSchedulesRequest">
  * Use `create(ListSchedulesRequestSchema)` to create a new message.
  */
 export const ListSchedulesRequestSchema: GenMessage<ListSchedulesRequest> = /*@__PURE__*/
-  messageDesc(file_client_queue, 23);
+  messageDesc(file_client_queue, 27);
 
 /**
  * The response of ListSchedules.
@@ -1497,7 +1729,7 @@ export type ListSchedulesResponse = Message<"rustmq.client.ListSchedulesResponse
  * Use `create(ListSchedulesResponseSchema)` to create a new message.
  */
 export const ListSchedulesResponseSchema: GenMessage<ListSchedulesResponse> = /*@__PURE__*/
-  messageDesc(file_client_queue, 24);
+  messageDesc(file_client_queue, 28);
 
 /**
  * The request of DeleteSchedule.
@@ -1539,7 +1771,7 @@ export type DeleteScheduleRequest = Message<"rustmq.client.DeleteScheduleRequest
  * Use `create(DeleteScheduleRequestSchema)` to create a new message.
  */
 export const DeleteScheduleRequestSchema: GenMessage<DeleteScheduleRequest> = /*@__PURE__*/
-  messageDesc(file_client_queue, 25);
+  messageDesc(file_client_queue, 29);
 
 /**
  * The response of DeleteSchedule.
@@ -1574,7 +1806,7 @@ export type DeleteScheduleResponse = Message<"rustmq.client.DeleteScheduleRespon
  * Use `create(DeleteScheduleResponseSchema)` to create a new message.
  */
 export const DeleteScheduleResponseSchema: GenMessage<DeleteScheduleResponse> = /*@__PURE__*/
-  messageDesc(file_client_queue, 26);
+  messageDesc(file_client_queue, 30);
 
 /**
  * The state of a job. In the terms of Kafka's KIP-932, waiting and delayed jobs are available, running
@@ -1612,21 +1844,21 @@ export const JobState = {
   RUNNING: 3,
 
   /**
-   * The job has used its attempts or failed permanently. It stays until it is retried or discarded, or queue.dead.ms ends.
+   * The job has used its attempts or failed permanently. It stays until it is retried, discarded or removed by queue.dead.*.
    *
    * @generated from enum value: JOB_STATE_DEAD = 4;
    */
   DEAD: 4,
 
   /**
-   * The job has completed. Only GetJob and AwaitJobs use this state and the next.
+   * The job has completed. ListJobs returns it only for this filter, and while the queue keeps its result.
    *
    * @generated from enum value: JOB_STATE_COMPLETED = 5;
    */
   COMPLETED: 5,
 
   /**
-   * The job was discarded.
+   * The job was discarded. Only GetJob and AwaitJobs use this state.
    *
    * @generated from enum value: JOB_STATE_CANCELLED = 6;
    */
@@ -1720,8 +1952,9 @@ export const JobOutcomeSchema: GenEnum<JobOutcome> = /*@__PURE__*/
  *     fleetmq-job-priority    from 1, which runs first, to the setting queue.priority.levels, which is also the default
  *     fleetmq-job-attempts    replaces the setting queue.attempts
  *     fleetmq-job-backoff     `fixed:MS` or `exponential:MS`, which replaces the setting queue.backoff.ms
+ *     fleetmq-job-max-wait-ms with `replace`: the job is due at most this long after the first job that it stands for was added
  *
- * The last four are ignored below metadata.version 20.
+ * The last five are ignored below metadata.version 20, and the last one below 21.
  *
  * A gateway forwards these calls to the queue's coordinator. They fail with TOPIC_NOT_FOUND if there is no such topic,
  * and with INVALID_CONFIG if it is not a queue. All of them are safe to retry. Requires metadata.version 11.
@@ -1765,7 +1998,7 @@ export const QueueService: GenService<{
     output: typeof DescribeQueueResponseSchema;
   },
   /**
-   * Lists unfinished jobs in the order of partition and offset, without leasing them.
+   * Lists unfinished jobs in the order of partition and offset, without leasing them, or completed jobs, newest first.
    *
    * @generated from rpc rustmq.client.QueueService.ListJobs
    */
@@ -1793,6 +2026,26 @@ export const QueueService: GenService<{
     methodKind: "unary";
     input: typeof DiscardJobsRequestSchema;
     output: typeof DiscardJobsResponseSchema;
+  },
+  /**
+   * Removes the waiting jobs, and optionally the delayed ones. Call it again with `ends` until it is done. Requires metadata.version 17.
+   *
+   * @generated from rpc rustmq.client.QueueService.DrainQueue
+   */
+  drainQueue: {
+    methodKind: "unary";
+    input: typeof DrainQueueRequestSchema;
+    output: typeof DrainQueueResponseSchema;
+  },
+  /**
+   * Frees the IDs of completed jobs. Call it after deleting a queue's records, in order to purge the queue.
+   *
+   * @generated from rpc rustmq.client.QueueService.ForgetJobIds
+   */
+  forgetJobIds: {
+    methodKind: "unary";
+    input: typeof ForgetJobIdsRequestSchema;
+    output: typeof ForgetJobIdsResponseSchema;
   },
   /**
    * Looks up one job, also past the look-ahead. This call and the following ones require metadata.version 17.

@@ -39,7 +39,7 @@ export const features = {
       'brokers replicate many partitions in one message',
       'tiered storage',
       'Pull in groups, tokens for end users, ACLs for certificate subjects and more operations, the setting retention.granularity, millions of producers per partition, restores that open tiered topics early, and jobs with priorities and other options',
-      'tokens whose keys come from a table, revoking the tokens of a subject, and erasing records',
+      'tokens whose keys come from a table, revoking the tokens of a subject, erasing records, and queues that keep parked jobs on disk and let workers update jobs',
     ],
   },
 } as const satisfies Record<string, Feature>;
@@ -114,6 +114,9 @@ export const restoreOutcomeLevel = { name: 'metadata.version', level: 20 } as co
 
 /** The level at which a queue stores its jobs' options and its counts, and finished jobs are removed from between parked ones. */
 export const jobOptionsLevel = { name: 'metadata.version', level: 20 } as const;
+
+/** The level at which a queue stores updated values, holds and maximum waits, and more jobs than an older broker could load. */
+export const jobUpdatesLevel = { name: 'metadata.version', level: 21 } as const;
 
 /** The level at which ACLs can name whole certificate subjects and Kafka's other operations. An older node would ignore them. */
 export const kafkaAclsLevel = { name: 'metadata.version', level: 20 } as const;

@@ -3,6 +3,7 @@ export {
   borrowingLevel,
   endUsersLevel,
   jobOptionsLevel,
+  jobUpdatesLevel,
   kafkaAclsLevel,
   manyProducersLevel,
   membershipLevel,

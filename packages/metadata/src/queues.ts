@@ -11,8 +11,9 @@ export interface QueueConfig {
   readonly rateLimit: { readonly max: number; readonly perMs: number } | undefined;
   readonly keepResultsMs: number;
   readonly isPaused: boolean;
-  /** These three are absent unless they are in use. */
+  /** These four are absent unless they are in use. */
   readonly keepDeadMs?: number;
+  readonly keepDeadCount?: number;
   readonly priorityLevels?: number;
   readonly runningLimit?: number;
 }
@@ -22,6 +23,7 @@ export function effectiveQueueConfig({ config }: Pick<TopicImage, 'config'>): Qu
   const text = (name: TopicSettingName): string => config.get(name) ?? topicSettings[name].defaultValue;
   const max = Number(text('queue.rate.max'));
   const keepDeadMs = Number(text('queue.dead.ms'));
+  const keepDeadCount = Number(text('queue.dead.max'));
   const priorityLevels = Number(text('queue.priority.levels'));
   const runningLimit = Number(text('queue.running.max'));
   return {
@@ -34,6 +36,7 @@ export function effectiveQueueConfig({ config }: Pick<TopicImage, 'config'>): Qu
     keepResultsMs: Number(text('queue.results.ms')),
     isPaused: text('queue.paused') === 'true',
     ...(keepDeadMs >= 0 && { keepDeadMs }),
+    ...(keepDeadCount >= 0 && { keepDeadCount }),
     ...(priorityLevels > 1 && { priorityLevels }),
     ...(runningLimit > 0 && { runningLimit }),
   };

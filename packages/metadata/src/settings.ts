@@ -24,6 +24,7 @@ import {
   erasureLevel,
   hasLevel,
   jobOptionsLevel,
+  jobUpdatesLevel,
   kafkaParityLevel,
   queuesLevel,
   schemasLevel,
@@ -295,6 +296,15 @@ export const topicSettings = {
     defaultValue: '-1',
     level: jobOptionsLevel.level,
     description: 'A dead job is removed after this many milliseconds. -1 keeps it until it is retried or discarded.',
+  },
+  'queue.dead.max': {
+    kind: 'count',
+    min: 0,
+    max: 100_000_000,
+    unlimited: -1,
+    defaultValue: '-1',
+    level: jobUpdatesLevel.level,
+    description: 'Only this many dead jobs are kept, and the oldest are removed. -1 keeps any number.',
   },
   'queue.priority.levels': {
     kind: 'count',

@@ -28,7 +28,7 @@ import {
   type TopicConfigEntry,
   type TopicImage,
 } from '@fleetmq/metadata';
-import { jobOptionsLevel } from '@fleetmq/metadata/internal';
+import { jobOptionsLevel, jobUpdatesLevel, jobUpdatesLevel } from '@fleetmq/metadata/internal';
 import { DomainError } from '@fleetmq/shared';
 import { newestSchemaToProto } from './schemas.ts';
 import { brokerStateToProto, endpointToProto, partitionToProto } from './values.ts';
@@ -52,6 +52,7 @@ export function topicToProto(image: MetadataImage, topic: TopicImage): TopicMeta
     cleanupPolicy: [...(compacts ? ['compact'] : []), ...(deletes ? ['delete'] : [])].join(','),
     deleteRetentionMs: BigInt(deleteRetentionMs),
     hasJobOptions: isQueue(topic) && hasLevel(image.cluster.features, jobOptionsLevel),
+    hasJobUpdates: isQueue(topic) && hasLevel(image.cluster.features, jobUpdatesLevel),
   });
 }
 

@@ -177,6 +177,8 @@ const clientRules = [
     listJobs: { ...onQueue('READ'), traffic: 'consume' },
     retryJobs: onQueue('WRITE'),
     discardJobs: { ...onQueue('DELETE'), endUsers: 'filter' },
+    drainQueue: onQueue('DELETE'),
+    forgetJobIds: onQueue('DELETE'),
     getJob: { ...onQueue('READ'), endUsers: 'filter', traffic: 'consume' },
     // A gateway waits for the jobs of all its end users in a few calls of its own.
     awaitJobs: { ...onQueue('READ'), endUsers: 'filter', nodes: ['gateway'], traffic: 'consume' },

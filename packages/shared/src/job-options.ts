@@ -9,6 +9,11 @@ export const jobAttemptsHeader = 'fleetmq-job-attempts';
 export const jobBackoffHeader = 'fleetmq-job-backoff';
 /** `keep` or `replace`. The job's ID then conflicts only with a job that is waiting or delayed. */
 export const jobIfPendingHeader = 'fleetmq-job-if-pending';
+/** With `replace`: the job is due at most this many milliseconds after the first of the jobs that it stands for was added. */
+export const jobMaxWaitHeader = 'fleetmq-job-max-wait-ms';
+
+/** The limit on a value that a worker gives its job. */
+export const updatedValueBytesMax = 524_288;
 
 /** 366 days. */
 export const longJobDelayMaxMs = 31_622_400_000;

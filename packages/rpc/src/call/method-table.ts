@@ -88,6 +88,8 @@ export const methodTable: Readonly<Record<string, Readonly<Record<string, Method
     listJobs: queue,
     retryJobs: queue,
     discardJobs: queue,
+    drainQueue: queue,
+    forgetJobIds: queue,
     getJob: queue,
     awaitJobs: queue,
     setSchedule: queue,

@@ -47,6 +47,8 @@ export function queueRoutes({
       listJobs: forward(method.listJobs),
       retryJobs: forward(method.retryJobs),
       discardJobs: forward(method.discardJobs),
+      drainQueue: forward(method.drainQueue, { ...applicationsLevel, what: 'draining a queue' }),
+      forgetJobIds: forward(method.forgetJobIds),
       getJob: forward(method.getJob, lookups),
       awaitJobs: forward(method.awaitJobs, lookups),
       setSchedule: forward(method.setSchedule, schedules),
