@@ -28,7 +28,7 @@ import {
   type TopicConfigEntry,
   type TopicImage,
 } from '@fleetmq/metadata';
-import { jobOptionsLevel, jobUpdatesLevel, jobUpdatesLevel } from '@fleetmq/metadata/internal';
+import { jobOptionsLevel, jobUpdatesLevel } from '@fleetmq/metadata/internal';
 import { DomainError } from '@fleetmq/shared';
 import { newestSchemaToProto } from './schemas.ts';
 import { brokerStateToProto, endpointToProto, partitionToProto } from './values.ts';
