@@ -34,3 +34,10 @@ export function jobPartitionKeyOf({ key, headers }: PlacedRecord): Uint8Array | 
   if (key !== undefined || !headers?.some((header) => header.key === jobIfPendingHeader)) return key;
   return headers.findLast((header) => header.key === jobIdHeader)?.value;
 }
+
+/** FNV-1a, for the indexes of job IDs that a broker keeps in memory. */
+export function hashOfId(id: string): number {
+  let hash = 0x811c_9dc5;
+  for (let at = 0; at < id.length; at++) hash = Math.imul(hash ^ id.charCodeAt(at), 0x0100_0193);
+  return hash >>> 0;
+}

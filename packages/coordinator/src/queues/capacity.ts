@@ -1,22 +1,30 @@
 /** Decides how far a queue reads ahead and how many jobs it leases, and says which limit it has reached. It changes nothing. */
 import type { JobIndex } from './job-index.ts';
 import { backlogBytesMax } from './memory.ts';
-import type { QueueLimits, QueueSettings } from './values.ts';
+import type { UpdatedValues } from './updated-values.ts';
+import type { QueueLimits, QueueMoment } from './values.ts';
 
 export class Capacity {
   readonly #index: JobIndex;
+  readonly #values: UpdatedValues;
   readonly #limits: QueueLimits;
-  readonly #settings: () => QueueSettings;
+  readonly #moment: () => QueueMoment;
 
-  constructor(index: JobIndex, limits: QueueLimits, settings: () => QueueSettings) {
+  constructor(index: JobIndex, values: UpdatedValues, limits: QueueLimits, moment: () => QueueMoment) {
     this.#index = index;
+    this.#values = values;
     this.#limits = limits;
-    this.#settings = settings;
+    this.#moment = moment;
+  }
+
+  /** The estimated heap of the unfinished jobs. */
+  get usedBytes(): number {
+    return this.#index.unfinishedBytes + this.#values.bytes;
   }
 
   /** Whether a later job can pass or replace an earlier one, so that the look-ahead is not enough. */
   get needsBacklog(): boolean {
-    return this.#settings().priorityLevels !== undefined || this.#index.debouncedCount > 0;
+    return this.#moment().settings.priorityLevels !== undefined || this.#index.debouncedCount > 0;
   }
 
   get backlogBytesMax(): number {
@@ -25,7 +33,7 @@ export class Capacity {
 
   /** Whether the queue reads past its look-ahead. */
   get readsBacklog(): boolean {
-    return this.needsBacklog && this.#index.unfinishedBytes < this.backlogBytesMax;
+    return this.needsBacklog && this.usedBytes < this.backlogBytesMax;
   }
 
   get backlogLimit(): string | undefined {
@@ -38,26 +46,47 @@ export class Capacity {
     const { runningMax } = this.#limits;
     return Math.max(
       0,
-      Math.min(runningMax, this.#settings().runningLimit ?? runningMax) - this.#index.schedule.running.size,
+      Math.min(runningMax, this.#moment().settings.runningLimit ?? runningMax) - this.#index.schedule.running.size,
     );
   }
 
+  /** Jobs that cannot start do not fill the look-ahead, because they would hide those that can. */
   isLookAheadFull(partition: number, partitionCount: number): boolean {
-    return (this.#index.schedule.runnable[partition]?.size ?? 0) >= this.#limits.runnableMax / partitionCount;
+    const { schedule } = this.#index;
+    const { runnableMax, blockedMax } = this.#limits;
+    const hasEnough =
+      (schedule.runnable[partition]?.size ?? 0) >= runnableMax / partitionCount || schedule.blockedCount >= blockedMax;
+    return hasEnough && schedule.nextFreshOf(partition) !== undefined;
+  }
+
+  /** Whether the pages of overdue jobs are loaded. Memory alone must not prevent it, because running them frees memory. */
+  get loadsOverdue(): boolean {
+    const { schedule } = this.#index;
+    return !this.#isMemoryFull || schedule.runnableCount + schedule.blockedCount < this.#limits.runnableMax;
+  }
+
+  get #isMemoryFull(): boolean {
+    return this.usedBytes >= (this.#limits.memoryBytes ?? Number.POSITIVE_INFINITY);
   }
 
   get readLimit(): string | undefined {
+    const reason = this.#isMemoryFull
+      ? `the jobs take ${this.#limits.memoryBytes} bytes of memory (see queues.memory-bytes)`
+      : this.#limitWithoutEviction;
+    return reason && `${reason}: new jobs are kept but not read until some have run or are discarded`;
+  }
+
+  /** A broker of release 0.5.0 loads every job, so these limits hold for as long as one can take over. */
+  get #limitWithoutEviction(): string | undefined {
+    if (this.#moment().hasJobUpdates) return undefined;
     const { delayed, returning, dead, blockedCount } = this.#index.schedule;
-    const { parkedMax, blockedMax, textMax, memoryBytes = Number.POSITIVE_INFINITY } = this.#limits;
-    const advice = 'new jobs are kept but not read until some have run or are discarded';
+    const { parkedMax, blockedMax, textMax } = this.#limits;
+    const level = 'which is the limit below metadata.version 21';
     if (returning.reduce((sum, { size }) => sum + size, delayed.size + dead.size) >= parkedMax)
-      return `${parkedMax} jobs are delayed or dead: ${advice}`;
-    if (this.#index.unfinishedBytes >= memoryBytes)
-      return `the jobs take ${memoryBytes} bytes of memory (see queues.memory-bytes): ${advice}`;
-    if (blockedCount >= blockedMax && !this.readsBacklog) return `${blockedMax} jobs wait for their keys: ${advice}`;
-    return this.#index.textLength >= textMax
-      ? `the jobs' errors and IDs have ${textMax} characters: ${advice}`
-      : undefined;
+      return `${parkedMax} jobs are delayed or dead, ${level}`;
+    if (blockedCount >= blockedMax && !this.readsBacklog) return `${blockedMax} jobs wait for their keys, ${level}`;
+    if (this.#index.textLength >= textMax) return `the jobs' errors and IDs have ${textMax} characters, ${level}`;
+    return undefined;
   }
 
   /** The queue's own `runningLimit` is not a fault, so it is not reported. */

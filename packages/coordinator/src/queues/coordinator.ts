@@ -2,28 +2,36 @@
  * The queues of one partition of the internal topic, by topic ID. A replay only collects each slot's latest value, and
  * a queue is decoded when it is opened.
  */
+import { assert } from '@fleetmq/shared';
 import type { Decision } from '../requests.ts';
 import { JobTable } from './job-table.ts';
-import { encodeCursors } from './record-codec.ts';
+import { snapshotOf } from './snapshot.ts';
+import { StoredSlots } from './stored-slots.ts';
 import type { QueueRecord } from './values.ts';
 
 export class QueueCoordinator {
-  /** The values of the queues that are not open, by slot. */
-  readonly #stored = new Map<string, Map<number, Uint8Array>>();
+  /** The queues that are not open. */
+  readonly #stored = new Map<string, StoredSlots>();
   readonly #open = new Map<string, JobTable>();
+  readonly #replayedBytesMax: () => number;
 
-  apply(record: QueueRecord): void {
+  /** The pages of a queue that is not open are evicted beyond `replayedBytesMax`, and `apply` then needs each record's offset. */
+  constructor(replayedBytesMax: () => number = () => Number.POSITIVE_INFINITY) {
+    this.#replayedBytesMax = replayedBytesMax;
+  }
+
+  apply(record: QueueRecord, logOffset = 0): void {
     const { topicId, slot, value } = record;
     const table = this.#open.get(topicId);
     if (table !== undefined) {
-      table.onStored(record);
+      table.onStored(record, logOffset);
       return;
     }
-    const values = this.#stored.get(topicId) ?? new Map<number, Uint8Array>();
-    if (value === undefined) values.delete(slot);
-    else values.set(slot, value);
-    if (values.size === 0) this.#stored.delete(topicId);
-    else this.#stored.set(topicId, values);
+    const stored = this.#stored.get(topicId) ?? new StoredSlots();
+    stored.set(slot, value, logOffset);
+    stored.evictDownTo(this.#replayedBytesMax());
+    if (stored.slots.size === 0) this.#stored.delete(topicId);
+    else this.#stored.set(topicId, stored);
   }
 
   /** Delays need a finer timer than the host's, so each queue is advanced by its own. */
@@ -38,29 +46,20 @@ export class QueueCoordinator {
 
   /** Returns the queue's jobs, which are none for a new queue. Throws INVALID_REQUEST if they cannot be decoded. */
   open(topicId: string): JobTable {
-    const table = this.#open.get(topicId) ?? new JobTable(topicId, this.#stored.get(topicId) ?? new Map());
+    const table = this.#open.get(topicId) ?? new JobTable(topicId, this.#stored.get(topicId)?.slots ?? new Map());
     this.#stored.delete(topicId);
     this.#open.set(topicId, table);
     return table;
   }
 
-  /**
-   * Returns a queue's values by slot, for a restored copy of it whose partitions end at these offsets. Running jobs are
-   * available again there, since their workers belong to the original.
-   */
+  /** See `snapshotOf`. None of the queue's pages may be evicted. */
   snapshot(topicId: string, endOffsets: readonly number[]): Uint8Array[] {
-    const original = this.open(topicId);
-    const copy = new JobTable(topicId, new Map());
-    for (const [partition, endOffset] of endOffsets.entries()) {
-      copy.setCursor(partition, Math.min(original.cursor(partition), endOffset));
-      for (const job of original.from({ partition, offset: 0 })) {
-        if (job.offset < endOffset && !(job.isCancelled && job.state === 'acquired'))
-          copy.add(job.lease === undefined ? job : { ...job, state: 'available', lease: undefined });
-      }
+    const values = this.#open.get(topicId)?.values() ?? new Map<number, Uint8Array>();
+    for (const [slot, { value }] of this.#stored.get(topicId)?.slots ?? []) {
+      assert(value instanceof Uint8Array, 'a snapshot needs every page');
+      values.set(slot, value);
     }
-    const values = [encodeCursors([])];
-    for (const { slot, value } of copy.changes()) values[slot] = value as Uint8Array;
-    return values.concat([...original.attachments.values()]);
+    return snapshotOf(values, endOffsets);
   }
 
   /** Stores consecutive values of a snapshot. The queue must not have been opened yet. */
@@ -70,9 +69,9 @@ export class QueueCoordinator {
 
   /** Removes the state of a queue whose topic has been deleted. Its table must not be used again. */
   forget(topicId: string): Decision<undefined, QueueRecord> {
-    const slots = this.#open.get(topicId)?.slots() ?? [...(this.#stored.get(topicId)?.keys() ?? [])];
+    const slots = this.#open.get(topicId)?.slots() ?? [...(this.#stored.get(topicId)?.slots.keys() ?? [])];
     // If the tombstones cannot be appended, the slots must still be known at the next try.
-    if (this.#open.delete(topicId)) this.#stored.set(topicId, new Map(slots.map((slot) => [slot, new Uint8Array(0)])));
+    if (this.#open.delete(topicId)) for (const slot of slots) this.apply({ topicId, slot, value: new Uint8Array(0) });
     return { answer: undefined, records: slots.map((slot) => ({ topicId, slot, value: undefined })) };
   }
 }

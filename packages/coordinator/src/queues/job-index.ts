@@ -2,20 +2,30 @@
  * Keeps the indexes of a queue's jobs in step with its table. They are never stored. Call `remove` before any field of a job
  * changes, and `update` afterwards.
  */
+import { EvictedIds } from './evicted-ids.ts';
+import type { PageSummary } from './evicted-page.ts';
 import type { JobTable } from './job-table.ts';
-import { bytesOfJob } from './memory.ts';
-import { isOlder, Schedule } from './schedule.ts';
-import { isTombstone, type Job } from './values.ts';
+import { bytesOfEvictedPage, bytesOfJob } from './memory.ts';
+import { isOlder } from './order.ts';
+import { Schedule } from './schedule.ts';
+import { PageFault, type TablePage } from './table-page.ts';
+import { isDebounced, isTombstone, type Job } from './values.ts';
 
 export class JobIndex {
   readonly schedule: Schedule = new Schedule();
   /** The running jobs by worker ID. */
   readonly workers: Map<string, Set<Job>> = new Map();
+  /** The jobs of loaded pages. `withId` knows the others too. */
   readonly ids: Map<string, Job> = new Map();
   readonly tombstones: Set<Job> = new Set();
   /** The running jobs that are cancelled. */
   readonly stopping: Set<Job> = new Set();
-  /** The characters of the errors and IDs of unfinished jobs. */
+  /** The postponed jobs that hold the queue. One that is due may still be listed. */
+  readonly holders: Set<Job> = new Set();
+  deadCount = 0;
+  /** The completed jobs that are kept for their IDs. */
+  rememberedCount = 0;
+  /** The characters of the errors and IDs of the unfinished jobs of loaded pages. */
   textLength = 0;
   stackLength = 0;
   progressLength = 0;
@@ -25,6 +35,7 @@ export class JobIndex {
   unfinishedBytes = 0;
   rememberedBytes = 0;
   readonly #table: JobTable;
+  readonly #evictedIds = new EvictedIds();
 
   /** The stored leases last until `expiresAtMs`. */
   constructor(table: JobTable, wallMs: number, expiresAtMs: number) {
@@ -33,8 +44,40 @@ export class JobIndex {
     undoSecondStarts(table);
     table.visit((job) => {
       if (job.lease !== undefined) job.lease.expiresAtMs = expiresAtMs;
-      this.#enter(job);
     });
+    for (const page of table.pages()) this.enterPage(page);
+  }
+
+  /** Throws a PageFault if an evicted page may have the job. */
+  withId(id: string): Job | undefined {
+    if (id === '') return undefined;
+    const job = this.ids.get(id);
+    if (job !== undefined) return job;
+    const slots = this.#evictedIds.slotsOf(id);
+    if (slots.length > 0) throw new PageFault(slots);
+    return undefined;
+  }
+
+  /** Call this after a page has been evicted or loaded. */
+  enterPage({ slot, jobs, summary }: TablePage): void {
+    if (summary === undefined) {
+      for (const job of jobs) this.#enter(job);
+      return;
+    }
+    for (const standIn of jobs) this.schedule.add(standIn);
+    for (const hash of summary.idHashes ?? []) this.#evictedIds.add(hash, slot);
+    this.#countEvicted(summary, jobs.length, 1);
+  }
+
+  /** Call this before a page is evicted, loaded or cleared. */
+  removePage({ slot, jobs, summary }: TablePage): void {
+    if (summary === undefined) {
+      for (const job of jobs) this.remove(job);
+      return;
+    }
+    for (const standIn of jobs) this.schedule.remove(standIn);
+    for (const hash of summary.idHashes ?? []) this.#evictedIds.delete(hash, slot);
+    this.#countEvicted(summary, jobs.length, -1);
   }
 
   add(job: Job): void {
@@ -57,6 +100,7 @@ export class JobIndex {
     this.schedule.remove(job);
     this.#count(job, -1);
     if (id !== '') this.ids.delete(id);
+    if (job.holdsQueue) this.holders.delete(job);
     if (job.isCancelled) (lease === undefined ? this.tombstones : this.stopping).delete(job);
     if (lease === undefined) return;
     const held = this.workers.get(lease.workerId);
@@ -68,6 +112,7 @@ export class JobIndex {
     (isTombstone(job) ? this.tombstones : this.schedule).add(job);
     this.#count(job, 1);
     if (id !== '') this.ids.set(id, job);
+    if (job.holdsQueue) this.holders.add(job);
     if (lease === undefined) return;
     this.workers.set(lease.workerId, (this.workers.get(lease.workerId) ?? new Set()).add(job));
     if (job.isCancelled) this.stopping.add(job);
@@ -78,10 +123,23 @@ export class JobIndex {
     if (state !== 'acknowledged') {
       this.textLength += sign * (id.length + error.length);
       this.unfinishedBytes += sign * bytesOfJob(job);
-    } else if (!isTombstone(job)) this.rememberedBytes += sign * bytesOfJob(job);
+    } else if (!isTombstone(job)) {
+      this.rememberedCount += sign;
+      this.rememberedBytes += sign * bytesOfJob(job);
+    }
+    if (state === 'archived') this.deadCount += sign;
     this.stackLength += sign * stack.length;
     this.progressLength += sign * (job.lease?.progress?.length ?? 0);
-    if (job.ifPending && (state === 'available' || state === 'acquired')) this.debouncedCount += sign;
+    if (isDebounced(job)) this.debouncedCount += sign;
+  }
+
+  #countEvicted(summary: PageSummary, standInCount: number, sign: number): void {
+    const bytes = sign * bytesOfEvictedPage(summary, standInCount);
+    if (summary.rememberedCount === summary.states.length) this.rememberedBytes += bytes;
+    else this.unfinishedBytes += bytes;
+    this.deadCount += sign * summary.deadCount;
+    this.rememberedCount += sign * summary.rememberedCount;
+    this.debouncedCount += sign * summary.debouncedCount;
   }
 }
 
@@ -97,7 +155,7 @@ function undoSecondStarts(table: JobTable): void {
     const isFirst = rival === undefined || startedBefore(job, rival);
     if (isFirst) started.set(job.key, job);
     const second = isFirst ? rival : job;
-    if (second === undefined || second.isCancelled) return;
+    if (second === undefined || second.isCancelled || second.standsFor !== undefined) return;
     second.state = 'available';
     second.lease = undefined;
     [second.attempt, second.expirations, second.postponements] = [0, 0, 0];
@@ -107,5 +165,7 @@ function undoSecondStarts(table: JobTable): void {
 
 function startedBefore(job: Job, rival: Job): boolean {
   if (job.isCancelled !== rival.isCancelled) return job.isCancelled === true;
+  // A stand-in is not running, so it is not the job that has just been started.
+  if (job.standsFor !== rival.standsFor) return job.standsFor !== undefined;
   return job.attempt === rival.attempt ? isOlder(job, rival) : job.attempt > rival.attempt;
 }

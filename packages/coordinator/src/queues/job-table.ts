@@ -4,8 +4,12 @@
  *
  * A page's record is keyed by a slot that later pages reuse. The number of keys, and so of tombstones, then depends on
  * the backlog and not on how many jobs have ever run.
+ *
+ * A page may be evicted (paging.ts). A method that needs its jobs then throws a PageFault before it changes anything.
  */
-import type { WireReader } from '@fleetmq/shared';
+import { assert, type WireReader } from '@fleetmq/shared';
+import { type PageSummary, stateIn } from './evicted-page.ts';
+import { LoadedPages } from './loaded-pages.ts';
 import {
   cursorsSlot,
   decodeCursors,
@@ -16,19 +20,22 @@ import {
   type Page,
   pageOffsets,
 } from './record-codec.ts';
-import { isTombstone, type Job, type JobPosition, type QueueRecord } from './values.ts';
-
-interface SlottedPage extends Page {
-  readonly slot: number;
-}
+import type { StoredSlot } from './stored-slots.ts';
+import { jobsOf, type TablePage } from './table-page.ts';
+import { isFinished, isTombstone, type Job, type JobPosition, type JobState, type QueueRecord } from './values.ts';
 
 export class JobTable {
+  readonly loaded: LoadedPages = new LoadedPages();
   readonly #topicId: string;
   #cursors: number[] = [];
   /** By partition, and then by page number. */
-  readonly #pages: Map<number, SlottedPage>[] = [];
+  readonly #pages: Map<number, TablePage>[] = [];
+  /** The evicted pages by slot. */
+  readonly #evicted = new Map<number, TablePage>();
+  /** By slot: the offset of its latest record in the state log. */
+  readonly #logOffsets: number[] = [];
   /** The changed pages by slot, in the order of their first change. */
-  readonly #dirty = new Map<number, SlottedPage>();
+  readonly #dirty = new Map<number, TablePage>();
   #areCursorsDirty = false;
   #storedCursors: readonly number[];
   /** The stored attachments that their owners have not taken, by slot. */
@@ -39,22 +46,27 @@ export class JobTable {
   #lastSlot = cursorsSlot;
 
   /** `stored` has the latest value of each slot. */
-  constructor(topicId: string, stored: ReadonlyMap<number, Uint8Array>) {
+  constructor(topicId: string, stored: ReadonlyMap<number, StoredSlot>) {
     this.#topicId = topicId;
-    for (const [slot, value] of stored) {
+    for (const [slot, { value, logOffset }] of stored) {
       this.#lastSlot = Math.max(this.#lastSlot, slot);
-      if (slot === cursorsSlot) this.#cursors = decodeCursors(value);
+      this.#logOffsets[slot] = logOffset;
+      if (!(value instanceof Uint8Array)) this.#insert(value, slot, value.summary);
+      else if (slot === cursorsSlot) this.#cursors = decodeCursors(value);
       else if (openAttachment(value) !== undefined) this.attachments.set(slot, value);
-      else this.#insert({ ...decodePage(value), slot });
+      else this.#insert(decodePage(value), slot, undefined);
     }
     this.#storedCursors = [...this.#cursors];
     for (let slot = this.#lastSlot; slot > cursorsSlot; slot--) if (!stored.has(slot)) this.#freeSlots.push(slot);
-    // A failover can leave jobs past the cursor. They will be read again, so they must not run before that.
-    const unread: Job[] = [];
-    this.visit((job) => {
-      if (job.offset >= this.cursor(job.partition) && !isTombstone(job)) unread.push(job);
-    });
-    for (const job of unread) this.delete(job);
+    for (const page of this.pages()) this.#forgetUnread(page);
+  }
+
+  /** A failover can leave jobs past the cursor. They will be read again, so they must not run before that. */
+  #forgetUnread({ partition, number, jobs, summary }: TablePage): void {
+    const cursor = this.cursor(partition);
+    if (number < pageOf(cursor)) return;
+    if (summary !== undefined) summary.validBefore = cursor;
+    else for (const job of jobs.filter((each) => each.offset >= cursor && !isTombstone(each))) this.delete(job);
   }
 
   /** The partition's next offset to read. */
@@ -74,16 +86,42 @@ export class JobTable {
     this.#areCursorsDirty = true;
   }
 
+  /** Throws a PageFault. */
   get(position: JobPosition): Job | undefined {
-    const jobs = this.#pageOf(position)?.jobs;
-    const job = jobs?.[lowerBound(jobs, position.offset)];
+    const page = this.#pageOf(position);
+    if (page === undefined || (page.summary && stateIn(page.summary, position.offset) === undefined)) return undefined;
+    const jobs = jobsOf(page);
+    const job = jobs[lowerBound(jobs, position.offset)];
     return job?.offset === position.offset ? job : undefined;
+  }
+
+  /** Like `get`, but returns undefined for a job that is evicted. */
+  getLoaded(position: JobPosition): Job | undefined {
+    return this.#pageOf(position)?.summary === undefined ? this.get(position) : undefined;
+  }
+
+  /** Returns the job's state if it is evicted. */
+  evictedState(position: JobPosition): JobState | undefined {
+    const summary = this.#pageOf(position)?.summary;
+    return summary && stateIn(summary, position.offset);
+  }
+
+  isUnfinished(position: JobPosition): boolean {
+    const job = this.getLoaded(position);
+    return job === undefined ? (this.evictedState(position) ?? 'acknowledged') !== 'acknowledged' : !isFinished(job);
+  }
+
+  /** Throws a PageFault unless a job could be added at this position. */
+  requirePage(position: JobPosition): void {
+    const page = this.#pageOf(position);
+    if (page !== undefined) jobsOf(page);
   }
 
   add(job: Job): void {
     const { partition, offset } = job;
-    const { jobs } =
-      this.#pageOf(job) ?? this.#insert({ partition, number: pageOf(offset), jobs: [], slot: this.newSlot() });
+    const page =
+      this.#pageOf(job) ?? this.#insert({ partition, number: pageOf(offset), jobs: [] }, this.newSlot(), undefined);
+    const jobs = jobsOf(page);
     if (offset > (jobs.at(-1)?.offset ?? -1)) jobs.push(job);
     else jobs.splice(lowerBound(jobs, offset), 0, job);
     this.touch(job);
@@ -91,27 +129,74 @@ export class JobTable {
 
   /** Marks a job as changed. */
   touch(job: Job): void {
-    const page = this.#pageOf(job) as SlottedPage;
+    const page = this.#pageOf(job) as TablePage;
+    assert(page.summary === undefined, 'a job of an evicted page was changed');
+    page.counts = undefined;
     this.#dirty.set(page.slot, page);
   }
 
   delete(job: Job): void {
-    const { jobs } = this.#pageOf(job) as SlottedPage;
+    const { jobs } = this.#pageOf(job) as TablePage;
     this.touch(job);
     jobs.splice(lowerBound(jobs, job.offset), 1);
   }
 
-  /** Yields the jobs of a partition in order, from this offset on. The table must not change meanwhile. */
+  /** Deletes all jobs of a page, without loading it. */
+  clear(page: TablePage): void {
+    this.replace(page, [], undefined);
+    this.#dirty.set(page.slot, page);
+  }
+
+  /** Evicts a page, or without a summary loads it. */
+  replace(page: TablePage, jobs: Job[], summary: PageSummary | undefined): void {
+    page.jobs = jobs;
+    page.summary = summary;
+    page.counts = undefined;
+    if (summary !== undefined) {
+      this.#evicted.set(page.slot, page);
+      return;
+    }
+    this.#evicted.delete(page.slot);
+    this.loaded.use(page);
+  }
+
+  /** Yields the jobs of a partition in order, from this offset on. The table must not change meanwhile. Throws a PageFault. */
   *from({ partition, offset }: JobPosition): Generator<Job, void> {
-    const pages = [...(this.#pages[partition]?.values() ?? [])].filter(({ number }) => number >= pageOf(offset));
-    for (const { jobs } of pages.sort((left, right) => left.number - right.number)) {
-      for (const job of jobs) if (job.offset >= offset) yield job;
+    for (const page of this.pagesOf(partition, offset)) {
+      for (const job of jobsOf(page)) if (job.offset >= offset) yield job;
     }
   }
 
-  /** Visits every job, in no particular order. */
+  /** Returns the pages that overlap a range of offsets, in order. */
+  pagesOf(partition: number, startOffset = 0, endOffset: number = Number.POSITIVE_INFINITY): TablePage[] {
+    const [first, last] = [pageOf(startOffset), pageOf(endOffset - 1)];
+    const pages = [...(this.#pages[partition]?.values() ?? [])];
+    return pages.filter(({ number }) => number >= first && number <= last).sort((a, b) => a.number - b.number);
+  }
+
+  /** Yields every page, in no particular order. */
+  *pages(): Generator<TablePage, void> {
+    for (const pages of this.#pages) yield* pages.values();
+  }
+
+  /** Visits every job that is in memory, including stand-ins, in no particular order. */
   visit(visitor: (job: Job) => void): void {
-    for (const pages of this.#pages) for (const { jobs } of pages.values()) for (const job of jobs) visitor(job);
+    for (const { jobs } of this.pages()) for (const job of jobs) visitor(job);
+  }
+
+  slotOf(position: JobPosition): number | undefined {
+    return this.#pageOf(position)?.slot;
+  }
+
+  evictedAt(slot: number): TablePage | undefined {
+    return this.#evicted.get(slot);
+  }
+
+  /** Returns the offset in the state log of the slot's last stored record. */
+  logOffsetOf(slot: number): number {
+    const logOffset = this.#logOffsets[slot];
+    assert(logOffset !== undefined, 'a slot has never been stored');
+    return logOffset;
   }
 
   newSlot(): number {
@@ -137,7 +222,16 @@ export class JobTable {
   }
 
   isPending(slot: number): boolean {
-    return this.#dirtyAttachments.has(slot);
+    return this.#dirtyAttachments.has(slot) || this.#dirty.has(slot);
+  }
+
+  /** Whether the page of this position has yet to be stored. */
+  hasChangeAt(position: JobPosition): boolean {
+    return this.#dirty.has(this.slotOf(position) ?? cursorsSlot);
+  }
+
+  get changedPageCount(): number {
+    return this.#dirty.size;
   }
 
   get hasChanges(): boolean {
@@ -156,14 +250,24 @@ export class JobTable {
   }
 
   /** Call this when a record from `changes` is in the log, before anything else changes. */
-  onStored({ slot, value }: QueueRecord): void {
+  onStored({ slot, value }: QueueRecord, logOffset = 0): void {
+    this.#logOffsets[slot] = logOffset;
     if (this.#dirtyAttachments.delete(slot) && value === undefined) this.#freeSlots.push(slot);
     const page = this.#dirty.get(slot);
     this.#dirty.delete(slot);
     if (slot === cursorsSlot) [this.#areCursorsDirty, this.#storedCursors] = [false, [...this.#cursors]];
-    if (page === undefined || page.jobs.length > 0) return;
+    if (page === undefined) return;
+    this.loaded.use(page);
+    if (page.jobs.length > 0) return;
     this.#pages[page.partition]?.delete(page.number);
     this.#freeSlots.push(slot);
+  }
+
+  /** Returns the cursors, the pages and the attachments that no owner has taken, by slot. Throws a PageFault. */
+  values(): Map<number, Uint8Array> {
+    const values = new Map(this.attachments).set(cursorsSlot, encodeCursors(this.#cursors));
+    for (const page of this.pages()) values.set(page.slot, encodePage({ ...page, jobs: jobsOf(page) }));
+    return values;
   }
 
   /** The slots that may have a record. */
@@ -172,13 +276,15 @@ export class JobTable {
     return Array.from({ length: this.#lastSlot + 1 }, (_, slot) => slot).filter((slot) => !free.has(slot));
   }
 
-  #pageOf({ partition, offset }: JobPosition): SlottedPage | undefined {
+  #pageOf({ partition, offset }: JobPosition): TablePage | undefined {
     return this.#pages[partition]?.get(pageOf(offset));
   }
 
-  #insert(page: SlottedPage): SlottedPage {
-    while (this.#pages.length <= page.partition) this.#pages.push(new Map());
-    this.#pages[page.partition]?.set(page.number, page);
+  #insert({ partition, number, jobs }: Page, slot: number, summary: PageSummary | undefined): TablePage {
+    const page: TablePage = { partition, number, slot, jobs, summary, counts: undefined };
+    while (this.#pages.length <= partition) this.#pages.push(new Map());
+    this.#pages[partition]?.set(number, page);
+    this.replace(page, jobs, summary);
     return page;
   }
 }

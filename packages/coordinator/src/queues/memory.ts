@@ -1,9 +1,10 @@
 /**
- * Estimates a queue's heap, and divides its `memoryBytes`. A coordinator loads every job that it has read again after a restart,
- * so reading more than fits would keep the broker down.
+ * Estimates a queue's heap, and divides its `memoryBytes`. A coordinator needs the same memory again after a restart, so reading
+ * more than fits would keep the broker down.
  *
  * Invariant: only unfinished jobs stop the reading. The IDs of completed ones give way, because they expire only as it advances.
  */
+import type { PageSummary } from './evicted-page.ts';
 import type { Job, QueueLimits } from './values.ts';
 
 /** Measured on Node 24: a delayed job takes 180 bytes, and with a key and an ID 265 plus the ID's length. */
@@ -13,6 +14,14 @@ const idBytes = 80;
 const optionBytes = 48;
 /** Under load, a broker with long IDs takes more memory than their heap alone. */
 const idCharacterBytes = 1.5;
+/** An evicted page with its summary, but without its stand-ins and IDs. */
+const evictedPageBytes = 512;
+/** A hash in its page's summary, and an entry of `EvictedIds` with the spare capacity of its array. */
+const evictedIdBytes = 16;
+/** What stays in memory of a value that a worker has given its job. */
+export const updatedValueBytes = 192;
+/** A stored page is at most this many times smaller than its jobs in memory. */
+const pageExpansion = 40;
 /** From this `memoryBytes` upward, results and stack traces have their full limits. */
 const ampleBytes = 368 * 2 ** 20;
 
@@ -27,6 +36,31 @@ export function bytesOfJob({ id, error, stack = '', keyText, priority, attemptsM
     error.length +
     stack.length
   );
+}
+
+export function bytesOfJobs(jobs: readonly Job[]): number {
+  let bytes = 0;
+  for (const job of jobs) bytes += bytesOfJob(job);
+  return bytes;
+}
+
+export function bytesOfEvictedPage({ states, idHashes }: PageSummary, standInCount: number): number {
+  const idsBytes = idHashes === undefined ? 0 : jobBytes + evictedIdBytes * idHashes.length;
+  return evictedPageBytes + 2 * states.length + idsBytes + standInCount * (jobBytes + optionBytes);
+}
+
+/** Whether a page whose jobs take this much would usually be smaller if it were evicted. */
+export function isWorthEvicting(bytes: number): boolean {
+  return bytes > 2 * evictedPageBytes;
+}
+
+export function loadedBytesMax({ loadedBytes, memoryBytes = Number.POSITIVE_INFINITY }: QueueLimits): number {
+  return loadedBytes ?? memoryBytes / 4;
+}
+
+/** How many bytes of stored pages a replay keeps, so that they stay within `loadedBytesMax` once they are decoded. */
+export function replayedBytesMax(limits: QueueLimits): number {
+  return loadedBytesMax(limits) / pageExpansion;
 }
 
 /** The IDs of completed jobs get what unfinished jobs leave, and the newest are always kept. */

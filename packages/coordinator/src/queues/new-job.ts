@@ -9,6 +9,7 @@ import {
   jobAttemptsMax,
   jobBackoffHeader,
   jobIfPendingHeader,
+  jobMaxWaitHeader,
   jobPriorityHeader,
   longJobDelayMaxMs,
   scopedIdHeader,
@@ -24,6 +25,8 @@ export interface JobRecord {
 export interface JobRules {
   /** Whether the cluster is at metadata.version 20. */
   readonly hasJobOptions?: boolean;
+  /** Whether it is at metadata.version 21. */
+  readonly hasJobUpdates?: boolean;
   readonly priorityLevels?: number | undefined;
 }
 
@@ -48,6 +51,9 @@ export function jobOfRecord(partition: number, record: JobRecord, addedMs: numbe
   if (options.ifPending && (id === '' || occurrenceOf(id) !== undefined)) {
     error ||= `invalid header ${jobIfPendingHeader}: the job needs its own ${jobIdHeader}`;
   }
+  if (options.maxWaitMs !== undefined && options.ifPending !== 'replace') {
+    error ||= `invalid header ${jobMaxWaitHeader}: the job's ${jobIfPendingHeader} must be replace`;
+  }
   const scoped = id === '' ? undefined : headers.find((header) => header.key === scopedIdHeader);
   if (scoped !== undefined) id = textOf(scoped.value, jobIdBytesMax) || id;
   const [maxMs, days] = rules.hasJobOptions ? [longJobDelayMaxMs, 366] : [jobDelayMaxMs, 30];
@@ -62,7 +68,8 @@ export function jobOfRecord(partition: number, record: JobRecord, addedMs: numbe
 }
 
 /** Sets the header's option, if it is one. Returns what was expected if its value is invalid. */
-function readOption({ key, value }: Header, options: JobOptions, { priorityLevels }: JobRules): string | undefined {
+function readOption({ key, value }: Header, options: JobOptions, rules: JobRules): string | undefined {
+  const { priorityLevels, hasJobUpdates } = rules;
   if (key === jobPriorityHeader && priorityLevels !== undefined) {
     const priority = numberOf(textOf(value, 20));
     if (priority < 1 || !Number.isFinite(priority)) return `1 to ${priorityLevels}`;
@@ -79,6 +86,9 @@ function readOption({ key, value }: Header, options: JobOptions, { priorityLevel
     const text = textOf(value, 20);
     if (text !== 'keep' && text !== 'replace') return 'keep or replace';
     options.ifPending = text;
+  } else if (key === jobMaxWaitHeader && hasJobUpdates) {
+    options.maxWaitMs = numberOf(textOf(value, 20));
+    if (options.maxWaitMs > longJobDelayMaxMs) return `decimal digits, from 0 to ${longJobDelayMaxMs} (366 days)`;
   }
   return undefined;
 }

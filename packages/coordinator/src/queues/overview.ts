@@ -1,9 +1,11 @@
 /** Counts and lists a queue's jobs in the terms that users see. It changes nothing. */
+import { countJobs, type JobStatus, statusAt } from './job-counts.ts';
 import type { Queue } from './queue.ts';
 import type { JobResult } from './results.ts';
+import { countsOf, jobStatesOf, jobsOf, type TablePage } from './table-page.ts';
 import { isFinished, type Job, type JobPosition, type QueueMoment } from './values.ts';
 
-export type JobStatus = 'waiting' | 'delayed' | 'running' | 'dead';
+export type { JobStatus };
 
 export interface QueueOverview {
   readonly counts: Readonly<Record<JobStatus, number>>;
@@ -15,8 +17,7 @@ export interface QueueOverview {
 
 /** Returns undefined for a finished job. */
 export function statusOf({ schedule }: Queue, job: Job): JobStatus | undefined {
-  if (job.state === 'available') return job.heap === schedule.delayed ? 'delayed' : 'waiting';
-  return job.state === 'acquired' ? 'running' : job.state === 'archived' ? 'dead' : undefined;
+  return statusAt(job, schedule.wallMs);
 }
 
 /** What is known of a job. A duplicate has the position and the fate of its original, if the queue keeps results. */
@@ -25,6 +26,7 @@ export type Fate =
   | { readonly kind: 'completed' | 'cancelled'; readonly at: JobPosition; readonly result: JobResult | undefined }
   | { readonly kind: 'unread' | 'unknown'; readonly at: JobPosition };
 
+/** Throws a PageFault. */
 export function fateOf(queue: Queue, at: JobPosition, moment: QueueMoment): Fate {
   const job = queue.table.get(at);
   if (job !== undefined && !isFinished(job)) return { kind: job.state === 'archived' ? 'dead' : 'unfinished', at: job };
@@ -36,23 +38,39 @@ export function fateOf(queue: Queue, at: JobPosition, moment: QueueMoment): Fate
   return { kind: job?.isCancelled || result?.kind === 'cancelled' ? 'cancelled' : 'completed', at, result };
 }
 
-/** Visits every job. */
-export function overviewOf(queue: Queue, wallMs: number): QueueOverview {
-  const counts = { waiting: 0, delayed: 0, running: 0, dead: 0 };
-  let [dueMs, addedMs] = [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY];
-  queue.table.visit((job) => {
-    const status = statusOf(queue, job);
-    if (status === undefined) return;
-    counts[status]++;
-    addedMs = Math.min(addedMs, job.addedMs);
-    if (status === 'waiting') dueMs = Math.min(dueMs, job.dueMs || job.addedMs);
-  });
+/** Adds up the counts that the pages keep. */
+export function overviewOf({ table, schedule }: Queue, wallMs: number): QueueOverview {
+  const total = countJobs([], wallMs);
+  for (const page of table.pages()) {
+    const counts = countsOf(page, schedule.wallMs);
+    total.waiting += counts.waiting;
+    total.delayed += counts.delayed;
+    total.running += counts.running;
+    total.dead += counts.dead;
+    total.addedMs = Math.min(total.addedMs, counts.addedMs);
+    total.waitingMs = Math.min(total.waitingMs, counts.waitingMs);
+  }
+  const { waiting, delayed, running, dead, waitingMs, addedMs } = total;
   const since = (timeMs: number): number | undefined =>
     Number.isFinite(timeMs) ? Math.max(0, wallMs - timeMs) : undefined;
-  return { counts, longestWaitMs: since(dueMs), oldestAgeMs: since(addedMs) };
+  return { counts: { waiting, delayed, running, dead }, longestWaitMs: since(waitingMs), oldestAgeMs: since(addedMs) };
 }
 
-/** Yields the unfinished jobs from `start` on, by partition and offset. Without `status` it yields all of them. */
+export const allStatuses: readonly JobStatus[] = ['waiting', 'delayed', 'running', 'dead'];
+
+/** Whether the page has a job with one of these statuses. It need not be loaded. */
+export function hasStatus({ schedule }: Queue, page: TablePage, statuses: readonly JobStatus[]): boolean {
+  const counts = countsOf(page, schedule.wallMs);
+  return statuses.some((status) => counts[status] > 0);
+}
+
+/** Returns the page's jobs that have one of these statuses, in order. Throws a PageFault. */
+export function jobsWithStatus(queue: Queue, page: TablePage, statuses: readonly JobStatus[]): Job[] {
+  if (!hasStatus(queue, page, statuses)) return [];
+  return jobsOf(page).filter((job) => statuses.includes(statusOf(queue, job) as JobStatus));
+}
+
+/** Yields the unfinished jobs from `start` on, by partition and offset. Without `status` it yields all of them. Throws a PageFault. */
 export function* jobsFrom(
   queue: Queue,
   start: JobPosition,
@@ -60,15 +78,22 @@ export function* jobsFrom(
   status?: JobStatus,
 ): Generator<Job, void> {
   for (let { partition, offset } = start; partition < partitionCount; partition++, offset = 0) {
-    for (const job of queue.table.from({ partition, offset })) {
-      const own = statusOf(queue, job);
-      if (own !== undefined && own === (status ?? own)) yield job;
+    for (const page of queue.table.pagesOf(partition, offset)) {
+      const jobs = jobsWithStatus(queue, page, status === undefined ? allStatuses : [status]);
+      yield* jobs.filter((job) => job.offset >= offset);
     }
+  }
+}
+
+/** Yields the offsets of a partition's unfinished jobs in order, without loading any page. */
+export function* unfinishedOffsets({ table }: Queue, partition: number): Generator<number, void> {
+  for (const page of table.pagesOf(partition)) {
+    for (const { offset, state } of jobStatesOf(page)) if (state !== 'acknowledged') yield offset;
   }
 }
 
 /** Every job below the returned offset is finished. */
 export function firstUnfinishedOffset(queue: Queue, partition: number): number {
-  const [first] = jobsFrom(queue, { partition, offset: 0 }, partition + 1);
-  return Math.min(first?.offset ?? Number.POSITIVE_INFINITY, queue.table.cursor(partition));
+  const [first = Number.POSITIVE_INFINITY] = unfinishedOffsets(queue, partition);
+  return Math.min(first, queue.table.cursor(partition));
 }

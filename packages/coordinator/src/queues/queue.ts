@@ -3,25 +3,33 @@
  *
  * Unlike groups, a queue changes in memory first and is stored afterwards, one record per changed page. The caller must
  * therefore commit `table.changes()` before it reveals anything, and a change that could not be stored stays pending.
+ *
+ * The calls that add, cancel, retry or drop jobs throw a PageFault if they need an evicted page. Polls and `advance` never do.
  */
 
 import { jobErrorLengthMax, occurrenceOf } from '@fleetmq/shared';
 import { jobPriorityLevelsMax, LimitExceeded } from '@fleetmq/shared/internal';
 import { CancelledIds } from './cancelled-ids.ts';
 import { Capacity } from './capacity.ts';
+import { backoffMsOf, limitWait } from './delays.ts';
 import { JobIndex } from './job-index.ts';
 import type { JobTable } from './job-table.ts';
-import { keptShare, rememberedBytesMax } from './memory.ts';
+import { keptShare } from './memory.ts';
+import { isOlder, rankOf } from './order.ts';
+import { Paging } from './paging.ts';
 import { RateWindow } from './rate-window.ts';
-import { type JobResult, noticeMs, Results } from './results.ts';
-import { isSuspect, rankOf, type Schedule } from './schedule.ts';
+import { dropJobs, expireJobs } from './removal.ts';
+import { type JobResult, Results } from './results.ts';
+import type { Schedule } from './schedule.ts';
 import { Tally } from './tally.ts';
 import { Timetable } from './timetable.ts';
+import { UpdatedValues } from './updated-values.ts';
 import {
   attemptsOf,
   createJob,
   defaultQueueLimits,
   isFinished,
+  isSuspect,
   type Job,
   type JobPosition,
   type Lease,
@@ -44,6 +52,10 @@ export interface JobReport extends JobPosition {
   readonly result?: Uint8Array | undefined;
   /** For a running job. Empty keeps the last one. */
   readonly progress?: string;
+  /** For a running job: its new value, and the request that carries it. */
+  readonly update?: { readonly value: Uint8Array; readonly requestId: number } | undefined;
+  /** For a postponed job. */
+  readonly holdsQueue?: boolean;
 }
 
 export const jobEvents = [
@@ -80,6 +92,10 @@ export class Queue {
   readonly cancelledIds: CancelledIds;
   readonly capacity: Capacity;
   readonly tally: Tally;
+  readonly values: UpdatedValues;
+  readonly paging: Paging;
+  /** No job is leased while this is above 0. */
+  suspensions = 0;
   /** The IDs that were forgotten early, and the progress that was not kept, at a limit. The caller resets them. */
   evictedIdCount = 0;
   droppedProgressCount = 0;
@@ -87,6 +103,8 @@ export class Queue {
   readonly #onEvent: OnEvent;
   /** From the last `advance`. */
   #moment: QueueMoment;
+  /** The stand-ins at which the last `advance` stopped removing expired jobs. */
+  #expiredStandIns: readonly Job[] = [];
   /** The partition whose turn it is. */
   #turn = 0;
 
@@ -101,8 +119,14 @@ export class Queue {
     this.results = new Results(table, this.#limits);
     this.timetable = new Timetable(table);
     this.cancelledIds = new CancelledIds(table);
-    this.capacity = new Capacity(this.index, this.#limits, () => this.#moment.settings);
+    this.values = new UpdatedValues(table);
+    this.paging = new Paging(table, this.index, this.#limits);
+    this.capacity = new Capacity(this.index, this.values, this.#limits, () => this.#moment);
     this.tally = new Tally(table, moment.nowMs);
+    // A restore or a failover can end the attempt of a replaced job.
+    const replaced: Job[] = [];
+    table.visit((job) => void (job.isReplaced && replaced.push(job)));
+    for (const job of replaced) this.#discardIfReplaced(job);
   }
 
   /** @deprecated Use `index.workers`. */
@@ -115,6 +139,26 @@ export class Queue {
     return this.capacity.readLimit ?? this.capacity.leaseLimit;
   }
 
+  /** Returns when jobs start again, if a postponed job holds the queue. */
+  get heldUntilMs(): number | undefined {
+    return this.isHeld ? [...this.index.holders].reduce((last, { dueMs }) => Math.max(last, dueMs), 0) : undefined;
+  }
+
+  get isHeld(): boolean {
+    for (const job of this.index.holders) {
+      if (!this.schedule.isDue(job)) return true;
+      this.index.holders.delete(job);
+    }
+    return false;
+  }
+
+  /** Returns the stand-ins whose pages must be loaded because time has passed. */
+  dueStandIns(): Job[] {
+    const overdue = this.schedule.overdue.first;
+    const expired = this.#expiredStandIns.filter(({ heap }) => heap !== undefined);
+    return overdue !== undefined && this.capacity.loadsOverdue ? [overdue, ...expired] : expired;
+  }
+
   /** Whether the partition should be read further. */
   wantsJobs(partition: number, partitionCount: number): boolean {
     const { capacity } = this;
@@ -124,6 +168,8 @@ export class Queue {
 
   /** Adds a job that was read at or after the cursor. Returns undefined if it is cancelled or a duplicate. */
   add(fields: NewJob, wallMs: () => number = () => this.#moment.wallMs): Job | undefined {
+    this.table.requirePage(fields);
+    const known = this.index.withId(fields.id);
     const occurrence = fields.id === '' ? undefined : occurrenceOf(fields.id);
     // A leader whose clock is ahead must not make the schedule skip occurrences.
     if (occurrence !== undefined) this.timetable.onAdded(occurrence, Math.min(fields.addedMs, wallMs()));
@@ -132,11 +178,13 @@ export class Queue {
     if (tombstone?.addedMs === fields.addedMs || this.cancelledIds.covers(fields)) {
       this.#keep(job, 'cancelled', this.#moment);
       if (tombstone === undefined) this.#onEvent('duplicate', job);
+      // Cancelling a replacement must not bring back the job that it replaced.
+      if (fields.ifPending === 'replace' && known !== undefined && isOlder(known, job)) this.#supersede(known, fields);
       return undefined;
     }
     // The log has lost the cancelled job, and this is another one.
     if (tombstone !== undefined) this.index.delete(tombstone);
-    const known = this.index.ids.get(fields.id);
+    if (fields.maxWaitMs !== undefined) limitWait(job, fields.maxWaitMs, known);
     if (known !== undefined && this.originalOf(fields) === undefined) this.#supersede(known, fields);
     else if (known !== undefined) {
       this.#keep(job, 'duplicate', this.#moment, noBytes, { partition: known.partition, offset: known.offset });
@@ -150,7 +198,7 @@ export class Queue {
 
   /** Returns the job for which this one would be dropped as a duplicate. */
   originalOf({ id, addedMs, ifPending }: NewJob): Job | undefined {
-    const known = this.index.ids.get(id);
+    const known = this.index.withId(id);
     if (known === undefined) return undefined;
     if (ifPending !== undefined) return ifPending === 'keep' && known.state === 'available' ? known : undefined;
     const { deduplicationMs, keepDeadMs } = this.#moment.settings;
@@ -166,44 +214,39 @@ export class Queue {
     else {
       this.index.remove(known);
       known.id = '';
-      if (ifPending === 'replace' && known.state === 'acquired') known.isReplaced = true;
+      if (ifPending === 'replace') known.isReplaced = true;
       this.index.update(known);
     }
   }
 
   /** Drops the unfinished jobs in this range of offsets, whose records no longer exist, and returns their number. */
   drop(partition: number, startOffset: number, endOffset: number): number {
-    const gone: Job[] = [];
-    for (const job of this.table.from({ partition, offset: startOffset })) {
-      if (job.offset >= endOffset) break;
-      // A remembered ID outlives its record, unless a new record may take its offset.
-      if (job.state !== 'acknowledged' || endOffset === Number.POSITIVE_INFINITY) gone.push(job);
-    }
-    for (const job of gone) this.index.delete(job);
-    return gone.length;
+    // A remembered ID outlives its record, unless a new record may take its offset.
+    const forgetsIds = endOffset === Number.POSITIVE_INFINITY;
+    return dropJobs(this.table, this.index, { partition, startOffset, endOffset }, forgetsIds);
+  }
+
+  /** Like `drop`, for all jobs below this offset, but also frees the IDs of the completed ones. */
+  purge(partition: number, endOffset: number): void {
+    dropJobs(this.table, this.index, { partition, startOffset: 0, endOffset }, true);
   }
 
   /** Applies what has happened because time has passed. */
   advance(moment: QueueMoment): void {
-    const { running, remembered, dead } = this.schedule;
+    const { running } = this.schedule;
     this.schedule.advance(moment.wallMs);
     while ((running.first?.lease?.expiresAtMs ?? Number.POSITIVE_INFINITY) <= moment.nowMs) {
       this.#expire(running.first as Job, moment);
     }
     this.#moment = moment;
     this.results.advance(moment);
-    // Callers that wait for a result must be able to learn of the error.
-    const { keepDeadMs = Number.POSITIVE_INFINITY, keepResultsMs } = moment.settings;
-    const diedMs = moment.wallMs - Math.max(keepDeadMs, Math.min(keepResultsMs, noticeMs));
-    while ((dead.first?.dueMs ?? Number.NaN) <= diedMs) this.index.delete(dead.first as Job);
-    // An ID must outlast its duplicates that are still in the backlog.
-    const forgottenMs = Math.min(moment.wallMs, moment.readUpToMs ?? moment.wallMs) - moment.settings.deduplicationMs;
-    while ((remembered.first?.dueMs ?? Number.NaN) <= forgottenMs) this.index.delete(remembered.first as Job);
-    const bytesMax = rememberedBytesMax(this.#limits, this.index.unfinishedBytes);
-    while (remembered.size > this.#limits.rememberedMax || this.index.rememberedBytes > bytesMax) {
-      this.evictedIdCount++;
-      this.index.delete(remembered.first as Job);
-    }
+    const { evictedIdCount, standIns } = expireJobs(this.index, this.#limits, moment);
+    this.evictedIdCount += evictedIdCount;
+    this.#expiredStandIns = standIns;
+    // At a limit, jobs must not wait for others that cannot be read or loaded.
+    const isLimited = this.capacity.readLimit !== undefined || this.capacity.backlogLimit !== undefined;
+    this.schedule.unreadFromMs = isLimited ? [] : (moment.unreadFromMs ?? []);
+    this.schedule.awaitsOverdue = this.schedule.overdue.size === 0 || this.capacity.loadsOverdue;
   }
 
   /** Ends the leases of a worker that is presumed dead, as if they had run out, and returns their number. */
@@ -215,7 +258,9 @@ export class Queue {
 
   /** Returns false if the worker does not hold that lease, or the job is cancelled. */
   report(workerId: string, report: JobReport, moment: QueueMoment): boolean {
-    const job = this.table.get(report);
+    const job = this.table.getLoaded(report);
+    // An evicted job is not running.
+    if (job === undefined && this.table.isUnfinished(report)) return false;
     if (job === undefined || job.state === 'acknowledged') {
       const isCancelled = this.results.get(report, moment)?.kind === 'cancelled';
       return report.outcome === 'completed' && !isCancelled && report.offset < this.table.cursor(report.partition);
@@ -225,6 +270,7 @@ export class Queue {
       if (report.outcome !== 'running') this.#finish(job, moment);
       return false;
     }
+    if (report.update !== undefined) this.values.set(job, report.update.value, report.update.requestId);
     if (report.outcome === 'running') this.#extend(job, moment, report.progress);
     else if (report.outcome === 'completed') this.#complete(job, report, moment);
     else if (report.outcome === 'released') this.#release(job);
@@ -256,7 +302,7 @@ export class Queue {
 
   /**
    * Leases up to `wanted` jobs by priority, and from the partitions in turn. A worker holds at most one suspect. A job whose record
-   * `isLoading` holds up those with a lower priority.
+   * or page `isLoading` holds up those with a lower priority.
    */
   lease(
     { workerId, requestId }: Lessee,
@@ -271,14 +317,15 @@ export class Queue {
     const jobsMax = Math.min(wanted, this.#allowance(moment));
     let bytes = 0;
     const take = (job: Job | undefined, rank: number): boolean => {
-      if (job === undefined || jobs.length >= jobsMax || rankOf(job) > rank) return false;
+      if (job === undefined || jobs.length >= jobsMax || rankOf(job) > rank || job.standsFor) return false;
       const size = sizeOf(job);
       if (size === undefined || (bytes > 0 && bytes + size > jobResponseBytes)) return false;
-      bytes += size + job.error.length;
+      bytes += size + job.error.length + (this.values.get(job)?.length ?? 0);
       schedule.onStart(job);
       this.index.remove(job);
       job.state = 'acquired';
       job.attempt++;
+      job.holdsQueue &&= false;
       job.lease = { workerId, requestId, expiresAtMs: moment.nowMs + moment.settings.leaseMs };
       this.index.update(job);
       jobs.push(job);
@@ -299,13 +346,15 @@ export class Queue {
   }
 
   #allowance(moment: QueueMoment): number {
-    return moment.settings.isPaused ? 0 : Math.min(this.capacity.freeSlots, this.rate.allowance(moment));
+    if (moment.settings.isPaused || this.suspensions > 0 || this.isHeld) return 0;
+    return Math.min(this.capacity.freeSlots, this.rate.allowance(moment));
   }
 
-  /** Gives a dead job all its attempts again, or makes a delayed job due. Returns false for any other. */
+  /** Gives a dead job all its attempts again, or makes a delayed job due. Returns false for any other, or a replaced one. */
   retry(position: JobPosition, { wallMs }: QueueMoment): boolean {
     const job = this.table.get(position);
     if (job === undefined || (job.state !== 'archived' && job.heap !== this.schedule.delayed)) return false;
+    if (job.isReplaced) return false;
     this.index.remove(job);
     if (job.state === 'archived') [job.attempt, job.expirations, job.postponements, job.stack] = [0, 0, 0, ''];
     job.state = 'available';
@@ -323,6 +372,7 @@ export class Queue {
     this.index.remove(job);
     if (occurrenceOf(job.id) === undefined) job.id = '';
     job.isCancelled = true;
+    job.holdsQueue &&= false;
     this.index.update(job);
     if (job.lease === undefined) this.#finish(job, this.#moment);
     return true;
@@ -335,6 +385,7 @@ export class Queue {
   cancel(fields: NewJob, endOffsets: readonly number[], share = 1): boolean {
     const tombstonesMax = share * this.#limits.tombstonesMax;
     const { id } = fields;
+    this.table.requirePage(fields);
     const isUnread = fields.offset >= this.table.cursor(fields.partition) && !this.table.get(fields);
     if (Math.max(isUnread ? this.index.tombstones.size : 0, id === '' ? 0 : this.cancelledIds.size) >= tombstonesMax) {
       const text = `${tombstonesMax} cancellations are waiting for the backlog: let workers finish it, or purge the queue`;
@@ -350,8 +401,9 @@ export class Queue {
     return true;
   }
 
-  /** Deletes the tombstones that no coordinator needs any more. */
+  /** Deletes the tombstones and the updated values that no coordinator needs any more. */
   sweep(): void {
+    this.values.sweep();
     this.cancelledIds.sweep();
     for (const job of this.index.tombstones) if (!this.table.mayBeRead(job)) this.index.delete(job);
   }
@@ -435,14 +487,12 @@ export class Queue {
   }
 
   #fail(job: Job, report: JobReport, { wallMs, settings }: QueueMoment): void {
-    const { outcome, error, retryAfterMs, jitter = 0, stack = '' } = report;
-    const { attemptsMax: attempts = settings.attempts, backoff } = job;
-    const backoffMs = backoff?.delayMs ?? settings.backoffMs;
-    const backoffMaxMs = backoff?.isFixed ? backoffMs : settings.backoffMaxMs;
+    const { outcome, error, stack = '' } = report;
     const failures = attemptsOf(job) - job.expirations;
     const doublings = outcome === 'postponed' ? (job.postponements ?? 0) : failures - 1;
-    const doubledMs = Math.min(backoffMs * 2 ** Math.min(doublings, 32), Math.max(backoffMs, backoffMaxMs));
-    const delayMs = Math.ceil(retryAfterMs ?? doubledMs * (1 - jitter));
+    const delayMs = Math.ceil(
+      report.retryAfterMs ?? backoffMsOf(job, doublings, settings) * (1 - (report.jitter ?? 0)),
+    );
     if (outcome !== 'postponed') this.tally.failed++;
     this.#onEvent(outcome === 'postponed' ? outcome : 'failed', job);
     this.#endLease(job);
@@ -450,7 +500,9 @@ export class Queue {
     // `wallMs` is rounded down.
     job.dueMs = delayMs === 0 ? wallMs : wallMs + delayMs + 1;
     if (outcome === 'postponed') job.postponements = doublings + 1;
-    else if (outcome === 'rejected' || failures >= attempts) this.#archive(job, wallMs, stack);
+    else if (outcome === 'rejected' || failures >= (job.attemptsMax ?? settings.attempts))
+      this.#archive(job, wallMs, stack);
+    if (outcome === 'postponed' && report.holdsQueue) job.holdsQueue = true;
     this.#afterAttempt(job);
   }
 
@@ -470,17 +522,20 @@ export class Queue {
     this.#afterAttempt(job);
   }
 
-  /** A retry of a replaced job would write its older value last. */
   #afterAttempt(job: Job): void {
     this.index.update(job);
+    this.#discardIfReplaced(job);
+  }
+
+  /** A retry of a replaced job would write its older value last. */
+  #discardIfReplaced(job: Job): void {
     if (job.isReplaced && job.state === 'available') this.discard(job, this.#moment.settings.keepResultsMs > 0);
   }
 
   #archive(job: Job, wallMs: number, stack = ''): void {
-    if (this.index.stackLength < this.#extraTextMax) job.stack = stack;
+    if (this.#moment.hasJobUpdates || this.index.stackLength < this.#extraTextMax) job.stack = stack;
     this.#onEvent('dead', job);
     job.state = 'archived';
-    job.isReplaced &&= false;
     job.dueMs = wallMs;
   }
 

@@ -12,6 +12,7 @@
  * From metadata.version 17, there are flags above `error`, and a slot may hold an attachment. That begins with a zero byte,
  * which no page does and which an older release refuses, and then its kind. The file of each kind describes the rest.
  * The flags from `keyText` upward, and the tally, are from metadata.version 20. A backoff is twice its delay, plus 1 if it is fixed.
+ * Those from `holdsQueue` upward, and updated values, are from metadata.version 21.
  */
 import {
   DomainError,
@@ -29,7 +30,9 @@ import { createJob, type Job, type JobState, type QueueRecord } from './values.t
 /** The number of consecutive offsets that share a record. */
 export const pageOffsets = 128;
 export const cursorsSlot = 0;
-export const attachmentKind = { rate: 1, results: 2, schedule: 3, cancelledId: 4, tally: 5 } as const;
+export const attachmentKind = { rate: 1, results: 2, schedule: 3, cancelledId: 4, tally: 5, updatedValue: 6 } as const;
+/** All of an updated value's slot except the value's own bytes fits in this. */
+export const updatedValueHeadBytes = 64;
 
 /** The jobs of one page that are not forgotten, sorted by offset. */
 export interface Page {
@@ -38,7 +41,7 @@ export interface Page {
   readonly jobs: Job[];
 }
 
-const states: readonly JobState[] = ['available', 'acquired', 'acknowledged', 'archived'];
+export const jobStates: readonly JobState[] = ['available', 'acquired', 'acknowledged', 'archived'];
 const flag = {
   key: 4,
   due: 8,
@@ -55,8 +58,10 @@ const flag = {
   keepsPending: 16_384,
   replacesPending: 32_768,
   replaced: 65_536,
+  holdsQueue: 131_072,
+  firstAdded: 262_144,
 } as const;
-const wordMax = 131_071;
+const wordMax = 524_287;
 /** This limit is generous because lengths are checked when a job or a request arrives. */
 const textMax = 65_536;
 
@@ -83,7 +88,7 @@ export function openAttachment(value: Uint8Array): { readonly kind: number; read
   if (value[0] !== 0) return undefined;
   const reader = new WireReader(value, 1);
   const kind = reader.varint();
-  if (kind > attachmentKind.tally) refuse('has an unknown attachment; a newer release may have written it');
+  if (kind > attachmentKind.updatedValue) refuse('has an unknown attachment; a newer release may have written it');
   return { kind, reader };
 }
 
@@ -120,7 +125,7 @@ export function encodePage({ partition, number, jobs }: Page): Uint8Array {
   for (const job of jobs) {
     const { offset, state, key, id, addedMs, dueMs, attempt, expirations, error, lease } = job;
     const flags = flagsOf(job) | optionFlagsOf(job);
-    run.varint(offset % pageOffsets).varint(states.indexOf(state) | flags);
+    run.varint(offset % pageOffsets).varint(jobStates.indexOf(state) | flags);
     run.varint(zigzag(addedMs - baseMs));
     if (flags & flag.key) run.varint(key);
     if (flags & flag.due) run.varint(zigzag(dueMs - addedMs));
@@ -133,6 +138,7 @@ export function encodePage({ partition, number, jobs }: Page): Uint8Array {
     if (job.priority) run.varint(job.priority);
     if (job.attemptsMax) run.varint(job.attemptsMax);
     if (job.backoff) run.varint(2 * job.backoff.delayMs + Number(job.backoff.isFixed));
+    if (job.firstAddedMs) run.varint(zigzag(addedMs - job.firstAddedMs));
     if (lease !== undefined) run.varint(indexOf(lease.workerId)).varint(lease.requestId);
   }
   return page.bytesField(5, run.finish()).finish();
@@ -152,14 +158,24 @@ function flagsOf({ key, keyText, dueMs, attempt, id, error, stack = '', postpone
   );
 }
 
-function optionFlagsOf({ priority, attemptsMax, backoff, ifPending, isReplaced }: Job): number {
+function optionFlagsOf({
+  priority,
+  attemptsMax,
+  backoff,
+  ifPending,
+  isReplaced,
+  holdsQueue,
+  firstAddedMs,
+}: Job): number {
   return (
     (priority ? flag.priority : 0) |
     (attemptsMax ? flag.attemptsMax : 0) |
     (backoff ? flag.backoff : 0) |
     (ifPending === 'keep' ? flag.keepsPending : 0) |
     (ifPending === 'replace' ? flag.replacesPending : 0) |
-    (isReplaced ? flag.replaced : 0)
+    (isReplaced ? flag.replaced : 0) |
+    (holdsQueue ? flag.holdsQueue : 0) |
+    (firstAddedMs ? flag.firstAdded : 0)
   );
 }
 
@@ -199,7 +215,7 @@ function readJob(run: WireReader, { partition, baseOffset, baseMs, texts }: Page
   const expirations = word & flag.attempts ? run.varint() : 0;
   const id = word & flag.id ? text() : '';
   const job = createJob({ partition, offset, key, id, addedMs, dueMs, error: word & flag.error ? text() : '' });
-  job.state = states[word & 3] as JobState;
+  job.state = jobStates[word & 3] as JobState;
   job.attempt = attempt;
   job.expirations = expirations;
   if (word & flag.stack) job.stack = text();
@@ -221,6 +237,8 @@ function readOptions(run: WireReader, word: number, job: Job): void {
   if (word & flag.keepsPending) job.ifPending = 'keep';
   if (word & flag.replacesPending) job.ifPending = 'replace';
   if (word & flag.replaced) job.isReplaced = true;
+  if (word & flag.holdsQueue) job.holdsQueue = true;
+  if (word & flag.firstAdded) job.firstAddedMs = job.addedMs - unzigzag(run.varint());
 }
 
 function refuse(why: string): never {

@@ -11,7 +11,7 @@ import { Heap, type HeapItem } from './heap.ts';
 import type { JobTable } from './job-table.ts';
 import { keptShare } from './memory.ts';
 import { attachmentKind, attachmentWriter } from './record-codec.ts';
-import { isFinished, type JobPosition, type QueueLimits, type QueueMoment } from './values.ts';
+import type { JobPosition, QueueLimits, QueueMoment } from './values.ts';
 
 const kinds = ['returned', 'unreported', 'cancelled', 'duplicate'] as const;
 const hasKey = 4;
@@ -31,6 +31,8 @@ export interface JobResult extends JobPosition {
   /** What the handler returned or, if unreported, the reason as UTF-8. */
   readonly bytes: Uint8Array;
 }
+
+export type ResultCursor = Pick<JobResult, 'finishedMs' | 'partition' | 'offset'>;
 
 interface Block extends HeapItem<Block> {
   readonly slot: number;
@@ -77,6 +79,19 @@ export class Results {
     return result !== undefined && wallMs < result.finishedMs + keptMs ? result : undefined;
   }
 
+  /** Returns the kept results of completed jobs, newest first, from `start` on. */
+  completed(moment: QueueMoment, start?: ResultCursor): JobResult[] {
+    const results: JobResult[] = [];
+    for (const byOffset of this.#byPosition) {
+      for (const result of byOffset?.values() ?? []) {
+        const isCompleted = result.kind === 'returned' || result.kind === 'unreported';
+        const isWanted = start === undefined || newestFirst(result, start) >= 0;
+        if (isCompleted && isWanted && this.get(result, moment) !== undefined) results.push(result);
+      }
+    }
+    return results.sort(newestFirst);
+  }
+
   add(result: JobResult): void {
     let block = this.#newest;
     if (block?.heap === undefined || block.size >= blockBytes || !this.#table.isPending(block.slot)) {
@@ -100,7 +115,7 @@ export class Results {
       // A duplicate is renewed while its original is known.
       for (const result of isWithinLimits && settings.keepResultsMs > 0 ? block.results : []) {
         const { original } = result;
-        if (original && (this.#isUnfinished(original) || this.get(original, moment)))
+        if (original && (this.#table.isUnfinished(original) || this.get(original, moment)))
           this.add({ ...result, finishedMs: wallMs });
       }
       this.#table.detach(block.slot);
@@ -122,16 +137,11 @@ export class Results {
     for (const { slot, results } of stored) {
       const block = this.#open(slot, results[0]?.finishedMs ?? 0);
       for (const result of results) {
-        if (!this.#isUnfinished(result) && result.offset < this.#table.cursor(result.partition))
+        if (!this.#table.isUnfinished(result) && result.offset < this.#table.cursor(result.partition))
           this.#insert(block, result);
         else this.#store(block);
       }
     }
-  }
-
-  #isUnfinished(position: JobPosition): boolean {
-    const job = this.#table.get(position);
-    return job !== undefined && !isFinished(job);
   }
 
   #open(slot: number, firstMs: number): Block {
@@ -167,6 +177,10 @@ export class Results {
       if (this.byId.get(result.id) === result) this.byId.delete(result.id);
     }
   }
+}
+
+function newestFirst(left: ResultCursor, right: ResultCursor): number {
+  return right.finishedMs - left.finishedMs || right.partition - left.partition || right.offset - left.offset;
 }
 
 function encode({ results, size }: Block): Uint8Array {

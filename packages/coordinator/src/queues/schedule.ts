@@ -5,58 +5,55 @@
  * Invariants: only the front job of a key is runnable. A job that has started stays the front until it is finished or
  * dead, also during its backoff. A job that waits for its initial delay has no claim on its key.
  */
-import { jobPriorityLevelsMax } from '@fleetmq/shared/internal';
+import { assert } from '@fleetmq/shared';
 import { Heap } from './heap.ts';
-import type { Job, Lease } from './values.ts';
+import {
+  isDueEarlier,
+  isEarlierSuspect,
+  isReadyEarlier,
+  isTimed,
+  Line,
+  rankOf,
+  readyMsOf,
+  returnsEarlier,
+  startsEarlier,
+} from './order.ts';
+import { isSuspect, type Job, type Lease } from './values.ts';
 
 interface KeyLine {
   front: Job;
   /** The key's other due jobs. */
-  blocked: Heap<Job> | undefined;
+  blocked: Line | undefined;
 }
-
-/** One expired lease is usually a deployment or a lost machine. After two, the job itself may be the cause. */
-export function isSuspect(job: Job): boolean {
-  return job.expirations >= 2;
-}
-
-/** A key spans partitions only if its producers partition differently, or if partitions were added. */
-export function isOlder(left: Job, right: Job): boolean {
-  return left.partition === right.partition ? left.offset < right.offset : left.addedMs < right.addedMs;
-}
-
-const isDueEarlier = (left: Job, right: Job): boolean => left.dueMs < right.dueMs;
-
-/** A lower rank runs first. */
-export const rankOf = ({ priority }: Job): number => priority ?? jobPriorityLevelsMax;
-
-const startsEarlier = (left: Job, right: Job): boolean =>
-  left.priority === right.priority ? isOlder(left, right) : rankOf(left) < rankOf(right);
-
-/** By due time, so that a job that keeps returning goes behind the others. */
-const returnsEarlier = (left: Job, right: Job): boolean =>
-  left.priority === right.priority && left.dueMs !== right.dueMs
-    ? left.dueMs < right.dueMs
-    : startsEarlier(left, right);
 
 export class Schedule {
   readonly delayed: Heap<Job> = new Heap<Job>(isDueEarlier);
+  /** The due stand-ins of delayed jobs. Their pages must be loaded to learn which other jobs are due. */
+  readonly overdue: Heap<Job> = new Heap<Job>(isDueEarlier);
   readonly running: Heap<Job> = new Heap<Job>(
     (left, right) => (left.lease as Lease).expiresAtMs < (right.lease as Lease).expiresAtMs,
   );
   readonly dead: Heap<Job> = new Heap<Job>(isDueEarlier);
   readonly remembered: Heap<Job> = new Heap<Job>(isDueEarlier);
   /** The runnable suspects. */
-  readonly suspects: Heap<Job> = new Heap<Job>(startsEarlier);
+  readonly suspects: Heap<Job> = new Heap<Job>(isEarlierSuspect);
   /** The runnable jobs that have never started, by partition, so that a partition that cannot be read holds up no other. */
-  readonly runnable: Heap<Job>[] = [];
+  readonly runnable: Line[] = [];
   /** Likewise, those that are due for another attempt. */
   readonly returning: Heap<Job>[] = [];
+  /** See `QueueMoment`. A delayed job waits for the unread jobs that may be due before it. */
+  unreadFromMs: readonly number[] = [];
+  /** Whether a new job waits for the overdue pages, whose jobs may be due before it. */
+  awaitsOverdue = true;
   /** By partition: whether the last job that started was a returning one. */
   readonly #hasReturned: boolean[] = [];
   #blockedCount = 0;
   readonly #keys = new Map<number, KeyLine>();
   #wallMs = 0;
+
+  get wallMs(): number {
+    return this.#wallMs;
+  }
 
   get blockedCount(): number {
     return this.#blockedCount;
@@ -68,10 +65,21 @@ export class Schedule {
 
   /** Returns the partition's next job. New and returning jobs of one priority take turns. */
   nextOf(partition: number): Job | undefined {
-    const [fresh, returning] = [this.runnable[partition]?.first, this.returning[partition]?.first];
+    const fresh = this.nextFreshOf(partition);
+    const returning = this.returning[partition]?.first;
     if (fresh === undefined || returning === undefined) return fresh ?? returning;
     if (fresh.priority !== returning.priority) return rankOf(fresh) < rankOf(returning) ? fresh : returning;
     return this.#hasReturned[partition] ? fresh : returning;
+  }
+
+  /** Returns the partition's next job that has never started, unless one that is not in memory may be due before it. */
+  nextFreshOf(partition: number): Job | undefined {
+    const line = this.runnable[partition];
+    let job = line?.first;
+    if (job !== undefined && isTimed(job) && job.dueMs > (this.unreadFromMs[partition] ?? job.dueMs))
+      job = line?.untimed.first;
+    const overdue = this.awaitsOverdue ? this.overdue.first : undefined;
+    return job === undefined || (overdue !== undefined && readyMsOf(job) >= overdue.dueMs) ? undefined : job;
   }
 
   /** Call this before a runnable job is removed in order to start. */
@@ -93,25 +101,27 @@ export class Schedule {
   }
 
   add(job: Job): void {
+    assert(job.heap === undefined, 'a job is in the schedule twice');
     if (job.state === 'archived') this.dead.push(job);
     else if (job.state === 'acknowledged') this.remembered.push(job);
+    else if (job.standsFor === 'delayed') (this.isDue(job) ? this.overdue : this.delayed).push(job);
     else if (job.key === 0 || (job.attempt === 0 && !this.isDue(job))) this.#place(job);
     else this.#join(job);
   }
 
   remove(job: Job): void {
     const line = job.key === 0 ? undefined : this.#keys.get(job.key);
-    if (line?.blocked !== undefined && job.heap === line.blocked) this.#blockedCount--;
+    if (line?.blocked?.has(job)) this.#blockedCount--;
     job.heap?.remove(job);
     if (line?.front !== job) return;
     const next = line.blocked?.first;
-    if (next === undefined) {
-      this.#keys.delete(job.key);
-      return;
-    }
-    this.remove(next);
-    line.front = next;
-    this.#place(next);
+    if (next === undefined) this.#keys.delete(job.key);
+    else this.#promote(line, next);
+  }
+
+  /** Whether `job` replaces the front job of its key. */
+  takesOver(job: Job, front: Job): boolean {
+    return front.attempt === 0 && (job.attempt > 0 || isReadyEarlier(job, front));
   }
 
   #join(job: Job): void {
@@ -119,29 +129,35 @@ export class Schedule {
     if (line === undefined) {
       this.#keys.set(job.key, { front: job, blocked: undefined });
       this.#place(job);
-    } else if (this.takesOver(job, line.front)) {
-      line.front.heap?.remove(line.front);
-      this.#block(line, line.front);
-      line.front = job;
-      this.#place(job);
-    } else this.#block(line, job);
-  }
-
-  /** Whether `job` replaces the front job of its key. */
-  takesOver(job: Job, front: Job): boolean {
-    return front.attempt === 0 && (job.attempt > 0 || isOlder(job, front));
+      return;
+    }
+    this.#block(line, job);
+    // An unstarted job must not pass the blocked ones, whatever its time says.
+    const rival = job.attempt > 0 ? job : (line.blocked?.first as Job);
+    const { front } = line;
+    if (!this.takesOver(rival, front)) return;
+    front.heap?.remove(front);
+    this.#block(line, front);
+    this.#promote(line, rival);
   }
 
   #block(line: KeyLine, job: Job): void {
-    line.blocked ??= new Heap<Job>(isOlder);
+    line.blocked ??= new Line(isReadyEarlier);
     line.blocked.push(job);
     this.#blockedCount++;
+  }
+
+  #promote(line: KeyLine, blocked: Job): void {
+    blocked.heap?.remove(blocked);
+    this.#blockedCount--;
+    line.front = blocked;
+    this.#place(blocked);
   }
 
   #place(job: Job): void {
     while (this.runnable.length <= job.partition) {
       this.returning.push(new Heap<Job>(returnsEarlier));
-      this.runnable.push(new Heap<Job>(startsEarlier));
+      this.runnable.push(new Line(startsEarlier));
     }
     if (job.state === 'acquired') this.running.push(job);
     else if (!this.isDue(job)) this.delayed.push(job);

@@ -3,10 +3,11 @@
  * The encoding is that of `RetainJobsRequest.runs`. An outdated list is safe, because a finished job never becomes unfinished.
  */
 import { WireReader, WireWriter } from '@fleetmq/shared';
-import { jobsFrom } from './overview.ts';
+import { unfinishedOffsets } from './overview.ts';
 import type { Queue } from './queue.ts';
+import type { Job } from './values.ts';
 
-/** This fits in a request, and holds about a million scattered jobs. */
+/** This fits in a request, and holds about a million runs. */
 const bytesMax = 3 * 1_048_576;
 /** A job that will finish within this time is simply waited for. */
 const parkedMs = 60_000;
@@ -17,24 +18,41 @@ export function unfinishedRunsOf(
   partition: number,
   wallMs: number,
 ): { readonly runs: Uint8Array | undefined; readonly jobCount: number } {
+  const [offset] = unfinishedOffsets(queue, partition);
+  if (offset === undefined || !isParked(queue.table.getLoaded({ partition, offset }), wallMs))
+    return { runs: undefined, jobCount: 0 };
+  // If the runs are too many, those with few finished jobs between them are joined, and those jobs stay on disk.
+  for (let gapMax = 0; ; gapMax = 4 * gapMax + 3) {
+    const encoded = encodeRuns(unfinishedOffsets(queue, partition), queue.table.cursor(partition), gapMax);
+    if (encoded !== undefined) return encoded;
+  }
+}
+
+/** An evicted job counts as parked. */
+function isParked(job: Job | undefined, wallMs: number): boolean {
+  return job === undefined || job.state === 'archived' || Math.max(wallMs, job.dueMs) >= job.addedMs + parkedMs;
+}
+
+/** Returns undefined if the runs exceed `bytesMax`. */
+function encodeRuns(
+  offsets: Iterable<number>,
+  cursor: number,
+  gapMax: number,
+): { readonly runs: Uint8Array | undefined; readonly jobCount: number } | undefined {
   const writer = WireWriter.transient(256);
   let [start, end, jobCount, firstOffset] = [0, 0, 0, 0];
-  let cursor = queue.table.cursor(partition);
-  for (const { offset, state, addedMs, dueMs } of jobsFrom(queue, { partition, offset: 0 }, partition + 1)) {
-    if (jobCount === 0 && state !== 'archived' && Math.max(wallMs, dueMs) < addedMs + parkedMs) break;
+  for (const offset of offsets) {
     if (jobCount++ === 0) {
       writer.varint(offset);
       firstOffset = start = offset;
-    } else if (offset > end && writer.length >= bytesMax) {
-      cursor = offset;
-      break;
-    } else if (offset > end) {
+    } else if (offset > end + gapMax) {
+      if (writer.length >= bytesMax) return undefined;
       writer.varint(end - start).varint(offset - end);
       start = offset;
     }
     end = offset + 1;
   }
-  if (jobCount === 0 || cursor - firstOffset <= jobCount) return { runs: undefined, jobCount };
+  if (cursor - firstOffset <= jobCount) return { runs: undefined, jobCount };
   writer.varint(end - start).varint(Math.max(0, cursor - end));
   return { runs: writer.finish().slice(), jobCount };
 }

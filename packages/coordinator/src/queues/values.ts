@@ -27,6 +27,8 @@ export interface JobOptions {
   backoff?: { readonly delayMs: number; readonly isFixed: boolean };
   /** What becomes of a waiting or delayed job with this ID. No other job makes this one a duplicate. */
   ifPending?: 'keep' | 'replace';
+  /** Limits how long replacements put the job off. It is applied when the job is read, and not kept. */
+  maxWaitMs?: number;
 }
 
 /**
@@ -59,8 +61,14 @@ export interface Job extends JobPosition, JobOptions, HeapItem<Job> {
   stack?: string;
   /** A cancelled job that is running keeps its key until its lease ends. */
   isCancelled?: true;
-  /** A newer job replaced this one while it was running, so it gets no further attempt. */
+  /** A newer job replaced this one while it was running or dead, so it gets no further attempt. */
   isReplaced?: boolean;
+  /** No job of the queue starts until this postponed one is due. */
+  holdsQueue?: boolean;
+  /** For a job with a maximum wait: when the first of the jobs that it has replaced was added. */
+  firstAddedMs?: number;
+  /** Present on the stand-ins of an evicted page (evicted-page.ts), which are never changed or shown. */
+  standsFor?: 'delayed' | 'others';
   /** Present exactly while the job is acquired. */
   lease: Lease | undefined;
 }
@@ -102,8 +110,18 @@ export function attemptsOf({ attempt, postponements = 0 }: Job): number {
   return attempt - postponements;
 }
 
-export function isTombstone({ state, id }: Job): boolean {
-  return state === 'acknowledged' && id === '';
+export function isTombstone({ state, id, standsFor }: Job): boolean {
+  return state === 'acknowledged' && id === '' && standsFor === undefined;
+}
+
+/** One expired lease is usually a deployment or a lost machine. After two, the job itself may be the cause. */
+export function isSuspect(job: Job): boolean {
+  return job.expirations >= 2;
+}
+
+/** Whether the job has `ifPending`, and is waiting, delayed or running. */
+export function isDebounced({ ifPending, state }: Job): boolean {
+  return ifPending !== undefined && (state === 'available' || state === 'acquired');
 }
 
 /**
@@ -126,6 +144,7 @@ export interface QueueSettings {
   readonly keepResultsMs: number;
   readonly isPaused: boolean;
   readonly keepDeadMs?: number;
+  readonly keepDeadCount?: number;
   readonly priorityLevels?: number;
   readonly runningLimit?: number;
 }
@@ -140,17 +159,24 @@ export interface QueueMoment {
   readonly readUpToMs?: number;
   /** Whether the cluster is at metadata.version 20. */
   readonly hasJobOptions?: boolean;
+  /** Whether it is at metadata.version 21, and so evicts pages. */
+  readonly hasJobUpdates?: boolean;
+  /** By partition: no job that can be read, but has not been, was appended before this time. Default: there are none. */
+  readonly unreadFromMs?: readonly number[];
 }
 
 /** Each applies to one queue. Reading stops at a limit, and one read per partition may exceed it. */
 export interface QueueLimits {
   /** The look-ahead: jobs that could start now for the first time. The partitions share it equally. */
   readonly runnableMax: number;
-  /** Jobs that are due but wait for their key. */
+  /** Jobs that are due but wait for their key. From metadata.version 21, reading continues unless a job can start. */
   readonly blockedMax: number;
-  /** Delayed and dead jobs, and those that are due for another attempt. */
+  /** Below metadata.version 21: delayed and dead jobs, and those that are due for another attempt. */
   readonly parkedMax: number;
-  /** The characters of all errors and IDs of unfinished jobs. Stack traces and progress each get a further quarter, and results half. */
+  /**
+   * Progress gets a quarter of this many characters, and results half. Below metadata.version 21, the errors and IDs of unfinished
+   * jobs get all of it, and stack traces a quarter.
+   */
   readonly textMax: number;
   /** No more jobs are leased while this many run. */
   readonly runningMax: number;
@@ -162,6 +188,8 @@ export interface QueueLimits {
   readonly tombstonesMax: number;
   /** The estimated heap of all jobs (memory.ts). Default: no limit. */
   readonly memoryBytes?: number;
+  /** Beyond this estimated heap, pages are evicted. Default: a quarter of `memoryBytes`. */
+  readonly loadedBytes?: number;
 }
 
 export const defaultQueueLimits: QueueLimits = {

@@ -2,6 +2,7 @@
  * Maps job IDs to the offsets of one partition, in 8 bytes each. Only a hash of each ID is kept, so an offset may belong to another.
  * Entries are sorted in runs of consecutive offsets, which makes adding cheap and lets the oldest be dropped as a whole.
  */
+import { hashOfId } from '@fleetmq/shared/internal';
 
 interface Run {
   readonly baseOffset: number;
@@ -31,13 +32,13 @@ export class IdOffsets {
     }
     if (this.#open.length === 0) this.#baseOffset = offset;
     this.#lastOffset = offset;
-    this.#open.push(hashOf(id) * runOffsets + (offset - this.#baseOffset));
+    this.#open.push(hashOfId(id) * runOffsets + (offset - this.#baseOffset));
     this.size++;
   }
 
   /** Returns the offsets in ascending order. */
   offsetsOf(id: string): number[] {
-    const first = hashOf(id) * runOffsets;
+    const first = hashOfId(id) * runOffsets;
     const offsets: number[] = [];
     for (const { baseOffset, entries } of this.#runs) {
       for (let at = lowerBound(entries, first); (entries[at] ?? Number.NaN) < first + runOffsets; at++)
@@ -53,13 +54,6 @@ export class IdOffsets {
     while ((this.#runs[0]?.lastOffset ?? offset) < offset) this.size -= (this.#runs.shift() as Run).entries.length;
     if (this.#lastOffset < offset) [this.#open, this.size] = [[], 0];
   }
-}
-
-/** FNV-1a. */
-function hashOf(id: string): number {
-  let hash = 0x811c_9dc5;
-  for (let at = 0; at < id.length; at++) hash = Math.imul(hash ^ id.charCodeAt(at), 0x0100_0193);
-  return hash >>> 0;
 }
 
 function lowerBound(entries: Float64Array, value: number): number {

@@ -1,11 +1,13 @@
 /** QueueService, which the queue's coordinator serves, and QueuePeerService, which its partitions' leaders serve. */
 
 import { fromBinary, type MessageShape } from '@bufbuild/protobuf';
+import { timestampMs } from '@bufbuild/protobuf/wkt';
 import { QueuePeerService } from '@fleetmq/gen/broker/queue';
 import {
   AwaitJobsRequestSchema,
   type DiscardJobsRequest,
   GetJobRequestSchema,
+  JobState,
   ListJobsRequestSchema,
   type PollJobsRequest,
   PollJobsRequestSchema,
@@ -14,7 +16,7 @@ import {
   type SubjectJobId,
 } from '@fleetmq/gen/client/queue';
 import { applicationsLevel, hasLevel, isQueue, requireLevel } from '@fleetmq/metadata';
-import { jobOptionsLevel } from '@fleetmq/metadata/internal';
+import { jobOptionsLevel, jobUpdatesLevel } from '@fleetmq/metadata/internal';
 import { durationFromProto } from '@fleetmq/metadata/wire';
 import { holdUntilLeft, type RawContext, type ServiceRoutes, serviceRoutes, typedRoutes } from '@fleetmq/rpc';
 import { rightsOf } from '@fleetmq/security/gate';
@@ -24,8 +26,10 @@ import { assertMajor, DomainError, toOffset } from '@fleetmq/shared';
 import type { KeySelection } from '@fleetmq/shared/internal';
 import { gracePeriods, workerHeartbeatMs } from '../shell/configured-limits.ts';
 import { responseBufferFull } from '../shell/fetch/fetcher.ts';
+import { drainQueue, forgetJobIds } from '../shell/queues/emptying.ts';
 import { awaitJobs, checkDuplicate, type FoundJob, getJob } from '../shell/queues/following.ts';
-import { changeJobs, describeQueue, listJobs } from '../shell/queues/management.ts';
+import { listCompleted, listJobs } from '../shell/queues/listing.ts';
+import { changeJobs, describeQueue } from '../shell/queues/management.ts';
 import { OwnJobs } from '../shell/queues/own-jobs.ts';
 import {
   assertPerCall,
@@ -101,6 +105,22 @@ export function queueRoutes(context: RpcContext): ServiceRoutes {
         return { ...descriptionToProto(description), coordinatorId: localId };
       },
       retryJobs: (request, { signal }) => change('retry', request, signal),
+      async drainQueue({ queue, delayed, ends }) {
+        requireLevel(image.cluster.features, { ...applicationsLevel, what: 'draining a queue' });
+        const drained = await drainQueue(
+          await queues.runnerOf(queue, listener),
+          delayed,
+          ends.map((end) => toOffset(end)),
+        );
+        return { count: drained.count, done: drained.isDone, ends: drained.ends.map(BigInt) };
+      },
+      async forgetJobIds({ queue, ends }) {
+        await forgetJobIds(
+          await queues.runnerOf(queue, listener),
+          ends.map((end) => toOffset(end)),
+        );
+        return {};
+      },
       discardJobs(request, call) {
         if (request.allDead) rightsOf(call).require('DELETE', 'topic', request.queue);
         const keys = requireJobKeys(call, 'DELETE', request.queue);
@@ -127,6 +147,7 @@ function pollCall(context: RpcContext): RawCall {
       request,
       hasLevel(features, applicationsLevel),
       hasLevel(features, jobOptionsLevel),
+      hasLevel(features, jobUpdatesLevel),
     );
     drops?.note(call, queue, workerId, request.sendsHeartbeats);
     const runner = await queues.runnerOf(queue, listener);
@@ -140,18 +161,23 @@ function pollCall(context: RpcContext): RawCall {
   };
 }
 
-function listCall({ queues, listener }: RpcContext): RawCall {
-  return async (bytes) => {
-    const { queue, state, start, limit, omitRecords } = decode(ListJobsRequestSchema, bytes);
+function listCall({ queues, listener, latest }: RpcContext): RawCall {
+  return async (bytes, { signal }) => {
+    const { queue, state, start, startTime, limit, omitRecords } = decode(ListJobsRequestSchema, bytes);
     assertPerCall(limit, 'limit');
-    const query = {
-      status: statusFromProto(state),
-      start: positionFromProto(start ?? { partition: 0, offset: 0n }),
-      limit: limit || listedDefault,
-      omitsRecords: omitRecords,
-    };
-    const { jobs, next } = await listJobs(await queues.runnerOf(queue, listener), query);
-    return listResponse(jobs, next);
+    const position = start && positionFromProto(start);
+    const query = { limit: limit || listedDefault, omitsRecords: omitRecords, signal };
+    if (state !== JobState.COMPLETED) {
+      const selection = { status: statusFromProto(state), start: position ?? { partition: 0, offset: 0 } };
+      const { jobs, next } = await listJobs(await queues.runnerOf(queue, listener), { ...query, ...selection });
+      return listResponse(jobs, next);
+    }
+    const runner = await queues.runnerOf(queue, listener);
+    // The caller may have just turned results on.
+    if (runner.moment().settings.keepResultsMs === 0) await latest.reach();
+    const cursor = position && startTime && { ...position, finishedMs: timestampMs(startTime) };
+    const { jobs, next } = await listCompleted(runner, cursor, query);
+    return listResponse(jobs, next, next?.finishedMs);
   };
 }
 

@@ -1,6 +1,7 @@
 /** Converts QueueService's messages. Jobs are encoded by hand, so that their records are copied and never decoded. */
 
 import { create, toBinary } from '@bufbuild/protobuf';
+import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import type { Job, JobPosition, JobReport, JobStatus, QueueOverview } from '@fleetmq/coordinator';
 import type { Throughput } from '@fleetmq/coordinator/internal';
 import {
@@ -28,7 +29,7 @@ import {
   wireVarint,
   writeText,
 } from '@fleetmq/shared';
-import { jobProgressBytesMax, longJobDelayMaxMs } from '@fleetmq/shared/internal';
+import { jobProgressBytesMax, longJobDelayMaxMs, updatedValueBytesMax } from '@fleetmq/shared/internal';
 
 /** A job as it was when a request was decided. Only the fields of `job` that never change may be read. */
 export interface JobView<Position extends JobPosition = Job>
@@ -44,6 +45,8 @@ export interface JobView<Position extends JobPosition = Job>
   readonly id?: string;
   readonly progress?: string | undefined;
   readonly priority?: number | undefined;
+  readonly isReplaced?: boolean | undefined;
+  readonly holdsQueue?: boolean;
 }
 
 /** See PollJobsResponse. */
@@ -56,6 +59,7 @@ export interface Polled {
   readonly keepsResults: boolean;
   readonly hasLongDelays?: boolean;
   readonly allowsPrefetch?: boolean;
+  readonly hasJobUpdates?: boolean;
 }
 
 export interface QueueDescription extends QueueOverview, Throughput {
@@ -66,6 +70,7 @@ export interface QueueDescription extends QueueOverview, Throughput {
   readonly partitionCount: number;
   readonly scheduleCount: number;
   readonly isRateLimited: boolean;
+  readonly heldUntilMs: number | undefined;
   readonly settings: QueueConfig;
 }
 
@@ -108,6 +113,7 @@ export function reportsFromProto(
   { workerId, requestId, reports, maxJobs }: PollJobsRequest,
   isUpgraded: boolean,
   hasLongDelays = false,
+  hasJobUpdates = false,
 ): JobReport[] {
   const idBytes = Buffer.byteLength(workerId);
   if (idBytes < 1 || idBytes > workerIdBytesMax)
@@ -115,32 +121,55 @@ export function reportsFromProto(
   if (requestId === 0) refuse('request_id must be above 0');
   assertPerCall(maxJobs, 'max_jobs');
   assertPerCall(reports.length, 'the number of reports');
-  return reports.map(
-    ({ partition, offset, leaseRequestId, outcome, error, retryAfter, postponed, jitter, stack, result, progress }) => {
-      const retryAfterMs = durationFromProto(retryAfter, 'retry_after');
-      if ((retryAfterMs ?? 0) > (hasLongDelays ? longJobDelayMaxMs : jobDelayMaxMs))
-        refuse(`retry_after of ${retryAfterMs} ms is longer than ${hasLongDelays ? 366 : 30} days`);
-      if (progress !== '' && Buffer.byteLength(progress) > jobProgressBytesMax)
-        refuse(`progress has ${Buffer.byteLength(progress)} bytes; the limit is ${jobProgressBytesMax}`);
-      const named = outcomes[outcome] ?? refuse(`invalid job outcome ${outcome}`);
-      if (!(jitter >= 0 && jitter <= 1)) refuse(`jitter is ${jitter}; expected 0 to 1`);
-      // Refusing the report would make a completed job run again.
-      const isTooLarge = (result?.length ?? 0) > jobResultBytesMax;
-      return {
-        partition,
-        offset: toOffset(offset),
-        leaseRequestId,
-        outcome: named === 'failed' && postponed && isUpgraded ? 'postponed' : named,
-        error: isTooLarge ? `it has ${result?.length} bytes, and the limit is ${jobResultBytesMax}` : error,
-        retryAfterMs,
-        jitter,
-        progress,
-        stack: isUpgraded && stack !== '' ? Buffer.from(stack).toString('utf8', 0, jobStackBytesMax) : '',
-        // The request's memory may be reused.
-        result: result === undefined || isTooLarge ? undefined : new Uint8Array(result),
-      };
-    },
-  );
+  return reports.map((report) => {
+    const {
+      partition,
+      offset,
+      leaseRequestId,
+      outcome,
+      error,
+      retryAfter,
+      postponed,
+      jitter,
+      stack,
+      result,
+      progress,
+      value,
+    } = report;
+    const retryAfterMs = durationFromProto(retryAfter, 'retry_after');
+    if ((retryAfterMs ?? 0) > (hasLongDelays ? longJobDelayMaxMs : jobDelayMaxMs))
+      refuse(`retry_after of ${retryAfterMs} ms is longer than ${hasLongDelays ? 366 : 30} days`);
+    if (progress !== '' && Buffer.byteLength(progress) > jobProgressBytesMax)
+      refuse(`progress has ${Buffer.byteLength(progress)} bytes; the limit is ${jobProgressBytesMax}`);
+    const named = outcomes[outcome] ?? refuse(`invalid job outcome ${outcome}`);
+    if (!(jitter >= 0 && jitter <= 1)) refuse(`jitter is ${jitter}; expected 0 to 1`);
+    if (value !== undefined) assertUpdatable(value, named, hasJobUpdates);
+    // Refusing the report would make a completed job run again.
+    const isTooLarge = (result?.length ?? 0) > jobResultBytesMax;
+    return {
+      partition,
+      offset: toOffset(offset),
+      leaseRequestId,
+      outcome: named === 'failed' && postponed && isUpgraded ? 'postponed' : named,
+      error: isTooLarge ? `it has ${result?.length} bytes, and the limit is ${jobResultBytesMax}` : error,
+      retryAfterMs,
+      jitter,
+      progress,
+      stack: isUpgraded && stack !== '' ? Buffer.from(stack).toString('utf8', 0, jobStackBytesMax) : '',
+      // The request's memory may be reused.
+      result: result === undefined || isTooLarge ? undefined : new Uint8Array(result),
+      update: value && { value: new Uint8Array(value), requestId },
+      holdsQueue: report.holdQueue && hasJobUpdates,
+    };
+  });
+}
+
+function assertUpdatable(value: Uint8Array, outcome: JobReport['outcome'], hasJobUpdates: boolean): void {
+  if (!hasJobUpdates)
+    throw new DomainError('UNSUPPORTED_VERSION', "updating a job's value requires metadata.version 21");
+  if (outcome !== 'running') refuse('only a RUNNING report can have a value');
+  if (value.length > updatedValueBytesMax)
+    refuse(`value has ${value.length} bytes; the limit is ${updatedValueBytesMax}`);
 }
 
 export function assertPerCall(count: number, name: string): void {
@@ -189,6 +218,8 @@ export function descriptionToProto(description: QueueDescription): DescribeQueue
     schedules: description.scheduleCount,
     rateLimited: description.isRateLimited,
     ...(settings.keepDeadMs !== undefined && { keepDead: durationToProto(settings.keepDeadMs) }),
+    ...(settings.keepDeadCount !== undefined && { deadMax: settings.keepDeadCount }),
+    ...(description.heldUntilMs !== undefined && { heldUntil: timestampFromMs(description.heldUntilMs) }),
     priorityLevels: settings.priorityLevels ?? 0,
     runningMax: settings.runningLimit ?? 0,
     completedJobs: BigInt(description.completedCount),
@@ -208,13 +239,16 @@ export function pollResponse(polled: Polled, heartbeatMs = 0): Uint8Array {
   for (const job of cancelled) writer.bytesField(8, positionWriter(job).finish());
   for (const index of deadReports) writer.varint(fieldTag(9, wireVarint)).varint(index);
   writer.varintField(10, Number(polled.hasLongDelays === true));
-  return writer.varintField(11, Number(polled.allowsPrefetch === true)).finish();
+  writer.varintField(11, Number(polled.allowsPrefetch === true));
+  return writer.varintField(12, Number(polled.hasJobUpdates === true)).finish();
 }
 
 /** Encodes a ListJobsResponse, an AwaitJobsResponse or a GetJobResponse. */
-export function listResponse(jobs: readonly JobView<JobPosition>[], next?: JobPosition): Uint8Array {
+export function listResponse(jobs: readonly JobView<JobPosition>[], next?: JobPosition, nextMs?: number): Uint8Array {
   const writer = jobsWriter(jobs);
-  return (next === undefined ? writer : writer.bytesField(4, positionWriter(next).finish())).finish();
+  if (next !== undefined) writer.bytesField(4, positionWriter(next).finish());
+  if (nextMs !== undefined) writeTime(writer, 5, nextMs);
+  return writer.finish();
 }
 
 /** Encodes a GetJobResponse to `check_duplicate`. */
@@ -237,6 +271,7 @@ function jobsWriter(jobs: readonly JobView<JobPosition>[]): WireWriter {
     writeText(writeText(writeText(head, 9, error), 10, workerId), 11, stack);
     if (result !== undefined) head.bytesField(12, result);
     writeText(writeText(head, 13, view.id ?? ''), 14, view.progress ?? '').varintField(15, view.priority ?? 0);
+    head.varintField(16, Number(view.isReplaced === true)).varintField(17, Number(view.holdsQueue === true));
     if (record !== undefined) head.bytesHeader(3, record.length);
     writer.bytesHeader(3, head.length + (record?.length ?? 0)).raw(head.finish());
     if (record !== undefined) writer.raw(record);

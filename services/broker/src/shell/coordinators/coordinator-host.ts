@@ -16,7 +16,8 @@ import type { Producer } from '../produce/producer.ts';
 
 /** A pure state machine whose state is derived entirely from its records. */
 export interface Coordinator<Record> {
-  apply(record: Record): void;
+  /** `offset` is that of the record in the log. */
+  apply(record: Record, offset: number): void;
   /** Returns the decisions that are due because time has passed. It is called about once a second. */
   expire(moment: CallMoment): Iterable<Decision<unknown, Record>>;
 }
@@ -30,6 +31,8 @@ export interface CoordinatorKind<Machine extends Coordinator<Record>, Record> {
   readonly encode: (record: Record) => StoredRecord;
   /** Returns undefined for a record that changes nothing. */
   readonly decode: (stored: StoredRecord) => Record | undefined;
+  /** A decision is split into batches of at most this size, or one record. Default: the topic's `max.message.bytes`. */
+  readonly batchBytes?: number;
   /**
    * The leader lease. A response that needs no record is sent only if a record appended within this many ms has been
    * committed, which proves that this broker was the leader then. Omit it if such responses are correct regardless of
@@ -87,9 +90,9 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
     const { kind, replica, checksum } = options;
     const coordinator = kind.create();
     try {
-      const endOffset = await replay(replica.openLog(), checksum, (stored) => {
+      const endOffset = await replay(replica.openLog(), checksum, (stored, offset) => {
         const record = kind.decode(stored);
-        if (record !== undefined) coordinator.apply(record);
+        if (record !== undefined) coordinator.apply(record, offset);
       });
       return new CoordinatorHost(options, coordinator, endOffset);
     } catch (error) {
@@ -185,6 +188,30 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
     return answer;
   }
 
+  /**
+   * Reads back the value of a record that this host has applied. Compaction keeps it while it is the latest of its key. Rejects
+   * with NOT_AVAILABLE, or like `load`.
+   */
+  async valueAt(offset: number): Promise<Uint8Array> {
+    const { replica, checksum } = this.#options;
+    if (!this.isCurrent) throw this.#end('its leader has changed');
+    let found: Uint8Array | undefined;
+    try {
+      const log = replica.openLog();
+      await showRecords(log, { from: offset, upTo: log.endOffset, maxBytes: 1 }, checksum, ({ value }, at) => {
+        if (at === offset && value !== undefined) found = new Uint8Array(value);
+      });
+    } catch (error) {
+      if (!isDomainError(error)) throw error;
+      replica.onReadFailure(error);
+      throw replica.errorForReaders(error);
+    }
+    // Another leader may have written a different record there.
+    if (!this.isCurrent) throw this.#end('its leader has changed');
+    if (found !== undefined) return found;
+    throw new DomainError('NOT_AVAILABLE', `${replica.name} no longer has offset ${offset}`, { retryAfterMs: 50 });
+  }
+
   /** Executes the decisions that are due because time has passed. */
   expire(): Promise<void> {
     return this.callAll((coordinator, moment) => coordinator.expire(moment));
@@ -206,12 +233,13 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
   async #store(records: readonly Record[]): Promise<void> {
     const { kind, replica } = this.#options;
     const entries = records.map((record) => ({ record, ...kind.encode(record) }));
+    const bytesMax = Math.min(replica.config.maxMessageBytes, kind.batchBytes ?? Number.POSITIVE_INFINITY);
     const stored: Promise<void>[] = [];
-    for (const batch of batchesOf(entries, replica.config.maxMessageBytes)) {
+    for (const batch of batchesOf(entries, bytesMax)) {
       const before = this.#endOffset;
       const apply = (): void => {
-        for (const { record } of batch) {
-          this.#coordinator.apply(record);
+        for (const [index, { record }] of batch.entries()) {
+          this.#coordinator.apply(record, before + index);
           kind.onApplied?.(record);
         }
       };
@@ -298,23 +326,37 @@ function batchesOf<Entry extends StoredRecord>(entries: readonly Entry[], bytesM
  * Passes every record of the log to `show` and returns the end offset. Throws NOT_AVAILABLE if a full disk has rolled
  * back the last records in the meantime.
  */
-async function replay(log: PartitionLog, checksum: Checksum, show: (record: StoredRecord) => void): Promise<number> {
+async function replay(log: PartitionLog, checksum: Checksum, show: ShowRecord): Promise<number> {
   let from: number = log.startOffset;
   while (from < log.endOffset) {
-    const read = await log.read({ from: from as Offset, upTo: log.endOffset, maxBytes: readBytesMax });
-    if (read.nextOffset <= from) {
+    const nextOffset = await showRecords(log, { from, upTo: log.endOffset, maxBytes: readBytesMax }, checksum, show);
+    if (nextOffset <= from) {
       assert(log.endOffset <= from, `no batch at offset ${from}, although the log ends at ${log.endOffset}`);
       throw new DomainError('NOT_AVAILABLE', 'the coordinator log was truncated while it was being loaded');
     }
-    const cursor = new FrameCursor(read.bytes);
-    while (nextValidFrame(cursor, checksum)) {
-      if (isGap(cursor)) continue;
-      for (const { key, value } of viewRecords(openBatch(read.bytes.subarray(cursor.batchStart, cursor.end)))) {
-        if (key !== undefined) show({ key, value });
-      }
-    }
-    read.lease?.release();
-    from = read.nextOffset;
+    from = nextOffset;
   }
   return from;
+}
+
+/** The record's bytes are valid only during the call. */
+type ShowRecord = (record: StoredRecord, offset: number) => void;
+
+/** Passes the records of one read to `show`, and returns the offset to read next. */
+async function showRecords(
+  log: PartitionLog,
+  { from, upTo, maxBytes }: { readonly from: number; readonly upTo: number; readonly maxBytes: number },
+  checksum: Checksum,
+  show: ShowRecord,
+): Promise<number> {
+  const read = await log.read({ from: from as Offset, upTo: upTo as Offset, maxBytes });
+  const cursor = new FrameCursor(read.bytes);
+  while (nextValidFrame(cursor, checksum)) {
+    if (isGap(cursor)) continue;
+    for (const { key, value, offset } of viewRecords(openBatch(read.bytes.subarray(cursor.batchStart, cursor.end)))) {
+      if (key !== undefined) show({ key, value }, offset);
+    }
+  }
+  read.lease?.release();
+  return read.nextOffset;
 }

@@ -110,7 +110,7 @@ function capacityFindings({ config, partitions, subscriptions, groups }: BrokerP
 function* queueFindings(runner: QueueRunner, config: BrokerConfig): Generator<Finding> {
   const { queue, scheduler, stall, topic } = runner;
   const subject = `queue ${topic.name}` as const;
-  const [setting, used] = ['queues.memory-bytes', queue.index.unfinishedBytes];
+  const [setting, used] = ['queues.memory-bytes', queue.capacity.usedBytes];
   const max = config.queues['memory-bytes'];
   if (stall !== undefined) yield { code: 'QUEUE_STALLED', subject, message: `${subject} is stalled: ${stall}` };
   if (queue.limitReached === undefined) yield* nearCapacity(subject, { used, max, what: 'bytes of memory', setting });
@@ -124,9 +124,10 @@ function* queueFindings(runner: QueueRunner, config: BrokerConfig): Generator<Fi
     const what = 'bytes for the jobs that newer ones can pass or replace';
     yield* nearCapacity(subject, { used, max: queue.capacity.backlogBytesMax, what, setting });
   }
-  const { dead, runnableCount } = queue.schedule;
-  if (dead.size > 0)
-    yield { code: 'QUEUE_DEAD_JOBS', subject, message: `${subject} has ${countOf(dead.size, 'dead job')}` };
+  const { runnableCount } = queue.schedule;
+  const { deadCount } = queue.index;
+  if (deadCount > 0)
+    yield { code: 'QUEUE_DEAD_JOBS', subject, message: `${subject} has ${countOf(deadCount, 'dead job')}` };
   if (runnableCount > 0 && !runner.moment().settings.isPaused && runner.isUnattended)
     yield { code: 'QUEUE_UNATTENDED', subject, message: `${subject} has waiting jobs and no workers` };
 }

@@ -10,7 +10,7 @@ import type { Queues } from '../queues/queues.ts';
 type Measured = QueueDescription & { readonly runner: QueueRunner };
 
 export function observeQueues(registry: MetricsRegistry, queues: Queues, queuesMax: number): void {
-  // The families of one collection share a measurement, which visits every job.
+  // The families of one collection share a measurement, which visits every page of jobs.
   let pending: Promise<Measured[]> | undefined;
   const measure = async (): Promise<Measured[]> => {
     await Promise.resolve();

@@ -3,8 +3,8 @@
  * waits. The positions are hints, because IDs can share a hash and a transaction may abort.
  */
 
-import type { JobPosition, Queue, QueueLimits } from '@fleetmq/coordinator';
-import { type Logger, Semaphore } from '@fleetmq/shared';
+import type { JobPosition, NewJob, Queue, QueueLimits } from '@fleetmq/coordinator';
+import { isDomainError, type Logger, Semaphore } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
 import { IdOffsets, idEntryBytes } from '../../domain/id-offsets.ts';
 import type { JobReader } from './job-reader.ts';
@@ -62,6 +62,20 @@ export class BacklogIds {
       return found.flat();
     };
     return await this.#turns.run(find, undefined, search.signal);
+  }
+
+  /** Whether another unread job may have this one's ID. It returns false if the backlog has too many IDs to tell. */
+  async isRepeated({ id, partition, offset }: NewJob, signal: AbortSignal): Promise<boolean> {
+    if (offset >= (this.#partitions.get(partition)?.nextOffset ?? 0)) {
+      if (this.#size >= this.#entriesMax) return false;
+      try {
+        await this.positionsOf(id, { signal, scans: false });
+      } catch (error) {
+        if (!isDomainError(error) || error.code !== 'LIMIT_EXCEEDED') throw error;
+      }
+    }
+    if (this.#size >= this.#entriesMax) return false;
+    return [...this.#partitions.values()].flatMap(({ offsets }) => offsets.offsetsOf(id)).length > 1;
   }
 
   /** Forgets the jobs that the queue has read, and all of a log that has been shortened. */

@@ -1,4 +1,7 @@
-/** Finds jobs that the coordinator has not read yet. It may read them during the search, so callers must check again. */
+/**
+ * Finds jobs that the coordinator has not read yet. It may read them during the search, so callers must check again.
+ * The searches by ID throw a PageFault.
+ */
 
 import type { JobPosition } from '@fleetmq/coordinator';
 import { isFinished } from '@fleetmq/coordinator/internal';
@@ -47,7 +50,7 @@ export async function newestWithId(
 ): Promise<{ readonly position: JobPosition | undefined; readonly unread?: UnreadJob }> {
   const { queue, backlogIds } = runner;
   const unfinished = (): JobPosition | undefined => {
-    const known = queue.index.ids.get(id);
+    const known = queue.index.withId(id);
     return known && !isFinished(known) ? known : undefined;
   };
   if (unfinished()) return { position: unfinished() };
@@ -59,7 +62,7 @@ export async function newestWithId(
     (await firstToRun(runner, id, positions.slice(-1)));
   // The queue may have read further in the meantime.
   if (unread !== undefined && !unfinished()) return { position: unread.fields, unread };
-  return { position: queue.index.ids.get(id) ?? queue.results.byId.get(id) };
+  return { position: queue.index.withId(id) ?? queue.results.byId.get(id) };
 }
 
 /** Whether the job at this position was dropped as a duplicate, or will be when it is read. */
@@ -82,7 +85,8 @@ export async function isDuplicate(runner: RunningQueue, position: JobPosition, s
 
 function isLive({ queue }: RunningQueue, id: string, at: JobPosition): boolean {
   return (
-    !queue.cancelledIds.covers({ id, partition: at.partition, offset: at.offset }) && !queue.table.get(at)?.isCancelled
+    !queue.cancelledIds.covers({ id, partition: at.partition, offset: at.offset }) &&
+    !queue.table.getLoaded(at)?.isCancelled
   );
 }
 

@@ -1,6 +1,7 @@
 /** Looks up single jobs wherever they are, and waits for their ends. Like every call, these return only committed state. */
 
 import { createJob, type Fate, fateOf, type Job, type JobPosition, jobResponseBytes } from '@fleetmq/coordinator';
+import { PageFault } from '@fleetmq/coordinator/internal';
 import { type Clock, DomainError, pause, type Timers, whenAborted } from '@fleetmq/shared';
 import type { JobView } from '../../wire/queue.ts';
 import { isDuplicate, newestWithId, type UnreadJob, unreadAt } from './backlog.ts';
@@ -30,22 +31,24 @@ export async function getJob(
   signal: AbortSignal,
 ): Promise<FoundJob | undefined> {
   await runner.catchUp();
-  const { position, unread } =
-    typeof wanted === 'string'
-      ? await newestWithId(runner, wanted, { signal, scans: true })
-      : { position: wanted, unread: (await unreadAt(runner, [wanted]).next()).value };
-  return await describeJob(runner, position && foreseenFate(runner, position, unread), unread);
+  return await runner.pager.withPages(async () => {
+    const { position, unread } =
+      typeof wanted === 'string'
+        ? await newestWithId(runner, wanted, { signal, scans: true })
+        : { position: wanted, unread: (await unreadAt(runner, [wanted]).next()).value };
+    return await describeJob(runner, position && foreseenFate(runner, position, unread), unread);
+  });
 }
 
 /** See `GetJobRequest.check_duplicate`. */
 export async function checkDuplicate(runner: QueueRunner, position: JobPosition, search: IdSearch): Promise<boolean> {
   await runner.catchUp();
-  const duplicate = await isDuplicate(runner, position, search);
+  const duplicate = await runner.pager.withPages(() => isDuplicate(runner, position, search));
   await runner.commit();
   return duplicate;
 }
 
-/** Like `fateOf`, but an unread job that will be dropped already has that fate. */
+/** Like `fateOf`, but an unread job that will be dropped already has that fate. Throws a PageFault. */
 export function foreseenFate(runner: QueueRunner, position: JobPosition, unread: UnreadJob | undefined): Fate {
   const { queue } = runner;
   const moment = runner.moment();
@@ -69,8 +72,14 @@ export async function describeJob(
 
 /** Returns the jobs that have ended, under their requested positions. That may be none once the wait is over. */
 export async function awaitJobs(runner: QueueRunner, wait: JobsWait): Promise<FoundJob[]> {
+  const deadlineMs = wait.clock.monotonicMs() + wait.maxWaitMs;
+  const ended = await runner.pager.withPages(() => untilEnded(runner, wait, deadlineMs));
+  await runner.commit();
+  return ended;
+}
+
+async function untilEnded(runner: QueueRunner, wait: JobsWait, deadlineMs: number): Promise<FoundJob[]> {
   const { positions, signals, clock, timers } = wait;
-  const deadlineMs = clock.monotonicMs() + wait.maxWaitMs;
   let { ended, open } = sortOut(runner, positions);
   runner.watches.release(wait.waiterId);
   // A request that need not wait is not subject to the limits on waiting.
@@ -84,31 +93,43 @@ export async function awaitJobs(runner: QueueRunner, wait: JobsWait): Promise<Fo
     });
     ({ ended, open } = sortOut(runner, positions));
   }
-  await runner.commit();
   return ended;
 }
 
+/** Throws INVALID_CONFIG. */
+export function requireResults(runner: QueueRunner): void {
+  if (runner.moment().settings.keepResultsMs > 0) return;
+  const text = `the queue ${runner.topic.name} keeps no results: set its keepResultsMs before you add the job`;
+  throw new DomainError('INVALID_CONFIG', text);
+}
+
+/** Throws a PageFault if no job is known to have ended. Otherwise the jobs of evicted pages are left to the next call. */
 export function sortOut(
   runner: QueueRunner,
   positions: readonly JobPosition[],
 ): { ended: FoundJob[]; open: JobPosition[] } {
+  requireResults(runner);
+  const { queue } = runner;
   const moment = runner.moment();
-  if (moment.settings.keepResultsMs === 0) {
-    const text = `the queue ${runner.topic.name} keeps no results: set its keepResultsMs before you add the job`;
-    throw new DomainError('INVALID_CONFIG', text);
-  }
   const [ended, open]: [FoundJob[], JobPosition[]] = [[], []];
+  let fault: PageFault | undefined;
   let bytes = 0;
   for (const job of positions) {
-    const fate = fateOf(runner.queue, job, moment);
+    const result = queue.results.get(job, moment);
+    const original = result?.original ?? job;
+    const evictedState = queue.table.evictedState(original);
+    if (evictedState === 'available') open.push(original);
+    else if (evictedState !== undefined) fault ??= new PageFault([queue.table.slotOf(original) as number]);
+    if (evictedState !== undefined) continue;
+    const fate = fateOf(queue, job, moment);
     if (fate.kind === 'unfinished' || fate.kind === 'unread') open.push(fate.at);
     else if (bytes < jobResponseBytes) {
       const view = viewOf(runner, fate);
       bytes += (view.result?.length ?? 0) + 3 * view.error.length + view.stack.length;
-      const addedMs = runner.queue.results.get(job, moment)?.addedMs ?? view.addedMs;
-      ended.push({ ...view, job, addedMs, record: undefined });
+      ended.push({ ...view, job, addedMs: result?.addedMs ?? view.addedMs, record: undefined });
     }
   }
+  if (fault !== undefined && ended.length === 0) throw fault;
   return { ended, open };
 }
 
@@ -130,7 +151,6 @@ export function viewOf(runner: QueueRunner, fate: Fate): FoundJob {
   };
 }
 
-function unreadView(runner: QueueRunner, { fields, record }: UnreadJob): FoundJob {
-  const view = { ...runner.view(createJob(fields)), record: record.standaloneBytes };
-  return fields.dueMs > runner.moment().wallMs ? { ...view, status: 'delayed' } : view;
+export function unreadView(runner: QueueRunner, { fields, record }: UnreadJob): JobView {
+  return { ...runner.view(createJob(fields)), record: record.standaloneBytes };
 }

@@ -42,6 +42,7 @@ async function start() {
     queue,
     cache,
     checksum,
+    pager: { throughPages: async (step) => step() },
     peers: { read },
     clock: { wallMs: () => 1, monotonicMs: () => 1 },
     timers: { after: (_ms, run) => ({ cancel: clearImmediate.bind(undefined, setImmediate(run)) }) },

@@ -25,6 +25,7 @@ import {
 } from '@fleetmq/shared';
 import type { LRUCache } from 'lru-cache';
 import { type KeptKeys, keptKeyOf } from '../../domain/job-keys.ts';
+import type { Pager } from './pager.ts';
 import type { QueuePeers, ReadResult } from './queue-peers.ts';
 
 /** The encoded records of jobs that are about to run. All of a broker's queues share it. */
@@ -38,6 +39,7 @@ export interface JobReaderOptions {
   /** Default: none. */
   readonly keptKeys?: () => KeptKeys;
   readonly rules?: () => JobRules;
+  readonly pager: Pick<Pager, 'throughPages'>;
   readonly peers: QueuePeers;
   readonly cache: RecordCache;
   readonly checksum: Checksum;
@@ -77,6 +79,8 @@ export class JobReader {
   readUpToMs = 0;
   readonly #options: JobReaderOptions;
   #endOffset = 0;
+  /** How often the log was found shortened. */
+  #truncations = 0;
   #isPrefetching = false;
   #resume: (() => void) | undefined;
   /** The read that all calls of `catchUp` share. */
@@ -91,6 +95,12 @@ export class JobReader {
   /** The number of offsets that have not been read, including those that an open transaction holds up. */
   get unreadCount(): number {
     return Math.max(0, this.highWatermark - this.#cursor);
+  }
+
+  /** See `QueueMoment`. */
+  get unreadFromMs(): number {
+    const isBehind = this.problem === undefined && this.#cursor < this.#endOffset;
+    return isBehind ? this.readUpToMs : Number.POSITIVE_INFINITY;
   }
 
   get #cursor(): number {
@@ -155,20 +165,23 @@ export class JobReader {
     job: Job,
     isNearby: (other: Job) => boolean = (other) => this.#runsSoon(other) && rankOf(other) <= rankOf(job),
   ): Promise<Uint8Array | undefined> {
-    const { queue, cache, partition, logger } = this.#options;
+    const { queue, cache, partition, pager, logger } = this.#options;
     let found = cache.get(job);
     if (found !== undefined) return found;
     const { batches } = await this.#read(job.offset, readBytesMax, 0);
     this.#eachRecord(batches, (record) => {
-      const other = queue.table.get({ partition, offset: record.offset });
+      const other = queue.table.getLoaded({ partition, offset: record.offset });
       if (record.offset === job.offset) found = record.standaloneBytes.slice();
       else if (other !== undefined && isNearby(other)) cache.set(other, record.standaloneBytes.slice());
     });
     // This one is cached last, so that its neighbors cannot evict it.
     if (found !== undefined) cache.set(job, found);
-    else if (batches.length > 0 && queue.drop(partition, job.offset, job.offset + 1) > 0) {
+    else if (
+      batches.length > 0 &&
+      (await pager.throughPages(() => queue.drop(partition, job.offset, job.offset + 1))) > 0
+    ) {
       logger.warn({ partition, offset: job.offset }, 'dropped a job whose record is not in the log');
-    } else if (queue.table.get(job) === job) throw notReadable(partition, `offset ${job.offset} is not readable yet`);
+    } else if (queue.table.isUnfinished(job)) throw notReadable(partition, `offset ${job.offset} is not readable yet`);
     return found;
   }
 
@@ -192,25 +205,30 @@ export class JobReader {
   }
 
   async #readAhead(waitMs: number): Promise<void> {
-    const { queue, cache, partition, partitionCount, timers, signal, onChange } = this.#options;
+    const { queue, cache, partition, partitionCount, pager, timers, signal, onChange } = this.#options;
     const wallMs = (): number => Math.floor(this.#options.clock.wallMs());
     const from = this.#cursor;
+    const truncations = this.#truncations;
     const maxBytes = Math.max(readBytesMin, Math.floor(readBytesMax / partitionCount()));
     const { batches, nextOffset } = await this.#read(from, maxBytes, waitMs);
-    // Another read has found the log truncated in the meantime.
-    if (this.#cursor < from) return;
     const rules = this.#options.rules?.();
     // A whole backlog would displace the records that are about to run.
     const caches =
       !queue.capacity.isLookAheadFull(partition, partitionCount()) || cache.calculatedSize < cache.maxSize / 2;
-    this.#eachRecord(batches, (record, addedMs) => {
-      if (record.offset < this.#cursor) return;
-      const job = queue.add(this.#jobOf(record, addedMs, rules), wallMs);
-      queue.table.setCursor(partition, record.offset + 1);
-      this.readUpToMs = addedMs;
-      if (job !== undefined && caches && this.#runsSoon(job)) cache.set(job, record.standaloneBytes.slice());
+    const records: [record: RecordView, addedMs: number][] = [];
+    this.#eachRecord(batches, (record, addedMs) => records.push([record, addedMs]));
+    await pager.throughPages(() => {
+      // Another read has found the log truncated in the meantime.
+      if (this.#truncations !== truncations) return;
+      for (const [record, addedMs] of records) {
+        if (record.offset < this.#cursor) continue;
+        const job = queue.add(this.#jobOf(record, addedMs, rules), wallMs);
+        queue.table.setCursor(partition, record.offset + 1);
+        this.readUpToMs = addedMs;
+        if (job !== undefined && caches && this.#runsSoon(job)) cache.set(job, record.standaloneBytes.slice());
+      }
+      queue.table.setCursor(partition, Math.max(this.#cursor, nextOffset));
     });
-    queue.table.setCursor(partition, Math.max(this.#cursor, nextOffset));
     onChange();
     // A backlog can be read from memory, which would not let the event loop turn.
     if (this.#cursor < this.#endOffset) await pause(timers, 0, signal);
@@ -229,7 +247,7 @@ export class JobReader {
 
   /** Reads from the leader, and drops the jobs that have turned out to be outside the log. */
   async #read(offset: number, maxBytes: number, maxWaitMs: number, uncommitted = false): Promise<ReadResult> {
-    const { peers, topicId, partition, queue, signal, clock, logger } = this.#options;
+    const { peers, topicId, partition, queue, signal, clock } = this.#options;
     const sinceMs = clock.wallMs();
     // A peek may ask for an offset that does not exist yet, and the cursor may pass it before the response arrives.
     const knownOffset = Math.min(offset, this.#cursor);
@@ -251,19 +269,34 @@ export class JobReader {
     this.highWatermark =
       found.highWatermark < knownEnd ? found.highWatermark : Math.max(this.highWatermark, found.highWatermark);
     if (this.unreadCount === 0) this.readUpToMs = sinceMs;
-    if (logStartOffset > this.logStartOffset) {
-      this.logStartOffset = logStartOffset;
+    if (logStartOffset > this.logStartOffset) await this.#dropBefore(logStartOffset);
+    if (nextOffset < Math.min(knownOffset, this.#cursor)) await this.#dropFrom(nextOffset);
+    return found;
+  }
+
+  async #dropBefore(logStartOffset: number): Promise<void> {
+    const { queue, partition, pager, logger } = this.#options;
+    await pager.throughPages(() => {
       const jobs = queue.drop(partition, 0, logStartOffset);
+      this.logStartOffset = Math.max(this.logStartOffset, logStartOffset);
       queue.table.setCursor(partition, Math.max(this.#cursor, logStartOffset));
       if (jobs > 0) logger.info({ partition, logStartOffset, jobs }, 'dropped the jobs whose records were deleted');
-    }
-    if (nextOffset < Math.min(knownOffset, this.#cursor)) {
-      const jobs = queue.drop(partition, nextOffset, Number.POSITIVE_INFINITY);
-      queue.table.setCursor(partition, nextOffset);
+    });
+  }
+
+  async #dropFrom(endOffset: number): Promise<void> {
+    const { queue, partition, pager, logger } = this.#options;
+    const truncations = this.#truncations;
+    await pager.throughPages(() => {
+      if (this.#truncations !== truncations) return;
+      // Nothing may be dropped before the cursor can move back with it.
+      queue.table.requirePage({ partition, offset: endOffset });
+      const jobs = queue.drop(partition, endOffset, Number.POSITIVE_INFINITY);
+      queue.table.setCursor(partition, endOffset);
       queue.results.dropUnread();
-      logger.warn({ partition, endOffset: nextOffset, jobs }, "the queue's log has lost records; reading from its end");
-    }
-    return found;
+      this.#truncations++;
+      logger.warn({ partition, endOffset, jobs }, "the queue's log has lost records; reading from its end");
+    });
   }
 
   #eachRecord(batches: Uint8Array, visit: (record: RecordView, appendTimeMs: number) => void): void {

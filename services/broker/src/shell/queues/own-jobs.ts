@@ -3,13 +3,22 @@
  * Keys are checked after the last read, in the same step as the state is used. No call waits for a job.
  */
 
-import { type Fate, fateOf, type JobPosition } from '@fleetmq/coordinator';
+import { type Fate, fateOf, type JobPosition, jobResponseBytes } from '@fleetmq/coordinator';
 import { isDomainError, jobsPerCallMax } from '@fleetmq/shared';
 import { type KeySelection, selectsKey } from '@fleetmq/shared/internal';
 import { grantedPartOf } from '../../domain/job-keys.ts';
 import { newestWithId, onePeekBytes, peekAt, type UnreadJob } from './backlog.ts';
 import type { IdSearch } from './backlog-ids.ts';
-import { checkDuplicate, describeJob, type FoundJob, foreseenFate, sortOut, viewOf } from './following.ts';
+import { skippedOf } from './bulk-changes.ts';
+import {
+  checkDuplicate,
+  describeJob,
+  type FoundJob,
+  foreseenFate,
+  requireResults,
+  sortOut,
+  viewOf,
+} from './following.ts';
 import type { JobChange } from './management.ts';
 import type { QueueRunner } from './queue-runner.ts';
 
@@ -31,18 +40,21 @@ export class OwnJobs {
 
   async at(position: JobPosition): Promise<FoundJob | undefined> {
     await this.#peek([position]);
-    const found = await describeJob(this.#runner, this.#fateOf(position), this.#peeked.get(nameOf(position)));
+    const found = await this.#runner.pager.withPages(() =>
+      describeJob(this.#runner, this.#fateOf(position), this.#peeked.get(nameOf(position))),
+    );
     return found && this.#redact(found);
   }
 
   /** Returns the caller's job with the first of these IDs that has one. */
   async withId(ids: readonly string[]): Promise<FoundJob | undefined> {
-    const { queue, backlogIds } = this.#runner;
+    const { queue, backlogIds, pager } = this.#runner;
     await this.#runner.catchUp();
     for (const [index, id] of ids.entries()) {
       // Whether this fails must not depend on another user's ID.
-      if (index > 0 && queue.index.ids.has(id)) await backlogIds.positionsOf(id, this.#search);
-      const { position } = await newestWithId(this.#runner, id, this.#search);
+      if (index > 0 && (await pager.withPages(() => queue.index.withId(id))))
+        await backlogIds.positionsOf(id, this.#search);
+      const { position } = await pager.withPages(() => newestWithId(this.#runner, id, this.#search));
       const found = position && (await this.at(position));
       if (found !== undefined) return found;
     }
@@ -54,17 +66,26 @@ export class OwnJobs {
   async isDuplicate(position: JobPosition): Promise<boolean> {
     await this.#peek([position]);
     // Whether the check fails must not depend on another user's job.
-    return this.#owns(position) && (await checkDuplicate(this.#runner, position, this.#search));
+    return (await this.#loadAndCheck(position)) && (await checkDuplicate(this.#runner, position, this.#search));
   }
 
   /** Returns the jobs that have ended or are unknown. */
   async ended(positions: readonly JobPosition[]): Promise<FoundJob[]> {
     const runner = this.#runner;
     await this.#peek(positions);
-    const { own = [], other = [] } = Object.groupBy(positions, (at) => (this.#fateOf(at) ? 'own' : 'other'));
-    const ended = sortOut(runner, own).ended.map((job) => this.#redact(job));
+    requireResults(runner);
+    const ended: FoundJob[] = [];
+    let bytes = 0;
+    for (const at of positions) {
+      if (bytes >= jobResponseBytes) break;
+      const [job] = await runner.pager.withPages(() =>
+        this.#fateOf(at) ? sortOut(runner, [at]).ended : [viewOf(runner, { kind: 'unknown', at })],
+      );
+      if (job !== undefined) ended.push(this.#redact(job));
+      bytes += (job?.result?.length ?? 0) + 3 * (job?.error.length ?? 0);
+    }
     await runner.commit();
-    return [...ended, ...other.map((at) => viewOf(runner, { kind: 'unknown', at }))];
+    return ended;
   }
 
   /** Like `changeJobs`. */
@@ -75,12 +96,12 @@ export class OwnJobs {
     await this.#peek(positions);
     const sharedIds = await this.#sharedIds();
     const endOffsets = readers.map(({ highWatermark }) => highWatermark);
-    const skipped = positions.filter((position) => {
+    const skipped = await skippedOf(runner, positions, (position) => {
       const job = queue.table.get(position);
       const fields = job ?? this.#peeked.get(nameOf(position))?.fields;
-      if (fields === undefined || this.#fateOf(position) === undefined || (skipsRunning && job?.lease)) return true;
+      if (fields === undefined || this.#fateOf(position) === undefined || (skipsRunning && job?.lease)) return false;
       const isAlone = job === undefined && sharedIds.has(fields.id);
-      return !queue.cancel(isAlone ? { ...fields, id: '' } : fields, endOffsets, cancellationShare);
+      return queue.cancel(isAlone ? { ...fields, id: '' } : fields, endOffsets, cancellationShare);
     });
     runner.announceCancellations();
     runner.wake();
@@ -100,18 +121,25 @@ export class OwnJobs {
       return ids;
     }
     await this.#peek([...positions.values()].flat().slice(0, jobsPerCallMax));
-    return new Set([...ids].filter((id) => !positions.get(id)?.every((at) => this.#owns(at))));
+    const shared = new Set<string>();
+    for (const [id, all] of positions) {
+      for (const at of all) if (!shared.has(id) && !(await this.#loadAndCheck(at))) shared.add(id);
+    }
+    return shared;
   }
 
   /** Reads the records of the jobs that are unread, or unfinished without a kept key. */
   async #peek(positions: readonly JobPosition[]): Promise<void> {
-    const { queue } = this.#runner;
+    const { queue, pager } = this.#runner;
     const moment = this.#runner.moment();
-    const missing = positions.filter((at) => {
-      if (this.#peeked.has(nameOf(at))) return false;
+    const isMissing = (at: JobPosition): boolean => {
       const job = queue.table.get(at);
       return job ? job.key !== 0 && job.keyText === undefined : fateOf(queue, at, moment).kind === 'unread';
-    });
+    };
+    const missing: JobPosition[] = [];
+    for (const at of positions) {
+      if (!this.#peeked.has(nameOf(at)) && (await pager.withPages(() => isMissing(at)))) missing.push(at);
+    }
     for await (const job of peekAt(this.#runner, missing, onePeekBytes)) {
       if (this.#covers(grantedPartOf(job.record.key))) this.#peeked.set(nameOf(job.fields), job);
     }
@@ -123,6 +151,11 @@ export class OwnJobs {
     return this.#owns(position) && this.#owns(fate.at) ? fate : undefined;
   }
 
+  #loadAndCheck(position: JobPosition): Promise<boolean> {
+    return this.#runner.pager.withPages(() => this.#owns(position));
+  }
+
+  /** Throws a PageFault. */
   #owns(position: JobPosition): boolean {
     const { table, results } = this.#runner.queue;
     const key = (table.get(position) ?? results.get(position, this.#runner.moment()))?.keyText;

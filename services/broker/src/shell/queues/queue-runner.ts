@@ -30,8 +30,10 @@ import type { CoordinatorHost } from '../coordinators/coordinator-host.ts';
 import { BacklogIds } from './backlog-ids.ts';
 import { JobReader, type JobReaderOptions } from './job-reader.ts';
 import { JobWatches } from './job-watches.ts';
+import { Pager } from './pager.ts';
 import { Scheduler } from './scheduler.ts';
 import { Trimmer } from './trimmer.ts';
+import { withUpdatedValue } from './updated-record.ts';
 
 export type QueueHost = CoordinatorHost<QueueCoordinator, QueueRecord>;
 
@@ -42,6 +44,7 @@ export interface QueueRunnerOptions
   /** Whether the cluster is secured, and at the level of end users' tokens. */
   readonly hasEndUsers: () => boolean;
   readonly hasJobOptions: () => boolean;
+  readonly hasJobUpdates: () => boolean;
 }
 
 export interface Poll extends Lessee {
@@ -67,6 +70,8 @@ interface Waiter {
 const waitersMax = 10_000;
 const trimMs = 10_000;
 const catchUpMs = 1_000;
+/** A changed page cannot be evicted, so a queue that reads quickly stores this many without waiting for its tick. */
+const changedPagesMax = 256;
 
 export class QueueRunner implements Disposable {
   readonly host: QueueHost;
@@ -77,6 +82,7 @@ export class QueueRunner implements Disposable {
   readonly watches: JobWatches = new JobWatches();
   readonly backlogIds: BacklogIds;
   readonly scheduler: Scheduler;
+  readonly pager: Pager;
   readonly #maintenance: SupervisedTask;
   readonly #trimmer: Trimmer;
   readonly #options: QueueRunnerOptions;
@@ -106,6 +112,16 @@ export class QueueRunner implements Disposable {
     });
     const logger = options.logger.child({ queue: topic.name });
     this.backlogIds = new BacklogIds(this.queue, this.readers, options.limits, logger);
+    this.pager = new Pager({
+      ...options,
+      logger,
+      queue: this.queue,
+      signal: this.#stopping.signal,
+      read: (logOffset) => host.valueAt(logOffset),
+      mayEvict: options.hasJobUpdates,
+      onEvicted: (job) => options.cache.delete(job),
+      onLoaded: () => this.wake(),
+    });
     this.scheduler = new Scheduler(this, { ...options, signal: this.#stopping.signal });
     this.#trimmer = new Trimmer(this, options.peers);
     const task = { clock: options.clock, logger, name: 'queue maintenance', backoff: { baseMs: 0, maxMs: 0 } };
@@ -139,7 +155,11 @@ export class QueueRunner implements Disposable {
 
   /** Why jobs cannot be read, or changes cannot be stored. */
   get stall(): string | undefined {
-    return this.readers.find(({ problem }) => problem !== undefined)?.problem ?? this.#maintenance.problem;
+    return (
+      this.readers.find(({ problem }) => problem !== undefined)?.problem ??
+      this.#maintenance.problem ??
+      this.pager.problem
+    );
   }
 
   /** A queue that sets its own lease can rely on every lease lasting that long. */
@@ -156,7 +176,11 @@ export class QueueRunner implements Disposable {
   /** Waits a little until the jobs that are committed or scheduled for now have been read, so that a caller sees them. */
   async catchUp(): Promise<void> {
     const { timers } = this.#options;
-    const caughtUp = this.scheduler.catchUp().then(() => Promise.all(this.readers.map((reader) => reader.catchUp())));
+    const caughtUp = this.scheduler.catchUp().then(async () => {
+      await Promise.all(this.readers.map((reader) => reader.catchUp()));
+      this.wake();
+      await this.pager.catchUp();
+    });
     await pause(timers, catchUpMs, this.#stopping.signal, (wake) => {
       void caughtUp.then(wake);
       return () => undefined;
@@ -170,8 +194,15 @@ export class QueueRunner implements Disposable {
       (least, reader) => Math.min(least, reader.readUpToMs),
       Number.POSITIVE_INFINITY,
     );
-    const hasJobOptions = this.#options.hasJobOptions();
-    return { nowMs: clock.monotonicMs(), wallMs: wall.latestMs(), settings: this.#settings, readUpToMs, hasJobOptions };
+    return {
+      nowMs: clock.monotonicMs(),
+      wallMs: wall.latestMs(),
+      settings: this.#settings,
+      readUpToMs,
+      unreadFromMs: this.readers.map((reader) => reader.unreadFromMs),
+      hasJobOptions: this.#options.hasJobOptions(),
+      hasJobUpdates: this.#options.hasJobUpdates(),
+    };
   }
 
   /** Applies the topic's current settings and partition count. */
@@ -188,15 +219,25 @@ export class QueueRunner implements Disposable {
         partitionCount: () => this.#topic.partitionCount,
         keptKeys: () =>
           !this.#options.hasEndUsers() ? 'none' : this.#settings.keepResultsMs > 0 ? 'all' : 'of-end-users',
-        rules: () => ({ hasJobOptions: this.#options.hasJobOptions(), priorityLevels: this.#settings.priorityLevels }),
+        rules: () => ({
+          hasJobOptions: this.#options.hasJobOptions(),
+          hasJobUpdates: this.#options.hasJobUpdates(),
+          priorityLevels: this.#settings.priorityLevels,
+        }),
         queue: this.queue,
+        pager: this.pager,
         signal,
-        onChange: () => this.wake(),
+        onChange: () => this.#onRead(),
       });
       this.readers.push(reader);
       void reader.run();
     }
     this.wake();
+  }
+
+  #onRead(): void {
+    this.wake();
+    if (this.queue.table.changedPageCount >= changedPagesMax) this.#maintenance.tick();
   }
 
   /** Call this when jobs may have become available. */
@@ -233,6 +274,7 @@ export class QueueRunner implements Disposable {
     this.queue.sweep();
     this.queue.tally.sample(this.moment());
     this.backlogIds.sweep();
+    this.pager.evict();
     this.#maintenance.tick();
   }
 
@@ -250,6 +292,7 @@ export class QueueRunner implements Disposable {
   async commit(): Promise<void> {
     if (this.#stopping.signal.aborted) throw this.#stopped();
     await this.host.call(() => ({ answer: undefined, records: this.queue.table.changes() }));
+    this.pager.evict();
   }
 
   async poll(poll: Poll, poller: Poller): Promise<Polled> {
@@ -263,7 +306,7 @@ export class QueueRunner implements Disposable {
       this.queue.report(workerId, report, moment) ? [] : index,
     );
     const deadReports = reports.flatMap((report, index) =>
-      report.outcome !== 'completed' && this.queue.table.get(report)?.state === 'archived' ? index : [],
+      report.outcome !== 'completed' && this.queue.table.getLoaded(report)?.state === 'archived' ? index : [],
     );
     // A request with reports does not wait, so it has no earlier try to replace.
     for (const { poll: other, end } of stopsWaiting || reports.length === 0 ? this.#waiters : []) {
@@ -281,7 +324,8 @@ export class QueueRunner implements Disposable {
     await this.commit();
     for (const job of cancelled) this.#announced.add(job);
     if (jobs.length > 0 && this.#settings.rateLimit) this.queue.rate.onDelivered(this.#options.wall.latestMs());
-    if (jobs.some(({ record }) => record === undefined)) jobs = await this.withRecords(jobs);
+    if (jobs.some(({ job, record }) => record === undefined || this.queue.values.get(job)))
+      jobs = await this.withRecords(jobs);
     const { leaseMs, keepResultsMs, isPaused, rateLimit, runningLimit } = this.#settings;
     return {
       jobs,
@@ -291,28 +335,46 @@ export class QueueRunner implements Disposable {
       cancelled,
       keepsResults: keepResultsMs > 0,
       hasLongDelays: moment.hasJobOptions === true,
-      allowsPrefetch: !isPaused && !rateLimit && !runningLimit,
+      hasJobUpdates: moment.hasJobUpdates === true,
+      allowsPrefetch: !isPaused && !this.queue.isHeld && !rateLimit && !runningLimit,
     };
   }
 
   /** Copies an unfinished job, which may change before the response is sent. */
   view(job: Job): JobView {
-    const { addedMs, dueMs, expirations, error, stack = '', lease, priority } = job;
+    const { addedMs, dueMs, expirations, error, stack = '', lease, priority, isReplaced } = job;
     const attempt = attemptsOf(job);
     const status = statusOf(this.queue, job);
+    const holdsQueue = job.holdsQueue === true && status === 'delayed';
     const record = this.#options.cache.get(job);
     const { workerId = '', progress } = lease ?? {};
-    return { job, status, addedMs, dueMs, attempt, expirations, error, stack, workerId, record, progress, priority };
+    return {
+      job,
+      status,
+      addedMs,
+      dueMs,
+      attempt,
+      expirations,
+      error,
+      stack,
+      workerId,
+      record,
+      progress,
+      priority,
+      isReplaced,
+      holdsQueue,
+    };
   }
 
-  /** Loads the missing records, and leaves out the jobs that have none. It stops once they have `bytesMax` bytes. */
+  /** Loads the missing records and the updated values, and leaves out the jobs that have none. It stops once they have `bytesMax` bytes. */
   async withRecords(views: readonly JobView[], bytesMax: number = Number.POSITIVE_INFINITY): Promise<JobView[]> {
     const wanted = new Set(views.map(({ job }) => job));
     const loaded: JobView[] = [];
     let bytes = 0;
     for (const view of views) {
       const { job } = view;
-      const record = view.record ?? (await this.readers[job.partition]?.recordOf(job, (other) => wanted.has(other)));
+      const added = view.record ?? (await this.readers[job.partition]?.recordOf(job, (other) => wanted.has(other)));
+      const record = added && this.queue.values.get(job) ? await withUpdatedValue(this, job, added) : added;
       bytes += (record?.length ?? 0) + view.error.length + view.stack.length;
       if (bytes > bytesMax && loaded.length > 0) break;
       if (record !== undefined) loaded.push({ ...view, record });
@@ -387,9 +449,9 @@ export class QueueRunner implements Disposable {
       next = queue.nextJobs();
     }
     // Records that no worker wants yet could keep evicting each other.
-    if (isWanted || this.#waiters.size > 0) {
-      for (const job of next) if (!cache.has(job)) this.readers[job.partition]?.prefetch(job);
-    }
+    const missing = isWanted || this.#waiters.size > 0 ? next.filter((job) => !cache.has(job)) : [];
+    for (const job of missing) if (job.standsFor === undefined) this.readers[job.partition]?.prefetch(job);
+    this.pager.want(missing.filter(({ standsFor }) => standsFor !== undefined));
     for (const reader of this.readers) reader.wake();
     const dueMs = queue.schedule.delayed.first?.dueMs ?? Number.POSITIVE_INFINITY;
     const dueInMs = Math.min(dueMs, queue.rate.reopensAtMs(moment)) - moment.wallMs;

@@ -12,6 +12,7 @@ import {
   type QueueRecord,
   queueLeaderLeaseMs,
 } from '@fleetmq/coordinator';
+import { replayedBytesMax } from '@fleetmq/coordinator/internal';
 import {
   assertRestored,
   hasLevel,
@@ -22,7 +23,7 @@ import {
   requireLevel,
   type TopicImage,
 } from '@fleetmq/metadata';
-import { endUsersLevel, jobOptionsLevel } from '@fleetmq/metadata/internal';
+import { endUsersLevel, jobOptionsLevel, jobUpdatesLevel } from '@fleetmq/metadata/internal';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
 import { DomainError, isDomainError, queuesTopic, type TopicId } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
@@ -45,6 +46,8 @@ export interface QueuesOptions extends CoordinatorsOptions {
 const cacheBytes = 32 * 1_048_576;
 /** What a cached record costs in addition to its bytes. */
 const entryBytes = 256;
+/** Loading a page reads its whole batch of the state log. */
+const batchBytes = 131_072;
 
 export class Queues implements Disposable {
   readonly coordinators: Coordinators<QueueCoordinator, QueueRecord>;
@@ -64,14 +67,18 @@ export class Queues implements Disposable {
       limits: { ...defaultQueueLimits, memoryBytes: options.memoryBytes },
       hasEndUsers: () => options.isSecured && hasLevel(options.watch.image.cluster.features, endUsersLevel),
       hasJobOptions: () => hasLevel(options.watch.image.cluster.features, jobOptionsLevel),
+      hasJobUpdates: () => hasLevel(options.watch.image.cluster.features, jobUpdatesLevel),
       wall: new BoundedWall(options.clock),
       cache: new LRUCache({ maxSize: cacheBytes, sizeCalculation: (record) => record.length + entryBytes }),
     };
+    const { limits, hasJobUpdates } = this.#runnerOptions;
+    const keptBytes = (): number => (hasJobUpdates() ? replayedBytesMax(limits) : Number.POSITIVE_INFINITY);
     this.coordinators = new Coordinators(
       {
         topic: queuesTopic,
         idField: 'queue',
-        create: () => new QueueCoordinator(),
+        create: () => new QueueCoordinator(keptBytes),
+        batchBytes,
         encode: encodeQueueRecord,
         decode: decodeQueueRecord,
         leaseMs: queueLeaderLeaseMs,

@@ -1,14 +1,18 @@
 /** What the parts of a `QueueRunner` may use of it. */
-import type { Queue, QueueMoment } from '@fleetmq/coordinator';
+import type { Queue, QueueCoordinator, QueueMoment, QueueRecord } from '@fleetmq/coordinator';
 import type { TopicImage } from '@fleetmq/metadata';
+import type { CoordinatorHost } from '../coordinators/coordinator-host.ts';
 import type { BacklogIds } from './backlog-ids.ts';
 import type { JobReader } from './job-reader.ts';
+import type { Pager } from './pager.ts';
 
 export interface RunningQueue {
+  readonly host: CoordinatorHost<QueueCoordinator, QueueRecord>;
   readonly queue: Queue;
   readonly topic: TopicImage;
   readonly readers: readonly JobReader[];
   readonly backlogIds: BacklogIds;
+  readonly pager: Pager;
   moment(): QueueMoment;
   commit(): Promise<void>;
 }

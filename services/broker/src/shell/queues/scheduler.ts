@@ -80,13 +80,13 @@ export class Scheduler {
 
   async #add(schedule: JobSchedule): Promise<void> {
     const { wall, clock, logger, signal } = this.#options;
-    const { queue, topic } = this.#runner;
+    const { queue, topic, pager } = this.#runner;
     const { id, nextMs: atMs } = schedule;
     const count = this.failures.get(id)?.count ?? 0;
     try {
       // The schedule must be stored, and this broker must still be the coordinator.
       await this.#runner.commit();
-      const skips = schedule.skipsIfPending && (await this.#isLastPending(schedule));
+      const skips = schedule.skipsIfPending && (await pager.withPages(() => this.#isLastPending(schedule)));
       if (!skips) await this.#append(schedule, count);
       if (!signal.aborted) queue.timetable[skips ? 'skip' : 'onAdded']({ id, atMs }, wall.latestMs());
       this.failures.delete(id);
@@ -106,7 +106,7 @@ export class Scheduler {
     const runner = this.#runner;
     const jobId = jobIdOfOccurrence({ id, atMs: lastMs });
     const search = { signal: this.#options.signal, scans: true };
-    const position = runner.queue.index.ids.get(jobId) ?? (await newestWithId(runner, jobId, search)).position;
+    const position = runner.queue.index.withId(jobId) ?? (await newestWithId(runner, jobId, search)).position;
     const fate = position && fateOf(runner.queue, position, runner.moment());
     return fate?.kind === 'unread' || (fate?.kind === 'unfinished' && fate.at.state === 'available');
   }

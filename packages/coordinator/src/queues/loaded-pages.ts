@@ -1,0 +1,27 @@
+/** The loaded pages that are worth evicting, in the order of their last use, with their estimated heap. */
+import { bytesOfJobs, isWorthEvicting } from './memory.ts';
+import type { TablePage } from './table-page.ts';
+
+export class LoadedPages {
+  bytes = 0;
+  readonly #sizes = new Map<TablePage, number>();
+
+  /** Call this when a page has been loaded or stored. */
+  use(page: TablePage): void {
+    this.delete(page);
+    const bytes = bytesOfJobs(page.jobs);
+    if (!isWorthEvicting(bytes)) return;
+    this.#sizes.set(page, bytes);
+    this.bytes += bytes;
+  }
+
+  delete(page: TablePage): void {
+    this.bytes -= this.#sizes.get(page) ?? 0;
+    this.#sizes.delete(page);
+  }
+
+  /** Least recently used first. */
+  pages(): Iterable<TablePage> {
+    return this.#sizes.keys();
+  }
+}

@@ -1,0 +1,137 @@
+/** Lists a queue's jobs in pages, wherever they are: in memory, evicted, unread or among the results. It returns only committed state. */
+import { type JobPosition, type JobStatus, jobResponseBytes } from '@fleetmq/coordinator';
+import { allStatuses, hasStatus, jobsWithStatus, type ResultCursor } from '@fleetmq/coordinator/internal';
+import type { JobView } from '../../wire/queue.ts';
+import { isDuplicate, type UnreadJob } from './backlog.ts';
+import { type FoundJob, foreseenFate, requireResults, unreadView, viewOf } from './following.ts';
+import type { QueueRunner } from './queue-runner.ts';
+
+export interface JobQuery {
+  readonly status: JobStatus | undefined;
+  readonly start: JobPosition;
+  readonly limit: number;
+  readonly omitsRecords: boolean;
+  readonly signal: AbortSignal;
+}
+
+export interface JobPage<Cursor = JobPosition> {
+  readonly jobs: readonly FoundJob[];
+  readonly next: Cursor | undefined;
+}
+
+/** One call searches this much of the backlog, and the caller continues with the next page. */
+const searchedBytesMax = 4 * 1_048_576;
+
+export async function listJobs(runner: QueueRunner, query: JobQuery): Promise<JobPage> {
+  await runner.catchUp();
+  const page = new PageBuilder(runner, query);
+  for (let { partition, offset } = query.start; partition < runner.readers.length; partition++, offset = 0) {
+    // The queue reads on meanwhile. A job that it reads is still found in the log, and then looked up.
+    const cursor = runner.queue.table.cursor(partition);
+    await page.addRead(partition, offset, cursor);
+    await page.addUnread(partition, Math.max(offset, cursor));
+  }
+  await runner.commit();
+  const { views, next } = page;
+  if (query.omitsRecords) return { jobs: views.map((view) => ({ ...view, record: undefined, stack: '' })), next };
+  const jobs = await runner.withRecords(views, jobResponseBytes);
+  const last = (jobs.at(-1) ?? views.at(-1))?.job;
+  return { jobs, next: views[views.findIndex(({ job }) => job === last) + 1]?.job ?? next };
+}
+
+/** Throws INVALID_CONFIG unless the queue keeps results. */
+export async function listCompleted(
+  runner: QueueRunner,
+  start: ResultCursor | undefined,
+  { limit, omitsRecords }: Pick<JobQuery, 'limit' | 'omitsRecords'>,
+): Promise<JobPage<ResultCursor>> {
+  requireResults(runner);
+  const results = runner.queue.results.completed(runner.moment(), start);
+  const jobs: FoundJob[] = [];
+  let bytes = 0;
+  for (const result of results.slice(0, limit)) {
+    if (bytes >= jobResponseBytes) break;
+    const view = { ...viewOf(runner, { kind: 'completed', at: result, result }), id: result.id };
+    jobs.push(omitsRecords ? { ...view, result: undefined } : view);
+    bytes += omitsRecords ? view.error.length : result.bytes.length;
+  }
+  await runner.commit();
+  return { jobs, next: results[jobs.length] };
+}
+
+/** Collects one page of unfinished jobs, until it has a `next` position. */
+class PageBuilder {
+  readonly views: JobView[] = [];
+  next: JobPosition | undefined;
+  readonly #runner: QueueRunner;
+  readonly #query: JobQuery;
+  readonly #statuses: readonly JobStatus[];
+  #bytes = 0;
+  #searchedBytes = 0;
+
+  constructor(runner: QueueRunner, query: JobQuery) {
+    this.#runner = runner;
+    this.#query = query;
+    this.#statuses = query.status === undefined ? allStatuses : [query.status];
+  }
+
+  async addRead(partition: number, startOffset: number, endOffset: number): Promise<void> {
+    const { queue, pager } = this.#runner;
+    for (const page of queue.table.pagesOf(partition, startOffset, endOffset)) {
+      if (this.next !== undefined) return;
+      if (!hasStatus(queue, page, this.#statuses)) continue;
+      await pager.withPages(() => {
+        for (const job of jobsWithStatus(queue, page, this.#statuses)) {
+          if (job.offset >= startOffset && job.offset < endOffset) this.#add({ ...this.#runner.view(job), id: job.id });
+        }
+      });
+    }
+  }
+
+  async addUnread(partition: number, startOffset: number): Promise<void> {
+    const reader = this.#runner.readers[partition];
+    // An unread job is waiting or delayed.
+    if (reader === undefined || this.#query.status === 'running' || this.#query.status === 'dead') return;
+    // A partition that cannot be read must not look empty.
+    if (this.next === undefined && reader.problem !== undefined) await reader.findEnd();
+    for (let offset = startOffset; this.next === undefined && offset < reader.highWatermark; ) {
+      if (this.#searchedBytes >= searchedBytesMax) {
+        this.next = { partition, offset };
+        return;
+      }
+      const { jobs, bytes, nextOffset } = await reader.peek(offset);
+      for (const unread of jobs) if (this.next === undefined) await this.#addPeeked(unread);
+      this.#searchedBytes += bytes;
+      offset = nextOffset;
+    }
+  }
+
+  async #addPeeked(unread: UnreadJob): Promise<void> {
+    const runner = this.#runner;
+    const { fields } = unread;
+    const search = { signal: this.#query.signal, scans: false };
+    const isRepeated = fields.id !== '' && (await runner.backlogIds.isRepeated(fields, search.signal));
+    await runner.pager.withPages(async () => {
+      if (isRepeated && (await isDuplicate(runner, fields, search))) return;
+      const fate = foreseenFate(runner, fields, unread);
+      // A duplicate has the fate of its original, which is listed at its own position.
+      if (fate.at.partition !== fields.partition || fate.at.offset !== fields.offset) return;
+      if (fate.kind === 'unfinished' || fate.kind === 'dead') this.#add({ ...runner.view(fate.at), id: fate.at.id });
+      if (fate.kind !== 'unread') return;
+      const view = unreadView(runner, unread);
+      // A job with an invalid header counts as waiting until it is read.
+      this.#add({ ...view, id: fields.id, status: view.status === 'dead' ? 'waiting' : view.status });
+    });
+  }
+
+  #add(view: JobView): void {
+    const { limit, omitsRecords } = this.#query;
+    if (this.next !== undefined || !this.#statuses.includes(view.status as JobStatus)) return;
+    if (this.views.length >= limit || this.#bytes >= jobResponseBytes) {
+      this.next = view.job;
+      return;
+    }
+    this.views.push(view);
+    this.#bytes += view.error.length + (omitsRecords ? 0 : view.stack.length + (view.record?.length ?? 0));
+  }
+}
