@@ -62,7 +62,7 @@ export const extendedTests: readonly string[] = [
   'test/kafka/{append-time,closed-connections,fetch,gateways,protocol,security,topics,transactions}',
   'test/messages/{access,work-access}',
   'test/metrics/{label-limits,usage}',
-  'test/queues/{admin,following,options,security}',
+  'test/queues/{admin,following,options,parked,security}',
   'test/security/{call-stream,login,oidc,partitions,quota,rotation}',
   'test/streaming/{events,load,load-grpc,load-security,query-access}',
   'test/tracing',

@@ -57,11 +57,8 @@ test('a client of the brokers finds the coordinator of each queue', async () => 
 
 test('a queue that has filled its memory names the setting', async () => {
   await queues.create('full');
-  const jobs = Array.from({ length: 2_500 }, (_, index) => ({
-    value: 'x',
-    jobId: `${index}`.padEnd(200),
-    delayMs: 3_600_000,
-  }));
+  const jobs = Array.from({ length: 10_000 }, (_, index) => ({ value: 'x', key: `${index % 200}` }));
+  // Each page has 128 keys, so evicting it frees nothing.
   await client.queue('full').addMany(jobs);
   assert.match((await queues.describe('full')).problem, /1048576 bytes of memory \(see queues.memory-bytes\)/);
   await queues.delete('full');

@@ -5,8 +5,10 @@
  * Invariant: every other job of the page comes after one of its stand-ins. The first job of a heap is therefore in memory, and the
  * schedule's order is exact, as long as the page is loaded before a stand-in starts or is removed.
  */
+
 import { hashOfId } from '@fleetmq/shared/internal';
 import { countJobs, type JobCounts } from './job-counts.ts';
+import { bytesOfJobs, isWorthEvicting } from './memory.ts';
 import {
   isDueEarlier,
   isEarlierSuspect,
@@ -38,7 +40,10 @@ export interface EvictedPage {
   readonly summary: PageSummary;
 }
 
-/** Returns undefined if one of the jobs must stay in memory. A job that is due after `wallMs` counts as delayed. */
+/**
+ * Returns undefined if one of the jobs must stay in memory, or if too many would remain as stand-ins. A job that is due after
+ * `wallMs` counts as delayed.
+ */
 export function evictedPageOf(jobs: readonly Job[], wallMs: number): EvictedPage | undefined {
   if (jobs.some(isActive)) return undefined;
   const firsts = new Map<string, Job>();
@@ -47,6 +52,7 @@ export function evictedPageOf(jobs: readonly Job[], wallMs: number): EvictedPage
     const first = firsts.get(group);
     if (first === undefined || precedes(job, first)) firsts.set(group, job);
   }
+  if (!isWorthEvicting(bytesOfJobs(jobs), firsts.size)) return undefined;
   const kept = new Set(firsts.values());
   const hidden = jobs.filter((job) => !kept.has(job));
   const hashes = jobs.filter(({ id }) => id !== '').map(({ id }) => hashOfId(id));

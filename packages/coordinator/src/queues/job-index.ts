@@ -134,7 +134,7 @@ export class JobIndex {
   }
 
   #countEvicted(summary: PageSummary, standInCount: number, sign: number): void {
-    const bytes = sign * bytesOfEvictedPage(summary, standInCount);
+    const bytes = sign * bytesOfEvictedPage(summary.states.length, summary.idHashes?.length ?? 0, standInCount);
     if (summary.rememberedCount === summary.states.length) this.rememberedBytes += bytes;
     else this.unfinishedBytes += bytes;
     this.deadCount += sign * summary.deadCount;

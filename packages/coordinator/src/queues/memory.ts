@@ -4,7 +4,6 @@
  *
  * Invariant: only unfinished jobs stop the reading. The IDs of completed ones give way, because they expire only as it advances.
  */
-import type { PageSummary } from './evicted-page.ts';
 import type { Job, QueueLimits } from './values.ts';
 
 /** Measured on Node 24: a delayed job takes 180 bytes, and with a key and an ID 265 plus the ID's length. */
@@ -44,14 +43,14 @@ export function bytesOfJobs(jobs: readonly Job[]): number {
   return bytes;
 }
 
-export function bytesOfEvictedPage({ states, idHashes }: PageSummary, standInCount: number): number {
-  const idsBytes = idHashes === undefined ? 0 : jobBytes + evictedIdBytes * idHashes.length;
-  return evictedPageBytes + 2 * states.length + idsBytes + standInCount * (jobBytes + optionBytes);
+export function bytesOfEvictedPage(jobCount: number, idCount: number, standInCount: number): number {
+  const idsBytes = idCount === 0 ? 0 : jobBytes + evictedIdBytes * idCount;
+  return evictedPageBytes + 2 * jobCount + idsBytes + standInCount * (jobBytes + optionBytes);
 }
 
-/** Whether a page whose jobs take this much would usually be smaller if it were evicted. */
-export function isWorthEvicting(bytes: number): boolean {
-  return bytes > 2 * evictedPageBytes;
+/** Whether evicting a page whose jobs take this much would free at least a quarter of it. */
+export function isWorthEvicting(bytes: number, standInCount = 1): boolean {
+  return bytesOfEvictedPage(0, 0, standInCount) <= (3 * bytes) / 4;
 }
 
 export function loadedBytesMax({ loadedBytes, memoryBytes = Number.POSITIVE_INFINITY }: QueueLimits): number {

@@ -1,93 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { jobDelayHeader, jobDelayMaxMs, jobIdHeader } from '@fleetmq/shared';
+import { jobDelayMaxMs } from '@fleetmq/shared';
 import fc from 'fast-check';
+import { bytes, defaults, Harness, offsetsOf } from '../testing/queue-harness.ts';
 import { QueueCoordinator } from './coordinator.ts';
 import { jobOfRecord } from './new-job.ts';
-import { fateOf, firstUnfinishedOffset, jobsFrom, overviewOf, statusOf } from './overview.ts';
-import { Queue, queueLeaderLeaseMs } from './queue.ts';
-import { decodePage, decodeQueueRecord, encodeQueueRecord } from './record-codec.ts';
+import { firstUnfinishedOffset, jobsFrom, statusOf } from './overview.ts';
+import { queueLeaderLeaseMs } from './queue.ts';
+import { decodePage, decodeQueueRecord } from './record-codec.ts';
 import { UnfinishedRuns, unfinishedRunsOf } from './unfinished-runs.ts';
-import { defaultQueueLimits } from './values.ts';
-
-const bytes = (text) => new TextEncoder().encode(text);
-const offsetsOf = (jobs) => jobs.map(({ offset }) => offset);
-const defaults = { attempts: 3, backoffMs: 100, backoffMaxMs: 300, leaseMs: 5_000, deduplicationMs: 60_000 };
-
-/** One queue, with a clock and a log that can be replayed. */
-class Harness {
-  log = [];
-  timeMs = 1_800_000_000_000;
-  events = [];
-  #requestId = 0;
-
-  constructor(settings = {}, limits = {}) {
-    this.settings = { ...defaults, isPaused: false, keepResultsMs: 0, ...settings };
-    this.limits = { ...defaultQueueLimits, ...limits };
-    this.failOver();
-  }
-
-  get moment() {
-    return {
-      nowMs: this.timeMs,
-      wallMs: this.timeMs,
-      settings: this.settings,
-      hasJobOptions: this.settings.hasJobOptions,
-    };
-  }
-
-  /** Loses whatever was not stored. */
-  failOver() {
-    this.coordinator = new QueueCoordinator();
-    for (const stored of this.log) this.coordinator.apply(decodeQueueRecord(stored));
-    this.queue = new Queue(this.coordinator.open('t'), this.limits, this.moment, (event) => this.events.push(event));
-  }
-
-  store(records = this.queue.table.changes()) {
-    for (const record of records) {
-      this.log.push(encodeQueueRecord(record));
-      this.coordinator.apply(record);
-    }
-  }
-
-  pass(ms) {
-    this.timeMs += ms;
-    this.queue.advance(this.moment);
-  }
-
-  add({ key, delay, id, partition = 0, ...options } = {}) {
-    const offset = this.queue.table.cursor(partition);
-    const headers = Object.entries({ [jobDelayHeader]: delay, [jobIdHeader]: id })
-      .concat(Object.entries(options).map(([name, value]) => [`fleetmq-job-${name}`, String(value)]))
-      .filter(([, value]) => value !== undefined)
-      .map(([name, value]) => ({ key: name, value: bytes(value) }));
-    const job = this.queue.add(
-      jobOfRecord(partition, { offset, key: key && bytes(key), headers }, this.timeMs, this.settings),
-    );
-    this.queue.table.setCursor(partition, offset + 1);
-    return job;
-  }
-
-  /** Returns receipts. */
-  lease(count = 100, workerId = 'w', sizeOf = () => 10) {
-    const requestId = ++this.#requestId;
-    return this.queue
-      .lease({ workerId, requestId }, count, this.moment, sizeOf)
-      .map(({ partition, offset, attempt }) => ({ partition, offset, attempt, workerId, leaseRequestId: requestId }));
-  }
-
-  report(receipt, outcome, more = {}) {
-    return this.queue.report(receipt.workerId, { ...receipt, outcome, error: '', ...more }, this.moment);
-  }
-
-  fate(offset) {
-    return fateOf(this.queue, { partition: 0, offset }, this.moment);
-  }
-
-  get counts() {
-    return overviewOf(this.queue, this.timeMs).counts;
-  }
-}
 
 describe('attempts', () => {
   test('the backoff doubles up to its limit, and the last failure makes the job dead', () => {
@@ -175,7 +96,7 @@ describe('keys', () => {
     assert.deepEqual(here.lease(), []);
     here.pass(60);
     here.report(here.lease()[0], 'failed');
-    assert.deepEqual(offsetsOf(here.lease()), [0]);
+    assert.deepEqual(offsetsOf(here.lease()), [2]);
   });
 
   test('a key is exclusive across partitions, and an unreadable partition holds up no other', () => {
@@ -399,7 +320,7 @@ test('in any history, exactly the jobs that a reference model allows are leased,
       else if (kind === 'retry') here.queue.retry(chosen, here.moment);
       else if (kind === 'discard') here.queue.discard(chosen);
       else if (kind === 'report')
-        for (const each of receipts.splice(number % receipts.length, 1)) here.report(each, outcome);
+        for (const each of receipts.splice(number % receipts.length, 1)) here.report(each, outcome, { error: 'no' });
       else if (kind === 'reload') {
         const before = snapshot(here);
         here.store();
@@ -409,7 +330,8 @@ test('in any history, exactly the jobs that a reference model allows are leased,
         const isDue = (job) => job.state === 'available' && job.dueMs <= here.timeMs;
         const frontOf = (key) => {
           const own = jobs.filter((job) => job.key === key && statusOf(here.queue, job) !== 'dead');
-          return own.find(({ attempt }) => attempt > 0) ?? own.find(isDue);
+          const readyMs = ({ error, dueMs, addedMs }) => (error === '' && dueMs) || addedMs;
+          return own.find(({ attempt }) => attempt > 0) ?? own.filter(isDue).sort((a, b) => readyMs(a) - readyMs(b))[0];
         };
         const allowed = jobs.filter((job) => isDue(job) && (job.key === 0 || frontOf(job.key) === job));
         const leased = jobs.flatMap((_, index) => here.lease(1, `w${receipts.length}-${index}-${here.timeMs}`));

@@ -4,7 +4,6 @@
  */
 import { isDomainError } from '@fleetmq/shared';
 import { evictedPageOf, type PageSummary } from './evicted-page.ts';
-import { bytesOfJobs, isWorthEvicting } from './memory.ts';
 import {
   attachmentKind,
   cursorsSlot,
@@ -62,7 +61,7 @@ function evicted(value: Uint8Array): StoredSlot['value'] {
     if (kind !== undefined) return value;
     const { partition, number, jobs } = decodePage(value);
     // A replay has no clock, so the pages of overdue jobs are loaded once the queue is open.
-    const page = isWorthEvicting(bytesOfJobs(jobs)) ? evictedPageOf(jobs, 0) : undefined;
+    const page = evictedPageOf(jobs, 0);
     return page === undefined ? value : { partition, number, jobs: page.standIns, summary: page.summary };
   } catch (error) {
     // Opening the queue reports a malformed value, without failing the coordinator's other queues.

@@ -1,0 +1,173 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { Harness, offsetsOf } from '../testing/queue-harness.ts';
+import { firstUnfinishedOffset, jobsFrom, overviewOf } from './overview.ts';
+
+const level21 = { hasJobOptions: true, hasJobUpdates: true };
+
+/** Does what the broker's pager does, with every page that can be evicted. */
+class Evicting extends Harness {
+  loadCount = 0;
+
+  constructor(settings = {}, limits = {}) {
+    super({ ...level21, ...settings }, { loadedBytes: 0, ...limits });
+  }
+
+  evict() {
+    this.store();
+    this.queue.paging.evict(new Set());
+  }
+
+  load(slot) {
+    this.loadCount++;
+    super.load(slot);
+  }
+
+  loadWhile(standIns) {
+    this.queue.advance(this.moment);
+    for (let [job] = standIns(); job !== undefined; [job] = standIns()) {
+      this.load(this.queue.table.slotOf(job));
+      this.queue.advance(this.moment);
+    }
+  }
+
+  pass(ms) {
+    this.timeMs += ms;
+    this.loadWhile(() => this.queue.dueStandIns());
+  }
+
+  lease(...args) {
+    this.loadWhile(() => this.queue.nextJobs().filter(({ standsFor }) => standsFor));
+    return super.lease(...args);
+  }
+}
+
+test('in any history, a queue that evicts its pages does exactly what one does that keeps them', () => {
+  const kinds = ['add', 'add', 'add', 'run', 'run', 'report', 'pass', 'retry', 'discard', 'drop', 'failOver'];
+  const step = fc.record({
+    kind: fc.constantFrom(...kinds),
+    outcome: fc.constantFrom('completed', 'failed', 'failed', 'rejected', 'postponed', 'released'),
+    numbers: fc.array(fc.nat(999), { minLength: 40, maxLength: 40 }),
+  });
+  let loadCount = 0;
+  const property = fc.property(fc.array(step, { minLength: 60, maxLength: 60 }), fc.boolean(), (steps, expires) => {
+    const expiry = expires && { keepDeadCount: 5, deduplicationMs: 2_000 };
+    const settings = { priorityLevels: 3, attempts: 2, ...expiry };
+    const [plain, evicting] = [new Evicting(settings, { loadedBytes: Infinity }), new Evicting(settings)];
+    const held = new Map([plain, evicting].map((here) => [here, []]));
+    const apply = (here, { kind, outcome, numbers }) => {
+      const [first] = numbers;
+      const position = { partition: 0, offset: first % (here.queue.table.cursor(0) + 1) };
+      const receipts = held.get(here);
+      if (kind === 'add') return numbers.map((n) => here.add(optionsOf(n))?.offset);
+      if (kind === 'pass') return here.pass(first > 950 ? 5_000 : first);
+      if (kind === 'retry') return here.withPages(() => here.queue.retry(position, here.moment));
+      if (kind === 'discard') return here.withPages(() => here.queue.discard(position));
+      if (kind === 'drop') return void here.withPages(() => here.queue.drop(0, 0, position.offset >> 1));
+      if (kind === 'report') return receipts.splice(0).map((each) => here.report(each, outcome, { error: 'no' }));
+      if (kind === 'failOver') return here.failOver();
+      return numbers.slice(0, first % 40).map((n) => {
+        const [receipt] = here.lease(1);
+        if (receipt !== undefined && n % 16 === 0) receipts.push(receipt);
+        else if (receipt !== undefined) here.report(receipt, n % 2 ? outcome : 'completed', { error: 'no' });
+        here.evict();
+        return receipt?.offset;
+      });
+    };
+    for (const each of steps) {
+      const [expected, actual] = [plain, evicting].map((here) => {
+        const answer = apply(here, each);
+        here.pass(0);
+        here.evict();
+        const { deadCount, rememberedCount, debouncedCount } = here.queue.index;
+        const counts = { ...overviewOf(here.queue, here.timeMs), deadCount, rememberedCount, debouncedCount };
+        return { answer, counts, first: firstUnfinishedOffset(here.queue, 0) };
+      });
+      assert.deepEqual(actual, expected);
+    }
+    const listed = (here) => here.withPages(() => [...jobsFrom(here.queue, { partition: 0, offset: 0 }, 1)]);
+    const fields = (here) => listed(here).map(({ offset, id, error, attempt }) => [offset, id, error, attempt]);
+    assert.deepEqual(fields(evicting), fields(plain));
+    loadCount += evicting.loadCount;
+  });
+  fc.assert(property, { seed: 1, numRuns: 25, endOnFailure: true });
+  assert.ok(loadCount > 1_000, `only ${loadCount} pages were loaded`);
+});
+
+function optionsOf(n) {
+  return {
+    ...(n % 2 === 0 && { key: `k${n % 14}` }),
+    ...(n % 3 === 0 && { delay: String(3 * n) }),
+    ...(n % 5 === 0 && { id: `id${n % 300}` }),
+    ...(n % 15 === 0 && { 'if-pending': n % 2 ? 'keep' : 'replace' }),
+    ...(n % 7 === 0 && { priority: 1 + (n % 2) }),
+  };
+}
+
+test('evicted reminders, dead jobs and the backlog of a key each take a few bytes, also after a failover', () => {
+  const count = 12_800;
+  const kinds = {
+    delayed: (here, n) => here.add({ delay: '1000', id: `reminder-${n}`, key: `user-${n}` }),
+    waiting: (here) => here.add({ key: 'hot' }),
+    dead: (here, n) => {
+      here.add();
+      here.report(here.lease()[0], 'rejected', { error: `${n}`.padEnd(1_000), stack: 'x'.repeat(3_000) });
+    },
+  };
+  for (const [state, add] of Object.entries(kinds)) {
+    const here = new Evicting({}, { parkedMax: 10, textMax: 10 });
+    for (let n = 0; n < count; n++) add(here, n);
+    here.evict();
+    for (const restart of [() => undefined, () => here.failOver()]) {
+      restart();
+      assert.deepEqual([here.counts[state], here.queue.limitReached, here.loadCount], [count, undefined, 0]);
+      assert.ok(here.queue.capacity.usedBytes < 30 * count, `${state}: ${here.queue.capacity.usedBytes} bytes`);
+    }
+  }
+});
+
+test("a key's backlog is read past while none of it can start", () => {
+  const here = new Evicting({}, { blockedMax: 3 });
+  for (let n = 0; n < 5; n++) here.add({ key: 'hot' });
+  assert.equal(here.queue.wantsJobs(0, 1), false);
+  here.lease();
+  assert.deepEqual([here.queue.wantsJobs(0, 1), here.queue.limitReached], [true, undefined]);
+});
+
+test('no new job starts while an evicted page may have one that was due before it', () => {
+  const here = new Evicting();
+  for (let n = 0; n < 128; n++) here.add({ key: `k${n}`, delay: String(200 - n) });
+  here.evict();
+  here.timeMs += 1_000;
+  here.add({ key: 'k0' });
+  here.queue.advance(here.moment);
+  assert.deepEqual(here.queue.nextJobs(), []);
+  here.pass(0);
+  assert.deepEqual(
+    offsetsOf(here.lease(1_000)),
+    Array.from({ length: 128 }, (_, n) => 127 - n),
+  );
+});
+
+test('an evicted page that was stored without its cursor is read again, and no job runs twice', () => {
+  const here = new Evicting();
+  for (let n = 0; n < 300; n++) here.add({ id: `${n}` });
+  here.store(here.queue.table.changes().slice(0, -1));
+  here.failOver();
+  assert.deepEqual(here.lease(), []);
+  for (let n = 0; n < 300; n++) assert.notEqual(here.add({ id: `${n}` }), undefined);
+  assert.equal(here.lease(1_000).length, 300);
+});
+
+test('a purge frees the IDs of evicted pages without loading them', () => {
+  const here = new Evicting();
+  for (let n = 0; n < 256; n++) here.add({ id: `${n}` });
+  for (const receipt of here.lease(200)) here.report(receipt, 'completed');
+  for (let n = 0; n < 128; n++) here.add({ delay: '1000' });
+  here.evict();
+  here.queue.purge(0, 384);
+  here.store();
+  assert.deepEqual([here.queue.table.slots(), here.queue.capacity.usedBytes, here.loadCount], [[0], 0, 0]);
+  assert.notEqual(here.add({ id: '0' }), undefined);
+});

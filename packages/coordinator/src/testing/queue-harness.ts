@@ -1,0 +1,105 @@
+import { jobDelayHeader, jobIdHeader } from '@fleetmq/shared';
+import { QueueCoordinator } from '../queues/coordinator.ts';
+import { replayedBytesMax } from '../queues/memory.ts';
+import { jobOfRecord } from '../queues/new-job.ts';
+import { fateOf, overviewOf } from '../queues/overview.ts';
+import { Queue } from '../queues/queue.ts';
+import { decodeQueueRecord, encodeQueueRecord } from '../queues/record-codec.ts';
+import { PageFault } from '../queues/table-page.ts';
+import { defaultQueueLimits } from '../queues/values.ts';
+
+export const bytes = (text) => new TextEncoder().encode(text);
+export const offsetsOf = (jobs) => jobs.map(({ offset }) => offset);
+export const defaults = { attempts: 3, backoffMs: 100, backoffMaxMs: 300, leaseMs: 5_000, deduplicationMs: 60_000 };
+
+/** One queue, with a clock and a log that can be replayed. */
+export class Harness {
+  log = [];
+  timeMs = 1_800_000_000_000;
+  events = [];
+  #requestId = 0;
+
+  constructor(settings = {}, limits = {}) {
+    this.settings = { ...defaults, isPaused: false, keepResultsMs: 0, ...settings };
+    this.limits = { ...defaultQueueLimits, ...limits };
+    this.failOver();
+  }
+
+  get moment() {
+    return {
+      nowMs: this.timeMs,
+      wallMs: this.timeMs,
+      settings: this.settings,
+      hasJobOptions: this.settings.hasJobOptions,
+      hasJobUpdates: this.settings.hasJobUpdates,
+      unreadFromMs: this.unreadFromMs,
+    };
+  }
+
+  /** Loses whatever was not stored. */
+  failOver() {
+    this.coordinator = new QueueCoordinator(() => replayedBytesMax({ loadedBytes: this.limits.loadedBytes }));
+    for (const [offset, stored] of this.log.entries()) this.coordinator.apply(decodeQueueRecord(stored), offset);
+    this.queue = new Queue(this.coordinator.open('t'), this.limits, this.moment, (event) => this.events.push(event));
+  }
+
+  store(records = this.queue.table.changes()) {
+    for (const record of records) {
+      const length = this.log.push(encodeQueueRecord(record));
+      this.coordinator.apply(record, length - 1);
+    }
+  }
+
+  load(slot) {
+    this.queue.paging.load(slot, this.log[this.queue.table.logOffsetOf(slot)].value);
+  }
+
+  /** Runs a step again until it has its pages. */
+  withPages(step) {
+    for (;;) {
+      try {
+        return step();
+      } catch (error) {
+        if (!(error instanceof PageFault)) throw error;
+        for (const slot of new Set(error.slots)) this.load(slot);
+      }
+    }
+  }
+
+  pass(ms) {
+    this.timeMs += ms;
+    this.queue.advance(this.moment);
+  }
+
+  add({ key, delay, id, partition = 0, ...options } = {}) {
+    const offset = this.queue.table.cursor(partition);
+    const headers = Object.entries({ [jobDelayHeader]: delay, [jobIdHeader]: id })
+      .concat(Object.entries(options).map(([name, value]) => [`fleetmq-job-${name}`, String(value)]))
+      .filter(([, value]) => value !== undefined)
+      .map(([name, value]) => ({ key: name, value: bytes(value) }));
+    const fields = jobOfRecord(partition, { offset, key: key && bytes(key), headers }, this.timeMs, this.settings);
+    const job = this.withPages(() => this.queue.add(fields));
+    this.queue.table.setCursor(partition, offset + 1);
+    return job;
+  }
+
+  /** Returns receipts. */
+  lease(count = 100, workerId = 'w', sizeOf = () => 10) {
+    const requestId = ++this.#requestId;
+    return this.queue
+      .lease({ workerId, requestId }, count, this.moment, sizeOf)
+      .map(({ partition, offset, attempt }) => ({ partition, offset, attempt, workerId, leaseRequestId: requestId }));
+  }
+
+  report(receipt, outcome, more = {}) {
+    return this.queue.report(receipt.workerId, { ...receipt, outcome, error: '', ...more }, this.moment);
+  }
+
+  fate(offset) {
+    return fateOf(this.queue, { partition: 0, offset }, this.moment);
+  }
+
+  get counts() {
+    return overviewOf(this.queue, this.timeMs).counts;
+  }
+}
