@@ -178,9 +178,11 @@ describe('the PostgreSQL outbox', { skip: !hasPostgres && "PostgreSQL's server o
     const headers = { text: 'é', bytes };
     await add(bytes, { jobId: 'id', ifPending: 'replace', priority: 1, key: 'k', headers, attempts: 2, backoff: 1 });
     await add('later', { at: new Date(Date.now() + 3_600_000) });
-    await add('later', { delayMs: 3_600_000 });
+    await add('later', { jobId: 'debounced', ifPending: 'replace', delayMs: 7_200_000, maxWaitMs: 3_600_000 });
     await using relay = relayInProcess();
     await until('the delayed jobs', async () => (await queues.describe('options')).delayed === 2);
+    const debounced = await fleet.client.queue('options').job('debounced');
+    assert.equal(debounced.dueAtMs - debounced.addedAtMs, 3_600_000);
 
     const jobs = [];
     await using _worker = fleet.client.queue('options').work((job) => {
@@ -194,7 +196,14 @@ describe('the PostgreSQL outbox', { skip: !hasPostgres && "PostgreSQL's server o
     assert.equal(codec.string.decode(jobs.find(({ id }) => id !== 'id').value), '"last"');
     assert.deepEqual(relay.errors, []);
 
-    for (const options of [{ delay: 1 }, { ifPending: 'keep' }, { key: 7 }, { at: 'soon' }, { headers: 1 }])
+    for (const options of [
+      { delay: 1 },
+      { ifPending: 'keep' },
+      { maxWaitMs: 1 },
+      { key: 7 },
+      { at: 'soon' },
+      { headers: 1 },
+    ])
       await assert.rejects(add('invalid', options), { code: 'INVALID_REQUEST' }, JSON.stringify(options));
     await assert.rejects(add(undefined), { code: 'INVALID_REQUEST' });
   });

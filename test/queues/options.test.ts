@@ -195,7 +195,7 @@ test('a schedule skips while its last job waits, even unread and across a restar
   assert.equal(await waitingAfterADay(), 1);
 });
 
-test('below level 20, each option is refused instead of ignored, and works after the upgrade', async () => {
+test('below its feature level, each option is refused instead of ignored, and works after the upgrade', async () => {
   using directory = mkdtempDisposableSync(join(tmpdir(), 'fleetmq-queues-'));
   unpack(
     releases().find(({ version }) => version === '0.2.0'),
@@ -215,4 +215,14 @@ test('below level 20, each option is refused instead of ignored, and works after
   assert.equal((await queue.add('x')).offset, 0);
   await admin.features.update({ levels: { 'metadata.version': 20 } });
   for (const call of calls) await call();
+
+  const laterCalls = [
+    () => queue.add('x', { jobId: 'a', ifPending: 'replace', maxWaitMs: 1 }),
+    () => admin.queues.configure('q', { keepDeadCount: 1 }),
+    () => admin.queues.create('other', { keepDeadCount: 1 }),
+  ];
+  for (const call of laterCalls)
+    await assert.rejects(call(), { code: 'UNSUPPORTED_VERSION', message: /metadata.version/ });
+  await admin.features.update({ levels: { 'metadata.version': 21 } });
+  for (const call of laterCalls) await call();
 });

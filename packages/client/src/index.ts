@@ -49,11 +49,16 @@ export type {
 } from './admin/metrics.ts';
 export type {
   ChangedJobs,
+  CompletedJob,
   ConfigureQueueOptions,
   CreateQueueOptions,
+  DrainQueueOptions,
+  JobCursor,
   JobDescription,
+  JobPage,
   JobPosition,
   JobState,
+  ListAnyJobsOptions,
   ListJobsOptions,
   QueueDescription,
   QueueListing,

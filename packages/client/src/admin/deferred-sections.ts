@@ -49,6 +49,8 @@ const methods: { readonly [Name in keyof Sections]: { [Key in keyof Sections[Nam
     resume: 'call',
     delete: 'call',
     purge: 'call',
+    drain: 'call',
+    jobPage: 'call',
     list: 'call',
     describe: 'call',
     jobs: 'stream',

@@ -32,6 +32,8 @@ interface QueueFeatures {
   readonly keepResultsMs?: number | undefined;
   /** A dead job is removed after this time, up to 366 days. The default, `false`, keeps it until it is retried or discarded. */
   readonly keepDeadMs?: number | false | undefined;
+  /** Only this many dead jobs are kept, and the oldest are removed. The default, `false`, keeps any number. */
+  readonly keepDeadCount?: number | false | undefined;
   /** How many values a job's `priority` can have, up to 8. Default 1. */
   readonly priorityLevels?: number | undefined;
   /** How many jobs all workers together may run at once. `false` removes the limit. */
@@ -53,10 +55,10 @@ export interface QueueDescription {
   /** Jobs that wait for the end of their initial delay or of their backoff. */
   readonly delayed: number;
   readonly running: number;
-  /** Jobs that have used their attempts or failed permanently. They stay until they are retried or discarded, or `keepDeadMs` ends. */
+  /** Jobs that have used their attempts or failed permanently. They stay until they are retried, discarded, or removed by `keepDeadMs` or `keepDeadCount`. */
   readonly dead: number;
   /**
-   * The number of offsets past the coordinator's look-ahead, which `jobs()` does not list. Some may prove to be delayed
+   * The number of offsets past the coordinator's look-ahead. Some may prove to be delayed
    * jobs, duplicates, aborted records or transaction markers.
    */
   readonly unread: number;
@@ -69,6 +71,8 @@ export interface QueueDescription {
   /** Why jobs are held up, such as a limit that was reached. Usually undefined. */
   readonly problem: string | undefined;
   readonly paused: boolean;
+  /** While a postponed job holds the queue: when jobs start again, in milliseconds since the Unix epoch. */
+  readonly heldUntilMs?: number;
   readonly partitions: number;
   /** The ID of the broker that coordinates the queue. */
   readonly coordinatorId: number;
@@ -87,6 +91,7 @@ export interface QueueDescription {
     readonly rateLimit?: RateLimit;
     readonly keepResultsMs?: number;
     readonly keepDeadMs?: number;
+    readonly keepDeadCount?: number;
     readonly priorityLevels?: number;
     readonly runningLimit?: number;
   };
@@ -135,6 +140,34 @@ export interface JobDescription extends JobPosition {
   readonly progress?: unknown;
   /** Absent if the job has the queue's lowest priority. */
   readonly priority?: number;
+  /** True if a newer job has replaced this running or dead one, so that it cannot be retried. Otherwise absent. */
+  readonly isReplaced?: boolean;
+  /** True if no job of the queue starts until this delayed one is due, retried or discarded. Otherwise absent. */
+  readonly holdsQueue?: boolean;
+}
+
+/** A job whose result the queue still keeps. It has no key, value or headers. */
+export interface CompletedJob extends Omit<JobDescription, 'state'> {
+  readonly state: 'completed';
+  /** In milliseconds since the Unix epoch. */
+  readonly finishedAtMs: number;
+  /** The undecoded result. Undefined with `omitRecords`, or if it could not be kept, which `error` then explains. */
+  readonly result: Uint8Array | undefined;
+}
+
+/** Where a list of jobs starts: a listed job, or the `next` of a page. */
+export interface JobCursor extends JobPosition {
+  /** For completed jobs. Without it, the queue must still keep the result of the job at this position. */
+  readonly finishedAtMs?: number | undefined;
+}
+
+export interface JobPage<Job = JobDescription> {
+  /** A page can be short or empty without being the last. */
+  readonly jobs: readonly Job[];
+  /** The `from` of the next page. Undefined on the last one. */
+  readonly next: JobCursor | undefined;
+  /** On the last page: the number of unread jobs that a server before release 0.6.0 has left out. Otherwise 0. */
+  readonly unlisted: number;
 }
 
 /** `timeoutMs` applies to each page. */
@@ -147,6 +180,18 @@ export interface ListJobsOptions extends CallBounds {
   readonly limit?: number | undefined;
   /** Leaves out keys, values and headers, which saves reading them. Default false. */
   readonly omitRecords?: boolean | undefined;
+}
+
+/** Like `ListJobsOptions`, for callers that may list completed jobs. Those start at the newest by default. */
+export interface ListAnyJobsOptions extends Omit<ListJobsOptions, 'state' | 'from'> {
+  readonly state?: JobState | 'completed' | undefined;
+  readonly from?: JobCursor | undefined;
+}
+
+/** `timeoutMs` applies to each of the calls, which take a few seconds at most. */
+export interface DrainQueueOptions extends CallBounds {
+  /** Also removes the delayed jobs, including those in a backoff. Default false. */
+  readonly delayed?: boolean | undefined;
 }
 
 /** The result of retrying or discarding jobs. */

@@ -1,10 +1,10 @@
 /** Converts between the messages of QueueService and the types of `queue-types.ts`. */
 import { type DescribeQueueResponse, type Job, JobState as WireState } from '@fleetmq/gen/client/queue';
-import { toOffset } from '@fleetmq/shared';
+import { DomainError, toOffset } from '@fleetmq/shared';
 import { is, type Rule } from '../options/check-options.ts';
 import { durationMs } from '../rpc/errors.ts';
 import { idRule } from './arguments.ts';
-import type { JobDescription, JobPosition, JobState, QueueDescription } from './queue-types.ts';
+import type { CompletedJob, JobDescription, JobPosition, JobState, QueueDescription } from './queue-types.ts';
 
 interface WirePosition {
   readonly partition: number;
@@ -51,6 +51,7 @@ export function queueOf(name: string, response: DescribeQueueResponse): QueueDes
     workers: response.workers,
     problem: response.problem || undefined,
     paused: response.paused,
+    ...(response.heldUntil && { heldUntilMs: wholeMs(response.heldUntil) ?? 0 }),
     partitions: response.partitionCount,
     coordinatorId: response.coordinatorId,
     schedules: response.schedules,
@@ -71,6 +72,7 @@ export function queueOf(name: string, response: DescribeQueueResponse): QueueDes
       ...(perMs && { rateLimit: { max: response.rateMax, perMs } }),
       ...(keepResultsMs && { keepResultsMs }),
       ...(response.keepDead && { keepDeadMs: wholeMs(response.keepDead) ?? 0 }),
+      ...(response.deadMax !== undefined && { keepDeadCount: response.deadMax }),
       ...(response.priorityLevels > 0 && { priorityLevels: response.priorityLevels }),
       ...(response.runningMax > 0 && { runningLimit: response.runningMax }),
     },
@@ -95,7 +97,17 @@ export function jobOf(job: Job): JobDescription {
     ...(job.id !== '' && { id: job.id }),
     ...(job.progress !== '' && { progress: progressOf(job.progress) }),
     ...(job.priority > 0 && { priority: job.priority }),
+    ...(job.replaced && { isReplaced: true }),
+    ...(job.holdsQueue && { holdsQueue: true }),
   };
+}
+
+export function completedJobOf(job: Job): CompletedJob {
+  return { ...jobOf(job), state: 'completed', finishedAtMs: wholeMs(job.dueTime) ?? 0, result: job.result };
+}
+
+export function needsRelease(what: string, cause?: unknown): DomainError {
+  return new DomainError('UNSUPPORTED_VERSION', `${what} needs release 0.6.0 or later: upgrade the cluster`, { cause });
 }
 
 /** A worker with generated stubs may report plain text. */

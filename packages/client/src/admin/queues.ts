@@ -3,9 +3,9 @@
  * topic calls, which need a gateway. The calls about its jobs go to its coordinator, and also work directly with
  * brokers.
  */
-import { type ListJobsResponse, QueueService } from '@fleetmq/gen/client/queue';
+import { type DrainQueueResponse, QueueService } from '@fleetmq/gen/client/queue';
 import type { TopicMetadata } from '@fleetmq/gen/common/metadata';
-import { DomainError, isDomainError, isTopicName, jobsPerCallMax } from '@fleetmq/shared';
+import { DomainError, type ErrorName, isDomainError, isTopicName, jobsPerCallMax } from '@fleetmq/shared';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkBounds, checkCall, checkReadBounds, readSettings } from '../options/call-bounds.ts';
 import { type CheckMode, checkIfStrict, is, show } from '../options/check-options.ts';
@@ -14,13 +14,19 @@ import type { Metadata } from '../rpc/metadata.ts';
 import type { PartitionListing, PartitionRef } from '../rpc/offsets.ts';
 import { createTopicRules, objectRule, toSettings } from './arguments.ts';
 import type { AdminCalls } from './calls.ts';
+import { readJobPage } from './job-pages.ts';
 import { type QueueCall, queueCalls } from './queue-calls.ts';
 import type {
   ChangedJobs,
+  CompletedJob,
   ConfigureQueueOptions,
   CreateQueueOptions,
+  DrainQueueOptions,
+  JobCursor,
   JobDescription,
+  JobPage,
   JobPosition,
+  ListAnyJobsOptions,
   ListJobsOptions,
   QueueDescription,
   QueueListing,
@@ -29,6 +35,7 @@ import type {
 import {
   finishedStates,
   jobOf,
+  needsRelease,
   positionOf,
   positionRule,
   queueOf,
@@ -48,9 +55,11 @@ interface TopicCalls {
   deleteRecords(requests: readonly (PartitionRef & { beforeOffset: number })[], bounds: CallBounds): Promise<unknown>;
 }
 
+const deadCountSetting = 'queue.dead.max';
+
 /** Each topic setting, with the option that stands for it and its value. */
 function settingsOf(options: ConfigureQueueOptions): [name: string, option: string, value: number | undefined][] {
-  const { rateLimit, keepDeadMs, runningLimit } = options;
+  const { rateLimit, keepDeadMs, keepDeadCount, runningLimit } = options;
   return [
     ['queue.attempts', 'attempts', options.attempts],
     ['queue.backoff.ms', 'backoffMs', options.backoffMs],
@@ -59,6 +68,7 @@ function settingsOf(options: ConfigureQueueOptions): [name: string, option: stri
     ['queue.deduplication.ms', 'deduplicationMs', options.deduplicationMs],
     ['queue.results.ms', 'keepResultsMs', options.keepResultsMs],
     ['queue.dead.ms', 'keepDeadMs', keepDeadMs === false ? -1 : keepDeadMs],
+    [deadCountSetting, 'keepDeadCount', keepDeadCount === false ? -1 : keepDeadCount],
     ['queue.priority.levels', 'priorityLevels', options.priorityLevels],
     ['queue.running.max', 'runningLimit', runningLimit === false ? 0 : runningLimit],
     ['queue.rate.max', 'rateLimit', rateLimit === false ? 0 : rateLimit?.max],
@@ -66,6 +76,10 @@ function settingsOf(options: ConfigureQueueOptions): [name: string, option: stri
   ];
 }
 
+const keepRule = is.rule(
+  `${wholeRule.expected}, or false`,
+  (value) => value === false || value === -1 || wholeRule.accepts(value),
+);
 const settingRules = {
   attempts: wholeRule,
   backoffMs: wholeRule,
@@ -73,10 +87,8 @@ const settingRules = {
   leaseMs: wholeRule,
   deduplicationMs: wholeRule,
   keepResultsMs: wholeRule,
-  keepDeadMs: is.rule(
-    `${wholeRule.expected}, or false`,
-    (value) => value === false || value === -1 || wholeRule.accepts(value),
-  ),
+  keepDeadMs: keepRule,
+  keepDeadCount: keepRule,
   priorityLevels: wholeRule,
   runningLimit: is.rule(`${wholeRule.expected}, or false`, (value) => value === false || wholeRule.accepts(value)),
   rateLimit: is.rule('{ max, perMs } with whole numbers above 0, or false', (value) => {
@@ -85,11 +97,20 @@ const settingRules = {
   }),
   config: objectRule,
 };
-const added = ['rateLimit', 'keepResultsMs', 'keepDeadMs', 'priorityLevels', 'runningLimit'];
+const added = ['rateLimit', 'keepResultsMs', 'keepDeadMs', 'keepDeadCount', 'priorityLevels', 'runningLimit'];
 const warnings = {
   limiter: 'use rateLimit',
   defaultJobOptions: 'use attempts, backoffMs, deduplicationMs, keepDeadMs and keepResultsMs',
   jitter: 'it is an option of queue.work()',
+};
+const listRules = {
+  state: is.oneOf('completed', ...Object.keys(wireStates)),
+  from: is.rule(
+    positionRule.expected,
+    (value) => positionRule.accepts(value) && wholeRule.accepts((value as JobCursor).finishedAtMs ?? 0),
+  ),
+  limit: wholeRule,
+  omitRecords: is.boolean,
 };
 const selectionRule = is.rule(
   "'dead' or a list of { partition, offset }",
@@ -106,6 +127,7 @@ export class Queues {
   readonly #calls: AdminCalls;
   readonly #metadata: Metadata;
   readonly #topics: TopicCalls;
+  #hasWarnedOfUnlisted = false;
 
   constructor(calls: AdminCalls, metadata: Metadata, topics: TopicCalls) {
     this.#calls = calls;
@@ -142,8 +164,9 @@ export class Queues {
     try {
       topic = await this.#topics.createTopic(name, { ...topicOptions, config, ifNotExists: false });
     } catch (error) {
-      if (!isDomainError(error) || error.code !== 'TOPIC_ALREADY_EXISTS' || options.ifNotExists !== true) throw error;
-      topic = await this.#topicOf(name, bounds, 'TOPIC_ALREADY_EXISTS');
+      if (hasCode(error, 'INVALID_CONFIG') && deadCountSetting in config) await this.#checkDeadCount(name, bounds);
+      if (!hasCode(error, 'TOPIC_ALREADY_EXISTS') || options.ifNotExists !== true) throw error;
+      ({ topic } = await this.#topicOf(name, bounds, 'TOPIC_ALREADY_EXISTS'));
     }
     if (options.validateOnly !== true) await this.#start(name, bounds);
     return topic;
@@ -162,7 +185,9 @@ export class Queues {
       throw new DomainError('INVALID_REQUEST', `queues.configure() was given no setting, expected one of ${expected}`);
     }
     const bounds = this.#calls.bounds(options);
-    await this.#topicOf(name, bounds);
+    const { config } = await this.#topicOf(name, bounds);
+    const isUnknown = deadCountSetting in set && !config.some((entry) => entry.name === deadCountSetting);
+    if (isUnknown) throw needsRelease('keepDeadCount');
     await this.#topics.alterTopicConfig(name, { set }, bounds);
   }
 
@@ -194,8 +219,10 @@ export class Queues {
   }
 
   /**
-   * Removes all jobs of a queue, whatever their state. Handlers that have already started are not undone.
+   * Removes all jobs of a queue, whatever their state, and frees the IDs of completed jobs. Handlers that have already started are
+   * not undone.
    *
+   * @throws The coordinator's error if the jobs were removed, but their IDs could not be freed. Purge the queue again then.
    * @throws INVALID_CONFIG for a topic that is not a queue; TOPIC_NOT_FOUND.
    */
   async purge(name: string, options: CallBounds = {}): Promise<void> {
@@ -206,8 +233,41 @@ export class Queues {
       ends.map(({ topic, partition, offset }) => ({ topic, partition, beforeOffset: offset })),
       bounds,
     );
-    // The coordinator would notice only within seconds, and lease cached jobs meanwhile. One that is down has none.
-    await this.describe(name, { ...bounds, timeoutMs: listedTimeoutMs }).catch(() => undefined);
+    const offsets = [...ends].sort((a, b) => a.partition - b.partition).map(({ offset }) => BigInt(offset));
+    try {
+      await this.#callsTo(name)('forgetJobIds', { ends: offsets }, this.#calls.bounds(bounds));
+    } catch (thrown) {
+      const cause = toClientError(thrown);
+      const text = `the jobs were removed, but the IDs of completed jobs may still be taken, so purge the queue again: ${cause.message}`;
+      if (cause.code !== 'UNIMPLEMENTED')
+        throw new DomainError(cause.code, text, { cause, retriable: cause.retriable });
+      // An older coordinator would notice only within seconds, and lease cached jobs meanwhile. One that is down has none.
+      await this.describe(name, { ...bounds, timeoutMs: listedTimeoutMs }).catch(() => undefined);
+    }
+  }
+
+  /**
+   * Removes the waiting jobs, and with `delayed` also the delayed ones. Running and dead jobs stay, and so do those that are added
+   * meanwhile. `count` omits the jobs that were removed by an attempt whose response was lost.
+   *
+   * @throws UNSUPPORTED_VERSION if a server is older than release 0.6.0.
+   * @example
+   * const { count } = await client.admin.queues.drain('emails', { delayed: true });
+   */
+  async drain(name: string, given: DrainQueueOptions = {}): Promise<{ readonly count: number }> {
+    checkArgument('name', name, is.string);
+    const options = checkCall(this.#calls, 'queues.drain()', given, { delayed: is.boolean });
+    const call = this.#callsTo(name);
+    let count = 0;
+    let last: DrainQueueResponse | undefined;
+    while (last?.done !== true) {
+      const request = { delayed: options.delayed ?? false, ends: last?.ends ?? [] };
+      last = await call('drainQueue', request, this.#calls.bounds(options)).catch((error: unknown) => {
+        throw hasCode(error, 'UNIMPLEMENTED') ? needsRelease('draining a queue', error) : error;
+      });
+      count += last.count;
+    }
+    return { count };
   }
 
   /**
@@ -255,42 +315,55 @@ export class Queues {
   }
 
   /**
-   * Lists a queue's unfinished jobs in the order of partition and offset, without leasing them. Pages are requested as
-   * the loop proceeds, so the result is not a snapshot.
+   * Lists a queue's unfinished jobs in the order of partition and offset, without leasing them. With `state: 'completed'`, it lists
+   * the jobs whose results the queue keeps, newest first. Pages are requested as the loop proceeds, so the result is not a snapshot.
    *
+   * @throws INVALID_CONFIG for completed jobs, unless the queue has `keepResultsMs`.
    * @example
    * for await (const job of client.admin.queues.jobs('emails', { state: 'dead' })) console.log(job.offset, job.error);
    */
-  async *jobs(name: string, given: ListJobsOptions = {}): AsyncIterableIterator<JobDescription> {
+  jobs(
+    name: string,
+    options: ListAnyJobsOptions & { readonly state: 'completed' },
+  ): AsyncIterableIterator<CompletedJob>;
+  jobs(name: string, options?: ListJobsOptions): AsyncIterableIterator<JobDescription>;
+  jobs(name: string, options?: ListAnyJobsOptions): AsyncIterableIterator<JobDescription | CompletedJob>;
+  async *jobs(name: string, given: ListAnyJobsOptions = {}): AsyncIterableIterator<JobDescription | CompletedJob> {
     checkArgument('name', name, is.string);
-    const rules = {
-      state: is.oneOf(...Object.keys(wireStates)),
-      from: positionRule,
-      limit: wholeRule,
-      omitRecords: is.boolean,
-    };
-    const options = checkCall(this.#calls, 'queues.jobs()', given, rules, readSettings);
-    const { state, from = { partition: 0, offset: 0 }, omitRecords = false } = options;
-    const selection = { state: state ? wireStates[state] : 0, omitRecords };
+    const options = checkCall(this.#calls, 'queues.jobs()', given, listRules, readSettings);
     const call = this.#callsTo(name);
-    let left = options.limit ?? Infinity;
-    let start: JobPosition | undefined = from;
-    while (start !== undefined && left > 0) {
-      const request = { ...selection, start: toWirePosition(start), limit: Math.min(left, jobsPerCallMax) };
-      const page: ListJobsResponse = await call('listJobs', request, this.#calls.bounds(options));
-      yield* page.jobs.map(jobOf);
-      left -= page.jobs.length;
-      start = page.next && positionOf(page.next);
+    let { from, limit = Number.POSITIVE_INFINITY } = options;
+    while (limit > 0) {
+      const { jobs, next, unlisted } = await readJobPage(
+        call,
+        { ...options, from, limit },
+        this.#calls.bounds(options),
+      );
+      yield* jobs;
+      limit -= jobs.length;
+      // An error would break the programs that were written for such a server.
+      if (unlisted > 0 && limit > 0) this.#warnOfUnlisted(name, unlisted);
+      if (next === undefined) return;
+      from = next;
     }
+  }
+
+  /** Reads one page of what `jobs` lists, with at most 1,000 jobs. It suits a user interface, because it never searches for long. */
+  async jobPage(name: string, given: ListAnyJobsOptions = {}): Promise<JobPage<JobDescription | CompletedJob>> {
+    checkArgument('name', name, is.string);
+    const rules = { ...listRules, limit: is.integer(1, Number.MAX_SAFE_INTEGER) };
+    const options = checkCall(this.#calls, 'queues.jobPage()', given, rules, readSettings);
+    return await readJobPage(this.#callsTo(name), options, this.#calls.bounds(options));
   }
 
   /** Returns one job, or undefined if it is finished or never existed. `queue.job` also knows finished ones. */
   async job(name: string, position: JobPosition, options: CallBounds = {}): Promise<JobDescription | undefined> {
+    checkArgument('name', name, is.string);
     checkArgument('position', position, positionRule);
     const bounds = checkReadBounds(this.#calls, 'queues.job()', options);
-    for await (const job of this.jobs(name, { ...bounds, from: position, limit: 1 })) {
-      if (job.partition === position.partition && job.offset === position.offset) return job;
-    }
+    const request = { start: toWirePosition(position), limit: 1 };
+    const [first] = (await this.#callsTo(name)('listJobs', request, this.#calls.bounds(bounds))).jobs.map(jobOf);
+    if (first?.partition === position.partition && first.offset === position.offset) return first;
     try {
       const { job } = await this.#callsTo(name)(
         'getJob',
@@ -307,7 +380,8 @@ export class Queues {
   }
 
   /**
-   * Makes dead jobs wait again with all their attempts, and makes delayed jobs due now. Other jobs are skipped.
+   * Makes dead jobs wait again with all their attempts, and makes delayed jobs due now. Other jobs are skipped, and so
+   * is a dead job that a newer one has replaced.
    *
    * @example
    * const { count } = await client.admin.queues.retry('emails', 'dead');
@@ -358,6 +432,21 @@ export class Queues {
     return changed;
   }
 
+  /** An older cluster refuses a setting that it does not know in the same way as an invalid value. */
+  async #checkDeadCount(name: string, bounds: CallBounds): Promise<void> {
+    const config = { 'cleanup.policy': 'queue', [deadCountSetting]: '0' };
+    await this.#topics.createTopic(name, { ...bounds, config, validateOnly: true }).catch((error: unknown) => {
+      if (hasCode(error, 'INVALID_CONFIG')) throw needsRelease('keepDeadCount');
+    });
+  }
+
+  #warnOfUnlisted(name: string, count: number): void {
+    if (this.#hasWarnedOfUnlisted) return;
+    this.#hasWarnedOfUnlisted = true;
+    const advice = needsRelease('listing unread jobs').message;
+    console.warn(`fleetmq: queues.jobs() has left out up to ${count} jobs of queue ${name}, because ${advice}`);
+  }
+
   /** The first call about a queue starts its coordinator. */
   async #start(name: string, bounds: CallBounds): Promise<void> {
     try {
@@ -373,15 +462,19 @@ export class Queues {
     name: string,
     bounds: CallBounds,
     code: 'INVALID_CONFIG' | 'TOPIC_ALREADY_EXISTS' = 'INVALID_CONFIG',
-  ): Promise<TopicMetadata> {
-    const { topic, config } = await this.#topics.describeTopic(name, bounds);
-    if (config.some((entry) => entry.name === 'cleanup.policy' && entry.value === 'queue')) return topic;
+  ): Promise<TopicDescription> {
+    const described = await this.#topics.describeTopic(name, bounds);
+    if (described.config.some((entry) => entry.name === 'cleanup.policy' && entry.value === 'queue')) return described;
     throw new DomainError(code, `topic ${name} exists, but is not a queue`);
   }
 
   #callsTo(name: string): QueueCall {
     return queueCalls(this.#metadata, this.#calls.clientId, name);
   }
+}
+
+function hasCode(error: unknown, code: ErrorName): boolean {
+  return isDomainError(error) && error.code === code;
 }
 
 /** A server that does not know `jobsUnlessRunning` refuses an otherwise valid request, because it sees no jobs in it. */

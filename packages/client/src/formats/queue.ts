@@ -1,5 +1,5 @@
 /** How jobs and the state of a queue are named for people. */
-import type { JobDescription, JobPosition, QueueListing, RateLimit } from '../admin/queue-types.ts';
+import type { CompletedJob, JobDescription, JobPosition, QueueListing, RateLimit } from '../admin/queue-types.ts';
 import type { JobStatus } from '../queue/job-status.ts';
 import type { ScheduleTiming } from '../queue/schedules.ts';
 import { codec, type Serde } from '../values/serde.ts';
@@ -13,7 +13,10 @@ export const undecoded: Readonly<Record<'key' | 'value' | 'result', Serde<Uint8A
 };
 
 /** A job that was listed, or looked up with `undecoded`. */
-export type AnyJob = (JobDescription & { readonly result?: undefined }) | JobStatus<Uint8Array, Uint8Array, Uint8Array>;
+export type AnyJob =
+  | (JobDescription & { readonly result?: undefined })
+  | CompletedJob
+  | JobStatus<Uint8Array, Uint8Array, Uint8Array>;
 
 export function isFinished({ state }: AnyJob): boolean {
   return state === 'completed' || state === 'cancelled';
@@ -24,10 +27,13 @@ export function formatJob({ partition, offset }: JobPosition): string {
   return `${partition}:${offset}`;
 }
 
-export function queueStateOf(queue: QueueListing): 'active' | 'paused' | 'held up' | 'rate limited' | 'unavailable' {
+export function queueStateOf(
+  queue: QueueListing,
+): 'active' | 'paused' | 'on hold' | 'held up' | 'rate limited' | 'unavailable' {
   if (queue.error !== undefined) return 'unavailable';
   if (queue.paused) return 'paused';
   if (queue.problem !== undefined) return 'held up';
+  if (queue.heldUntilMs !== undefined) return 'on hold';
   return queue.rateLimited ? 'rate limited' : 'active';
 }
 

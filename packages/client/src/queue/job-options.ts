@@ -1,6 +1,7 @@
 /** The options of new jobs, and their validation. */
 
 import { DomainError, isTopicName, jobIdBytesMax } from '@fleetmq/shared';
+import { longJobDelayMaxMs } from '@fleetmq/shared/internal';
 import {
   type CheckMode,
   type CheckSettings,
@@ -31,6 +32,11 @@ export interface JobOptions<Key = string> extends JobDelay, RunOptions {
    * cancels that one, which together with a delay debounces.
    */
   readonly ifPending?: 'keep' | 'replace' | undefined;
+  /**
+   * With `ifPending: 'replace'`: the job is due at most this long after the first of the jobs that it replaces was added, so that
+   * steady updates cannot delay it forever.
+   */
+  readonly maxWaitMs?: number | undefined;
   readonly headers?: HeaderInput | undefined;
 }
 
@@ -61,7 +67,7 @@ const addRules: Rules<Omit<AddOptions, 'checkDuplicate'>> = {
   transaction: is.objectWith('the transaction that producer.transaction() passes to its work', 'send'),
   signal: is.signal,
 };
-export const jobRules: Rules<Omit<JobOptions, keyof RunOptions | 'ifPending'>> = {
+export const jobRules: Rules<Omit<JobOptions, keyof RunOptions | 'ifPending' | 'maxWaitMs'>> = {
   ...delayRules,
   key: is.anything,
   headers: is.anything,
@@ -70,7 +76,11 @@ export const jobRules: Rules<Omit<JobOptions, keyof RunOptions | 'ifPending'>> =
     (value) => is.string.accepts(value) && value !== '' && encodeText(value as string).length <= jobIdBytesMax,
   ),
 };
-const laterJobRules = { ...runRules, ifPending: is.oneOf('keep', 'replace') };
+const laterJobRules = {
+  ...runRules,
+  ifPending: is.oneOf('keep', 'replace'),
+  maxWaitMs: is.integer(0, longJobDelayMaxMs),
+};
 const laterAddRules = { checkDuplicate: is.boolean };
 const laterRules = { ...laterJobRules, ...laterAddRules };
 const oneJobRules = { ...jobRules, ...addRules };
@@ -92,9 +102,9 @@ export const advice = {
 const warnings = {
   removeOnComplete: `a jobId is remembered for deduplicationMs after its job has completed: ${queueSetting}, or use ifPending`,
   lifo: 'jobs start in the order in which they were added, so use priority',
-  removeOnFail: `use keepDeadMs: ${queueSetting}`,
+  removeOnFail: `use keepDeadMs or keepDeadCount: ${queueSetting}`,
 };
-const added = ['ifPending', 'checkDuplicate'];
+const added = ['ifPending', 'checkDuplicate', 'maxWaitMs'];
 const demands = { role: 'write', advice } as const;
 const oneJobSettings: CheckSettings = { code: 'INVALID_REQUEST', demands, hints, warnings, added };
 const listedJobSettings: CheckSettings = {
@@ -111,7 +121,7 @@ const listSettings: CheckSettings = {
     ...hints,
     ...Object.fromEntries(Object.keys({ ...jobRules, ...runRules }).map((name) => [name, 'put it in each job'])),
   },
-  warnings: { ...warnings, ifPending: 'put it in each job' },
+  warnings: { ...warnings, ifPending: 'put it in each job', maxWaitMs: 'put it in each job' },
   added,
 };
 
@@ -128,12 +138,22 @@ export function checkJobOptions(what: string, options: JobOptions): JobOptions {
   const rules = { ...jobRules, ...laterJobRules };
   const checked = checkOptions({ isStrict: true }, what, options, rules, { code: 'INVALID_REQUEST', hints });
   checkIfPending(checked);
+  maxWaitOf({ isStrict: true }, checked);
   return checked;
 }
 
 export function checkIfPending({ ifPending, jobId }: Pick<JobOptions, 'ifPending' | 'jobId'>): void {
   if (ifPending !== undefined && jobId === undefined)
     throw new DomainError('INVALID_REQUEST', 'ifPending needs a jobId');
+}
+
+/** Before release 0.6.0, the name was free for the application, so a lenient client only warns where it does not apply. */
+export function maxWaitOf(mode: CheckMode, { maxWaitMs, ifPending }: JobOptions<unknown>): number | undefined {
+  if (maxWaitMs === undefined || ifPending === 'replace') return maxWaitMs;
+  const advice = "needs ifPending: 'replace'";
+  if (mode.isStrict) throw new DomainError('INVALID_REQUEST', `maxWaitMs ${advice}`);
+  warnOfIgnored('add()', 'maxWaitMs', `it ${advice}`);
+  return undefined;
 }
 
 export function checkList(mode: CheckMode, options: AddOptions): AddOptions {

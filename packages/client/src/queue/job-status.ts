@@ -43,7 +43,7 @@ export function statusOf<Key, Value, Result>(
     state: finishedStates[message.state] ?? job.state,
     key: job.key && serdes.key.decode(job.key),
     value: job.value && serdes.value.decode(job.value),
-    id: headerText(job, jobIdHeader),
+    id: headerText(job, jobIdHeader) ?? job.id,
     ...(subject !== undefined && { subject }),
     addedAtMs: message.addTime && job.addedAtMs,
     result: message.result && serdes.result.decode(message.result),

@@ -43,6 +43,16 @@ export interface RunningJob<Key = string, Value = Uint8Array> extends Job<Key, V
    * cluster has this or a later value, or the lease is lost. It never rejects: an invalid value goes to the worker's `onError`.
    */
   readonly updateProgress: (value: unknown) => Promise<void>;
+  /**
+   * Replaces the job's value for this and all later attempts. It resolves once the cluster has stored this or a later value,
+   * and `job.value` is then the new one.
+   *
+   * @throws LeaseLostError or CANCELLED if the worker no longer holds the job. The value may still have been stored.
+   * @throws RECORD_TOO_LARGE above 512 KiB, and UNSUPPORTED_VERSION below metadata.version 21.
+   * @example
+   * await job.updateValue({ ...job.value, step: 'uploaded' });
+   */
+  updateValue(value: Value): Promise<void>;
 }
 
 /** When a job should run. Give at most one of the two. */
@@ -74,13 +84,23 @@ export class RetryLaterError extends Error {
 
 /**
  * Throw it from a job's handler to run the job later without using an attempt. The job keeps its place among those with
- * its key. Without a valid delay, it waits for the queue's backoff.
+ * its key. Without a valid delay, it waits for the queue's backoff. With `holdQueue`, no job of the queue starts until this
+ * one is due, retried or discarded.
  *
  * @example
  * if (response.status === 429) throw new PostponeError('rate limited', { delayMs: 60_000 });
  */
 export class PostponeError extends RetryLaterError {
   override name = 'PostponeError';
+  readonly holdQueue?: boolean;
+
+  constructor(
+    message: string,
+    options: JobDelay & { readonly cause?: unknown; readonly holdQueue?: boolean | undefined },
+  ) {
+    super(message, options);
+    this.holdQueue = options?.holdQueue === true;
+  }
 }
 
 /** `queue.result` rejects with this if the job has no result. The message of a dead job is its last error. */

@@ -25,6 +25,8 @@ export interface LeasedJob extends JobPlace {
   readonly keepsResult: boolean;
   /** Whether a retry can be delayed by more than 30 days. */
   readonly hasLongDelays: boolean;
+  /** Whether its value can be updated, and it can hold the queue. */
+  readonly hasUpdates: boolean;
 }
 
 export interface PollCallsOptions {
@@ -113,7 +115,18 @@ export class PollCalls {
       workerId: this.#workerId,
       requestId,
       reports: reports.map(
-        ({ lease, outcome, error = '', retryAfterMs, jitter = 0, stack = '', result, progress = '' }) => ({
+        ({
+          lease,
+          outcome,
+          error = '',
+          retryAfterMs,
+          jitter = 0,
+          stack = '',
+          result,
+          progress = '',
+          value,
+          holdsQueue,
+        }) => ({
           partition: lease.job.partition,
           offset: BigInt(lease.job.offset),
           leaseRequestId: lease.requestId,
@@ -123,6 +136,8 @@ export class PollCalls {
           jitter,
           stack,
           progress,
+          holdQueue: holdsQueue === true,
+          ...(value !== undefined && { value }),
           ...(result !== undefined && { result }),
           ...(retryAfterMs !== undefined && { retryAfter: toDuration(retryAfterMs) }),
         }),
@@ -152,6 +167,7 @@ function decode(bytes: Uint8Array, queue: string): Omit<Polled<LeasedJob>, 'sent
       error,
       keepsResult: keepsResults,
       hasLongDelays,
+      hasUpdates: response.hasJobUpdates,
     })),
     leaseMs: lease === undefined ? 0 : durationMs(lease),
     heartbeatMs: heartbeatInterval && durationMs(heartbeatInterval),

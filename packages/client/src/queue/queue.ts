@@ -32,6 +32,7 @@ import {
   hints,
   type JobOptions,
   type JobReceipt,
+  maxWaitOf,
   type NewJob,
   queueNameRule,
   queueSetting,
@@ -84,6 +85,7 @@ const queueSettings: CheckSettings = {
     rateLimit: queueSetting,
     keepResultsMs: queueSetting,
     keepDeadMs: queueSetting,
+    keepDeadCount: queueSetting,
     priorityLevels: queueSetting,
     runningLimit: queueSetting,
   },
@@ -314,10 +316,11 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
     const delayMs = delayOf(options, this.#deps.ports.clock.wallMs()) ?? 0;
     if (delayMs > 0) headers.push({ key: jobDelayHeader, value: encodeText(String(delayMs)) });
     if (options.jobId !== undefined) headers.push({ key: jobIdHeader, value: encodeText(options.jobId) });
-    const runHeaders = runHeadersOf(options, options.ifPending);
+    const maxWaitMs = maxWaitOf(this.#deps, options);
+    const runHeaders = runHeadersOf(options, options.ifPending, maxWaitMs);
     headers.push(...runHeaders);
     const isPlain = runHeaders.length === 0 && delayMs <= jobDelayMaxMs && !checkDuplicate;
-    const serdes = isPlain ? this.#serdes : { ...this.#serdes, check: checkFor(options) };
+    const serdes = isPlain ? this.#serdes : { ...this.#serdes, check: checkFor(options, maxWaitMs) };
     const record = { topic: this.name, key: options.key, value, headers, [jobSerdes]: serdes };
     return record as ProducerRecord<never, never>;
   }

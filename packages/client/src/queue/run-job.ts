@@ -16,11 +16,13 @@ import {
   jobAttemptsHeader,
   jobBackoffHeader,
   jobIfPendingHeader,
+  jobMaxWaitHeader,
   jobPriorityHeader,
   jobProgressBytesMax,
   scopedIdHeader,
   subjectHeader,
   toWellFormed,
+  updatedValueBytesMax,
 } from '@fleetmq/shared/internal';
 import type { Emitter } from '../consumer/emitter.ts';
 import { NonRetriableError } from '../consumer/non-retriable-error.ts';
@@ -32,6 +34,7 @@ import { encodeText, isBytes, type Serde } from '../values/serde.ts';
 import { describeThrown, propertyOf } from '../values/thrown.ts';
 import { delayOf, type Job, PostponeError, RetryLaterError, type RunningJob } from './job.ts';
 import type { LeasedJob } from './poll-calls.ts';
+import { needsJobUpdates } from './run-options.ts';
 import type { Outcome, WorkerPorts } from './worker-loop.ts';
 
 /** What a worker is to do. */
@@ -41,8 +44,10 @@ export interface Task {
   readonly handler: (job: Job<unknown, unknown>) => unknown;
 }
 
-/** The events of `worker.on`, with the listener's arguments. Each follows the cluster's confirmation. */
+/** The events of `worker.on`, with the listener's arguments. All but `active` follow the cluster's confirmation. */
 export interface WorkerEvents<Key = string, Value = Uint8Array> {
+  /** The handler is about to be called. */
+  readonly active: [job: Job<Key, Value>];
   readonly completed: [job: Job<Key, Value>, result: unknown];
   /** An attempt has failed. Postponing is not a failure. */
   readonly failed: [job: Job<Key, Value>, error: unknown];
@@ -67,6 +72,7 @@ const optionHeaders = new Set([
   jobAttemptsHeader,
   jobBackoffHeader,
   jobIfPendingHeader,
+  jobMaxWaitHeader,
 ]);
 
 export function jobRunner(
@@ -77,7 +83,7 @@ export function jobRunner(
   const traced = tracing?.handler((_record, job: Job<unknown, unknown>) => handler(job));
   const warn = ({ partition, offset }: LeasedJob, text: string, cause?: unknown): void =>
     onError(new DomainError('INVALID_REQUEST', `job ${partition}:${offset} of queue ${queue} ${text}`, { cause }));
-  return async (leased, abort, report) => {
+  return async (leased, abort, report, store) => {
     const updateProgress = async (value: unknown): Promise<void> => {
       try {
         await report(progressOf(value));
@@ -87,12 +93,13 @@ export function jobRunner(
     };
     let job: Job<unknown, unknown>;
     try {
-      job = new DecodedJob(leased, serdes, abort, updateProgress);
+      job = new DecodedJob(leased, serdes, abort, updateProgress, store);
     } catch (thrown) {
       const { message, cause } = thrown as Error;
       warn(leased, `is dead: ${message}`, cause);
       return { outcome: 'rejected', error: boundText(message) };
     }
+    if (events.hasListeners('active')) events.emit('active', job).catch(onError);
     const timeout = timeoutMs === undefined ? undefined : startTimeout(timeoutMs, timers, abort);
     try {
       const running = traced === undefined ? handler(job) : traced({ ...leased, topic: queue }, job);
@@ -104,11 +111,24 @@ export function jobRunner(
       return { ...outcome, onConfirmed: () => void events.emit('completed', job, value).catch(onError) };
     } catch (thrown) {
       const failure = failureOf(thrown, clock.wallMs(), leased.hasLongDelays, (text) => warn(leased, text));
+      const isHoldRefused = failure.holdsQueue === true && !leased.hasUpdates;
+      if (isHoldRefused)
+        onError(
+          needsJobUpdates(
+            `job ${leased.partition}:${leased.offset} of queue ${queue} is postponed, but other jobs continue: holdQueue`,
+          ),
+        );
       const onConfirmed = (isDead: boolean): void => {
         if (failure.outcome !== 'postponed') events.emit('failed', job, thrown).catch(onError);
         if (isDead) events.emit('dead', job, thrown).catch(onError);
       };
-      return { ...failure, jitter: jitter && jitter * random.next(), isTimeout: timeout?.hasExpired, onConfirmed };
+      return {
+        ...failure,
+        ...(isHoldRefused && { holdsQueue: false }),
+        jitter: jitter && jitter * random.next(),
+        isTimeout: timeout?.hasExpired,
+        onConfirmed,
+      };
     } finally {
       timeout?.timer.cancel();
     }
@@ -151,9 +171,30 @@ function progressOf(value: unknown): string {
   return text;
 }
 
+type Store = (value: Uint8Array) => Promise<void>;
+
+/** `decoded` is what the next attempt would get. A value that the codec cannot decode would make the job dead, so it is refused. */
+function encodeUpdate(serde: Serde<unknown>, value: unknown): { bytes: Uint8Array; decoded: unknown } {
+  let update: ReturnType<typeof encodeUpdate>;
+  try {
+    if (value === undefined || value === null) throw new Error(`it is ${value}`);
+    const encoded = serde.encode(value);
+    if (!isBytes(encoded)) throw new Error("the queue's codec did not return bytes");
+    // The handler may change either array before the value is sent.
+    update = { bytes: new Uint8Array(encoded), decoded: serde.decode(new Uint8Array(encoded)) };
+  } catch (cause) {
+    throw new DomainError('INVALID_REQUEST', `updateValue() cannot store the value: ${describeThrown(cause)}`, {
+      cause,
+    });
+  }
+  if (update.bytes.length <= updatedValueBytesMax) return update;
+  const text = `updateValue() was given ${update.bytes.length} bytes, and the limit is ${updatedValueBytesMax}`;
+  throw new DomainError('RECORD_TOO_LARGE', text);
+}
+
 /** A class, because an object literal with a getter is slow to create. */
 class DecodedJob implements RunningJob<unknown, unknown> {
-  readonly value: unknown;
+  value: unknown;
   readonly key: unknown;
   readonly headers: Job['headers'];
   readonly id: string | undefined;
@@ -164,12 +205,16 @@ class DecodedJob implements RunningJob<unknown, unknown> {
   readonly lastError: string | undefined;
   readonly #abort: LazyAbortController;
   readonly #updateProgress: RunningJob['updateProgress'];
+  readonly #serde: Serde<unknown>;
+  /** Undefined if the cluster cannot store a value. */
+  readonly #store: Store | undefined;
 
   constructor(
     job: LeasedJob,
     serdes: Task['serdes'],
     abort: LazyAbortController,
     updateProgress: RunningJob['updateProgress'],
+    store: Store,
   ) {
     if (job.value === undefined) throw new Error('its record has no value');
     this.value = decode(serdes.value, job.value, 'value');
@@ -183,11 +228,22 @@ class DecodedJob implements RunningJob<unknown, unknown> {
     this.lastError = job.error === '' ? undefined : job.error;
     this.#abort = abort;
     this.#updateProgress = updateProgress;
+    this.#serde = serdes.value;
+    this.#store = job.hasUpdates ? store : undefined;
   }
 
   /** A getter, so that a handler can destructure it, and can still clone the job. */
   get updateProgress(): RunningJob['updateProgress'] {
     return this.#updateProgress;
+  }
+
+  get updateValue(): (value: unknown) => Promise<void> {
+    return async (value) => {
+      if (this.#store === undefined) throw needsJobUpdates('updateValue()');
+      const { bytes, decoded } = encodeUpdate(this.#serde, value);
+      await this.#store(bytes);
+      this.value = decoded;
+    };
   }
 
   get schedule(): Job['schedule'] {
@@ -216,7 +272,8 @@ function failureOf(thrown: unknown, nowMs: number, hasLongDelays: boolean, warn:
     const error = describeThrown(thrown) || 'the handler threw an empty string';
     const retryAfterMs =
       thrown instanceof RetryLaterError ? retryDelayOf(thrown, nowMs, hasLongDelays, warn) : undefined;
-    if (thrown instanceof PostponeError) return { outcome: 'postponed', error, retryAfterMs };
+    if (thrown instanceof PostponeError)
+      return { outcome: 'postponed', error, retryAfterMs, holdsQueue: thrown.holdQueue === true };
     return {
       outcome: thrown instanceof NonRetriableError ? 'rejected' : 'failed',
       error,

@@ -6,6 +6,7 @@ import {
   jobAttemptsMax,
   jobBackoffHeader,
   jobIfPendingHeader,
+  jobMaxWaitHeader,
   jobPriorityHeader,
   jobPriorityLevelsMax,
 } from '@fleetmq/shared/internal';
@@ -44,7 +45,11 @@ export const runRules: Rules<RunOptions> = {
   ),
 };
 
-export function runHeadersOf({ priority, attempts, backoff }: RunOptions, ifPending?: string): RecordHeader[] {
+export function runHeadersOf(
+  { priority, attempts, backoff }: RunOptions,
+  ifPending?: string,
+  maxWaitMs?: number,
+): RecordHeader[] {
   const headers: RecordHeader[] = [];
   const add = (key: string, value: string | number): unknown => headers.push({ key, value: encodeText(String(value)) });
   if (priority !== undefined) add(jobPriorityHeader, priority);
@@ -52,12 +57,21 @@ export function runHeadersOf({ priority, attempts, backoff }: RunOptions, ifPend
   if (typeof backoff === 'number') add(jobBackoffHeader, `fixed:${backoff}`);
   else if (backoff) add(jobBackoffHeader, `${backoff.type}:${'delayMs' in backoff ? backoff.delayMs : backoff.delay}`);
   if (ifPending !== undefined) add(jobIfPendingHeader, ifPending);
+  if (maxWaitMs !== undefined) add(jobMaxWaitHeader, maxWaitMs);
   return headers;
 }
 
+export function needsJobUpdates(what: string): DomainError {
+  return new DomainError(
+    'UNSUPPORTED_VERSION',
+    `${what} needs release 0.6.0 and metadata.version 21: upgrade the cluster`,
+  );
+}
+
 /** An older cluster would ignore the headers, so a job that has any is refused before it is sent. */
-export function checkFor({ priority }: RunOptions): JobCheck {
+export function checkFor({ priority }: RunOptions, maxWaitMs?: number): JobCheck {
   return ({ name, jobOptions }) => {
+    if (maxWaitMs !== undefined && !jobOptions?.hasUpdates) return needsJobUpdates('maxWaitMs');
     if (jobOptions === undefined) {
       const what = 'priority, attempts, backoff, ifPending, checkDuplicate, skipIfPending and delays over 30 days';
       return new DomainError(

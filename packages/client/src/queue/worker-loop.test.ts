@@ -15,7 +15,8 @@ async function start(concurrency, leaseMs = 30_000, prefetch = 0) {
     later: (run) => time.timers.after(0, run),
     poll: (request) =>
       new Promise((resolve, reject) => calls.push({ request, resolve, reject, sentAtMs: time.clock.monotonicMs() })),
-    run: ({ offset }, abort, report) => new Promise((resolve) => running.set(offset, { resolve, abort, report })),
+    run: ({ offset }, abort, report, store) =>
+      new Promise((resolve) => running.set(offset, { resolve, abort, report, store })),
     onLost: ({ offset }, why) => lost.push(`${offset} ${why}`),
     onEnd: (error) => ends.push(error),
   };
@@ -298,4 +299,98 @@ test('a response that forbids prefetching makes the worker release those jobs, a
   await worker.finish('completed', 2);
   assert.deepEqual(worker.sent(), ['1 completed, take 1', '3 released, 4 released, take 0', '2 completed, take 1']);
   assert.deepEqual(worker.started(), [1, 2]);
+});
+
+test('a raised concurrency takes effect at once, also behind a waiting request', async () => {
+  const worker = await start(1);
+  await worker.respond(1, [1]);
+  worker.loop.setConcurrency(2);
+  await worker.time.pass(0);
+  worker.loop.setConcurrency(5);
+  await worker.respond(2, [2]);
+  await worker.respond(3, [3, 4, 5]);
+  assert.deepEqual(worker.sent(), ['wait 1', 'wait 1', 'wait 3']);
+  assert.equal(worker.running.size, 5);
+});
+
+test('a lowered concurrency aborts nothing, ends the wait, and starts no job until a slot is free', async () => {
+  const worker = await start(4);
+  await worker.respond(1, [1, 2]);
+  worker.loop.setConcurrency(1);
+  await worker.time.pass(0);
+  await worker.respond(3);
+  await worker.respond(2, [3]);
+  await worker.respond(4);
+  await worker.finish('completed', 1);
+  assert.equal(worker.running.get(2).abort.isAborted, false);
+  await worker.finish('completed', 2);
+  assert.deepEqual(worker.sent().slice(1), [
+    'wait 2',
+    'stop',
+    '3 released, take 0',
+    '1 completed, take 0',
+    '2 completed, take 1',
+  ]);
+  assert.deepEqual([...worker.running.keys()], [1, 2]);
+});
+
+test('a changed concurrency starts prefetched jobs, and keeps no more of them than it may', async () => {
+  const worker = await startPrefetching(2);
+  worker.loop.setConcurrency(3);
+  await worker.time.pass(0);
+  assert.deepEqual(worker.started(), [1, 2]);
+  worker.loop.setConcurrency(1);
+  await worker.respond(3, [3, 4]);
+  assert.deepEqual(worker.sent().at(-1), '4 released, take 0');
+  assert.deepEqual(worker.started(), [1, 2]);
+});
+
+test('values are sent one at a time and once, and the last report waits for them', async () => {
+  const worker = await start(1);
+  await worker.respond(1, [7]);
+  const { store } = worker.running.get(7);
+  const stored = [];
+  for (const value of ['a', 'b', 'c']) void store(value).then(() => stored.push(value));
+  await worker.finish('failed', 7);
+  await assert.rejects(store('late'), { code: 'STALE_EPOCH' });
+  assert.deepEqual([worker.sent(), stored], [['wait 1', '7 running, take 0'], []]);
+  await worker.respond(2);
+  assert.deepEqual([worker.sent(), stored], [['7 running, take 0'], ['a']]);
+  await worker.respond(3);
+  assert.deepEqual([worker.sent(), stored], [['7 failed, take 1'], ['a', 'b', 'c']]);
+  assert.deepEqual(
+    worker.calls.slice(1).map(({ request }) => request.reports[0].value),
+    ['a', 'c', undefined],
+  );
+});
+
+test('a value is not confirmed by an extension that lacks it, and fails when the lease is lost or the worker ends', async () => {
+  for (const lose of [
+    (worker) => worker.respond(3, [], { refusedReports: [0] }),
+    (worker) => worker.respond(3, [], { cancelled: [{ partition: 0, offset: 7 }] }),
+    (worker) => worker.time.pass(30_000),
+    (worker) => worker.loop.end(),
+  ]) {
+    const worker = await start(1);
+    await worker.respond(1, [7]);
+    await worker.time.pass(10_000);
+    const { store } = worker.running.get(7);
+    const refused = assert.rejects(store('a'));
+    await worker.respond(2);
+    await lose(worker);
+    await refused;
+    await assert.rejects(store('b'));
+  }
+});
+
+test('a job that holds the queue keeps the prefetched jobs, and those on their way, from starting', async () => {
+  const worker = await start(1, 30_000, 2);
+  await worker.respond(1, [1]);
+  await worker.respond(2, [2]);
+  await worker.finish({ outcome: 'postponed', holdsQueue: true }, 1);
+  await worker.respond(3, [3]);
+  assert.deepEqual(worker.sent().slice(3), ['1 postponed, 2 released, take 2', '3 released, take 1']);
+  await worker.respond(4);
+  await worker.respond(5, [4]);
+  assert.deepEqual([...worker.running.keys()], [1, 4]);
 });

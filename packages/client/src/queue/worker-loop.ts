@@ -6,13 +6,16 @@
  * therefore never holds more jobs than it can run and prefetch. A lease is counted from when its request was sent, so it expires
  * here before it does at the coordinator, unless that presumes the worker dead. After that no handler starts, and a
  * running one is signalled.
+ *
+ * A job's last report is sent only after its new values are stored, and no job starts while a report that holds the queue is on its way.
  */
 
-import { type Clock, type DomainError, jobsPerCallMax, type Offset, type Timer, type Timers } from '@fleetmq/shared';
+import { type Clock, DomainError, jobsPerCallMax, type Offset, type Timer, type Timers } from '@fleetmq/shared';
 import { BusySet } from '@fleetmq/shared/internal';
 import type { Later } from '../producer/budget.ts';
 import { LazyAbortController } from '../rpc/signals.ts';
 import { JobProgress } from './job-progress.ts';
+import { JobValue } from './job-value.ts';
 
 export interface JobPlace {
   readonly partition: number;
@@ -27,6 +30,8 @@ export interface Outcome {
   readonly stack?: string;
   readonly result?: Uint8Array;
   readonly progress?: string | undefined;
+  readonly value?: Uint8Array | undefined;
+  readonly holdsQueue?: boolean;
   /** The attempt counts although its signal has aborted. */
   readonly isTimeout?: boolean | undefined;
   readonly onConfirmed?: (isDead: boolean) => void;
@@ -68,8 +73,16 @@ export interface WorkerPorts<Job> {
   readonly later: Later;
   /** Retries until the call succeeds. A rejection ends the loop. */
   poll(request: Poll): Promise<Polled<Job>>;
-  /** Runs the handler, and never rejects. `report` resolves when the progress has been sent, or no longer can be. */
-  run(job: Job, abort: LazyAbortController, report: (progress: string) => Promise<void>): Promise<Outcome>;
+  /**
+   * Runs the handler, and never rejects. `report` resolves when the progress has been sent, or no longer can be. `store` resolves
+   * when the value is stored, and rejects if it no longer can be.
+   */
+  run(
+    job: Job,
+    abort: LazyAbortController,
+    report: (progress: string) => Promise<void>,
+    store: (value: Uint8Array) => Promise<void>,
+  ): Promise<Outcome>;
   /** Announces a lost lease, and returns the reason for the job's signal. */
   onLost(job: Job, why: Loss): unknown;
   /** Called once: without an error when `stop` has finished, and otherwise with the reason. */
@@ -91,6 +104,11 @@ interface Lease<Job> {
   durationMs: number;
   /** Present once the handler has reported progress. */
   progress: JobProgress | undefined;
+  /** Present once the handler has updated the value. */
+  value: JobValue | undefined;
+  hasReturned: boolean;
+  /** Why nothing more can be stored, once the lease is lost or the worker has ended. */
+  failure: unknown;
 }
 
 interface LeaseReport<Job> extends Outcome {
@@ -115,14 +133,16 @@ export class WorkerLoop<Job extends JobPlace> {
   readonly #reports: LeaseReport<Job>[] = [];
   /** The ready jobs, in the order in which they start. */
   readonly #ready = new BusySet<Lease<Job>>();
-  readonly #reportsPerCall: number;
+  #concurrency: number;
   readonly #prefetch: number;
   /** The slots for prefetching, which exist only while the latest response allows it. */
   #prefetchSlots = 0;
-  /** Negative while jobs or requests still hold slots for prefetching that no longer exist. */
+  /** Negative while jobs or requests still hold slots that no longer exist. */
   #freeSlots: number;
-  /** How many more handlers may run now. */
+  /** How many more handlers may run now. It is negative after the concurrency was lowered. */
   #freeHandlers: number;
+  /** The reports that hold the queue, and are not confirmed yet. */
+  #holds = 0;
   #lastRequestId = 0;
   #reportCalls = 0;
   #calledAtMs = 0;
@@ -142,8 +162,7 @@ export class WorkerLoop<Job extends JobPlace> {
     this.#prefetch = prefetch;
     this.#freeSlots = concurrency;
     this.#freeHandlers = concurrency;
-    // With two requests in flight, the worker runs one half of its jobs while the coordinator commits the other.
-    this.#reportsPerCall = Math.min(Math.max(Math.ceil((concurrency + prefetch) / reportCallsMax), 32), jobsPerCallMax);
+    this.#concurrency = concurrency;
     this.#schedule();
   }
 
@@ -152,11 +171,24 @@ export class WorkerLoop<Job extends JobPlace> {
     return this.#leases.size === 0 && this.#reports.length === 0 && this.#reportCalls === 0;
   }
 
+  /**
+   * Running jobs continue. Further slots are requested at once or, if a request is waiting because the queue has no job, as soon as
+   * that returns one.
+   */
+  setConcurrency(concurrency: number): void {
+    const change = concurrency - this.#concurrency;
+    this.#concurrency = concurrency;
+    this.#freeSlots += change;
+    this.#freeHandlers += change;
+    this.#releaseSurplus();
+    this.#schedule();
+  }
+
   /** Leases no more jobs, and ends once the running ones are finished and reported. */
   stop(): void {
     if (this.#stoppedAtMs !== undefined) return;
     this.#stoppedAtMs = this.#ports.clock.monotonicMs();
-    for (const lease of this.#leases) if (lease.state !== 'running') this.#finish(lease, released);
+    this.#releaseUnstarted();
     this.#schedule();
   }
 
@@ -171,7 +203,7 @@ export class WorkerLoop<Job extends JobPlace> {
     this.#isEnded = true;
     this.#alarm?.cancel();
     this.abort(error);
-    for (const { progress } of this.#leases) progress?.end();
+    for (const lease of this.#leases) this.#endUpdates(lease, error);
     this.#ports.onEnd(error);
   }
 
@@ -190,6 +222,7 @@ export class WorkerLoop<Job extends JobPlace> {
     while (this.#reports.length > 0 && this.#reportCalls < reportCallsMax) this.#sendReports();
     const nowMs = this.#ports.clock.monotonicMs();
     if (this.#stoppedAtMs !== undefined) this.#stepStopping(nowMs, this.#stoppedAtMs + stopWaitMs);
+    else if (this.#freeSlots < 0) this.#interruptWait(nowMs);
     else if (this.#freeSlots > 0 && !this.#isWaiting && this.#isPast(this.#pausedUntilMs, nowMs)) this.#wait(nowMs);
     this.#beat(nowMs);
     // The reports leave first, and other events get a turn, in case the next handler blocks or ends the process.
@@ -207,16 +240,18 @@ export class WorkerLoop<Job extends JobPlace> {
   }
 
   #stepStopping(nowMs: number, giveUpAtMs: number): void {
-    if (this.isSettled && (!this.#isWaiting || this.#isPast(giveUpAtMs, nowMs))) {
-      this.end();
-    } else if (this.#isWaiting && !this.#isInterrupting && this.#isPast(this.#pausedUntilMs, nowMs)) {
-      // It is repeated, because it may overtake the request that it is meant to end.
-      this.#isInterrupting = true;
-      this.#pausedUntilMs = nowMs + pauseMs;
-      this.#call([], { maxJobs: 0, maxWaitMs: 0, stopsWaiting: true }, () => {
-        this.#isInterrupting = false;
-      });
-    }
+    if (this.isSettled && (!this.#isWaiting || this.#isPast(giveUpAtMs, nowMs))) this.end();
+    else this.#interruptWait(nowMs);
+  }
+
+  /** Ends a waiting request whose jobs the worker could not run. It is repeated, because it may overtake that request. */
+  #interruptWait(nowMs: number): void {
+    if (!this.#isWaiting || this.#isInterrupting || !this.#isPast(this.#pausedUntilMs, nowMs)) return;
+    this.#isInterrupting = true;
+    this.#pausedUntilMs = nowMs + pauseMs;
+    this.#call([], { maxJobs: 0, maxWaitMs: 0, stopsWaiting: true }, () => {
+      this.#isInterrupting = false;
+    });
   }
 
   #wait(nowMs: number): void {
@@ -228,11 +263,14 @@ export class WorkerLoop<Job extends JobPlace> {
   }
 
   #sendReports(): void {
+    // With two requests in flight, the worker runs one half of its jobs while the coordinator commits the other.
+    const share = Math.ceil((this.#concurrency + this.#prefetch) / reportCallsMax);
+    const countMax = Math.min(Math.max(share, 32), jobsPerCallMax);
     let [count, size] = [0, 0];
-    for (const { outcome, error = '', stack = '', result, progress = '' } of this.#reports) {
-      if (count === this.#reportsPerCall || size >= reportSizeMax) break;
+    for (const { outcome, error = '', stack = '', result, progress = '', value } of this.#reports) {
+      if (count === countMax || size >= reportSizeMax) break;
       count++;
-      size += error.length + stack.length + progress.length + (result?.length ?? 0);
+      size += error.length + stack.length + progress.length + (result?.length ?? 0) + (value?.length ?? 0);
       if (outcome !== 'running') this.#freeSlots++;
     }
     this.#reportCalls++;
@@ -277,6 +315,18 @@ export class WorkerLoop<Job extends JobPlace> {
     this.#freeSlots += slots - this.#prefetchSlots;
     this.#prefetchSlots = slots;
     if (slots === 0) for (const lease of this.#ready) this.#finish(lease, released);
+    else this.#releaseSurplus();
+  }
+
+  /** Returns the newest ready jobs, for which a lowered concurrency leaves no slot. */
+  #releaseSurplus(): void {
+    const keptCount = this.#prefetchSlots + Math.max(0, this.#freeHandlers);
+    if (this.#ready.size <= keptCount) return;
+    for (const lease of [...this.#ready].slice(keptCount)) this.#finish(lease, released);
+  }
+
+  #releaseUnstarted(): void {
+    for (const lease of this.#leases) if (lease.state !== 'running') this.#finish(lease, released);
   }
 
   #confirm(reports: readonly LeaseReport<Job>[], polled: Polled<Job>): void {
@@ -290,7 +340,8 @@ export class WorkerLoop<Job extends JobPlace> {
       const isExpected = outcome === 'running' ? lease.state === 'finished' : outcome !== 'completed' && polled.isRetry;
       if (!isExpected && outcome !== 'released') this.#lose(lease, 'refused');
     }
-    for (const [index, { lease, outcome, onConfirmed }] of reports.entries()) {
+    for (const [index, { lease, outcome, holdsQueue, onConfirmed }] of reports.entries()) {
+      if (holdsQueue) this.#holds--;
       if (!lease.loss || (lease.loss === 'expired' && !polled.refusedReports.includes(index)))
         onConfirmed?.(polled.deadReports?.includes(index) ?? false);
       if (outcome === 'running' && !lease.loss && lease.state !== 'finished') this.#renew(lease, polled);
@@ -308,9 +359,12 @@ export class WorkerLoop<Job extends JobPlace> {
       confirmedAtMs: 0,
       durationMs: 0,
       progress: undefined,
+      value: undefined,
+      hasReturned: false,
+      failure: undefined,
     };
     this.#leases.add(lease);
-    if (this.#stoppedAtMs === undefined) this.#renew(lease, polled);
+    if (this.#stoppedAtMs === undefined && this.#holds === 0) this.#renew(lease, polled);
     else this.#finish(lease, released);
   }
 
@@ -319,7 +373,9 @@ export class WorkerLoop<Job extends JobPlace> {
     lease.isExtending = false;
     lease.confirmedAtMs = sentAtMs;
     lease.durationMs = leaseMs;
-    if (lease.progress?.confirm()) this.#extend(lease);
+    const hasNewProgress = lease.progress?.confirm();
+    const hasNewValue = lease.value?.confirm();
+    if (hasNewProgress || hasNewValue) this.#extend(lease);
     if (lease.state === 'unconfirmed') {
       lease.state = 'ready';
       this.#ready.add(lease);
@@ -331,7 +387,7 @@ export class WorkerLoop<Job extends JobPlace> {
   /** A job starts only if at least a third of its lease is certain to be left. */
   #startReady(): void {
     for (const lease of this.#ready) {
-      if (this.#freeHandlers === 0 || this.#stoppedAtMs !== undefined || this.#isEnded) return;
+      if (this.#freeHandlers <= 0 || this.#stoppedAtMs !== undefined || this.#isEnded) return;
       this.#ready.delete(lease);
       if (this.#ports.clock.monotonicMs() <= lease.confirmedAtMs + (2 * lease.durationMs) / 3) this.#start(lease);
       else {
@@ -345,12 +401,35 @@ export class WorkerLoop<Job extends JobPlace> {
     lease.state = 'running';
     this.#freeHandlers--;
     const report = (progress: string): Promise<void> => this.#report(lease, progress);
-    void this.#ports.run(lease.job, lease.abort, report).then((outcome) => {
+    const store = (value: Uint8Array): Promise<void> => this.#store(lease, value);
+    void this.#ports.run(lease.job, lease.abort, report, store).then((outcome) => {
+      lease.hasReturned = true;
       // A handler that has used its signal may have returned early, without doing the job.
       const { isAborted, isSeenAborted } = lease.abort;
       const isCutShort = outcome.outcome === 'completed' ? isSeenAborted : isAborted && !outcome.isTimeout;
-      if (lease.state === 'running') this.#finish(lease, isCutShort ? released : outcome);
+      const finish = (): void => {
+        if (lease.state === 'running') this.#finish(lease, isCutShort ? released : outcome);
+      };
+      const pending = lease.value?.pending;
+      if (pending === undefined) finish();
+      else pending.then(finish, finish);
     });
+  }
+
+  async #store(lease: Lease<Job>, value: Uint8Array): Promise<void> {
+    if (lease.failure !== undefined) throw lease.failure;
+    if (lease.hasReturned)
+      throw new DomainError('STALE_EPOCH', "the job's attempt has ended, so its value stays as it is");
+    lease.value ??= new JobValue();
+    const stored = lease.value.set(value);
+    if (!lease.isExtending) this.#extend(lease);
+    await stored;
+  }
+
+  #endUpdates(lease: Lease<Job>, reason: unknown): void {
+    lease.failure ??= reason ?? new DomainError('CANCELLED', 'the worker has ended');
+    lease.progress?.end();
+    lease.value?.fail(lease.failure);
   }
 
   #report(lease: Lease<Job>, progress: string): Promise<void> {
@@ -363,7 +442,7 @@ export class WorkerLoop<Job extends JobPlace> {
 
   #extend(lease: Lease<Job>): void {
     lease.isExtending = true;
-    this.#reports.push({ lease, outcome: 'running', ...(lease.progress && { progress: lease.progress.take() }) });
+    this.#reports.push({ lease, outcome: 'running', progress: lease.progress?.take(), value: lease.value?.take() });
     this.#schedule();
   }
 
@@ -374,6 +453,10 @@ export class WorkerLoop<Job extends JobPlace> {
     this.#leases.delete(lease);
     this.#ready.delete(lease);
     this.#reports.push({ lease, ...outcome });
+    if (outcome.holdsQueue) {
+      this.#holds++;
+      this.#releaseUnstarted();
+    }
     this.#schedule();
   }
 
@@ -381,9 +464,13 @@ export class WorkerLoop<Job extends JobPlace> {
   #lose(lease: Lease<Job>, why: Loss): void {
     if (lease.loss) return;
     lease.loss = why;
-    lease.progress?.end();
-    if (lease.state === 'unconfirmed' || lease.state === 'ready') this.#finish(lease, released);
-    else lease.abort.abort(this.#ports.onLost(lease.job, why));
+    if (lease.state === 'unconfirmed' || lease.state === 'ready') {
+      this.#finish(lease, released);
+      return;
+    }
+    const reason = this.#ports.onLost(lease.job, why);
+    this.#endUpdates(lease, reason);
+    lease.abort.abort(reason);
   }
 
   /** Abandons expired leases, and extends those that are due. */

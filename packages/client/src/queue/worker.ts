@@ -5,7 +5,7 @@ import { DomainError, whenAborted } from '@fleetmq/shared';
 import { deferred } from '@fleetmq/shared/internal';
 import { Emitter } from '../consumer/emitter.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { checkCloseBounds } from '../options/call-bounds.ts';
+import { checkArgument, checkCloseBounds } from '../options/call-bounds.ts';
 import { type CheckSettings, checkOptions, is, type Rules, timerMsMax } from '../options/check-options.ts';
 import type { ProducerDeps } from '../producer/deps.ts';
 import { cancelled } from '../rpc/errors.ts';
@@ -18,11 +18,11 @@ import type { Task, WorkerEvents } from './run-job.ts';
 import type { WorkerLoop } from './worker-loop.ts';
 
 export interface WorkOptions {
-  /** How many jobs run at once. Default 1, at most 10,000. */
+  /** How many jobs run at once. Default 1, at most 10,000. `worker.setConcurrency` changes it. */
   readonly concurrency?: number | undefined;
   /**
    * How many more jobs the worker leases than it runs, so that the next one starts without a round trip. That speeds up
-   * short jobs, but no other worker can run them meanwhile. It has no effect while the queue is paused, or has a
+   * short jobs, but no other worker can run them meanwhile. It has no effect while the queue is paused or on hold, or has a
    * `rateLimit` or a `runningLimit`. Default 0, at most 10,000.
    */
   readonly prefetch?: number | undefined;
@@ -86,11 +86,12 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
    * ends a Node process, even if you have set `onError`.
    */
   readonly done: Promise<void>;
-  readonly #events = new Emitter<WorkerEvents<unknown, unknown>>('completed', 'failed', 'dead');
+  readonly #events = new Emitter<WorkerEvents<unknown, unknown>>('active', 'completed', 'failed', 'dead');
   readonly #name: string;
   readonly #deps: WorkerDeps;
   readonly #closeTimeoutMs: number;
-  #loop: Pick<WorkerLoop<LeasedJob>, 'isSettled' | 'stop' | 'abort' | 'end'>;
+  #concurrency: number;
+  #loop: Pick<WorkerLoop<LeasedJob>, 'isSettled' | 'setConcurrency' | 'stop' | 'abort' | 'end'>;
   /** Unlike `done`, this never rejects, so waiting for it does not hide a failure. */
   readonly #ended: Promise<void>;
   /** Set once the worker has been cut short, which is not a failure of the worker. */
@@ -108,6 +109,7 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
     this.#name = `the worker of queue ${queue}`;
     this.#deps = deps;
     this.#closeTimeoutMs = closeTimeoutMs;
+    this.#concurrency = concurrency;
     this.#ended = new Promise((resolve) => whenAborted(ending.signal, resolve));
     const onEnd: (cause?: DomainError) => void = (cause) => {
       if (ending.signal.aborted) return;
@@ -120,15 +122,43 @@ export class Worker<Key = unknown, Value = unknown> implements AsyncDisposable {
     };
     const start = ({ startWorker }: QueueCode): void => {
       if (ending.signal.aborted) return;
-      const settings = { concurrency, prefetch, timeoutMs, jitter, events: this.#events, signal: ending.signal };
+      const settings = {
+        concurrency: this.#concurrency,
+        prefetch,
+        timeoutMs,
+        jitter,
+        events: this.#events,
+        signal: ending.signal,
+      };
       this.#loop = startWorker(task, { ...settings, onError: report, onEnd }, deps);
     };
     // Until its code has loaded, the worker holds no jobs and can end at once.
-    this.#loop = { isSettled: true, stop: () => onEnd(), abort: () => undefined, end: onEnd };
+    this.#loop = {
+      isSettled: true,
+      setConcurrency: () => undefined,
+      stop: () => onEnd(),
+      abort: () => undefined,
+      end: onEnd,
+    };
     const code = deps.parts.loaded(queuePart);
     if (code === undefined) deps.parts.loadWhenOnline(queuePart, ending.signal).then(start, onEnd);
     else start(code);
     if (signal !== undefined) this.#follow(signal);
+  }
+
+  /** How many jobs may run at once. */
+  get concurrency(): number {
+    return this.#concurrency;
+  }
+
+  /**
+   * Changes how many jobs run at once, from 1 to 10,000. If more are running, they finish, and no other starts until there is a
+   * free slot.
+   */
+  setConcurrency(concurrency: number): void {
+    checkArgument('concurrency', concurrency, workRules.concurrency);
+    this.#concurrency = concurrency;
+    this.#loop.setConcurrency(concurrency);
   }
 
   /**

@@ -60,7 +60,7 @@ export interface TopicView {
   /** The topic's `delete.retention.ms`. */
   readonly deleteRetentionMs: number;
   /** Present for a queue whose cluster knows the options of jobs. */
-  readonly jobOptions?: { readonly priorityLevels: number };
+  readonly jobOptions?: { readonly priorityLevels: number; readonly hasUpdates?: boolean };
 }
 
 /** After this long without a response, the client stops letting other partitions wait for it. */
@@ -314,7 +314,10 @@ export class Metadata {
       cleanupPolicy: result.topic.cleanupPolicy || (result.topic.config['cleanup.policy'] ?? 'delete'),
       deleteRetentionMs: Number(result.topic.deleteRetentionMs ?? result.topic.config['delete.retention.ms'] ?? dayMs),
       ...(result.topic.hasJobOptions && {
-        jobOptions: { priorityLevels: Number(result.topic.config['queue.priority.levels'] ?? 1) },
+        jobOptions: {
+          priorityLevels: Number(result.topic.config['queue.priority.levels'] ?? 1),
+          hasUpdates: result.topic.hasJobUpdates,
+        },
       }),
     };
     this.#remember(view);
