@@ -179,6 +179,12 @@ export function parseKeepDead(text: string): number | false {
   throw new UsageError(`invalid duration "${text}": expected one with a unit, such as 7d, or unlimited`);
 }
 
+export function parseKeepDeadCount(text: string): number | false {
+  if (text === 'unlimited') return false;
+  if (/^\d/.test(text)) return text === '0' ? 0 : parsePositive(text);
+  throw new UsageError(`invalid count "${text}": expected a whole number, or unlimited`);
+}
+
 export function parseRunningLimit(text: string): number | false {
   return text === 'none' ? false : parsePositive(text);
 }

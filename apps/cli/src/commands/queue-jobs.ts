@@ -1,12 +1,12 @@
 /** `fleetmq queue add`, `jobs`, `retry` and `discard`. */
-import type { ChangedJobs, JobDescription, JobOptions, JobPosition, JobState } from '@fleetmq/client';
+import type { ChangedJobs, Client, JobOptions, JobPage, JobPosition, JobState } from '@fleetmq/client';
 import { formatJob } from '@fleetmq/client/formats';
 import { jobDelayHeader, jobIdHeader } from '@fleetmq/shared';
 import type { Pair } from '../arguments/parse.ts';
 import { confirm, type DestructiveOptions, requireConfirmable } from '../confirm.ts';
 import { UsageError } from '../failure.ts';
 import { shellWord } from '../output/escape.ts';
-import { jobColumnsFor, plainContents } from '../output/jobs.ts';
+import { completedColumns, jobColumnsFor, type ListedJob, plainContents } from '../output/jobs.ts';
 import { say } from '../output/notices.ts';
 import { printOne, printRows } from '../output/print.ts';
 import { countOf, listOf } from '../output/words.ts';
@@ -33,18 +33,29 @@ interface AddOptions extends CommonOptions, RunFlags {
   readonly delay?: number;
   readonly id?: string;
   readonly ifPending?: 'keep' | 'replace';
+  readonly maxWait?: number;
   readonly checkDuplicate?: boolean;
   readonly header?: readonly Pair[];
   readonly wait?: boolean;
 }
 
 export async function addJob(terminal: Terminal, name: string, value: string, options: AddOptions): Promise<void> {
-  const { key, delay, id, ifPending, checkDuplicate, header = [], wait = false } = options;
+  const { key, delay, id, ifPending, maxWait, checkDuplicate, header = [], wait = false } = options;
   const reserved = header.find(([name]) => name === jobDelayHeader || name === jobIdHeader);
   if (reserved !== undefined) throw new UsageError(`the header ${reserved[0]} is reserved: use --delay or --id`);
   if (id === undefined && (ifPending !== undefined || checkDuplicate))
     throw new UsageError(`${checkDuplicate ? '--check-duplicate' : '--if-pending'} needs --id`);
-  const job = { key, headers: header, delayMs: delay, jobId: id, ifPending, checkDuplicate, ...runOptionsIn(options) };
+  if (maxWait !== undefined && ifPending !== 'replace') throw new UsageError('--max-wait needs --if-pending replace');
+  const job = {
+    key,
+    headers: header,
+    delayMs: delay,
+    jobId: id,
+    ifPending,
+    maxWaitMs: maxWait,
+    checkDuplicate,
+    ...runOptionsIn(options),
+  };
   await withQueue(terminal, options, name, async (client) => {
     const queue = await client.admin.queues.describe(name);
     const levels = queue.settings.priorityLevels ?? 1;
@@ -55,7 +66,7 @@ export async function addJob(terminal: Terminal, name: string, value: string, op
     if (wait) {
       requireResults(queue);
       // Waiting needs READ. A command that failed for that after adding its job would be run again.
-      await client.admin.queues.jobs(name, { limit: 1, omitRecords: true }).next();
+      await client.admin.queues.jobPage(name, { state: 'running', limit: 1, omitRecords: true });
     }
     // By default, a checked job has the producer's longer timeout, which scripts may rely on.
     const isLimited = options.isTimeoutExplicit || !checkDuplicate;
@@ -74,7 +85,7 @@ export async function addJob(terminal: Terminal, name: string, value: string, op
 }
 
 interface ListOptions extends CommonOptions {
-  readonly state?: JobState;
+  readonly state?: JobState | 'completed';
   readonly from?: JobPosition;
   readonly limit: number;
 }
@@ -82,17 +93,26 @@ interface ListOptions extends CommonOptions {
 export async function listJobs(terminal: Terminal, name: string, options: ListOptions): Promise<void> {
   const { state, from, limit } = options;
   await withQueue(terminal, options, name, async ({ admin }) => {
-    const jobs: JobDescription[] = [];
-    for await (const job of admin.queues.jobs(name, { state, from, limit: limit + 1 })) jobs.push(job);
-    const page = jobs.slice(0, limit);
-    await printRows(terminal, options.output, page, jobColumnsFor(page), plainContents);
+    if (state === 'completed') requireResults(await admin.queues.describe(name));
+    const jobs: ListedJob[] = [];
+    let last: JobPage<ListedJob> | undefined;
+    do {
+      const page = { state, from: last?.next ?? from, limit: limit + 1 - jobs.length, signal: terminal.interrupted };
+      last = await admin.queues.jobPage(name, page);
+      jobs.push(...last.jobs);
+    } while (last.next !== undefined && jobs.length <= limit);
+    const shown = jobs.slice(0, limit);
+    const columns = state === 'completed' ? completedColumns : jobColumnsFor(shown);
+    await printRows(terminal, options.output, shown, columns, plainContents);
     const next = jobs[limit];
     if (next !== undefined)
       return say(terminal, options, `there are more jobs: continue with --from ${formatJob(next)}`);
-    if (state !== undefined && state !== 'waiting') return;
-    const { unread } = await admin.queues.describe(name);
-    if (unread > 0)
-      await say(terminal, options, `not listed: ${countOf(unread, 'record')} that the coordinator has not read yet`);
+    if (last.unlisted > 0)
+      await say(
+        terminal,
+        options,
+        `not listed: ${countOf(last.unlisted, 'record')} that the coordinator has not read yet`,
+      );
   });
 }
 
@@ -106,20 +126,53 @@ function selectionIn(jobs: readonly JobPosition[], { dead = false }: SelectOptio
   return dead ? 'dead' : jobs;
 }
 
+/** Returns the ID that selects the job, if one does. */
+function idIn(jobs: readonly JobPosition[], { id, dead }: SelectOptions): string | undefined {
+  if (id !== undefined && (jobs.length > 0 || dead)) throw new UsageError('give only one of jobs, --id and --dead');
+  return id;
+}
+
 export async function retryJobs(
   terminal: Terminal,
   name: string,
   jobs: readonly JobPosition[],
   options: SelectOptions,
 ): Promise<void> {
-  const selection = selectionIn(jobs, options);
-  await withQueue(terminal, options, name, async ({ admin }) => {
-    const changed = await admin.queues.retry(name, selection);
+  const id = idIn(jobs, options);
+  const wanted = id === undefined ? selectionIn(jobs, options) : { id };
+  await withQueue(terminal, options, name, async (client) => {
+    const selection = wanted !== 'dead' && 'id' in wanted ? [await findJob(client, name, wanted.id)] : wanted;
+    const { count, skipped } = await client.admin.queues.retry(name, selection);
+    const changed = { count, skipped: selection === 'dead' ? [] : skipped };
     await report(terminal, options, name, changed, {
       verb: 'retried',
-      rule: 'only dead and delayed jobs can be retried',
+      rule: await whyNotRetried(client, name, changed.skipped),
     });
+    if (selection === 'dead') await noteReplaced(terminal, options, client, name);
   });
+}
+
+/** Only the first jobs are looked up, and only if the user may read them. */
+async function whyNotRetried({ admin }: Client, name: string, skipped: readonly JobPosition[]): Promise<string> {
+  const jobs = await Promise.all(skipped.slice(0, 16).map((job) => admin.queues.job(name, job).catch(() => undefined)));
+  return jobs.length > 0 && jobs.every((job) => job?.isReplaced)
+    ? `a newer job with the same ID has replaced ${skipped.length > 1 ? 'each' : 'it'}, and a retry would bring back an older value`
+    : 'only dead and delayed jobs can be retried, unless a newer job has replaced them';
+}
+
+/** Explains the dead jobs that are left after all were retried. */
+async function noteReplaced(
+  terminal: Terminal,
+  options: CommonOptions,
+  { admin }: Client,
+  name: string,
+): Promise<void> {
+  const dead = await admin.queues.describe(name).then(
+    (queue) => queue.dead,
+    () => 0,
+  );
+  const reason = 'a job that a newer one has replaced is not retried, and others may have failed again';
+  if (dead > 0) await say(terminal, options, `the queue still has ${countOf(dead, 'dead job')}: ${reason}`);
 }
 
 interface DiscardOptions extends SelectOptions {
@@ -132,10 +185,8 @@ export async function discardJobs(
   jobs: readonly JobPosition[],
   options: DiscardOptions,
 ): Promise<void> {
-  if (options.id !== undefined) {
-    if (jobs.length > 0 || options.dead) throw new UsageError('give only one of jobs, --id and --dead');
-    return await discardById(terminal, name, options.id, options);
-  }
+  const id = idIn(jobs, options);
+  if (id !== undefined) return await discardById(terminal, name, id, options);
   const selection = selectionIn(jobs, options);
   requireConfirmable(terminal, options, `discard jobs of queue ${name}`);
   await withQueue(terminal, options, name, async ({ admin }) => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { after, test } from 'node:test';
-import { codec, NonRetriableError } from '@fleetmq/client';
+import { codec, NonRetriableError, PostponeError } from '@fleetmq/client';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 import { slowRelay } from '../testing/sockets.ts';
@@ -211,6 +211,50 @@ test('jobs get priorities and their own options, and their progress and completi
     await queue('config', 'videos', '--keep-dead', 'unlimited', '--running-limit', 'none'),
     /keep-dead +unlimited\n.*\nrunning-limit +none/,
   );
+});
+
+test('jobs are retried by ID, listed when completed, held and drained', async () => {
+  assert.match(await queue('create', 'pages', '--keep-dead-count', '5'), /^queue pages/);
+  await assertFails(['jobs', 'pages', '--state', 'completed'], 2, /keeps no results/);
+  assert.match(await queue('config', 'pages', '--keep-results', '1h'), /keep-dead-count +5\n/);
+  assert.equal((await json('config', 'pages', '--keep-dead-count', 'unlimited')).keepDeadCount, undefined);
+  const add = (value, id, ...flags) => queue('add', 'pages', value, '--id', id, '--if-pending', 'replace', ...flags);
+  for (const [value, id] of ['ok a', 'ok b', 'bad c', 'bad d', 'hold e', 'ok f'].map((job) => job.split(' ')))
+    await add(value, id);
+  {
+    await using _ = fleet.client.queue('pages', { value: codec.string }).work(({ value, id }) => {
+      if (value === 'bad') throw new NonRetriableError('no');
+      if (value === 'hold') throw new PostponeError('429', { delayMs: 3_600_000, holdQueue: true });
+      return id;
+    });
+    await waitFor('the hold', async () =>
+      /on hold .*\na postponed job holds the queue until/.test(await queue('describe', 'pages')),
+    );
+  }
+  assert.match(await queue('jobs', 'pages', '--state', 'delayed'), /\n0:4 .* holds the queue /);
+  const newest = await execute(['queue', 'jobs', 'pages', '--state', 'completed', '-n', '1']);
+  assert.match(newest.out, /^JOB +ID +ATTEMPTS +FINISHED +RESULT\n0:1 +b +1 +\S+Z +"b"\n$/);
+  assert.match(newest.err, /continue with --from 0:0/);
+  assert.partialDeepStrictEqual(await json('jobs', 'pages', '--state', 'completed', '--from', '0:0'), [
+    { id: 'a', result: '"a"' },
+  ]);
+
+  assert.equal((await json('retry', 'pages', '--id', 'c')).count, 1);
+  await assertFails(['retry', 'pages', '--id', 'c'], 1, /skipped 0:2: only dead and delayed/);
+  await assertFails(['retry', 'pages', '--id', 'z'], 1, /no job with the ID z/);
+  await assertFails(['retry', 'pages', '--id', 'c', '--dead'], 2, /only one of/);
+  await add('ok', 'd', '--delay', '2h', '--max-wait', '1h');
+  const { addedAtMs, dueAtMs } = await json('show', 'pages', '--id', 'd');
+  assert.equal(dueAtMs - addedAtMs, 3_600_000);
+  await assertFails(['add', 'pages', 'x', '--max-wait', '1h'], 2, /needs --if-pending replace/);
+  await assertFails(['retry', 'pages', '3'], 1, /skipped 0:3: a newer job with the same ID has replaced it/);
+  await assertFails(['retry', 'pages', '--dead'], 0, /still has 1 dead job: .*replaced/);
+
+  await assertFails(['drain', 'pages'], 2, /give --yes/);
+  assert.match(await queue('drain', 'pages', '--delayed', '--dry-run'), /\(2 waiting, 2 delayed\)/);
+  assert.deepEqual(await json('drain', 'pages', '--yes'), { queue: 'pages', count: 2 });
+  assert.equal((await json('drain', 'pages', '--delayed', '--yes')).count, 2);
+  assert.deepEqual(await states('pages'), ['3 dead']);
 });
 
 test('schedules are set, listed with their problems, and removed', async () => {

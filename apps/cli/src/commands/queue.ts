@@ -48,6 +48,7 @@ interface SettingOptions extends CommonOptions {
   readonly rateLimit?: RateLimit | false;
   readonly keepResults?: number;
   readonly keepDead?: number | false;
+  readonly keepDeadCount?: number | false;
   readonly priorityLevels?: number;
   readonly runningLimit?: number | false;
   readonly config?: readonly Pair[];
@@ -64,6 +65,7 @@ function settingsIn(options: SettingOptions): ConfigureQueueOptions {
     rateLimit: options.rateLimit,
     keepResultsMs: options.keepResults,
     keepDeadMs: options.keepDead,
+    keepDeadCount: options.keepDeadCount,
     priorityLevels: options.priorityLevels,
     runningLimit: options.runningLimit,
     config: options.config && Object.fromEntries(options.config),
@@ -142,6 +144,7 @@ function settingsTable({ settings }: QueueDescription): Block {
     ['keep-dead', settings.keepDeadMs === undefined ? 'unlimited' : formatDuration(settings.keepDeadMs)],
     ['priority-levels', String(settings.priorityLevels ?? 1)],
     ['running-limit', String(settings.runningLimit ?? 'none')],
+    ['keep-dead-count', String(settings.keepDeadCount ?? 'unlimited')],
   ];
   return table(rows, [
     { title: 'SETTING', value: ([name]) => name },
@@ -155,13 +158,19 @@ function throughputLine(throughput: NonNullable<QueueDescription['throughput']>)
   return `${countOf(completed, 'job')} completed; in the last minute ${rates}`;
 }
 
+function holdLine(name: string, untilMs: number): string {
+  const advice = `see fleetmq queue jobs ${shellWord(name)} --state delayed`;
+  return `a postponed job holds the queue until ${new Date(untilMs).toISOString()}: ${advice}`;
+}
+
 export async function describeQueue(terminal: Terminal, name: string, options: CommonOptions): Promise<void> {
   await withQueue(terminal, options, name, async ({ admin }) => {
     const queue = await admin.queues.describe(name);
-    const { partitions, coordinatorId, problem, unread, schedules, throughput } = queue;
+    const { partitions, coordinatorId, problem, heldUntilMs, unread, schedules, throughput } = queue;
     await printOne(terminal, options.output, queue, () => [
       `queue ${name}  ${queueStateOf(queue)}  ${countOf(partitions, 'partition')}  coordinator ${coordinatorId}`,
       ...(problem === undefined ? [] : [`problem: ${problem}`]),
+      ...(heldUntilMs === undefined ? [] : [holdLine(name, heldUntilMs)]),
       ...(schedules === 0 ? [] : [`${countOf(schedules, 'schedule')}: see fleetmq queue schedules ${shellWord(name)}`]),
       '',
       table([queue], [...countColumns, countColumn('LONGEST WAIT', ({ longestWaitMs }) => age(longestWaitMs))]),
@@ -193,6 +202,24 @@ export async function resumeQueue(terminal: Terminal, name: string, options: Com
   await sayDone(terminal, options, `resumed queue ${name}`, { queue: name, paused: false });
 }
 
+export async function drainQueue(
+  terminal: Terminal,
+  name: string,
+  options: DestructiveOptions & { readonly delayed?: boolean },
+): Promise<void> {
+  const { delayed = false } = options;
+  const what = `the waiting${delayed ? ' and delayed' : ''} jobs of queue ${name}`;
+  requireConfirmable(terminal, options, `remove ${what}`);
+  await withQueue(terminal, options, name, async ({ admin }) => {
+    const queue = await admin.queues.describe(name);
+    const jobs = { waiting: queue.waiting, ...(delayed && { delayed: queue.delayed }) };
+    const plan = { action: `permanently remove ${what} (${contentsOf(jobs, 'none')})`, plain: { queue: name, jobs } };
+    if (!(await confirm(terminal, options, plan))) return;
+    const { count } = await admin.queues.drain(name, { delayed, signal: terminal.interrupted });
+    await sayDone(terminal, options, `removed ${countOf(count, 'job')} from queue ${name}`, { queue: name, count });
+  });
+}
+
 export async function purgeQueue(terminal: Terminal, name: string, options: DestructiveOptions): Promise<void> {
   requireConfirmable(terminal, options, `remove all jobs of queue ${name}`);
   await withQueue(terminal, options, name, async (client) => {
@@ -216,7 +243,7 @@ export async function deleteQueue(terminal: Terminal, name: string, options: Des
   });
 }
 
-/** A queue whose coordinator is down can still be purged and deleted. */
+/** A queue whose coordinator is down can still be emptied and deleted. */
 async function countJobs(
   { admin }: Client,
   name: string,
@@ -232,6 +259,10 @@ async function countJobs(
   if (queue === undefined) return { contents: 'an unknown number of jobs' };
   const { waiting, delayed, running, dead } = queue;
   const jobs = { waiting, delayed, running, dead };
+  return { jobs, contents: contentsOf(jobs, 'empty') };
+}
+
+function contentsOf(jobs: Readonly<Record<string, number>>, none: string): string {
   const counts = Object.entries(jobs).flatMap(([state, count]) => (count === 0 ? [] : `${count} ${state}`));
-  return { jobs, contents: counts.join(', ') || 'empty' };
+  return counts.join(', ') || none;
 }

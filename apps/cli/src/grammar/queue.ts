@@ -9,6 +9,7 @@ import {
   parseJobDelay,
   parseJobId,
   parseKeepDead,
+  parseKeepDeadCount,
   parseKeepResults,
   parsePositive,
   parsePriority,
@@ -52,6 +53,10 @@ function addQueueCommands(queue: Command, terminal: Terminal): void {
   clusterCommand(queue, 'resume <queue>', 'resume a paused queue')
     .addHelpText('after', examples('fleetmq queue resume emails'))
     .action(action((m) => m.resumeQueue));
+  destructive(clusterCommand(queue, 'drain <queue>', 'remove the waiting jobs of a queue; running and dead ones stay'))
+    .option('--delayed', 'also remove the delayed jobs, including those in a backoff')
+    .addHelpText('after', examples('fleetmq queue drain emails --delayed --dry-run'))
+    .action(action((m) => m.drainQueue));
   destructive(clusterCommand(queue, 'purge <queue>', 'remove all jobs of a queue, whatever their state'))
     .addHelpText('after', examples('fleetmq queue purge emails --dry-run'))
     .action(action((m) => m.purgeQueue));
@@ -75,14 +80,25 @@ function addJobCommands(queue: Command, terminal: Terminal): void {
         'with --id: keep or replace a waiting or delayed job, and ignore others',
       ).choices(['keep', 'replace']),
     )
+    .option(
+      '--max-wait <duration>',
+      'with --if-pending replace: run at most this long after the first replaced job was added',
+      checked(parseJobDelay),
+    )
     .option('--check-duplicate', 'with --id: report whether the job was dropped')
     .option('-H, --header <name=value>', 'add a header (repeatable)', repeatable(collectPair))
     .option('--wait', "print the job's result, waiting for up to --timeout")
     .addHelpText('after', examples('fleetmq queue add emails \'{"to":"a@example.com"}\' --key customer-7 --delay 10m'))
     .action(action((m) => m.addJob));
-  clusterCommand(queue, 'jobs <queue>', 'list unfinished jobs')
+  clusterCommand(queue, 'jobs <queue>', 'list unfinished jobs, or completed ones, newest first')
     .addOption(
-      new Option('--state <state>', 'only jobs in this state').choices(['waiting', 'delayed', 'running', 'dead']),
+      new Option('--state <state>', 'only jobs in this state').choices([
+        'waiting',
+        'delayed',
+        'running',
+        'dead',
+        'completed',
+      ]),
     )
     .option('--from <job>', `start at this job: ${job}`, checked(parseJob))
     .option('-n, --limit <count>', 'list at most this many jobs', checked(parsePositive), 100)
@@ -100,8 +116,16 @@ function addJobCommands(queue: Command, terminal: Terminal): void {
     .action(following((m) => m.showResult));
   clusterCommand(queue, 'retry <queue>', 'run dead jobs again with all their attempts, or delayed jobs now')
     .argument('[job...]', job, repeatable(collectJobs))
+    .option(...byId)
     .option('--dead', 'retry every dead job')
-    .addHelpText('after', examples('fleetmq queue retry emails 0:42 0:57', 'fleetmq queue retry emails --dead'))
+    .addHelpText(
+      'after',
+      examples(
+        'fleetmq queue retry emails 0:42 0:57',
+        'fleetmq queue retry emails --id welcome-7',
+        'fleetmq queue retry emails --dead',
+      ),
+    )
     .action(action((m) => m.retryJobs));
   destructive(clusterCommand(queue, 'discard <queue>', 'permanently remove jobs, and abort those that are running'))
     .alias('cancel')
@@ -176,6 +200,11 @@ function withSettings(command: Command, { showDefaults }: { readonly showDefault
       '--keep-dead <duration>',
       help('how long a dead job is kept, or unlimited', 'unlimited'),
       checked(parseKeepDead),
+    )
+    .option(
+      '--keep-dead-count <count>',
+      help('how many of the newest dead jobs are kept, or unlimited', 'unlimited'),
+      checked(parseKeepDeadCount),
     )
     .option(
       '--priority-levels <count>',

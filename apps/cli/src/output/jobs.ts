@@ -1,11 +1,13 @@
 /** Jobs and the contents of schedules, as table columns, lines and JSON. */
-import type { JobDescription } from '@fleetmq/client';
+import type { CompletedJob, JobDescription } from '@fleetmq/client';
 import { type AnyJob, bytesToJson, formatDuration, formatJob, isFinished } from '@fleetmq/client/formats';
 import { escapeBytes } from './escape.ts';
 import type { Column } from './print.ts';
 import { countOf } from './words.ts';
 
 type Contents = Pick<AnyJob, 'key' | 'value' | 'headers' | 'result'>;
+
+export type ListedJob = JobDescription | CompletedJob;
 
 const cellLength = 40;
 
@@ -22,7 +24,7 @@ export const contentColumns: Column<Contents>[] = [
   { title: 'VALUE', value: ({ value }) => shorten(textOf(value)) },
 ];
 
-const stateColumns: Column<JobDescription>[] = [
+const stateColumns: Column<ListedJob>[] = [
   { title: 'JOB', value: formatJob },
   { title: 'STATE', value: ({ state }) => state },
   { title: 'ATTEMPTS', value: ({ attempt }) => attempt, align: 'right' },
@@ -36,17 +38,32 @@ const stateColumns: Column<JobDescription>[] = [
 
 const progressOf = ({ progress }: AnyJob): string | undefined =>
   progress === undefined ? undefined : JSON.stringify(progress);
-const optionalCells: Record<string, (job: JobDescription) => string | undefined> = {
+
+function noteOf({ holdsQueue, isReplaced }: AnyJob): string | undefined {
+  if (holdsQueue) return 'holds the queue';
+  return isReplaced ? 'replaced by a newer job' : undefined;
+}
+
+export const completedColumns: Column<ListedJob>[] = [
+  { title: 'JOB', value: formatJob },
+  { title: 'ID', value: ({ id = '-' }) => shorten(id) },
+  { title: 'ATTEMPTS', value: ({ attempt }) => attempt, align: 'right' },
+  { title: 'FINISHED', value: ({ dueAtMs }) => timeOf(dueAtMs) ?? '-' },
+  { title: 'RESULT', value: (job) => shorten(textOf((job.state === 'completed' && job.result) || null) || '-') },
+];
+
+const optionalCells: Record<string, (job: ListedJob) => string | undefined> = {
   ID: ({ id }) => id,
   PRIORITY: ({ priority }) => priority?.toString(),
   PROGRESS: progressOf,
+  NOTE: noteOf,
 };
 
 /** Leaves out the optional columns that none of the jobs would fill. */
-export function jobColumnsFor(jobs: readonly JobDescription[]): Column<JobDescription>[] {
+export function jobColumnsFor(jobs: readonly ListedJob[]): Column<ListedJob>[] {
   const optional = Object.entries(optionalCells)
     .filter(([, cell]) => jobs.some((job) => cell(job) !== undefined))
-    .map(([title, cell]) => ({ title, value: (job: JobDescription) => shorten(cell(job) ?? '-') }));
+    .map(([title, cell]) => ({ title, value: (job: ListedJob) => shorten(cell(job) ?? '-') }));
   return [
     ...stateColumns,
     ...optional,
@@ -72,6 +89,7 @@ export function linesOfJob(job: AnyJob): string[] {
   const fields: (readonly [string, string | undefined])[] = [
     ['job', formatJob(job)],
     ['state', state],
+    ['note', noteOf(job)],
     ['attempts', isFinished(job) && attempt === 0 ? undefined : attempts],
     ['added', timeOf(job.addedAtMs)],
     [isFinished(job) ? 'finished' : state === 'dead' ? 'died' : 'due', timeOf(dueAtMs)],
