@@ -5,7 +5,9 @@ import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { codec, headerText, NonRetriableError } from '@fleetmq/client';
+import { create, toBinary } from '@bufbuild/protobuf';
+import { codec, headerText, NonRetriableError, PostponeError } from '@fleetmq/client';
+import { ListJobsResponseSchema } from '@fleetmq/gen/client/queue';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import { commandsFor } from '../../apps/cli/src/testing/terminal.ts';
@@ -238,6 +240,69 @@ describe("the console's queues", needsChromium, () => {
     await tab.go('queues');
     await tab.seesRows('Queues', (rows) => /^videos 4 [\d.]+\/s$/.test(columns(0, 6, 7)(rows)[0]), true);
     await fleet.client.admin.queues.delete('videos');
+  });
+
+  test('tells similar jobs apart, links to one, lists completed jobs, shows a hold and drains', async () => {
+    await fleet.client.admin.queues.create('mail', { keepResultsMs: 3_600_000, keepDeadCount: 9 });
+    const mail = fleet.client.queue('mail', { value: codec.json() });
+    const jobTo = (to) => ({
+      value: { type: 'transactional-email', template: 'receipt', to },
+      jobId: to,
+      ifPending: 'replace',
+    });
+    await mail.addMany(['ann', 'bob', 'cy', 'dee', 'eve', 'fay'].map(jobTo));
+    {
+      await using _ = mail.work(({ id }) => {
+        if (id === 'cy' || id === 'dee') return `sent to ${id}`;
+        if (id === 'eve') throw new PostponeError('429', { delayMs: 3_600_000, holdQueue: true });
+        throw new NonRetriableError(`<html><head><style>${'p{margin:0}'.repeat(30)}</style></head><p>No ${id} here`);
+      });
+      await tab.go('queues/mail/dead');
+      await tab.sees('A postponed job holds this queue');
+    }
+    await tab.sees('at most 9 dead jobs kept');
+    await tab.seesRows('Jobs', columns(0, 5, 6), [
+      'ann …"to":"ann"} NonRetriableError: No ann here',
+      'bob …"to":"bob"} NonRetriableError: No bob here',
+    ]);
+    await tab.click('Job bob');
+    const link = await tab.copy('the link to this job');
+    assert.ok(link.endsWith('#/queues/mail/dead?job=0%3A1'), link);
+    await tab.click('Close');
+    await mail.addMany([jobTo('bob')]);
+    await tab.page.goto(link);
+    await tab.sees('has replaced this one');
+    assert.equal(await tab.page.getByRole('button', { name: 'Retry now' }).count(), 0);
+    assert.equal(await tab.copy('the ID'), 'bob');
+    await tab.audit();
+    await tab.click('Close');
+    await tab.click('Completed', 'link');
+    await tab.seesRows('Jobs', columns(0, 3), ['dee "sent to dee"', 'cy "sent to cy"']);
+    await tab.audit();
+    await tab.click('Delayed', 'link');
+    await tab.seesRows('Jobs', columns(0, 1), ['eve Delayed holds queue']);
+    await tab.submit('Drain', 'the 2 waiting jobs');
+    await tab.field('Also remove the 1 delayed job').check();
+    await tab.fill({ 'Type the name to confirm': 'mail' });
+    await tab.submit('Drain queue', 'Removed 3 jobs.');
+    await tab.sees('No delayed jobs');
+  });
+
+  test('shows how far it has searched while pages come back empty', async () => {
+    let emptyPages = 0;
+    const isFound = Promise.withResolvers();
+    await tab.page.route('**/ListJobs*', async (route) => {
+      if (++emptyPages > 6) return isFound.promise.then(() => route.continue());
+      const page = toBinary(ListJobsResponseSchema, create(ListJobsResponseSchema, { next: { offset: 1n } }));
+      return route.fulfill({ contentType: 'application/proto', body: Buffer.from(page) });
+    });
+    await tab.click('Dead', 'link');
+    await tab.sees('0 jobs so far. Searching for dead jobs at 0:1');
+    isFound.resolve();
+    await tab.seesRows('Jobs', columns(0), ['0:1']);
+    await tab.page.unrouteAll({ behavior: 'wait' });
+    await tab.go('queues');
+    await fleet.client.admin.queues.delete('mail');
   });
 
   test('a queue that cannot be described does not hide the others', async () => {

@@ -25,17 +25,21 @@ export function AddJobDialog({ name, onClose }: Closable & { name: string }) {
   );
 }
 
-function parsePosition(text: string): JobPosition {
+export function positionIn(text: string): JobPosition | undefined {
   const [, partition = 0, offset] = /^(?:(\d+):)?(\d+)$/.exec(text.trim()) ?? [];
-  if (offset === undefined) throw new Error('A position is PARTITION:OFFSET, or OFFSET for partition 0.');
-  return { partition: Number(partition), offset: Number(offset) };
+  return offset === undefined ? undefined : { partition: Number(partition), offset: Number(offset) };
 }
 
 function findJob(client: Client, name: string, values: FormValues): Promise<AnyJob | undefined> {
   const text = values.text('job');
-  return values.text('by') === 'Job ID'
-    ? client.queue(name, undecoded).job(text)
-    : jobAt(client, name, parsePosition(text));
+  if (values.text('by') === 'Job ID')
+    return client
+      .queue(name, undecoded)
+      .job(text)
+      .then((job) => job && { ...job, id: text });
+  const position = positionIn(text);
+  if (position === undefined) throw new Error('A position is PARTITION:OFFSET, or OFFSET for partition 0.');
+  return jobAt(client, name, position);
 }
 
 export function FindJobDialog({ name, onFound, onClose }: Closable & { name: string; onFound: (job: AnyJob) => void }) {

@@ -1,11 +1,11 @@
-/** The dialogs that create, pause and purge a queue, and that retry and discard its jobs. */
+/** The dialogs that create, pause, drain and purge a queue, and that retry and discard its jobs. */
 import { formatJob } from '@fleetmq/client/formats';
 import type { JobPosition, QueueDescription } from '@fleetmq/client/web';
 import { plural } from '../format.ts';
 import { useClient } from '../state/client.ts';
 import { navigate } from '../state/route.ts';
 import { type Closable, FormDialog } from '../ui/dialog.tsx';
-import { Field, type FormValues } from '../ui/form.tsx';
+import { Checkbox, Field, type FormValues } from '../ui/form.tsx';
 import { durationIn } from './fields.tsx';
 
 export function CreateQueueDialog({ onClose }: Closable) {
@@ -23,6 +23,7 @@ export function CreateQueueDialog({ onClose }: Closable) {
       rateLimit: max === undefined ? undefined : { max, perMs: durationIn(values, 'ratePer') ?? 1_000 },
       keepResultsMs: durationIn(values, 'keepResults'),
       keepDeadMs: durationIn(values, 'keepDead'),
+      keepDeadCount: values.number('keepDeadCount'),
       priorityLevels: values.number('priorityLevels'),
       runningLimit: values.number('runningLimit'),
       config: Object.fromEntries(settings),
@@ -47,7 +48,17 @@ export function CreateQueueDialog({ onClose }: Closable) {
       <div class="fields">
         <Field label="Lease" name="queue.lease.ms" placeholder="20s" hint="How long a worker may be silent" />
         <Field label="Keep results" name="keepResults" placeholder="None" hint="Such as 1h, up to 30d" />
+      </div>
+      <div class="fields">
         <Field label="Keep dead jobs" name="keepDead" placeholder="Unlimited" hint="Such as 7d, up to 366d" />
+        <Field
+          label="Dead job limit"
+          name="keepDeadCount"
+          type="number"
+          min={0}
+          placeholder="None"
+          hint="The oldest are removed"
+        />
       </div>
       <div class="fields">
         <Field
@@ -136,6 +147,30 @@ export function PurgeDialog({ name, contents, onClose }: Closable & { name: stri
   );
 }
 
+export function DrainDialog({ queue: { name, waiting, delayed }, onClose }: Closable & { queue: QueueDescription }) {
+  const { admin } = useClient();
+  const drain = async (values: FormValues) => {
+    const { count } = await admin.queues.drain(name, { delayed: values.has('delayed') });
+    return `Removed ${plural(count, 'job')}.`;
+  };
+  return (
+    <FormDialog
+      title="Drain this queue?"
+      action="Drain queue"
+      isDestructive
+      confirmName={name}
+      onSubmit={drain}
+      onClose={onClose}
+    >
+      <p>
+        This permanently removes the {plural(waiting, 'waiting job')} of <strong>{name}</strong>. Running and dead jobs
+        stay.
+      </p>
+      <Checkbox label={`Also remove the ${plural(delayed, 'delayed job')}`} name="delayed" />
+    </FormDialog>
+  );
+}
+
 interface ChangeJobsProps extends Closable {
   readonly name: string;
   readonly action: 'retry' | 'discard';
@@ -152,9 +187,9 @@ export function ChangeJobsDialog({ name, action, jobs, onDone, onClose }: Change
   const change = async () => {
     const { count, skipped } = await admin.queues[action](name, 'dead' in jobs ? 'dead' : [jobs]);
     const reason = isRetry
-      ? 'is no longer dead or delayed'
+      ? 'is no longer dead or delayed, or a newer job has replaced it'
       : 'has finished, or is running on a cluster below feature level 17';
-    if (skipped.length > 0) throw new Error(`Nothing was changed, because ${what} ${reason}.`);
+    if (!('dead' in jobs) && skipped.length > 0) throw new Error(`Nothing was changed, because ${what} ${reason}.`);
     onDone?.();
     return `${isRetry ? 'Retried' : 'Discarded'} ${plural(count, 'job')}.`;
   };
@@ -163,7 +198,7 @@ export function ChangeJobsDialog({ name, action, jobs, onDone, onClose }: Change
       <p>
         {'dead' in jobs && `The queue has ${plural(jobs.dead, 'dead job')}. `}
         {isRetry
-          ? 'A retried job is due at once, and a dead one gets all its attempts again.'
+          ? 'A retried job is due at once, and a dead one gets all its attempts again. A dead job that a newer one has replaced stays dead.'
           : 'A discarded job never starts again, and a running one is aborted. This cannot be undone.'}
       </p>
     </FormDialog>

@@ -1,7 +1,7 @@
 /** One queue: its counts and actions, above the jobs, schedules or settings that the URL selects. */
 import { escapeText, formatRateLimit, queueStateOf } from '@fleetmq/client/formats';
-import type { JobState, QueueDescription } from '@fleetmq/client/web';
-import { formatCount, formatDuration, formatRate, plural } from '../format.ts';
+import type { QueueDescription } from '@fleetmq/client/web';
+import { formatCount, formatDuration, formatRate, formatTime, plural } from '../format.ts';
 import { isTransient } from '../state/errors.ts';
 import { useResource } from '../state/resource.ts';
 import { href, route } from '../state/route.ts';
@@ -12,6 +12,7 @@ import { Button } from '../ui/form.tsx';
 import { Card, Facts, Page, Tabs } from '../ui/layout.tsx';
 import { Empty, Loaded, Notice } from '../ui/states.tsx';
 import { AddJobDialog } from './job-dialogs.tsx';
+import type { JobQuery } from './job-search.ts';
 import { JobsTab } from './jobs-tab.tsx';
 import { PauseDialog, PurgeDialog } from './queue-dialogs.tsx';
 import { SchedulesTab } from './schedules-tab.tsx';
@@ -23,6 +24,7 @@ const tabs = {
   delayed: 'Delayed',
   running: 'Running',
   dead: 'Dead',
+  completed: 'Completed',
   schedules: 'Schedules',
   settings: 'Settings',
 };
@@ -41,6 +43,8 @@ export function QueueScreen({ name }: { name: string }) {
       {queue.settings.priorityLevels && ` · ${plural(queue.settings.priorityLevels, 'priority level')}`}
       {queue.settings.keepResultsMs && ` · results kept for ${formatDuration(queue.settings.keepResultsMs)}`}
       {queue.settings.keepDeadMs !== undefined && ` · dead jobs kept for ${formatDuration(queue.settings.keepDeadMs)}`}
+      {queue.settings.keepDeadCount !== undefined &&
+        ` · at most ${plural(queue.settings.keepDeadCount, 'dead job')} kept`}
     </>
   );
   const contents = queue
@@ -116,6 +120,12 @@ function QueueDetails({ queue }: { queue: QueueDescription }) {
   return (
     <>
       {queue.problem !== undefined && <Notice tone="danger">Jobs are held up: {escapeText(queue.problem)}</Notice>}
+      {queue.heldUntilMs !== undefined && (
+        <Notice tone="warning">
+          A postponed job holds this queue, so no job starts until {formatTime(queue.heldUntilMs)}. To end the hold,
+          retry or discard that <a href={href(['queues', queue.name, 'delayed'])}>delayed job</a>.
+        </Notice>
+      )}
       <Facts kind="tiles" facts={facts} />
       <Tabs base={['queues', queue.name]} tabs={tabs} current={tab} />
       <Tab key={tab} tab={tab} queue={queue} />
@@ -126,7 +136,8 @@ function QueueDetails({ queue }: { queue: QueueDescription }) {
 function Tab({ tab, queue }: { tab: string; queue: QueueDescription }) {
   if (tab === 'schedules') return <SchedulesTab name={queue.name} />;
   if (tab === 'settings') return <QueueSettings name={queue.name} />;
-  if (Object.hasOwn(tabs, tab)) return <JobsTab queue={queue} state={tab === 'jobs' ? undefined : (tab as JobState)} />;
+  if (Object.hasOwn(tabs, tab))
+    return <JobsTab queue={queue} state={tab === 'jobs' ? undefined : (tab as JobQuery['state'])} />;
   return (
     <Card>
       <Empty title="This page does not exist" />

@@ -6,6 +6,7 @@ type State = AnyJob['state'] | 'failing' | ReturnType<typeof queueStateOf>;
 const tones: Readonly<Record<State, Tone>> = {
   active: 'good',
   paused: 'warning',
+  'on hold': 'warning',
   'rate limited': 'warning',
   'held up': 'danger',
   unavailable: 'danger',

@@ -13,6 +13,7 @@ export interface Column<Row> {
   readonly kind?: 'number' | 'mono' | 'actions' | undefined;
   /** Hides the column on a phone. */
   readonly isMinor?: boolean;
+  readonly isHidden?: boolean;
   /** Makes the column sortable. The order is the URL parameter `sort`, so a screen can have one sortable table. */
   readonly sortBy?: ((row: Row) => unknown) | undefined;
 }
@@ -44,7 +45,7 @@ export function Table<Row>({ label, columns, rows, keyOf, empty }: TableProps<Ro
   if (rows.length === 0) return <>{empty}</>;
 
   const widthOf = (shown: readonly Column<Row>[]): string =>
-    `${shown.reduce((total, { width = flexibleWidthRem }) => total + width, 0)}rem`;
+    `${shown.reduce((total, { width = flexibleWidthRem, isHidden }) => total + (isHidden ? 0 : width), 0)}rem`;
   const style = {
     '--width': widthOf(columns),
     '--phone-width': widthOf(columns.filter(({ isMinor }) => !isMinor)),
@@ -71,7 +72,7 @@ export function Table<Row>({ label, columns, rows, keyOf, empty }: TableProps<Ro
           {inView.map((row, index) => (
             <tr key={keyOf(row, first + index)} aria-rowindex={first + index + 2}>
               {columns.map((column) => (
-                <td key={column.title} class={classOf(column)}>
+                <td key={column.title} class={classOf(column)} hidden={column.isHidden}>
                   {column.cell(row)}
                 </td>
               ))}
@@ -88,7 +89,13 @@ function Heading<Row>({ column, sort }: { column: Column<Row>; sort: string }) {
   const order = sort === title ? 'ascending' : sort === `-${title}` ? 'descending' : undefined;
   const isNextDescending = order === undefined ? kind === 'number' : order === 'ascending';
   return (
-    <th scope="col" class={classOf(column)} style={{ width: width && `${width}rem` }} aria-sort={sortBy && order}>
+    <th
+      scope="col"
+      class={classOf(column)}
+      hidden={column.isHidden}
+      style={{ width: width && `${width}rem` }}
+      aria-sort={sortBy && order}
+    >
       {sortBy === undefined ? (
         <span>{title}</span>
       ) : (

@@ -1,0 +1,77 @@
+/**
+ * Shortens the texts of a table's column so that the rows can be told apart. Where a text differs from another only after a long
+ * common part, that part is left out. The results are not escaped.
+ */
+
+/** Texts are compared up to this length. */
+export const comparedLength = 16_384;
+/** A difference is shown from the start of its field or word, if that is within `leadLength`, and for `trailLength` more. */
+const leadLength = 18;
+const trailLength = 10;
+/** Leaving out less would save nothing. */
+const gapLengthMin = 8;
+const excerptLength = 200;
+
+/** Returns one excerpt for each text. The first `headLength` characters are always kept. */
+export function excerptsOf(texts: readonly string[], headLength = 0): string[] {
+  const lines = texts.map((text) => text.slice(0, comparedLength).replace(/\s{2,}|\n/g, ' '));
+  const sorted = [...new Set(lines)].sort();
+  const shared = sorted.slice(1).map((line, index) => sharedLength(sorted[index] as string, line));
+  return lines.map((line) => {
+    const rank = sorted.indexOf(line);
+    const differences = [...minimaOf(shared.slice(0, rank).reverse()), ...minimaOf(shared.slice(rank))];
+    return excerptOf(line, differences, headLength);
+  });
+}
+
+function sharedLength(a: string, b: string): number {
+  let length = 0;
+  while (length < a.length && a[length] === b[length]) length++;
+  return length;
+}
+
+/** In sorted order, what a text shares with a distant one is the least that any neighbors between them share. */
+function minimaOf(lengths: readonly number[]): number[] {
+  const minima: number[] = [];
+  for (const length of lengths) if (length < (minima.at(-1) ?? Number.POSITIVE_INFINITY)) minima.push(length);
+  return minima;
+}
+
+function excerptOf(line: string, differences: readonly number[], headLength: number): string {
+  let excerpt = '';
+  let partStart = 0;
+  let partEnd = headLength;
+  for (const at of [...differences].sort((a, b) => a - b)) {
+    const start = leadStart(line, at);
+    if (start - partEnd >= gapLengthMin) {
+      excerpt += `${line.slice(partStart, partEnd)}…`;
+      partStart = start;
+    }
+    partEnd = Math.max(partEnd, at + trailLength);
+  }
+  const whole = excerpt + line.slice(partStart, partStart + excerptLength + 1);
+  const shortened = whole.length > excerptLength ? `${whole.slice(0, excerptLength)}…` : whole;
+  // A cut may have split a surrogate pair.
+  return shortened.replace(/\p{Surrogate}/gu, '');
+}
+
+function leadStart(line: string, at: number): number {
+  const earliest = Math.max(0, at - leadLength);
+  const lead = line.slice(earliest, at);
+  const field = Math.max(lead.lastIndexOf(',"'), lead.lastIndexOf('{"'), lead.lastIndexOf(', "'));
+  return earliest + 1 + (field >= 0 ? field : lead.indexOf(' '));
+}
+
+/** An error often quotes a server's HTML page, of which only the text matters. The markup stays if only it tells errors apart. */
+export function errorExcerptsOf(errors: readonly string[]): string[] {
+  const texts = errors.map((error) => (/<(!doctype html|html)\b/i.test(error) ? withoutMarkup(error) : error));
+  return excerptsOf(new Set(texts).size === new Set(errors).size ? texts : errors, 16);
+}
+
+/** The error may have been cut in the middle of an element. */
+function withoutMarkup(html: string): string {
+  return html
+    .replace(/<(style|script)\b.*?(<\/\1>|$)|<[!/a-z][^>]*(>|$)/gis, ' ')
+    .replace(/\s+/g, ' ')
+    .trim();
+}
