@@ -261,10 +261,7 @@ describe("the console's queues", needsChromium, () => {
       await tab.sees('A postponed job holds this queue');
     }
     await tab.sees('at most 9 dead jobs kept');
-    await tab.seesRows('Jobs', columns(0, 5, 6), [
-      'ann …"to":"ann"} NonRetriableError: No ann here',
-      'bob …"to":"bob"} NonRetriableError: No bob here',
-    ]);
+    await tab.seesRows('Jobs', columns(0, 6, 7), ['ann …"to":"ann"} No ann here', 'bob …"to":"bob"} No bob here']);
     await tab.click('Job bob');
     const link = await tab.copy('the link to this job');
     assert.ok(link.endsWith('#/queues/mail/dead?job=0%3A1'), link);

@@ -18,6 +18,13 @@ test('every place at which a text parts from another is shown, without what lies
   ]);
 });
 
+test('if the differences do not all fit, the last one is shown, unless that alone is ambiguous', () => {
+  const order = (kind, id) => JSON.stringify({ kindOfMessage: kind, padding: 'x'.repeat(30), orderNumber: id });
+  const [first, , third] = excerptsOf([order('a', 1001), order('a', 1002), order('b', 1002), order('b', 1003)]);
+  assert.equal(first, '…"orderNumber":1001}');
+  assert.equal(third, '{"kindOfMessage":"b","paddin…"orderNumber":1002}');
+});
+
 test('a difference far into a value is found, and no character is split', () => {
   const [first, second] = excerptsOf(['😀', '😁'].map((last) => `${'🙂'.repeat(3000)}${last}${'x'.repeat(900)}`));
   assert.match(first, /^…(🙂){8}😀x+…$/u);
@@ -32,7 +39,7 @@ test('an error loses its HTML, unless only the markup differs', () => {
     'a <b> c',
   ]);
   assert.deepEqual(errorExcerptsOf([page('<p id="7">'), page('<p id="8">')]), [
-    'Error: <!DOCTYPE…id="7">',
-    'Error: <!DOCTYPE…id="8">',
+    '<!DOCTYPE html>…id="7">',
+    '<!DOCTYPE html>…id="8">',
   ]);
 });

@@ -19,19 +19,18 @@ interface JobTableProps {
 
 export function JobTable({ jobs, state, select, empty }: JobTableProps) {
   const columns = useMemo(() => columnsFor(jobs, state), [jobs, state]);
-  const names = useMemo(() => excerptsOf(jobs.map(nameOf)), [jobs]);
+  const names = useMemo(() => namesOf(jobs), [jobs]);
   const opener: Column<ListedJob> = {
     title: 'Job',
-    width: widthOf(names, 13),
+    width: widthOf(names, 11.5),
     cell: (job) => (
       <button
         type="button"
         class="link row-button"
         aria-label={`Job ${escapeText(nameOf(job))}`}
-        title={escapeText(nameOf(job))}
         onClick={() => select(job)}
       >
-        {escapeText(names[jobs.indexOf(job)] as string)}
+        {excerptSpan(names[jobs.indexOf(job)] as string)}
       </button>
     ),
   };
@@ -43,6 +42,17 @@ export function JobTable({ jobs, state, select, empty }: JobTableProps) {
 }
 
 const nameOf = (job: ListedJob): string => job.id ?? formatJob(job);
+
+/** Two lines of the column hold about this many characters. */
+const nameLengthMax = 36;
+
+function namesOf(jobs: readonly ListedJob[]): string[] {
+  const names = jobs.map(nameOf);
+  return excerptsOf(names).map((excerpt, index) => {
+    const name = names[index] as string;
+    return name.length > nameLengthMax ? excerpt : name;
+  });
+}
 
 function widthOf(texts: readonly string[], maxRem: number): number {
   return Math.min(maxRem, 2 + 0.625 * Math.max(4, ...texts.map(({ length }) => length)));
@@ -133,13 +143,15 @@ function excerptsByJob(
   shorten: (texts: readonly string[]) => string[],
 ): Map<ListedJob, ComponentChildren> {
   const rows = jobs.map((job) => ({ job, text: textOf(job) ?? '' })).filter(({ text }) => text !== '');
-  const excerpts = shorten(rows.map(({ text }) => text)).map((text) => escapeText(text));
-  return new Map(
-    rows.map(({ job }, index) => [
-      job,
-      <span key={formatJob(job)} title={excerpts[index]}>
-        {excerpts[index]}
-      </span>,
-    ]),
+  const excerpts = shorten(rows.map(({ text }) => text));
+  return new Map(rows.map(({ job }, index) => [job, excerptSpan(excerpts[index] as string)]));
+}
+
+function excerptSpan(text: string): ComponentChildren {
+  const escaped = escapeText(text);
+  return (
+    <span class="excerpt" title={escaped}>
+      {escaped}
+    </span>
   );
 }
