@@ -101,7 +101,7 @@ export const scenarios: readonly Scenario[] = [
     name: 'backends',
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...backends(seed), ...lasting(faultsMs) }, print }),
     mutants: backendMutants,
-    sample: ['pull-commits-on-delivery', 'pull-releases-during-handling'],
+    sample: ['pull-commits-on-delivery', 'pull-releases-during-handling', 'work-retry-completes-next-jobs'],
     catchMutant: (name, options) => catchFleetMutant(named(backendMutants, name), options),
   },
   {

@@ -326,7 +326,7 @@ class FleetRun {
     await this.#operator.createTopic();
     await this.#queue?.prepare();
     await this.#table?.prepare();
-    await this.#backend?.prepare();
+    await this.#backend?.prepare(this.#deletions);
     await this.#health?.prepare(this.#deletions);
     if (this.#hasGroup) await this.#operator.createGroup();
     for (const each of this.#load) each.start();
@@ -436,7 +436,7 @@ class FleetRun {
     if (this.#backup !== undefined) needed.push('backup: points');
     if (this.#queue !== undefined) needed.push('jobs: confirmed');
     if (this.#table !== undefined) needed.push('updates: confirmed');
-    if (this.#backend !== undefined) needed.push('messages: handled');
+    if (this.#backend !== undefined) needed.push('messages: handled', 'work: finished');
     if (this.#health !== undefined) needed.push('conditions: readings');
     if (this.#rooms !== undefined) needed.push('rooms: records read');
     return resultOf(this.world, needed);

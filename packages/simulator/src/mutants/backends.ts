@@ -1,8 +1,9 @@
-/** Mutants of Pull. */
+/** Mutants of Pull, and the list of the "backends" scenario. */
 import { PullCall, PullMember } from '@fleetmq/gateway/internal';
 import { backends } from '../fleet/backends/seed.ts';
 import type { FleetMutant } from './fleet-mutant.ts';
 import { method, together } from './mutant.ts';
+import { workMutants } from './work.ts';
 
 /** Makes each Pull take a further step once it has read its messages. */
 function afterReading(step: (member: PullMember) => Promise<unknown>): () => void {
@@ -36,4 +37,5 @@ export const backendMutants: readonly FleetMutant[] = [
     fixed: backends(3),
     apply: () => afterReading((member) => member.beat()),
   },
+  ...workMutants,
 ];

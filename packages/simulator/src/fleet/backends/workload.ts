@@ -1,6 +1,6 @@
 /**
  * What the "backends" scenario adds to a fleet run: a caller of Publish, and a group of three Pull members and perhaps a Node
- * member. They follow the manual, and send each attempt to either of two gateways.
+ * member, beside the callers of Work. They follow the manual, and send each attempt to either of two gateways.
  */
 import { createClient, type Client as Stub } from '@connectrpc/connect';
 import { type Client, codec, errorCatalogue, isDomainError } from '@fleetmq/client';
@@ -9,6 +9,7 @@ import type { Random } from '@fleetmq/shared';
 import type { Reference } from '../../controllers/reference.ts';
 import { SimProcess } from '../../process.ts';
 import type { Phase } from '../checks/convergence.ts';
+import type { Deletions } from '../checks/deletions.ts';
 import type { FleetInvariants } from '../checks/invariants.ts';
 import { openClient } from '../clients/open-client.ts';
 import { SimGateway } from '../gateway.ts';
@@ -24,6 +25,7 @@ import {
 } from '../world.ts';
 import { MessageLedger } from './ledger.ts';
 import type { BackendSeed } from './seed.ts';
+import { WorkCallers } from './work-callers.ts';
 
 const topic = 'messages';
 const group = 'backends';
@@ -43,6 +45,7 @@ export class BackendWorkload {
   readonly #secondGateway: SimGateway;
   readonly #stubs: readonly Messages[];
   readonly #client: Client;
+  readonly #workCallers: WorkCallers;
   #isCalm = false;
   #isPublishing = true;
 
@@ -59,17 +62,26 @@ export class BackendWorkload {
       createClient(MessageService, transportAt(urlOf(each))),
     );
     this.#client = openClient(world, clientNumberOf('node backend'), true);
+    this.#workCallers = new WorkCallers(world, seed, {
+      client: this.#client,
+      ledger: this.#ledger,
+      call: (call) => this.#call(call),
+      happens: (probability) => this.#happens(probability),
+      passUpTo: (maxMs) => this.#passUpTo(maxMs),
+    });
   }
 
-  async prepare(): Promise<void> {
+  async prepare(deletions: Deletions): Promise<void> {
     const { replicationFactor, minInsyncReplicas } = this.#world.seed;
     const config = { 'min.insync.replicas': String(minInsyncReplicas), 'retention.ms': '-1' };
     await this.#client.admin.createTopic(topic, { partitions: this.#seed.partitions, replicationFactor, config });
+    await this.#workCallers.prepare(deletions);
     this.#secondGateway.start();
   }
 
   start(): void {
     void this.#publish();
+    this.#workCallers.start();
     for (let count = 0; count < 3; count++) void this.#restarting(() => this.#pull());
     if (this.#seed.hasNodeMember) void this.#restarting(() => this.#consume());
   }
@@ -84,10 +96,10 @@ export class BackendWorkload {
       const { unhandledCount } = this.#ledger;
       if (this.#lost.size > 0) return undefined;
       if (this.#isPublishing) return 'a Publish has not succeeded';
-      return unhandledCount === 0 ? undefined : `${unhandledCount} messages are not handled`;
+      return unhandledCount === 0 ? this.#workCallers.wants : `${unhandledCount} messages are not handled`;
     };
     return {
-      name: 'a group handles every published message',
+      name: 'backends handle every published message and job',
       withinMs: elapsedMs + settledWithinMs,
       begin: () => undefined,
       wants,
