@@ -12,7 +12,7 @@ export interface Preparation {
 export const preparations: readonly Preparation[] = [
   {
     name: 'clients in other languages',
-    neededBy: /^test\/(foreign\/|examples\/(backlog|languages)\.)/,
+    neededBy: /^test\/(foreign\/|examples\/(backlog|languages|workers)\.)/,
     program: 'test/foreign/prepare.ts',
   },
   {

@@ -40,8 +40,8 @@ export const extendedTests: readonly string[] = [
   'apps/cli/src/{dev,program,commands/{admin,bench,queue,rebalance}}',
   'packages/shared/runtime/ops/lifecycle',
   'test/browser',
-  'test/docs/{examples,operations,tutorial}',
-  'test/examples/{chat,examples}',
+  'test/docs/{examples,operations,other-languages,tutorial}',
+  'test/examples/{chat,examples,workers}',
   // Smaller features, and the slower variants of those that have other end-to-end tests.
   'apps/cli/src/{commands/{consume,produce},query/commands}',
   'packages/client/src/integration/{background-producer,linger,many-partitions,producer-retries}',

@@ -1,22 +1,7 @@
 #!/usr/bin/env bash
 # Publishes its arguments to the topic "orders", and then consumes that topic in a group until it is stopped.
 set -euo pipefail
-
-# Sends the same request for 90 s. curl's own --retry either skips broken connections or retries every error.
-call() {
-  local deadline=$((SECONDS + 90))
-  while ((SECONDS < deadline)); do
-    reply=$(curl -sS --max-time 20 --cacert "$FLEETMQ_TLS_CA" --user "$FLEETMQ_USER:$FLEETMQ_PASSWORD" \
-      --json "$2" --write-out ' %{http_code}' "$FLEETMQ_URL/fleetmq.v1.MessageService/$1") || reply='no response'
-    case $reply in
-      *200) echo "${reply% *}"; return ;;
-      *429 | *50[234] | 'no response') echo "retrying: $reply" >&2; sleep 1 ;;
-      *) break ;;
-    esac
-  done
-  echo "$1 failed: $reply" >&2
-  return 1
-}
+source "$(dirname "$0")/connection.sh"
 
 for text in "$@"; do
   id=$(openssl rand -hex 16)

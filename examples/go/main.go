@@ -10,11 +10,12 @@ import (
 	"os/signal"
 	"syscall"
 
+	"example.com/orders/connection"
 	fleetmq "example.com/orders/stubs/fleetmq/v1"
 )
 
 func main() {
-	conn, err := connect()
+	conn, err := connection.Open()
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -7,10 +7,17 @@ from pathlib import Path
 
 import grpc
 
-RETRIABLE = (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.DEADLINE_EXCEEDED, grpc.StatusCode.RESOURCE_EXHAUSTED)
+RETRIABLE = ("UNAVAILABLE", "DEADLINE_EXCEEDED", "RESOURCE_EXHAUSTED", "UNKNOWN", "CANCELLED")
+# Without pings, every retry would use the same connection after it has gone silent.
+KEEPALIVE = [
+    ("grpc.keepalive_time_ms", 10_000),
+    ("grpc.keepalive_timeout_ms", 5_000),
+    ("grpc.http2.ping_timeout_ms", 5_000),
+    ("grpc.http2.max_pings_without_data", 0),
+]
 
 tls = grpc.ssl_channel_credentials(Path(os.environ["FLEETMQ_TLS_CA"]).read_bytes())
-channel = grpc.secure_channel(os.environ["FLEETMQ_URL"].removeprefix("https://"), tls)
+channel = grpc.secure_channel(os.environ["FLEETMQ_URL"].removeprefix("https://"), tls, KEEPALIVE)
 login = base64.b64encode(f"{os.environ['FLEETMQ_USER']}:{os.environ['FLEETMQ_PASSWORD']}".encode()).decode()
 
 
@@ -21,7 +28,7 @@ def call(method, request):
         try:
             return method(request, timeout=20, metadata=[("authorization", f"Basic {login}")])
         except grpc.RpcError as error:
-            if error.code() not in RETRIABLE or time.monotonic() > deadline:
+            if error.code().name not in RETRIABLE or time.monotonic() > deadline:
                 raise
             logging.warning("retrying: %s", error.details())
             time.sleep(1)

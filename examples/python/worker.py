@@ -1,44 +1,38 @@
-"""Runs the jobs of the queue "emails", one at a time, until it is stopped."""
-import itertools
+"""Runs the jobs of the queue "emails" until it is stopped."""
 import logging
 import signal
 import threading
-import uuid
 from concurrent.futures import ThreadPoolExecutor, wait
 
 import grpc
 from connection import call, channel
 
-protos, services = grpc.protos_and_services("client/queue.proto")
-stub = services.QueueServiceStub(channel)
-worker_id, request_ids = str(uuid.uuid4()), itertools.count(1)
+protos, services = grpc.protos_and_services("fleetmq/v1/fleetmq.proto")
+stub = services.MessageServiceStub(channel)
 
 
 def handle(job):
-    print(f"sent to {job.record.value.decode()}", flush=True)
+    print(f"sent to {job.data.decode()}", flush=True)
 
 
-def poll(**fields):
-    request = protos.PollJobsRequest(queue="emails", worker_id=worker_id, request_id=next(request_ids), **fields)
-    response = call(stub.PollJobs, request)
-    if response.refused_reports:
-        logging.warning("this worker no longer holds the job's lease, so another may run it")
-    return request.request_id, response
+def work(**fields):
+    response = call(stub.Work, protos.WorkRequest(queue="emails", **fields))
+    for warning in response.warnings:
+        logging.warning(warning)
+    return response
 
 
 stopping = threading.Event()
 for number in (signal.SIGINT, signal.SIGTERM):
     signal.signal(number, lambda *_: stopping.set())
 
-executor = ThreadPoolExecutor()
+executor = ThreadPoolExecutor(max_workers=1)
+cursor, failed = "", []
 while not stopping.is_set():
-    request_id, leased = poll(max_jobs=1, max_wait={"seconds": 5})
-    for job in leased.jobs:
-        lease = dict(partition=job.partition, offset=job.offset, lease_request_id=request_id)
-        running = executor.submit(handle, job)
-        while wait([running], timeout=leased.lease.ToTimedelta().total_seconds() / 3).not_done:
-            poll(reports=[dict(lease, outcome=protos.JOB_OUTCOME_RUNNING)])  # Extends the lease.
-        if error := running.exception():
-            poll(reports=[dict(lease, outcome=protos.JOB_OUTCOME_FAILED, error=repr(error))])
-        else:
-            poll(reports=[dict(lease, outcome=protos.JOB_OUTCOME_COMPLETED)])
+    response = work(cursor=cursor, failed=failed, max_jobs=10)  # Completes the previous jobs, except the failed ones.
+    cursor = response.cursor
+    runs = {job.ref: executor.submit(handle, job) for job in response.jobs}
+    while wait(runs.values(), timeout=response.lease.ToTimedelta().total_seconds() / 3).not_done:
+        cursor = work(cursor=cursor, extend=True).cursor
+    failed = [protos.FailedJob(ref=ref, error=repr(run.exception())) for ref, run in runs.items() if run.exception()]
+work(cursor=cursor, failed=failed, leave=True)

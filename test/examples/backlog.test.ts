@@ -1,13 +1,11 @@
 /** The Python and Go examples share a backlog in one group, behind two gateways of a secured cluster. */
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { prepareLocalSecurity } from '@fleetmq/certificates';
-import { FleetPlan, fleetSize, ServiceProcess } from '@fleetmq/shared/runtime/fleet';
 import { waitFor } from '@fleetmq/shared/testing/wait';
-import { mainOf, startTestFleet } from '@fleetmq/testkit';
+import { startTestFleet } from '@fleetmq/testkit';
 import { startBalancer } from '../conformance/balancer.ts';
 import { group, languages, loginOf, longWait, startProgram, topic } from './testing/programs.ts';
+import { startSecondGateway } from './testing/second-gateway.ts';
 
 const { Python, Go } = languages;
 const size = { controllers: 1, brokers: 3 };
@@ -18,21 +16,6 @@ const records = Array.from({ length: 100_000 }, (_, n) => ({
   value: `${n}`.padEnd(valueBytes, '.'),
 }));
 const slowMsPerRecord = 4;
-
-async function startSecondGateway({ dataFolder, ports }, stack) {
-  const security = { ...(await prepareLocalSecurity(dataFolder, fleetSize(size))), mode: 'secured' };
-  const plan = new FleetPlan({ dataFolder, security, ports: { ...ports, gateway: { client: 0, ops: 0 } } });
-  const gateway = new ServiceProcess({
-    role: 'gateway',
-    id: 2,
-    entryPoint: mainOf('gateway'),
-    flags: plan.flagsOf('gateway', 1),
-    logFile: join(dataFolder, 'logs/gateway-2.log'),
-  });
-  stack.defer(() => gateway.stop(5_000));
-  await gateway.ready(longWait.timeoutMs);
-  return gateway;
-}
 
 /**
  * The members of one pass over the backlog. Except during `advanceTo`, their output is read slowly, which blocks their
@@ -104,7 +87,7 @@ describe('a backlog of 100,000 records', { skip: Python.skip || Go.skip }, () =>
   before(async () => {
     const flags = { broker: ['--groups.partitions=1'] };
     fleet = stack.use(await startTestFleet({ ...size, flags, secure: true, inMemory: true }));
-    secondGateway = await startSecondGateway(fleet.processes, stack);
+    secondGateway = await startSecondGateway(fleet.processes, size, stack);
     const ports = [secondGateway.listeners.client.port, fleet.processes.ports.gateway.client];
     const balancer = stack.use(await startBalancer(ports));
     viaFirst = loginOf(fleet);

@@ -1,8 +1,9 @@
 /** Runs the Python, Go, Java and curl programs in examples/ on a secured cluster, and the README's Python program. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { after, test } from 'node:test';
+import { after, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { codec } from '@fleetmq/client';
 import { startFleet } from '@fleetmq/testkit';
 import { startBalancer } from '../conformance/balancer.ts';
 import { readPage, root } from '../docs/testing/markdown.ts';
@@ -53,33 +54,56 @@ for (const [name, { skip, command }] of Object.entries(languages)) {
   });
 }
 
-test(
-  'the Python worker reports failures, extends a lease, and finishes its job when stopped',
-  needsPython,
-  async () => {
-    const leaseMs = 3_000;
+for (const [name, { skip, worker: command }] of Object.entries(languages)) {
+  test(`the ${name} worker reports failures, extends a lease, and finishes its job when stopped`, {
+    skip,
+  }, async () => {
+    const leaseMs = 6_000;
     await admin.queues.create('emails', { attempts: 1, leaseMs });
+    await using _deleted = { [Symbol.asyncDispose]: () => admin.queues.delete('emails') };
     const counts = () => admin.queues.describe('emails');
-    using worker = startProgram(python('python/worker.py'), loginOf(fleet));
-    await producer.send('emails', Uint8Array.of(0xff));
+    const add = (value) => fleet.client.queue('emails', { value: codec.bytes }).add(Buffer.from(value));
+    using worker = startProgram(command(), loginOf(fleet));
+    await add([0xff]);
     await worker.until('a dead job', async () => (await counts()).dead === 1);
 
     // The handler blocks until its output is read.
     const address = 'a'.repeat(900_000);
     worker.child.stdout.pause();
-    await producer.send('emails', address);
+    await add(address);
     await worker.until('a running job', async () => (await counts()).running === 1);
     const exitCode = worker.stop();
     await sleep(1.5 * leaseMs);
     assert.equal((await counts()).running, 1);
     worker.child.stdout.resume();
 
-    assert.equal(await exitCode, 0, worker.log);
+    assert.equal(await exitCode, name === 'Java' ? 143 : 0, worker.log);
     assert.deepEqual(worker.lines, [`sent to ${address}`]);
-    const errors = await Array.fromAsync(admin.queues.jobs('emails'), ({ error }) => error?.split('(')[0]);
-    assert.deepEqual(errors, ['UnicodeDecodeError']);
-  },
-);
+    const [{ error }, ...others] = await Array.fromAsync(admin.queues.jobs('emails'));
+    assert.match(error, /UnicodeDecodeError|not text|exited with 5/);
+    assert.deepEqual(others, []);
+  });
+}
+
+describe('after its connection has gone silent, a program reconnects', { concurrency: true }, () => {
+  for (const [name, { skip, worker: command }] of Object.entries(languages)) {
+    test(name, { skip }, async () => {
+      await using own = await startFleet({ ...options, secure: true });
+      await own.client.admin.queues.create('emails', { leaseMs: 3_000 });
+      const emails = own.client.queue('emails');
+      using balancer = await startBalancer([Number(new URL(own.url).port)]);
+      const login = loginOf({ url: `https://127.0.0.1:${balancer.port}`, security: own.security });
+      using worker = startProgram(command(), login);
+      await emails.add('1');
+      await own.waitForIdleQueue('emails');
+      balancer.forget();
+      for (const value of ['2', '3']) {
+        await emails.add(value);
+        await worker.until(`job ${value}`, () => worker.lines.includes(`sent to ${value}`));
+      }
+    });
+  }
+});
 
 test("the README's Python program needs only one proto file, and leaves its group", needsPython, async () => {
   await using open = await startFleet(options);

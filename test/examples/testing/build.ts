@@ -13,6 +13,7 @@ export async function buildExamples(): Promise<void> {
   if (!languages.Go.skip) {
     await run(buf, ['generate'], within('go'));
     await run('go', ['build'], within('go'));
+    await run('go', ['build', '-o', 'emails', './worker'], within('go'));
   }
   if (!languages.Java.skip) await run('mvn', ['-q', '-B', 'compile', 'dependency:copy-dependencies'], within('java'));
 }

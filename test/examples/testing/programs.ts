@@ -14,14 +14,16 @@ export const longWait = { timeoutMs: 120_000, intervalMs: 50 };
 const hasCurl = hasCommand('bash', '-c', 'curl --json {} --version && jq --version && openssl version');
 
 export const python = (...args: string[]) => [pythonClient().command, ...args];
+const java = (main: string) => ['java', ...smallJvm, '-cp', 'java/target/classes:java/target/dependency/*', main];
 export const languages = {
-  Python: { ...needsPython, command: () => python('python/main.py') },
-  Go: { ...needsGo, command: () => ['go/orders'] },
-  Java: {
-    skip: javaSkip(),
-    command: () => ['java', ...smallJvm, '-cp', 'java/target/classes:java/target/dependency/*', 'Main'],
+  Python: { ...needsPython, command: () => python('python/main.py'), worker: () => python('python/worker.py') },
+  Go: { ...needsGo, command: () => ['go/orders'], worker: () => ['go/emails'] },
+  Java: { skip: javaSkip(), command: () => java('Main'), worker: () => java('Worker') },
+  curl: {
+    skip: !hasCurl && 'curl 7.82, jq or openssl is not installed',
+    command: () => ['curl/main.sh'],
+    worker: () => ['curl/worker.sh'],
   },
-  curl: { skip: !hasCurl && 'curl 7.82, jq or openssl is not installed', command: () => ['curl/main.sh'] },
 };
 
 export function loginOf({ url, security }) {

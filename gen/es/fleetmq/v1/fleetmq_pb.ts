@@ -488,8 +488,8 @@ export type WorkRequest = Message$1<"fleetmq.v1.WorkRequest"> & {
   asText: boolean;
 
   /**
-   * Keeps the cursor's jobs for another lease, completes nothing, and responds at once without jobs. Afterwards, either
-   * cursor can be sent. Without a cursor, it returns one, with which even a worker's first lease is safe from a lost response.
+   * Keeps the cursor's jobs for another lease, completes nothing, and responds at once without jobs. Its cursor has the
+   * same jobs. Without a cursor, it returns one, with which even a worker's first lease is safe from a lost response.
    *
    * @generated from field: bool extend = 6;
    */
@@ -729,7 +729,7 @@ export type WorkResponse = Message$1<"fleetmq.v1.WorkResponse"> & {
 
   /**
    * The jobs of the request's cursor that this worker no longer held, so that the call did nothing to them. Stop running
-   * them. A retry that comes after the lease may also list jobs that its first try has settled.
+   * them. If the cursor is older than a lease, a retry may also list jobs that its first try has settled.
    *
    * @generated from field: repeated fleetmq.v1.LostJob lost = 4;
    */

@@ -14,13 +14,18 @@ import java.util.function.Function;
 
 /** Connects and logs in over TLS, and retries calls. */
 class Connection {
-  private static final Set<Status.Code> RETRIABLE =
-      Set.of(Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED, Status.Code.RESOURCE_EXHAUSTED);
+  private static final Set<Status.Code> RETRIABLE = Set.of(
+      Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED, Status.Code.RESOURCE_EXHAUSTED,
+      Status.Code.UNKNOWN, Status.Code.CANCELLED);
   private final MessageServiceBlockingStub stub;
 
   Connection() throws IOException {
     var tls = TlsChannelCredentials.newBuilder().trustManager(new File(System.getenv("FLEETMQ_TLS_CA"))).build();
-    var channel = Grpc.newChannelBuilder(System.getenv("FLEETMQ_URL").replace("https://", ""), tls).build();
+    // Without pings, every retry would use the same connection after it has gone silent.
+    var channel = Grpc.newChannelBuilder(System.getenv("FLEETMQ_URL").replace("https://", ""), tls)
+        .keepAliveTime(10, TimeUnit.SECONDS)
+        .keepAliveTimeout(5, TimeUnit.SECONDS)
+        .build();
     var login = System.getenv("FLEETMQ_USER") + ":" + System.getenv("FLEETMQ_PASSWORD");
     var headers = new Metadata();
     headers.put(

@@ -1,4 +1,5 @@
-package main
+// Package connection connects and logs in over TLS, and retries calls.
+package connection
 
 import (
 	"context"
@@ -12,20 +13,23 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 )
 
-var retriable = []codes.Code{codes.Unavailable, codes.DeadlineExceeded, codes.ResourceExhausted}
+var retriable = []codes.Code{codes.Unavailable, codes.DeadlineExceeded, codes.ResourceExhausted, codes.Unknown, codes.Canceled}
 
-// connect returns a TLS connection that logs in and retries calls.
-func connect() (*grpc.ClientConn, error) {
+// Open returns a TLS connection that logs in and retries calls.
+func Open() (*grpc.ClientConn, error) {
 	tls, err := credentials.NewClientTLSFromFile(os.Getenv("FLEETMQ_TLS_CA"), "")
 	if err != nil {
 		return nil, err
 	}
 	address := strings.TrimPrefix(os.Getenv("FLEETMQ_URL"), "https://")
-	return grpc.NewClient(address, grpc.WithTransportCredentials(tls), grpc.WithUnaryInterceptor(call))
+	// Without pings, every retry would use the same connection after it has gone silent.
+	pings := grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 5 * time.Second})
+	return grpc.NewClient(address, grpc.WithTransportCredentials(tls), pings, grpc.WithUnaryInterceptor(call))
 }
 
 // call sends the same request for 90 s. gRPC's own retry policy stops at 5 attempts, which a failover can outlast.

@@ -1,0 +1,80 @@
+// Runs the jobs of the queue "emails" until it is stopped.
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"os/signal"
+	"syscall"
+	"time"
+	"unicode/utf8"
+
+	"example.com/orders/connection"
+	fleetmq "example.com/orders/stubs/fleetmq/v1"
+)
+
+func handle(job *fleetmq.Job) error {
+	if !utf8.Valid(job.Data) {
+		return errors.New("the address is not text")
+	}
+	_, err := fmt.Printf("sent to %s\n", job.Data)
+	return err
+}
+
+// run handles the jobs of a response, extends their lease meanwhile, and returns the next request.
+func run(stub fleetmq.MessageServiceClient, response *fleetmq.WorkResponse) *fleetmq.WorkRequest {
+	cursor := response.Cursor
+	done := make(chan []*fleetmq.FailedJob)
+	go func() {
+		var failed []*fleetmq.FailedJob
+		for _, job := range response.Jobs {
+			if err := handle(job); err != nil {
+				failed = append(failed, &fleetmq.FailedJob{Ref: job.Ref, Error: err.Error()})
+			}
+		}
+		done <- failed
+	}()
+	for {
+		select {
+		case failed := <-done:
+			return &fleetmq.WorkRequest{Cursor: cursor, Failed: failed}
+		case <-time.After(response.Lease.AsDuration() / 3):
+			cursor = work(stub, &fleetmq.WorkRequest{Cursor: cursor, Extend: true}).Cursor
+		}
+	}
+}
+
+func work(stub fleetmq.MessageServiceClient, request *fleetmq.WorkRequest) *fleetmq.WorkResponse {
+	request.Queue = "emails"
+	request.MaxJobs = 10
+	response, err := stub.Work(context.Background(), request)
+	if err != nil {
+		log.Fatal(err)
+	}
+	for _, warning := range response.Warnings {
+		log.Println(warning)
+	}
+	return response
+}
+
+func main() {
+	conn, err := connection.Open()
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer conn.Close()
+	stub := fleetmq.NewMessageServiceClient(conn)
+
+	stopping, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
+	defer stop()
+
+	request := &fleetmq.WorkRequest{}
+	for stopping.Err() == nil {
+		response := work(stub, request) // Completes the previous jobs, except the failed ones.
+		request = run(stub, response)
+	}
+	request.Leave = true
+	work(stub, request)
+}
