@@ -54,7 +54,9 @@ export async function markOnline(user: string, room: string): Promise<void> {
 export async function deleteMessage(user: string, room: string, offset: number): Promise<void> {
   await requireMember(user, room);
   if (!Number.isSafeInteger(offset) || offset < 0) throw new Refusal(400, 'The offset is invalid.');
-  const lookup = client.consumer({ topic: 'chat.messages', onlyKeys: [room], from: { last: 1 }, until: offset + 1 });
+  // The signal ends the wait for an offset that does not exist.
+  const bounds = { from: { last: 1 }, until: offset + 1, signal: AbortSignal.timeout(10_000) };
+  const lookup = client.consumer({ topic: 'chat.messages', onlyKeys: [room], ...bounds });
   for await (const record of lookup) {
     if (record.offset !== offset) continue;
     // The gateway has recorded the subject, so a page cannot have forged it.

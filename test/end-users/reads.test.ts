@@ -258,6 +258,16 @@ test('the last records are those before a time or an offset in until', async () 
   assert.deepEqual(await before(new Date(startMs)), []);
 });
 
+test('the last records of a single partition are followed by those up to an offset that does not exist yet', async () => {
+  const topic = await newTopic(1);
+  await producer.send(topic, 'v0');
+  const values = [];
+  for await (const { value } of fleet.client.consumer({ topic, ...text, from: { last: 2 }, until: 2 })) {
+    if (values.push(value) === 1) await producer.send(topic, 'v1');
+  }
+  assert.deepEqual(values, ['v0', 'v1']);
+});
+
 test('the last records before an offset end, although other partitions are shorter', async () => {
   const topic = await newTopic();
   for (let index = 0; index < 6; index++) await producer.send(topic, `v${index}`, { key: 'room', partition: 1 });

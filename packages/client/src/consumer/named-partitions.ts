@@ -20,6 +20,7 @@ export class NamedPartitions<Key, Value> implements PartitionSource {
   readonly #discoverMs: number;
   #discovery: Timer | undefined;
   #isDiscovering = false;
+  #partitionCount = 0;
   readonly #endTimers: Timer[] = [];
 
   constructor(options: ConsumerOptions<Key, Value>, deps: ConsumerDeps, reader: RecordReader<Key, Value>) {
@@ -82,6 +83,7 @@ export class NamedPartitions<Key, Value> implements PartitionSource {
   async #withLast(entries: Assignment[], isOpenEnded: boolean): Promise<Assignment[]> {
     const { from, assignment } = this.#options;
     if (!isLast(from)) return entries;
+    this.#partitionCount = entries.length;
     const marked = entries.map((entry, index) => ({
       ...entry,
       wantsLast: (assignment?.[index]?.from ?? undefined) === undefined,
@@ -102,13 +104,15 @@ export class NamedPartitions<Key, Value> implements PartitionSource {
     const bounds = this.#reader.bounds({ signal });
     const { starts, isPartial } = await findLast(this.#deps, searched, wanted, bounds);
     this.isHistoryPartial ||= isPartial;
-    const endOf = new Map(typeof until === 'number' ? searched.map((entry, index) => [entry, ends[index]]) : []);
+    // An offset can have only one meaning for a single partition, so that consumer waits for it.
+    const endsEarly = typeof until === 'number' && this.#partitionCount > 1;
+    const endOf = new Map(endsEarly ? searched.map((entry, index) => [entry, ends[index]]) : []);
     return entries.map((entry) =>
       starts.has(entry) ? { ...entry, wantsLast: false, start: starts.get(entry), end: endOf.get(entry) } : entry,
     );
   }
 
-  /** The last records before an offset are history, so a partition that is shorter ends where it does now. */
+  /** Returns where the search for the last records starts. One of several partitions may never reach an offset in `until`. */
   async #endsOfLast(entries: readonly Assignment[]): Promise<number[]> {
     const { until } = this.#options;
     const resolve = (position: Date | 'latest') =>

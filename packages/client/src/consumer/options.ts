@@ -30,8 +30,8 @@ import type { OnUnreadable } from './unreadable.ts';
 export interface ReaderOptions<Key, Value> {
   /**
    * Where to stop: `'end'` for the end offsets as of the start, before an offset or a `Date`, or after `{ count }`
-   * records. By default the consumer keeps waiting for new records. With `from: { last }`, it does not wait for a partition
-   * to reach an offset.
+   * records. By default the consumer keeps waiting for new records. With `from: { last }`, it waits for an offset only if
+   * it reads a single partition.
    */
   readonly until?: Until;
   /**
