@@ -1,10 +1,8 @@
 /** Changes many jobs, whose pages need not fit in memory together. Others may see a part of such a change before the rest. */
 import type { Job, JobPosition, JobStatus } from '@fleetmq/coordinator';
 import { hasStatus, jobsWithStatus } from '@fleetmq/coordinator/internal';
+import { changedPagesMax } from './pager.ts';
 import type { QueueRunner } from './queue-runner.ts';
-
-/** A changed page cannot be evicted, so a long change commits after this many. */
-const changedPagesMax = 64;
 
 /** Applies `change` to each position in turn, and returns those for which it returned false. It waits only for evicted pages. */
 export async function skippedOf(

@@ -21,6 +21,9 @@ export interface PagerOptions {
   readonly signal: AbortSignal;
 }
 
+/** A changed page cannot be evicted, so a long change or a fast reader commits after this many. */
+export const changedPagesMax = 64;
+
 export class Pager {
   readonly #options: PagerOptions;
   readonly #task: SupervisedTask;

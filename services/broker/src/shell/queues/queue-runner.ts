@@ -30,7 +30,7 @@ import type { CoordinatorHost } from '../coordinators/coordinator-host.ts';
 import { BacklogIds } from './backlog-ids.ts';
 import { JobReader, type JobReaderOptions } from './job-reader.ts';
 import { JobWatches } from './job-watches.ts';
-import { Pager } from './pager.ts';
+import { changedPagesMax, Pager } from './pager.ts';
 import { Scheduler } from './scheduler.ts';
 import { Trimmer } from './trimmer.ts';
 import { withUpdatedValue } from './updated-record.ts';
@@ -70,8 +70,6 @@ interface Waiter {
 const waitersMax = 10_000;
 const trimMs = 10_000;
 const catchUpMs = 1_000;
-/** A changed page cannot be evicted, so a queue that reads quickly stores this many without waiting for its tick. */
-const changedPagesMax = 256;
 
 export class QueueRunner implements Disposable {
   readonly host: QueueHost;
