@@ -5,7 +5,8 @@
 
 /** Texts are compared up to this length. */
 export const comparedLength = 16_384;
-/** A difference is shown from the start of its field or word, if that is within `leadLength`, and for `trailLength` more. */
+/** A difference is shown from the start of its JSON field or of a word, if that is this near, and for `trailLength` more. */
+const fieldLeadLength = 28;
 const leadLength = 18;
 const trailLength = 10;
 /** Leaving out less would save nothing. */
@@ -69,10 +70,10 @@ function excerptOf(line: string, differences: readonly number[], headLength: num
 }
 
 function leadStart(line: string, at: number): number {
+  const field = Math.max(...[',"', '{"', ', "'].map((opening) => line.lastIndexOf(opening, at - 1)));
+  if (field >= 0 && at - field <= fieldLeadLength) return field + 1;
   const earliest = Math.max(0, at - leadLength);
-  const lead = line.slice(earliest, at);
-  const field = Math.max(lead.lastIndexOf(',"'), lead.lastIndexOf('{"'), lead.lastIndexOf(', "'));
-  return earliest + 1 + (field >= 0 ? field : lead.indexOf(' '));
+  return earliest + 1 + line.slice(earliest, at).indexOf(' ');
 }
 
 /**

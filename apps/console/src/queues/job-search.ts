@@ -73,9 +73,8 @@ export function useJobSearch(query: JobQuery): Resource<JobSearch> {
         setProgress(undefined);
         return search;
       }
-      if (calls < callsPerPoll) continue;
-      if (own.result !== undefined) return own.result;
-      setProgress({ key, search });
+      if (own.result === undefined) setProgress({ key, search });
+      else if (calls === callsPerPoll) return own.result;
     }
   });
   return progress?.key === key ? { ...resource, value: progress.search } : resource;

@@ -147,8 +147,14 @@ export function PurgeDialog({ name, contents, onClose }: Closable & { name: stri
   );
 }
 
-export function DrainDialog({ queue: { name, waiting, delayed }, onClose }: Closable & { queue: QueueDescription }) {
+export function DrainDialog({
+  queue: { name, waiting, delayed, unread },
+  onClose,
+}: Closable & { queue: QueueDescription }) {
   const { admin } = useClient();
+  // Unread jobs count as waiting, although some may be delayed.
+  const jobsIn = (state: string, count: number): string =>
+    unread > 0 ? `${state} jobs` : plural(count, `${state} job`);
   const drain = async (values: FormValues) => {
     const { count } = await admin.queues.drain(name, { delayed: values.has('delayed') });
     return `Removed ${plural(count, 'job')}.`;
@@ -163,10 +169,10 @@ export function DrainDialog({ queue: { name, waiting, delayed }, onClose }: Clos
       onClose={onClose}
     >
       <p>
-        This permanently removes the {plural(waiting, 'waiting job')} of <strong>{name}</strong>. Running and dead jobs
+        This permanently removes the {jobsIn('waiting', waiting)} of <strong>{name}</strong>. Running and dead jobs
         stay.
       </p>
-      <Checkbox label={`Also remove the ${plural(delayed, 'delayed job')}`} name="delayed" />
+      <Checkbox label={`Also remove the ${jobsIn('delayed', delayed)}`} name="delayed" />
     </FormDialog>
   );
 }
