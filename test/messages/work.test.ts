@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
-import { numbered, settings, stubOf } from './testing/calls.ts';
+import { numbered, settings, stubOf, textsOf } from './testing/calls.ts';
 
 const fleet = await startFleet({ controllers: 1, brokers: 1, settings });
 const stub = stubOf(fleet.url);
@@ -159,4 +159,25 @@ test("a deleted queue's cursor can leave, and continues in a new queue without c
   const next = await work({ cursor });
   assert.deepEqual([lostOf(next), await states()], [['0:0 cancelled'], ['waiting']]);
   assert.deepEqual(refsOf((await work({ cursor: next.cursor })).jobs), ['0:0']);
+});
+
+test("a late extend does not undo a job's newer value, and a postponed job can hold the queue", async () => {
+  const { work } = await queueOf('updated', numbered(2));
+  const update = (cursor, newText) => work({ cursor, extend: true, progress: [{ ref: '0:0', newText }] });
+  const leased = await work();
+  const { cursor } = await update((await update(leased.cursor, 'step 1')).cursor, 'step 2');
+  await update(leased.cursor, 'step 1');
+  const again = await work({ cursor, released: ['0:0'] });
+  assert.deepEqual(textsOf({ messages: again.jobs }), ['step 2']);
+  const postponed = [{ ref: '0:0', delay: { seconds: 3_600n }, holdQueue: true }];
+  assert.deepEqual((await work({ cursor: again.cursor, postponed, wait: {} })).jobs, []);
+});
+
+// This stops the cluster, so it must be the last test.
+test('a gateway that stops ends a wait with a cursor', async () => {
+  await queues.create('idle');
+  const waiting = stub.work({ queue: 'idle', wait: { seconds: 30n } });
+  await waitFor('the wait', async () => (await queues.describe('idle')).workers === 1);
+  const [{ cursor }] = await Promise.all([waiting, fleet[Symbol.asyncDispose]()]);
+  assert.notEqual(cursor, '');
 });

@@ -19,11 +19,13 @@ export interface WorkCursor {
   readonly requestId: number;
   /** When the lease of `jobs` ends, by a gateway's wall clock. It decides only which jobs are listed as lost. */
   readonly leaseEndMs: number;
+  /** How often that lease has been extended. */
+  readonly extensions: number;
   readonly jobs: readonly JobPlace[];
 }
 
 export type Outcome =
-  | { readonly kind: 'running'; readonly progress?: string }
+  | { readonly kind: 'running'; readonly progress?: string; readonly value?: Uint8Array | undefined }
   | { readonly kind: 'completed'; readonly result?: Uint8Array }
   | { readonly kind: 'released' }
   | {
@@ -31,6 +33,7 @@ export type Outcome =
       readonly error: string;
       readonly delayMs: number | undefined;
       readonly stack?: string;
+      readonly holdsQueue?: boolean;
     };
 
 /** An entry in one of the request's lists. */
@@ -43,19 +46,29 @@ export interface ListedJob {
 
 export type Report = JobPlace & Outcome;
 
-/** The ID of the PollJobs requests that lease nothing, and must not be taken for a retry of one that did. */
-export const reportingRequestId = 1;
-export const requestIdRange = { min: 2, max: 2 ** 32 - 1 };
+/** The IDs of the PollJobs requests that lease. Those that only report have higher ones, so they are never taken for retries. */
+export const requestIdRange = { min: 1, max: 2 ** 31 - 1 };
+export const extensionsMax = 2 ** 31 - 1;
 
 export function newWorkCursor(names: Pick<WorkCursor, 'queue' | 'topicId' | 'workerId'>): WorkCursor {
-  return { ...names, requestId: requestIdRange.min, leaseEndMs: 0, jobs: [] };
+  return { ...names, requestId: requestIdRange.min, leaseEndMs: 0, extensions: 0, jobs: [] };
 }
 
 /** Without jobs, the request ID stays, so that the next call finds any job that a late try of this one leases. */
 export function withJobs(cursor: WorkCursor, jobs: readonly JobPlace[], leaseEndMs: number): WorkCursor {
-  if (jobs.length === 0) return { ...cursor, leaseEndMs: 0, jobs };
+  if (jobs.length === 0) return { ...cursor, leaseEndMs: 0, extensions: 0, jobs };
   const requestId = cursor.requestId === requestIdRange.max ? requestIdRange.min : cursor.requestId + 1;
-  return { ...cursor, requestId, leaseEndMs, jobs };
+  return { ...cursor, requestId, leaseEndMs, extensions: 0, jobs };
+}
+
+/** Lost jobs stay in the cursor, because the next request may list them. */
+export function extended(cursor: WorkCursor, leaseEndMs: number): WorkCursor {
+  return { ...cursor, leaseEndMs, extensions: Math.min(cursor.extensions + 1, extensionsMax) };
+}
+
+/** It grows with each extension, so that the coordinator ignores a job's new value if it arrives after a later one. */
+export function reportingRequestIdOf({ extensions }: WorkCursor): number {
+  return requestIdRange.max + 1 + extensions;
 }
 
 /** Returns the ID of the request that has leased the cursor's jobs. */

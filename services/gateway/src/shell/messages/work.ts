@@ -4,6 +4,7 @@
  */
 import { type Job, type PollJobsResponse, QueueService } from '@fleetmq/gen/client/queue';
 import { isQueue, queuesLevel } from '@fleetmq/metadata';
+import { jobUpdatesLevel } from '@fleetmq/metadata/internal';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
 import { isThrottled } from '@fleetmq/security/gate';
@@ -11,13 +12,14 @@ import { DomainError, jobResultBytesMax, type Random, randomId, toOffset, whenAb
 import { requireKnownLevel } from '../../domain/locate.ts';
 import { invalid } from '../../domain/messages/publish.ts';
 import {
+  extended,
   isRepeatable,
   type JobPlace,
   leaseRequestIdOf,
   newWorkCursor,
   type Report,
   refOf,
-  reportingRequestId,
+  reportingRequestIdOf,
   reportsOf,
   type WorkCursor,
   withJobs,
@@ -70,6 +72,9 @@ export class WorkCall {
       throw invalid(`the cursor belongs to queue ${was}, not ${is}: send the same queue, or start without a cursor`);
     }
     const reports = reportsOf(given?.jobs ?? [], listed, extend);
+    // The coordinator would ignore it.
+    if (reports.some((report) => 'holdsQueue' in report && report.holdsQueue))
+      requireKnownLevel(this.#deps.upstreams.image, { ...jobUpdatesLevel, what: 'hold_queue' });
     if (given !== undefined && (await this.#isDeleted(given))) return await this.#startOver(given);
     const topicId = await this.#findQueue();
     const cursor = given ?? newWorkCursor({ queue, topicId, workerId: randomId(this.#deps.random) });
@@ -84,7 +89,7 @@ export class WorkCall {
       queue: cursor.queue,
       clientId: this.#params.clientId,
       workerId: cursor.workerId,
-      requestId: jobsMax === undefined ? reportingRequestId : cursor.requestId,
+      requestId: jobsMax === undefined ? reportingRequestIdOf(cursor) : cursor.requestId,
       reports: reports.map((report) => reportToProto(report, leaseRequestIdOf(cursor))),
       maxJobs: jobsMax ?? 0,
       maxWait: durationToProto(waitMs),
@@ -135,10 +140,9 @@ export class WorkCall {
     return this.#response(extend ? old : withJobs({ ...old, topicId }, [], 0), []);
   }
 
-  /** Lost jobs stay in the cursor, because the next request may list them. */
   async #extend(cursor: WorkCursor, reports: readonly Report[]): Promise<Worked> {
     await this.poll(cursor, { reports });
-    return this.#response({ ...cursor, leaseEndMs: this.#leaseEndMs }, []);
+    return this.#response(extended(cursor, this.#leaseEndMs), []);
   }
 
   /** Final reports do not show every lost lease: another worker may have completed the job, and a retried failure is refused too. */

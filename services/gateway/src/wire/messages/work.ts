@@ -88,8 +88,8 @@ function failureOf({ error, delay, permanent, stack }: FailedJob, field: string)
   return { kind, error: error || 'the worker gave no error', delayMs: delayOf(delay, field), stack };
 }
 
-function postponementOf({ reason, delay }: PostponedJob, field: string): Outcome {
-  return { kind: 'postponed', error: reason, delayMs: delayOf(delay, field) };
+function postponementOf({ reason, delay, holdQueue }: PostponedJob, field: string): Outcome {
+  return { kind: 'postponed', error: reason, delayMs: delayOf(delay, field), holdsQueue: holdQueue };
 }
 
 function delayOf(delay: Duration | undefined, field: string): number | undefined {
@@ -103,7 +103,8 @@ function completionOf({ text, data }: JobResult, field: string): Outcome {
   return { kind: 'completed', result: text === '' ? data : encoder.encode(text) };
 }
 
-function progressOf({ json }: JobProgress, field: string): Outcome {
+function progressOf({ json, newText, newData }: JobProgress, field: string): Outcome {
+  if (newText !== '' && newData.length > 0) throw invalid(`${field} has both new_text and new_data: set only one`);
   const { length } = encoder.encode(json);
   if (length > jobProgressBytesMax)
     throw invalid(`${field}.json has ${length} bytes; the limit is ${jobProgressBytesMax}`);
@@ -112,20 +113,23 @@ function progressOf({ json }: JobProgress, field: string): Outcome {
   } catch (error) {
     throw invalid(`${field}.json is not valid JSON: ${(error as Error).message}`);
   }
-  return { kind: 'running', progress: json };
+  const value = newText === '' ? newData : encoder.encode(newText);
+  return { kind: 'running', progress: json, value: value.length > 0 ? value : undefined };
 }
 
 export function reportToProto(report: Report, leaseRequestId: number): MessageInitShape<typeof JobReportSchema> {
   const lease = { partition: report.partition, offset: BigInt(report.offset), leaseRequestId };
-  if (report.kind === 'running') return { ...lease, outcome: JobOutcome.RUNNING, progress: report.progress ?? '' };
+  if (report.kind === 'running')
+    return { ...lease, outcome: JobOutcome.RUNNING, progress: report.progress ?? '', value: report.value };
   // An absent result would be an error to whoever awaits the job.
   if (report.kind === 'completed') return { ...lease, outcome: JobOutcome.COMPLETED, result: report.result ?? noBytes };
   if (report.kind === 'released') return { ...lease, outcome: JobOutcome.RELEASED };
-  const { kind, error, delayMs, stack = '' } = report;
+  const { kind, error, delayMs, stack = '', holdsQueue = false } = report;
   return {
     ...lease,
     outcome: kind === 'rejected' ? JobOutcome.REJECTED : JobOutcome.FAILED,
     postponed: kind === 'postponed',
+    holdQueue: holdsQueue,
     error,
     stack,
     ...(delayMs !== undefined && { retryAfter: durationToProto(delayMs) }),
