@@ -21,6 +21,21 @@ const completing = (kind: Report['kind']) => () =>
   changeReports((report) => (report.kind === kind ? { ...report, kind: 'completed' } : report));
 const dropping = (kind: Report['kind']) => () => changeReports((report) => (report.kind === kind ? [] : report));
 
+function completingUndelivered(): () => void {
+  const real = WorkCall.prototype.poll;
+  async function poll(this: WorkCall, ...[cursor, request]: Parameters<typeof real>): ReturnType<typeof real> {
+    if (request.jobsMax !== undefined) {
+      const { jobs } = await real.call(this, cursor, { jobsMax: 0 });
+      const reports = jobs.map(
+        ({ partition, offset }): Report => ({ partition, offset: Number(offset), kind: 'completed' }),
+      );
+      await real.call(this, { ...cursor, requestId: cursor.requestId + 1 }, { reports });
+    }
+    return await real.call(this, cursor, request);
+  }
+  return patch(WorkCall.prototype, 'poll', () => poll);
+}
+
 export const workMutants: readonly FleetMutant[] = [
   {
     name: 'work-completes-failed-jobs',
@@ -41,22 +56,7 @@ export const workMutants: readonly FleetMutant[] = [
     about: 'Work completes all that its worker holds, so a retry completes the jobs of the lost response',
     caughtBy: endsEarly,
     fixed: orderly,
-    apply: () =>
-      patch(
-        WorkCall.prototype,
-        'poll',
-        (real) =>
-          async function (this: WorkCall, cursor, poll) {
-            if (poll.jobsMax !== undefined) {
-              const { jobs } = await real.call(this, cursor, { jobsMax: 0 });
-              const reports = jobs.map(
-                ({ partition, offset }): Report => ({ partition, offset: Number(offset), kind: 'completed' }),
-              );
-              await real.call(this, { ...cursor, requestId: cursor.requestId + 1 }, { reports });
-            }
-            return await real.call(this, cursor, poll);
-          },
-      ),
+    apply: completingUndelivered,
   },
   {
     name: 'work-extend-ignored',
