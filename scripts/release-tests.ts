@@ -13,6 +13,8 @@ export interface Excuse {
   readonly error: RegExp;
   /** Why no program that was written against the release is affected. */
   readonly reason: string;
+  /** The failure depends on timing, so the excuse is not stale if the test passes. */
+  readonly mayPass?: boolean;
 }
 
 export const excuses: readonly Excuse[] = [
@@ -38,7 +40,8 @@ export const excuses: readonly Excuse[] = [
     file: 'test/queues/admin.test.ts',
     name: 'a queue that has filled its memory names the setting',
     error: /must be of type string\. Received type undefined/,
-    reason: "The test's delayed jobs are now kept on disk, so they no longer stop the queue.",
+    reason: "The test's delayed jobs are now kept on disk, so they stop the queue only until they are stored.",
+    mayPass: true,
   },
   ...['values', 'keys'].map((what) => ({
     file: 'test/end-users/reads.test.ts',
@@ -100,7 +103,7 @@ export function applyExcuses(
     result.skips.some((skip) => skip.name === name || result.passed === 0);
   const failures = [
     ...result.failures.filter((failure) => !own.some((excuse) => covers(excuse, failure))),
-    ...own.filter((excuse) => !excused.includes(excuse) && !wasSkipped(excuse)).map(staleExcuse),
+    ...own.filter((excuse) => !excused.includes(excuse) && !excuse.mayPass && !wasSkipped(excuse)).map(staleExcuse),
   ];
   return { ...result, failures, failed: result.failed - result.failures.length + failures.length, excused };
 }

@@ -58,7 +58,13 @@ test('each subject has its own job IDs, and a worker sees them as they were give
 
 test('a page replaces only its own jobs, learns of its duplicates, and cannot choose its retries', async () => {
   const { anns, bobs } = await newQueue({});
-  const draft = (key, more = {}) => ({ key, jobId: 'draft', ifPending: 'replace', ...more });
+  const draft = (key, more = {}) => ({
+    key,
+    jobId: 'draft',
+    ifPending: 'replace',
+    ...(!more.ifPending && { maxWaitMs: 86_400_000 }),
+    ...more,
+  });
   await bobs.add("bob's", draft('bob/1'));
   for (const value of ['old', 'new']) await anns.add(value, draft('ann/1'));
   const { isDuplicate } = await anns.add('dropped', draft('ann/1', { ifPending: 'keep', checkDuplicate: true }));

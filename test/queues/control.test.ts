@@ -170,3 +170,24 @@ test('maxWaitMs limits debouncing, and is ignored with a warning elsewhere', asy
   assert.deepEqual((await queue.job(await queue.add(3, { maxWaitMs: 1 }))).headers, []);
   assert.match(warn.mock.calls[0].arguments[0], /maxWaitMs.*ifPending/);
 });
+
+test('a purge whose coordinator is down removes the jobs, and warns that IDs may remain', async (t) => {
+  await using two = await startFleet({
+    controllers: 1,
+    brokers: 2,
+    settings: { broker: { 'groups.replication-factor': 1 } },
+  });
+  const { admin } = two.client;
+  let count = 0;
+  const { name, coordinatorId } = await waitFor('a queue whose log is on the other broker', async () => {
+    const { name, partitions } = await admin.queues.create(`q${count++}`, { replicationFactor: 1 });
+    const queue = await admin.queues.describe(name);
+    return queue.coordinatorId !== partitions[0].leaderId && queue;
+  });
+  await two.client.queue(name).add('x');
+  await two.broker(coordinatorId).kill();
+  const warn = t.mock.method(console, 'warn', () => {});
+  await admin.queues.purge(name, { timeoutMs: 3_000 });
+  assert.match(warn.mock.calls[0].arguments[0], /were removed, but the IDs/);
+  assert.equal((await admin.listOffsets(name, 'earliest'))[0].offset, 1);
+});

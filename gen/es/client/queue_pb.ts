@@ -139,7 +139,7 @@ export type Job = Message<"rustmq.client.Job"> & {
   result?: Uint8Array | undefined;
 
   /**
-   * In ListJobs: the ID by which GetJob finds the job. Empty if it has none, or a newer job has taken it.
+   * In ListJobs, and in GetJob for a completed job: the ID by which GetJob finds the job. Empty if it has none, or a newer job has taken it.
    *
    * @generated from field: string id = 13;
    */

@@ -220,9 +220,8 @@ export class Queues {
 
   /**
    * Removes all jobs of a queue, whatever their state, and frees the IDs of completed jobs. Handlers that have already started are
-   * not undone.
+   * not undone. If the coordinator is down, the jobs are still removed, and a warning says that IDs may remain.
    *
-   * @throws The coordinator's error if the jobs were removed, but their IDs could not be freed. Purge the queue again then.
    * @throws INVALID_CONFIG for a topic that is not a queue; TOPIC_NOT_FOUND.
    */
   async purge(name: string, options: CallBounds = {}): Promise<void> {
@@ -237,10 +236,12 @@ export class Queues {
     try {
       await this.#callsTo(name)('forgetJobIds', { ends: offsets }, this.#calls.bounds(bounds));
     } catch (thrown) {
-      const cause = toClientError(thrown);
-      const text = `the jobs were removed, but the IDs of completed jobs may still be taken, so purge the queue again: ${cause.message}`;
-      if (cause.code !== 'UNIMPLEMENTED')
-        throw new DomainError(cause.code, text, { cause, retriable: cause.retriable });
+      const { code, message } = toClientError(thrown);
+      if (code !== 'UNIMPLEMENTED') {
+        const advice = 'the IDs of completed jobs may still be taken, so purge it again';
+        console.warn(`fleetmq: the jobs of queue ${name} were removed, but ${advice}: ${message}`);
+        return;
+      }
       // An older coordinator would notice only within seconds, and lease cached jobs meanwhile. One that is down has none.
       await this.describe(name, { ...bounds, timeoutMs: listedTimeoutMs }).catch(() => undefined);
     }

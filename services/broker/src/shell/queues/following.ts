@@ -36,7 +36,9 @@ export async function getJob(
       typeof wanted === 'string'
         ? await newestWithId(runner, wanted, { signal, scans: true })
         : { position: wanted, unread: (await unreadAt(runner, [wanted]).next()).value };
-    return await describeJob(runner, position && foreseenFate(runner, position, unread), unread);
+    const fate = position && foreseenFate(runner, position, unread);
+    const found = await describeJob(runner, fate, unread);
+    return found && fate?.kind === 'completed' ? { ...found, id: fate.result?.id ?? '' } : found;
   });
 }
 

@@ -100,7 +100,8 @@ class PageBuilder {
         return;
       }
       const { jobs, bytes, nextOffset } = await reader.peek(offset);
-      for (const unread of jobs) if (this.next === undefined) await this.#addPeeked(unread);
+      const candidates = this.#query.status === 'delayed' ? jobs.filter(({ fields }) => fields.dueMs !== 0) : jobs;
+      for (const unread of candidates) if (this.next === undefined) await this.#addPeeked(unread);
       this.#searchedBytes += bytes;
       offset = nextOffset;
     }

@@ -1,6 +1,12 @@
 /** Records who wrote an end user's record, and keeps it from posing as one that FleetMQ or a backend wrote. */
 import type { RecordHeader } from '@fleetmq/record';
-import { jobIfPendingHeader, scopedIdHeader, subjectHeader, toLatin1 } from '@fleetmq/shared/internal';
+import {
+  jobIfPendingHeader,
+  jobMaxWaitHeader,
+  scopedIdHeader,
+  subjectHeader,
+  toLatin1,
+} from '@fleetmq/shared/internal';
 import { atMessage, invalid, type Publication } from '../messages/publish.ts';
 
 export interface Author {
@@ -34,8 +40,9 @@ export function stampPublication(publication: Publication, author: Author): Publ
       const { jobId } = message;
       // A worker would take it for a schedule's job.
       if (/^\W*fleetmq-/.test(jobId)) throw invalid("an end user's job ID cannot begin with fleetmq-");
-      // This option affects only the author's own IDs. A priority or more attempts would cost other users.
-      const isOption = ({ key }: RecordHeader): boolean => jobId !== '' && key === jobIfPendingHeader;
+      // These options affect only the author's own IDs. A priority or more attempts would cost other users.
+      const isOption = ({ key }: RecordHeader): boolean =>
+        jobId !== '' && (key === jobIfPendingHeader || key === jobMaxWaitHeader);
       const others = message.headers.filter((each) => !isOption(each));
       const headers = stampHeaders(others, author).concat(message.headers.filter(isOption));
       if (jobId !== '') headers.push({ key: scopedIdHeader, value: utf8.encode(author.scope(jobId)) });
