@@ -5,6 +5,7 @@ import * as http2 from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import * as net from 'node:net';
 import { describe, test } from 'node:test';
+import { silentLogger } from '@fleetmq/shared';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import type { ListenerLimits, NodeHandler } from './rpc-server-limits.ts';
 import { createSniffingServer } from './rpc-server-listener.ts';
@@ -12,14 +13,19 @@ import { createSniffingServer } from './rpc-server-listener.ts';
 async function connect(
   limits: Partial<ListenerLimits>,
   handler: NodeHandler = (_request, response) => response.end(),
-): Promise<AsyncDisposable & { session: http2.ClientHttp2Session }> {
-  const server = createSniffingServer(handler, { limits });
+): Promise<AsyncDisposable & { session: http2.ClientHttp2Session; port: number; warnings: string[] }> {
+  const warnings: string[] = [];
+  const logger = { ...silentLogger, warn: (_fields: object, message: string) => void warnings.push(message) };
+  const server = createSniffingServer(handler, { limits, logger });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const session = http2.connect(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  const { port } = server.address() as AddressInfo;
+  const session = http2.connect(`http://127.0.0.1:${port}`);
   session.on('error', () => undefined);
   await new Promise((resolve) => session.once('remoteSettings', resolve));
   return {
     session,
+    port,
+    warnings,
     async [Symbol.asyncDispose]() {
       session.destroy();
       await server.drain(0);
@@ -87,22 +93,48 @@ test('during rapid resets, only the first few streams and one that stays open ar
   assert.equal(served, 10);
 });
 
-test('cancellations count toward the reset limit only if the response has not started', async () => {
-  await using peer = await connect({ resetsBurst: 20, resetsPerSecond: 1 }, (request, response) => {
-    if (request.url === '/answered') (response as http2.Http2ServerResponse).write('the first of many');
-  });
-  const { session } = peer;
-  const cancelOne = async (path: string): Promise<void> => {
-    const stream = session.request({ ':path': path });
-    stream.on('error', () => undefined);
-    if (path === '/answered') await once(stream, 'data');
+/** Returns the number of calls that were cancelled before the connection closed. */
+async function cancelUntilClosed(session: http2.ClientHttp2Session, path: string): Promise<number> {
+  let count = 0;
+  for (; !session.closed && !session.destroyed && count < 1_000; count++) {
+    const stream = session.request({ ':path': path }).on('error', () => undefined);
+    const closed = new Promise((resolve) => stream.once('close', resolve));
+    if (path === '/answered') await Promise.race([closed, new Promise((resolve) => stream.once('data', resolve))]);
+    else
+      await Promise.race([
+        closed,
+        new Promise((resolve) => setImmediate(() => session.destroyed || session.ping(resolve))),
+      ]);
     stream.close(http2.constants.NGHTTP2_CANCEL);
-    await new Promise((resolve) => stream.once('close', resolve));
-  };
-  for (let i = 0; i < 200; i++) await cancelOne('/answered');
-  await new Promise((resolve) => session.ping(resolve));
-  assert.equal(session.closed, false);
-  let cancelled = 0;
-  for (; !session.closed && !session.destroyed && cancelled < 200; cancelled++) await cancelOne('/silent');
-  assert.ok(cancelled >= 20 && cancelled < 200, `${cancelled} were cancelled`);
-});
+    await closed;
+  }
+  return count;
+}
+
+for (const path of ['/answered', '/waiting']) {
+  test(`cancelling ${path} calls has a 50 times higher limit than resets, and exceeding it is logged`, async () => {
+    await using peer = await connect({ resetsBurst: 4, resetsPerSecond: 0.02 }, (request, response) => {
+      if (request.url === '/answered') (response as http2.Http2ServerResponse).write('the first of many');
+    });
+    const count = await cancelUntilClosed(peer.session, path);
+    assert.ok(count >= 200 && count < 400, `${count} were cancelled`);
+    assert.deepEqual(peer.warnings, ['connection closed: too many calls were cancelled']);
+  });
+}
+
+for (const [frames, reason] of [
+  [Array.from({ length: 9 }, (_, index) => streamFrames(1 + 2 * index, true)), 'too many streams were reset'],
+  [[Buffer.from([0, 0, 1, 1, 5, 0, 0, 0, 1, 0x80])], 'Protocol error'],
+] as const) {
+  test(`a connection that is closed is logged: ${reason}`, async () => {
+    await using peer = await connect({ resetsBurst: 4, resetsPerSecond: 0.02 }, () => undefined);
+    const socket = net.connect(peer.port, '127.0.0.1').on('error', () => undefined);
+    socket.write('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
+    socket.write(Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]));
+    await once(socket, 'data');
+    socket.write(Buffer.concat(frames));
+    await waitFor('the warning', () => peer.warnings.length > 0);
+    socket.destroy();
+    assert.deepEqual(peer.warnings, [`connection closed: ${reason}`]);
+  });
+}

@@ -44,8 +44,11 @@ const settingsCost = 20;
  */
 const resetsInRowMax = 10;
 
-/** Node's own reset limit is this multiple of ours, because it also counts streams whose response has started. */
-const answeredResets = 50;
+/** The cancellations that `isInOrder` accepts may be this many times as frequent as other resets. */
+const cancelsPerReset = 50;
+
+/** Node's own limit covers both kinds. It closes a connection without any event, so ours must be reached first. */
+const nodeResets = 2 * cancelsPerReset;
 
 interface SessionRecord {
   readonly socket: Socket;
@@ -53,6 +56,7 @@ interface SessionRecord {
   /** The number of streams reset since the last one that ended normally. */
   resetsInRow: number;
   readonly resets: TokenBucket;
+  readonly cancels: TokenBucket;
   readonly pings: TokenBucket;
   bytesSeen: number;
   seenAtMs: number;
@@ -74,7 +78,7 @@ export class Http2Half {
     this.#limits = options.limits;
     this.#server = createServer(options.limits);
     this.#server.on('session', (session) => this.#onSession(session, this.#accepting as Socket));
-    this.#server.on('sessionError', (error) => options.logger.debug({ err: error }, 'HTTP/2 session failed'));
+    this.#server.on('sessionError', (error, session) => this.#onSessionError(error, session));
     this.#server.on('stream', (stream, headers, _flags, rawHeaders) => {
       this.#onStream(stream, headers, rawHeaders as unknown as string[]);
     });
@@ -107,6 +111,10 @@ export class Http2Half {
       openStreams: 0,
       resetsInRow: 0,
       resets: new TokenBucket({ burst: resetsBurst, perSecond: resetsPerSecond }, nowMs),
+      cancels: new TokenBucket(
+        { burst: cancelsPerReset * resetsBurst, perSecond: cancelsPerReset * resetsPerSecond },
+        nowMs,
+      ),
       pings: new TokenBucket({ burst: pingsBurst, perSecond: pingsPerSecond }, nowMs),
       bytesSeen: 0,
       seenAtMs: nowMs,
@@ -125,6 +133,14 @@ export class Http2Half {
     });
   }
 
+  /** Node closes a connection for a protocol error or one of its own limits. Network errors are routine. */
+  #onSessionError(error: NodeJS.ErrnoException, session: http2.ServerHttp2Session): void {
+    const { logger } = this.#options;
+    const peer = connectionOfSession(session).address;
+    if (error.code?.startsWith('ERR_HTTP2_')) logger.warn({ peer }, `connection closed: ${error.message}`);
+    else logger.debug({ err: error }, 'HTTP/2 session failed');
+  }
+
   #onStream(stream: http2.ServerHttp2Stream, headers: http2.IncomingHttpHeaders, rawHeaders: string[]): void {
     // This must come first. A stream that was reset within a connection's first bytes emits `error` even if no handler
     // ever sees it, and an `error` event without a listener ends the process.
@@ -138,11 +154,14 @@ export class Http2Half {
     }
     record.openStreams++;
     this.#options.onActive(1);
+    const { bytesRead } = record.socket;
     stream.once('close', () => {
       record.openStreams--;
       this.#options.onActive(-1);
-      if (isInOrder(stream)) record.resetsInRow = 0;
+      if (isInOrder(stream, record.socket.bytesRead > bytesRead)) record.resetsInRow = 0;
       else this.#countReset(session, record);
+      if (stream.rstCode === http2.constants.NGHTTP2_CANCEL && !record.cancels.take(performance.now()))
+        this.#calm(session, record, 'too many calls were cancelled');
       letGoOfStream(stream);
     });
     const { lane, arrivals } = this.#options;
@@ -240,12 +259,12 @@ function abandon(session: http2.ServerHttp2Session): void {
 
 /**
  * Whether a stream ended normally, and so does not count as a reset. That includes a cancellation after the response
- * has started, as in every short read of a server stream. Such a client has waited for the server, and its stream
- * counted toward the concurrency limit. A flood never waits.
+ * has started, as in every short read of a server stream, and one that arrives later than its request, as for a long
+ * poll. Such a stream counted toward the concurrency limit. A flood sends each reset together with its request.
  */
-function isInOrder({ rstCode, headersSent }: http2.ServerHttp2Stream): boolean {
+function isInOrder({ rstCode, headersSent }: http2.ServerHttp2Stream, hasWaited: boolean): boolean {
   const { NGHTTP2_NO_ERROR, NGHTTP2_CANCEL } = http2.constants;
-  return rstCode === NGHTTP2_NO_ERROR || (rstCode === NGHTTP2_CANCEL && headersSent);
+  return rstCode === NGHTTP2_NO_ERROR || (rstCode === NGHTTP2_CANCEL && (headersSent || hasWaited));
 }
 
 function watchForDrop(session: http2.ServerHttp2Session, socket: Socket): PeerConnection['onDropped'] {
@@ -282,8 +301,8 @@ function createServer(limits: ListenerLimits): http2.Http2Server {
     maxSessionRejectedStreams: 50,
     maxOutstandingPings: 10,
     maxSettings: 32,
-    streamResetBurst: limits.resetsBurst * answeredResets,
-    streamResetRate: limits.resetsPerSecond * answeredResets,
+    streamResetBurst: limits.resetsBurst * nodeResets,
+    streamResetRate: limits.resetsPerSecond * nodeResets,
     unknownProtocolTimeout: limits.firstBytesMs,
   });
 }

@@ -49,7 +49,7 @@ export interface ListenerLimits {
   readonly sessionMemoryMiB: number;
   /**
    * The allowed burst of stream resets per connection, by either side. It is 50 times higher for streams that the
-   * client cancels after the response has started. Default 1,000.
+   * client cancels later than it opens them. Default 1,000.
    */
   readonly resetsBurst: number;
   /** The sustained rate of resets allowed per connection. Default 100. */
