@@ -1,6 +1,7 @@
 /** Decides how Connect reads and writes a method's messages, for the library and for the fast path alike. */
 import type { DescMethod, JsonReadOptions, JsonWriteOptions } from '@bufbuild/protobuf';
 import type { LaneLimits } from '../call/environment.ts';
+import { checkJson } from './json-check.ts';
 
 export interface MethodOptions extends Pick<LaneLimits, 'readMaxBytes' | 'writeMaxBytes'> {
   readonly requireConnectProtocolHeader: boolean;
@@ -9,6 +10,7 @@ export interface MethodOptions extends Pick<LaneLimits, 'readMaxBytes' | 'writeM
 
 /** The library's own decoder would silently replace the bytes of another encoding. */
 const strictUtf8: { decode(bytes?: Uint8Array): string } = new TextDecoder('utf-8', { fatal: true });
+const lenientUtf8: typeof strictUtf8 = new TextDecoder();
 /** In JSON, a control character takes 6 times its size in protobuf, and an empty header 12 times. */
 const jsonGrowthMax = 12;
 /** The library refuses a higher limit. */
@@ -25,15 +27,31 @@ export function defaultOptions({ readMaxBytes, writeMaxBytes }: LaneLimits): Met
   return { readMaxBytes, writeMaxBytes, requireConnectProtocolHeader: true, jsonOptions };
 }
 
-/** Returns undefined for a method that has the default options. */
-export function ownOptionsOf(method: DescMethod, limits: LaneLimits): MethodOptions | undefined {
-  if (!isForPlainHttp(method)) return undefined;
+/** Returns the options in which a method differs from the defaults. */
+export function ownOptionsOf(method: DescMethod, limits: LaneLimits): Partial<MethodOptions> {
+  if (!isForPlainHttp(method))
+    return { jsonOptions: { ignoreUnknownFields: false, textDecoder: checkingDecoder(method, lenientUtf8) } };
   return {
     readMaxBytes: limits.readMaxBytes,
     // A record that is too large only as JSON would block its consumer forever.
     writeMaxBytes: Math.min(jsonGrowthMax * limits.writeMaxBytes, connectBytesMax),
     // A browser still needs a preflight, for every content type that Connect accepts.
     requireConnectProtocolHeader: false,
-    jsonOptions: { ignoreUnknownFields: false, alwaysEmitImplicit: true, textDecoder: strictUtf8 },
+    jsonOptions: {
+      ignoreUnknownFields: false,
+      alwaysEmitImplicit: true,
+      textDecoder: checkingDecoder(method, strictUtf8),
+    },
+  };
+}
+
+/** The decoder is the library's only hook that sees a request's JSON text. */
+function checkingDecoder({ input }: DescMethod, utf8: typeof strictUtf8): typeof strictUtf8 {
+  return {
+    decode(bytes) {
+      const text = utf8.decode(bytes);
+      checkJson(input, text);
+      return text;
+    },
   };
 }

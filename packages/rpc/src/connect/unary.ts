@@ -41,7 +41,7 @@ export function unaryHandler(services: readonly ServiceRoutes[], environment: Ca
   const routes = new Map<string | undefined, Route>();
   for (const raw of services.flatMap((service) => service.raw)) {
     if (raw.kind !== 'unary') continue;
-    const options = ownOptionsOf(raw.method, limits) ?? defaultOptions(limits);
+    const options = { ...defaultOptions(limits), ...ownOptionsOf(raw.method, limits) };
     const serialization = createMethodSerializationLookup(raw.method, undefined, options.jsonOptions, options);
     routes.set(methodPath(raw.method), { raw, options, serialization });
   }
