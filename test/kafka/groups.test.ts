@@ -180,3 +180,23 @@ test('a group changes its protocol only while it is empty, and keeps its offsets
   assert.match(waiting.errorMessage, /group.protocol=classic.*must wait until they have left/);
   assert.deepEqual([await typeOf(), await fetchOffsets(groupId)], ['classic', 'NONE 3']);
 });
+
+test('members of both protocols show their hosts, and DELETE on the group removes them at either listener', async () => {
+  const operator = await cluster.user('operator', 'DELETE group stuck*');
+  const reader = await cluster.user('reader', 'READ group stuck*');
+  await joinClassic('stuck-gateway', encodeSubscription(['orders']), { groupInstanceId: 'pod' });
+  await joinConsumer(owner, 'stuck-broker', { subscribedTopicNames: ['orders'], instanceId: 'pod' });
+  for (const listener of ['gateway', 'broker']) {
+    const request = { groupId: `stuck-${listener}`, memberId: 'pod' };
+    assert.equal((await native.describeGroup(request)).members[0].clientHost, '127.0.0.1');
+    await assert.rejects(reader[listener].consumer.removeMember(request), { code: 'UNAUTHORIZED' });
+    await operator[listener].consumer.removeMember(request);
+    const { groups } = await native.listGroups({ prefix: request.groupId });
+    assert.equal(groups[0]?.memberCount ?? 0, 0);
+  }
+  const lines = cluster.audit({ rpc: 'RemoveMember', principal: 'User:operator' });
+  assert.deepEqual(
+    lines.map(({ request }) => request.group_id),
+    ['stuck-gateway', 'stuck-broker'],
+  );
+});

@@ -51,6 +51,8 @@ for (const [topic, headers] of Object.entries(paths)) {
     for (const [name, body, status, reason] of [
       ['Publish', { messages: [{ value: 'x' }] }, 400, /"value" is unknown/],
       ['Pull', { groupId: 'g' }, 400, /"groupId" is unknown/],
+      ['Publish', { messages: [{ data: 'two teas' }] }, 400, /^messages\[0\]\.data must be a string in base64/],
+      ['Pull', { wait: 5 }, 400, /^wait must be a string of seconds/],
       ['Pull', { cursor: 'x' }, 400, /cursor/],
       ['Publish', { topic: 'absent', messages }, 404, /absent/],
       ['Pull', { topic: 'absent' }, 404, /absent/],
@@ -170,6 +172,18 @@ test("another user's cursor neither reads cached messages nor commits", async ()
     assert.equal((await post(user, 'Pull', { topic, group, cursor, ...allowed })).status, 400);
     if (group !== '') assert.equal((await root.consumer.fetchOffsets({ groupId: group })).offsets[0].offset, 0n);
   }
+});
+
+test('a member that loses READ while it waits gets no message', async () => {
+  const topic = 'revoked';
+  await cluster.createTopics(topic);
+  const user = await cluster.user('waiter', 'READ topic revoked', 'READ group');
+  const { cursor } = await post(user, 'Pull', { topic, group: topic, wait: '0s' });
+  const waiting = post(user, 'Pull', { topic, group: topic, cursor, wait: '30s' });
+  await post(user, 'Pull', { topic, wait: '0.2s' });
+  await cluster.revoke('waiter', 'READ topic revoked');
+  await post(app, 'Publish', { topic, messages });
+  assert.equal((await waiting).status, 403);
 });
 
 test('a grant on one partition allows publishing only to it, and no Pull', async () => {

@@ -203,6 +203,80 @@ test('a slow member is told that it rejoined, and one that is always slow gets a
   assert.deepEqual([(await allowed.pull()).rejoined, allowed.texts], [false, ['0']]);
 });
 
+test('extend keeps messages through a rebalance without committing them, and fails once they are lost', async () => {
+  const request = { ...(await newTopic(4, 2)), processingTimeout: { seconds: 20n }, wait: {} };
+  const { cursor } = await stub.pull(request);
+  const second = readerOf(stub, request);
+  for (let step = 0; step < 30; step++) {
+    const extended = await stub.pull({ topic: request.topic, group: request.group, cursor, extend: true });
+    assert.partialDeepStrictEqual(extended, { cursor, rejoined: false });
+    assert.deepEqual([extended.messages, extended.warnings, textsOf(await second.pull())], [[], [], []]);
+    fleet.clock.advance(2000);
+  }
+  assert.deepEqual(Object.values(await offsetsOf(client, request.group)), [0, 0]);
+  const next = await stub.pull({ ...request, cursor });
+  assert.deepEqual([next.rejoined, Object.values(await offsetsOf(client, request.group))], [false, [2, 2]]);
+  await stub.pull({ ...request, cursor: next.cursor, leave: true });
+  await assert.rejects(stub.pull({ ...request, cursor: next.cursor, extend: true }), { code: 'PROCESSING_TIMEOUT' });
+  for (const change of [{}, { cursor, leave: true }])
+    await assert.rejects(stub.pull({ ...request, ...change, extend: true }), { code: 'INVALID_REQUEST' });
+});
+
+test('members have hosts, and a removed one loses its messages at once', async () => {
+  const request = { ...(await newTopic(2)), processingTimeout: { seconds: 3600n } };
+  const [dead, replacement] = [readerOf(stub, request), readerOf(stub, request)];
+  await dead.pull();
+  const [{ memberId }] = await membersOf(request.group);
+  await replacement.pull();
+  await using node = client.consumer({ topic: request.topic, group: `${request.group}-node` });
+  await node.start();
+  const members = [...(await membersOf(request.group)), ...(await membersOf(`${request.group}-node`))];
+  assert.deepEqual(
+    members.map(({ clientHost }) => clientHost),
+    Array(3).fill('127.0.0.1'),
+  );
+  await admin.groups.removeMember(request.group, memberId);
+  await assert.rejects(admin.groups.removeMember(request.group, memberId), { code: 'UNKNOWN_MEMBER' });
+  assert.deepEqual(await replacement.until(2), ['0', '1']);
+  assert.equal((await dead.pull()).rejoined, true);
+});
+
+test('an idle member gives up partitions during its wait, and joins again after its removal', async () => {
+  const request = await newTopic(0, 2);
+  const [idle, second] = [readerOf(stub, request), readerOf(stub, request)];
+  await idle.pull();
+  const [{ memberId }] = await membersOf(request.group);
+  await admin.groups.removeMember(request.group, memberId);
+  assert.equal((await idle.pull({ wait: { nanos: 1e6 } })).rejoined, true);
+  let isWaiting = true;
+  const waiting = idle.pull({ wait: { seconds: 30n } }).finally(() => (isWaiting = false));
+  await waitFor('the handover', async () => {
+    await second.pull();
+    return (await membersOf(request.group)).every(({ assignment }) => assignment.length === 1);
+  });
+  assert.ok(isWaiting);
+  await fill(request.topic, 2, 2);
+  await waiting;
+  assert.deepEqual(sorted([...idle.texts, ...(await second.until(1))]), ['0', '1']);
+});
+
+test('a member leaves when its topic is deleted or recreated', async () => {
+  for (const [isRecreated, leave] of [
+    [false, true],
+    [true, true],
+    [true, false],
+  ]) {
+    const request = await newTopic(1);
+    const { cursor } = await stub.pull(request);
+    await admin.deleteTopic(request.topic);
+    if (isRecreated) await admin.createTopic(request.topic);
+    if (!leave) await assert.rejects(stub.pull({ ...request, cursor }), { code: 'TOPIC_NOT_FOUND' });
+    else
+      for (const _ of [1, 2]) assert.match((await stub.pull({ ...request, cursor, leave })).warnings[0], /was deleted/);
+    assert.equal((await admin.groups.list()).find(({ groupId }) => groupId === request.group)?.memberCount ?? 0, 0);
+  }
+});
+
 test('an offline partition is a warning beside others, and an error alone', async () => {
   const request = await newTopic(2, 2);
   const { topic } = await newTopic(100);

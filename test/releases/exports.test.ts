@@ -9,6 +9,7 @@ const additions = {
   '@fleetmq/client/outbox': ['Outbox'],
   '@fleetmq/gateway/sim': ['KeySubscription', 'MemberTable', 'SubjectRows'],
   '@fleetmq/log/sim': ['Erasures'],
+  '@fleetmq/security/scram': ['fetchParameters'],
 };
 
 const current = await exportedNames(join(import.meta.dirname, '../..'));

@@ -139,10 +139,11 @@ test('Logout of a session revokes its scoped tokens at every node, and Logout of
   secrets.push(session, first, second, unrelated);
 });
 
-test('repeated wrong passwords are delayed and audited, while other clients keep working', async () => {
+test('guesses are delayed and audited, while other clients keep working', async () => {
   await Promise.all([setUser('target'), setUser('bystander')]);
   secrets.push('wrong guess');
-  const guess = () => gateway.plain('target', 'wrong guess').catch((error) => error);
+  let count = 0;
+  const guess = () => gateway.plain('target', `wrong guess ${count++}`).catch((error) => error);
   const { retryAfterMs } = await waitFor('a guess is delayed', async () => {
     const error = await guess();
     return error.code === 'LIMIT_EXCEEDED' && error;

@@ -119,12 +119,13 @@ export class GroupCoordinator {
    * have stopped reading all its partitions. Throws INVALID_REQUEST, INCONSISTENT_PROTOCOL or LIMIT_EXCEEDED.
    */
   join(request: JoinRequest, moment: CallMoment): Decision<Membership> {
-    const { groupId, instanceId, clientId, rackId, topicPattern } = request;
+    const { groupId, instanceId, clientId, rackId, topicPattern, clientHost = '' } = request;
     assertId(groupId, 'group_id');
     assertId(instanceId, 'instance_id', 0);
     // These are stored with the member, and a string over the codec's length limit could never be decoded.
     assertId(clientId, 'client_id', 0);
     assertId(rackId, 'rack_id', 0);
+    assertId(clientHost, 'client_host', 0);
     const memberId = request.memberId === '' ? request.newMemberId : request.memberId;
     assertId(memberId, 'member_id');
     const group = this.#groupToJoin(groupId);
@@ -139,6 +140,7 @@ export class GroupCoordinator {
       instanceId,
       clientId,
       rackId,
+      ...(clientHost !== '' && { clientHost }),
       topicPattern,
       topics: subscriptionOf(request.topics, this.#limits),
       assignor: assignorOf(request.assignor),
@@ -168,12 +170,7 @@ export class GroupCoordinator {
     const subscription = request.topics.length === 0 ? member.topics : subscriptionOf(request.topics, this.#limits);
     const isNews = !isSameList(subscription, member.topics);
     if (isNews) change.put({ ...member, topics: subscription });
-    const subscribed = subscribedBy({ ...member, topics: subscription }, moment);
-    const isOutdated = haveTopicsChanged(group, subscribed, moment.topics) || hasLostTopic(member, subscribed);
-    // The member joined before the feature level was raised.
-    const lacksBaselines =
-      moment.storesBaselines && group.baselines.size === 0 && (subscribed.length > 0 || member.topicPattern !== '');
-    if (isNews || isOutdated || lacksBaselines) change.assign(moment);
+    if (isNews || isTargetOutdated(group, member, moment)) change.assign(moment);
 
     const owned = new Set(request.owned.map(({ topic, partition }) => formatTopicPartition(topic, partition)));
     const current = change.member(memberId) as Member;
@@ -184,11 +181,38 @@ export class GroupCoordinator {
       memberEpoch,
     );
     this.#sessions.touch(groupId, memberId, moment.nowMs, member.sessionTimeoutMs);
+    if (request.extend && member.sessionTimeoutMs !== undefined) this.#sessions.extendReleases(groupId, memberId);
     const after = change.member(memberId) as Member;
     const readable = readableBy(after);
     const isKnown = after.epoch === memberEpoch && isSameSet(readable, owned);
     const answer = { ...this.#memberStatus(after, moment), assignment: isKnown ? undefined : readable };
     return { answer, records: change.records() };
+  }
+
+  /**
+   * Extends the session of a member whose heartbeat would change nothing, and returns false for any other. The partitions
+   * that a member holds are fixed within an epoch, so their number is enough to show that it reads them all.
+   */
+  keep(request: LeaveRequest & { readonly partitionCount: number }, moment: CallMoment): boolean {
+    const { groupId, memberId } = request;
+    const group = this.groups.get(groupId);
+    const member = group?.members.get(memberId);
+    if (group === undefined || member === undefined || protocolOf(group) !== 'native') return false;
+    if (member.epoch !== request.memberEpoch || member.held.size !== request.partitionCount) return false;
+    if (member.topicPattern !== '' || !isSettled(member) || isTargetOutdated(group, member, moment)) return false;
+    this.#sessions.touch(groupId, memberId, moment.nowMs, member.sessionTimeoutMs);
+    return true;
+  }
+
+  /** Removes a member of any protocol by its member ID or instance ID. Throws GROUP_NOT_FOUND or UNKNOWN_MEMBER. */
+  removeMember(groupId: string, name: string, moment: CallMoment): Decision<void> {
+    assertId(name, 'member_id');
+    const group = this.#existing(groupId);
+    const member = group.members.get(name) ?? [...group.members.values()].find(({ instanceId }) => instanceId === name);
+    if (member === undefined) throw unknownMember(groupId, name);
+    const { memberId, instanceId } = member;
+    if (isClassic(group)) return this.classic.leave({ groupId, memberId, instanceId }, moment);
+    return { answer: undefined, records: withoutMembers(group, [memberId], moment) };
   }
 
   /** Removes a member and frees its partitions immediately. Throws UNKNOWN_MEMBER or STALE_EPOCH. */
@@ -433,6 +457,18 @@ function predecessor({ members }: Group, memberId: string, instanceId: string): 
   if (sameId === undefined || sameInstance === undefined || sameId === sameInstance) return sameInstance ?? sameId;
   const text = `member_id ${memberId} and instance_id ${instanceId} belong to different members`;
   throw new DomainError('INVALID_REQUEST', text);
+}
+
+/** Whether the group's target assignment must be computed again for this member's topics. */
+function isTargetOutdated(group: Group, member: Member, moment: CallMoment): boolean {
+  const subscribed = subscribedBy(member, moment);
+  if (haveTopicsChanged(group, subscribed, moment.topics) || hasLostTopic(member, subscribed)) return true;
+  // The member joined before the feature level was raised.
+  return (
+    moment.storesBaselines === true &&
+    group.baselines.size === 0 &&
+    (subscribed.length > 0 || member.topicPattern !== '')
+  );
 }
 
 function assertEmpty({ groupId, members, staged }: Group): void {

@@ -1,7 +1,7 @@
 /** The summaries and descriptions of groups that ListGroups and DescribeGroup return. */
 import { loadGroupPrefix, type TopicPartitionName } from '@fleetmq/shared';
 import type { OffsetAnswer } from './requests.ts';
-import { type Group, isClassic, isSettled, type Member, readableBy, type TopicsView } from './values.ts';
+import { type Group, hostOf, isClassic, isSettled, type Member, readableBy, type TopicsView } from './values.ts';
 
 /** A group is `reconciling` while partitions are moving between members. */
 export type GroupStage = 'empty' | 'reconciling' | 'stable';
@@ -23,6 +23,8 @@ export interface GroupDescription extends GroupSummary {
 
 export interface MemberDescription
   extends Pick<Member, 'memberId' | 'instanceId' | 'clientId' | 'epoch' | 'topics' | 'topicPattern'> {
+  /** Absent if it is unknown. */
+  readonly clientHost?: string;
   /** The partitions that the member may read. */
   readonly assignment: readonly TopicPartitionName[];
 }
@@ -53,7 +55,9 @@ export function summaryOf(group: Group): GroupSummary {
 export function membersOf({ members }: Group): MemberDescription[] {
   return [...members.values()].map((member) => {
     const { memberId, instanceId, clientId, epoch, topics, topicPattern } = member;
-    return { memberId, instanceId, clientId, epoch, topics, topicPattern, assignment: readableBy(member) };
+    const clientHost = hostOf(member);
+    const names = { memberId, instanceId, clientId, ...(clientHost !== '' && { clientHost }) };
+    return { ...names, epoch, topics, topicPattern, assignment: readableBy(member) };
   });
 }
 

@@ -11,7 +11,7 @@
  *            partition number, plus 1 if it is in the target assignment. The second is the epoch since which the member
  *            has held it, or 0), repeated
  *            10 topic pattern   11 classic member (`classic/codec.ts`)   12 consumer member (`consumer/codec.ts`)
- *            13 session timeout, ms (from metadata.version 20)
+ *            13 session timeout, ms (from metadata.version 20)   14 client host (from metadata.version 21)
  *     offset 1 topic id   2 offset   3 leader epoch   4 metadata   5 member epoch   6 committed at, ms
  *            8 Kafka's offset, in two's complement (from metadata.version 13)
  *     staged as offset, and 7 producer epoch
@@ -210,6 +210,7 @@ function encodeMember(member: Member): Uint8Array {
   writeText(writer, 10, member.topicPattern);
   if (member.classic !== undefined) writer.bytesField(11, encodeClassicState(member.classic));
   if (member.consumer !== undefined) writer.bytesField(12, encodeConsumerState(member.consumer, member.held));
+  writeText(writer, 14, member.clientHost ?? '');
   return writer.varintField(13, member.sessionTimeoutMs ?? 0).finish();
 }
 
@@ -222,6 +223,7 @@ function decodeMember(reader: WireReader, memberId: string): Member {
   let classic: ClassicState | undefined;
   let consumer: ConsumerState | undefined;
   let session: Pick<Member, 'sessionTimeoutMs'> = {};
+  let host: Pick<Member, 'clientHost'> = {};
   visitFields(reader, (field, value) => {
     if (field === 1) texts.instanceId = readText(value, 'instance_id', textMax);
     else if (field === 2) texts.clientId = readText(value, 'client_id', textMax);
@@ -232,6 +234,7 @@ function decodeMember(reader: WireReader, memberId: string): Member {
     else if (field === 11) classic = decodeClassicState(readMessage(value, 'classic'));
     else if (field === 12) consumer = decodeConsumerState(readMessage(value, 'consumer'));
     else if (field === 13) session = { sessionTimeoutMs: readUint53(value, 'session_timeout') };
+    else if (field === 14) host = { clientHost: readText(value, 'client_host', textMax) };
     else if (field === 6) numbers.rebalanceTimeoutMs = readUint53(value, 'rebalance_timeout');
     else if (field === 7) numbers.epoch = readUint53(value, 'epoch');
     else if (field === 8) numbers.knownEpoch = readUint53(value, 'known_epoch');
@@ -248,7 +251,7 @@ function decodeMember(reader: WireReader, memberId: string): Member {
     }
   });
   const member = { ...texts, ...numbers, memberId, assignor: assignorOf(texts.assignor), topics, target, held };
-  return { ...member, ...session, ...(classic && { classic }), ...(consumer && { consumer }) };
+  return { ...member, ...session, ...host, ...(classic && { classic }), ...(consumer && { consumer }) };
 }
 
 function readTopic(value: WireReader) {

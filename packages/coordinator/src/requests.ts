@@ -57,6 +57,7 @@ export interface JoinRequest {
   readonly rebalanceTimeoutMs: number | undefined;
   /** See `Member`. */
   readonly sessionTimeoutMs?: number | undefined;
+  readonly clientHost?: string;
 }
 
 export interface Membership {
@@ -76,6 +77,8 @@ export interface HeartbeatRequest {
   readonly owned: readonly TopicPartitionName[];
   /** An empty list leaves the subscription unchanged. */
   readonly topics: readonly string[];
+  /** Restarts the time that a member with its own session timeout has to release revoked partitions. */
+  readonly extend?: boolean;
 }
 
 export interface HeartbeatAnswer {

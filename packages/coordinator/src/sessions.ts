@@ -37,6 +37,14 @@ export class Sessions {
     suspicions?.witness(nowMs);
   }
 
+  /** Gives the member its full timeout again for the partitions that it must release. */
+  extendReleases(groupId: string, memberId: string): void {
+    const session = this.#groups.get(groupId)?.get(memberId);
+    if (session === undefined) return;
+    session.releases = new Map();
+    session.member = undefined;
+  }
+
   hasCalled(groupId: string, memberId: string): boolean {
     return this.#groups.get(groupId)?.get(memberId)?.hasCalled === true;
   }

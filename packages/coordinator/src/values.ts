@@ -52,6 +52,8 @@ export interface Member {
   readonly classic?: ClassicState;
   /** Present if a native member chose its own session timeout, which is then also its rebalance timeout. */
   readonly sessionTimeoutMs?: number;
+  /** The address of a native member, from `metadata.version` 21. */
+  readonly clientHost?: string;
   /** Present if the member is a Kafka client with `group.protocol=consumer`. */
   readonly consumer?: ConsumerState;
 }
@@ -234,4 +236,9 @@ export function readableBy({ held, target }: Member): TopicPartitionName[] {
   const readable: TopicPartitionName[] = [];
   for (const [key, { topic, partition }] of held) if (target.has(key)) readable.push({ topic, partition });
   return readable;
+}
+
+/** Returns the address from which a member of any protocol has joined, or an empty string if that is unknown. */
+export function hostOf({ clientHost, classic, consumer }: Member): string {
+  return clientHost ?? classic?.clientHost ?? consumer?.clientHost ?? '';
 }

@@ -39,7 +39,7 @@ export const features = {
       'brokers replicate many partitions in one message',
       'tiered storage',
       'Pull in groups, tokens for end users, ACLs for certificate subjects and more operations, the setting retention.granularity, millions of producers per partition, restores that open tiered topics early, and jobs with priorities and other options',
-      'tokens whose keys come from a table, revoking the tokens of a subject, erasing records, and queues that keep parked jobs on disk and let workers update jobs',
+      'tokens whose keys come from a table, revoking the tokens of a subject, erasing records, queues that keep parked jobs on disk and let workers update jobs, keeping a previous password, extend in Pull, and cheaper idle groups',
     ],
   },
 } as const satisfies Record<string, Feature>;
@@ -136,6 +136,19 @@ export const subjectRevocationLevel = {
   level: 21,
   what: "revoking a subject's tokens",
 } as const;
+
+/** The level at which every node knows a user's former passwords. */
+export const formerPasswordsLevel = {
+  name: 'metadata.version',
+  level: 21,
+  what: 'keeping a previous password',
+} as const;
+
+/** The level at which every gateway knows `extend`. An older one would commit the cursor instead. */
+export const extendLevel = { name: 'metadata.version', level: 21, what: 'extend' } as const;
+
+/** The level at which every broker serves KeepMembers, and stores the hosts of group members. */
+export const idleMembersLevel = { name: 'metadata.version', level: 21 } as const;
 
 /** The level at which every broker applies erasure markers. An older one would keep the records, and compact the markers away. */
 export const erasureLevel = { name: 'metadata.version', level: 21 } as const;

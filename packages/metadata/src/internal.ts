@@ -2,6 +2,9 @@
 export {
   borrowingLevel,
   endUsersLevel,
+  extendLevel,
+  formerPasswordsLevel,
+  idleMembersLevel,
   jobOptionsLevel,
   jobUpdatesLevel,
   kafkaAclsLevel,
@@ -12,6 +15,7 @@ export {
   subjectRevocationLevel,
   unchangedKeysLevel,
 } from './features.ts';
+export { formerPasswordsMax, keptPassword, withFormerPasswords, withoutKeptPassword } from './former-passwords.ts';
 export { kafkaOperations } from './kafka-operations.ts';
 export {
   granularityLevel,

@@ -55,6 +55,14 @@ export interface UserEntry {
   readonly serverKey: Uint8Array;
   /** The metadata version at which the credential was set. The state machine assigns it. */
   readonly version: number;
+  /** The last passwords with the same salt and iterations, newest first. Never empty. Requires `metadata.version` 21. */
+  readonly former?: readonly {
+    readonly storedKey: Uint8Array;
+    readonly serverKey: Uint8Array;
+    readonly version: number;
+    /** It is accepted until this time. It is 0 for all but the first. */
+    readonly expiresAtMs: number;
+  }[];
 }
 
 /**

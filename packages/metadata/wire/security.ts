@@ -6,10 +6,16 @@ import { DomainError } from '@fleetmq/shared';
 
 export function securityEntryToProto(entry: SecurityEntry): EntryMessage {
   switch (entry.kind) {
-    case 'user':
+    case 'user': {
+      const former = (entry.former ?? []).map((each) => ({
+        ...each,
+        version: BigInt(each.version),
+        expiresAtMs: BigInt(each.expiresAtMs),
+      }));
       return create(SecurityEntrySchema, {
-        entry: { case: 'user', value: { ...entry, version: BigInt(entry.version) } },
+        entry: { case: 'user', value: { ...entry, former, version: BigInt(entry.version) } },
       });
+    }
     case 'acl': {
       const value = { ...entry, partitions: [...(entry.partitions ?? [])], sequence: BigInt(entry.sequence) };
       return create(SecurityEntrySchema, { entry: { case: entry.partitions ? 'partitionAcl' : 'acl', value } });
@@ -38,8 +44,15 @@ export function securityEntryToProto(entry: SecurityEntry): EntryMessage {
 /** Throws UNSUPPORTED_VERSION for a kind of entry that this version does not know. */
 export function securityEntryFromProto({ entry }: EntryMessage): SecurityEntry {
   switch (entry.case) {
-    case 'user':
-      return { kind: 'user', ...fieldsOf(entry.value), version: Number(entry.value.version) };
+    case 'user': {
+      const { former: messages, ...fields } = fieldsOf(entry.value);
+      const former = messages.map((each) => ({
+        ...fieldsOf(each),
+        version: Number(each.version),
+        expiresAtMs: Number(each.expiresAtMs),
+      }));
+      return { kind: 'user', ...fields, version: Number(fields.version), ...(former.length > 0 && { former }) };
+    }
     case 'acl':
     case 'partitionAcl': {
       const { partitions, ...fields } = fieldsOf(entry.value);

@@ -39,6 +39,8 @@ export interface AccessGateOptions {
   readonly logger: Logger;
   /** Whether clients may use tokens with a subject or key grants, which only a gateway can apply. Default false. */
   readonly servesEndUsers?: boolean | undefined;
+  /** Whether the node itself makes the changes that its client listener receives, as a broker does. Default false. */
+  readonly auditsClientChanges?: boolean | undefined;
 }
 
 /** Authenticates the callers on a client listener. */

@@ -10,6 +10,7 @@ export interface ClientAccessDeps
   readonly watch: LoginDeps['watch'] & Pick<MetadataWatch, 'onChange'>;
   /** See `AccessGateOptions`. */
   readonly servesEndUsers?: boolean;
+  readonly auditsClientChanges?: boolean;
 }
 
 export interface ClientAccess {
@@ -20,7 +21,7 @@ export interface ClientAccess {
 
 /** Throws INVALID_CONFIG for invalid OIDC settings. */
 export function createClientAccess(deps: ClientAccessDeps): ClientAccess {
-  const { settings, watch, clock, timers, logger, servesEndUsers } = deps;
+  const { settings, watch, clock, timers, logger, servesEndUsers, auditsClientChanges } = deps;
   const gate = new AccessGate({
     mode: settings.mode,
     metadata: () => watch.image,
@@ -28,6 +29,7 @@ export function createClientAccess(deps: ClientAccessDeps): ClientAccess {
     timers,
     logger,
     servesEndUsers,
+    auditsClientChanges,
   });
   watch.onChange((events) => gate.metadataChanged(events));
   const logins = createLogins({

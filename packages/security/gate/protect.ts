@@ -122,8 +122,9 @@ class GuardedCall implements Disposable {
     this.#call = call;
     this.#context = context;
     this.#admission = call.values.get(admissionKey) as Admission;
-    // A gateway only forwards a change, and the controller that makes it writes the line.
-    this.#isAudited = ruleOf(call.method).isAudited === true && credentials === undefined;
+    // A gateway only forwards a change, and the node that makes it writes the line.
+    const isMadeHere = credentials === undefined || gate.options.auditsClientChanges === true;
+    this.#isAudited = ruleOf(call.method).isAudited === true && isMadeHere;
     if (call.method.methodKind !== 'unary' && this.#admission.rights.restriction !== undefined) {
       this.#guard = new StreamGuard(gate, this.#admission, credentials, context);
     }

@@ -6,6 +6,7 @@
 import type { DescMethod } from '@bufbuild/protobuf';
 import { BackupPeerService } from '@fleetmq/gen/broker/backup';
 import { HealthService } from '@fleetmq/gen/broker/health';
+import { IdleMemberService } from '@fleetmq/gen/broker/idle_members';
 import { KafkaGroupService, KafkaTransactionService } from '@fleetmq/gen/broker/kafka';
 import { KeyIndexService } from '@fleetmq/gen/broker/keys';
 import { PartitionManagementService } from '@fleetmq/gen/broker/partition';
@@ -145,6 +146,7 @@ const clientRules = [
     fetchOffsets: { ...onGroup('DESCRIBE'), each: describeTopics, filters: describeTopics, ...forCheckpoints },
     describeGroup: { ...onGroup('DESCRIBE'), filters: describeTopics },
     deleteGroup: onGroup('DELETE'),
+    removeMember: { ...onGroup('DELETE'), isAudited: true },
     deleteOffsets,
     listGroups: {
       ...authenticated,
@@ -319,6 +321,8 @@ const adminRules = rulesOf(AdminService, {
   checkSchema: onTopic('DESCRIBE'),
   deleteSchema: onTopic('ALTER'),
   upsertScramUser: onUser('ALTER'),
+  rotatePassword: onUser('ALTER'),
+  revokePreviousPassword: onUser('ALTER'),
   deleteScramUser: onUser('DELETE'),
   describeCluster,
   describeClusterConfig: admin(['DESCRIBE_CONFIGS', 'cluster']),
@@ -420,6 +424,7 @@ const nodeRules = [
   ...rulesOf(TransactionService, { enlistInTransaction: brokers, endTransaction: brokers }),
   ...rulesOf(QueuePeerService, { readJobs: brokers, trimJobs: brokers, retainJobs: brokers, addJob: brokers }),
   ...rulesOf(SuspicionService, { suspectMember: gateways, suspectWorker: gateways }),
+  ...rulesOf(IdleMemberService, { keepMembers: gateways }),
   ...rulesOf(KeyIndexService, { lookUpKeys: gateways }),
   ...rulesOf(GatewayDirectoryService, { announceGateway: gateways }),
   ...rulesOf(NodeConditionService, { readConditions: gateways, reportConditions: gateways }),

@@ -41,7 +41,7 @@ export interface Rule<Request = unknown> {
   readonly isForwardedByBrokers?: boolean;
   /** The byte quota that the call counts against. */
   readonly traffic?: 'produce' | 'consume';
-  /** The controller writes the request to the audit log. */
+  /** The node that makes the change writes the request to the audit log. */
   readonly isAudited?: boolean;
 }
 

@@ -4,6 +4,7 @@
  * metadata waits for them. A call with an invalid token is refused, even if it also has a valid certificate.
  */
 
+import { keptPassword } from '@fleetmq/metadata/internal';
 import { type Caller, checkPrincipal } from '@fleetmq/security';
 import { isSubjectRevoked, subjectOfCertificate } from '@fleetmq/security/internal';
 import { DomainError, isDomainError } from '@fleetmq/shared';
@@ -155,7 +156,10 @@ export class Authenticator {
     if (method !== 'password' || this.#isNewer(identity)) return undefined;
     const user = security.get({ kind: 'user', name: principal.slice('User:'.length) });
     if (user === undefined) return 'the user was deleted';
-    return user.version === session.userVersion ? undefined : 'the password was changed';
+    if (user.version === session.userVersion) return undefined;
+    return keptPassword(user, this.#deps.clock.wallMs())?.version === session.userVersion
+      ? undefined
+      : 'the password was changed';
   }
 
   #isNewer({ session }: Identity): boolean {

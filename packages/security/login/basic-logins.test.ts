@@ -44,7 +44,7 @@ test("a running backend neither resets a guesser's throttle nor is locked out by
   const backend = connect();
   for (let guess = 0; guess < 3; guess++) {
     assert.deepEqual([await attempt('alice:secret', backend), await attempt('alice:secret')], [alice, alice]);
-    await assert.rejects(node.plain('alice', 'guess'), refused);
+    await assert.rejects(node.plain('alice', `guess ${guess}`), refused);
   }
   assert.equal(await attempt('alice:secret'), throttled);
   assert.equal(await attempt('alice:secret', backend), alice);
@@ -55,7 +55,7 @@ test("a running backend neither resets a guesser's throttle nor is locked out by
 });
 
 test('the cached password does not stand out among parallel guesses, even if the hash queue is full', async () => {
-  for (const length of [0, 16]) {
+  for (const length of [0, 128]) {
     const { attempt } = await start();
     await attempt('alice:secret');
     const fillers = Array.from({ length }, (_, n) => `user${n}:x`);
@@ -70,4 +70,39 @@ test('a password that changes during its derivation is refused', async () => {
     cluster.setUser('alice', 'new').then(() => deriveCredential(...args)),
   );
   assert.deepEqual([await attempt('alice:secret'), await attempt('alice:new')], [wrong, alice]);
+});
+
+test('replicas that repeat wrong passwords are hashed once each, and delay nobody', async () => {
+  const { cluster, attempt, derivations } = await start();
+  const stale = ['alice:one', 'alice:two', 'alice:three', 'alice:four'];
+  for (const text of stale) {
+    assert.equal(await attempt(text), wrong);
+    cluster.advance(500);
+  }
+  const proxy = connect();
+  for (let round = 0; round < 10; round++) {
+    const results = await Promise.all([...stale, 'alice:secret'].map((text) => attempt(text, proxy)));
+    assert.deepEqual(results, [wrong, wrong, wrong, wrong, alice]);
+  }
+  assert.equal(derivations.callCount(), 5);
+  assert.deepEqual([await attempt('alice:guess'), await attempt('alice:one')], [wrong, throttled]);
+});
+
+test('a password that was wrong works as soon as it is set, also at a lagging node', async () => {
+  const { cluster, node, attempt } = await start();
+  assert.equal(await attempt('alice:next'), wrong);
+  node.isLagging = true;
+  await cluster.rotate('alice', 'next');
+  assert.equal(await attempt('alice:next'), alice);
+});
+
+test('a cached previous password ends on time, also on a connection that has proved it', async () => {
+  const { cluster, attempt } = await start();
+  await cluster.rotate('alice', 'next', 1_000);
+  const proxy = connect();
+  const both = async () => [await attempt('alice:next', proxy), await attempt('alice:secret', proxy)];
+  for (const _ of [1, 2]) assert.deepEqual(await both(), [alice, alice]);
+  cluster.advance(1_000);
+  assert.equal(await attempt('alice:secret', proxy), wrong);
+  assert.deepEqual(await both(), [alice, wrong]);
 });

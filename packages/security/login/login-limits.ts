@@ -52,17 +52,20 @@ export function keyOf({ host, principal }: Attempt): string {
   return `${host} ${principal}`;
 }
 
-const queuedMax = 64;
-const queuedPerHostMax = 16;
+const queuedMax = 512;
+const queuedPerHostMax = 128;
 
-/** Runs one password hash at a time, because PBKDF2 shares Node's small thread pool with the log's disk writes. */
+/**
+ * Runs one password hash at a time, because PBKDF2 shares Node's small thread pool with the log's disk writes. Addresses take
+ * turns, so that the many users behind a proxy can wait without holding up everyone else.
+ */
 export class HashQueue {
-  /** The address of each queued or running task, oldest first. */
-  readonly #hosts: string[] = [];
+  readonly #hosts = new Map<string, { readonly turn: Semaphore; count: number }>();
   readonly #hashing = new Semaphore(1);
+  #count = 0;
 
   isFull(host: string): boolean {
-    return this.#hosts.length >= queuedMax || this.#hosts.filter((each) => each === host).length >= queuedPerHostMax;
+    return this.#count >= queuedMax || (this.#hosts.get(host)?.count ?? 0) >= queuedPerHostMax;
   }
 
   /** Rejects with LIMIT_EXCEEDED if the queue, or this address's share of it, is full. */
@@ -71,7 +74,15 @@ export class HashQueue {
       const text = 'too many PLAIN logins are waiting: retry, or log in with SCRAM-SHA-256';
       throw new LimitExceeded(text, { retryAfterMs: 1_000 });
     }
-    this.#hosts.push(host);
-    return await this.#hashing.run(task).finally(() => this.#hosts.shift());
+    const share = this.#hosts.get(host) ?? { turn: new Semaphore(1), count: 0 };
+    this.#hosts.set(host, share);
+    share.count++;
+    this.#count++;
+    try {
+      return await share.turn.run(() => this.#hashing.run(task));
+    } finally {
+      this.#count--;
+      if (--share.count === 0) this.#hosts.delete(host);
+    }
   }
 }

@@ -4,11 +4,13 @@ import type { ServiceRoutes } from '@fleetmq/rpc';
 import type { Caller } from '@fleetmq/security';
 import { Authenticator, type Credentials } from './authenticator.ts';
 import { BasicLogins } from './basic-logins.ts';
+import { ClearPasswords } from './clear-passwords.ts';
 import type { Connection, LoginDeps } from './deps.ts';
 import { LoginThrottle } from './login-limits.ts';
 import { PasswordLogins, type SaslMessage } from './password-logins.ts';
 import { hostOf } from './refusals.ts';
 import { authRoutes } from './routes.ts';
+import { StoredPasswords } from './stored-passwords.ts';
 import { TokenKeys } from './token-keys.ts';
 
 export interface Logins {
@@ -35,8 +37,10 @@ export interface Logins {
 export function createLogins(deps: LoginDeps): Logins {
   const keys = new TokenKeys(() => deps.watch.image.security);
   const throttle = new LoginThrottle(deps.clock);
-  const passwords = new PasswordLogins(deps, keys, throttle);
-  const authenticator = new Authenticator(deps, keys, new BasicLogins(deps, passwords, throttle));
+  const stored = new StoredPasswords(deps, keys);
+  const clear = new ClearPasswords(deps, stored, throttle);
+  const passwords = new PasswordLogins(deps, keys, throttle, stored, clear);
+  const authenticator = new Authenticator(deps, keys, new BasicLogins(deps, stored, clear));
   return {
     authenticate: (call) => authenticator.authenticate(call),
     isValid: (caller) => authenticator.isValid(caller),

@@ -74,9 +74,9 @@ for (const mechanism of ['scram', 'plain']) {
     const cluster = await TestCluster.start();
     await cluster.setUser('bob', 'secret');
     const node = cluster.addNode();
-    for (const _ of [1, 2]) await assert.rejects(node[mechanism]('alice', 'wrong'), refused);
-    for (const retryAfterMs of [250, 500, 1_000, 2_000, 4_000, 8_000, 16_000, 30_000, 30_000]) {
-      await assert.rejects(node[mechanism]('alice', 'wrong'), refused);
+    for (const n of [1, 2]) await assert.rejects(node[mechanism]('alice', `wrong ${n}`), refused);
+    for (const [n, retryAfterMs] of [250, 500, 1_000, 2_000, 4_000, 8_000, 16_000, 30_000, 30_000].entries()) {
+      await assert.rejects(node[mechanism]('alice', `guess ${n}`), refused);
       await assert.rejects(node[mechanism]('alice', 'secret'), { code: 'LIMIT_EXCEEDED', retryAfterMs });
       await node[mechanism]('bob');
       await node[mechanism]('alice', 'secret', { host: '10.0.0.2' });
@@ -90,9 +90,42 @@ for (const mechanism of ['scram', 'plain']) {
   test(`${mechanism}: parallel guesses do not escape the delay`, async () => {
     const cluster = await TestCluster.start();
     const node = cluster.addNode();
-    const guesses = Array.from({ length: 10 }, () => node[mechanism]('nobody', 'wrong').catch(({ code }) => code));
+    const guesses = Array.from({ length: 10 }, (_, n) =>
+      node[mechanism]('nobody', `guess ${n}`).catch(({ code }) => code),
+    );
     const codes = await Promise.all(guesses);
     assert.deepEqual(codes.sort(), [...Array(7).fill('LIMIT_EXCEEDED'), ...Array(3).fill('UNAUTHENTICATED')]);
+  });
+
+  test(`${mechanism}: clients with former passwords are refused, and delay nobody`, async () => {
+    const cluster = await TestCluster.start();
+    for (const password of ['second', 'third', 'current']) await cluster.rotate('alice', password);
+    const node = cluster.addNode();
+    for (const password of Array(3).fill(['secret', 'second', 'third']).flat()) {
+      await assert.rejects(node[mechanism]('alice', password), refused);
+      assert.equal(cluster.lastReason, 'the password has been replaced');
+    }
+    await node[mechanism]('alice', 'current');
+  });
+
+  test(`${mechanism}: a kept password and its tokens end on time, or with the next change`, async () => {
+    for (const end of [(cluster) => cluster.advance(1_000), (cluster) => cluster.rotate('alice', 'third', 1_000)]) {
+      const cluster = await TestCluster.start();
+      const node = cluster.addNode();
+      const before = await node[mechanism]();
+      await cluster.rotate('alice', 'second', 1_000);
+      const old = [before, await node[mechanism](), await node[mechanism]()];
+      const current = await node[mechanism]('alice', 'second');
+      for (const token of old) node.callerOf(token);
+      assert.deepEqual(
+        cluster.logs.map(({ message }) => message),
+        ['login with the previous password'],
+      );
+      await end(cluster);
+      for (const token of old) assert.throws(() => node.callerOf(token), refused);
+      await assert.rejects(node[mechanism](), refused);
+      node.callerOf(current);
+    }
   });
 
   test(`${mechanism}: a login is asked to retry until the keys exist`, async () => {
@@ -199,28 +232,38 @@ test('PLAIN hashes the password of an unknown user too, and refuses one that SAS
   await assert.rejects(node.plain('alice', 'secret\n'), refused);
 });
 
-test('PLAIN hashes one password at a time, and limits the queue in total and per address', async () => {
-  const gate = Promise.withResolvers();
-  const derive = mock.fn((...args) => gate.promise.then(() => deriveCredential(...args)));
+test('a burst of correct PLAIN logins waits for one derivation', async () => {
+  const derive = mock.fn(deriveCredential);
   const node = (await TestCluster.start()).addNode({}, { deriveCredential: derive });
-  const canceled = new AbortController();
-  const fill = (host, signal) => Array.from({ length: 16 }, () => node.plain('alice', 'secret', { host, signal }));
+  await Promise.all(Array.from({ length: 300 }, () => node.plain()));
+  assert.equal(derive.mock.callCount(), 1);
+});
+
+test('addresses take turns for one hash at a time, and a full queue is not a failed login', async () => {
+  const gate = Promise.withResolvers();
+  const credential = { storedKey: new Uint8Array(32).fill(1) };
+  const derive = mock.fn((password, salt) =>
+    gate.promise.then(() => (password === 'secret' ? deriveCredential(password, salt) : credential)),
+  );
+  const node = (await TestCluster.start()).addNode({}, { deriveCredential: derive });
+  const fill = (host) =>
+    Array.from({ length: 128 }, (_, n) => assert.rejects(node.plain(`user${n}`, host, { host }), refused));
   const full = { code: 'LIMIT_EXCEEDED', message: /too many PLAIN logins/ };
 
   const waiting = fill('10.0.0.1');
-  await assert.rejects(node.plain(), full);
-  const abandoned = ['10.0.0.2', '10.0.0.3', '10.0.0.4'].flatMap((host) => fill(host, canceled.signal));
+  for (const n of [1, 2, 3, 4]) await assert.rejects(node.plain('alice', `secret ${n}`), full);
+  const others = ['10.0.0.2', '10.0.0.3', '10.0.0.4'];
+  waiting.push(...others.flatMap(fill));
   await assert.rejects(node.plain('alice', 'secret', { host: '10.0.0.5' }), full);
-  await node.scram();
   assert.equal(derive.mock.callCount(), 1);
 
-  canceled.abort();
   gate.resolve();
-  await Promise.all([...waiting, ...abandoned.map((login) => assert.rejects(login, { name: 'AbortError' }))]);
+  await Promise.all(waiting);
+  assert.deepEqual(
+    derive.mock.calls.slice(1, 4).map((call) => call.arguments[0]),
+    others,
+  );
   await node.plain();
-  assert.equal(derive.mock.callCount(), 16, 'a password that was proved is not hashed again');
-  await assert.rejects(node.plain('alice', 'wrong'), { code: 'UNAUTHENTICATED' });
-  assert.equal(derive.mock.callCount(), 17);
 });
 
 test('an unknown mechanism is refused with the list of known ones', async () => {

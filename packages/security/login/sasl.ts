@@ -65,7 +65,7 @@ export function parseClientFinal(message: string): ClientFinal {
 
 /** Returns the server's final message if the client's proof is correct. */
 export function verifyProof(
-  { storedKey, serverKey }: ScramCredential,
+  { storedKey, serverKey }: Pick<ScramCredential, 'storedKey' | 'serverKey'>,
   first: ClientFirst,
   serverFirst: string,
   final: ClientFinal,

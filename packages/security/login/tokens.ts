@@ -12,7 +12,11 @@ export type Identity = Omit<Caller, 'host'>;
 export type TokenIdentity = Identity & { readonly session: Session };
 
 /** The identity of a user who has just proved the password. */
-export function passwordIdentity({ settings, clock }: LoginDeps, user: UserEntry, sessionId: string): TokenIdentity {
+export function passwordIdentity(
+  { settings, clock }: LoginDeps,
+  user: Pick<UserEntry, 'name' | 'version'>,
+  sessionId: string,
+): TokenIdentity {
   const expiresAtMs = clock.wallMs() + settings['session-ms'];
   const childrenExpireByMs = expiresAtMs + settings['token-max-ms'];
   const session = { id: sessionId, userVersion: user.version, childrenExpireByMs };

@@ -79,10 +79,19 @@ export async function fetchSalt(
   username: string,
   authenticate: (request: ScramRequest) => Promise<ScramResponse>,
 ): Promise<Uint8Array> {
+  return (await fetchParameters(username, authenticate)).salt;
+}
+
+/** Like `fetchSalt`, with the user's iteration count too. */
+export async function fetchParameters(
+  username: string,
+  authenticate: (request: ScramRequest) => Promise<ScramResponse>,
+): Promise<{ readonly salt: Uint8Array; readonly iterations: number }> {
   const nonce = newNonce();
   const authData = utf8(`n,,${clientFirstOf(username, nonce)}`);
   const challenge = await authenticate({ mechanism: scramMechanism, authData, conversationId: new Uint8Array() });
-  return fromBase64(parseServerFirst(new TextDecoder().decode(challenge.authData), nonce).salt);
+  const { salt, iterations } = parseServerFirst(new TextDecoder().decode(challenge.authData), nonce);
+  return { salt: fromBase64(salt), iterations };
 }
 
 /** The name is sent as it is. The server applies SASLprep, after it has looked for an exact match. */

@@ -110,6 +110,20 @@ test('a group that has partitions but no offsets has an unknown lag', async () =
   assert.deepEqual([lags, withoutOffset], [[], [{ topic: 'unread', partition: 0, highWatermark: '4' }]]);
 });
 
+test('describe shows the host of a member, and remove-member removes it', async () => {
+  await createMonths('stuck');
+  await succeed(['group', 'seek', 'stuck', '--to', 'earliest', '-t', 'stuck']);
+  await join('stuck', 'stuck');
+  assert.match(await succeed(['group', 'describe', 'stuck']), /HOST\n.* 127\.0\.0\.1\n/);
+  const members = async () => (await json('group', 'describe', 'stuck')).members;
+  const [{ memberId }] = await members();
+  const removal = ['group', 'remove-member', 'stuck', memberId];
+  assert.equal((await json(...removal, '--dry-run')).removed, false);
+  assert.equal((await json(...removal, '--yes')).removed, true);
+  assert.deepEqual(await members(), []);
+  assert.match((await execute([...removal, '--yes'])).err, /^error UNKNOWN_MEMBER/);
+});
+
 test('lag leaves out deleted records and topics that the group has left, whose offsets can be deleted', async () => {
   for (const topic of ['current', 'former']) await createMonths(topic);
   await succeed(['group', 'seek', 'mover', '--to', 'earliest', '-t', 'current', '-t', 'former']);

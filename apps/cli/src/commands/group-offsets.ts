@@ -1,6 +1,6 @@
-/** `fleetmq group seek`, `delete` and `delete-offsets`, which change or discard a group's committed offsets. */
+/** `fleetmq group seek`, `remove-member`, `delete` and `delete-offsets`, which change a group. */
 import type { Admin, PartitionRef } from '@fleetmq/client';
-import { formatTopicPartition } from '@fleetmq/shared';
+import { DomainError, formatTopicPartition } from '@fleetmq/shared';
 import type { Position } from '../arguments/parse.ts';
 import { confirm, type DestructiveOptions, requireConfirmable } from '../confirm.ts';
 import { Unhealthy, UsageError } from '../failure.ts';
@@ -83,6 +83,37 @@ async function partitionsOf(
   if (numbers !== undefined) return topics.flatMap((topic) => numbers.map((partition) => ({ topic, partition })));
   const listings = await Promise.all(topics.map((topic) => admin.listOffsets(topic, 'earliest')));
   return listings.flat().map(({ topic, partition }) => ({ topic, partition }));
+}
+
+/** `name` is a member ID or an instance ID. */
+export async function removeMember(
+  terminal: Terminal,
+  id: string,
+  name: string,
+  options: DestructiveOptions,
+): Promise<void> {
+  requireConfirmable(terminal, options, `remove member ${name} from group ${id}`);
+  await withClient(terminal, options, async ({ admin }) => {
+    const { members } = await admin.groups.describe(id);
+    const member =
+      members.find(({ memberId }) => memberId === name) ??
+      members.find(({ instanceId }) => name !== '' && instanceId === name);
+    if (member === undefined)
+      throw new DomainError(
+        'UNKNOWN_MEMBER',
+        `group "${id}" has no member "${name}": fleetmq group describe lists them`,
+      );
+    const { memberId, clientHost, assignment } = member;
+    const what = `member ${name}${clientHost && ` at ${clientHost}`} from group ${id}`;
+    const plain = { groupId: id, memberId, clientHost, removed: false, partitions: assignment.length };
+    const action = `remove ${what}, and reassign its ${countOf(assignment.length, 'partition')}`;
+    if (!(await confirm(terminal, options, { action, plain }))) return;
+    await admin.groups.removeMember(id, memberId);
+    await sayDone(terminal, options, `removed ${what}; it joins again if it is still running`, {
+      ...plain,
+      removed: true,
+    });
+  });
 }
 
 export async function deleteGroup(terminal: Terminal, id: string, options: DestructiveOptions): Promise<void> {

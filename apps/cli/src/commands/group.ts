@@ -79,6 +79,7 @@ const memberColumns: Column<GroupMember>[] = [
   { title: 'INSTANCE', value: ({ instanceId }) => instanceId },
   { title: 'CLIENT', value: ({ clientId }) => clientId },
   { title: 'PARTITIONS', value: ({ assignment }) => formatAssignment(assignment) },
+  { title: 'HOST', value: ({ clientHost }) => clientHost },
 ];
 
 /** With `--watch`, JSON output is one line per update, the same as NDJSON. */

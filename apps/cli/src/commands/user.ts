@@ -15,6 +15,7 @@ import { warnIfLastAdministrator } from './administrators.ts';
 interface PasswordOptions extends CommonOptions {
   readonly newPasswordFile?: string;
   readonly generatePassword?: boolean;
+  readonly keepPrevious?: number;
 }
 
 const columns: Column<UserListing>[] = [
@@ -23,9 +24,15 @@ const columns: Column<UserListing>[] = [
   { title: 'ITERATIONS', value: ({ iterations }) => iterations, align: 'right' },
 ];
 
+const previousColumn: Column<UserListing> = {
+  title: 'PREVIOUS PASSWORD UNTIL',
+  value: ({ previousPasswordExpiresAt }) => previousPasswordExpiresAt?.toISOString() ?? '',
+};
+
 export async function listUsers(terminal: Terminal, options: CommonOptions): Promise<void> {
   const users = await withClient(terminal, options, ({ admin }) => admin.users.list());
-  await printRows(terminal, options.output, users, columns);
+  const hasPrevious = users.some(({ previousPasswordExpiresAt }) => previousPasswordExpiresAt !== undefined);
+  await printRows(terminal, options.output, users, hasPrevious ? [...columns, previousColumn] : columns);
 }
 
 /** The cluster has one call for creating a user and changing a password, so a second `create` would replace the password. */
@@ -55,14 +62,19 @@ export async function setPassword(terminal: Terminal, name: string, options: Pas
   await withClient(terminal, options, async ({ admin }) => {
     await assertExists(admin, name);
     const password = await newPassword();
-    await admin.users.set(name, password);
-    await report(
-      terminal,
-      options,
-      `set the password of ${name}, who must log in again if it has changed`,
-      name,
-      password,
-    );
+    const { keepPrevious } = options;
+    await admin.users.set(name, password, { keepPreviousMs: keepPrevious && Math.ceil(keepPrevious) });
+    const effect = keepPrevious
+      ? 'and kept the previous one if it has changed: fleetmq user list shows until when'
+      : 'who must log in again if it has changed';
+    await report(terminal, options, `set the password of ${name}, ${effect}`, name, password);
+  });
+}
+
+export async function revokePreviousPassword(terminal: Terminal, name: string, options: CommonOptions): Promise<void> {
+  await withClient(terminal, options, async ({ admin }) => {
+    await admin.users.revokePreviousPassword(name);
+    await sayDone(terminal, options, `only the current password of ${name} is accepted`, { name });
   });
 }
 

@@ -39,6 +39,9 @@ export function addGroup(program: Command, terminal: Terminal): void {
       examples('fleetmq group seek workers --to @-2h --dry-run', 'fleetmq group seek workers --to 5000 -t orders -p 3'),
     )
     .action(changes((m) => m.seekGroup));
+  destructive(clusterCommand(group, 'remove-member <group> <member>', 'free the partitions of a member that has died'))
+    .addHelpText('after', examples('fleetmq group remove-member workers 4f1c9a7e52d04b6c8e3a1d7f90b2c5e6'))
+    .action(changes((m) => m.removeMember));
   destructive(clusterCommand(group, 'delete <group>', 'delete a group that has no members, and its offsets'))
     .addHelpText('after', examples('fleetmq group delete workers'))
     .action(changes((m) => m.deleteGroup));

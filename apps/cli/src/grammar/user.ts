@@ -1,7 +1,8 @@
 /** The options and help of `fleetmq user`. */
 import { type Command, Option } from 'commander';
+import { parseDelay } from '../arguments/parse.ts';
 import type { Terminal } from '../terminal.ts';
-import { clusterCommand, destructive, examples, lazyActions } from './options.ts';
+import { checked, clusterCommand, destructive, examples, lazyActions } from './options.ts';
 
 export function addUser(program: Command, terminal: Terminal): void {
   const action = lazyActions(terminal, () => import('../commands/user.ts'));
@@ -11,8 +12,22 @@ export function addUser(program: Command, terminal: Terminal): void {
     .action(action((m) => m.createUser));
   withNewPassword(clusterCommand(user, 'set-password <user>', "change a user's password, which ends their sessions"))
     .alias('update')
-    .addHelpText('after', examples('fleetmq user set-password shop --new-password-file shop.password'))
+    .option(
+      '--keep-previous <duration>',
+      'accept the previous password and its sessions for this long',
+      checked(parseDelay),
+    )
+    .addHelpText(
+      'after',
+      examples(
+        'fleetmq user set-password shop --new-password-file shop.password',
+        'fleetmq user set-password shop --generate-password --keep-previous 1h',
+      ),
+    )
     .action(action((m) => m.setPassword));
+  clusterCommand(user, 'revoke-previous-password <user>', 'end the password that --keep-previous has kept')
+    .addHelpText('after', examples('fleetmq user revoke-previous-password shop'))
+    .action(action((m) => m.revokePreviousPassword));
   clusterCommand(user, 'list', 'list users')
     .addHelpText('after', examples('fleetmq user list'))
     .action(action((m) => m.listUsers));

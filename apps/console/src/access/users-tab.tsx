@@ -1,4 +1,5 @@
 import type { UserListing } from '@fleetmq/client/web';
+import { formatTime, unknown } from '../format.ts';
 import { useClient } from '../state/client.ts';
 import { useResource } from '../state/resource.ts';
 import { href } from '../state/route.ts';
@@ -32,6 +33,11 @@ export function UsersTab() {
   const columns: Column<UserListing>[] = [
     { title: 'Name', cell: ({ name }) => <a href={href(['access', 'acls'], { q: `User:${name}` })}>{name}</a> },
     { title: 'Mechanism', width: 12, isMinor: true, cell: ({ mechanism }) => mechanism },
+    {
+      title: 'Previous password',
+      isMinor: true,
+      cell: ({ previousPasswordExpiresAt: end }) => (end ? `Accepted until ${formatTime(end.getTime())}` : unknown),
+    },
     { title: 'Actions', kind: 'actions', width: 6, cell: actions },
   ];
   return (

@@ -106,6 +106,7 @@ function assignmentOf(member: GroupMember): string {
 
 const memberColumns: Column<GroupMember>[] = [
   { title: 'Client ID', cell: ({ clientId }) => clientId },
+  { title: 'Host', isMinor: true, cell: ({ clientHost }) => clientHost || unknown },
   { title: 'Member ID', kind: 'mono', isMinor: true, cell: ({ memberId }) => <span title={memberId}>{memberId}</span> },
   { title: 'Instance ID', isMinor: true, cell: ({ instanceId }) => instanceId || unknown },
   {

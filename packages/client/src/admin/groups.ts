@@ -2,7 +2,7 @@
 import { ConsumerService, type GroupLag, type GroupMember, type GroupSummary } from '@fleetmq/gen/client/consumer';
 import { type CommitResult, resultOf } from '../consumer/group/calls.ts';
 import type { CallBounds } from '../options/call-bounds.ts';
-import { boundsRules, checkArgument, checkCall } from '../options/call-bounds.ts';
+import { boundsRules, checkArgument, checkBounds, checkCall } from '../options/call-bounds.ts';
 import { checkIfStrict, is } from '../options/check-options.ts';
 import { CoordinatorCalls } from '../rpc/coordinator.ts';
 import { checkBody } from '../rpc/errors.ts';
@@ -115,6 +115,24 @@ export class Groups {
       this.#calls.bounds(checkChange(this.#calls, 'groups.delete()', options, {})),
       orDone('GROUP_NOT_FOUND', async (channel, call) =>
         checkBody(await channel.unary(ConsumerService.method.deleteGroup, request, call), `group ${groupId}`),
+      ),
+    );
+  }
+
+  /**
+   * Removes a member that has died, so that its partitions need not wait for its timeout. `member` is its member ID or
+   * instance ID. A member that is still running joins again. Kafka: `removeMembersFromConsumerGroup`.
+   *
+   * @throws UNKNOWN_MEMBER or GROUP_NOT_FOUND.
+   */
+  async removeMember(groupId: string, member: string, options: CallBounds = {}): Promise<void> {
+    checkArgument('groupId', groupId, is.string);
+    checkArgument('member', member, is.string);
+    const request = { clientId: this.#calls.clientId, groupId, memberId: member };
+    await this.#coordinator.call(
+      this.#calls.bounds(checkBounds(this.#calls, 'groups.removeMember()', options)),
+      orDone('UNKNOWN_MEMBER', async (channel, call) =>
+        checkBody(await channel.unary(ConsumerService.method.removeMember, request, call), `group ${groupId}`),
       ),
     );
   }

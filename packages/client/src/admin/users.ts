@@ -1,7 +1,8 @@
 /** The users who log in with a password. The client derives each credential, so the cluster never sees a password. */
+import { durationFromMs, timestampDate } from '@bufbuild/protobuf/wkt';
 import { AuthService } from '@fleetmq/gen/client/auth';
 import { AdminService } from '@fleetmq/gen/controller/admin';
-import { deriveCredential, fetchSalt, scramMechanism } from '@fleetmq/security/scram';
+import { deriveCredential, fetchParameters, scramMechanism } from '@fleetmq/security/scram';
 import type { CallBounds } from '../options/call-bounds.ts';
 import { checkArgument, checkBounds, checkCall, checkReadBounds, upsertSettings } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
@@ -15,6 +16,11 @@ export interface SetUserOptions extends CallBounds {
    * the first login of each client slower.
    */
   readonly iterations?: number | undefined;
+  /**
+   * Keeps accepting an existing user's previous password and its tokens for this long, up to 30 days, so that clients can
+   * switch without an outage. The user's `iterations` stay as they are. Needs `metadata.version` 21. Default: 0.
+   */
+  readonly keepPreviousMs?: number | undefined;
 }
 
 export interface UserListing {
@@ -23,7 +29,11 @@ export interface UserListing {
   /** Always `SCRAM-SHA-256`. */
   readonly mechanism: string;
   readonly iterations: number;
+  /** Present while the previous password is still accepted. */
+  readonly previousPasswordExpiresAt?: Date;
 }
+
+const keepMaxMs = 30 * 86_400_000;
 
 export class Users {
   readonly #calls: AdminCalls;
@@ -33,7 +43,7 @@ export class Users {
   }
 
   /**
-   * Creates a user, or changes a user's password and thereby revokes the user's tokens. Setting the same password with
+   * Creates a user, or changes a user's password and thereby revokes the user's tokens, unless `keepPreviousMs` delays that. Setting the same password with
    * the same `iterations` again changes nothing. A new user can do nothing until an ACL allows it. Kafka:
    * `alterUserScramCredentials`.
    *
@@ -45,17 +55,46 @@ export class Users {
   async set(name: string, password: string, options: SetUserOptions = {}): Promise<void> {
     checkArgument('name', name, is.string);
     checkArgument('password', password, is.secret(is.string));
-    const { iterations, ...bounds } = checkCall(
+    const {
+      iterations,
+      keepPreviousMs = 0,
+      ...bounds
+    } = checkCall(
       this.#calls,
       'users.set()',
       options,
-      { iterations: countRule },
+      { iterations: countRule, keepPreviousMs: is.integer(0, keepMaxMs) },
       upsertSettings,
     );
-    const credential = await deriveCredential(password, { iterations, salt: await this.#saltOf(name, bounds) });
-    const request = { clientId: this.#calls.clientId, name, mechanism: scramMechanism, ...credential };
+    const isRotation = keepPreviousMs > 0;
+    const current = await this.#parametersOf(name, bounds, isRotation);
+    const credential = await deriveCredential(password, {
+      iterations: iterations ?? (isRotation ? current?.iterations : undefined),
+      salt: current?.salt,
+    });
+    const request = { clientId: this.#calls.clientId, name, ...credential };
+    const { rotatePassword, upsertScramUser } = AdminService.method;
+    const { metadataVersion } = await this.#calls.idempotent(bounds, async (channel, call) => {
+      // An older cluster refuses this method, whereas it would ignore a new field and end the previous password.
+      const response = isRotation
+        ? await channel.unary(rotatePassword, { ...request, keepPrevious: durationFromMs(keepPreviousMs) }, call)
+        : await channel.unary(upsertScramUser, { ...request, mechanism: scramMechanism }, call);
+      return checkBody(response, `set user ${name}`);
+    });
+    this.#calls.noteVersion(metadataVersion);
+  }
+
+  /**
+   * Stops accepting the password that `keepPreviousMs` has kept, if there is one, and revokes its tokens.
+   *
+   * @throws USER_NOT_FOUND.
+   */
+  async revokePreviousPassword(name: string, options: CallBounds = {}): Promise<void> {
+    checkArgument('name', name, is.string);
+    const bounds = checkBounds(this.#calls, 'users.revokePreviousPassword()', options);
+    const request = { clientId: this.#calls.clientId, name };
     const { metadataVersion } = await this.#calls.idempotent(bounds, async (channel, call) =>
-      checkBody(await channel.unary(AdminService.method.upsertScramUser, request, call), `set user ${name}`),
+      checkBody(await channel.unary(AdminService.method.revokePreviousPassword, request, call), `user ${name}`),
     );
     this.#calls.noteVersion(metadataVersion);
   }
@@ -84,21 +123,29 @@ export class Users {
       async (channel, call) =>
         checkBody(await channel.unary(AdminService.method.listScramUsers, request, call), 'list users'),
     );
-    return users.map(({ name, mechanism, iterations }) => ({ name, mechanism, iterations }));
+    return users.map(({ name, mechanism, iterations, previousPasswordExpiresAt: expiry }) => ({
+      name,
+      mechanism,
+      iterations,
+      ...(expiry && { previousPasswordExpiresAt: timestampDate(expiry) }),
+    }));
   }
 
   /**
    * A user keeps one salt, so that the same password gives the same credential, which the cluster recognizes. Returns
    * undefined if the cluster refuses the login, as in open mode, where there are no sessions to keep.
    */
-  async #saltOf(name: string, bounds: CallBounds): Promise<Uint8Array | undefined> {
+  async #parametersOf(name: string, bounds: CallBounds, isRotation: boolean) {
     return await this.#calls.idempotent(bounds, (channel, call) =>
-      fetchSalt(name, (request) => channel.unary(AuthService.method.authenticate, request, call)).catch((thrown) => {
-        const error = toClientError(thrown);
-        // LIMIT_EXCEEDED means that someone is failing to log in as the user, which must not delay a new password.
-        if (error.retriable && error.code !== 'LIMIT_EXCEEDED') throw error;
-        return undefined;
-      }),
+      fetchParameters(name, (request) => channel.unary(AuthService.method.authenticate, request, call)).catch(
+        (thrown) => {
+          const error = toClientError(thrown);
+          // LIMIT_EXCEEDED means that someone is failing to log in as the user, which must not delay a new password.
+          // Only a rotation cannot do without the salt.
+          if (error.retriable && (isRotation || error.code !== 'LIMIT_EXCEEDED')) throw error;
+          return undefined;
+        },
+      ),
     );
   }
 }

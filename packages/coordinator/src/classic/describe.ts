@@ -32,8 +32,8 @@ export function describeClassic(group: Group): ClassicDescription {
       ...(consumerProtocol && { consumerProtocol }),
       protocolName: members[0]?.assignor ?? '',
       members: members.map((member) => {
-        const { memberId, instanceId, clientId } = member;
-        return { memberId, instanceId, clientId, partitions: readableBy(member) };
+        const { memberId, instanceId, clientId, clientHost } = member;
+        return { memberId, instanceId, clientId, ...(clientHost && { clientHost }), partitions: readableBy(member) };
       }),
     };
   }

@@ -2,6 +2,7 @@
 import { create } from '@bufbuild/protobuf';
 import { AuthService } from '@fleetmq/gen/client/auth';
 import { emptyCluster, MetadataImage, securityKey } from '@fleetmq/metadata';
+import { withFormerPasswords } from '@fleetmq/metadata/internal';
 import { deriveCredential, ScramClient } from '@fleetmq/security/scram';
 import { DomainError, seededRandom, silentLogger } from '@fleetmq/shared';
 import { securitySettings } from '@fleetmq/shared/node';
@@ -57,6 +58,18 @@ export class TestCluster {
   async setUser(name, password, iterations = 4_096) {
     const credential = await deriveCredential(password, { iterations, salt: this.random.bytes(16) });
     this.put({ kind: 'user', name, ...credential, version: this.history.length + 1 });
+  }
+
+  /** Changes a password as a cluster at metadata.version 21 does. */
+  async rotate(name, password, keepMs = 0) {
+    const stored = this.history.flat().findLast(({ entry }) => entry?.name === name).entry;
+    const user = {
+      kind: 'user',
+      name,
+      ...(await deriveCredential(password, stored)),
+      version: this.history.length + 1,
+    };
+    this.put(withFormerPasswords(user, stored, keepMs && this.time.nowMs + keepMs));
   }
 
   setLevel(level) {

@@ -13,11 +13,13 @@ import {
   JoinGroupResponseSchema,
   LeaveGroupResponseSchema,
   ListGroupsResponseSchema,
+  RemoveMemberResponseSchema,
   ResetOffsetsResponseSchema,
 } from '@fleetmq/gen/client/consumer';
-import { requireLevel } from '@fleetmq/metadata';
-import { sessionTimeoutLevel } from '@fleetmq/metadata/internal';
+import { hasLevel, requireLevel } from '@fleetmq/metadata';
+import { idleMembersLevel, sessionTimeoutLevel } from '@fleetmq/metadata/internal';
 import { durationToProto } from '@fleetmq/metadata/wire';
+import { peerHost } from '@fleetmq/security';
 import { gateCallOf, rightsOf } from '@fleetmq/security/gate';
 import {
   assertReadable,
@@ -55,6 +57,7 @@ type GroupCalls = Pick<
   | 'listGroups'
   | 'describeGroup'
   | 'deleteGroup'
+  | 'removeMember'
   | 'deleteOffsets'
   | 'resetOffsets'
 >;
@@ -62,22 +65,19 @@ type GroupCalls = Pick<
 export function groupCalls(context: RpcContext): GroupCalls {
   const { groups, groupTransactions, matcher, newMemberId, listener, watch } = context;
   const drops = watchDrops(context, 'member');
-  /** Returns the group's host for calls that may trigger a rebalance. */
-  const assigningHostOf = async (groupId: string): Promise<GroupHost> => {
-    const host = await groups.hostOf(groupId, listener);
-    await matcher.prepareGroup(host.coordinator.groups.get(groupId));
-    return host;
-  };
   return {
     async joinGroup(request, call) {
-      drops?.note(gateCallOf(ConsumerService.method.joinGroup, call), request.groupId, request.memberId);
+      const gateCall = gateCallOf(ConsumerService.method.joinGroup, call);
+      drops?.note(gateCall, request.groupId, request.memberId);
       await matcher.prepareNative(request.topicPattern);
       const topicPattern = patternFor(rightsOf(call), request.topicPattern);
       const join = { ...joinFromProto(request, newMemberId()), topicPattern };
-      const host = await assigningHostOf(request.groupId);
+      const host = await assigningHostOf(context, request.groupId);
       // A broker that has just started knows the level only once it can be the coordinator.
       if (join.sessionTimeoutMs !== undefined) requireLevel(watch.image.cluster.features, sessionTimeoutLevel);
-      const answer = await host.call((coordinator, moment) => coordinator.join(join, moment));
+      const address = listener === 'internal' ? request.clientHost : peerHost(gateCall.connection.address);
+      const clientHost = hasLevel(watch.image.cluster.features, idleMembersLevel) ? address : '';
+      const answer = await host.call((coordinator, moment) => coordinator.join({ ...join, clientHost }, moment));
       const { memberId, memberEpoch, heartbeatMs } = answer;
       return create(JoinGroupResponseSchema, {
         memberId,
@@ -90,7 +90,7 @@ export function groupCalls(context: RpcContext): GroupCalls {
     async groupHeartbeat(request, call) {
       drops?.note(gateCallOf(ConsumerService.method.groupHeartbeat, call), request.groupId, request.memberId);
       const heartbeat = heartbeatFromProto(request);
-      const host = await assigningHostOf(request.groupId);
+      const host = await assigningHostOf(context, request.groupId);
       const answer = await host.call((coordinator, moment) => {
         const decision = coordinator.heartbeat(heartbeat, moment);
         assertReadable(rightsOf(call), decision.answer.assignment ?? heartbeat.owned);
@@ -105,7 +105,7 @@ export function groupCalls(context: RpcContext): GroupCalls {
       });
     },
     async leaveGroup(request) {
-      const host = await assigningHostOf(request.groupId);
+      const host = await assigningHostOf(context, request.groupId);
       await host.call((coordinator, moment) => coordinator.leave(request, moment));
       return create(LeaveGroupResponseSchema);
     },
@@ -130,19 +130,38 @@ export function groupCalls(context: RpcContext): GroupCalls {
       );
       return create(FetchOffsetsResponseSchema, { offsets: answers.map(offsetToProto) });
     },
+    ...removalCalls(context),
+    ...overviewCalls(context),
+  };
+}
+
+/** Returns the group's host for calls that may trigger a rebalance. */
+async function assigningHostOf({ groups, matcher, listener }: RpcContext, groupId: string): Promise<GroupHost> {
+  const host = await groups.hostOf(groupId, listener);
+  await matcher.prepareGroup(host.coordinator.groups.get(groupId));
+  return host;
+}
+
+function removalCalls(context: RpcContext): Pick<GroupCalls, 'removeMember' | 'deleteGroup' | 'deleteOffsets'> {
+  const { groups, listener } = context;
+  return {
+    async removeMember({ groupId, memberId }) {
+      const host = await assigningHostOf(context, groupId);
+      await host.call((coordinator, moment) => coordinator.removeMember(groupId, memberId, moment));
+      return create(RemoveMemberResponseSchema);
+    },
     async deleteGroup(request) {
       const host = await groups.hostOf(request.groupId, listener);
       await host.call((coordinator) => coordinator.deleteGroup(request.groupId));
       return create(DeleteGroupResponseSchema);
     },
     async deleteOffsets({ groupId, topic }) {
-      const host = await assigningHostOf(groupId);
+      const host = await assigningHostOf(context, groupId);
       const deleted = await host.callForCertain((coordinator, moment) =>
         coordinator.deleteOffsets(groupId, topic, moment),
       );
       return create(DeleteOffsetsResponseSchema, { offsets: deleted.map(offsetToProto) });
     },
-    ...overviewCalls(context),
   };
 }
 

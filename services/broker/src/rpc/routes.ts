@@ -16,6 +16,7 @@ import { backupPeerRoutes, backupRoutes } from './backup.ts';
 import { consumerRoutes } from './consumer.ts';
 import type { RpcContext } from './context.ts';
 import { healthRoutes } from './health.ts';
+import { idleMemberRoutes } from './idle-members.ts';
 import { kafkaGroupRoutes, kafkaTransactionRoutes } from './kafka.ts';
 import { keyIndexRoutes } from './keys.ts';
 import { monitoringRoutes } from './monitoring.ts';
@@ -76,6 +77,7 @@ function internalRoutes(context: RpcContext): readonly ServiceRoutes[] {
     queueRoutes(context),
     queuePeerRoutes(context),
     suspicionRoutes(context),
+    onLane(idleMemberRoutes(context)),
     healthRoutes(context),
     monitoringRoutes(context),
     backupRoutes(context),

@@ -244,7 +244,14 @@ function linkControllers(config: BrokerConfig, ports: BrokerNodePorts, opened: A
   const known = () => watch.controllers;
   const calls = new ControllerCalls({ ...shared, known, leaderId: () => watch.leaderId });
   const latest = new LatestMetadata({ watch, calls, clock, timers, logger });
-  const { gate, logins } = createClientAccess({ ...ports, settings: config.security, watch, calls, latest });
+  const { gate, logins } = createClientAccess({
+    ...ports,
+    settings: config.security,
+    watch,
+    calls,
+    latest,
+    auditsClientChanges: true,
+  });
   opened.use(gate).addMetrics(ports.metrics);
   return { watch, calls, latest, gate, logins };
 }

@@ -45,8 +45,8 @@ export function joinFromProto(request: JoinGroupRequest, newMemberId: string): J
 }
 
 export function heartbeatFromProto(request: GroupHeartbeatRequest): HeartbeatRequest {
-  const { groupId, memberId, memberEpoch, topics } = request;
-  return { groupId, memberId, memberEpoch, topics, owned: request.owned.map(targetOf) };
+  const { groupId, memberId, memberEpoch, topics, extend } = request;
+  return { groupId, memberId, memberEpoch, topics, ...(extend && { extend }), owned: request.owned.map(targetOf) };
 }
 
 export function classicCallerFromProto({

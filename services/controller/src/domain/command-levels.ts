@@ -16,7 +16,13 @@ import {
   tieringLevel,
   topicSettingLevel,
 } from '@fleetmq/metadata';
-import { borrowingLevel, kafkaAclsLevel, kafkaOperations, subjectRevocationLevel } from '@fleetmq/metadata/internal';
+import {
+  borrowingLevel,
+  formerPasswordsLevel,
+  kafkaAclsLevel,
+  kafkaOperations,
+  subjectRevocationLevel,
+} from '@fleetmq/metadata/internal';
 import { queuesTopic, unreachable } from '@fleetmq/shared';
 import type { MetadataCommand } from './commands.ts';
 
@@ -97,6 +103,7 @@ function requirementsOf(command: MetadataCommand): readonly Requirement[] {
       return [
         { level: 6, what: 'changing users, ACLs or quotas' },
         ...command.put.map(({ kind }) => ({ level: securityEntryLevels[kind], what: `storing a ${kind} entry` })),
+        ...(command.put.some((entry) => entry.kind === 'user' && entry.former) ? [formerPasswordsLevel] : []),
         ...(command.put.some((entry) => entry.kind === 'acl' && entry.partitions) ? [partitionAclsLevel] : []),
         ...command.put.flatMap((entry) =>
           entry.kind === 'acl'

@@ -6,63 +6,104 @@ import type { ServiceImpl } from '@connectrpc/connect';
 import type { AdminService } from '@fleetmq/gen/controller/admin';
 import {
   compareText,
+  hasLevel,
   type QuotaEntry,
+  requireLevel,
   type SecurityEntry,
   type SecurityId,
   type SecurityView,
   securityKey,
   type UserEntry,
 } from '@fleetmq/metadata';
+import { formerPasswordsLevel, withFormerPasswords, withoutKeptPassword } from '@fleetmq/metadata/internal';
 import { AclIndex, canonicalHost, checkAcl, toWireGrant } from '@fleetmq/security';
 import { certificateNamedBy, hasKafkaRules, requireEffective } from '@fleetmq/security/internal';
-import { DomainError } from '@fleetmq/shared';
+import { type Clock, DomainError } from '@fleetmq/shared';
 import type { LeaderView } from '../shell/metadata/leader-view.ts';
 import type { Proposals } from '../shell/raft/propose.ts';
-import { aclsFromProto, quotasFromProto, quotaToProto, scramMechanism, userFromProto } from '../wire/security.ts';
+import {
+  aclsFromProto,
+  quotasFromProto,
+  quotaToProto,
+  rotationFromProto,
+  userFromProto,
+  userToProto,
+} from '../wire/security.ts';
 
 export interface SecurityCallsOptions {
   readonly leader: LeaderView;
   readonly proposals: Pick<Proposals, 'propose'>;
+  readonly clock: Clock;
 }
+
+type UserCalls = Pick<
+  ServiceImpl<typeof AdminService>,
+  'upsertScramUser' | 'rotatePassword' | 'revokePreviousPassword' | 'deleteScramUser' | 'listScramUsers'
+>;
 
 type SecurityCalls = Pick<
   ServiceImpl<typeof AdminService>,
-  | 'upsertScramUser'
-  | 'deleteScramUser'
-  | 'listScramUsers'
-  | 'createAcls'
-  | 'deleteAcls'
-  | 'listAcls'
-  | 'evaluateAcl'
-  | 'setQuotas'
-  | 'listQuotas'
+  'createAcls' | 'deleteAcls' | 'listAcls' | 'evaluateAcl' | 'setQuotas' | 'listQuotas'
 >;
 
-export function securityCalls({ leader, proposals }: SecurityCallsOptions): SecurityCalls {
+function securityAccess({ leader, proposals }: SecurityCallsOptions) {
   const alter = async (put: readonly SecurityEntry[], remove: readonly SecurityId[], signal: AbortSignal) => {
     const command = { kind: 'alter-security', put, remove: remove.map(securityKey), onlyIfNoUsers: false } as const;
     const deletedCount = await proposals.propose(command, signal);
     return { deletedCount, metadataVersion: BigInt(leader.image.version) };
   };
   const confirmed = async (signal: AbortSignal) => (await leader.confirmed(signal)).security;
+  return { alter, confirmed };
+}
+
+function userCalls(options: SecurityCallsOptions): UserCalls {
+  const { leader, clock } = options;
+  const { alter, confirmed } = securityAccess(options);
+  const unchanged = () => ({ metadataVersion: BigInt(leader.image.version) });
   return {
     async upsertScramUser(request, { signal }) {
       const user = userFromProto(request);
+      const { security, cluster } = await leader.confirmed(signal);
+      const stored = security.get(user);
+      if (stored === undefined || !hasSameSalt(stored, user)) return await alter([user], [], signal);
       // Storing the same credential again would revoke the user's tokens.
-      const stored = (await confirmed(signal)).get({ kind: 'user', name: user.name });
-      return hasCredential(stored, user)
-        ? { metadataVersion: BigInt(leader.image.version) }
-        : await alter([user], [], signal);
+      if (hasSameKeys(stored, user)) return unchanged();
+      const remembers = hasLevel(cluster.features, formerPasswordsLevel);
+      return await alter([remembers ? withFormerPasswords(user, stored, 0) : user], [], signal);
+    },
+    async rotatePassword(request, { signal }) {
+      const { user, keepMs } = rotationFromProto(request);
+      const { security, cluster } = await leader.confirmed(signal);
+      requireLevel(cluster.features, formerPasswordsLevel);
+      const stored = existingUser(security, user.name);
+      if (!hasSameSalt(stored, user)) {
+        const text = `keeping the previous password needs the user's current salt and its ${stored.iterations} iterations, which a client can read only in secured mode`;
+        throw new DomainError('INVALID_REQUEST', text);
+      }
+      if (hasSameKeys(stored, user)) return unchanged();
+      return await alter([withFormerPasswords(user, stored, Math.ceil(clock.wallMs() + keepMs))], [], signal);
+    },
+    async revokePreviousPassword({ name }, { signal }) {
+      const stored = existingUser(await confirmed(signal), name);
+      return stored.former?.[0]?.expiresAtMs ? await alter([withoutKeptPassword(stored)], [], signal) : unchanged();
     },
     async deleteScramUser({ name }, { signal }) {
       const result = await alter([], [{ kind: 'user', name }], signal);
       if (result.deletedCount > 0) return result;
-      throw new DomainError('USER_NOT_FOUND', `user ${JSON.stringify(name.slice(0, 249))} does not exist`);
+      throw userNotFound(name);
     },
     async listScramUsers(_request, { signal }) {
       const users = (await confirmed(signal)).list('user');
-      return { users: users.map(({ name, iterations }) => ({ name, iterations, mechanism: scramMechanism })) };
+      return { users: users.map((user) => userToProto(user, clock.wallMs())) };
     },
+  };
+}
+
+export function securityCalls(options: SecurityCallsOptions): UserCalls & SecurityCalls {
+  const { leader } = options;
+  const { alter, confirmed } = securityAccess(options);
+  return {
+    ...userCalls(options),
     async createAcls({ acls }, { signal }) {
       const rules = aclsFromProto(acls);
       // The state machine cannot check this, because the logs of earlier releases contain such rules.
@@ -118,10 +159,23 @@ function isUser(security: SecurityView, principal: string): boolean {
   return security.get({ kind: 'user', name: principal.slice('User:'.length) }) !== undefined;
 }
 
-function hasCredential(stored: UserEntry | undefined, user: UserEntry): boolean {
-  const fields = ['salt', 'storedKey', 'serverKey'] as const;
+function existingUser(security: SecurityView, name: string): UserEntry {
+  const user = security.get({ kind: 'user', name });
+  if (user === undefined) throw userNotFound(name);
+  return user;
+}
+
+function userNotFound(name: string): DomainError {
+  return new DomainError('USER_NOT_FOUND', `user ${JSON.stringify(name.slice(0, 249))} does not exist`);
+}
+
+function hasSameSalt(stored: UserEntry, user: UserEntry): boolean {
+  return stored.iterations === user.iterations && Buffer.compare(stored.salt, user.salt) === 0;
+}
+
+function hasSameKeys(stored: UserEntry, user: UserEntry): boolean {
   return (
-    stored?.iterations === user.iterations && fields.every((field) => Buffer.compare(stored[field], user[field]) === 0)
+    Buffer.compare(stored.storedKey, user.storedKey) === 0 && Buffer.compare(stored.serverKey, user.serverKey) === 0
   );
 }
 

@@ -2,16 +2,28 @@
  * Validates the users, ACLs and quotas in admin requests and converts them to metadata entries. Throws INVALID_REQUEST.
  */
 import { create } from '@bufbuild/protobuf';
-import { type Acl, type Quota, QuotaSchema, type UpsertScramUserRequest } from '@fleetmq/gen/controller/admin';
+import { timestampFromMs } from '@bufbuild/protobuf/wkt';
+import {
+  type Acl,
+  type Quota,
+  QuotaSchema,
+  type RotatePasswordRequest,
+  type ScramUser,
+  ScramUserSchema,
+  type UpsertScramUserRequest,
+} from '@fleetmq/gen/controller/admin';
 import type { AclEntry, QuotaEntry, UserEntry } from '@fleetmq/metadata';
+import { keptPassword } from '@fleetmq/metadata/internal';
+import { durationFromProto } from '@fleetmq/metadata/wire';
 import { checkAcl } from '@fleetmq/security';
 import { DomainError } from '@fleetmq/shared';
 
-export const scramMechanism = 'SCRAM-SHA-256';
+const scramMechanism = 'SCRAM-SHA-256';
 const perRequestMax = 1_000;
 const keyBytes = 32;
+const keepMaxMs = 30 * 86_400_000;
 
-export function userFromProto(request: UpsertScramUserRequest): UserEntry {
+export function userFromProto(request: Omit<UpsertScramUserRequest, '$typeName'>): UserEntry {
   const { name, mechanism, salt, storedKey, serverKey } = request;
   const iterations = request.iterations === 0 ? 600_000 : request.iterations;
   check(
@@ -31,6 +43,19 @@ export function userFromProto(request: UpsertScramUserRequest): UserEntry {
     `stored_key and server_key must have ${keyBytes} bytes`,
   );
   return { kind: 'user', name, iterations, salt, storedKey, serverKey, version: 0 };
+}
+
+export function rotationFromProto(request: RotatePasswordRequest): { user: UserEntry; keepMs: number } {
+  const keepMs = durationFromProto(request.keepPrevious, 'keep_previous') ?? 0;
+  check(keepMs >= 1 && keepMs <= keepMaxMs, `the previous password can be kept for 1 ms to 30 days, not ${keepMs} ms`);
+  return { user: userFromProto({ ...request, mechanism: scramMechanism }), keepMs };
+}
+
+export function userToProto(user: UserEntry, wallMs: number): ScramUser {
+  const { name, iterations } = user;
+  const kept = keptPassword(user, wallMs);
+  const rotation = kept && { previousPasswordExpiresAt: timestampFromMs(kept.expiresAtMs) };
+  return create(ScramUserSchema, { name, iterations, mechanism: scramMechanism, ...rotation });
 }
 
 export function aclsFromProto(acls: readonly Acl[]): AclEntry[] {

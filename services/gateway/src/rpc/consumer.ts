@@ -7,7 +7,7 @@ import { type Answers, heldAnswer, heldAnswers } from '../shell/answers.ts';
 import { fetchBatch } from '../shell/fetch/fetch-batch.ts';
 import { fetchRaw } from '../shell/fetch/fetch-calls.ts';
 import { callPartitionLeader } from '../shell/routing/broker-calls.ts';
-import { callCoordinator, callerOf } from '../shell/routing/coordinator-calls.ts';
+import { callCoordinator, callerOf, withClientHost } from '../shell/routing/coordinator-calls.ts';
 import { callOffsets } from '../shell/routing/offset-calls.ts';
 import { watchMembers } from '../shell/routing/suspicions.ts';
 import type { Upstreams } from '../shell/routing/upstreams.ts';
@@ -77,12 +77,14 @@ export function consumerRoutes(deps: ConsumerDeps): ServiceRoutes {
         const { topicPartition } = decodeRequest(method.repairPartition.input, request);
         return toLeader(method.repairPartition, topicPartition, request, context);
       },
-      joinGroup: fromMember(method.joinGroup),
+      joinGroup: (request: Uint8Array, context: RawContext) =>
+        fromMember(method.joinGroup)(withClientHost(request, context), context),
       leaveGroup: toCoordinator(method.leaveGroup),
       commitOffsets: toCoordinator(method.commitOffsets),
       groupHeartbeat: fromMember(method.groupHeartbeat),
       fetchOffsets: toCoordinator(method.fetchOffsets),
       deleteGroup: toCoordinator(method.deleteGroup),
+      removeMember: toCoordinator(method.removeMember),
       deleteOffsets: toCoordinator(method.deleteOffsets),
       describeGroup: toCoordinator(method.describeGroup),
       resetOffsets: toCoordinator(method.resetOffsets),

@@ -5,10 +5,12 @@ import type { ServiceImpl } from '@connectrpc/connect';
 import { type AuthService, RevokeTokensRequestSchema } from '@fleetmq/gen/client/auth';
 import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
+import { peerHost } from '@fleetmq/security';
 import { endUserOf } from '@fleetmq/security/gate/internal';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { heldAnswer } from '../shell/answers.ts';
 import { publishAs } from '../shell/end-users/writes.ts';
+import { IdleMembers } from '../shell/messages/idle-members.ts';
 import { MessageReader } from '../shell/messages/message-reader.ts';
 import { publish } from '../shell/messages/publish.ts';
 import { PullCall } from '../shell/messages/pull.ts';
@@ -23,7 +25,8 @@ import { encodeWorked, readWork } from '../wire/messages/work.ts';
 export function messageRoutes(node: GatewayNode, bounds: FetchBounds): ServiceRoutes {
   const { ports, upstreams, latest, answers, endUserWrites, memberships } = node;
   const reader = new MessageReader(node);
-  const deps = { ...ports, upstreams, latest, reader, endUserWrites, memberships };
+  const idleMembers = new IdleMembers(upstreams);
+  const deps = { ...ports, upstreams, latest, reader, idleMembers, endUserWrites, memberships };
   const auth = node.logins.routes.typed as unknown as ServiceImpl<typeof AuthService>;
   return serviceRoutes(
     MessageService,
@@ -39,7 +42,8 @@ export function messageRoutes(node: GatewayNode, bounds: FetchBounds): ServiceRo
       },
       pull: (request: Uint8Array, context: RawContext) =>
         heldAnswer(answers, context, bounds, async (trusted) => {
-          const call = new PullCall(deps, readPull(request, trusted, ports.checksum), context);
+          const params = readPull(request, trusted, ports.checksum, peerHost(context.connection.address));
+          const call = new PullCall(deps, params, context);
           return encodePulled(await call.run().catch(rethrowForStubs), ports.checksum);
         }),
       work: (request: Uint8Array, context: RawContext) =>

@@ -228,6 +228,7 @@ export class FakeBroker {
         joinGroup: groupCall,
         leaveGroup: groupCall,
         deleteGroup: groupCall,
+        removeMember: groupCall,
         deleteOffsets: groupCall,
         groupHeartbeat: groupCall,
         fetchOffsets: groupCall,

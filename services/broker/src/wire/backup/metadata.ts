@@ -8,7 +8,13 @@ import {
   ArchiveTopicSchema,
 } from '@fleetmq/gen/broker/archive';
 import { SecurityEntrySchema } from '@fleetmq/gen/controller/security_state';
-import { hasLevel, type MetadataSnapshotImage, replicationFactorOf, type SecurityKind } from '@fleetmq/metadata';
+import {
+  hasLevel,
+  type MetadataSnapshotImage,
+  replicationFactorOf,
+  type SecurityEntry,
+  type SecurityKind,
+} from '@fleetmq/metadata';
 import { recordExpiryLevel } from '@fleetmq/metadata/internal';
 import { securityEntryToProto, topicStateMessage } from '@fleetmq/metadata/wire';
 
@@ -23,11 +29,21 @@ export function archiveMetadata(metadata: MetadataSnapshotImage, deletions: Arch
       .filter(({ restoreId }) => restoreId === undefined)
       .map((topic) => ({ state: topicStateMessage(topic), replicationFactor: factors.get(topic.topicId) ?? 1 })),
     clusterConfig: Object.fromEntries(metadata.cluster.config),
-    security: (metadata.security ?? []).filter(({ kind }) => archivedKinds.has(kind)).map(securityEntryToProto),
+    security: (metadata.security ?? [])
+      .filter(({ kind }) => archivedKinds.has(kind))
+      .map(withoutFormerPasswords)
+      .map(securityEntryToProto),
     brokerCount: metadata.brokers.length,
     deletions,
     segmentRetention: !hasLevel(metadata.cluster.features, recordExpiryLevel),
   });
+}
+
+/** They refer to this cluster's metadata versions, and a restore must not bring back a password that has been revoked. */
+function withoutFormerPasswords(entry: SecurityEntry): SecurityEntry {
+  if (entry.kind !== 'user') return entry;
+  const { former, ...current } = entry;
+  return current;
 }
 
 /** Compares the topics, the settings and the security entries. */

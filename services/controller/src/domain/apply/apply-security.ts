@@ -9,7 +9,9 @@ import {
   type SecurityKind,
   type SecurityView,
   securityKey,
+  type UserEntry,
 } from '@fleetmq/metadata';
+import { DomainError } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
 import type { AlterSecurity } from '../commands.ts';
 import type { Applied, ApplyContext, MetadataView } from '../view.ts';
@@ -50,7 +52,7 @@ export function applyAlterSecurity(view: MetadataView, command: AlterSecurity, c
   let sequence = security.list('acl').at(-1)?.sequence ?? 0;
   for (const entry of command.put) {
     const key = securityKey(entry);
-    if (entry.kind === 'user') put.set(key, { ...entry, version: context.index });
+    if (entry.kind === 'user') put.set(key, { ...entry, version: versionOf(entry, security, context) });
     else if (entry.kind === 'subject-revocation')
       put.set(key, { ...entry, version: context.index, expiresAtMs: context.timestampMs + subjectRevocationMs });
     else if (entry.kind !== 'acl') put.set(key, entry);
@@ -63,6 +65,17 @@ export function applyAlterSecurity(view: MetadataView, command: AlterSecurity, c
     ...Array.from(put.values(), (entry) => ({ kind: 'security-changed', entry }) as const),
   ];
   return { events, result };
+}
+
+/**
+ * An entry with former passwords was derived from the stored one, and must not undo a change that came in between. If it
+ * has a version, it keeps the current password and its tokens.
+ */
+function versionOf(user: UserEntry, security: SecurityView, { index }: ApplyContext): number {
+  if (user.former === undefined) return index;
+  const expected = user.version || user.former[0]?.version;
+  if (security.get(user)?.version === expected) return user.version || index;
+  throw new DomainError('NOT_AVAILABLE', `another call has just changed user ${user.name}: try again`);
 }
 
 function checkCapacity(

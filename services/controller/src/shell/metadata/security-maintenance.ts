@@ -1,14 +1,15 @@
 /**
  * The leader's background task for authentication: it creates the first administrator while no user exists, resets the
- * administrator if the operator has configured that, creates and rotates the token keys, and removes expired revocations of subjects.
- * The administrator comes
- * first, because nodes ask clients to retry their login until a key exists. A failure is logged once and retried every
+ * administrator if the operator has configured that, creates and rotates the token keys, and removes expired revocations of subjects
+ * and previous passwords. The administrator comes first,
+ * because nodes ask clients to retry their login until a key exists. A failure is logged once and retried every
  * second.
  */
 
 import { create } from '@bufbuild/protobuf';
 import { UpsertScramUserRequestSchema } from '@fleetmq/gen/controller/admin';
 import { levelOf, resourceTypes, type SecurityEntry, securityKey, type TokenKeyEntry } from '@fleetmq/metadata';
+import { keptPassword, withoutKeptPassword } from '@fleetmq/metadata/internal';
 import { checkAcl } from '@fleetmq/security';
 import { deriveCredential } from '@fleetmq/security/scram';
 import { type Clock, chunksOf, type Logger, type Random, type Timer, type Timers } from '@fleetmq/shared';
@@ -95,6 +96,7 @@ export class SecurityMaintenance implements Disposable {
     }
     if (isSecured) await this.#try('rotate the token keys', this.#rotateKeys());
     await this.#try('remove expired revocations', this.#sweep());
+    await this.#try('end an expired password', this.#endKeptPasswords());
     this.#isRunning = false;
   }
 
@@ -153,6 +155,21 @@ export class SecurityMaintenance implements Disposable {
       .filter(({ expiresAtMs }) => expiresAtMs < nowMs);
     for (const some of chunksOf(expired, sweptMax))
       await proposals.propose({ kind: 'alter-security', put: [], remove: some.map(securityKey), onlyIfNoUsers: false });
+  }
+
+  /** Nodes refuse such a password by their own clocks. This change makes them end its open streams too. */
+  async #endKeptPasswords(): Promise<void> {
+    const { proposals, stateMachine, clock, logger } = this.#options;
+    for (const user of stateMachine.image.security.list('user')) {
+      if (!user.former?.[0]?.expiresAtMs || keptPassword(user, clock.wallMs()) !== undefined) continue;
+      await proposals.propose({
+        kind: 'alter-security',
+        put: [withoutKeptPassword(user)],
+        remove: [],
+        onlyIfNoUsers: false,
+      });
+      logger.info({ audit: true, principal: `User:${user.name}` }, 'previous password expired');
+    }
   }
 
   async #try(task: string, work: Promise<void>): Promise<void> {

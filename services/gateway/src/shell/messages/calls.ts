@@ -14,6 +14,12 @@ export function within(context: MessageContext, limitMs: number): MessageContext
   return { signal, draining, values, deadlineMs, header: (name) => context.header(name) };
 }
 
+/** Returns the same context with another signal. */
+export function withSignal(context: MessageContext, signal: AbortSignal): MessageContext {
+  const { draining, values, deadlineMs } = context;
+  return { signal, draining, values, deadlineMs, header: (name) => context.header(name) };
+}
+
 /** Throws unless the topic exists. The caller must have been authorized. */
 export async function findTopic(upstreams: Upstreams, topic: string): Promise<TopicImage> {
   await upstreams.lookFor([{ topic, partition: 0 }]);

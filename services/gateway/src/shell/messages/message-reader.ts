@@ -46,6 +46,8 @@ interface ReaderDeps {
 
 /** A call's own poll covers all its partitions, which is cheaper while there are few calls. */
 const ownPollsMax = 16;
+/** An idle member's own polls cost about as many calls as following this many partitions. */
+const followersPerPoll = 4;
 /** How soon a waiting call looks again at a partition that has failed. */
 const recheckMs = 500;
 const restMs = 3_000;
@@ -97,12 +99,43 @@ export class MessageReader {
    * once, and the caller waits in `read`.
    */
   async waitInCrowd(read: Read, waitMs: number): Promise<boolean> {
-    if (waitMs <= 0 || this.#polls < ownPollsMax || read.context.draining.aborted) return false;
+    return this.isCrowded && (await this.#waitOnFollowers(read, waitMs, Number.POSITIVE_INFINITY));
+  }
+
+  get isCrowded(): boolean {
+    return this.#polls >= ownPollsMax;
+  }
+
+  /** Waits for an idle member, and takes no messages. Returns false if there is nothing to read, or if the signal aborts. */
+  async wait(read: Read, waitMs: number): Promise<boolean> {
+    const { signal } = read.context;
+    const addedMax = this.isCrowded ? Number.POSITIVE_INFINITY : followersPerPoll * (this.#polls + 1);
+    if (await this.#waitOnFollowers(read, waitMs, addedMax)) return !signal.aborted;
+    const positions = inTurn(read.cursor);
+    if (this.#isAnyCached(read, positions)) return true;
+    const failures = new Map<number, DomainError>();
+    try {
+      const runs = await this.#fetchMissing({ ...read, failures }, positions, waitMs);
+      return runs.size > 0 || failures.size > 0;
+    } catch (error) {
+      if (signal.aborted) return false;
+      throw error;
+    }
+  }
+
+  #isAnyCached(read: Read, positions: readonly KnownPosition[]): boolean {
+    return positions.some((each) => this.#cache.find(this.#keyOf(read, each), each.offset) !== undefined);
+  }
+
+  /** Returns false at once if that is not possible, or would take more than `addedMax` new followers. */
+  async #waitOnFollowers(read: Read, waitMs: number, addedMax: number): Promise<boolean> {
+    if (waitMs <= 0 || read.context.draining.aborted) return false;
     const positions = inTurn(read.cursor).filter((position) => this.#knownFailure(read, position) === undefined);
-    if (positions.some((each) => this.#cache.find(this.#keyOf(read, each), each.offset) !== undefined)) return true;
+    if (this.#isAnyCached(read, positions)) return true;
     const places = positions.map((position) => this.#crowd.placeOf(logOf(read, position), position.offset));
     if (places.includes('behind')) return true;
     const added = positions.filter((position) => !this.#crowd.has(logOf(read, position))).length;
+    if (added > addedMax) return false;
     if (places.includes('unknown') || this.#polls + this.#crowd.size + added > this.#pollsMax(read)) return false;
     const limitMs = positions.length < read.cursor.positions.length ? Math.min(waitMs, recheckMs) : waitMs;
     await this.#upstreams.pause(limitMs, read.context.signal, (wake) => {

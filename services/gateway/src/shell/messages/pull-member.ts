@@ -20,23 +20,28 @@ import { commitOffsets, fetchCommitted, findStarts, type MemberCalls } from '../
 import { atOffset } from '../routing/offset-calls.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
 import { leaderFailure, type MessageContext, within } from './calls.ts';
+import type { IdleMembers } from './idle-members.ts';
 
 interface MemberDeps {
   readonly upstreams: Upstreams;
   readonly random: Random;
+  readonly idleMembers: IdleMembers;
 }
 
 const { method } = ConsumerService;
 const callMs = 20_000;
 const lateMax = 3;
 const idleBeats = 5;
+/** A busy gateway's rounds are late, and must not make all members send their own heartbeats. A session allows for 2. */
+const keptIntervals = 1.75;
+const woken = new DomainError('CANCELLED', 'the member must send a heartbeat');
 
 export class PullMember {
   /** Whether the member had lost its partitions before this call. */
   hasRejoined = false;
   /** When the next heartbeat is due. */
   nextBeatMs = 0;
-  /** The same for a member that waits among many, whose heartbeats would otherwise keep the servers busy. */
+  /** The same for a member that waits among many, if the brokers are too old for combined heartbeats. */
   nextIdleBeatMs = 0;
   /** Whether a partition without a position has begun at a `start` other than the earliest. */
   hasUsedStart = false;
@@ -46,6 +51,10 @@ export class PullMember {
   readonly #params: PullParams;
   readonly cursor: PullCursor;
   #context: MessageContext;
+  /** Whether `resume` has been put off, because the call may never need a heartbeat of its own. */
+  #isDeferred = false;
+  /** The interval that the coordinator has asked for in this call. */
+  #intervalMs: number | undefined;
 
   constructor(deps: MemberDeps, params: PullParams, cursor: PullCursor, context: MessageContext) {
     this.#deps = deps;
@@ -55,8 +64,79 @@ export class PullMember {
     this.#context = context;
   }
 
-  /** Commits the cursor, and joins the group if necessary. Throws PROCESSING_TIMEOUT. */
+  /** Commits the cursor, and joins the group if necessary. With nothing to commit, it defers that. Throws PROCESSING_TIMEOUT. */
   async resume(): Promise<void> {
+    const { memberEpoch, timeoutMs, positions } = this.cursor;
+    const isUnchanged = memberEpoch > 0 && timeoutMs === this.#params.timeoutMs;
+    const hasNoWork = positions.every(({ offset, hasMoved }) => offset !== undefined && !hasMoved);
+    this.#isDeferred = isUnchanged && hasNoWork && this.#params.waitMs > 0 && this.#deps.idleMembers.isAvailable;
+    if (!this.#isDeferred) await this.#resume();
+  }
+
+  /** Whether the member must wait with `whileIdle`, and call `beatIfDue` before it reads. */
+  get isDeferred(): boolean {
+    return this.#isDeferred;
+  }
+
+  /** Whether the member may wait with `whileIdle`. In a rebalance, it sends its own heartbeats, which are more frequent. */
+  get canIdle(): boolean {
+    const { isAvailable, heartbeatMs = 0 } = this.#deps.idleMembers;
+    const isSettled = (this.#intervalMs ?? heartbeatMs) >= heartbeatMs;
+    return isAvailable && isSettled && this.cursor.positions.every(({ offset }) => offset !== undefined);
+  }
+
+  /** Leaves the heartbeats to the gateway during `wait`, whose signal aborts if the member must send one itself. */
+  async whileIdle<Result>(wait: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
+    const { idleMembers } = this.#deps;
+    const { group: groupId, memberId, memberEpoch, positions } = this.cursor;
+    const intervalMs = Math.min(this.#intervalMs ?? idleMembers.heartbeatMs ?? this.#beatMaxMs, this.#beatMaxMs);
+    const waiting = new AbortController();
+    let isWaiting = true;
+    const onKept = (sentAtMs: number): void => {
+      if (!isWaiting || waiting.signal.aborted) return;
+      this.#isDeferred = false;
+      this.nextBeatMs = sentAtMs + keptIntervals * intervalMs;
+    };
+    const wake = (): void => {
+      if (!isWaiting) return;
+      this.nextBeatMs = 0;
+      waiting.abort(woken);
+    };
+    const onLeft = (): void => {
+      this.#isDeferred = false;
+      wake();
+    };
+    const { signal } = this.#context;
+    const onAbort = (): void => waiting.abort(signal.reason);
+    const member = { groupId, memberId, memberEpoch, partitionCount: positions.length, onKept, onLeft, wake };
+    signal.throwIfAborted();
+    signal.addEventListener('abort', onAbort);
+    const remove = idleMembers.add(member, intervalMs);
+    try {
+      return await wait(waiting.signal);
+    } finally {
+      isWaiting = false;
+      remove();
+      signal.removeEventListener('abort', onAbort);
+    }
+  }
+
+  /** Renews the session without committing or releasing anything, so the cursor stays valid. Throws PROCESSING_TIMEOUT. */
+  async extend(): Promise<void> {
+    const response = await this.#heartbeat(true);
+    if (typeof response !== 'string') return;
+    const why =
+      response === 'STALE_EPOCH'
+        ? 'a later call has replaced it'
+        : `the member has left, was removed or exceeded its processing_timeout of ${this.cursor.timeoutMs} ms`;
+    throw new DomainError(
+      'PROCESSING_TIMEOUT',
+      `the cursor cannot be extended, because ${why}: continue with an ordinary Pull`,
+    );
+  }
+
+  async #resume(): Promise<void> {
+    this.#isDeferred = false;
     const cursor = this.cursor;
     const { timeoutMs } = this.#params;
     if (cursor.memberEpoch > 0) {
@@ -77,7 +157,10 @@ export class PullMember {
   }
 
   async beatIfDue(): Promise<boolean> {
-    return this.#deps.upstreams.clock.monotonicMs() < this.nextBeatMs || (await this.beat());
+    const isDue = this.#deps.upstreams.clock.monotonicMs() >= this.nextBeatMs;
+    if (!this.#isDeferred) return !isDue || (await this.beat());
+    await this.#resume();
+    return true;
   }
 
   /** Finds the offsets of the partitions that have none yet, and notes those for which that fails. */
@@ -110,8 +193,9 @@ export class PullMember {
   }
 
   /** Commits the cursor and leaves. Throws PROCESSING_TIMEOUT if its messages have not been committed by anyone. */
-  async leave(): Promise<void> {
-    const isCommitted = (await this.commit()) || (await this.#isGroupPast(this.#moved));
+  async leave(isTopicGone: boolean): Promise<void> {
+    this.#deps.idleMembers.noteLeaving(this.cursor.memberId);
+    const isCommitted = isTopicGone || (await this.commit()) || (await this.#isGroupPast(this.#moved));
     // A call that the caller has cancelled may have changed the epoch.
     if ((await this.#leave()) === 'STALE_EPOCH') {
       await this.#join();
@@ -156,14 +240,14 @@ export class PullMember {
 
   /** A member that joins under its own ID starts afresh, so a retry never adds a second one. */
   async #join(): Promise<void> {
-    const { topic, timeoutMs } = this.#params;
+    const { topic, timeoutMs, clientHost } = this.#params;
     // The session also covers the time from the last heartbeat until the response arrives.
     const sessionTimeout = durationToProto(timeoutMs + 2 * this.#beatMaxMs);
     const { caller, context } = this.#calls;
     const joined = await askCoordinator(
       this.#deps,
       method.joinGroup,
-      { ...caller, topics: [topic], sessionTimeout },
+      { ...caller, topics: [topic], sessionTimeout, clientHost },
       context(),
     );
     this.cursor.timeoutMs = timeoutMs;
@@ -175,6 +259,7 @@ export class PullMember {
     if (typeof response === 'string') return false;
     const intervalMs = durationFromProto(response.heartbeatInterval, 'heartbeat_interval') || this.#beatMaxMs;
     const nowMs = this.#deps.upstreams.clock.monotonicMs();
+    this.#intervalMs = intervalMs;
     this.nextBeatMs = nowMs + Math.min(intervalMs, this.#beatMaxMs);
     this.nextIdleBeatMs = nowMs + Math.min(idleBeats * intervalMs, Math.ceil(this.#params.timeoutMs / 4));
     if (response.assignment === undefined) return true;
@@ -192,10 +277,10 @@ export class PullMember {
       .sort((a, b) => a.partition - b.partition);
   }
 
-  #heartbeat(): Promise<GroupHeartbeatResponse | Fencing> {
+  #heartbeat(extend = false): Promise<GroupHeartbeatResponse | Fencing> {
     const { caller, context } = this.#calls;
     const owned = this.#targetsOf(this.cursor.positions);
-    return unlessFenced(askCoordinator(this.#deps, method.groupHeartbeat, { ...caller, owned }, context()));
+    return unlessFenced(askCoordinator(this.#deps, method.groupHeartbeat, { ...caller, owned, extend }, context()));
   }
 
   #leave(): Promise<object | Fencing> {

@@ -4,16 +4,17 @@
  */
 import { IsolationLevel } from '@fleetmq/gen/client/consumer';
 import { isQueue, requireLevel } from '@fleetmq/metadata';
-import { sessionTimeoutLevel } from '@fleetmq/metadata/internal';
+import { extendLevel, sessionTimeoutLevel } from '@fleetmq/metadata/internal';
 import type { LatestMetadata } from '@fleetmq/metadata/link';
-import { isThrottled } from '@fleetmq/security/gate';
+import { isThrottled, rightsOf } from '@fleetmq/security/gate';
 import { DomainError, isDomainError, type Logger, type Random, randomId } from '@fleetmq/shared';
 import { assertSameReader, inTurn, moveTo, newCursor, type PullCursor } from '../../domain/messages/cursor.ts';
 import { Page } from '../../domain/messages/page.ts';
 import type { Pulled, PullParams } from '../../wire/messages/pull.ts';
 import { atOffset, findOffsets, type Question } from '../routing/offset-calls.ts';
 import type { Upstreams } from '../routing/upstreams.ts';
-import { findTopic, idle, type MessageContext, within } from './calls.ts';
+import { findTopic, idle, type MessageContext, within, withSignal } from './calls.ts';
+import type { IdleMembers } from './idle-members.ts';
 import type { MessageReader, Read } from './message-reader.ts';
 import { PullMember } from './pull-member.ts';
 
@@ -21,6 +22,7 @@ interface PullDeps {
   readonly upstreams: Upstreams;
   readonly latest: Pick<LatestMetadata, 'reach'>;
   readonly reader: MessageReader;
+  readonly idleMembers: IdleMembers;
   readonly random: Random;
   readonly logger: Logger;
 }
@@ -31,8 +33,10 @@ const quotaCheckMs = 100;
 const waitShare = 0.8;
 const startWarning =
   'the group is new, or had no members for groups.offsets-retention-ms, so it skips the messages before its start';
+const rejoinWarning =
+  'the member had left or exceeded its processing_timeout, or was removed, and has joined again: its uncommitted messages are delivered again';
 const idleWarning =
-  'other members have all partitions so far; one that stopped without leaving keeps them for its processing_timeout';
+  'other members have all partitions so far; one that stopped without leaving keeps them for its processing_timeout, or until fleetmq group remove-member';
 
 export class PullCall {
   readonly #deps: PullDeps;
@@ -53,6 +57,8 @@ export class PullCall {
 
   async run(): Promise<Pulled> {
     const params = this.#params;
+    if (params.cursor !== undefined) assertSameReader(params.cursor, params);
+    if (params.cursor !== undefined && params.leave) return await this.#leave(params.cursor);
     const cursor = await this.#openCursor();
     if (params.group === '') {
       await this.#addPartitions(cursor);
@@ -61,17 +67,12 @@ export class PullCall {
     }
     requireLevel(this.#deps.upstreams.image.cluster.features, sessionTimeoutLevel);
     const member = new PullMember(this.#deps, params, cursor, this.#context);
-    if (params.leave) {
-      if (params.cursor !== undefined) await member.leave();
-      return this.#response(undefined, false);
-    }
+    if (params.leave) return this.#response(undefined, false);
+    if (params.extend) return await this.#extend(member);
     try {
       await member.resume();
-      if (member.hasRejoined)
-        this.#warn(
-          'the member had left or exceeded its processing_timeout, and has joined again: its uncommitted messages are delivered again',
-        );
       await this.#fill(cursor, member);
+      if (member.hasRejoined) this.#warn(rejoinWarning);
       if (member.hasUsedStart) this.#warnings.push(startWarning);
       if (params.cursor === undefined && cursor.positions.length === 0) this.#warnings.push(idleWarning);
       return this.#response(cursor, member.hasRejoined);
@@ -81,12 +82,38 @@ export class PullCall {
     }
   }
 
+  /** It succeeds even if the topic is gone, because the member would otherwise keep the partitions of its successor. */
+  async #leave(cursor: PullCursor): Promise<Pulled> {
+    const isTopicGone = await this.#isTopicGone(cursor);
+    if (isTopicGone)
+      this.#warnings.push(`nothing was committed, because the cursor's topic ${cursor.topic} was deleted`);
+    if (cursor.group === '') return this.#response(cursor, false);
+    await new PullMember(this.#deps, this.#params, cursor, this.#context).leave(isTopicGone);
+    return this.#response(undefined, false);
+  }
+
+  async #extend(member: PullMember): Promise<Pulled> {
+    const { cursor } = member;
+    requireLevel(this.#deps.upstreams.image.cluster.features, extendLevel);
+    await member.extend();
+    if (this.#params.timeoutMs !== cursor.timeoutMs)
+      this.#warnings.push(`extend cannot change processing_timeout, which remains ${cursor.timeoutMs} ms`);
+    return this.#response(cursor, false);
+  }
+
+  /** The cursor may come from a gateway with newer metadata, so this is true only if the controllers confirm it. */
+  async #isTopicGone({ topic, topicId }: PullCursor): Promise<boolean> {
+    const { upstreams, latest } = this.#deps;
+    const differs = (): boolean => topicId !== upstreams.image.topicByName(topic)?.topicId;
+    return differs() && (await latest.reach()) && differs();
+  }
+
   async #openCursor(): Promise<PullCursor> {
-    const { upstreams, latest, random } = this.#deps;
+    const { upstreams, random } = this.#deps;
     const { topic: name, group, cursor } = this.#params;
-    if (cursor !== undefined) assertSameReader(cursor, this.#params);
-    // The cursor may come from a gateway with newer metadata.
-    if (cursor !== undefined && cursor.topicId !== upstreams.image.topicByName(name)?.topicId) await latest.reach();
+    // The caller has to start again as a new member, which must not wait for this one's timeout.
+    if (cursor !== undefined && (await this.#isTopicGone(cursor)) && group !== '')
+      await new PullMember(this.#deps, this.#params, cursor, this.#context).abandon();
     const topic = await findTopic(upstreams, name);
     if (isQueue(topic))
       throw new DomainError('INVALID_REQUEST', `${name} is a queue: lease its jobs with Work or QueueService.PollJobs`);
@@ -115,10 +142,10 @@ export class PullCall {
   async #fill(cursor: PullCursor, member?: PullMember): Promise<void> {
     const [page, failures, context] = [this.#page, this.#failures, this.#context];
     const { asText, clientId } = this.#params;
-    for (;;) {
+    for (let isFirst = true; ; isFirst = false) {
       failures.clear();
       await member?.resolve(failures);
-      if (!(await this.#waitAndRead({ cursor, page, failures, asText, clientId, context }, member))) break;
+      if (!(await this.#waitAndRead({ cursor, page, failures, asText, clientId, context }, member, isFirst))) break;
       const hasSkipped = await this.#skipDeleted(cursor);
       context.signal.throwIfAborted();
       if (!page.isEmpty) break;
@@ -131,11 +158,14 @@ export class PullCall {
   }
 
   /** Returns false if the member was fenced. */
-  async #waitAndRead(read: Read, member: PullMember | undefined): Promise<boolean> {
+  async #waitAndRead(read: Read, member: PullMember | undefined, isFirst: boolean): Promise<boolean> {
     const { reader, upstreams } = this.#deps;
     const until = (beatMs = this.#endMs): number => Math.max(0, Math.min(this.#endMs, beatMs) - this.#nowMs);
     if (isThrottled(read.context)) {
+      if (member?.isDeferred) await member.beatIfDue();
       await idle(upstreams, Math.min(until(member?.nextBeatMs), quotaCheckMs), read.context);
+    } else if (member !== undefined && (member.isDeferred || (member.canIdle && (!isFirst || reader.isCrowded)))) {
+      return await this.#waitIdly(read, member, until());
     } else if (await reader.waitInCrowd(read, until(member?.nextIdleBeatMs))) {
       // The caller gets its whole processing_timeout only after a recent heartbeat.
       if ((await member?.beatIfDue()) === false) return false;
@@ -143,6 +173,25 @@ export class PullCall {
     } else {
       await reader.read(read, until(member?.nextBeatMs));
     }
+    return true;
+  }
+
+  /** Waits without taking messages, because a heartbeat may change the assignment first. Returns false if the member was fenced. */
+  async #waitIdly(read: Read, member: PullMember, waitMs: number): Promise<boolean> {
+    const { reader } = this.#deps;
+    const { cursor, context } = read;
+    const { positions } = cursor;
+    const isReadable = await member.whileIdle((signal) =>
+      reader.wait({ ...read, context: withSignal(context, signal) }, waitMs),
+    );
+    context.signal.throwIfAborted();
+    // Combined heartbeats are not authorized, so no broker would notice that a permission was revoked during the wait.
+    rightsOf(context).require('READ', 'topic', cursor.topic);
+    rightsOf(context).require('READ', 'group', cursor.group);
+    if (!(await member.beatIfDue())) return false;
+    const isReassigned = cursor.positions !== positions;
+    if (isReassigned) await member.resolve(read.failures);
+    if (isReadable || isReassigned) await reader.read(read, 0, true);
     return true;
   }
 

@@ -10,7 +10,7 @@ import { decodeRequest } from '../decode-request.ts';
 import type { FetchBounds } from '../fetch.ts';
 import { decodePullCursor, encodePullCursor } from './cursor.ts';
 
-export interface PullParams extends Pick<PullRequest, 'topic' | 'group' | 'leave' | 'asText' | 'clientId'> {
+export interface PullParams extends Pick<PullRequest, 'topic' | 'group' | 'leave' | 'extend' | 'asText' | 'clientId'> {
   readonly cursor: PullCursor | undefined;
   /** Undefined means the earliest offset. */
   readonly start: StartPosition | undefined;
@@ -18,6 +18,8 @@ export interface PullParams extends Pick<PullRequest, 'topic' | 'group' | 'leave
   readonly bytesMax: number;
   readonly waitMs: number;
   readonly timeoutMs: number;
+  /** The caller's IP address. */
+  readonly clientHost: string;
 }
 
 export interface Pulled {
@@ -35,10 +37,15 @@ const warningsMax = 10;
 const utf8 = new TextEncoder();
 
 /** Throws INVALID_REQUEST. */
-export function readPull(bytes: Uint8Array, bounds: FetchBounds, checksum: Checksum): PullParams {
+export function readPull(bytes: Uint8Array, bounds: FetchBounds, checksum: Checksum, clientHost = ''): PullParams {
   const request = decodeRequest(PullRequestSchema, bytes);
-  const { topic, group, cursor, leave, asText, clientId, maxMessages } = request;
-  const timeoutMs = Math.ceil(durationFromProto(request.processingTimeout, 'processing_timeout') || timeout.defaultMs);
+  const { topic, group, leave, extend, asText, clientId, maxMessages } = request;
+  const cursor = request.cursor === '' ? undefined : decodePullCursor(request.cursor, checksum);
+  if (extend && leave) throw invalid('set only one of extend and leave');
+  if (extend && (group === '' || cursor === undefined))
+    throw invalid('extend needs a group, and the cursor whose messages it keeps');
+  const defaultMs = (extend && cursor?.timeoutMs) || timeout.defaultMs;
+  const timeoutMs = Math.ceil(durationFromProto(request.processingTimeout, 'processing_timeout') || defaultMs);
   if (timeoutMs < timeout.minMs || timeoutMs > timeout.maxMs)
     throw invalid(`processing_timeout is ${timeoutMs} ms, expected 1 s to 1 hour`);
   if (maxMessages > messages.max) throw invalid(`max_messages is ${maxMessages}; the limit is ${messages.max}`);
@@ -47,10 +54,12 @@ export function readPull(bytes: Uint8Array, bounds: FetchBounds, checksum: Check
     topic,
     group,
     leave,
+    extend,
+    clientHost,
     asText,
     clientId,
     timeoutMs,
-    cursor: cursor === '' ? undefined : decodePullCursor(cursor, checksum),
+    cursor,
     start: startOf(request),
     messagesMax: maxMessages || messages.default,
     bytesMax: Math.min(bounds.bytesDefault, bounds.bytesMax),
