@@ -46,7 +46,7 @@ export class QueueCoordinator {
 
   /** Returns the queue's jobs, which are none for a new queue. Throws INVALID_REQUEST if they cannot be decoded. */
   open(topicId: string): JobTable {
-    const table = this.#open.get(topicId) ?? new JobTable(topicId, this.#stored.get(topicId)?.slots ?? new Map());
+    const table = this.#open.get(topicId) ?? new JobTable(topicId, this.#stored.get(topicId) ?? new StoredSlots());
     this.#stored.delete(topicId);
     this.#open.set(topicId, table);
     return table;

@@ -10,19 +10,23 @@ export class EvictedIds {
   /** By the low half of the hash. An entry has the high half and the page's slot in one number, which takes 8 bytes. */
   readonly #buckets = new Map<number, number[]>();
 
-  add(hash: number, slot: number): void {
-    const bucket = this.#buckets.get(hash % bucketCount);
-    if (bucket === undefined) this.#buckets.set(hash % bucketCount, [entryOf(hash, slot)]);
-    else bucket.push(entryOf(hash, slot));
+  add(slot: number, hashes: Iterable<number> = []): void {
+    for (const hash of hashes) {
+      const bucket = this.#buckets.get(hash % bucketCount);
+      if (bucket === undefined) this.#buckets.set(hash % bucketCount, [entryOf(hash, slot)]);
+      else bucket.push(entryOf(hash, slot));
+    }
   }
 
-  delete(hash: number, slot: number): void {
-    const bucket = this.#buckets.get(hash % bucketCount) ?? [];
-    const index = bucket.indexOf(entryOf(hash, slot));
-    assert(index >= 0, 'the ID of an evicted job is not in the index');
-    bucket[index] = bucket.at(-1) as number;
-    bucket.pop();
-    if (bucket.length === 0) this.#buckets.delete(hash % bucketCount);
+  delete(slot: number, hashes: Iterable<number> = []): void {
+    for (const hash of hashes) {
+      const bucket = this.#buckets.get(hash % bucketCount) ?? [];
+      const index = bucket.indexOf(entryOf(hash, slot));
+      assert(index >= 0, 'the ID of an evicted job is not in the index');
+      bucket[index] = bucket.at(-1) as number;
+      bucket.pop();
+      if (bucket.length === 0) this.#buckets.delete(hash % bucketCount);
+    }
   }
 
   slotsOf(id: string): number[] {

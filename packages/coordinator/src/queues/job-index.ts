@@ -2,7 +2,6 @@
  * Keeps the indexes of a queue's jobs in step with its table. They are never stored. Call `remove` before any field of a job
  * changes, and `update` afterwards.
  */
-import { EvictedIds } from './evicted-ids.ts';
 import type { PageSummary } from './evicted-page.ts';
 import type { JobTable } from './job-table.ts';
 import { bytesOfEvictedPage, bytesOfJob } from './memory.ts';
@@ -35,7 +34,6 @@ export class JobIndex {
   unfinishedBytes = 0;
   rememberedBytes = 0;
   readonly #table: JobTable;
-  readonly #evictedIds = new EvictedIds();
 
   /** The stored leases last until `expiresAtMs`. */
   constructor(table: JobTable, wallMs: number, expiresAtMs: number) {
@@ -53,30 +51,28 @@ export class JobIndex {
     if (id === '') return undefined;
     const job = this.ids.get(id);
     if (job !== undefined) return job;
-    const slots = this.#evictedIds.slotsOf(id);
+    const slots = this.#table.evictedIds.slotsOf(id);
     if (slots.length > 0) throw new PageFault(slots);
     return undefined;
   }
 
   /** Call this after a page has been evicted or loaded. */
-  enterPage({ slot, jobs, summary }: TablePage): void {
+  enterPage({ jobs, summary }: TablePage): void {
     if (summary === undefined) {
       for (const job of jobs) this.#enter(job);
       return;
     }
     for (const standIn of jobs) this.schedule.add(standIn);
-    for (const hash of summary.idHashes ?? []) this.#evictedIds.add(hash, slot);
     this.#countEvicted(summary, jobs.length, 1);
   }
 
   /** Call this before a page is evicted, loaded or cleared. */
-  removePage({ slot, jobs, summary }: TablePage): void {
+  removePage({ jobs, summary }: TablePage): void {
     if (summary === undefined) {
       for (const job of jobs) this.remove(job);
       return;
     }
     for (const standIn of jobs) this.schedule.remove(standIn);
-    for (const hash of summary.idHashes ?? []) this.#evictedIds.delete(hash, slot);
     this.#countEvicted(summary, jobs.length, -1);
   }
 

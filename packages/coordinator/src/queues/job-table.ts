@@ -8,6 +8,7 @@
  * A page may be evicted (paging.ts). A method that needs its jobs then throws a PageFault before it changes anything.
  */
 import { assert, type WireReader } from '@fleetmq/shared';
+import type { EvictedIds } from './evicted-ids.ts';
 import { type PageSummary, stateIn } from './evicted-page.ts';
 import { LoadedPages } from './loaded-pages.ts';
 import {
@@ -20,12 +21,13 @@ import {
   type Page,
   pageOffsets,
 } from './record-codec.ts';
-import type { StoredSlot } from './stored-slots.ts';
+import type { StoredSlots } from './stored-slots.ts';
 import { jobsOf, type TablePage } from './table-page.ts';
 import { isFinished, isTombstone, type Job, type JobPosition, type JobState, type QueueRecord } from './values.ts';
 
 export class JobTable {
   readonly loaded: LoadedPages = new LoadedPages();
+  readonly evictedIds: EvictedIds;
   readonly #topicId: string;
   #cursors: number[] = [];
   /** By partition, and then by page number. */
@@ -45,8 +47,8 @@ export class JobTable {
   readonly #freeSlots: number[] = [];
   #lastSlot = cursorsSlot;
 
-  /** `stored` has the latest value of each slot. */
-  constructor(topicId: string, stored: ReadonlyMap<number, StoredSlot>) {
+  constructor(topicId: string, { slots: stored, evictedIds }: StoredSlots) {
+    this.evictedIds = evictedIds;
     this.#topicId = topicId;
     for (const [slot, { value, logOffset }] of stored) {
       this.#lastSlot = Math.max(this.#lastSlot, slot);
@@ -149,10 +151,16 @@ export class JobTable {
 
   /** Evicts a page, or without a summary loads it. */
   replace(page: TablePage, jobs: Job[], summary: PageSummary | undefined): void {
+    this.evictedIds.delete(page.slot, page.summary?.idHashes);
+    this.evictedIds.add(page.slot, summary?.idHashes);
     page.jobs = jobs;
     page.summary = summary;
     page.counts = undefined;
-    if (summary !== undefined) {
+    this.#register(page);
+  }
+
+  #register(page: TablePage): void {
+    if (page.summary !== undefined) {
       this.#evicted.set(page.slot, page);
       return;
     }
@@ -284,7 +292,7 @@ export class JobTable {
     const page: TablePage = { partition, number, slot, jobs, summary, counts: undefined };
     while (this.#pages.length <= partition) this.#pages.push(new Map());
     this.#pages[partition]?.set(number, page);
-    this.replace(page, jobs, summary);
+    this.#register(page);
     return page;
   }
 }

@@ -2,7 +2,9 @@
  * Collects the latest value of each slot of a queue that is not open. Most values are overwritten during a replay, so only
  * those that exceed a budget are decoded, oldest first, in order to evict them.
  */
+
 import { isDomainError } from '@fleetmq/shared';
+import { EvictedIds } from './evicted-ids.ts';
 import { evictedPageOf, type PageSummary } from './evicted-page.ts';
 import {
   attachmentKind,
@@ -13,7 +15,7 @@ import {
   updatedValueHeadBytes,
 } from './record-codec.ts';
 
-export interface StoredSlot {
+interface StoredSlot {
   /** The record's offset in the state log. */
   readonly logOffset: number;
   readonly value: Uint8Array | (Page & { readonly summary: PageSummary });
@@ -21,6 +23,8 @@ export interface StoredSlot {
 
 export class StoredSlots {
   readonly slots: Map<number, StoredSlot> = new Map();
+  /** It is filled during the replay, because doing so at once would block the event loop for a second per million IDs. */
+  readonly evictedIds: EvictedIds = new EvictedIds();
   /** The values that may yet be evicted, oldest first. */
   readonly #recent = new Map<number, Uint8Array>();
   #recentBytes = 0;
@@ -28,6 +32,7 @@ export class StoredSlots {
   /** An absent value deletes the slot. */
   set(slot: number, value: Uint8Array | undefined, logOffset: number): void {
     this.#forgetRecent(slot);
+    this.evictedIds.delete(slot, idHashesOf(this.slots.get(slot)?.value));
     if (value === undefined) {
       this.slots.delete(slot);
       return;
@@ -44,7 +49,9 @@ export class StoredSlots {
       if (this.#recentBytes <= bytesMax / 2) return;
       this.#forgetRecent(slot);
       const { logOffset } = this.slots.get(slot) as StoredSlot;
-      if (slot !== cursorsSlot) this.slots.set(slot, { logOffset, value: evicted(value) });
+      const kept = slot === cursorsSlot ? value : evicted(value);
+      this.slots.set(slot, { logOffset, value: kept });
+      this.evictedIds.add(slot, idHashesOf(kept));
     }
   }
 
@@ -52,6 +59,10 @@ export class StoredSlots {
     this.#recentBytes -= this.#recent.get(slot)?.length ?? 0;
     this.#recent.delete(slot);
   }
+}
+
+function idHashesOf(value: StoredSlot['value'] | undefined): Uint32Array | undefined {
+  return value instanceof Uint8Array ? undefined : value?.summary.idHashes;
 }
 
 function evicted(value: Uint8Array): StoredSlot['value'] {
