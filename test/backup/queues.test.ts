@@ -1,5 +1,8 @@
 /** A restored queue continues where the original was: finished jobs stay finished, and the others keep their state. */
+
 import assert from 'node:assert/strict';
+import { globSync, statSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { type Client, codec, NonRetriableError } from '@fleetmq/client/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
@@ -107,4 +110,33 @@ test('schedules and results are restored', async () => {
   assert.deepEqual([await copy.schedules(), await copy.result(added)], [[schedule], 1]);
   fleet.clock.advance(3_600_000);
   await waitFor('the scheduled job', async () => (await statesOf(client, 'copy')).length === 1);
+});
+
+test('a state that is too large for the plan is read from the backup, and restored without loading it all', async () => {
+  using store = storeDirectory();
+  using data = storeDirectory();
+  await using fleet = await startBackedUp(store.path, {
+    storage: { folder: data.path },
+    broker: { 'queues.memory-bytes': '1 MiB' },
+  });
+  const { client } = fleet;
+  const { queues, backup } = client.admin;
+  await queues.create('jobs');
+  const queue = client.queue('jobs', { value: codec.string });
+  const count = 1_500;
+  const fail = ({ value }) => {
+    throw Object.assign(new NonRetriableError(value.padEnd(900)), { stack: value.padEnd(3_000, '.') });
+  };
+  await queue.addMany(Array.from({ length: count }, (_, n) => ({ value: `${n}`, jobId: `id-${n}` })));
+  {
+    await using _ = queue.work(fail, { concurrency: 500 });
+    await waitFor('the dead jobs', async () => (await queues.describe('jobs')).dead === count);
+  }
+  await queues.discard('jobs', [{ partition: 0, offset: 700 }]);
+  await backup.sync();
+  await restore(client, { topic: 'jobs', as: 'copy' });
+  assert.deepEqual(await statesOf(client, 'copy'), await statesOf(client, 'jobs'));
+  assert.partialDeepStrictEqual(await client.queue('copy').job('id-5'), { stack: '5'.padEnd(3_000, '.') });
+  const plans = globSync(join(data.path, '**/*.plan'));
+  assert.ok(plans.length > 0 && plans.every((path) => statSync(path).size < 10_000), `${plans}`);
 });

@@ -3,6 +3,7 @@
  * partitions that it leads, and one of them also coordinates.
  */
 
+import type { RestorePlan } from '@fleetmq/gen/broker/archive';
 import { backupCoordinatorOf, backupHistoryLevel, backupLevel, hasLevel, requireLevel } from '@fleetmq/metadata';
 import type { ControllerCalls, MetadataWatch } from '@fleetmq/metadata/link';
 import {
@@ -166,6 +167,7 @@ export class Backup implements AsyncDisposable {
     this.restores = new Restores({
       ...shared,
       isCoordinator: () => this.coordinator.isCoordinator,
+      archiveOf: (plan) => this.#archiveOf(plan),
       backUp: async () => (this.isOn ? this.coordinator.trySync() : undefined),
     });
     const limits = { bytes: backup['chunk-bytes'], ageMs: backup['chunk-ms'] };
@@ -366,15 +368,17 @@ export class Backup implements AsyncDisposable {
     const known = this.#restorers.get(restoreId);
     if (known !== undefined) return known;
     const { plan } = await this.plans.readPlan(restoreId, signal);
-    const inStore = plan.fromSource
-      ? this.#archiveIn(this.#options.restoreStore, 'backup.restore-url')
-      : this.archive();
-    const archive = inStore.of(plan.summary?.clusterId ?? '');
+    const archive = this.#archiveOf(plan);
     const restorer =
       this.#restorers.get(restoreId) ??
       new Restorer({ ...this.#options, plan, archive, image, signal: this.#stopping.signal });
     this.#restorers.set(restoreId, restorer);
     return restorer;
+  }
+
+  #archiveOf({ fromSource, summary }: RestorePlan): Archive {
+    const inStore = fromSource ? this.#archiveIn(this.#options.restoreStore, 'backup.restore-url') : this.archive();
+    return inStore.of(summary?.clusterId ?? '');
   }
 
   /** Backs up what has been committed since the last round, once, and returns false if that failed. */

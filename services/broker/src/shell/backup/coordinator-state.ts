@@ -7,12 +7,15 @@ import { apiVersion, type BrokerId, chunksOf, isDomainError, queuesTopic } from 
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
 import type { Groups } from '../coordinators/groups.ts';
 import type { Queues } from '../queues/queues.ts';
+import type { Archive } from '../store/archive.ts';
+import { readQueueState } from './queue-states.ts';
 
 export interface CoordinatorStateOptions {
   readonly watch: MetadataWatch;
   readonly brokers: BrokerCalls;
   readonly groups: Pick<Groups, 'hostOf'>;
   readonly queues: Pick<Queues, 'coordinators'>;
+  readonly signal: AbortSignal;
 }
 
 const callTimeoutMs = 30_000;
@@ -35,25 +38,35 @@ export async function restoreOffsets(
   }
 }
 
-/** Does nothing for a topic that is not a queue. */
+/** Does nothing for a topic that is not a queue. `archive` returns the backup that is being restored. */
 export async function restoreQueue(
-  { topic, queueState }: PlannedTopic,
+  { topic, queueState, storedQueueState }: PlannedTopic,
+  archive: () => Archive,
   options: CoordinatorStateOptions,
 ): Promise<void> {
-  const { watch, brokers, queues } = options;
+  const { watch, brokers, queues, signal } = options;
   const name = topic?.state?.name ?? '';
   const topicId = watch.image.topicByName(name)?.topicId;
-  if (topicId === undefined || queueState.length === 0) return;
+  if (topicId === undefined || (queueState.length === 0 && storedQueueState === undefined)) return;
   const coordinatorOf = await locator(queuesTopic, () => queues.coordinators.hostOf(name, 'internal'), options);
+  const all = storedQueueState
+    ? readQueueState(storedQueueState, { archive: archive(), history: await archive().history(signal), signal })
+    : queueState;
+  let values: Uint8Array[] = [];
   let [firstSlot, bytes] = [0, 0];
-  for (const [slot, { length }] of queueState.entries()) {
-    bytes += length;
-    if (bytes < requestBytes && slot < queueState.length - 1) continue;
-    const values = queueState.slice(firstSlot, slot + 1);
+  const send = async (): Promise<void> => {
     const request = { version: apiVersion, topicId, firstSlot, values, metadataVersion: BigInt(watch.version) };
     await brokers.call(coordinatorOf(name), BackupPeerService.method.restoreQueue, request, callTimeoutMs);
-    [firstSlot, bytes] = [slot + 1, 0];
+    firstSlot += values.length;
+    values = [];
+    bytes = 0;
+  };
+  for await (const value of all) {
+    values.push(value);
+    bytes += value.length;
+    if (bytes >= requestBytes) await send();
   }
+  if (values.length > 0) await send();
 }
 
 /**

@@ -10,17 +10,17 @@ import {
   defaultGroupLimits,
   GroupCoordinator,
   type GroupRecord,
-  QueueCoordinator,
-  type StoredRecord,
 } from '@fleetmq/coordinator';
 import { groupsTopic, transactionsTopic } from '@fleetmq/metadata';
-import { attribute, FrameCursor, openBatch, readBatchHeader, viewRecords } from '@fleetmq/record';
+import { attribute, FrameCursor, readBatchHeader } from '@fleetmq/record';
 import { queuesTopic } from '@fleetmq/shared';
 import { Cut, transactionId } from '../../domain/backup/cut.ts';
 import { keyOf } from '../../domain/backup/position.ts';
 import type { Source } from '../../domain/backup/window.ts';
 import { type ReaderOptions, readRanges } from '../store/range-reader.ts';
+import { recordsOf } from './internal-records.ts';
 import type { Problems } from './problems.ts';
+import type { QueueStates } from './queue-states.ts';
 
 export interface NamedSource extends Source {
   readonly topic: string;
@@ -37,7 +37,6 @@ export interface FoundCut {
   readonly completedCount: number;
   /** The groups at the cut, with the offsets of open transactions committed or discarded. */
   readonly groups: GroupCoordinator;
-  readonly queues: QueueCoordinator;
 }
 
 /** Receives one log's frames in order, after its tentative cut has been updated. */
@@ -49,16 +48,16 @@ interface Scanner {
   onCut?(): void;
 }
 
-/** Interrupted logs, and whatever is missing from the internal topics, are added to `problems`. */
+/** Interrupted logs, and whatever is missing from the internal topics, are added to `problems`, and the queues' records to `queues`. */
 export async function findCut(
   sources: readonly NamedSource[],
   timeMs: number,
   problems: Problems,
+  queues: QueueStates,
   reader: ReaderOptions,
 ): Promise<FoundCut> {
   const cut = new Cut();
   const groups = new GroupCoordinator(defaultGroupLimits);
-  const queues = new QueueCoordinator();
   for (const { topic, range, cutOffset, isInterrupted } of sources) {
     if (!isInterrupted) continue;
     const reason = 'its backup restarted around that time, after records were deleted or replaced';
@@ -73,7 +72,7 @@ export async function findCut(
       if (source.topic === transactionsTopic)
         return [key, { source, isWhole: true, scanner: decisionScanner(key, cut, source) }];
       if (source.topic === queuesTopic)
-        return [key, { source, isWhole: true, scanner: queueScanner(key, cut, queues) }];
+        return [key, { source, isWhole: true, scanner: queueScanner(key, cut, source, queues) }];
       return [key, { source, isWhole: false, scanner: recordScanner(key, cut, source) }];
     }),
   );
@@ -99,7 +98,7 @@ export async function findCut(
   const completedCount = cut.close();
   for (const { scanner } of logs.values()) scanner.onCut?.();
   endTransactions(groups, cut);
-  return { cut, completedCount, groups, queues };
+  return { cut, completedCount, groups };
 }
 
 function recordScanner(key: string, cut: Cut, { decidedOffset }: NamedSource): Scanner {
@@ -123,7 +122,7 @@ function decisionScanner(key: string, cut: Cut, { windowOffset, decidedOffset }:
   return {
     onFrame(cursor) {
       const { endOffset } = cursor.trailer;
-      for (const record of recordsOf(cursor, decodeTransactionRecord)) {
+      for (const [record] of recordsOf(cursor, decodeTransactionRecord)) {
         const { transactionalId, value } = record;
         const transaction = value?.phase === 'committing' && transactionId(value.producerId, value.producerEpoch);
         if (endOffset > windowOffset) {
@@ -165,7 +164,7 @@ function groupScanner(key: string, cut: Cut, { decidedOffset }: NamedSource, gro
     onFrame(cursor) {
       const { endOffset } = cursor.trailer;
       previous = undefined;
-      for (const record of recordsOf(cursor, decodeGroupRecord)) {
+      for (const [record] of recordsOf(cursor, decodeGroupRecord)) {
         if (record.kind === 'staged') noteStaged(record, endOffset);
         previous = record;
         if (endOffset <= cut.offsetOf(key)) groups.apply(record);
@@ -179,11 +178,11 @@ function groupScanner(key: string, cut: Cut, { decidedOffset }: NamedSource, gro
 }
 
 /** No transaction writes the queues' state, so its tentative cut is final. */
-function queueScanner(key: string, cut: Cut, queues: QueueCoordinator): Scanner {
+function queueScanner(key: string, cut: Cut, { range }: NamedSource, queues: QueueStates): Scanner {
   return {
     onFrame(cursor) {
       if (cursor.trailer.endOffset > cut.offsetOf(key)) return;
-      for (const record of recordsOf(cursor, decodeQueueRecord)) queues.apply(record);
+      for (const [record, offset] of recordsOf(cursor, decodeQueueRecord)) queues.apply(record, offset, range);
     },
   };
 }
@@ -197,16 +196,5 @@ function endTransactions(groups: GroupCoordinator, { committed }: Cut): void {
       const { records } = groups.endTransaction(groupId, { producerId, nextEpoch: producerEpoch + 1, isCommitted });
       for (const record of records) groups.apply(record);
     }
-  }
-}
-
-function* recordsOf<Record>(
-  { bytes, batchStart, end, trailer }: FrameCursor,
-  decode: (stored: StoredRecord) => Record | undefined,
-): Generator<Record> {
-  if (trailer.recordCount === 0) return;
-  for (const { key, value } of viewRecords(openBatch(bytes.subarray(batchStart, end)))) {
-    const record = key && decode({ key, value });
-    if (record !== undefined) yield record;
   }
 }

@@ -28,7 +28,7 @@ import {
   type TopicImage,
   validateTopicConfig,
 } from '@fleetmq/metadata';
-import { borrowingLevel, segmentSettingAt } from '@fleetmq/metadata/internal';
+import { borrowingLevel, jobUpdatesLevel, segmentSettingAt } from '@fleetmq/metadata/internal';
 import { securityEntryFromProto, topicFromMessage, topicStateMessage } from '@fleetmq/metadata/wire';
 import { certificateNamedBy, hasKafkaRules, requireOperationLevel } from '@fleetmq/security/internal';
 import { DomainError, isTopicName, loadGroupPrefix, type Random, randomId } from '@fleetmq/shared';
@@ -41,6 +41,7 @@ import { borrowableRanges, missingAtEnds } from './borrowed-ranges.ts';
 import { type ClusterBackup, chooseBackup, formatTime, type Stores, summarizeBackup, unreadable } from './catalog.ts';
 import { findCut, type NamedSource } from './cut-finder.ts';
 import { Problems } from './problems.ts';
+import { plannedQueueBytesMax, QueueStates } from './queue-states.ts';
 import { type ChosenPoints, choosePoints } from './restore-points.ts';
 import { type Retention, retainedRanges } from './retained-ranges.ts';
 
@@ -97,7 +98,10 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
   );
   const problems = new Problems();
   const reader = { ...backup, signal };
-  const { cut, completedCount, groups, queues } = await findCut(sources, points.timeMs, problems, reader);
+  // An older coordinator would continue the restore without a state that the plan does not hold.
+  const mayStore = hasLevel(image.cluster.features, jobUpdatesLevel);
+  const queues = new QueueStates(mayStore ? plannedQueueBytesMax : Number.POSITIVE_INFINITY);
+  const { cut, completedCount, groups } = await findCut(sources, points.timeMs, problems, queues, reader);
   if (completedCount > 0)
     notes.push(`Records from just after that time are included to complete ${completedCount} transactions.`);
 
@@ -145,7 +149,7 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
       topic: { state: topicStateMessage({ ...source, name, config }), replicationFactor },
       ranges: ranges.map(rangeToProto),
       borrowedPartitions: ranges.filter((range) => borrowed.has(range)).map(({ partition }) => partition),
-      queueState: isQueue({ config }) ? queues.snapshot(source.topicId, endOffsetsOf(source, ranges)) : [],
+      ...(isQueue({ config }) && queues.plan(source.topicId, endOffsetsOf(source, ranges))),
     })),
     offsets,
     committed: [...cut.committed],

@@ -18,6 +18,7 @@ import { keyOf } from '../../domain/backup/position.ts';
 import { borrowedOffsets, borrowedSpans } from '../../domain/tiering/borrowing.ts';
 import { toPlain } from '../../wire/backup/numbers.ts';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
+import type { Archive } from '../store/archive.ts';
 import { type CoordinatorStateOptions, restoreOffsets, restoreQueue } from './coordinator-state.ts';
 import type { Identity } from './identity.ts';
 import { Problems } from './problems.ts';
@@ -32,7 +33,8 @@ export interface RestoresOptions extends CoordinatorStateOptions {
   readonly isCoordinator: () => boolean;
   /** Resolves once a complete restore point has the cluster's current state, or with the reason why none does. */
   readonly backUp?: () => Promise<string | undefined>;
-  readonly signal: AbortSignal;
+  /** Returns the backup that a plan restores. */
+  readonly archiveOf: (plan: RestorePlan) => Archive;
 }
 
 interface Restore {
@@ -227,7 +229,7 @@ export class Restores {
     const skipped = restore.record.partial ? restore.problems.toMessages() : [];
     await this.#save(restore, { copied: true, skipped }, signal);
     await restoreOffsets(plan.offsets, this.#options);
-    for (const topic of plan.topics) await restoreQueue(topic, this.#options);
+    for (const topic of plan.topics) await restoreQueue(topic, () => this.#options.archiveOf(plan), this.#options);
     await this.#finish(restore, signal);
     if (borrowedOffsets(watch.image).has(restoreId)) {
       this.#borrowing.add(restoreId);
