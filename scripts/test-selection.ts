@@ -63,7 +63,7 @@ export const extendedTests: readonly string[] = [
   'test/messages/{access,work-access}',
   'test/metrics/{label-limits,usage}',
   'test/queues/{admin,following,options,parked,security}',
-  'test/security/{call-stream,login,oidc,partitions,quota,rotation}',
+  'test/security/{call-stream,login,oidc,partitions,password-rotation,quota,rotation}',
   'test/streaming/{events,load,load-grpc,load-security,query-access}',
   'test/tracing',
 ];
