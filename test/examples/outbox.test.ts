@@ -4,14 +4,21 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdtempDisposableSync, readFileSync } from 'node:fs';
+import { createConnection, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { codec, headerBytes, headerText } from '@fleetmq/client';
+import { connect } from '@fleetmq/client/node';
 import { Outbox } from '@fleetmq/client/outbox';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { type Fleet, startFleet } from '@fleetmq/testkit';
 import pg from 'pg';
+import { freePorts } from '../../bench/targets/server-process.ts';
+import { Relay } from '../../packages/client/src/outbox/relay.ts';
+import { OutboxTable } from '../../packages/client/src/outbox/table.ts';
+import { ambientPorts } from '../../packages/client/src/rpc/ports.ts';
 import { startPgBouncer, startPostgres } from '../conformance/postgres.ts';
 import { startupCaches } from '../deploy/testing/startup-caches.ts';
 import { longWait, startProgram } from './testing/programs.ts';
@@ -66,11 +73,25 @@ describe('the PostgreSQL outbox', { skip: !hasPostgres && "PostgreSQL's server o
 
   const until = (what, probe) => waitFor(what, probe, longWait);
 
-  function relayInProcess({ of = outbox, url = env.DATABASE_URL, max = 10 } = {}) {
+  /** `beforeQuery` sees the statements of the relay's transactions. */
+  function relayInProcess({ of = outbox, url = env.DATABASE_URL, max = 10, client = fleet.client, beforeQuery } = {}) {
     const pool = new pg.Pool({ connectionString: url, max, application_name: 'relay' }).on('error', () => undefined);
+    const connectWatched = async () => {
+      const connection = await pool.connect();
+      const query = async (text, values) => {
+        await beforeQuery(text);
+        return await connection.query(text, values);
+      };
+      return { query, release: connection.release };
+    };
     const errors = [];
-    const relay = of.relay({ pool, client: fleet.client, pollMs: 20, onError: ({ message }) => errors.push(message) });
-    return { errors, [Symbol.asyncDispose]: () => relay.close().then(() => pool.end()) };
+    const relay = of.relay({
+      pool: beforeQuery ? { query: pool.query.bind(pool), connect: connectWatched } : pool,
+      client,
+      pollMs: 20,
+      onError: ({ message }) => errors.push(message),
+    });
+    return { relay, errors, [Symbol.asyncDispose]: () => relay.close().then(() => pool.end()) };
   }
 
   /** Creates a queue with a worker, and returns the values of the jobs that it runs. */
@@ -220,6 +241,94 @@ describe('the PostgreSQL outbox', { skip: !hasPostgres && "PostgreSQL's server o
     assert.deepEqual((await database.query('SELECT options FROM outbox')).rows, [
       { options: { jobId: 'other', ifPending: 'replace' } },
     ]);
+  });
+
+  const replacing = { jobId: 'id', ifPending: 'replace' };
+
+  /** The values of all the jobs that a queue was sent. */
+  async function sentTo(queue) {
+    const records = fleet.client.consumer({ topic: queue, from: 'earliest', until: 'end', value: codec.json() });
+    return (await Array.fromAsync(records)).map(({ value }) => value);
+  }
+
+  test('a refused row that is due again does not follow the row that replaces it', async () => {
+    await fleet.client.admin.queues.create('due');
+    await outbox.add(database, 'due', 'older', replacing);
+    await outbox.add(database, 'due', 'unrelated', { jobId: 'other' });
+    await database.query("UPDATE outbox SET error = 'refused', retry_at = now()");
+    await outbox.add(database, 'due', 'newer', replacing);
+    await using _relay = relayInProcess();
+    await until('an empty table', async () => (await count('outbox')) === 0);
+    assert.deepEqual(await sentTo('due'), ['newer', 'unrelated']);
+  });
+
+  test('a batch that is sent again does not repeat a replaced row', async () => {
+    await fleet.client.admin.queues.create('resent');
+    await outbox.add(database, 'resent', 'older', replacing);
+    await outbox.add(database, 'resent', 'newer', replacing);
+    let hasFailed = false;
+    await using _relay = relayInProcess({
+      async beforeQuery(text) {
+        if (text !== 'COMMIT' || hasFailed || (await recordsIn('resent')) === 0) return;
+        hasFailed = true;
+        throw new Error('the commit has failed');
+      },
+    });
+    await until('an empty table', async () => (await count('outbox')) === 0);
+    assert.deepEqual(await sentTo('resent'), ['newer', 'newer']);
+  });
+
+  test('an ID that is replaced during every transaction of the relay still reaches its queue', async () => {
+    await fleet.client.admin.queues.create('busy');
+    let version = 0;
+    const replace = () => outbox.add(database, 'busy', version++, replacing);
+    await replace();
+    await using _relay = relayInProcess({ beforeQuery: (text) => text.startsWith('BEGIN') && replace() });
+    await until('several jobs', async () => (await recordsIn('busy')) >= 3);
+  });
+
+  test('a relay that has lost its connection does not send its batch after that of the next relay', async () => {
+    await fleet.client.admin.queues.create('takeover');
+    await outbox.add(database, 'takeover', 'older', replacing);
+    // The first relay cannot reach the cluster yet, so its producer keeps retrying.
+    const [late] = await freePorts(1);
+    await using client = await connect({ url: `127.0.0.1:${late}`, ping: false });
+    await using first = relayInProcess({ client });
+    const sending = "pg_stat_activity WHERE state = 'idle in transaction' AND query LIKE 'WITH replaced%'";
+    await until('the first batch', async () => (await count(sending)) === 1);
+    await database.query(`SELECT pg_terminate_backend(pid) FROM ${sending}`);
+    await until('the lost lock', async () => (await count("pg_locks WHERE locktype = 'advisory'")) === 0);
+    const stopped = first.relay.close();
+
+    await outbox.add(database, 'takeover', 'newer', replacing);
+    await using _second = relayInProcess();
+    await until('an empty table', async () => (await count('outbox')) === 0);
+    const gateway = Number(new URL(fleet.url).port);
+    await using _proxy = createServer((socket) =>
+      pipeline(socket, createConnection(gateway, '127.0.0.1'), socket, () => {}),
+    ).listen(late, '127.0.0.1');
+    await stopped;
+    await client.close();
+    assert.deepEqual(await sentTo('takeover'), ['newer']);
+  });
+
+  test('a relay that was suspended after it read its rows does not send them', async () => {
+    await insert(database, 'suspended', [1]);
+    let nowMs = 0;
+    const errors = [];
+    const pool = new pg.Pool({ connectionString: env.DATABASE_URL });
+    const relay = new Relay({
+      table: new OutboxTable('outbox'),
+      pool,
+      ports: { ...ambientPorts, clock: { wallMs: Date.now, monotonicMs: () => (nowMs += 60_000) } },
+      pollMs: 20,
+      openProducer: () => assert.fail('it has sent a job'),
+      onError: ({ message }) => errors.push(message),
+    });
+    await until('an error', () => errors.length > 0);
+    await relay.close();
+    await pool.end();
+    assert.match(errors[0], /reading the rows of the queue "suspended" took over/);
   });
 
   test('a relay continues after the database has ended its connections', async () => {

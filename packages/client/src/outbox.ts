@@ -78,17 +78,16 @@ export class Outbox {
     const { pool, client, pollMs = 200, onRelayed, onError = warn } = checked;
     checkArgument('pool', pool, relayRules.pool);
     checkArgument('client', client, relayRules.client);
-    const producer = client.producer({ deliveryTimeoutMs: timeoutMs, requestTimeoutMs: timeoutMs });
     return new Relay({
       table: this.#table,
       pool,
       ports: ambientPorts,
       pollMs,
-      queueOf: (name) => client.queue(name, { producer }),
+      openProducer: () => client.producer({ deliveryTimeoutMs: timeoutMs, requestTimeoutMs: timeoutMs }),
+      queueOf: (name, producer) => client.queue(name, { producer }),
       // What a listener throws must not look like a failed batch.
       onRelayed: (queue, count) => queueMicrotask(() => onRelayed?.(queue, count)),
       onError: (error) => queueMicrotask(() => onError(error)),
-      onStopped: () => producer.close(),
     });
   }
 }

@@ -3,11 +3,15 @@
  *
  * Each queue has its own loop, and one relay at a time serves it. A queue that is missing or unavailable therefore keeps the
  * order of its rows, and holds up no other queue. Only a job that is itself refused loses its turn.
+ *
+ * A replaced value must never come back. A row with `ifPending: 'replace'` is therefore sent only after the deletion of the
+ * older rows with its ID has committed, and a relay stops sending once it may have lost its queue to another.
  */
-import { backoffMs, DomainError, type ErrorName, isDomainError, pause, Semaphore } from '@fleetmq/shared';
+import { backoffMs, DomainError, type ErrorName, isDomainError, pause, Semaphore, whenAborted } from '@fleetmq/shared';
+import type { Producer } from '../producer/producer.ts';
 import type { Queue } from '../queue/queue.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
-import { jobOf, type Row } from './row.ts';
+import { highestId, jobOf, type Row } from './row.ts';
 import type { Failure, OutboxTable, Queryable } from './table.ts';
 
 /** A pool of the `pg` package, or anything else with these methods. */
@@ -24,12 +28,12 @@ export interface PooledConnection extends Queryable {
 export interface RelayDeps {
   readonly table: OutboxTable;
   readonly pool: Pool;
-  readonly ports: Pick<ClientPorts, 'timers' | 'random'>;
+  readonly ports: Pick<ClientPorts, 'clock' | 'timers' | 'random'>;
   readonly pollMs: number;
-  readonly queueOf: (name: string) => Pick<Queue<string, Uint8Array, string | Uint8Array>, 'add'>;
+  readonly openProducer: () => Producer;
+  readonly queueOf: (name: string, producer: Producer) => Pick<Queue<string, Uint8Array, string | Uint8Array>, 'add'>;
   readonly onRelayed: (queue: string, count: number) => void;
   readonly onError: (error: DomainError) => void;
-  readonly onStopped: () => Promise<void>;
 }
 
 const batchRows = 100;
@@ -38,6 +42,8 @@ const batchesMax = 3;
 const backoff = { baseMs: 500, maxMs: 10_000 };
 /** The timeout frees the queue of a relay that hangs. It exceeds the time for which `add` can wait. */
 const begin = "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = '1min'";
+/** After this, the minute above might end while `add` still waits, for example because the process was suspended. */
+const staleMs = 40_000;
 /** These say nothing about the job. */
 const queueErrors: ReadonlySet<ErrorName> = new Set([
   'TIMEOUT',
@@ -56,6 +62,7 @@ export class Relay implements AsyncDisposable {
   readonly #batches = new Semaphore(batchesMax);
   readonly #loops = new Map<string, Promise<void>>();
   readonly #stopped: Promise<void>;
+  #producer: Producer | undefined;
 
   constructor(deps: RelayDeps) {
     this.#deps = deps;
@@ -73,14 +80,14 @@ export class Relay implements AsyncDisposable {
   }
 
   async #run(): Promise<void> {
-    const { table, pool, ports, pollMs, onStopped } = this.#deps;
+    const { table, pool, ports, pollMs } = this.#deps;
     await this.#repeat(async () => {
       for (const queue of await table.dueQueues(pool)) this.#serve(queue);
       await pause(ports.timers, pollMs, this.#stopping.signal);
       return true;
     });
     await Promise.all(this.#loops.values());
-    await onStopped();
+    await this.#producer?.close();
   }
 
   #serve(queue: string): void {
@@ -107,27 +114,57 @@ export class Relay implements AsyncDisposable {
 
   /** Returns whether more rows may be ready, and throws if the queue cannot take them. */
   async #relayBatch(queue: string): Promise<boolean> {
-    if (this.#stopping.signal.aborted) return false;
-    const { table, pool, onRelayed, onError } = this.#deps;
-    const { added, failures } = await inTransaction(pool, async (transaction) => {
-      const outcome = await this.#addAll(queue, await table.take(transaction, queue, batchRows));
-      await table.noteFailures(transaction, outcome.failures);
-      await table.remove(transaction, outcome.added);
-      return outcome;
-    });
+    const { pool, onRelayed, onError } = this.#deps;
+    let step: Step = {};
+    let rounds = 0;
+    while (step.outcome === undefined) {
+      if (this.#stopping.signal.aborted) return false;
+      const { maxId } = step;
+      step = await inTransaction(pool, (transaction, lost) => this.#step(transaction, lost, queue, maxId));
+      rounds++;
+    }
+    const { added, failures } = step.outcome;
     if (added.length > 0) onRelayed(queue, added.length);
     const refused = failures.filter(({ isRefused }) => isRefused);
     const delayed = failures.filter(({ isRefused }) => !isRefused);
     if (refused.length > 0) onError(batchError(queue, refused));
     if (delayed.length > 0) throw batchError(queue, delayed);
-    return added.length + failures.length === batchRows;
+    return rounds > 1 || added.length + failures.length === batchRows;
+  }
+
+  async #step(transaction: Queryable, lost: AbortSignal, queue: string, maxId: string | undefined): Promise<Step> {
+    const { table, ports } = this.#deps;
+    const startedAtMs = ports.clock.monotonicMs();
+    const rows = await table.take(transaction, queue, batchRows, maxId);
+    if (await table.removeReplaced(transaction, queue, rows)) return { maxId: highestId(rows) };
+    lost.throwIfAborted();
+    if (ports.clock.monotonicMs() - startedAtMs > staleMs) {
+      throw new DomainError(
+        'TIMEOUT',
+        `reading the rows of the queue ${JSON.stringify(queue)} took over ${staleMs} ms`,
+      );
+    }
+    const stopListening = whenAborted(lost, () => this.#abandonSends());
+    const outcome = await this.#addAll(queue, rows).finally(stopListening);
+    lost.throwIfAborted();
+    await table.noteFailures(transaction, outcome.failures);
+    await table.remove(transaction, outcome.added);
+    return { outcome };
+  }
+
+  /** A retry could land after the newer jobs of the next relay. The batches of other queues fail too, and are repeated. */
+  #abandonSends(): void {
+    this.#producer?.close({ signal: AbortSignal.abort() }).catch(() => undefined);
+    this.#producer = undefined;
   }
 
   /** Unlike `addMany`, separate calls let one job fail alone. The producer still batches them, in this order. */
-  async #addAll(queue: string, rows: readonly Row[]): Promise<{ added: string[]; failures: RowFailure[] }> {
+  async #addAll(queue: string, rows: readonly Row[]): Promise<Outcome> {
+    const { openProducer, queueOf } = this.#deps;
     const add = async (row: Row): Promise<unknown> => {
       const { value, options } = jobOf(row);
-      return await this.#deps.queueOf(queue).add(value, options);
+      this.#producer ??= openProducer();
+      return await queueOf(queue, this.#producer).add(value, options);
     };
     const outcomes = await Promise.allSettled(rows.map(add));
     const added: string[] = [];
@@ -139,6 +176,18 @@ export class Relay implements AsyncDisposable {
     }
     return { added, failures };
   }
+}
+
+interface Outcome {
+  readonly added: readonly string[];
+  readonly failures: readonly RowFailure[];
+}
+
+/** A transaction either adds jobs, or only deletes replaced rows. */
+interface Step {
+  readonly outcome?: Outcome;
+  /** The next transaction ignores later rows, or an ID that is replaced all the time would keep it from adding any job. */
+  readonly maxId?: string;
 }
 
 interface RowFailure extends Failure {
@@ -167,17 +216,21 @@ function databaseError(cause: unknown): DomainError {
   return new DomainError('NOT_AVAILABLE', `the outbox's database failed: ${message || code}${advice}`, { cause });
 }
 
-/** After an error the connection is discarded, which also rolls the transaction back. */
-async function inTransaction<Result>(pool: Pool, work: (transaction: Queryable) => Promise<Result>): Promise<Result> {
+/** After an error the connection is discarded, which also rolls the transaction back. `lost` aborts if it breaks. */
+async function inTransaction<Result>(
+  pool: Pool,
+  work: (transaction: Queryable, lost: AbortSignal) => Promise<Result>,
+): Promise<Result> {
   const connection = await pool.connect();
-  // Without a listener, a connection that breaks between two queries would end the process. The next query reports it.
-  const ignore = (): void => undefined;
-  connection.on?.('error', ignore);
+  // Without a listener, a connection that breaks between two queries would end the process.
+  const lost = new AbortController();
+  const onError = (error?: unknown): void => lost.abort(error);
+  connection.on?.('error', onError);
   try {
     await connection.query(begin);
-    const result = await work(connection);
+    const result = await work(connection, lost.signal);
     await connection.query('COMMIT');
-    connection.off?.('error', ignore);
+    connection.off?.('error', onError);
     connection.release();
     return result;
   } catch (error) {

@@ -24,6 +24,8 @@ export interface Row extends Omit<NewRow, 'queue'> {
   readonly job_id: string;
   /** By the database's clock. */
   readonly age_ms: string;
+  /** The `jobId`, if the job has `ifPending: 'replace'`. */
+  readonly replaces: string | null;
 }
 
 const valueRule = is.rule('bytes or a JSON value', (value) => value !== undefined && value !== null);
@@ -44,6 +46,10 @@ export function rowOf(queue: string, value: unknown, given: JobOptions, nowMs: n
     bytes: isBytes ? toBase64(value) : null,
     options: JSON.stringify({ ...options, headers: pairs }),
   };
+}
+
+export function highestId(rows: readonly Row[]): string {
+  return rows.map(({ id }) => id).reduce((highest, id) => (BigInt(id) > BigInt(highest) ? id : highest));
 }
 
 /** Throws INVALID_REQUEST. */

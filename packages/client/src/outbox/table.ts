@@ -4,7 +4,7 @@
  */
 import { checkArgument } from '../options/call-bounds.ts';
 import { is } from '../options/check-options.ts';
-import type { NewRow, Row } from './row.ts';
+import { highestId, type NewRow, type Row } from './row.ts';
 
 /** A client or a pool of the `pg` package, or anything else with this method. */
 export interface Queryable {
@@ -22,6 +22,8 @@ const nameRule = is.rule(
   'a table name in lower case, with an optional schema',
   (value) => typeof value === 'string' && /^([a-z_][a-z\d_]{0,62}\.)?[a-z_][a-z\d_]{0,55}$/.test(value),
 );
+
+const bigintMax = '9223372036854775807';
 
 export class OutboxTable {
   readonly #name: string;
@@ -79,14 +81,15 @@ CREATE INDEX IF NOT EXISTS ${this.#index} ON ${this.#name} (queue, retry_at, id)
    * Locks a queue for this transaction, and returns its next rows, or none if another relay has the lock. New rows come before
    * refused ones. It never continues from an earlier ID, because a transaction can commit after one that has a higher ID.
    */
-  async take(transaction: Queryable, queue: string, count: number): Promise<Row[]> {
+  async take(transaction: Queryable, queue: string, count: number, maxId: string = bigintMax): Promise<Row[]> {
     const lock = 'SELECT 1 WHERE pg_try_advisory_xact_lock($1::regclass::oid::int, hashtext($2))';
     if ((await transaction.query(lock, [this.#name, queue])).rows.length === 0) return [];
     const text = `SELECT id::text, job_id::text, key, value::text, encode(bytes, 'base64') AS bytes, options::text,
-        (1000 * extract(epoch FROM clock_timestamp() - created_at))::text AS age_ms
-      FROM ${this.#name} job WHERE queue = $1 AND retry_at <= now()
+        (1000 * extract(epoch FROM clock_timestamp() - created_at))::text AS age_ms,
+        CASE WHEN options->>'ifPending' = 'replace' THEN options->>'jobId' END AS replaces
+      FROM ${this.#name} job WHERE queue = $1 AND retry_at <= now() AND id <= $3::text::bigint
       ORDER BY job.retry_at, job.id LIMIT $2 FOR UPDATE SKIP LOCKED`;
-    return (await transaction.query(text, [queue, count])).rows as Row[];
+    return (await transaction.query(text, [queue, count, maxId])).rows as Row[];
   }
 
   /** A refused row waits as long as it has existed, from a minute to an hour, so that many of them cause few writes. */
@@ -99,13 +102,21 @@ CREATE INDEX IF NOT EXISTS ${this.#index} ON ${this.#name} (queue, retry_at, id)
     await transaction.query(text, [JSON.stringify(failures)]);
   }
 
-  /** It also deletes the failed rows that these have replaced, whose retry would bring back an older value. */
+  /** Deletes the older rows that have the `jobId` of one of these with `ifPending: 'replace'`. Returns whether there were any. */
+  async removeReplaced(transaction: Queryable, queue: string, rows: readonly Row[]): Promise<boolean> {
+    const replacing = rows.filter(({ replaces }) => replaces !== null).map(({ id, replaces }) => ({ id, replaces }));
+    if (replacing.length === 0) return false;
+    const text = `WITH replaced AS (
+        DELETE FROM ${this.#name} job USING json_to_recordset($2::text::json) AS newer(id bigint, replaces text)
+        WHERE job.queue = $1 AND job.id < $3::text::bigint AND job.id < newer.id AND job.options->>'jobId' = newer.replaces
+        RETURNING 1
+      )
+      SELECT 1 FROM replaced LIMIT 1`;
+    return (await transaction.query(text, [queue, JSON.stringify(replacing), highestId(rows)])).rows.length > 0;
+  }
+
   async remove(transaction: Queryable, ids: readonly string[]): Promise<void> {
     if (ids.length === 0) return;
-    const text = `WITH added AS (DELETE FROM ${this.#name} WHERE id = ANY($1::text::bigint[]) RETURNING id, queue, options)
-      DELETE FROM ${this.#name} old USING added
-      WHERE added.options->>'ifPending' = 'replace' AND old.queue = added.queue AND old.id < added.id
-        AND old.error IS NOT NULL AND old.options->>'jobId' = added.options->>'jobId' AND old.id <> ALL($1::text::bigint[])`;
-    await transaction.query(text, [`{${ids.join()}}`]);
+    await transaction.query(`DELETE FROM ${this.#name} WHERE id = ANY($1::text::bigint[])`, [`{${ids.join()}}`]);
   }
 }
