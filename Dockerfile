@@ -24,6 +24,7 @@ COPY services/controller/package.json services/controller/
 COPY services/gateway/package.json services/gateway/
 COPY apps/cli/package.json apps/cli/
 # The workspace lists these too; the image does not need their sources.
+COPY packages/nestjs/package.json packages/nestjs/
 COPY packages/testkit/package.json packages/testkit/
 COPY packages/simulator/package.json packages/simulator/
 COPY apps/console/package.json apps/console/

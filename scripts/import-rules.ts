@@ -103,6 +103,7 @@ const productRules: Readonly<Record<string, readonly Ban[]>> = {
   ],
   'packages/telemetry/src/**': [only(`${server} security/gate`)],
   'packages/certificates/src/**': [only('shared shared/runtime/fleet shared/runtime/identity shared/runtime/rename')],
+  'packages/nestjs/src/**': [only('client/node')],
   ...Object.fromEntries(clientLayers.map(clientLayerRules)),
   [`${client}/** !${client}/{${clientDirectories.join()},node}/** !${client}/node.ts`]: [
     portableClient,

@@ -10,8 +10,10 @@ import { assetFiles, reachableFiles, withExtension } from './reachable.ts';
 import { shimCommand } from './shim-command.ts';
 import { root } from './tools.ts';
 
-/** These also get a CommonJS build, for Jest and other loaders that cannot `require()` an ES module. */
 const clientPackages = withDependencies(clientName);
+
+/** These also get a CommonJS build, for Jest and other loaders that cannot `require()` an ES module. */
+const dualPackages = withDependencies('@fleetmq/nestjs');
 
 /** Node 20 lacks `Promise.withResolvers`. This replaces each use, and leaves the application's `Promise` untouched. */
 const lowerWithResolvers = {
@@ -38,12 +40,19 @@ export function withDependencies(...names: string[]): WorkspacePackage[] {
 /** The command, the test kit and every package that they need. */
 export const shippedPackages: readonly WorkspacePackage[] = withDependencies('@fleetmq/cli', '@fleetmq/testkit');
 
-/** Compiles the shipped packages, and writes each into `modules` under its name. `npm run check` checks their types. */
-export async function buildPackages(modules: string): Promise<void> {
-  tsc('-b', '--noCheck', 'apps/cli', 'packages/testkit', 'packages/shared/released');
+/** The packages for frameworks. Each has an archive, but is not part of the `fleetmq` package. */
+export const integrations: readonly WorkspacePackage[] = dualPackages.filter(
+  ({ manifest }) => manifest.name === '@fleetmq/nestjs',
+);
+
+/** Compiles the shipped packages and `others`, and writes each into `modules` under its name. `npm run check` checks their types. */
+export async function buildPackages(modules: string, others: readonly WorkspacePackage[] = []): Promise<void> {
+  const projects = ['apps/cli', 'packages/testkit', 'packages/shared/released'];
+  tsc('-b', '--noCheck', ...projects, ...others.map(({ directory }) => directory));
   await buildConsole();
   const client = new ClientContents(clientPackages);
-  await Promise.all(shippedPackages.map((entry) => writePackage(entry, join(modules, entry.manifest.name), client)));
+  const packages = [...shippedPackages, ...others];
+  await Promise.all(packages.map((entry) => writePackage(entry, join(modules, entry.manifest.name), client)));
 }
 
 /** Returns the compiler's output. The launchers in node_modules/.bin need the workspace's Node, which prepare.mjs lacks. */
@@ -58,7 +67,7 @@ export function npm(cwd: string, ...args: string[]): string {
 
 async function writePackage(entry: WorkspacePackage, target: string, client: ClientContents): Promise<void> {
   const { directory, manifest } = entry;
-  const isDual = clientPackages.some((other) => other.directory === directory);
+  const isDual = dualPackages.some((other) => other.directory === directory);
   const write = (path: string, text: string): void => {
     mkdirSync(dirname(join(target, path)), { recursive: true });
     writeFileSync(join(target, path), text);

@@ -22,13 +22,18 @@ export const preparations: readonly Preparation[] = [
   },
   {
     name: 'npm archives',
-    neededBy: /^test\/install\/(archives|client|managers|readme|release|vendored)\./,
+    neededBy: /^test\/install\/(archives|client|managers|nestjs(-versions)?|readme|release|vendored)\./,
     program: 'test/install/testing/prepare.ts',
   },
   {
     name: 'package managers and an early Node 24',
     neededBy: /^test\/install\/(git|launcher|managers)\./,
     program: 'test/install/testing/prepare-tools.ts',
+  },
+  {
+    name: 'NestJS projects',
+    neededBy: /^test\/install\/nestjs/,
+    program: 'test/install/testing/prepare-nest.ts',
   },
 ];
 

@@ -118,7 +118,12 @@ test('they contain the .proto files and the worker entry points, but no tests an
 });
 
 // The client's packages must work with every kind of module resolution. The others are ES modules only.
-for (const [name, profile] of Object.entries({ client: 'strict', gen: 'strict', testkit: 'esm-only' })) {
+for (const [name, profile] of Object.entries({
+  client: 'strict',
+  gen: 'strict',
+  nestjs: 'strict',
+  testkit: 'esm-only',
+})) {
   test(`the types of ${name} resolve (attw, ${profile})`, async () => {
     const attw = '"$CLONE/test/node_modules/@arethetypeswrong/cli/dist/index.js"';
     const archive = `"${builtArchives}"/fleetmq-${name}-*.tgz`;

@@ -10,6 +10,7 @@ const additions = {
   '@fleetmq/gateway/sim': ['KeySubscription', 'MemberTable', 'SubjectRows'],
   '@fleetmq/log/sim': ['Erasures'],
   '@fleetmq/security/scram': ['fetchParameters'],
+  '@fleetmq/nestjs': ['FleetMQModule', 'InjectQueue', 'Processor', 'Workers', 'queueToken'],
 };
 
 const current = await exportedNames(join(import.meta.dirname, '../..'));

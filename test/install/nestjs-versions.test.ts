@@ -1,0 +1,4 @@
+import { testNestGuide } from './testing/nest.ts';
+
+testNestGuide(10);
+testNestGuide(12);

@@ -1,0 +1,3 @@
+import { testNestGuide } from './testing/nest.ts';
+
+testNestGuide(11);

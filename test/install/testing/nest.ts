@@ -1,0 +1,162 @@
+/**
+ * Runs the code of docs/using/nestjs.md in a CommonJS project with the settings of `nest new`, from the archives.
+ * prepare-nest.ts downloads each project's libraries.
+ */
+import assert from 'node:assert/strict';
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { before, describe, test } from 'node:test';
+import { startFleet } from '@fleetmq/testkit';
+import { readPage } from '../../docs/testing/markdown.ts';
+import { cache, installCommand, Project } from './user.ts';
+
+const modern = { module: 'nodenext', target: 'ES2023', isolatedModules: true, esModuleInterop: true };
+
+/** Jest can `require()` Nest 12, which is an ES module, only on Node 24. */
+export const nestProjects = {
+  10: {
+    nest: ['common@10.4.22', 'core@10.4.22', 'testing@10.4.22'],
+    tools: ['typescript@5.9.3', 'jest@29.7.0', '@types/jest@29.5.14'],
+    compilerOptions: { module: 'commonjs', target: 'ES2021' },
+    jest: 'node',
+  },
+  11: {
+    nest: ['common@11.2.16', 'core@11.2.16', 'testing@11.2.16'],
+    tools: ['typescript@5.9.3', 'jest@30.5.2', '@types/jest@30.0.0'],
+    compilerOptions: modern,
+    jest: 'node',
+  },
+  12: {
+    nest: ['common@12.7.2', 'core@12.7.0', 'testing@12.6.3'],
+    tools: ['typescript@6.0.3', 'jest@30.5.2', '@types/jest@30.0.0'],
+    compilerOptions: { ...modern, types: ['node', 'jest'] },
+    jest: '"$NODE24" --experimental-vm-modules',
+  },
+};
+
+export const librariesOf = (version): string => join(cache, 'test-nest', String(version));
+
+/** The root module and a global one are at the ends of Nest's order, so their hooks are the hardest to precede and follow. */
+const main = `
+import { Client, type Queue, type RunningJob } from '@fleetmq/client';
+import { FleetMQModule, InjectQueue, Processor, Workers } from '@fleetmq/nestjs';
+import { Global, Inject, Injectable, Module } from '@nestjs/common';
+import { NestFactory, REQUEST } from '@nestjs/core';
+import { setTimeout } from 'node:timers/promises';
+import { AppModule } from './app.module';
+import { Signups } from './emails';
+
+@Injectable()
+class Pool {
+  constructor(private readonly client: Client, private readonly workers: Workers) {}
+  onApplicationBootstrap() { console.log('has a worker:', this.workers.get('orders') !== undefined); }
+  onModuleDestroy() { console.log('pool closed'); }
+  async onApplicationShutdown() { await this.client.queue('spare').add('1'); }
+}
+
+@Processor('orders')
+class Orders {
+  constructor(@Inject(REQUEST) private readonly job: RunningJob, @InjectQueue('spare') private readonly spare: Queue<string, number>) {}
+  async process() {
+    process.kill(process.pid, 'SIGTERM');
+    await setTimeout(200);
+    await this.spare.add(1);
+    console.log('finished order', this.job.value);
+  }
+}
+
+@Global()
+@Module({ providers: [Pool] })
+class Database {}
+
+@Module({
+  imports: [
+    Database,
+    AppModule,
+    FleetMQModule.registerQueue('orders'),
+    FleetMQModule.registerQueue('orders', { create: true }),
+    FleetMQModule.registerQueue('spare', { create: true }),
+  ],
+  providers: [Pool, Orders],
+})
+class Root {}
+
+async function bootstrap() {
+  const app = await NestFactory.createApplicationContext(Root, { logger: ['error', 'warn'] });
+  app.enableShutdownHooks();
+  app.get(Workers).get('emails')?.on('completed', () => app.get(Client).queue('orders').add('7'));
+  await app.get(Signups).welcome('ann@example.com');
+}
+void bootstrap();`;
+
+const realSpec = `
+import { Workers } from '@fleetmq/nestjs';
+import { Test } from '@nestjs/testing';
+import { AppModule } from './app.module';
+import { Signups } from './emails';
+
+it('runs a job', async () => {
+  const app = await (await Test.createTestingModule({ imports: [AppModule] }).compile()).init();
+  const completed = new Promise((resolve) => app.get(Workers).get('emails')?.on('completed', (job) => resolve(job.value)));
+  await app.get(Signups).welcome('bob@example.com');
+  expect(await completed).toEqual({ to: 'bob@example.com' });
+  await app.close();
+}, 120_000);`;
+
+export function testNestGuide(version: keyof typeof nestProjects): void {
+  const { compilerOptions, jest } = nestProjects[version];
+  const project = new Project();
+  const runJest = (file) => project.run(`${jest} node_modules/jest/bin/jest.js --no-cache ${file}`);
+
+  function writeGuide(url) {
+    const blocks = [...readPage('docs/using/nestjs.md').matchAll(/```typescript\n\/\/ (\S+)\n(.*?)```/gs)];
+    assert.equal(blocks.length, 3);
+    for (const [, path, source] of blocks) project.write(path, source.replace('http://127.0.0.1:7600', url));
+  }
+
+  describe(`NestJS ${version}`, () => {
+    before(async () => {
+      // Hard links are much faster than copies, but need one file system. npm rewrites only the files that this leaves out.
+      const from = `"${librariesOf(version)}"`;
+      const copy = (flags) => `cp ${flags} ${from}/node_modules/* node_modules`;
+      await project.run(`cp ${from}/*.json . && mkdir node_modules && (${copy('-Rl')} || ${copy('-Rn')})`);
+      await project.run(installCommand('docs/install.md', 'With NestJS'));
+      const decorators = { experimentalDecorators: true, emitDecoratorMetadata: true };
+      const shared = {
+        ...decorators,
+        declaration: true,
+        strict: true,
+        skipLibCheck: true,
+        rootDir: 'src',
+        outDir: 'dist',
+      };
+      project.write('tsconfig.json', JSON.stringify({ compilerOptions: { ...shared, ...compilerOptions } }));
+      project.write('jest.config.json', JSON.stringify({ rootDir: 'src', transform: { '^.+\\.(t|j)s$': 'ts-jest' } }));
+      mkdirSync(join(project.directory, 'src'));
+      project.write('src/main.ts', main);
+      project.write('src/real.spec.ts', realSpec);
+    });
+
+    test("the guide's application compiles, runs in Node 20 and Jest, and shuts down in order", async () => {
+      await using fleet = await startFleet({ controllers: 1, brokers: 1 });
+      writeGuide(fleet.url);
+      await project.run('node node_modules/typescript/bin/tsc');
+      const { stdout, stderr } = await project.attempt('exec node dist/main.js');
+      assert.equal(stderr, '');
+      assert.deepEqual(stdout.trimEnd().split('\n'), [
+        'has a worker: false',
+        'has a worker: false',
+        'welcome, ann@example.com',
+        'finished order 7',
+        'pool closed',
+        'pool closed',
+      ]);
+      assert.equal((await fleet.client.admin.queues.describe('spare')).waiting, 3);
+      await runJest('real.spec');
+
+      // Its test needs no server.
+      await fleet[Symbol.asyncDispose]();
+      await runJest('emails.spec');
+    });
+  });
+}
