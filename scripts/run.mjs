@@ -6,7 +6,7 @@ if (process.argv.length < 3) {
   process.stderr.write('usage: node scripts/run.mjs PROGRAM.ts [ARGUMENT ...]\n');
   process.exit(2);
 }
-const nodeBinary = await setUp();
+const nodeBinary = await setUp({ isDemo: process.argv[2] === 'apps/demo/src/main.ts' });
 
 // With the compile cache, a command starts in two thirds of the time.
 runNode(nodeBinary, process.argv.slice(2), {

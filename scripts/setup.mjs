@@ -28,10 +28,13 @@ export function requireSupportedNode() {
   if (parseInt(node, 10) < 20) fail(`Node ${node} is not supported; install Node 20 or later`);
 }
 
-/** Resolves with the path of the workspace's Node. Exits with a message and code 1 if the install fails. */
-export async function setUp() {
+/**
+ * Resolves with the path of the workspace's Node. Exits with a message and code 1 if the install fails. The demo is often the
+ * first command, so it leaves the download of NestJS to the next one.
+ */
+export async function setUp({ isDemo = false } = {}) {
   requireSupportedNode();
-  await installIfNeeded();
+  await installIfNeeded(isDemo ? ['--filter=!@fleetmq/nestjs'] : []);
   const nodeBinary = chooseNode();
   if (!isConsoleCurrent()) buildConsole(nodeBinary);
   return nodeBinary;
@@ -59,13 +62,14 @@ function isConsoleCurrent() {
   return builtAt > 0 && JSON.parse(readFileSync(list, 'utf8')).every((file) => changedAt(join(root, file)) <= builtAt);
 }
 
-async function installIfNeeded() {
-  const stamp = currentStamp();
-  if (existsSync(toolLink) && readIfThere(stampPath) === stamp) return;
+async function installIfNeeded(filters) {
+  const complete = currentStamp();
+  const stamp = [complete, ...filters].join(' ');
+  if (existsSync(toolLink) && [complete, stamp].includes(readIfThere(stampPath))) return;
   process.stderr.write(`Installing dependencies with ${pnpm} (only when they change)...\n`);
   // `npm install` removes the links to the tools, and pnpm restores them only in a new node_modules.
   if (!existsSync(toolLink)) rmSync(join(root, 'node_modules'), { recursive: true, force: true });
-  const ending = await install();
+  const ending = await install(filters);
   if (ending.error !== undefined) {
     fail(`npx could not be started (${ending.error.message}). It comes with npm: install npm, then try again.`);
   }
@@ -88,8 +92,8 @@ function pnpmCommand(...pnpmArguments) {
 }
 
 /** Resolves with how the install ended, `{ code, signal }` or `{ error }`. Its output goes to stderr as it comes. */
-function install() {
-  const child = spawn(...installCommand('--ignore-scripts'), {
+function install(filters) {
+  const child = spawn(...installCommand('--ignore-scripts', ...filters), {
     cwd: root,
     stdio: ['ignore', 'pipe', 'pipe'],
     env: installEnvironment(),
