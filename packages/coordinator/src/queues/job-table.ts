@@ -108,6 +108,11 @@ export class JobTable {
     return summary && stateIn(summary, position.offset);
   }
 
+  /** Returns the job's state without loading its page. */
+  stateOf(position: JobPosition): JobState | undefined {
+    return this.getLoaded(position)?.state ?? this.evictedState(position);
+  }
+
   isUnfinished(position: JobPosition): boolean {
     const job = this.getLoaded(position);
     return job === undefined ? (this.evictedState(position) ?? 'acknowledged') !== 'acknowledged' : !isFinished(job);

@@ -88,7 +88,11 @@ export function* jobsFrom(
 /** Yields the offsets of a partition's unfinished jobs in order, without loading any page. */
 export function* unfinishedOffsets({ table }: Queue, partition: number): Generator<number, void> {
   for (const page of table.pagesOf(partition)) {
-    for (const { offset, state } of jobStatesOf(page)) if (state !== 'acknowledged') yield offset;
+    for (const { offset, state } of jobStatesOf(page)) {
+      // See `PageSummary.validBefore`.
+      if (offset >= table.cursor(partition)) return;
+      if (state !== 'acknowledged') yield offset;
+    }
   }
 }
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { Harness, offsetsOf } from '../testing/queue-harness.ts';
-import { firstUnfinishedOffset, jobsFrom, overviewOf } from './overview.ts';
+import { firstUnfinishedOffset, jobsFrom, overviewOf, unfinishedOffsets } from './overview.ts';
 
 const level21 = { hasJobOptions: true, hasJobUpdates: true };
 
@@ -155,6 +155,7 @@ test('an evicted page that was stored without its cursor is read again, and no j
   for (let n = 0; n < 300; n++) here.add({ id: `${n}` });
   here.store(here.queue.table.changes().slice(0, -1));
   here.failOver();
+  assert.deepEqual([...unfinishedOffsets(here.queue, 0)], []);
   assert.deepEqual(here.lease(), []);
   for (let n = 0; n < 300; n++) assert.notEqual(here.add({ id: `${n}` }), undefined);
   assert.equal(here.lease(1_000).length, 300);

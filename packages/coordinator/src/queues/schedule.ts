@@ -76,8 +76,12 @@ export class Schedule {
   nextFreshOf(partition: number): Job | undefined {
     const line = this.runnable[partition];
     let job = line?.first;
-    if (job !== undefined && isTimed(job) && job.dueMs > (this.unreadFromMs[partition] ?? job.dueMs))
-      job = line?.untimed.first;
+    if (job !== undefined && isTimed(job)) {
+      const untimed = line?.untimed.first;
+      // The unread jobs were also added after this one, which is all that a new coordinator knows of them.
+      const unreadFromMs = Math.max(this.unreadFromMs[partition] ?? job.dueMs, untimed?.addedMs ?? 0);
+      if (job.dueMs > unreadFromMs) job = untimed;
+    }
     const overdue = this.awaitsOverdue ? this.overdue.first : undefined;
     return job === undefined || (overdue !== undefined && readyMsOf(job) >= overdue.dueMs) ? undefined : job;
   }
@@ -119,7 +123,7 @@ export class Schedule {
     else this.#promote(line, next);
   }
 
-  /** Whether `job` replaces the front job of its key. */
+  /** Whether `job` comes before the front job of its key. */
   takesOver(job: Job, front: Job): boolean {
     return front.attempt === 0 && (job.attempt > 0 || isReadyEarlier(job, front));
   }
@@ -132,13 +136,12 @@ export class Schedule {
       return;
     }
     this.#block(line, job);
-    // An unstarted job must not pass the blocked ones, whatever its time says.
-    const rival = job.attempt > 0 ? job : (line.blocked?.first as Job);
     const { front } = line;
-    if (!this.takesOver(rival, front)) return;
+    if (!this.takesOver(job, front)) return;
     front.heap?.remove(front);
     this.#block(line, front);
-    this.#promote(line, rival);
+    // An unstarted job must not pass the blocked ones, whatever its time says.
+    this.#promote(line, job.attempt > 0 ? job : (line.blocked?.first as Job));
   }
 
   #block(line: KeyLine, job: Job): void {

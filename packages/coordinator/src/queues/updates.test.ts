@@ -46,6 +46,29 @@ describe('order', () => {
     assert.deepEqual(runAll(here), [0, 1, 2]);
   });
 
+  test('a released job stays ahead of a later one whose leader had an earlier clock', () => {
+    const here = upgraded();
+    here.add({ key: 'k', delay: '5' });
+    const addAt = (offset, addedMs) =>
+      here.queue.add(jobOfRecord(0, { offset, key: bytes('k'), headers: [] }, addedMs));
+    addAt(1, here.timeMs + 10);
+    addAt(2, here.timeMs);
+    const [receipt] = here.lease();
+    here.pass(20);
+    here.report(receipt, 'released');
+    assert.deepEqual(runAll(here), [0, 1, 2]);
+  });
+
+  test('a new coordinator starts an overdue job before later ones, although it has not read its backlog', () => {
+    const here = upgraded();
+    here.add({ delay: '300' });
+    here.pass(1_000);
+    here.add();
+    here.unreadFromMs = [0];
+    here.pass(0);
+    assert.deepEqual(runAll(here), [0, 1]);
+  });
+
   test('an overdue job waits for the unread jobs that may be due before it, and does not stop the reading', () => {
     const here = upgraded({}, { runnableMax: 1 });
     here.add({ delay: '300' });

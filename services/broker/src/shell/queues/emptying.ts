@@ -13,6 +13,7 @@ export interface Drained {
 
 /** A drain responds after about this long, and its caller continues it. */
 const drainMs = 3_000;
+
 /**
  * Removes the waiting jobs below `ends`, and optionally the delayed ones. It reads the backlog like any other job, so that
  * duplicates and replacements take effect, and no job is leased meanwhile.
@@ -30,11 +31,15 @@ export async function drainQueue(runner: QueueRunner, delayed: boolean, given: r
   try {
     while (!isLate()) {
       const before = cursors();
-      count += await changeAll(runner, statuses, ends, (job) => queue.discard(job, false), isLate);
+      const removed = await changeAll(runner, statuses, ends, (job) => queue.discard(job, false), isLate);
+      count += removed;
       isDone = !isLate() && before.every((cursor, partition) => cursor === ends[partition]);
       if (isDone || isLate()) break;
       await runner.catchUp();
-      if (count === 0 && cursors().join() === before.join()) throw stuck(runner);
+      if (removed > 0 || cursors().join() !== before.join()) continue;
+      // The caller gets its count first. Another pass would not let the event loop turn.
+      if (count > 0) break;
+      throw stuck(runner);
     }
   } finally {
     queue.suspensions--;

@@ -1,7 +1,7 @@
 /** Looks up single jobs wherever they are, and waits for their ends. Like every call, these return only committed state. */
 
 import { createJob, type Fate, fateOf, type Job, type JobPosition, jobResponseBytes } from '@fleetmq/coordinator';
-import { PageFault } from '@fleetmq/coordinator/internal';
+import { limitWait, PageFault } from '@fleetmq/coordinator/internal';
 import { type Clock, DomainError, pause, type Timers, whenAborted } from '@fleetmq/shared';
 import type { JobView } from '../../wire/queue.ts';
 import { isDuplicate, newestWithId, type UnreadJob, unreadAt } from './backlog.ts';
@@ -154,5 +154,7 @@ export function viewOf(runner: QueueRunner, fate: Fate): FoundJob {
 }
 
 export function unreadView(runner: QueueRunner, { fields, record }: UnreadJob): JobView {
-  return { ...runner.view(createJob(fields)), record: record.standaloneBytes };
+  const job = createJob(fields);
+  if (fields.maxWaitMs !== undefined) limitWait(job, fields.maxWaitMs, undefined);
+  return { ...runner.view(job), record: record.standaloneBytes };
 }

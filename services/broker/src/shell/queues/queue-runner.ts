@@ -304,7 +304,7 @@ export class QueueRunner implements Disposable {
       this.queue.report(workerId, report, moment) ? [] : index,
     );
     const deadReports = reports.flatMap((report, index) =>
-      report.outcome !== 'completed' && this.queue.table.getLoaded(report)?.state === 'archived' ? index : [],
+      report.outcome !== 'completed' && this.queue.table.stateOf(report) === 'archived' ? index : [],
     );
     // A request with reports does not wait, so it has no earlier try to replace.
     for (const { poll: other, end } of stopsWaiting || reports.length === 0 ? this.#waiters : []) {
