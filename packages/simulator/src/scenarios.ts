@@ -21,6 +21,7 @@ import { kafkaMutants } from './mutants/kafka.ts';
 import type { MutantBase } from './mutants/mutant.ts';
 import { queueFeatureMutants } from './mutants/queue-features.ts';
 import { queueOptionMutants } from './mutants/queue-options.ts';
+import { queueParkingMutants } from './mutants/queue-parking.ts';
 import { queueMutants } from './mutants/queues.ts';
 import { roomMutants } from './mutants/rooms.ts';
 import { tableMutants } from './mutants/tables.ts';
@@ -45,7 +46,7 @@ export interface Scenario {
   readonly catchMutant: (name: string, options: CatchOptions) => Promise<CatchResult>;
 }
 
-const allQueueMutants = [...queueMutants, ...queueFeatureMutants, ...queueOptionMutants];
+const allQueueMutants = [...queueMutants, ...queueFeatureMutants, ...queueOptionMutants, ...queueParkingMutants];
 
 export const scenarios: readonly Scenario[] = [
   {

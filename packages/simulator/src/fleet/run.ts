@@ -48,7 +48,9 @@ import { illnessScript } from './illness/trials.ts';
 import { KafkaWorkload } from './kafka/workload.ts';
 import { MoveTrial } from './move-trial.ts';
 import { FleetOperator } from './operator.ts';
-import { limitLookAhead, type QueuesSeedPart } from './queues/seed.ts';
+import { limitQueues } from './queues/limits.ts';
+import type { QueuesSeedPart } from './queues/seed.ts';
+import { countWarnings } from './queues/trials/purge.ts';
 import { QueueWorkload } from './queues/workload.ts';
 import { type RoomsSeedPart, shrinkKeyIndexes } from './rooms/seed.ts';
 import { RoomWorkload } from './rooms/workload.ts';
@@ -90,9 +92,10 @@ export interface FleetRunOptions {
 const topicByMs = 30_000;
 
 export async function runFleet(options: FleetRunOptions): Promise<RunResult> {
-  using _lookAhead = limitLookAhead(options.fixed?.queue);
   using _indexes = shrinkKeyIndexes(options.fixed?.rooms);
   const run = new FleetRun(options);
+  using _limits = limitQueues(run.world, options.fixed?.queue);
+  using _warnings = countWarnings(run.world, options.fixed?.queue);
   using _level = startAtLevel(run.world.seed.upgrade);
   return await watchingRejections(run.world, async () => {
     try {

@@ -182,6 +182,7 @@ const historyTrials = [
   'clone',
   'takeover',
   'relay',
+  'queue',
 ] as const;
 
 export type HistoryTrial = (typeof historyTrials)[number];

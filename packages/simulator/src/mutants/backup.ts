@@ -15,8 +15,11 @@ import {
   UploadBatch,
   Uploader,
 } from '@fleetmq/broker/sim';
+import { QueueCoordinator } from '@fleetmq/coordinator';
+import { EvictedIds } from '@fleetmq/coordinator/sim';
 import { BackupPeerService } from '@fleetmq/gen/broker/backup';
 import type { BackupSeed, FleetSeedPart } from '../fleet/seed.ts';
+import type { FleetScript } from '../fleet/stage.ts';
 import type { FleetMutant } from './fleet-mutant.ts';
 import { method, patch, patchGetter, together } from './mutant.ts';
 import { commitAcrossPartitions } from './scripts/coordinators.ts';
@@ -51,6 +54,14 @@ const briefly = (changed: Partial<BackupSeed>): FleetSeedPart => ({
   faultEveryMs: 300,
   backup: { ...backup, ...changed },
 });
+
+const restartLeader: FleetScript = async (stage) => {
+  await stage.grow();
+  const { leader } = stage;
+  stage.kill(leader);
+  await stage.failover(leader);
+  stage.start(leader);
+};
 
 const doNothing = () => async () => undefined;
 export const ignoreArchive = (): (() => void) =>
@@ -283,5 +294,21 @@ export const backupMutants: readonly FleetMutant[] = [
         patchGetter(Backup.prototype, 'backupTimeMs', (timeMs) => Math.min(timeMs, pointMs)),
       );
     },
+  },
+  {
+    name: 'restore-loses-the-last-slot',
+    about: "a restore stores all of a queue's state except its last slot",
+    caughtBy: 'a restored queue has exactly its unfinished jobs',
+    fixed: briefly({ trial: 'queue' }),
+    script: restartLeader,
+    apply: () => method(QueueCoordinator.prototype, 'snapshot').withAnswer((values) => values.slice(0, -1)),
+  },
+  {
+    name: 'restored-jobs-lose-their-ids',
+    about: 'the IDs of evicted jobs are free in a restored queue',
+    caughtBy: 'restored jobs run once, with their IDs and values',
+    fixed: briefly({ trial: 'queue' }),
+    script: restartLeader,
+    apply: () => patch(EvictedIds.prototype, 'slotsOf', () => () => []),
   },
 ];

@@ -13,7 +13,7 @@ const scheduled = withQueue({ hasSchedules: true, addEveryMs: 3_000, keys: 100 }
 const cancelling = withQueue({ cancelRate: 0.2, slowRate: 0.1, leaseMs: 4_000 });
 
 /** A new coordinator does not load the stored attachments of this kind. */
-function unloaded(kind: number): () => void {
+export function unloaded(kind: number): () => void {
   return method(JobTable.prototype, 'take').withArguments(([wanted]) => [wanted === kind ? 0 : wanted]);
 }
 

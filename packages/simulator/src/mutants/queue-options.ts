@@ -15,20 +15,20 @@ function light(queue: Partial<QueueSeed>, faultsMs = 15_000): QueuesSeedPart {
   return { ...withQueue({ partitions: 1, keys: 100, addEveryMs: 1_000, ...queue }), ...fleet };
 }
 
-function trial(name: TrialName, faultsMs = 6_000): QueuesSeedPart {
+export function trial(name: TrialName, faultsMs = 6_000): QueuesSeedPart {
   return light({ trials: [name], addEveryMs: 3_000, failureRate: 0.05, lookAhead: 3 }, faultsMs);
 }
 
 type QueueSettings = QueueMoment['settings'];
 
-function withSettings(change: (settings: QueueSettings) => Partial<QueueSettings>): () => void {
+export function withSettings(change: (settings: QueueSettings) => Partial<QueueSettings>): () => void {
   return method(QueueRunner.prototype, 'moment').withAnswer((moment) => {
     return { ...moment, settings: { ...moment.settings, ...change(moment.settings) } };
   });
 }
 
 /** A new coordinator loads its jobs without this option. */
-function forgotten(option: keyof Job): () => void {
+export function forgotten(option: keyof Job): () => void {
   return method(QueueCoordinator.prototype, 'open').withAnswer((table) => {
     table.visit((job) => void Reflect.deleteProperty(job, option));
     return table;

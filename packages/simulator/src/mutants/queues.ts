@@ -66,6 +66,7 @@ export const queueMutants: readonly FleetMutant[] = [
   },
   {
     name: 'cursor-passes-unstored-jobs',
+    seed: 2,
     about: 'the cursor is stored without the new jobs, so a failover loses them',
     caughtBy: 'no job is lost',
     fixed,
@@ -87,6 +88,7 @@ export const queueMutants: readonly FleetMutant[] = [
   },
   {
     name: 'polls-respond-before-commit',
+    seed: 6,
     about: 'the coordinator responds once a change is appended, although its successor may not have it',
     caughtBy: 'no job runs after its completion was confirmed',
     fixed,

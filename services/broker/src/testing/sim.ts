@@ -47,6 +47,7 @@ export { WatermarkFile } from '../shell/partitions/watermarks.ts';
 export { AckQueue } from '../shell/produce/ack-queue.ts';
 export { AppendConditions } from '../shell/produce/append-conditions.ts';
 export { Producer } from '../shell/produce/producer.ts';
+export { JobReader } from '../shell/queues/job-reader.ts';
 export { QueuePeers } from '../shell/queues/queue-peers.ts';
 export { QueueRunner } from '../shell/queues/queue-runner.ts';
 export { CatchUpThrottles } from '../shell/replication/catch-up-throttles.ts';

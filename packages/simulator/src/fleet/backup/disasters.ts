@@ -92,7 +92,7 @@ function isOvertaken({ history, newest }: ClusterBackup, { reportedMs }: Disaste
 }
 
 /** Reads what the leaders would append, and ends the open transactions as the plan says. */
-export async function rehearse(backup: ClusterBackup, timeMs: number | undefined, random: Random): Promise<Restored> {
+async function rehearse(backup: ClusterBackup, timeMs: number | undefined, random: Random): Promise<Restored> {
   const { archive } = backup;
   const request = { clusterId: archive.clusterId, topic: '', newName: '', replicationFactor: 0, config: new Map() };
   const options = { own: archive, image: new MetadataImage(), random, nowMs: 0, signal };
@@ -117,6 +117,17 @@ export async function rehearse(backup: ClusterBackup, timeMs: number | undefined
   }
   const offsets = new Map(plan.offsets.map((each) => [`${each.groupId} ${partitionName(each)}`, Number(each.offset)]));
   return { plan, logs, offsets };
+}
+
+/** Returns undefined if the store has no backup of this cluster. */
+export async function rehearseNewest(
+  objects: Map<string, Uint8Array>,
+  clusterId: string,
+  random: Random,
+): Promise<Restored | undefined> {
+  const archive = new Archive(storeOf(objects), clusterId, nodeChecksum);
+  const backup = (await listBackups(archive, signal)).find(({ isOwn }) => isOwn);
+  return backup && (await rehearse(backup, undefined, random));
 }
 
 interface Rehearsal {

@@ -3,16 +3,14 @@
  * A backup is judged by what the production planner and reader restore from it.
  */
 
-import { Archive, listBackups } from '@fleetmq/broker/sim';
 import { isDomainError, type Random } from '@fleetmq/shared';
-import { nodeChecksum } from '@fleetmq/shared/node';
 import { insist, oneOf } from '../operations.ts';
 import type { BackupSeed, HistoryTrial } from '../seed.ts';
 import { type FleetWorld, topicName } from '../world.ts';
 import { CloneTrial, cloneRetentionMs } from './clone-trial.ts';
-import { rehearse } from './disasters.ts';
+import { rehearseNewest } from './disasters.ts';
+import { QueueTrial } from './queue-trial.ts';
 import { Site, type SiteChange, type Snapshot, siteChanges } from './site.ts';
-import { storeOf } from './store.ts';
 import { TakeoverTrial } from './takeover-trial.ts';
 import { playTrial } from './trial.ts';
 
@@ -31,10 +29,18 @@ export async function playHistoryTrial(first: FleetWorld, print: ((line: string)
     latencyMs: 30,
     restoresOnStart: trial === 'takeover',
   };
-  const own = trial === 'clone' || trial === 'takeover' ? expiring : { retentionMs: 86_400_000 };
-  const fixed = { brokers, backup: { ...backup, intervalMs, ...own } };
+  const lasting = { retentionMs: 86_400_000, ...(trial === 'queue' && { chunkBytes: 4_096, chunkMs: 1_000 }) };
+  const own = trial === 'clone' || trial === 'takeover' ? expiring : lasting;
+  // A duplicated poll leases jobs that no worker receives, and the trial does not expect them to die.
+  const network = { ...first.seed.network, lossRate: 0, straggleRate: 0, duplicateRate: 0 };
+  const fixed = {
+    brokers,
+    backup: { ...backup, intervalMs, ...own },
+    ...(trial === 'queue' && { network, doubledRate: 0 }),
+  };
   await playTrial(first, { kind: 'history trial', name: trial, fixed, print }, (world, sites) => {
     if (trial === 'clone') return new CloneTrial(world, sites);
+    if (trial === 'queue') return new QueueTrial(world, sites);
     return trial === 'takeover' ? new TakeoverTrial(world, sites) : new Play(world, sites);
   });
 }
@@ -205,10 +211,9 @@ class Play {
 
   /** Returns the backup's newest state, in the form of `Site.content`. */
   async #restore(clusterId: string): Promise<string[]> {
-    const archive = new Archive(storeOf(this.#objects), clusterId, nodeChecksum);
-    const backup = (await listBackups(archive, new AbortController().signal)).find(({ isOwn }) => isOwn);
-    if (backup === undefined) return [];
-    const { plan, logs } = await rehearse(backup, undefined, this.#random);
+    const restored = await rehearseNewest(this.#objects, clusterId, this.#random);
+    if (restored === undefined) return [];
+    const { plan, logs } = restored;
     const records = [...logs.values()].flatMap(({ frames }) => frames).flatMap((frame) => frame.records);
     return [
       ...records.map(({ value }) => new TextDecoder().decode(value)),

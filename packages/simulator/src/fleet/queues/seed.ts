@@ -1,5 +1,4 @@
 /** Turns a fleet seed into one of the "queues" scenario. */
-import { defaultQueueLimits } from '@fleetmq/coordinator';
 import { seededRandom } from '@fleetmq/shared';
 import { oneOf } from '../operations.ts';
 import { type FleetSeedPart, fleetSeed } from '../seed.ts';
@@ -23,6 +22,8 @@ export interface QueueSeed {
   readonly rateLimit?: { readonly max: number; readonly perMs: number } | undefined;
   /** How many runnable jobs stop the coordinator from reading, so that later ones stay in the backlog. */
   readonly lookAhead?: number | undefined;
+  /** The coordinator evicts pages beyond this estimated heap. */
+  readonly loadedBytes?: number | undefined;
   readonly keepsResults?: boolean;
   readonly hasSchedules?: boolean;
   /** Some jobs are delayed or left dead until the end, so that the logs are thinned. */
@@ -38,7 +39,23 @@ export interface QueueSeed {
 }
 
 /** Each of these runs in its own queue. */
-const trialNames = ['ranks', 'pending', 'expiry', 'progress', 'skipping'] as const;
+const trialNames = [
+  'ranks',
+  'pending',
+  'expiry',
+  'progress',
+  'skipping',
+  'overdue',
+  'parked',
+  'listing',
+  'drain',
+  'purge',
+  'replaced',
+  'updates',
+  'hold',
+  'newest',
+  'debounce',
+] as const;
 
 export type TrialName = (typeof trialNames)[number];
 
@@ -48,13 +65,6 @@ export interface QueuesSeedPart extends FleetSeedPart {
 
 /** The queue's `queue.backoff.ms`. */
 export const backoffMs = 400;
-
-/** No setting changes the look-ahead, so this changes its default for the whole thread, until it is disposed. */
-export function limitLookAhead(seed: QueueSeed | undefined): Disposable {
-  const { runnableMax } = defaultQueueLimits;
-  Object.assign(defaultQueueLimits, { runnableMax: seed?.lookAhead ?? runnableMax });
-  return { [Symbol.dispose]: () => Object.assign(defaultQueueLimits, { runnableMax }) };
-}
 
 /** Jobs take the place of the groups and of most of the other load. */
 export function queues(seed: number): QueuesSeedPart {
@@ -74,13 +84,14 @@ export function queues(seed: number): QueuesSeedPart {
       cancelRate: pick(0, 0.03, 0.1),
       rateLimit: oneOf(random, [undefined, undefined, { max: 5, perMs: 200 }, { max: 60, perMs: 3_000 }]),
       lookAhead: oneOf(random, [undefined, 3]),
+      loadedBytes: [undefined, 0, 0, 8_192, 0, undefined, 0][seed % 7],
       keepsResults: random.next() < 0.5,
       hasSchedules: random.next() < 0.5,
       parksJobs: seed % 3 === 1,
       hasJobOptions: isAtLevel20,
       runningLimit: seed % 6 === 2 ? 8 : undefined,
       prefetch: seed % 5 < 2 ? 6 : 0,
-      trials: seed % 3 === 2 ? trialNames.filter((_, index) => (seed + index) % 2 === 0) : [],
+      trials: seed % 3 === 2 ? trialNames.filter((_, index) => (Math.floor(seed / 3) + index) % 3 === 0) : [],
     },
     ...(isAtLevel20 && { upgrade: undefined }),
     // Jobs are due by the coordinator's wall clock, so one that jumps runs them early.

@@ -24,11 +24,21 @@ import { judgeRateLimit } from './rate-limit.ts';
 import { Schedules } from './schedules.ts';
 import { backoffMs, type QueueSeed } from './seed.ts';
 import { ThinnedLogs } from './thinned-logs.ts';
+import { DebounceTrial } from './trials/debounce.ts';
+import { DrainTrial } from './trials/drain.ts';
 import { ExpiryTrial } from './trials/expiry.ts';
+import { HoldTrial } from './trials/hold.ts';
+import { ListingTrial } from './trials/listing.ts';
+import { NewestTrial } from './trials/newest.ts';
+import { OverdueTrial } from './trials/overdue.ts';
+import { ParkedTrial } from './trials/parked.ts';
 import { PendingTrial } from './trials/pending.ts';
 import { ProgressTrial } from './trials/progress.ts';
+import { PurgeTrial } from './trials/purge.ts';
 import { RanksTrial } from './trials/ranks.ts';
+import { ReplacedTrial } from './trials/replaced.ts';
 import { SkippingTrial } from './trials/skipping.ts';
+import { UpdatesTrial } from './trials/updates.ts';
 import { Workers, workerNumbers } from './workers.ts';
 
 export interface QueueParts {
@@ -44,6 +54,16 @@ const trials = {
   expiry: ExpiryTrial,
   progress: ProgressTrial,
   skipping: SkippingTrial,
+  overdue: OverdueTrial,
+  parked: ParkedTrial,
+  listing: ListingTrial,
+  drain: DrainTrial,
+  purge: PurgeTrial,
+  replaced: ReplacedTrial,
+  updates: UpdatesTrial,
+  hold: HoldTrial,
+  newest: NewestTrial,
+  debounce: DebounceTrial,
 };
 const bounds = { timeoutMs: 6_000 };
 const thinnedWithinMs = 45_000;
@@ -79,7 +99,8 @@ export class QueueWorkload {
     this.#follower = new JobFollower(this.#context);
     this.#sides = seed.hasSchedules ? [new Schedules(this.#context)] : [];
     if (seed.trials?.length) {
-      const client = openClient(world, clientNumberOf('queue trials'), random.next() < 0.5);
+      const viaGateway = random.next() < 0.5 || seed.trials.includes('purge');
+      const client = openClient(world, clientNumberOf('queue trials'), viaGateway);
       this.#sides.push(...seed.trials.map((name) => new trials[name](name, this.#context, client)));
     }
     this.#queueNames = [queueName, ...this.#sides.map(({ name }) => name)];

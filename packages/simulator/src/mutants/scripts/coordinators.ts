@@ -136,13 +136,15 @@ export async function strandQueueCoordinator(stage: Stage): Promise<void> {
 }
 
 export async function killQueueCoordinator(stage: Stage): Promise<void> {
-  for (let round = 0; round < 3; round++) {
-    await stage.pass(3_000);
-    const coordinator = stage.leaderOf(queuesTopic);
-    stage.kill(coordinator);
-    await stage.failover(coordinator, queuesTopic);
-    stage.start(coordinator);
-  }
+  for (let round = 0; round < 3; round++) await killQueueCoordinatorAfter(stage, 3_000);
+}
+
+export async function killQueueCoordinatorAfter(stage: Stage, delayMs: number): Promise<void> {
+  await stage.pass(delayMs);
+  const coordinator = stage.leaderOf(queuesTopic);
+  stage.kill(coordinator);
+  await stage.failover(coordinator, queuesTopic);
+  stage.start(coordinator);
 }
 
 /** Each worker in turn is unreachable for longer than its grace period, but not for a whole lease. */

@@ -21,7 +21,7 @@ export class ExpiryTrial extends Trial {
   protected async round(): Promise<void> {
     const { ledger } = this.context;
     const jobId = this.roundId;
-    await this.until('a job to be added', () => this.queue.add('dies', { jobId }));
+    await this.add('dies', { jobId });
     await this.until('a dead job to be removed', async () => {
       const askedMs = ledger.wallMs;
       const { state = 'completed', dueAtMs = 0 } = (await this.queue.job(jobId)) ?? {};

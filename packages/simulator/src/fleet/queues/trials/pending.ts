@@ -29,7 +29,7 @@ export class PendingTrial extends Trial {
   override async judge(): Promise<string | undefined> {
     const missing = await super.judge();
     if (missing !== undefined) return missing;
-    const { waiting, delayed, running } = await this.admin.queues.describe(this.name);
+    const { waiting, delayed, running } = await this.describe();
     if (waiting + delayed + running > 0) return `the queue ${this.name} has unfinished jobs`;
     for (const [id, jobs] of this.#rounds) for (const job of jobs) this.#judgeJob(id, job, job === jobs.at(-1));
     return undefined;

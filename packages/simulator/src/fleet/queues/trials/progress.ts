@@ -18,7 +18,7 @@ export class ProgressTrial extends Trial {
     const { world, isCalm } = this.context;
     const end = Promise.withResolvers<void>();
     const worker = this.queue.work((job) => this.#handle(job, end.promise), ignoreErrors);
-    await this.until('a job to be added', () => this.queue.add('', { jobId }));
+    await this.add('', { jobId });
     let missingSinceMs = Number.POSITIVE_INFINITY;
     await this.until('the last progress', async () => {
       const [wasCalm, askedMs] = [isCalm(), world.scheduler.time.nowMs];

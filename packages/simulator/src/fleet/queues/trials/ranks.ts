@@ -16,7 +16,6 @@ export class RanksTrial extends Trial {
   readonly settings: CreateQueueOptions = { partitions: 1, priorityLevels: 3, leaseMs: 4_000 };
 
   protected async round(): Promise<void> {
-    const describe = () => this.admin.queues.describe(this.name);
     for (const [value, priority] of [
       ['stubborn', 3],
       ['plain', 3],
@@ -29,12 +28,12 @@ export class RanksTrial extends Trial {
     let calmLooks = 0;
     await this.until(
       'its jobs to be read',
-      async () => (await describe()).unread === 0 || (this.context.isCalm() && ++calmLooks > 30),
+      async () => (await this.describe()).unread === 0 || (this.context.isCalm() && ++calmLooks > 30),
     );
     const starts: number[] = [];
     const worker = this.queue.work((job) => this.#handle(job, starts), { concurrency, ...ignoreErrors });
     await this.until('its jobs to end', async () => {
-      const { waiting, delayed, running } = await describe();
+      const { waiting, delayed, running } = await this.describe();
       return waiting + delayed + running === 0;
     });
     await worker.close().catch(() => undefined);

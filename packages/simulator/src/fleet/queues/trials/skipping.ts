@@ -13,7 +13,7 @@ export class SkippingTrial extends Trial {
     await this.until('the faults to end', this.context.isCalm);
     await this.until('a job to be read', async () => {
       // An unread record may be a second append of the same occurrence.
-      const { waiting, unread } = await this.admin.queues.describe(this.name);
+      const { waiting, unread } = await this.describe();
       if (waiting - unread > 1) this.fail('a schedule that skips does not pile up', `${waiting} jobs are waiting`);
       return waiting > 0 && unread === 0;
     });
