@@ -4,7 +4,7 @@
  */
 import type { PageSummary } from './evicted-page.ts';
 import type { JobTable } from './job-table.ts';
-import { bytesOfEvictedPage, bytesOfJob } from './memory.ts';
+import { bytesOfEvictedPage, bytesOfJob, evictedIdBytes } from './memory.ts';
 import { isOlder } from './order.ts';
 import { Schedule } from './schedule.ts';
 import { PageFault, type TablePage } from './table-page.ts';
@@ -130,9 +130,11 @@ export class JobIndex {
   }
 
   #countEvicted(summary: PageSummary, standInCount: number, sign: number): void {
-    const bytes = sign * bytesOfEvictedPage(summary.states.length, summary.idHashes?.length ?? 0, standInCount);
-    if (summary.rememberedCount === summary.states.length) this.rememberedBytes += bytes;
-    else this.unfinishedBytes += bytes;
+    const bytes = bytesOfEvictedPage(summary.states.length, summary.idHashes?.length ?? 0, standInCount);
+    const isFinished = summary.rememberedCount === summary.states.length;
+    const rememberedBytes = isFinished ? bytes : evictedIdBytes * summary.rememberedCount;
+    this.rememberedBytes += sign * rememberedBytes;
+    this.unfinishedBytes += sign * (bytes - rememberedBytes);
     this.deadCount += sign * summary.deadCount;
     this.rememberedCount += sign * summary.rememberedCount;
     this.debouncedCount += sign * summary.debouncedCount;

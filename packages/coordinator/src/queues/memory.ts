@@ -16,9 +16,13 @@ const idCharacterBytes = 1.5;
 /** An evicted page with its summary, but without its stand-ins and IDs. */
 const evictedPageBytes = 512;
 /** A hash in its page's summary, and an entry of `EvictedIds` with the spare capacity of its array. */
-const evictedIdBytes = 16;
+export const evictedIdBytes = 16;
 /** What stays in memory of a value that a worker has given its job. */
 export const updatedValueBytes = 192;
+/** A kept result with its entries in two maps, but without its bytes and its ID. */
+export const keptResultBytes = 400;
+/** Without load, each result has its own block. */
+export const resultBlockBytes = 200;
 /** A stored page is at most this many times smaller than its jobs in memory. */
 const pageExpansion = 40;
 /** From this `memoryBytes` upward, results and stack traces have their full limits. */
@@ -62,17 +66,19 @@ export function replayedBytesMax(limits: QueueLimits): number {
   return loadedBytesMax(limits) / pageExpansion;
 }
 
-/** The IDs of completed jobs get what unfinished jobs leave, and the newest are always kept. */
-export function rememberedBytesMax(
-  { memoryBytes = Number.POSITIVE_INFINITY }: QueueLimits,
-  unfinishedBytes: number,
-): number {
-  return Math.max(memoryBytes - unfinishedBytes, memoryBytes / 16);
+/** The IDs of completed jobs get what unfinished jobs and results leave, and the newest are always kept. */
+export function rememberedBytesMax({ memoryBytes = Number.POSITIVE_INFINITY }: QueueLimits, usedBytes: number): number {
+  return Math.max(memoryBytes - usedBytes, memoryBytes / 16);
 }
 
 /** A queue that reads its whole backlog leaves the other half to delayed jobs and IDs. */
 export function backlogBytesMax({ memoryBytes = Number.POSITIVE_INFINITY }: QueueLimits): number {
   return Math.floor(memoryBytes / 2);
+}
+
+/** From metadata.version 21, this is the only limit of results. */
+export function resultsBytesMax({ memoryBytes = ampleBytes }: QueueLimits): number {
+  return memoryBytes / 4;
 }
 
 /** The fraction of their limits that results, stack traces and progress may use. */

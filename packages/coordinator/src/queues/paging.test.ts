@@ -172,3 +172,34 @@ test('a purge frees the IDs of evicted pages without loading them', () => {
   assert.deepEqual([here.queue.table.slots(), here.queue.capacity.usedBytes, here.loadCount], [[0], 0, 0]);
   assert.notEqual(here.add({ id: '0' }), undefined);
 });
+
+test('the IDs of completed jobs outlast their limit in memory, also beside dead jobs and after a failover', () => {
+  const here = new Evicting({}, { loadedBytes: Infinity, rememberedMax: 200 });
+  const ids = Array.from({ length: 1_000 }, (_, n) => `${n}`);
+  for (const id of ids) {
+    here.add({ id });
+    here.report(here.lease()[0], id.endsWith('00') ? 'rejected' : 'completed');
+    here.evict();
+  }
+  assert.ok(here.queue.index.ids.size <= 200);
+  // Only unfinished jobs may stop the reading.
+  assert.ok(here.queue.index.rememberedBytes >= 16 * 991);
+  here.failOver();
+  here.pass(1);
+  assert.equal(here.queue.evictedIdCount, 0);
+  assert.deepEqual(
+    ids.filter((id) => here.add({ id }) !== undefined),
+    [],
+  );
+});
+
+test('results are limited only by their share of the memory', () => {
+  const here = new Evicting({ keepResultsMs: 60_000 }, { resultsMax: 2, textMax: 200, memoryBytes: 4 * 110_000 });
+  for (let n = 0; n < 12; n++) {
+    here.add();
+    here.report(here.lease()[0], 'completed', { result: new Uint8Array(10_000) });
+    here.store();
+    here.pass(1);
+  }
+  assert.deepEqual(offsetsOf(here.queue.results.completed(here.moment)), [11, 10, 9, 8, 7, 6, 5, 4, 3, 2]);
+});

@@ -23,7 +23,8 @@ export class Paging {
   }
 
   get isOverBudget(): boolean {
-    return this.#table.loaded.bytes > loadedBytesMax(this.#limits);
+    const hasManyIds = this.#index.ids.size > this.#limits.rememberedMax;
+    return hasManyIds || this.#table.loaded.bytes > loadedBytesMax(this.#limits);
   }
 
   /** Returns the jobs that have left memory. The pages in the `kept` slots stay. */

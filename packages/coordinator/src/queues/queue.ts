@@ -240,7 +240,12 @@ export class Queue {
     }
     this.#moment = moment;
     this.results.advance(moment);
-    const { evictedIdCount, standIns } = expireJobs(this.index, this.#limits, moment);
+    const { evictedIdCount, standIns } = expireJobs(
+      this.index,
+      this.#limits,
+      moment,
+      moment.hasJobUpdates ? this.results.bytes : 0,
+    );
     this.evictedIdCount += evictedIdCount;
     this.#expiredStandIns = standIns;
     // At a limit, jobs must not wait for others that cannot be read or loaded.

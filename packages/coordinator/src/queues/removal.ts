@@ -24,7 +24,7 @@ export interface Expiry {
 const faultPagesMax = 32;
 
 /** Removes the dead jobs and the IDs of completed ones that are past their time or their limit. */
-export function expireJobs(index: JobIndex, limits: QueueLimits, moment: QueueMoment): Expiry {
+export function expireJobs(index: JobIndex, limits: QueueLimits, moment: QueueMoment, resultsBytes: number): Expiry {
   const { wallMs, readUpToMs = wallMs, settings } = moment;
   const { keepDeadMs = Number.POSITIVE_INFINITY, keepDeadCount = Number.POSITIVE_INFINITY } = settings;
   const { dead, remembered } = index.schedule;
@@ -50,8 +50,9 @@ export function expireJobs(index: JobIndex, limits: QueueLimits, moment: QueueMo
   // An ID must outlast its duplicates that are still in the backlog.
   const forgottenMs = Math.min(wallMs, readUpToMs) - settings.deduplicationMs;
   removeWhile(remembered, ({ dueMs }) => dueMs <= forgottenMs);
-  const bytesMax = rememberedBytesMax(limits, index.unfinishedBytes);
-  const isFull = (): boolean => index.rememberedCount > limits.rememberedMax || index.rememberedBytes > bytesMax;
+  const bytesMax = rememberedBytesMax(limits, index.unfinishedBytes + resultsBytes);
+  const countMax = moment.hasJobUpdates ? Number.POSITIVE_INFINITY : limits.rememberedMax;
+  const isFull = (): boolean => index.rememberedCount > countMax || index.rememberedBytes > bytesMax;
   return { evictedIdCount: removeWhile(remembered, isFull), standIns };
 }
 

@@ -9,7 +9,7 @@
 import type { WireReader } from '@fleetmq/shared';
 import { Heap, type HeapItem } from './heap.ts';
 import type { JobTable } from './job-table.ts';
-import { keptShare } from './memory.ts';
+import { keptResultBytes, keptShare, resultBlockBytes, resultsBytesMax } from './memory.ts';
 import { attachmentKind, attachmentWriter } from './record-codec.ts';
 import type { JobPosition, QueueLimits, QueueMoment } from './values.ts';
 
@@ -72,6 +72,11 @@ export class Results {
     this.#load(stored);
   }
 
+  /** The estimated memory of the results. */
+  get bytes(): number {
+    return this.#size + keptResultBytes * this.#count + resultBlockBytes * this.#blocks.size;
+  }
+
   get({ partition, offset }: JobPosition, { wallMs, settings }: QueueMoment): JobResult | undefined {
     const result = this.#byPosition[partition]?.get(offset);
     if (result?.original !== undefined) return result;
@@ -80,13 +85,13 @@ export class Results {
   }
 
   /** Returns the kept results of completed jobs, newest first, from `start` on. */
-  completed(moment: QueueMoment, start?: ResultCursor): JobResult[] {
+  completed({ wallMs, settings }: QueueMoment, start?: ResultCursor): JobResult[] {
     const results: JobResult[] = [];
     for (const byOffset of this.#byPosition) {
       for (const result of byOffset?.values() ?? []) {
         const isCompleted = result.kind === 'returned' || result.kind === 'unreported';
         const isWanted = start === undefined || newestFirst(result, start) >= 0;
-        if (isCompleted && isWanted && this.get(result, moment) !== undefined) results.push(result);
+        if (isCompleted && isWanted && wallMs < result.finishedMs + settings.keepResultsMs) results.push(result);
       }
     }
     return results.sort(newestFirst);
@@ -104,11 +109,9 @@ export class Results {
   /** Drops the blocks that have expired or exceed the limits. */
   advance(moment: QueueMoment): void {
     const { wallMs, settings } = moment;
-    const { resultsMax, textMax } = this.#limits;
-    const share = keptShare(this.#limits);
     for (let block = this.#blocks.first; block !== undefined; block = this.#blocks.first) {
       const ageMs = wallMs - (block.results.at(-1)?.finishedMs ?? 0);
-      const isWithinLimits = this.#count <= share * resultsMax && this.#size <= (share * textMax) / 2;
+      const isWithinLimits = this.#isWithinLimits(moment);
       if (isWithinLimits && ageMs < Math.max(settings.keepResultsMs, noticeMs)) return;
       if (ageMs < settings.keepResultsMs) this.evictedCount += block.results.length;
       this.#remove(block);
@@ -120,6 +123,13 @@ export class Results {
       }
       this.#table.detach(block.slot);
     }
+  }
+
+  #isWithinLimits({ hasJobUpdates }: QueueMoment): boolean {
+    if (hasJobUpdates) return this.bytes <= resultsBytesMax(this.#limits);
+    const { resultsMax, textMax } = this.#limits;
+    const share = keptShare(this.#limits);
+    return this.#count <= share * resultsMax && this.#size <= (share * textMax) / 2;
   }
 
   /** Call this when a cursor has moved back, because other jobs will get those offsets. */

@@ -174,15 +174,15 @@ export interface QueueLimits {
   /** Below metadata.version 21: delayed and dead jobs, and those that are due for another attempt. */
   readonly parkedMax: number;
   /**
-   * Progress gets a quarter of this many characters, and results half. Below metadata.version 21, the errors and IDs of unfinished
-   * jobs get all of it, and stack traces a quarter.
+   * Progress gets a quarter of this many characters. Below metadata.version 21, the errors and IDs of unfinished jobs get all of
+   * it, results half, and stack traces a quarter.
    */
   readonly textMax: number;
   /** No more jobs are leased while this many run. */
   readonly runningMax: number;
-  /** The IDs of completed jobs. Beyond this, the oldest are forgotten early. */
+  /** Beyond this many IDs in memory, pages are evicted. Below metadata.version 21, those of completed jobs are forgotten early. */
   readonly rememberedMax: number;
-  /** Kept results. Beyond this, the oldest are dropped early. */
+  /** Below metadata.version 21: kept results. Beyond this, the oldest are dropped early. */
   readonly resultsMax: number;
   /** Cancelled jobs that have not been read, and likewise cancelled IDs that the backlog may repeat. */
   readonly tombstonesMax: number;
