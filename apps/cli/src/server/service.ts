@@ -14,16 +14,10 @@ import { type Controller, controllerService } from '@fleetmq/controller/service'
 import { gatewayService } from '@fleetmq/gateway/service';
 import { assert, DomainError } from '@fleetmq/shared';
 import { type ConfigSchema, type ServiceContext, type ServiceDefinition, valueAt } from '@fleetmq/shared/node';
-import {
-  checkBrokerCount,
-  checkDataFolder,
-  FleetPlan,
-  type FleetPorts,
-  type FleetRole,
-  freePorts,
-} from '@fleetmq/shared/runtime/fleet';
+import { checkBrokerCount, checkDataFolder, FleetPlan, type FleetRole } from '@fleetmq/shared/runtime/fleet';
 import { configFor, type ServerConfig, serverSchema } from './config.ts';
 import { formatLogLine, formatSummary, type Summary } from './display.ts';
+import { portsOf } from './ports.ts';
 import { securityOf } from './security.ts';
 
 interface Server extends AsyncDisposable {
@@ -176,31 +170,6 @@ function checkSelfRestore({ security, listen: { client } }: ServerConfig, url: s
   if (missing.length === 0) return;
   const text = `backup.restore-on-start cannot rely on the data directory: set ${missing.join(', ')}`;
   throw new DomainError('INVALID_CONFIG', text);
-}
-
-/** Every port keeps its default distance from the gateway's, so one setting moves them all. Port 0 picks unused ones. */
-async function portsOf({ listen }: ServerConfig): Promise<FleetPorts> {
-  const base = listen.client.port;
-  if (base === 0 && listen.ops.port === undefined) return await freePorts(size);
-  const ops = listen.ops.port ?? base + 9;
-  if (base === 0 || ops === 0) {
-    throw new DomainError(
-      'INVALID_CONFIG',
-      'to pick unused ports, set listen.client.port to 0 and omit listen.ops.port',
-    );
-  }
-  const last = Math.max(base + 21, ops + 20);
-  if (last > 65_535) {
-    throw new DomainError(
-      'INVALID_CONFIG',
-      `the server would need port ${last}: lower listen.client.port or listen.ops.port`,
-    );
-  }
-  return {
-    gateway: { client: base, ops },
-    brokers: [{ client: base + 10, internal: base + 11, ops: ops + 10 }],
-    controllers: [{ internal: base + 21, ops: ops + 20 }],
-  };
 }
 
 function urlHostOf(listenHost: string): string {
