@@ -100,7 +100,7 @@ function mountService(router: ConnectRouter, mounted: ServiceRoutes, { limits, d
     const serve = route === undefined ? typedMethod(mounted, method, typedContext) : bridged(route, rawContext);
     router.rpc(method, serve, ownOptionsOf(method, limits));
     const handler = withEarlyHeaders(router.handlers.pop() as UniversalHandler);
-    router.handlers.push(withCallDeadline(withGrpcWebText(withTruncationCheck(handler))));
+    router.handlers.push(withCallDeadline(withGrpcWebText(withTruncationCheck(handler, limits.readMaxBytes))));
   }
 }
 

@@ -160,7 +160,14 @@ test('message size limits apply on every path', async () => {
     for (const size of [6_000, 20_000]) {
       assert.ok(['REQUEST_TOO_LARGE', 'LIMIT_EXCEEDED'].includes((await call(size)).code), `${name} ${size}`);
     }
+    const { message } = await errorOf(client.closeQuery({ queryId: 'x'.repeat(20_000) }));
+    assert.match(message, /larger than max.*10000 bytes.*: send smaller requests/, name);
   }
+  const headers = { 'content-type': 'application/json', 'connect-protocol-version': '1' };
+  const url = `${server.address.url}/${StreamingService.typeName}/CloseQuery`;
+  const response = await fetch(url, { method: 'POST', headers, body: ' '.repeat(20_000) });
+  assert.equal(response.status, 429);
+  assert.match(await response.text(), /send smaller requests/);
 });
 
 test('a client cancellation ends the handler on every path', async () => {
