@@ -11,17 +11,11 @@ import { DomainError, isDomainError } from '@fleetmq/shared';
 import { endUserTokenPrefix } from '@fleetmq/shared/internal';
 import { LRUCache } from 'lru-cache';
 import type { BasicLogins } from './basic-logins.ts';
-import type { Connection, LoginDeps } from './deps.ts';
+import type { Connection, Credentials, LoginDeps } from './deps.ts';
 import { OidcVerifier } from './oidc.ts';
 import { hostOf, refuse, unauthenticated } from './refusals.ts';
 import type { TokenKeys } from './token-keys.ts';
 import { decodeBase64, type Identity, readToken } from './tokens.ts';
-
-export interface Credentials {
-  /** Returns a request header by its lowercase name. */
-  readonly header: (name: string) => string | undefined;
-  readonly connection: Connection;
-}
 
 /** A signature is verified again after this long, so that withdrawing its key takes effect. */
 const cacheMs = 60_000;
@@ -45,16 +39,16 @@ export class Authenticator {
     this.#oidc = issuer === undefined ? undefined : new OidcVerifier(issuer, deps);
   }
 
-  authenticate({ header, connection }: Credentials): Caller | Promise<Caller> {
+  /** `host` is the client's address. A certificate always counts for the address of its own connection. */
+  authenticate({ header, connection }: Credentials, host: string): Caller | Promise<Caller> {
     const authorization = header('authorization');
     if (authorization === undefined) return this.#fromCertificate(connection);
     const basic = /^Basic +(.*)$/i.exec(authorization)?.[1];
     if (basic !== undefined) {
-      const caller = this.#basic.authenticate(basic, connection);
+      const caller = this.#basic.authenticate(basic, connection, host);
       // The password may have changed while it was being derived.
       return caller instanceof Promise ? caller.then((verified) => this.#requireValid(verified)) : caller;
     }
-    const host = hostOf(connection);
     const { clock } = this.#deps;
     const cached = this.#verified.get(authorization);
     if (cached !== undefined && clock.monotonicMs() < cached.untilMs) {

@@ -13,6 +13,12 @@ export type LoginMethod = 'SCRAM-SHA-256' | 'PLAIN' | 'Basic' | 'certificate' | 
 export type Connection = Pick<PeerConnection, 'address' | 'encrypted' | 'commonName' | 'certificateExpiresAtMs'> &
   Partial<Pick<PeerConnection, 'certificate'>>;
 
+export interface Credentials {
+  /** Returns a request header by its lowercase name. */
+  readonly header: (name: string) => string | undefined;
+  readonly connection: Connection;
+}
+
 export interface LoginDeps {
   readonly settings: Omit<SecuritySettings, 'tls'>;
   readonly watch: Pick<MetadataWatch, 'image' | 'waitForVersion'>;
@@ -22,6 +28,8 @@ export interface LoginDeps {
   readonly timers: Timers;
   readonly random: Random;
   readonly logger: Logger;
+  /** The IP addresses and CIDR ranges of the proxies whose `X-Forwarded-For` is believed. Default: none. */
+  readonly trustedProxies?: readonly string[] | undefined;
   /** The connection of any call to AuthService. */
   readonly connectionOf: (context: HandlerContext) => Connection;
   /** The caller that was authenticated for Logout, CreateToken or WhoAmI. Not called in open mode. */

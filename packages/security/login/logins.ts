@@ -2,10 +2,11 @@
 
 import type { ServiceRoutes } from '@fleetmq/rpc';
 import type { Caller } from '@fleetmq/security';
-import { Authenticator, type Credentials } from './authenticator.ts';
+import { Authenticator } from './authenticator.ts';
 import { BasicLogins } from './basic-logins.ts';
 import { ClearPasswords } from './clear-passwords.ts';
-import type { Connection, LoginDeps } from './deps.ts';
+import { ClientHosts } from './client-hosts.ts';
+import type { Connection, Credentials, LoginDeps } from './deps.ts';
 import { LoginThrottle } from './login-limits.ts';
 import { PasswordLogins, type SaslMessage } from './password-logins.ts';
 import { hostOf } from './refusals.ts';
@@ -21,6 +22,8 @@ export interface Logins {
    * @throws UNAUTHENTICATED, LIMIT_EXCEEDED after wrong passwords, or NOT_AVAILABLE if a token's key cannot be obtained.
    */
   authenticate(call: Credentials): Caller | Promise<Caller>;
+  /** The client's IP address, which is the connection's unless a trusted proxy reports another. It works in open mode too. */
+  hostOf(call: Credentials): string;
   /** False once the caller's credentials have expired or were revoked by Logout, RevokeTokens, a new password or deleting the user. */
   isValid(caller: Caller): boolean;
   /** Takes one step of a password login, for protocols that log in per connection. The last step has the caller. */
@@ -41,15 +44,21 @@ export function createLogins(deps: LoginDeps): Logins {
   const clear = new ClearPasswords(deps, stored, throttle);
   const passwords = new PasswordLogins(deps, keys, throttle, stored, clear);
   const authenticator = new Authenticator(deps, keys, new BasicLogins(deps, stored, clear));
+  const hosts = new ClientHosts(deps.trustedProxies ?? []);
   return {
-    authenticate: (call) => authenticator.authenticate(call),
+    authenticate: (call) => authenticator.authenticate(call, hosts.hostOf(call)),
+    hostOf: (call) => hosts.hostOf(call),
     isValid: (caller) => authenticator.isValid(caller),
     async logIn(message, connection, signal) {
-      const response = await passwords.step(message, hostOf(connection), signal);
+      const host = hostOf(connection);
+      const response = await passwords.step(message, host, signal);
       if (!response.authenticated) return response;
       const authorization = `Bearer ${Buffer.from(response.sessionToken).toString('base64')}`;
-      return { ...response, caller: await authenticator.authenticate({ header: () => authorization, connection }) };
+      return {
+        ...response,
+        caller: await authenticator.authenticate({ header: () => authorization, connection }, host),
+      };
     },
-    routes: authRoutes(deps, keys, passwords),
+    routes: authRoutes(deps, keys, passwords, hosts),
   };
 }

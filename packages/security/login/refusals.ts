@@ -28,7 +28,7 @@ export function refuse(
 
 const hosts = new WeakMap<Connection, string>();
 
-/** The client's IP address in the form that ACLs match. */
+/** The IP address of a connection's peer, in the form that ACLs match. */
 export function hostOf(connection: Connection): string {
   let host = hosts.get(connection);
   if (host === undefined) {

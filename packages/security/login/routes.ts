@@ -10,10 +10,11 @@ import { type Access, type Caller, checkGrant } from '@fleetmq/security';
 import { toWireScope } from '@fleetmq/security/internal';
 import { scramMechanism } from '@fleetmq/security/scram';
 import { apiVersion, DomainError } from '@fleetmq/shared';
+import type { ClientHosts } from './client-hosts.ts';
 import type { LoginDeps } from './deps.ts';
 import { withTableIds } from './member-tables.ts';
 import type { PasswordLogins } from './password-logins.ts';
-import { hostOf, unauthenticated } from './refusals.ts';
+import { unauthenticated } from './refusals.ts';
 import { createScopedToken } from './scoped-tokens.ts';
 import { SubjectTokens } from './subject-tokens.ts';
 import type { TokenKeys } from './token-keys.ts';
@@ -21,7 +22,12 @@ import { lastExpiryOf } from './tokens.ts';
 
 const checksMax = 100;
 
-export function authRoutes(deps: LoginDeps, keys: TokenKeys, passwords: PasswordLogins): ServiceRoutes {
+export function authRoutes(
+  deps: LoginDeps,
+  keys: TokenKeys,
+  passwords: PasswordLogins,
+  hosts: ClientHosts,
+): ServiceRoutes {
   const { settings, connectionOf } = deps;
   if (settings.mode === 'open') return openRoutes();
   const callerOf = (context: HandlerContext): Caller => {
@@ -31,7 +37,10 @@ export function authRoutes(deps: LoginDeps, keys: TokenKeys, passwords: Password
   };
   const subjects = new SubjectTokens(deps);
   return typedRoutes(AuthService, {
-    authenticate: (request, context) => passwords.step(request, hostOf(connectionOf(context)), context.signal),
+    authenticate(request, context) {
+      const header = (name: string): string | undefined => context.requestHeader.get(name) ?? undefined;
+      return passwords.step(request, hosts.hostOf({ connection: connectionOf(context), header }), context.signal);
+    },
     async logout(_request, context) {
       await revoke(deps, callerOf(context), context.signal);
       return {};

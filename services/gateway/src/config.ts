@@ -15,6 +15,13 @@ const origin = z
 /** A token, as defined in RFC 9110, section 5.6.2. */
 const headerName = z.string().regex(/^[\w!#$%&'*+.^`|~-]+$/, 'expected a header name, such as x-request-id');
 
+const addressRange = z
+  .string()
+  .refine(
+    (text) => [z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()].some((form) => form.safeParse(text).success),
+    'expected an IP address or a CIDR range, such as 10.0.0.0/24',
+  );
+
 const advertised = z.strictObject({ host: setting.host.optional(), port: setting.port.optional() }).prefault({});
 
 export const gatewaySchema = z.strictObject({
@@ -30,6 +37,8 @@ export const gatewaySchema = z.strictObject({
       'tls-key': z.string().min(1).optional(),
       /** Serves clients without TLS in secured mode, for a gateway behind an ingress that terminates TLS. */
       plaintext: z.boolean().default(false),
+      /** The reverse proxies whose `X-Forwarded-For` header gives the client's address, as IP addresses or CIDR ranges. */
+      'trusted-proxies': setting.list(addressRange).default([]),
     }),
     /** A second listener for Kafka clients, with the same TLS as `client`. It is opened only if it has a port. */
     kafka: z.strictObject({ host: setting.host.default('127.0.0.1'), port: setting.port.optional() }).prefault({}),

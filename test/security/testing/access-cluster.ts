@@ -43,12 +43,12 @@ export type AccessCluster = Awaited<ReturnType<typeof startAccessCluster>>;
 
 export type User = Awaited<ReturnType<AccessCluster['user']>>;
 
-export async function startAccessCluster({ nodes = 1 } = {}) {
+export async function startAccessCluster({ nodes = 1, gateway = {} } = {}) {
   await using stack = new AsyncDisposableStack();
   const output: string[] = [];
   const secrets: string[] = [];
   const logger = createLogger({ level: 'debug', destination: { write: (line) => void output.push(line) } });
-  const settings = { broker: { 'groups.partitions': 2, 'transactions.partitions': 1 } };
+  const settings = { gateway, broker: { 'groups.partitions': 2, 'transactions.partitions': 1 } };
   const fleet = stack.use(await startFleet({ secure: true, controllers: nodes, brokers: nodes, logger, settings }));
   const transports = stack.use(new AsyncDisposableStack());
   const { ca } = fleet.security;

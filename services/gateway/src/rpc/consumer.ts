@@ -2,6 +2,7 @@
 import type { DescMethod } from '@bufbuild/protobuf';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
+import type { Logins } from '@fleetmq/security/login';
 import type { Checksum, Random, TopicPartitionName } from '@fleetmq/shared';
 import { type Answers, heldAnswer, heldAnswers } from '../shell/answers.ts';
 import { fetchBatch } from '../shell/fetch/fetch-batch.ts';
@@ -26,6 +27,7 @@ export interface ConsumerDeps {
   readonly checksum: Checksum;
   readonly random: Random;
   readonly answers: Answers;
+  readonly logins: Pick<Logins, 'hostOf'>;
 }
 
 export function consumerRoutes(deps: ConsumerDeps): ServiceRoutes {
@@ -78,7 +80,7 @@ export function consumerRoutes(deps: ConsumerDeps): ServiceRoutes {
         return toLeader(method.repairPartition, topicPartition, request, context);
       },
       joinGroup: (request: Uint8Array, context: RawContext) =>
-        fromMember(method.joinGroup)(withClientHost(request, context), context),
+        fromMember(method.joinGroup)(withClientHost(request, deps.logins.hostOf(context)), context),
       leaveGroup: toCoordinator(method.leaveGroup),
       commitOffsets: toCoordinator(method.commitOffsets),
       groupHeartbeat: fromMember(method.groupHeartbeat),

@@ -5,7 +5,6 @@ import type { ServiceImpl } from '@connectrpc/connect';
 import { type AuthService, RevokeTokensRequestSchema } from '@fleetmq/gen/client/auth';
 import { MessageService } from '@fleetmq/gen/fleetmq/v1/fleetmq';
 import { type RawContext, type ServiceRoutes, serviceRoutes } from '@fleetmq/rpc';
-import { peerHost } from '@fleetmq/security';
 import { endUserOf } from '@fleetmq/security/gate/internal';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { heldAnswer } from '../shell/answers.ts';
@@ -42,7 +41,7 @@ export function messageRoutes(node: GatewayNode, bounds: FetchBounds): ServiceRo
       },
       pull: (request: Uint8Array, context: RawContext) =>
         heldAnswer(answers, context, bounds, async (trusted) => {
-          const params = readPull(request, trusted, ports.checksum, peerHost(context.connection.address));
+          const params = readPull(request, trusted, ports.checksum, node.logins.hostOf(context));
           const call = new PullCall(deps, params, context);
           return encodePulled(await call.run().catch(rethrowForStubs), ports.checksum);
         }),

@@ -106,6 +106,7 @@ export function createGatewayNode(config: GatewayConfig, ports: GatewayNodePorts
     calls,
     latest,
     servesEndUsers: true,
+    trustedProxies: config.listen.client['trusted-proxies'],
   });
   const { conditions = new Conditions('gateway starting', ports) } = ports;
   conditions.watch(() => watch.findings(conditions.node));

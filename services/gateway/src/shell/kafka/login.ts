@@ -121,7 +121,8 @@ export class KafkaLogin {
   }
 
   #authenticate(authorization: string | undefined): Caller | Promise<Caller> {
-    return this.#node.logins.authenticate({ header: () => authorization, connection: this.#socket.connection });
+    const header = (name: string): string | undefined => (name === 'authorization' ? authorization : undefined);
+    return this.#node.logins.authenticate({ header, connection: this.#socket.connection });
   }
 
   #accept(caller: Caller): void {

@@ -14,8 +14,7 @@ import {
 } from '@bufbuild/protobuf';
 import { ConsumerService, JoinGroupRequestSchema } from '@fleetmq/gen/client/consumer';
 import { groupsTopic, partitionOfId, transactionsTopic } from '@fleetmq/metadata';
-import { type RawContext, readRequestField, traitsOf } from '@fleetmq/rpc';
-import { peerHost } from '@fleetmq/security';
+import { readRequestField, traitsOf } from '@fleetmq/rpc';
 import { concatBytes, queuesTopic, type Random, randomId, readText, WireWriter, writeText } from '@fleetmq/shared';
 import type { Leader, Location } from '../../domain/locate.ts';
 import { type BrokerCall, type CallContext, callAnyBroker, callBroker } from './broker-calls.ts';
@@ -95,9 +94,9 @@ function readId(method: DescMethod, request: Uint8Array, field: string | undefin
 }
 
 /** Sets the `client_host` of a JoinGroup request, whatever the client has put there. */
-export function withClientHost(request: Uint8Array, { connection }: Pick<RawContext, 'connection'>): Uint8Array {
+export function withClientHost(request: Uint8Array, host: string): Uint8Array {
   const { number } = JoinGroupRequestSchema.field.clientHost;
-  return concatBytes([request, new WireWriter(64).textField(number, peerHost(connection.address)).finish()]);
+  return concatBytes([request, new WireWriter(64).textField(number, host).finish()]);
 }
 
 /** Appends the member ID, which works because protobuf uses the last value of a field. */
