@@ -103,3 +103,39 @@ test('a listing includes the unread jobs, but not their duplicates or those that
   assert.deepEqual(await valuesIn('q', 'waiting', client), [...Array(11_999).keys()]);
   assert.deepEqual(await valuesIn('q', 'delayed', client), ['reminder']);
 });
+
+test('a job behind a backlog can be retried, and replaces one that was added without ifPending', async (t) => {
+  const { client, queue } = await startQueue(t);
+  await queue.add('old', { jobId: 'reminder' });
+  await queue.addMany(numbered(30_000));
+  const delayed = await queue.add('delayed', { delayMs: hourMs });
+  assert.equal((await client.admin.queues.retry('q', [delayed])).count, 1);
+
+  await queue.addMany(numbered(30_000));
+  await queue.add('new', { jobId: 'reminder', ifPending: 'replace' });
+  await waitFor('the replacement', async () => (await queue.job('reminder')).value === 'new');
+});
+
+test('overdue jobs that are scattered over evicted pages start by due time', async () => {
+  const settings = { broker: { 'queues.memory-bytes': '8MiB' } };
+  await using roomy = await startFleet({ controllers: 1, brokers: 1, settings });
+  await roomy.client.admin.queues.create('scattered');
+  const queue = roomy.client.queue('scattered', { value: codec.json() });
+  const hoursOf = (value) => (value % 128 === 0 ? 1 + (((value / 128) * 37) % 100) : 1_000);
+  const jobs = numbered(12_800).map(({ value }) => ({ value, jobId: `${value}`, delayMs: hoursOf(value) * hourMs }));
+  await queue.addMany(jobs);
+  await waitFor(
+    'the jobs to be read',
+    async () => (await roomy.client.admin.queues.describe('scattered')).unread === 0,
+  );
+  await roomy.broker(1).kill();
+  roomy.clock.advance(200 * hourMs);
+  await roomy.broker(1).start();
+  const hours = [];
+  await using _worker = queue.work(({ value }) => void hours.push(hoursOf(value)), { onError: () => undefined });
+  await waitFor('the overdue jobs', () => hours.length === 100);
+  assert.deepEqual(
+    hours,
+    numbered(100).map(({ value }) => value + 1),
+  );
+});

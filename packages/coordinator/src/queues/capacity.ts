@@ -1,16 +1,21 @@
-/** Decides how far a queue reads ahead and how many jobs it leases, and says which limit it has reached. It changes nothing. */
+/** Decides how far a queue reads ahead and how many jobs it leases, and says which limit it has reached. It changes no job. */
 import type { JobIndex } from './job-index.ts';
+import type { JobTable } from './job-table.ts';
 import { backlogBytesMax } from './memory.ts';
 import type { UpdatedValues } from './updated-values.ts';
-import type { QueueLimits, QueueMoment } from './values.ts';
+import type { JobPosition, QueueLimits, QueueMoment } from './values.ts';
 
 export class Capacity {
+  readonly #table: JobTable;
   readonly #index: JobIndex;
   readonly #values: UpdatedValues;
   readonly #limits: QueueLimits;
   readonly #moment: () => QueueMoment;
+  /** By partition: the queue reads at least up to this offset. */
+  readonly #wantedEnds: number[] = [];
 
-  constructor(index: JobIndex, values: UpdatedValues, limits: QueueLimits, moment: () => QueueMoment) {
+  constructor(table: JobTable, index: JobIndex, values: UpdatedValues, limits: QueueLimits, moment: () => QueueMoment) {
+    this.#table = table;
     this.#index = index;
     this.#values = values;
     this.#limits = limits;
@@ -24,7 +29,19 @@ export class Capacity {
 
   /** Whether a later job can pass or replace an earlier one, so that the look-ahead is not enough. */
   get needsBacklog(): boolean {
-    return this.#moment().settings.priorityLevels !== undefined || this.#index.debouncedCount > 0;
+    if (this.#moment().settings.priorityLevels !== undefined || this.#index.debouncedCount > 0) return true;
+    return this.#wantedEnds.some((end, partition) => this.#table.cursor(partition) < end);
+  }
+
+  /** Whether the backlog must be searched for jobs with `ifPending`, because there are IDs that they could replace. */
+  get searchesBacklog(): boolean {
+    const hasIds = this.#index.ids.size > 0 || !this.#table.evictedIds.isEmpty;
+    return hasIds && this.#moment().hasJobUpdates === true && !this.needsBacklog;
+  }
+
+  /** Makes the queue read past its look-ahead, up to and including this job. */
+  readThrough({ partition, offset }: JobPosition): void {
+    this.#wantedEnds[partition] = Math.max(this.#wantedEnds[partition] ?? 0, offset + 1);
   }
 
   get backlogBytesMax(): number {

@@ -10,6 +10,10 @@ export class EvictedIds {
   /** By the low half of the hash. An entry has the high half and the page's slot in one number, which takes 8 bytes. */
   readonly #buckets = new Map<number, number[]>();
 
+  get isEmpty(): boolean {
+    return this.#buckets.size === 0;
+  }
+
   add(slot: number, hashes: Iterable<number> = []): void {
     for (const hash of hashes) {
       const bucket = this.#buckets.get(hash % bucketCount);
@@ -30,7 +34,7 @@ export class EvictedIds {
   }
 
   slotsOf(id: string): number[] {
-    if (this.#buckets.size === 0) return [];
+    if (this.isEmpty) return [];
     const hash = hashOfId(id);
     const first = entryOf(hash, 0);
     const bucket = this.#buckets.get(hash % bucketCount) ?? [];

@@ -22,6 +22,17 @@ export class Heap<Item extends HeapItem<Item>> {
     return this.#items[0];
   }
 
+  /** Returns up to `count` of the first items, in order. */
+  firsts(count: number): Item[] {
+    const items: Item[] = [];
+    for (let item = this.first; item !== undefined && items.length < count; item = this.first) {
+      items.push(item);
+      this.remove(item);
+    }
+    for (const item of items) this.push(item);
+    return items;
+  }
+
   push(item: Item): void {
     item.heap = this;
     this.#settle(item, this.#items.push(item) - 1);

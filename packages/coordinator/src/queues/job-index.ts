@@ -24,6 +24,7 @@ export class JobIndex {
   deadCount = 0;
   /** The completed jobs that are kept for their IDs. */
   rememberedCount = 0;
+  loadedRememberedCount = 0;
   /** The characters of the errors and IDs of the unfinished jobs of loaded pages. */
   textLength = 0;
   stackLength = 0;
@@ -121,6 +122,7 @@ export class JobIndex {
       this.unfinishedBytes += sign * bytesOfJob(job);
     } else if (!isTombstone(job)) {
       this.rememberedCount += sign;
+      this.loadedRememberedCount += sign;
       this.rememberedBytes += sign * bytesOfJob(job);
     }
     if (state === 'archived') this.deadCount += sign;

@@ -11,6 +11,10 @@ import { loadedBytesMax } from './memory.ts';
 import { decodePage } from './record-codec.ts';
 import type { Job, QueueLimits } from './values.ts';
 
+const aheadPagesMax = 64;
+/** Enough for a page whose jobs have IDs and long errors. */
+const aheadPageBytes = 262_144;
+
 export class Paging {
   readonly #table: JobTable;
   readonly #index: JobIndex;
@@ -23,8 +27,13 @@ export class Paging {
   }
 
   get isOverBudget(): boolean {
-    const hasManyIds = this.#index.ids.size > this.#limits.rememberedMax;
+    const hasManyIds = this.#index.loadedRememberedCount > this.#limits.rememberedMax;
     return hasManyIds || this.#table.loaded.bytes > loadedBytesMax(this.#limits);
+  }
+
+  /** How many pages may be loaded before their jobs are next in line, without displacing each other. */
+  get aheadCount(): number {
+    return Math.min(aheadPagesMax, Math.floor(loadedBytesMax(this.#limits) / aheadPageBytes));
   }
 
   /** Returns the jobs that have left memory. The pages in the `kept` slots stay. */

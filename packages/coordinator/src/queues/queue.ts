@@ -121,7 +121,7 @@ export class Queue {
     this.cancelledIds = new CancelledIds(table);
     this.values = new UpdatedValues(table);
     this.paging = new Paging(table, this.index, this.#limits);
-    this.capacity = new Capacity(this.index, this.values, this.#limits, () => this.#moment);
+    this.capacity = new Capacity(table, this.index, this.values, this.#limits, () => this.#moment);
     this.tally = new Tally(table, moment.nowMs);
     // A restore or a failover can end the attempt of a replaced job.
     const replaced: Job[] = [];
@@ -209,7 +209,8 @@ export class Queue {
 
   /** Frees the ID of a job for a newer one. */
   #supersede(known: Job, { ifPending }: NewJob): void {
-    if (known.state === 'available') this.discard(known, this.#moment.settings.keepResultsMs > 0);
+    const isHolding = known.holdsQueue === true && !this.schedule.isDue(known);
+    if (known.state === 'available' && !isHolding) this.discard(known, this.#moment.settings.keepResultsMs > 0);
     else if (known.state === 'acknowledged' || ifPending === undefined) this.index.delete(known);
     else {
       this.index.remove(known);
@@ -239,6 +240,7 @@ export class Queue {
       this.#expire(running.first as Job, moment);
     }
     this.#moment = moment;
+    for (const job of [...this.index.holders]) this.#discardIfReplaced(job);
     this.results.advance(moment);
     const { evictedIdCount, standIns } = expireJobs(
       this.index,
@@ -532,9 +534,11 @@ export class Queue {
     this.#discardIfReplaced(job);
   }
 
-  /** A retry of a replaced job would write its older value last. */
+  /** A retry of a replaced job would write its older value last. One that holds the queue stays until the hold ends. */
   #discardIfReplaced(job: Job): void {
-    if (job.isReplaced && job.state === 'available') this.discard(job, this.#moment.settings.keepResultsMs > 0);
+    const isHolding = job.holdsQueue === true && !this.schedule.isDue(job);
+    if (job.isReplaced && job.state === 'available' && !isHolding)
+      this.discard(job, this.#moment.settings.keepResultsMs > 0);
   }
 
   #archive(job: Job, wallMs: number, stack = ''): void {

@@ -217,3 +217,21 @@ test('runs that are too many for a request are joined, and still cover every job
     [26_000 * 127, true, false],
   );
 });
+
+test('replacing the job that holds the queue, before or after its postponement, does not end the hold', () => {
+  for (const isRunning of [true, false]) {
+    const here = upgraded();
+    const add = () => here.add({ id: 'a', 'if-pending': 'replace' });
+    add();
+    const [receipt] = here.lease();
+    if (isRunning) add();
+    here.report(receipt, 'postponed', { retryAfterMs: 1_000, holdsQueue: true });
+    if (!isRunning) add();
+    here.store();
+    here.failOver();
+    here.pass(500);
+    assert.deepEqual(here.lease(), []);
+    here.pass(501);
+    assert.deepEqual(runAll(here), [1]);
+  }
+});

@@ -180,7 +180,7 @@ export interface QueueLimits {
   readonly textMax: number;
   /** No more jobs are leased while this many run. */
   readonly runningMax: number;
-  /** Beyond this many IDs in memory, pages are evicted. Below metadata.version 21, those of completed jobs are forgotten early. */
+  /** The IDs of completed jobs in memory. Beyond this, pages are evicted, or below metadata.version 21 the oldest are forgotten. */
   readonly rememberedMax: number;
   /** Below metadata.version 21: kept results. Beyond this, the oldest are dropped early. */
   readonly resultsMax: number;

@@ -53,6 +53,8 @@ export interface JobReaderOptions {
 
 /** The partitions of a queue share the larger size. */
 const [readBytesMin, readBytesMax] = [16_384, 131_072];
+/** How much is read and examined for a job whose neighbors are evicted. A read returns at least one batch. */
+const scattered = { bytes: 4_096, offsets: 128 };
 const readWaitMs = 5_000;
 /** How often the partition's end is looked up while nothing is read. */
 const idleMs = 1_000;
@@ -81,6 +83,9 @@ export class JobReader {
   #endOffset = 0;
   /** How often the log was found shortened. */
   #truncations = 0;
+  /** The unread jobs below this offset have been searched for `ifPending`. */
+  #scannedOffset = 0;
+  #scanning: Promise<void> | undefined;
   #isPrefetching = false;
   #resume: (() => void) | undefined;
   /** The read that all calls of `catchUp` share. */
@@ -112,12 +117,21 @@ export class JobReader {
     return queue.wantsJobs(partition, partitionCount());
   }
 
+  /** Whether the backlog below this offset may hide a job that replaces one which has been read. */
+  #wantsScan(endOffset: number): boolean {
+    return Math.max(this.#cursor, this.#scannedOffset) < endOffset && this.#options.queue.capacity.searchesBacklog;
+  }
+
   /** Reads ahead until the signal aborts. */
   async run(): Promise<void> {
     const { timers, signal } = this.#options;
     while (!signal.aborted) {
       if (this.#wantsJobs) {
         await this.#guarded(() => this.#readAhead(readWaitMs));
+        continue;
+      }
+      if (this.#wantsScan(this.#endOffset)) {
+        await this.#guarded(() => this.#scan());
         continue;
       }
       await pause(timers, idleMs, signal, (wake) => {
@@ -137,12 +151,27 @@ export class JobReader {
   catchUp(): Promise<void> {
     return this.#guarded(async () => {
       const lastStableOffset = await this.findEnd();
+      const endOffset = (): number => Math.min(lastStableOffset, this.#endOffset);
       // Records that arrive twice are skipped, so these reads can overlap with those of `run`.
-      while (this.#cursor < Math.min(lastStableOffset, this.#endOffset) && this.#wantsJobs) {
-        this.#catchingUp ??= this.#readAhead(0).finally(() => (this.#catchingUp = undefined));
-        await this.#catchingUp;
+      while (this.#cursor < endOffset() && (this.#wantsJobs || this.#wantsScan(endOffset()))) {
+        if (this.#wantsJobs) this.#catchingUp ??= this.#readAhead(0).finally(() => (this.#catchingUp = undefined));
+        await (this.#catchingUp ?? this.#scan());
       }
     });
+  }
+
+  /** Searches the next part of the backlog, and makes the queue read up to the last job there that has `ifPending`. */
+  #scan(): Promise<void> {
+    const { queue, partition } = this.#options;
+    const scan = async (): Promise<void> => {
+      const endOffset = this.#endOffset;
+      const { jobs, nextOffset } = await this.peek(Math.max(this.#cursor, this.#scannedOffset));
+      const last = jobs.findLast(({ fields }) => fields.ifPending !== undefined);
+      if (last !== undefined) queue.capacity.readThrough({ partition, offset: last.fields.offset });
+      this.#scannedOffset = Math.min(nextOffset, endOffset);
+    };
+    this.#scanning ??= scan().finally(() => (this.#scanning = undefined));
+    return this.#scanning;
   }
 
   /** Updates `highWatermark`, and returns the last stable offset. Throws NOT_AVAILABLE. */
@@ -160,16 +189,23 @@ export class JobReader {
     });
   }
 
+  /** Caches the record of a job whose neighbors are probably evicted. A failure is left to the job's own turn. */
+  async cacheRecord(job: Job): Promise<void> {
+    if (this.problem === undefined) await this.#guarded(() => this.recordOf(job, undefined, true));
+  }
+
   /** Returns the job's encoded record. If that has been deleted, it drops the job and returns undefined. */
   async recordOf(
     job: Job,
     isNearby: (other: Job) => boolean = (other) => this.#runsSoon(other) && rankOf(other) <= rankOf(job),
+    isScattered = false,
   ): Promise<Uint8Array | undefined> {
     const { queue, cache, partition, pager, logger } = this.#options;
     let found = cache.get(job);
     if (found !== undefined) return found;
-    const { batches } = await this.#read(job.offset, readBytesMax, 0);
+    const { batches } = await this.#read(job.offset, isScattered ? scattered.bytes : readBytesMax, 0);
     this.#eachRecord(batches, (record) => {
+      if (isScattered && Math.abs(record.offset - job.offset) > scattered.offsets) return;
       const other = queue.table.getLoaded({ partition, offset: record.offset });
       if (record.offset === job.offset) found = record.standaloneBytes.slice();
       else if (other !== undefined && isNearby(other)) cache.set(other, record.standaloneBytes.slice());
@@ -295,6 +331,7 @@ export class JobReader {
       queue.table.setCursor(partition, endOffset);
       queue.results.dropUnread();
       this.#truncations++;
+      this.#scannedOffset = 0;
       logger.warn({ partition, endOffset, jobs }, "the queue's log has lost records; reading from its end");
     });
   }

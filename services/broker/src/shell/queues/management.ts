@@ -62,12 +62,30 @@ export async function changeJobs(
   skipsRunning = false,
 ): Promise<JobChange> {
   await runner.catchUp();
+  if (action === 'retry' && selection !== 'dead') await readDelayed(runner, selection);
   const change =
     selection === 'dead' ? await changeDead(runner, action) : await changeSome(runner, action, selection, skipsRunning);
   runner.announceCancellations();
   runner.wake();
   await runner.commit();
   return change;
+}
+
+/** Only a job that has been read can be made due, so this reads up to the delayed ones, unless a limit or a failure stops it. */
+async function readDelayed(runner: QueueRunner, positions: readonly JobPosition[]): Promise<void> {
+  const { table, capacity } = runner.queue;
+  const { wallMs, hasJobUpdates } = runner.moment();
+  const delayed: JobPosition[] = [];
+  for await (const { fields } of unreadAt(runner, hasJobUpdates ? positions : []))
+    if (fields.dueMs > wallMs) delayed.push(fields);
+  for (const position of delayed) capacity.readThrough(position);
+  const countUnread = (): number =>
+    delayed.reduce((sum, { partition, offset }) => sum + Math.max(0, offset + 1 - table.cursor(partition)), 0);
+  for (let unread = countUnread(); unread > 0; ) {
+    await runner.catchUp();
+    const left = countUnread();
+    unread = left < unread ? left : 0;
+  }
 }
 
 /** Discarding all dead jobs keeps no results, because they would displace the others. */

@@ -11,6 +11,8 @@ export interface PagerOptions {
   readonly queue: Queue;
   /** Returns the value of the state log's record at this offset. */
   readonly read: (logOffset: number) => Promise<Uint8Array>;
+  /** Caches the record of a job that is about to start. */
+  readonly readRecord: (job: Job) => Promise<unknown>;
   readonly mayEvict: () => boolean;
   readonly onEvicted: (job: Job) => void;
   /** Called after a page was loaded for jobs that are due or next in line. */
@@ -99,10 +101,23 @@ export class Pager {
     const { queue, onLoaded } = this.#options;
     for (let wanted = this.#wanted(); wanted.length > 0 && !this.#task.isStopped; wanted = this.#wanted()) {
       for (const standIn of wanted) {
-        if (standIn.heap !== undefined) await this.#load(queue.table.slotOf(standIn) as number);
+        const { heap } = standIn;
+        if (heap !== undefined) await this.#load(queue.table.slotOf(standIn) as number);
+        if (heap !== undefined && this.#awaited.includes(standIn)) await this.#loadAhead(heap);
         onLoaded();
       }
       this.#task.progressed();
+    }
+  }
+
+  /** Due jobs can each be in another page. One at a time, each would also take its own poll and its own commit. */
+  async #loadAhead(heap: NonNullable<Job['heap']>): Promise<void> {
+    const { queue, readRecord } = this.#options;
+    for (const job of heap.firsts(queue.paging.aheadCount)) {
+      if (job.heap === heap && job.standsFor !== undefined) await this.#load(queue.table.slotOf(job) as number);
+    }
+    for (const job of heap.firsts(queue.paging.aheadCount)) {
+      if (job.heap === heap && job.standsFor === undefined) await readRecord(job);
     }
   }
 

@@ -116,6 +116,7 @@ export class QueueRunner implements Disposable {
       queue: this.queue,
       signal: this.#stopping.signal,
       read: (logOffset) => host.valueAt(logOffset),
+      readRecord: (job) => (this.readers[job.partition] as JobReader).cacheRecord(job),
       mayEvict: options.hasJobUpdates,
       onEvicted: (job) => options.cache.delete(job),
       onLoaded: () => this.wake(),
