@@ -14,7 +14,10 @@ trap 'stopping=true' INT TERM
 until $leave; do
   leave=$stopping # The last call only commits and leaves the group.
   request='{"topic": "orders", "group": "baristas", "asText": true, "cursor": '"$cursor"', "leave": '$leave'}'
-  response=$(trap '' INT TERM; call Pull "$request") # A signal lets the call finish.
+  response=$(trap '' INT TERM; call Pull "$request") || { # A signal lets the call finish.
+    (($? == outage)) && ! $stopping && continue
+    exit 1
+  }
   jq -r '.warnings[]?' <<< "$response" >&2
   jq -r '.messages[]? | "\(.key // ""): \(.text // .data // "")"' <<< "$response"
   cursor=$(jq .cursor <<< "$response") # The next call commits these messages.

@@ -26,7 +26,7 @@ round() {
     sleep 0.1
     if ((SECONDS - since >= third)); then
       since=$SECONDS
-      request=$(work "$(jq '.extend = true' <<< "$request")" | jq '{cursor}') || return
+      extended=$(work "$(jq '.extend = true' <<< "$request")") && request=$(jq '{cursor}' <<< "$extended")
     fi
   done
   if wait $running; then
@@ -41,6 +41,10 @@ exec 3>&1 # The handler's output.
 stopping=false request='{}'
 trap 'stopping=true' INT TERM
 until $stopping; do
-  request=$(round "$request") # Completes the previous job, unless it has failed.
+  if next=$(round "$request"); then # Completes the previous job, unless it has failed.
+    request=$next
+  elif (($? != outage)) || $stopping; then
+    exit 1
+  fi
 done
 work "$(jq '.leave = true' <<< "$request")" > /dev/null

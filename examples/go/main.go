@@ -15,7 +15,9 @@ import (
 )
 
 func main() {
-	conn, err := connection.Open()
+	stopping, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
+	defer stop()
+	conn, err := connection.Open(stopping)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -29,9 +31,6 @@ func main() {
 			log.Fatal(err)
 		}
 	}
-
-	stopping, stop := signal.NotifyContext(ctx, syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
 
 	request := &fleetmq.PullRequest{Topic: "orders", Group: "baristas"}
 	for !request.Leave {

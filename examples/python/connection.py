@@ -8,27 +8,32 @@ from pathlib import Path
 import grpc
 
 RETRIABLE = ("UNAVAILABLE", "DEADLINE_EXCEEDED", "RESOURCE_EXHAUSTED", "UNKNOWN", "CANCELLED")
+# A larger request gets RESOURCE_EXHAUSTED too, but can never succeed. This is the gateway's limits.message-bytes.
+REQUEST_BYTES_MAX = 4 * 1024 * 1024
 # Without pings, every retry would use the same connection after it has gone silent.
-KEEPALIVE = [
+OPTIONS = [
     ("grpc.keepalive_time_ms", 10_000),
     ("grpc.keepalive_timeout_ms", 5_000),
     ("grpc.http2.ping_timeout_ms", 5_000),
     ("grpc.http2.max_pings_without_data", 0),
+    ("grpc.max_reconnect_backoff_ms", 5_000),
 ]
 
 tls = grpc.ssl_channel_credentials(Path(os.environ["FLEETMQ_TLS_CA"]).read_bytes())
-channel = grpc.secure_channel(os.environ["FLEETMQ_URL"].removeprefix("https://"), tls, KEEPALIVE)
+channel = grpc.secure_channel(os.environ["FLEETMQ_URL"].removeprefix("https://"), tls, OPTIONS)
 login = base64.b64encode(f"{os.environ['FLEETMQ_USER']}:{os.environ['FLEETMQ_PASSWORD']}".encode()).decode()
 
 
-def call(method, request):
-    """Sends the same request for 90 s. gRPC's own retry policy stops at 5 attempts, which a failover can outlast."""
+def call(method, request, may_give_up=lambda: True):
+    """Retries for 90 s, and then until may_give_up(). gRPC's own policy stops at 5 attempts, which a failover can outlast."""
     deadline = time.monotonic() + 90
     while True:
         try:
             return method(request, timeout=20, metadata=[("authorization", f"Basic {login}")])
         except grpc.RpcError as error:
-            if error.code().name not in RETRIABLE or time.monotonic() > deadline:
+            if error.code().name not in RETRIABLE or request.ByteSize() > REQUEST_BYTES_MAX:
+                raise
+            if time.monotonic() > deadline and may_give_up():
                 raise
             logging.warning("retrying: %s", error.details())
             time.sleep(1)

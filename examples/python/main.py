@@ -22,7 +22,7 @@ for number in (signal.SIGINT, signal.SIGTERM):
 request = protos.PullRequest(topic="orders", group="baristas")
 while not request.leave:
     request.leave = stopping.is_set()  # The last call only commits and leaves the group.
-    response = call(stub.Pull, request)
+    response = call(stub.Pull, request, may_give_up=stopping.is_set)
     for warning in response.warnings:
         logging.warning(warning)
     for message in response.messages:

@@ -16,7 +16,7 @@ def handle(job):
 
 
 def work(**fields):
-    response = call(stub.Work, protos.WorkRequest(queue="emails", **fields))
+    response = call(stub.Work, protos.WorkRequest(queue="emails", **fields), may_give_up=stopping.is_set)
     for warning in response.warnings:
         logging.warning(warning)
     return response
@@ -27,12 +27,17 @@ for number in (signal.SIGINT, signal.SIGTERM):
     signal.signal(number, lambda *_: stopping.set())
 
 executor = ThreadPoolExecutor(max_workers=1)
-cursor, failed = "", []
+cursor, failed, released = "", [], []
 while not stopping.is_set():
-    response = work(cursor=cursor, failed=failed, max_jobs=10)  # Completes the previous jobs, except the failed ones.
+    response = work(cursor=cursor, failed=failed, released=released, max_jobs=10)  # Completes the unlisted jobs.
     cursor = response.cursor
     runs = {job.ref: executor.submit(handle, job) for job in response.jobs}
     while wait(runs.values(), timeout=response.lease.ToTimedelta().total_seconds() / 3).not_done:
-        cursor = work(cursor=cursor, extend=True).cursor
-    failed = [protos.FailedJob(ref=ref, error=repr(run.exception())) for ref, run in runs.items() if run.exception()]
-work(cursor=cursor, failed=failed, leave=True)
+        extended = work(cursor=cursor, extend=True)
+        cursor = extended.cursor
+        for job in extended.lost:
+            runs[job.ref].cancel()  # The job is skipped, unless it has started.
+    released = [ref for ref, run in runs.items() if run.cancelled()]
+    errors = {ref: run.exception() for ref, run in runs.items() if not run.cancelled()}
+    failed = [protos.FailedJob(ref=ref, error=repr(error)) for ref, error in errors.items() if error]
+work(cursor=cursor, failed=failed, released=released, leave=True)

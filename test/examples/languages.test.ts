@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { codec } from '@fleetmq/client';
+import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 import { startBalancer } from '../conformance/balancer.ts';
 import { readPage, root } from '../docs/testing/markdown.ts';
@@ -82,6 +83,51 @@ for (const [name, { skip, worker: command }] of Object.entries(languages)) {
     const [{ error }, ...others] = await Array.fromAsync(admin.queues.jobs('emails'));
     assert.match(error, /UnicodeDecodeError|not text|exited with 5/);
     assert.deepEqual(others, []);
+  });
+}
+
+// The curl worker leases one job at a time.
+for (const name of ['Python', 'Go', 'Java']) {
+  const { skip, worker: command } = languages[name];
+  test(`the ${name} worker does not start a leased job that has been cancelled`, { skip }, async () => {
+    await admin.queues.create('emails', { partitions: 1, leaseMs: 6_000 });
+    await using _deleted = { [Symbol.asyncDispose]: () => admin.queues.delete('emails') };
+    const counts = () => admin.queues.describe('emails');
+    const emails = fleet.client.queue('emails', { value: codec.string });
+    // The first handler blocks until its output is read.
+    for (const address of ['a'.repeat(900_000), 'cancelled', 'last']) await emails.add(address);
+    await waitFor('the jobs', async () => (await counts()).waiting === 3);
+    using worker = startProgram(command(), loginOf(fleet));
+    worker.child.stdout.pause();
+    await worker.until('three leased jobs', async () => (await counts()).running === 3);
+    await emails.cancel({ partition: 0, offset: 1 });
+    // The second warning shows that the worker has acted on the first.
+    await worker.until('two warnings', () => worker.log.match(/0:1: cancelled/g)?.length >= 2);
+    worker.child.stdout.resume();
+    await worker.until('the last job', () => worker.lines.includes('sent to last'));
+    await worker.stop();
+    assert.deepEqual(worker.lines.slice(1), ['sent to last']);
+    assert.partialDeepStrictEqual(await counts(), { waiting: 0, running: 0 });
+  });
+}
+
+const oversizedCalls = {
+  Python: () =>
+    python(
+      '-c',
+      `import grpc
+from python.connection import call, channel
+protos, services = grpc.protos_and_services("fleetmq/v1/fleetmq.proto")
+call(services.MessageServiceStub(channel).Publish, protos.PublishRequest(topic="x" * 4_500_000))`,
+    ),
+  curl: () => ['bash', '-c', 'source curl/connection.sh; call Publish "$(printf %4500000s {})"'],
+};
+for (const [name, command] of Object.entries(oversizedCalls)) {
+  test(`${name} does not retry an oversized request`, { skip: languages[name].skip }, async () => {
+    using program = startProgram(command(), loginOf(fleet));
+    assert.equal(await program.exitCode, 1);
+    assert.match(program.log, /resource_exhausted/i);
+    assert.doesNotMatch(program.log, /retrying/);
   });
 }
 

@@ -97,10 +97,10 @@ test('an invalid request completes nothing', async () => {
     [{ queue: 'plain' }, /belongs to queue "invalid"/],
     [{ queue: 'plain', cursor: '' }, /plain is a topic/],
     [{ cursor: cursor.slice(0, -3) }, /corrupt/],
-    [{ cursor: pulled.cursor }, /corrupt/],
+    [{ cursor: pulled.cursor }, /comes from Pull, not Work/],
   ])
     await assert.rejects(work({ cursor, ...more }), { code: 'INVALID_REQUEST', message });
-  await assert.rejects(stub.pull({ topic: 'invalid', cursor }), { message: /corrupt/ });
+  await assert.rejects(stub.pull({ topic: 'invalid', cursor }), { message: /comes from Work, not Pull/ });
   assert.deepEqual(await states(), ['running', 'running', 'waiting']);
 });
 
@@ -115,6 +115,18 @@ test('extend carries progress, reports cancellations, and neither completes nor 
   const left = await work({ cursor: extended.cursor, leave: true, failed: [{ ref: '0:1' }] });
   assert.deepEqual([left.cursor, lostOf(left)], ['', ['0:1 cancelled']]);
   assert.deepEqual(await states(), ['completed', 'cancelled', 'waiting']);
+});
+
+test('a cancelled job stays cancelled after its lease would have ended', async () => {
+  const { work, jobs } = await queueOf('cancelled', numbered(2), { leaseMs: 3_000 });
+  const leased = await work({ maxJobs: 2 });
+  await jobs.cancel({ partition: 0, offset: 0 });
+  const { cursor } = await work({ cursor: leased.cursor, extend: true });
+  await waitFor('the other lease to end', async () => (await queues.describe('cancelled')).running === 0);
+  const extended = await work({ cursor, extend: true });
+  assert.deepEqual(lostOf(extended), ['0:0 cancelled', '0:1 expired']);
+  const left = await work({ cursor: extended.cursor, leave: true, released: ['0:0'] });
+  assert.deepEqual(lostOf(left), ['0:0 cancelled', '0:1 expired']);
 });
 
 test('a late cursor changes nothing, and its worker is told, whatever has become of the jobs', async () => {

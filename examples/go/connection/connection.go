@@ -16,12 +16,16 @@ import (
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 )
 
 var retriable = []codes.Code{codes.Unavailable, codes.DeadlineExceeded, codes.ResourceExhausted, codes.Unknown, codes.Canceled}
 
-// Open returns a TLS connection that logs in and retries calls.
-func Open() (*grpc.ClientConn, error) {
+// A larger request gets ResourceExhausted too, but can never succeed. This is the gateway's limits.message-bytes.
+const requestBytesMax = 4 << 20
+
+// Open returns a TLS connection that logs in and retries calls: Publish for 90 s, and others also until stopping is done.
+func Open(stopping context.Context) (*grpc.ClientConn, error) {
 	tls, err := credentials.NewClientTLSFromFile(os.Getenv("FLEETMQ_TLS_CA"), "")
 	if err != nil {
 		return nil, err
@@ -29,11 +33,13 @@ func Open() (*grpc.ClientConn, error) {
 	address := strings.TrimPrefix(os.Getenv("FLEETMQ_URL"), "https://")
 	// Without pings, every retry would use the same connection after it has gone silent.
 	pings := grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 5 * time.Second})
-	return grpc.NewClient(address, grpc.WithTransportCredentials(tls), pings, grpc.WithUnaryInterceptor(call))
+	return grpc.NewClient(address, grpc.WithTransportCredentials(tls), pings, grpc.WithUnaryInterceptor(retrier{stopping}.call))
 }
 
-// call sends the same request for 90 s. gRPC's own retry policy stops at 5 attempts, which a failover can outlast.
-func call(ctx context.Context, method string, request, response any,
+// retrier replaces gRPC's own retry policy, which stops at 5 attempts. A failover can outlast those.
+type retrier struct{ stopping context.Context }
+
+func (r retrier) call(ctx context.Context, method string, request, response any,
 	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
 	login := base64.StdEncoding.EncodeToString([]byte(os.Getenv("FLEETMQ_USER") + ":" + os.Getenv("FLEETMQ_PASSWORD")))
 	ctx = metadata.AppendToOutgoingContext(ctx, "authorization", "Basic "+login)
@@ -41,9 +47,14 @@ func call(ctx context.Context, method string, request, response any,
 		attempt, cancel := context.WithTimeout(ctx, 20*time.Second)
 		err := invoke(attempt, method, request, response, conn, options...)
 		cancel()
-		if !slices.Contains(retriable, status.Code(err)) || ctx.Err() != nil || time.Since(start) > 90*time.Second {
+		if !slices.Contains(retriable, status.Code(err)) || ctx.Err() != nil || proto.Size(request.(proto.Message)) > requestBytesMax {
+			return err
+		}
+		mayGiveUp := strings.HasSuffix(method, "/Publish") || r.stopping.Err() != nil
+		if mayGiveUp && time.Since(start) > 90*time.Second {
 			return err
 		}
 		log.Println("retrying:", err)
+		conn.ResetConnectBackoff() // It would grow to 2 minutes.
 	}
 }

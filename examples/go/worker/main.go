@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log"
 	"os/signal"
+	"sync"
 	"syscall"
 	"time"
 	"unicode/utf8"
@@ -26,22 +27,30 @@ func handle(job *fleetmq.Job) error {
 // run handles the jobs of a response, extends their lease meanwhile, and returns the next request.
 func run(stub fleetmq.MessageServiceClient, response *fleetmq.WorkResponse) *fleetmq.WorkRequest {
 	cursor := response.Cursor
-	done := make(chan []*fleetmq.FailedJob)
+	var lost sync.Map
+	done := make(chan *fleetmq.WorkRequest)
 	go func() {
-		var failed []*fleetmq.FailedJob
+		next := &fleetmq.WorkRequest{}
 		for _, job := range response.Jobs {
-			if err := handle(job); err != nil {
-				failed = append(failed, &fleetmq.FailedJob{Ref: job.Ref, Error: err.Error()})
+			if _, isLost := lost.Load(job.Ref); isLost {
+				next.Released = append(next.Released, job.Ref)
+			} else if err := handle(job); err != nil {
+				next.Failed = append(next.Failed, &fleetmq.FailedJob{Ref: job.Ref, Error: err.Error()})
 			}
 		}
-		done <- failed
+		done <- next
 	}()
 	for {
 		select {
-		case failed := <-done:
-			return &fleetmq.WorkRequest{Cursor: cursor, Failed: failed}
+		case next := <-done:
+			next.Cursor = cursor
+			return next
 		case <-time.After(response.Lease.AsDuration() / 3):
-			cursor = work(stub, &fleetmq.WorkRequest{Cursor: cursor, Extend: true}).Cursor
+			extended := work(stub, &fleetmq.WorkRequest{Cursor: cursor, Extend: true})
+			cursor = extended.Cursor
+			for _, job := range extended.Lost {
+				lost.Store(job.Ref, true) // The job is skipped, unless it has started.
+			}
 		}
 	}
 }
@@ -60,19 +69,18 @@ func work(stub fleetmq.MessageServiceClient, request *fleetmq.WorkRequest) *flee
 }
 
 func main() {
-	conn, err := connection.Open()
+	stopping, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
+	defer stop()
+	conn, err := connection.Open(stopping)
 	if err != nil {
 		log.Fatal(err)
 	}
 	defer conn.Close()
 	stub := fleetmq.NewMessageServiceClient(conn)
 
-	stopping, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
-
 	request := &fleetmq.WorkRequest{}
 	for stopping.Err() == nil {
-		response := work(stub, request) // Completes the previous jobs, except the failed ones.
+		response := work(stub, request) // Completes the previous jobs, except the listed ones.
 		request = run(stub, response)
 	}
 	request.Leave = true

@@ -311,7 +311,7 @@ export type PullRequest = Message$1<"fleetmq.v1.PullRequest"> & {
   /**
    * Keeps the cursor's messages for another processing_timeout, without committing them. It returns at once, with no
    * messages and the same cursor. Fails with FAILED_PRECONDITION if the member has already lost them. Needs a group, a
-   * cursor and metadata.version 21.
+   * cursor and metadata.version 21. The member keeps all its partitions until it commits, even if others have joined.
    *
    * @generated from field: bool extend = 12;
    */
@@ -759,8 +759,9 @@ export type WorkResponse = Message$1<"fleetmq.v1.WorkResponse"> & {
   lease?: Duration | undefined;
 
   /**
-   * The jobs of the request's cursor that this worker no longer held, so that the call did nothing to them. Stop running
-   * them. If the cursor is older than a lease, a retry may also list jobs that its first try has settled.
+   * The jobs of the request's cursor that this worker no longer held, so that the call did nothing to them. Do not start
+   * them, and stop those that are running if you can. After extend, they stay in the cursor and are listed again. If the
+   * cursor is older than a lease, a retry may also list jobs that its first try has settled.
    *
    * @generated from field: repeated fleetmq.v1.LostJob lost = 4;
    */
@@ -1129,6 +1130,7 @@ export const StartSchema: GenEnum<Start> = /*@__PURE__*/
 /**
  * Gateways serve these calls over gRPC, gRPC-Web and Connect. Every default is safe, and every failure is the call's
  * status. After UNAVAILABLE, DEADLINE_EXCEEDED or RESOURCE_EXHAUSTED, send the same request again, to any gateway.
+ * The exception is a request above 4 MiB, which also gets RESOURCE_EXHAUSTED, and must be split.
  *
  * @generated from service fleetmq.v1.MessageService
  */

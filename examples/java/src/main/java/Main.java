@@ -1,4 +1,5 @@
 import fleetmq.v1.*;
+import fleetmq.v1.MessageServiceGrpc.MessageServiceBlockingStub;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
@@ -11,7 +12,7 @@ public class Main {
     for (var text : args) {
       var request = PublishRequest.newBuilder().setTopic("orders").setIdempotencyKey(UUID.randomUUID().toString());
       request.addMessagesBuilder().setKey("table-7").setText(text);
-      connection.call(stub -> stub.publish(request.build()));
+      connection.call(MessageServiceBlockingStub::publish, request.build(), () -> true);
     }
 
     var stopped = new CompletableFuture<Void>();
@@ -24,7 +25,7 @@ public class Main {
     try {
       while (!request.getLeave()) {
         request.setLeave(stopping); // The last call only commits and leaves the group.
-        var response = connection.call(stub -> stub.pull(request.build()));
+        var response = connection.call(MessageServiceBlockingStub::pull, request.build(), () -> stopping);
         response.getWarningsList().forEach(System.err::println);
         for (var message : response.getMessagesList()) {
           System.out.println(message.getKey() + ": " + message.getData().toStringUtf8());

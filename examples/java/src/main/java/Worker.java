@@ -1,6 +1,7 @@
 import fleetmq.v1.*;
-import java.util.ArrayList;
+import fleetmq.v1.MessageServiceGrpc.MessageServiceBlockingStub;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.*;
 
 /** Runs the jobs of the queue "emails" until it is stopped. */
@@ -12,36 +13,40 @@ public class Worker {
     System.out.println("sent to " + job.getData().toStringUtf8());
   }
 
-  /** Returns the jobs that failed. */
-  static List<FailedJob> handleAll(List<Job> jobs) {
-    var failed = new ArrayList<FailedJob>();
+  /** Skips the jobs that are lost before they start. Returns a request that lists those, and the failed ones. */
+  static WorkRequest.Builder handleAll(List<Job> jobs, Set<String> lost) {
+    var next = WorkRequest.newBuilder();
     for (var job : jobs) {
       try {
-        handle(job);
+        if (lost.contains(job.getRef())) next.addReleased(job.getRef());
+        else handle(job);
       } catch (Exception error) {
-        failed.add(FailedJob.newBuilder().setRef(job.getRef()).setError(error.toString()).build());
+        next.addFailedBuilder().setRef(job.getRef()).setError(error.toString());
       }
     }
-    return failed;
+    return next;
   }
 
   /** Handles the jobs of a response, extends their lease meanwhile, and returns the next request. */
   static WorkRequest.Builder run(Connection connection, WorkResponse response) throws Exception {
-    var running = CompletableFuture.supplyAsync(() -> handleAll(response.getJobsList()));
+    Set<String> lost = ConcurrentHashMap.newKeySet();
+    var running = CompletableFuture.supplyAsync(() -> handleAll(response.getJobsList(), lost));
     var leaseMs = response.getLease().getSeconds() * 1000 + response.getLease().getNanos() / 1_000_000;
     var cursor = response.getCursor();
     while (true) {
       try {
-        var failed = running.get(leaseMs / 3, TimeUnit.MILLISECONDS);
-        return WorkRequest.newBuilder().setCursor(cursor).addAllFailed(failed);
+        return running.get(leaseMs / 3, TimeUnit.MILLISECONDS).setCursor(cursor);
       } catch (TimeoutException stillRunning) {
-        cursor = work(connection, WorkRequest.newBuilder().setCursor(cursor).setExtend(true)).getCursor();
+        var extended = work(connection, WorkRequest.newBuilder().setCursor(cursor).setExtend(true));
+        cursor = extended.getCursor();
+        extended.getLostList().forEach(job -> lost.add(job.getRef()));
       }
     }
   }
 
   static WorkResponse work(Connection connection, WorkRequest.Builder request) throws InterruptedException {
-    var response = connection.call(stub -> stub.work(request.setQueue("emails").setMaxJobs(10).build()));
+    request.setQueue("emails").setMaxJobs(10);
+    var response = connection.call(MessageServiceBlockingStub::work, request.build(), () -> stopping);
     response.getWarningsList().forEach(System.err::println);
     return response;
   }
@@ -57,7 +62,7 @@ public class Worker {
     var request = WorkRequest.newBuilder();
     try {
       while (!stopping) {
-        var response = work(connection, request); // Completes the previous jobs, except the failed ones.
+        var response = work(connection, request); // Completes the previous jobs, except the listed ones.
         request = run(connection, response);
       }
       work(connection, request.setLeave(true));

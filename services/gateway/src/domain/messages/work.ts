@@ -11,6 +11,11 @@ export interface JobPlace {
   readonly offset: number;
 }
 
+export interface CursorJob extends JobPlace {
+  /** The coordinator remembers a cancellation only until the lease would have ended, so the cursor has to. */
+  readonly isCancelled?: boolean;
+}
+
 export interface WorkCursor {
   readonly queue: string;
   readonly topicId: string;
@@ -21,7 +26,7 @@ export interface WorkCursor {
   readonly leaseEndMs: number;
   /** How often that lease has been extended. */
   readonly extensions: number;
-  readonly jobs: readonly JobPlace[];
+  readonly jobs: readonly CursorJob[];
 }
 
 export type Outcome =
@@ -62,8 +67,10 @@ export function withJobs(cursor: WorkCursor, jobs: readonly JobPlace[], leaseEnd
 }
 
 /** Lost jobs stay in the cursor, because the next request may list them. */
-export function extended(cursor: WorkCursor, leaseEndMs: number): WorkCursor {
-  return { ...cursor, leaseEndMs, extensions: Math.min(cursor.extensions + 1, extensionsMax) };
+export function extended(cursor: WorkCursor, leaseEndMs: number, cancelledRefs: readonly string[]): WorkCursor {
+  const cancelled = new Set(cancelledRefs);
+  const jobs = cursor.jobs.map((job) => ({ ...job, isCancelled: cancelled.has(refOf(job)) }));
+  return { ...cursor, jobs, leaseEndMs, extensions: Math.min(cursor.extensions + 1, extensionsMax) };
 }
 
 /** It grows with each extension, so that the coordinator ignores a job's new value if it arrives after a later one. */

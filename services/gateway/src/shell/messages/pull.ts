@@ -36,7 +36,7 @@ const startWarning =
 const rejoinWarning =
   'the member had left or exceeded its processing_timeout, or was removed, and has joined again: its uncommitted messages are delivered again';
 const idleWarning =
-  'other members have all partitions so far; one that stopped without leaving keeps them for its processing_timeout, or until fleetmq group remove-member';
+  'other members have all partitions so far; one that is handling messages or sending extend keeps them until it commits, and one that stopped without leaving keeps them for its processing_timeout, or until fleetmq group remove-member';
 
 export class PullCall {
   readonly #deps: PullDeps;

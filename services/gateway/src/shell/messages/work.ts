@@ -78,6 +78,7 @@ export class WorkCall {
     if (given !== undefined && (await this.#isDeleted(given))) return await this.#startOver(given);
     const topicId = await this.#findQueue();
     const cursor = given ?? newWorkCursor({ queue, topicId, workerId: randomId(this.#deps.random) });
+    for (const job of cursor.jobs) if (job.isCancelled) this.#lost.set(refOf(job), true);
     if (extend) return await this.#extend(cursor, reports);
     await this.#checkOverdue(cursor);
     return leave ? await this.#leave(cursor, reports) : await this.#next(cursor, reports);
@@ -142,7 +143,7 @@ export class WorkCall {
 
   async #extend(cursor: WorkCursor, reports: readonly Report[]): Promise<Worked> {
     await this.poll(cursor, { reports });
-    return this.#response(extended(cursor, this.#leaseEndMs), []);
+    return this.#response(extended(cursor, this.#leaseEndMs, this.#lostRefs(true)), []);
   }
 
   /** Final reports do not show every lost lease: another worker may have completed the job, and a retried failure is refused too. */
@@ -197,10 +198,16 @@ export class WorkCall {
 
   #response(cursor: WorkCursor | undefined, jobs: readonly Job[]): Worked {
     const lost = Array.from(this.#lost, ([ref, cancelled]) => ({ ref, cancelled }));
-    const refs = (isCancelled: boolean) => lost.flatMap(({ ref, cancelled }) => (cancelled === isCancelled ? ref : []));
-    this.#warn('cancelled while running', refs(true));
-    this.#warn('no longer leased to this worker, and may run twice; send extend before the lease ends', refs(false));
+    this.#warn('cancelled while running', this.#lostRefs(true));
+    this.#warn(
+      'no longer leased to this worker, and may run twice; send extend before the lease ends',
+      this.#lostRefs(false),
+    );
     return { jobs, cursor, leaseMs: this.#leaseMs, lost, warnings: this.#warnings };
+  }
+
+  #lostRefs(isCancelled: boolean): string[] {
+    return [...this.#lost].flatMap(([ref, cancelled]) => (cancelled === isCancelled ? ref : []));
   }
 
   #warn(what: string, refs: readonly string[]): void {

@@ -6,15 +6,14 @@
  *
  * Numbers are varints, texts are protobuf fields with number 1, and the checksum is little-endian.
  */
-import { base64Decode, base64Encode } from '@bufbuild/protobuf/wire';
+import { base64Encode } from '@bufbuild/protobuf/wire';
 import { cursorEntriesMax } from '@fleetmq/metadata';
-import { type Checksum, DomainError, readText, viewOf, WireReader, WireWriter } from '@fleetmq/shared';
+import { type Checksum, readText, type WireReader, WireWriter } from '@fleetmq/shared';
 import type { Position, PullCursor } from '../../domain/messages/cursor.ts';
-
-const version = 1;
+import { cursorVersions, decodeCursor } from './cursor-frame.ts';
 
 export function encodePullCursor(cursor: PullCursor, checksum: Checksum): string {
-  const writer = WireWriter.transient(256 + 8 * cursor.positions.length).varint(version);
+  const writer = WireWriter.transient(256 + 8 * cursor.positions.length).varint(cursorVersions.Pull);
   for (const text of [cursor.topic, cursor.topicId, cursor.group, cursor.memberId]) writer.textField(1, text);
   for (const number of [cursor.memberEpoch, cursor.timeoutMs, cursor.lateCount, cursor.turn]) writer.varint(number);
   for (const { partition, offset = -1, hasMoved } of cursor.positions)
@@ -24,16 +23,7 @@ export function encodePullCursor(cursor: PullCursor, checksum: Checksum): string
 
 /** Throws INVALID_REQUEST. */
 export function decodePullCursor(text: string, checksum: Checksum): PullCursor {
-  try {
-    const bytes = base64Decode(text);
-    const end = bytes.length - 4;
-    if (viewOf(bytes).getUint32(end, true) !== checksum.crc32(bytes.subarray(0, end)))
-      throw new RangeError('wrong checksum');
-    return readCursor(new WireReader(bytes, 0, end));
-  } catch (cause) {
-    const advice = 'send it exactly as Pull returned it, or start without one';
-    throw new DomainError('INVALID_REQUEST', `the cursor is corrupt: ${advice}`, { cause });
-  }
+  return decodeCursor('Pull', text, checksum, readCursor);
 }
 
 function readCursor(reader: WireReader): PullCursor {
@@ -46,7 +36,6 @@ function readCursor(reader: WireReader): PullCursor {
     reader.next();
     return readText(reader, 'a name', 1024);
   };
-  number(version, version);
   const names = { topic: text(), topicId: text(), group: text(), memberId: text() };
   const numbers = { memberEpoch: number(), timeoutMs: number(), lateCount: number(), turn: number() };
   const positions: Position[] = [];
