@@ -16,6 +16,8 @@ export class AnswerStatus {
   #inTrailers: Status | undefined;
   #inHeaders: Status | undefined;
   #ofHttp: Status | undefined;
+  /** Describes a response whose body cannot be gRPC, such as a proxy's error page. */
+  #foreignText: string | undefined;
 
   /** Undefined until a status has arrived. */
   get current(): Status | undefined {
@@ -26,22 +28,27 @@ export class AnswerStatus {
   takeHeaders(headers: IncomingHttpHeaders): void {
     const httpStatus = Number(headers[':status']);
     const type = headers['content-type'] ?? '';
+    const isGrpc = type.startsWith('application/grpc');
+    if (httpStatus !== 200 && !isGrpc) this.#foreignText = foreignTextOf(httpStatus, type);
     if (headers['grpc-status'] !== undefined) this.#inHeaders = { error: errorOfTrailers(headers) };
     else if (httpStatus !== 200) this.#ofHttp = { error: errorOfHttpStatus(httpStatus) };
-    else if (!type.startsWith('application/grpc')) {
-      const text = `the server returned content type "${type}", not gRPC`;
-      throw new DomainError('NOT_AVAILABLE', text, { outcomeUnknown: true });
-    }
+    else if (!isGrpc) throw new DomainError('NOT_AVAILABLE', foreignTextOf(httpStatus, type), { outcomeUnknown: true });
   }
 
-  /** Once a body has begun, a status in the headers no longer counts. */
+  /** Once a body has begun, a status in the headers no longer counts. Throws if the body is not gRPC. */
   takeData(): void {
+    if (this.#foreignText !== undefined)
+      throw new DomainError('NOT_AVAILABLE', this.#foreignText, { outcomeUnknown: true });
     this.#inHeaders = undefined;
   }
 
   takeTrailers(trailers: IncomingHttpHeaders): void {
     if (trailers['grpc-status'] !== undefined) this.#inTrailers = { error: errorOfTrailers(trailers) };
   }
+}
+
+function foreignTextOf(httpStatus: number, type: string): string {
+  return `the server or a proxy returned HTTP ${httpStatus} with content type "${type}", not gRPC`;
 }
 
 /** An unreadable response is the peer's fault, not the caller's, and leaves the call's outcome unknown. */

@@ -35,6 +35,20 @@ test('a peer that speaks no HTTP/2 costs the call and not the process', async ()
   }
 });
 
+test("a proxy's error page is a retriable error that names its HTTP status", async () => {
+  for (const status of [502, 404, 200]) {
+    await using peer = await startHttp2((stream) => {
+      stream.respond({ ':status': status, 'content-type': 'text/html' });
+      stream.end('<html>no server</html>');
+    });
+    await using client = createLaneTransport({ baseUrl: peer.url });
+    const expected = { code: 'NOT_AVAILABLE', retriable: true, message: new RegExp(`HTTP ${status}`) };
+    await assert.rejects(client.rawUnary(unaryMethod, bytesOf('x')), expected);
+    await assert.rejects(client.rawServerStream(serverStreamMethod, bytesOf('x')).next(), expected);
+    await assert.rejects(client.rawBidi(bidiMethod).responses.next(), expected);
+  }
+});
+
 test('long answers are put together in memory that is lent, and used again', async () => {
   await using lane = await startLane({ unary: async (request) => request });
   const buffers = new BufferPool();
