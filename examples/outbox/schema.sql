@@ -16,6 +16,8 @@ ALTER TABLE "outbox"
   ADD IF NOT EXISTS bytes bytea CHECK ((bytes IS NULL) <> (value IS NULL)),
   ADD IF NOT EXISTS options jsonb NOT NULL DEFAULT '{}',
   ADD IF NOT EXISTS created_at timestamptz NOT NULL DEFAULT statement_timestamp();
+-- Jobs start in the order of this time, so it must not precede a lock that the inserting statement waits for.
+ALTER TABLE "outbox" ALTER created_at SET DEFAULT clock_timestamp();
 CREATE INDEX IF NOT EXISTS "outbox_by_due" ON "outbox" (queue, retry_at, id);
 
 -- The application's own table.

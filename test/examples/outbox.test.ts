@@ -229,6 +229,19 @@ describe('the PostgreSQL outbox', { skip: !hasPostgres && "PostgreSQL's server o
     await assert.rejects(add(undefined), { code: 'INVALID_REQUEST' });
   });
 
+  test('rows that have waited in the table run in the order of their due times', async () => {
+    await fleet.client.admin.queues.create('overdue');
+    for (const minutes of [0, 30, 10, 20])
+      await outbox.add(database, 'overdue', minutes, { key: 'k', ...(minutes > 0 && { delayMs: minutes * 60_000 }) });
+    await database.query("UPDATE outbox SET created_at = created_at - interval '1 hour'");
+    await using _relay = relayInProcess();
+    await until('the relay', async () => (await count('outbox')) === 0);
+    const runs = [];
+    await using _worker = fleet.client.queue('overdue', { value: codec.json() }).work((job) => runs.push(job.value));
+    await until('four runs', () => runs.length === 4);
+    assert.deepEqual(runs, [0, 10, 20, 30]);
+  });
+
   test('a refused job cannot come back after a newer one has replaced it', async () => {
     const runs = await work('replace', { config: { 'max.message.bytes': '4096' } });
     const large = randomBytes(8192).toString('hex');

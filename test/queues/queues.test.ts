@@ -66,6 +66,28 @@ test('a delayed job runs when the clock reaches its time, with everything that w
   assert.equal(jobs.length, 3);
 });
 
+test('at is the exact due time, and orders the jobs whose time has passed', async () => {
+  const queue = await create('exact');
+  const nowMs = fleet.clock.wallMs();
+  const later = await queue.add(0, { at: new Date(nowMs + 3_600_000) });
+  assert.equal((await queue.job(later)).dueAtMs, nowMs + 3_600_000);
+  for (const hours of [1, 3, 2]) await queue.add(hours, { at: new Date(nowMs - hours * 3_600_000) });
+  const runs = [];
+  await using _worker = queue.work((job) => runs.push([job.value, ...job.headers]));
+  await counts('exact', { delayed: 1 });
+  assert.deepEqual(runs, [[3], [2], [1]]);
+});
+
+test('for a client whose clock is wrong, at stays relative to that clock', async () => {
+  await create('skewed');
+  // This client has the real time.
+  fleet.clock.advance(3_600_000);
+  await using behind = await connect({ url: fleet.url });
+  const queue = behind.queue('skewed');
+  const { dueAtMs, addedAtMs } = await queue.job(await queue.add('x', { at: new Date(Date.now() + 600_000) }));
+  assert.equal(Math.round((dueAtMs - addedAtMs) / 60_000), 10);
+});
+
 test('many workers run each job once, and each key in order across retries', async () => {
   const queue = await create('orders', { partitions: 3, backoffMs: 1 });
   await queue.addMany(Array.from({ length: 1500 }, (_, value) => ({ value, key: `key-${value % 50}` })));

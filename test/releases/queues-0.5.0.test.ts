@@ -34,7 +34,11 @@ test('newer queue features are refused by name, and the older ones still work', 
   await assert.rejects(queues.jobs('q', { state: 'completed' }).next(), unsupported);
   await assert.rejects(queue.add('x', { jobId: 'a', ifPending: 'replace', maxWaitMs: 5 }), unsupported);
 
-  await queue.add('x');
+  const timed = await queue.add('x', { at: new Date(Date.now() + 3_600_000) });
+  assert.equal((await queue.job(timed)).state, 'delayed');
+  await queue.cancel(timed);
+
+  await queue.add('x', { at: new Date(0) });
   const errors = [];
   const handler = async (job) => {
     await job.updateValue('y').catch((error) => errors.push(error));

@@ -12,6 +12,13 @@ export const jobIfPendingHeader = 'fleetmq-job-if-pending';
 /** With `replace`: the job is due at most this many milliseconds after the first of the jobs that it stands for was added. */
 export const jobMaxWaitHeader = 'fleetmq-job-max-wait-ms';
 
+/**
+ * Starts a value of the delay header that is a due time, in milliseconds since 1970. It needs `metadata.version` 21, so clients
+ * send it before a second header with the delay. Older coordinators read only the last one, and older workers hide both from
+ * handlers, which could copy a header with a new name to their next job.
+ */
+export const jobDueTimePrefix = '@';
+
 /** The limit on a value that a worker gives its job. */
 export const updatedValueBytesMax = 524_288;
 

@@ -219,8 +219,8 @@ export class Queues {
   }
 
   /**
-   * Removes all jobs of a queue, whatever their state, and frees the IDs of completed jobs. Handlers that have already started are
-   * not undone. If the coordinator is down, the jobs are still removed, and a warning says that IDs may remain.
+   * Removes all unfinished and dead jobs of a queue, and frees the IDs of completed jobs. Kept results stay until they expire, and
+   * handlers that have already started are not undone. If the coordinator is down, the jobs are still removed, and a warning says that IDs may remain.
    *
    * @throws INVALID_CONFIG for a topic that is not a queue; TOPIC_NOT_FOUND.
    */

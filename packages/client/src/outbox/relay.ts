@@ -160,9 +160,10 @@ export class Relay implements AsyncDisposable {
 
   /** Unlike `addMany`, separate calls let one job fail alone. The producer still batches them, in this order. */
   async #addAll(queue: string, rows: readonly Row[]): Promise<Outcome> {
-    const { openProducer, queueOf } = this.#deps;
+    const { openProducer, queueOf, ports } = this.#deps;
+    const nowMs = ports.clock.wallMs();
     const add = async (row: Row): Promise<unknown> => {
-      const { value, options } = jobOf(row);
+      const { value, options } = jobOf(row, nowMs);
       this.#producer ??= openProducer();
       return await queueOf(queue, this.#producer).add(value, options);
     };

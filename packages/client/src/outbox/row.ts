@@ -23,7 +23,7 @@ export interface Row extends Omit<NewRow, 'queue'> {
   readonly id: string;
   readonly job_id: string;
   /** By the database's clock. */
-  readonly age_ms: string;
+  readonly created_ms: string;
   /** The `jobId`, if the job has `ifPending: 'replace'`. */
   readonly replaces: string | null;
 }
@@ -53,20 +53,28 @@ export function highestId(rows: readonly Row[]): string {
 }
 
 /** Throws INVALID_REQUEST. */
-export function jobOf(row: Row): { readonly value: string | Uint8Array; readonly options: JobOptions } {
+export function jobOf(row: Row, nowMs: number): { readonly value: string | Uint8Array; readonly options: JobOptions } {
   const stored: unknown = JSON.parse(row.options, withBytes);
   if (typeof stored !== 'object' || stored === null || Array.isArray(stored)) {
     throw new DomainError('INVALID_REQUEST', 'the column "options" must hold a JSON object');
   }
   const at = 'at' in stored && typeof stored.at === 'string' ? { at: new Date(stored.at) } : {};
   const checked = checkJobOptions('the column "options"', { ...stored, ...at });
-  // The delay counts from the insert, however long the row has waited.
-  const delayMs = checked.delayMs && Math.max(0, checked.delayMs - Math.max(0, Number(row.age_ms)));
+  const due = { delayMs: undefined, at: dueTimeOf(checked, Number(row.created_ms), nowMs) };
   return {
     value: row.value ?? (fromBase64(row.bytes as string) as Uint8Array),
     // With an ID, the queue drops the job if a relay has added it and then crashed before its commit.
-    options: { ...checked, key: row.key ?? checked.key, jobId: checked.jobId ?? row.job_id, delayMs },
+    options: { ...checked, key: row.key ?? checked.key, jobId: checked.jobId ?? row.job_id, ...due },
   };
+}
+
+/**
+ * A job is due as if it had been added at the insert, however long its row has waited. That includes a job without a delay, or
+ * later rows whose delays ran out in the table would pass it. It never waits for a database whose clock is ahead.
+ */
+function dueTimeOf(options: JobOptions, createdMs: number, nowMs: number): Date {
+  const delayMs = delayOf(options, nowMs);
+  return options.at ?? new Date(delayMs ? createdMs + delayMs : Math.min(createdMs, nowMs));
 }
 
 /** Reads a header's value in the form `{ base64 }`. */

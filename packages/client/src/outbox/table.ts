@@ -55,6 +55,8 @@ ALTER TABLE ${this.#name}
   ADD IF NOT EXISTS bytes bytea CHECK ((bytes IS NULL) <> (value IS NULL)),
   ADD IF NOT EXISTS options jsonb NOT NULL DEFAULT '{}',
   ADD IF NOT EXISTS created_at timestamptz NOT NULL DEFAULT statement_timestamp();
+-- Jobs start in the order of this time, so it must not precede a lock that the inserting statement waits for.
+ALTER TABLE ${this.#name} ALTER created_at SET DEFAULT clock_timestamp();
 CREATE INDEX IF NOT EXISTS ${this.#index} ON ${this.#name} (queue, retry_at, id);
 `;
   }
@@ -85,7 +87,7 @@ CREATE INDEX IF NOT EXISTS ${this.#index} ON ${this.#name} (queue, retry_at, id)
     const lock = 'SELECT 1 WHERE pg_try_advisory_xact_lock($1::regclass::oid::int, hashtext($2))';
     if ((await transaction.query(lock, [this.#name, queue])).rows.length === 0) return [];
     const text = `SELECT id::text, job_id::text, key, value::text, encode(bytes, 'base64') AS bytes, options::text,
-        (1000 * extract(epoch FROM clock_timestamp() - created_at))::text AS age_ms,
+        ceil(1000 * extract(epoch FROM created_at))::text AS created_ms,
         CASE WHEN options->>'ifPending' = 'replace' THEN options->>'jobId' END AS replaces
       FROM ${this.#name} job WHERE queue = $1 AND retry_at <= now() AND id <= $3::text::bigint
       ORDER BY job.retry_at, job.id LIMIT $2 FOR UPDATE SKIP LOCKED`;

@@ -59,7 +59,10 @@ export interface RunningJob<Key = string, Value = Uint8Array> extends Job<Key, V
 export interface JobDelay {
   /** The delay in milliseconds, at most 366 days. */
   readonly delayMs?: number | undefined;
-  /** A time at most 366 days ahead, which the client's clock turns into a delay. A time in the past means no delay. */
+  /**
+   * A time at most 366 days ahead. It is a new job's due time, also if it has passed. For a retry, and below `metadata.version` 21,
+   * the client's clock turns it into a delay.
+   */
   readonly at?: Date | undefined;
 }
 

@@ -18,6 +18,7 @@ import { cancelled } from '../rpc/errors.ts';
 import type { Parts } from '../rpc/parts.ts';
 import type { ClientPorts } from '../rpc/ports.ts';
 import { withDeadline } from '../rpc/retry.ts';
+import { dueTimeHeaderOf } from '../values/due-time.ts';
 import { codec, encodeText, plainSerde, type Serde } from '../values/serde.ts';
 import { delayOf, type Job, type RunningJob } from './job.ts';
 import type { JobCalls } from './job-calls.ts';
@@ -314,7 +315,9 @@ export class Queue<Key = string, Value = Uint8Array, Input = Value, Result = unk
       throw new DomainError('INVALID_REQUEST', `the header ${reserved.key} is reserved: use delayMs or jobId`);
     }
     const delayMs = delayOf(options, this.#deps.ports.clock.wallMs()) ?? 0;
-    if (delayMs > 0) headers.push({ key: jobDelayHeader, value: encodeText(String(delayMs)) });
+    if (options.at !== undefined) headers.push(dueTimeHeaderOf(options.at));
+    if (delayMs > 0 || options.at !== undefined)
+      headers.push({ key: jobDelayHeader, value: encodeText(String(delayMs)) });
     if (options.jobId !== undefined) headers.push({ key: jobIdHeader, value: encodeText(options.jobId) });
     const maxWaitMs = maxWaitOf(this.#deps, options);
     const runHeaders = runHeadersOf(options, options.ifPending, maxWaitMs);

@@ -2,8 +2,12 @@
  * Replaces the default timestamps of a device whose clock is wrong, because brokers refuse a record from the future and
  * delete an old one early. It learns the gateway's time from topic metadata. A clock that has always been right keeps its
  * timestamps exactly.
+ *
+ * A job's `at` probably comes from the same wrong clock, as in `Date.now() + ms`, so such a device sends only the delay.
  */
+import type { RecordHeader } from '@fleetmq/record';
 import { type Clock, DomainError } from '@fleetmq/shared';
+import { withoutDueTime } from '../values/due-time.ts';
 
 const toleranceMs = 10_000;
 /** A device time this far from the last comparison may follow a change of the clock. Metadata in use is younger. */
@@ -41,11 +45,15 @@ export class GatewayClock {
 
   corrected<Record extends Timed>(record: Record): Record {
     if (this.#offsetMs === undefined || record.hasOwnTime !== false) return record;
-    return { ...record, timestampMs: Math.floor(this.#clock.wallMs() + this.#offsetMs) };
+    const timestampMs = Math.floor(this.#clock.wallMs() + this.#offsetMs);
+    if (!record.isJob || record.headers === undefined) return { ...record, timestampMs };
+    return { ...record, timestampMs, headers: withoutDueTime(record.headers) };
   }
 }
 
 interface Timed {
   readonly timestampMs: number;
   readonly hasOwnTime?: boolean;
+  readonly isJob?: boolean;
+  readonly headers?: readonly RecordHeader[] | undefined;
 }

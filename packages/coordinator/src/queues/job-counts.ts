@@ -29,6 +29,11 @@ export function statusAt({ state, dueMs }: Job, wallMs: number): JobStatus | und
   return state === 'acquired' ? 'running' : state === 'archived' ? 'dead' : undefined;
 }
 
+/** A job that was added after its due time has waited only since then, or since the first job that it replaced. */
+function waitingMsOf({ dueMs, addedMs, firstAddedMs = addedMs }: Job): number {
+  return dueMs === 0 ? addedMs : Math.max(dueMs, firstAddedMs);
+}
+
 /** Returns `others` together with the counts of these jobs. */
 export function countJobs(jobs: readonly Job[], wallMs: number, others: JobCounts = none): JobCounts {
   const counts = { ...others };
@@ -37,7 +42,7 @@ export function countJobs(jobs: readonly Job[], wallMs: number, others: JobCount
     if (status === undefined) continue;
     counts[status]++;
     counts.addedMs = Math.min(counts.addedMs, job.addedMs);
-    if (status === 'waiting') counts.waitingMs = Math.min(counts.waitingMs, job.dueMs || job.addedMs);
+    if (status === 'waiting') counts.waitingMs = Math.min(counts.waitingMs, waitingMsOf(job));
     if (status === 'delayed') counts.dueMs = Math.min(counts.dueMs, job.dueMs);
   }
   return counts;

@@ -8,6 +8,7 @@ import {
   jobAttemptsHeader,
   jobAttemptsMax,
   jobBackoffHeader,
+  jobDueTimePrefix,
   jobIfPendingHeader,
   jobMaxWaitHeader,
   jobPriorityHeader,
@@ -32,15 +33,22 @@ export interface JobRules {
 
 type Header = JobRecord['headers'][number];
 
+/** A producer checks a due time against its own clock, which may be ahead. */
+const clockSkewMs = 86_400_000;
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 export function jobOfRecord(partition: number, record: JobRecord, addedMs: number, rules: JobRules = {}): NewJob {
   const { offset, key, headers } = record;
-  let [id, delayMs, error] = ['', 0, ''];
+  let [id, error] = ['', ''];
+  let delayMs: number | undefined;
+  let atMs: number | undefined;
   const options: JobOptions = {};
   for (const header of headers) {
-    if (header.key === jobDelayHeader) delayMs = numberOf(textOf(header.value, 20));
-    else if (header.key === jobIdHeader) {
+    if (header.key === jobDelayHeader) {
+      const text = textOf(header.value, 20);
+      if (rules.hasJobUpdates && text.startsWith(jobDueTimePrefix)) atMs = numberOf(text.slice(1));
+      else delayMs = numberOf(text);
+    } else if (header.key === jobIdHeader) {
       id = textOf(header.value, jobIdBytesMax);
       if (id === '') error = `invalid header ${jobIdHeader}: expected 1 to ${jobIdBytesMax} bytes of UTF-8`;
     } else if (rules.hasJobOptions) {
@@ -57,14 +65,23 @@ export function jobOfRecord(partition: number, record: JobRecord, addedMs: numbe
   const scoped = id === '' ? undefined : headers.find((header) => header.key === scopedIdHeader);
   if (scoped !== undefined) id = textOf(scoped.value, jobIdBytesMax) || id;
   const [maxMs, days] = rules.hasJobOptions ? [longJobDelayMaxMs, 366] : [jobDelayMaxMs, 30];
-  if (delayMs > maxMs)
+  if (atMs !== undefined && atMs > addedMs + maxMs + clockSkewMs)
+    error = `invalid header ${jobDelayHeader}: expected ${jobDueTimePrefix} and milliseconds since 1970, up to ${days} days ahead`;
+  if (delayMs !== undefined && delayMs > maxMs)
     error = `invalid header ${jobDelayHeader}: expected decimal digits, from 0 to ${maxMs} (${days} days)`;
   // With its ID, a job that is dead from the start could be dropped as a duplicate, and its error would not be seen.
   if (options.ifPending && error !== '') id = '';
-  // Append times are rounded down to a millisecond.
-  const dueMs = error !== '' ? addedMs : delayMs === 0 ? 0 : addedMs + delayMs + 1;
+  const dueMs = error !== '' ? addedMs : dueMsOf(addedMs, delayMs, atMs);
   const job = { partition, offset, key: key === undefined ? 0 : hashKey(key), id, addedMs, dueMs, error };
   return headers.length === 0 || error !== '' ? job : Object.assign(job, options);
+}
+
+/** Returns 0 for a job that has neither a delay nor a due time. A due time can be before the append. */
+function dueMsOf(addedMs: number, delayMs: number | undefined, atMs: number | undefined): number {
+  // Append times are rounded down to a millisecond.
+  if (atMs === undefined) return delayMs ? addedMs + delayMs + 1 : 0;
+  // A time that has passed for the producer must not delay the job, even if the producer's clock is ahead.
+  return Math.max(1, delayMs === 0 ? Math.min(atMs, addedMs) : atMs);
 }
 
 /** Sets the header's option, if it is one. Returns what was expected if its value is invalid. */

@@ -1,6 +1,7 @@
 /**
  * The order in which due jobs start. A job without a delay is due when it is added. Such jobs are compared by offset and never
- * by time, because a new leader's clock can be behind.
+ * by time, because a new leader's clock can be behind. A due time can be before the job's append, and the job then passes the
+ * unstarted ones that became due later, once it has been read.
  */
 import { jobPriorityLevelsMax } from '@fleetmq/shared/internal';
 import { Heap } from './heap.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { bytes, Harness, offsetsOf } from '../testing/queue-harness.ts';
 import { jobOfRecord } from './new-job.ts';
-import { jobsFrom } from './overview.ts';
+import { jobsFrom, overviewOf } from './overview.ts';
 import { decodeQueueRecord, encodeQueueRecord } from './record-codec.ts';
 import { UnfinishedRuns, unfinishedRunsOf } from './unfinished-runs.ts';
 import { updatedValueOf } from './updated-values.ts';
@@ -35,6 +35,28 @@ describe('order', () => {
         assert.deepEqual(runAll(here), [2, 1, 3, 0]);
       }
     }
+  });
+
+  test('a due time is exact, also before the append, and a level that ignores it uses the delay', () => {
+    const here = upgraded();
+    const nowMs = here.timeMs;
+    const jobWith = (values, rules = here.settings, offset = 0) => {
+      const headers = values.map((value) => ({ key: 'fleetmq-delay-ms', value: bytes(value) }));
+      return jobOfRecord(0, { offset, key: bytes('k'), headers }, nowMs, rules);
+    };
+    assert.equal(jobWith([`@${nowMs + 2_000}`, '10000']).dueMs, nowMs + 2_000);
+    assert.equal(jobWith([`@${nowMs + 2_000}`, '10000'], { hasJobOptions: true }).dueMs, nowMs + 10_001);
+    assert.equal(jobWith([`@${nowMs + 2_000}`, '0']).dueMs, nowMs);
+    for (const value of ['@', '@-1', '@1.5', `@${2 * nowMs}`])
+      assert.match(jobWith([value]).error, /expected @ and milliseconds/, value);
+
+    here.add({ key: 'k' });
+    for (const atMs of [nowMs - 1_000, 0, nowMs - 2_000, nowMs + 5]) here.add({ key: 'k', delay: `@${atMs}` });
+    here.store();
+    here.failOver();
+    here.pass(5);
+    assert.equal(overviewOf(here.queue, here.timeMs).longestWaitMs, 5);
+    assert.deepEqual(runAll(here), [2, 3, 1, 0, 4]);
   });
 
   test("jobs without a delay keep their order when a leader's clock is behind", () => {
