@@ -112,7 +112,7 @@ function groupOf(job: Job, wallMs: number): [name: string, order: Order] {
 }
 
 function standInOf(job: Job, standsFor: 'delayed' | 'others'): Job {
-  const { partition, offset, key, addedMs, dueMs, priority } = job;
+  const { partition, offset, key, addedMs, dueMs, priority, firstAddedMs } = job;
   // The order depends on whether there is an error.
   const error = job.error === '' ? '' : 'evicted';
   const standIn = createJob({ partition, offset, key, id: '', addedMs, dueMs, error });
@@ -121,5 +121,6 @@ function standInOf(job: Job, standsFor: 'delayed' | 'others'): Job {
   standIn.expirations = job.expirations;
   standIn.standsFor = standsFor;
   if (priority !== undefined) standIn.priority = priority;
+  if (firstAddedMs !== undefined) standIn.firstAddedMs = firstAddedMs;
   return standIn;
 }

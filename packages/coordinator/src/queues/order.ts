@@ -1,7 +1,7 @@
 /**
  * The order in which due jobs start. A job without a delay is due when it is added. Such jobs are compared by offset and never
- * by time, because a new leader's clock can be behind. A due time can be before the job's append, and the job then passes the
- * unstarted ones that became due later, once it has been read.
+ * by time, because a new leader's clock can be behind. A due time can be before the job's append. Once it has been read, such a
+ * job passes the unstarted ones with later due times, but never one that was added before it without any.
  */
 import { jobPriorityLevelsMax } from '@fleetmq/shared/internal';
 import { Heap } from './heap.ts';
@@ -27,10 +27,16 @@ export function readyMsOf(job: Job): number {
   return isTimed(job) ? job.dueMs : job.addedMs;
 }
 
+/** When the job could first have started. For one that has replaced others, that is when the first of them could. */
+function startMsOf(job: Job): number {
+  return Math.max(readyMsOf(job), job.firstAddedMs ?? job.addedMs);
+}
+
 /** Compares jobs that have never started. It is transitive only among timed jobs and among the others, so `Line` separates them. */
 export function isReadyEarlier(left: Job, right: Job): boolean {
   if (!isTimed(left) && !isTimed(right)) return isOlder(left, right);
-  const difference = readyMsOf(left) - readyMsOf(right);
+  const timeOf = isTimed(left) && isTimed(right) ? readyMsOf : startMsOf;
+  const difference = timeOf(left) - timeOf(right);
   return difference === 0 ? isOlder(left, right) : difference < 0;
 }
 

@@ -56,7 +56,7 @@ describe('order', () => {
     here.failOver();
     here.pass(5);
     assert.equal(overviewOf(here.queue, here.timeMs).longestWaitMs, 5);
-    assert.deepEqual(runAll(here), [2, 3, 1, 0, 4]);
+    assert.deepEqual(runAll(here), [0, 2, 3, 1, 4]);
   });
 
   test("jobs without a delay keep their order when a leader's clock is behind", () => {
