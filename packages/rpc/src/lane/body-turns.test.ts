@@ -23,7 +23,8 @@ function bodies(count: number): { readonly begun: number[]; readonly list: Body[
 const settled = () => new Promise((resolve) => setImmediate(resolve));
 
 describe('turns of long bodies', () => {
-  test('the first one is sent at once, each other one when the one before it has left', async () => {
+  test('the first one is sent at once, each other one when the one before it has left', async (t) => {
+    t.mock.timers.enable({ apis: ['setTimeout'] });
     const turns = new BodyTurns();
     const { begun, list } = bodies(3);
     for (const { send } of list) turns.take(send);
