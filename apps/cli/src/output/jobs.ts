@@ -93,7 +93,7 @@ export function linesOfJob(job: AnyJob): string[] {
     ['attempts', isFinished(job) && attempt === 0 ? undefined : attempts],
     ['added', timeOf(job.addedAtMs)],
     [isFinished(job) ? 'finished' : state === 'dead' ? 'died' : 'due', timeOf(dueAtMs)],
-    ['id', job.id],
+    ['id', state === 'completed' ? undefined : job.id],
     ['priority', job.priority?.toString()],
     ['worker', job.workerId],
     ['progress', progressOf(job)],
