@@ -41,7 +41,7 @@ export const extendedTests: readonly string[] = [
   'packages/shared/runtime/ops/lifecycle',
   'test/browser',
   'test/docs/{examples,operations,other-languages,tutorial}',
-  'test/examples/{chat,examples,workers}',
+  'test/examples/{examples,workers}',
   // Smaller features, and the slower variants of those that have other end-to-end tests.
   'apps/cli/src/{commands/{consume,produce},query/commands}',
   'packages/client/src/integration/{background-producer,linger,many-partitions,producer-retries}',
@@ -74,7 +74,7 @@ export const extendedTests: readonly string[] = [
  */
 export const preReleaseTests: readonly string[] = [
   // Older releases, and the ways to install that the README does not show.
-  'test/install/{archives,client,git,launcher,managers,nestjs-versions,release,vendored}',
+  'test/install/{archives,client,git,launcher,managers,nestjs,nestjs-versions,release,vendored}',
   'test/releases/{expiry,upgrade-0.{1,2,3,4}.0}',
   // The longest fault and load tests.
   'services/broker/src/{catch-up,faults,minimum,named-cases}',
@@ -99,7 +99,7 @@ export const preReleaseTests: readonly string[] = [
   'test/browser/{live,proxy}',
   'test/console/{backup,open,queues,records,secured}',
   'test/docs/security',
-  'test/examples/languages',
+  'test/examples/{chat,languages}',
   // The slowest variants of features that have other end-to-end tests.
   'packages/schema/src/compatibility/{json-modes,json-schema}',
   'services/broker/src/{shell/tiering/piece-reader,stores/stores}',
