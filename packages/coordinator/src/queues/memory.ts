@@ -25,7 +25,7 @@ export const keptResultBytes = 400;
 export const resultBlockBytes = 200;
 /** A stored page is at most this many times smaller than its jobs in memory. */
 const pageExpansion = 40;
-/** From this `memoryBytes` upward, results and stack traces have their full limits. */
+/** From this `memoryBytes` upward, `keptShare` is 1. */
 const ampleBytes = 368 * 2 ** 20;
 
 export function bytesOfJob({ id, error, stack = '', keyText, priority, attemptsMax, backoff, ifPending }: Job): number {
@@ -81,7 +81,7 @@ export function resultsBytesMax({ memoryBytes = ampleBytes }: QueueLimits): numb
   return memoryBytes / 4;
 }
 
-/** The fraction of their limits that results, stack traces and progress may use. */
+/** The fraction of their limits that progress may use, and below metadata.version 21 also results and stack traces. */
 export function keptShare({ memoryBytes = ampleBytes }: QueueLimits): number {
   return Math.min(1, memoryBytes / ampleBytes);
 }

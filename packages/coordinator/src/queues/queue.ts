@@ -209,8 +209,7 @@ export class Queue {
 
   /** Frees the ID of a job for a newer one. */
   #supersede(known: Job, { ifPending }: NewJob): void {
-    const isHolding = known.holdsQueue === true && !this.schedule.isDue(known);
-    if (known.state === 'available' && !isHolding) this.discard(known, this.#moment.settings.keepResultsMs > 0);
+    if (this.#canBeReplacedNow(known)) this.discard(known, this.#moment.settings.keepResultsMs > 0);
     else if (known.state === 'acknowledged' || ifPending === undefined) this.index.delete(known);
     else {
       this.index.remove(known);
@@ -534,11 +533,15 @@ export class Queue {
     this.#discardIfReplaced(job);
   }
 
-  /** A retry of a replaced job would write its older value last. One that holds the queue stays until the hold ends. */
+  /** A retry of a replaced job would write its older value last. */
   #discardIfReplaced(job: Job): void {
+    if (job.isReplaced && this.#canBeReplacedNow(job)) this.discard(job, this.#moment.settings.keepResultsMs > 0);
+  }
+
+  /** A job that holds the queue stays until the hold ends. */
+  #canBeReplacedNow(job: Job): boolean {
     const isHolding = job.holdsQueue === true && !this.schedule.isDue(job);
-    if (job.isReplaced && job.state === 'available' && !isHolding)
-      this.discard(job, this.#moment.settings.keepResultsMs > 0);
+    return job.state === 'available' && !isHolding;
   }
 
   #archive(job: Job, wallMs: number, stack = ''): void {
