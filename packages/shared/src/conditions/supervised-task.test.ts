@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { test } from 'node:test';
 import { DomainError } from '../errors.ts';
 import { silentLogger } from '../ports.ts';
@@ -68,4 +69,58 @@ test('an item that fails holds up no other, and a bug is not taken for a failure
   const buggy = setUp(() => Promise.reject(new TypeError('bug'))).task;
   await assert.rejects(buggy.run(), TypeError);
   assert.equal(buggy.problem, undefined);
+});
+
+/** Moves the clock a millisecond at a time, and lets the rounds that start there end. */
+async function runUntil(hand, endMs) {
+  while (hand.nowMs < endMs) {
+    hand.moveTo(hand.nowMs + 1);
+    await new Promise((done) => setImmediate(done));
+  }
+}
+
+test('a started task waits its delay after each round, or the backoff if that is longer', async () => {
+  const startsMs = [];
+  const { hand, task } = setUp(async () => {
+    startsMs.push(hand.nowMs);
+    if (hand.nowMs === 110 || hand.nowMs === 310) throw new DomainError('STORAGE_FAILED', 'EIO');
+  });
+  task.start({ timers: hand.timers, delayMs: 100, firstDelayMs: 10 });
+  await runUntil(hand, 200);
+  task.wake();
+  await runUntil(hand, 850);
+  assert.deepEqual(startsMs, [10, 110, 310, 710, 810]);
+  await task.stop();
+  assert.equal(hand.timerCount, 0);
+});
+
+test('a wake-up during a round is kept, and `nextRound` waits for a round that starts later', async () => {
+  const first = Promise.withResolvers();
+  const startsMs = [];
+  const { hand, task } = setUp(async () => {
+    if (startsMs.push(hand.nowMs) === 1) return first.promise;
+    throw new DomainError('DISK_FULL', 'no space');
+  });
+  task.start({ timers: hand.timers, delayMs: Number.POSITIVE_INFINITY });
+  assert.equal(hand.timerCount, 0);
+  task.wake(50);
+  task.wake(5);
+  await runUntil(hand, 10);
+  const ended = task.nextRound();
+  task.wake();
+  first.resolve();
+  await runUntil(hand, 500);
+  assert.deepEqual([startsMs, (await ended).code], [[5, 12], 'DISK_FULL']);
+});
+
+test("the owner's signal stops the task, aborts its round and ends the wait for the next", async () => {
+  const hand = new HandClock();
+  const owner = new AbortController();
+  const options = { name: 'sweeping', clock: hand.clock, logger: silentLogger, signal: owner.signal };
+  const task = new SupervisedTask(options, (signal) => once(signal, 'abort'));
+  const current = task.start({ timers: hand.timers, delayMs: 1 }).nextRound();
+  hand.moveTo(1);
+  const next = task.nextRound();
+  owner.abort();
+  assert.deepEqual([await current, (await next).code, hand.timerCount], [undefined, 'SHUTTING_DOWN', 0]);
 });

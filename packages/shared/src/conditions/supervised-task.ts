@@ -1,10 +1,14 @@
 /**
- * Runs a recurring background task one round at a time, and owns its backoff, stall detection, logging and condition. A round
- * fails by throwing a DomainError. Any other error is a bug, and is not caught.
+ * Runs a recurring background task one round at a time, and owns its timer, abort signal, backoff, stall detection,
+ * logging and condition. A round fails by throwing a DomainError. Any other error is a bug, and is not caught.
+ *
+ * Invariant: rounds never overlap, and none starts after the task has stopped.
  */
-import type { BackoffOptions } from '../backoff.ts';
+import { assert } from '../assert.ts';
+import { type BackoffOptions, backoffMs } from '../backoff.ts';
 import { DomainError, isDomainError } from '../errors.ts';
-import type { Clock, Logger } from '../ports.ts';
+import type { Clock, Logger, Random, Timer, Timers } from '../ports.ts';
+import { whenAborted } from '../when-aborted.ts';
 import type { Finding } from './condition.ts';
 import type { Conditions } from './conditions.ts';
 
@@ -18,11 +22,26 @@ export interface Supervision {
 export interface TaskOptions extends Supervision {
   /** A noun, such as "log retention". */
   readonly name: string;
-  /** Ticks are ignored for this long after a failure. Default 200 ms, doubling up to 10 s. */
+  /** No round starts for this long after a failure. Default 200 ms, doubling up to 10 s. */
   readonly backoff?: BackoffOptions;
+  /** Adds jitter to the backoff, so that nodes that failed together do not retry together. */
+  readonly jitter?: Pick<Random, 'next'>;
+  /** Stops the task when it aborts. */
+  readonly signal?: AbortSignal | undefined;
   /** A round that makes no progress for this long is reported. Default 60 s. */
   readonly stallMs?: number;
 }
+
+export interface TaskSchedule {
+  readonly timers: Timers;
+  /** The time from the end of a round to the start of the next. With Infinity, only `wake` starts it. */
+  readonly delayMs: number | (() => number);
+  /** The time until the first round. Default `delayMs`. */
+  readonly firstDelayMs?: number;
+}
+
+/** How a round ended: with its error, or with undefined if it succeeded. */
+export type RoundEnd = DomainError | undefined;
 
 interface Failure {
   readonly error: DomainError;
@@ -32,21 +51,40 @@ interface Failure {
 }
 
 const logIntervalMs = 60_000;
+const noJitter = { next: () => 1 };
 
-export class SupervisedTask {
-  isStopped = false;
+export class SupervisedTask implements AsyncDisposable {
   readonly #options: TaskOptions;
-  readonly #round: () => Promise<void>;
-  readonly #unwatch: (() => void) | undefined;
+  readonly #round: (signal: AbortSignal) => Promise<void>;
+  readonly #stopping = new AbortController();
+  readonly #cleanups: (() => void)[] = [];
+  #schedule: TaskSchedule | undefined;
+  #timer: Timer | undefined;
+  #timerAtMs = Number.POSITIVE_INFINITY;
+  /** The earliest time for which `wake` has asked since the last round started. */
+  #wantedAtMs = Number.POSITIVE_INFINITY;
   #running: Promise<void> | undefined;
+  readonly #nextRoundWaiters: ((end: RoundEnd) => void)[] = [];
   #progressedAtMs = 0;
   #failure: Failure | undefined;
 
-  /** `round` must check `isStopped` between its steps. */
-  constructor(options: TaskOptions, round: () => Promise<void>) {
+  /** `round` receives `signal`, and must end soon after it aborts. */
+  constructor(options: TaskOptions, round: (signal: AbortSignal) => Promise<void>) {
+    const { conditions, signal } = options;
     this.#options = options;
     this.#round = round;
-    this.#unwatch = options.conditions?.watch(() => this.#findings());
+    if (conditions !== undefined) this.#cleanups.push(conditions.watch(() => this.#findings()));
+    if (signal !== undefined) this.#cleanups.push(whenAborted(signal, () => this.#abort(signal.reason)));
+    if (signal?.aborted) this.#abort(signal.reason);
+  }
+
+  /** Aborts when the task stops. */
+  get signal(): AbortSignal {
+    return this.#stopping.signal;
+  }
+
+  get isStopped(): boolean {
+    return this.signal.aborted;
   }
 
   /** Why the last round failed or the current one has stalled, or undefined. */
@@ -56,23 +94,40 @@ export class SupervisedTask {
     return this.#failure?.error.message ?? (isStalled ? `it has made no progress for ${stallMs / 1_000} s` : undefined);
   }
 
-  /** Call this periodically. It does nothing during a round or a backoff. */
+  /** Runs rounds on the task's own timer until it stops. A failed round's backoff can lengthen the delay. */
+  start(schedule: TaskSchedule): this {
+    assert(this.#schedule === undefined, `${this.#options.name} was started twice`);
+    this.#schedule = schedule;
+    this.#plan(schedule.firstDelayMs);
+    return this;
+  }
+
+  /**
+   * Makes a round start within this time, or as soon as the current round and any backoff have ended. Unlike a tick, it is
+   * never lost, so it suits a change that the current round may have missed. It takes effect once the task has started.
+   */
+  wake(withinMs = 0): void {
+    this.#wantedAtMs = Math.min(this.#wantedAtMs, this.#options.clock.monotonicMs() + withinMs);
+    this.#setTimer(this.#wantedAtMs);
+  }
+
+  /** Resolves when a round that starts after this call has ended, or with SHUTTING_DOWN if the task stops before one starts. */
+  nextRound(): Promise<RoundEnd> {
+    if (this.isStopped) return Promise.resolve(this.#stoppedError());
+    return new Promise((resolve) => this.#nextRoundWaiters.push(resolve));
+  }
+
+  /** Starts a round now, unless one is running or the task is backing off. */
   tick(): void {
     if (this.#running !== undefined) return;
-    this.run().catch((error: unknown) => {
-      if (!isDomainError(error)) throw error;
-    });
+    this.run().catch(rethrowBug);
   }
 
   /** Like `tick`, but waits for the round. It rejects with the round's error, or during a backoff with the last one. */
   async run(): Promise<void> {
-    if (this.#running === undefined && !this.isStopped) {
-      if (this.#failure && this.#options.clock.monotonicMs() < this.#failure.retryAtMs) throw this.#failure.error;
-      this.#running = this.#supervise().finally(() => {
-        this.#running = undefined;
-      });
-    }
-    await this.#running;
+    if (this.#running !== undefined || this.isStopped) return this.#running;
+    if (this.#failure && this.#options.clock.monotonicMs() < this.#failure.retryAtMs) throw this.#failure.error;
+    await this.#begin();
   }
 
   /** A long round calls this after each step. */
@@ -105,33 +160,91 @@ export class SupervisedTask {
   reset(): void {
     if (this.#failure !== undefined) this.#options.logger.info({}, `${this.#options.name} has resumed`);
     this.#failure = undefined;
+    this.#setTimer(this.#wantedAtMs);
   }
 
-  /** Waits for the current round. */
+  /** Aborts the signal, and waits for the current round. */
   async stop(): Promise<void> {
-    this.isStopped = true;
-    this.#unwatch?.();
+    this.#abort(this.#stoppedError());
     await Promise.allSettled([this.#running]);
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  #abort(reason: unknown): void {
+    this.#stopping.abort(reason);
+    this.#cancelTimer();
+    for (const cleanUp of this.#cleanups.splice(0)) cleanUp();
+    for (const resolve of this.#nextRoundWaiters.splice(0)) resolve(this.#stoppedError());
+  }
+
+  #stoppedError(): DomainError {
+    return new DomainError('SHUTTING_DOWN', `${this.#options.name} has stopped`);
+  }
+
+  #begin(): Promise<void> {
+    assert(this.#running === undefined && !this.isStopped, 'a round of a task started out of turn');
+    // The round counts as running before its first step, which may tick or wake the task.
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#running = promise;
+    resolve(this.#supervise());
+    return promise;
+  }
+
   async #supervise(): Promise<void> {
+    const waiters = this.#nextRoundWaiters.splice(0);
+    let end: RoundEnd;
+    this.#cancelTimer();
+    this.#wantedAtMs = Number.POSITIVE_INFINITY;
     this.progressed();
     try {
-      await this.#round();
+      await this.#round(this.signal);
       this.reset();
     } catch (error) {
-      if (isDomainError(error) && error.code !== 'SHUTTING_DOWN' && !this.isStopped) this.#onFailure(error);
+      if (isDomainError(error)) end = error;
+      if (end !== undefined && end.code !== 'SHUTTING_DOWN' && !this.isStopped) this.#onFailure(end);
       throw error;
+    } finally {
+      this.#running = undefined;
+      this.#plan();
+      for (const resolve of waiters) resolve(end);
     }
   }
 
+  #plan(firstDelayMs?: number): void {
+    if (this.#schedule === undefined || this.isStopped) return;
+    const { delayMs } = this.#schedule;
+    const waitMs = firstDelayMs ?? (typeof delayMs === 'number' ? delayMs : delayMs());
+    this.#setTimer(Math.min(this.#wantedAtMs, this.#options.clock.monotonicMs() + waitMs));
+  }
+
+  /** Only ever moves the timer to an earlier time. During a round there is no timer, because its end sets one. */
+  #setTimer(wantedAtMs: number): void {
+    if (this.#schedule === undefined || this.isStopped || this.#running !== undefined) return;
+    const atMs = Math.max(wantedAtMs, this.#failure?.retryAtMs ?? wantedAtMs);
+    if (atMs >= this.#timerAtMs) return;
+    this.#cancelTimer();
+    this.#timerAtMs = atMs;
+    const delayMs = Math.max(0, atMs - this.#options.clock.monotonicMs());
+    // A timer can fire slightly before the clock reaches its time, so the backoff is not checked again.
+    this.#timer = this.#schedule.timers.after(delayMs, () => void this.#begin().catch(rethrowBug));
+  }
+
+  #cancelTimer(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    this.#timerAtMs = Number.POSITIVE_INFINITY;
+  }
+
   #onFailure(error: DomainError): void {
-    const { clock, logger, name, backoff = { baseMs: 200, maxMs: 10_000 } } = this.#options;
+    const { clock, logger, name, jitter = noJitter, backoff = { baseMs: 200, maxMs: 10_000 } } = this.#options;
     const nowMs = clock.monotonicMs();
     const { count = 0, loggedAtMs = Number.NEGATIVE_INFINITY } = this.#failure ?? {};
     const isLogDue = nowMs - loggedAtMs >= logIntervalMs;
     if (isLogDue) logger.warn({ code: error.code, reason: error.message }, `${name} failed`);
-    const retryAtMs = nowMs + Math.min(backoff.maxMs, backoff.baseMs * 2 ** count);
+    const retryAtMs = nowMs + backoffMs(count + 1, backoff, jitter);
     this.#failure = { error, count: count + 1, retryAtMs, loggedAtMs: isLogDue ? nowMs : loggedAtMs };
   }
 
@@ -141,4 +254,8 @@ export class SupervisedTask {
     if (problem === undefined) return [];
     return [{ code: 'TASK_FAILING', key: name, message: `${name} is failing on ${conditions?.node}: ${problem}` }];
   }
+}
+
+function rethrowBug(error: unknown): void {
+  if (!isDomainError(error)) throw error;
 }
