@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { conditionsPage, conditionsPagePath } from './conditions-page.ts';
 import { errorsPage, errorsPagePath } from './errors-page.ts';
-import { updatedBiomeConfig } from './import-rules.ts';
+import { importRules, importRulesPath } from './import-rules.ts';
 import { formatSeconds, refuse, root, runTool, type ToolResult } from './tools.ts';
 import { versionedFiles } from './version.ts';
 
@@ -63,9 +63,12 @@ async function requireBaseline(): Promise<ToolResult> {
   return { code: missing === '' ? 0 : 1, output: missing, tookMs: 0 };
 }
 
+function has(path: string, text: string): boolean {
+  return existsSync(path) && readFileSync(path, 'utf8') === text;
+}
+
 /** The pages of errors and conditions are what their catalogues say. */
 async function compareErrorsPage(): Promise<ToolResult> {
-  const has = (path: string, text: string): boolean => existsSync(path) && readFileSync(path, 'utf8') === text;
   const equal = has(errorsPagePath, errorsPage()) && has(conditionsPagePath, conditionsPage());
   return {
     code: equal ? 0 : 1,
@@ -75,8 +78,8 @@ async function compareErrorsPage(): Promise<ToolResult> {
 }
 
 async function compareImportRules(): Promise<ToolResult> {
-  const output = 'edit the rules in scripts/import-rules.ts, run `npm run generate` and commit biome.json';
-  return { code: updatedBiomeConfig() === undefined ? 0 : 1, output, tookMs: 0 };
+  const output = 'edit the rules in scripts/import-rules.ts, run `npm run generate` and commit biome/import-rules.json';
+  return { code: has(importRulesPath, importRules()) ? 0 : 1, output, tookMs: 0 };
 }
 
 async function compareVersion(): Promise<ToolResult> {

@@ -1,8 +1,8 @@
 /**
- * Which code may import what. `npm run generate` turns this table into the `noRestrictedImports` overrides of biome.json,
- * and leaves the rest of that file as it is. Biome does not merge the rows that match a file, so they must not overlap.
+ * Which code may import what. `npm run generate` turns this table into the `noRestrictedImports` overrides of
+ * biome/import-rules.json, which biome.json extends. Biome does not merge the rows that match a file, so they must not overlap.
  */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from './tools.ts';
 
@@ -146,28 +146,16 @@ const testRules: typeof productRules = {
   ],
 };
 
-interface Override {
-  readonly includes: readonly string[];
-  readonly linter?: { readonly rules?: { readonly style?: { readonly noRestrictedImports?: object } } };
-}
-
-function overridesOf(rules: typeof productRules, ...exemptions: string[]): Override[] {
+function overridesOf(rules: typeof productRules, ...exemptions: string[]): object[] {
   return Object.entries(rules).map(([files, patterns]) => ({
     includes: [...files.split(' '), ...exemptions],
     linter: { rules: { style: { noRestrictedImports: { level: 'error', options: { patterns } } } } },
   }));
 }
 
-export const biomePath: string = join(root, 'biome.json');
+export const importRulesPath: string = join(root, 'biome', 'import-rules.json');
 
-/** Returns what biome.json should contain, or undefined if it is up to date. */
-export function updatedBiomeConfig(): string | undefined {
-  const config: { overrides: Override[] } = JSON.parse(readFileSync(biomePath, 'utf8'));
-  const overrides = [
-    ...config.overrides.filter(({ linter }) => linter?.rules?.style?.noRestrictedImports === undefined),
-    ...overridesOf(productRules, '!**/*.test.ts', '!**/testing/**'),
-    ...overridesOf(testRules),
-  ];
-  const isCurrent = JSON.stringify(overrides) === JSON.stringify(config.overrides);
-  return isCurrent ? undefined : JSON.stringify({ ...config, overrides }, null, 2);
+export function importRules(): string {
+  const overrides = [...overridesOf(productRules, '!**/*.test.ts', '!**/testing/**'), ...overridesOf(testRules)];
+  return `${JSON.stringify({ overrides }, null, 2)}\n`;
 }
