@@ -59,6 +59,10 @@ export class Timetable {
     }
   }
 
+  get(id: string): JobSchedule | undefined {
+    return this.#schedules.get(id);
+  }
+
   list(): JobSchedule[] {
     return [...this.#schedules.values()];
   }

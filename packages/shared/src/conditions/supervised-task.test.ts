@@ -124,3 +124,14 @@ test("the owner's signal stops the task, aborts its round and ends the wait for 
   owner.abort();
   assert.deepEqual([await current, (await next).code, hand.timerCount], [undefined, 'SHUTTING_DOWN', 0]);
 });
+
+test("a peer's shutdown is not reported, but its retries still back off", async () => {
+  const startsMs = [];
+  const { hand, task, lines } = setUp(async () => {
+    startsMs.push(hand.nowMs);
+    throw new DomainError('SHUTTING_DOWN', 'broker 2 is stopping');
+  });
+  task.start({ timers: hand.timers, delayMs: 0 });
+  await runUntil(hand, 500);
+  assert.deepEqual([startsMs, lines, task.problem], [[1, 201, 401], [], undefined]);
+});

@@ -34,8 +34,11 @@ export interface TaskOptions extends Supervision {
 
 export interface TaskSchedule {
   readonly timers: Timers;
-  /** The time from the end of a round to the start of the next. With Infinity, only `wake` starts it. */
-  readonly delayMs: number | (() => number);
+  /**
+   * The time from the end of a round to the start of the next. With Infinity, only `wake` starts it. For a fixed rate,
+   * subtract `tookMs`, which is the duration of the round.
+   */
+  readonly delayMs: number | ((tookMs: number) => number);
   /** The time until the first round. Default `delayMs`. */
   readonly firstDelayMs?: number;
 }
@@ -46,7 +49,6 @@ export type RoundEnd = DomainError | undefined;
 interface Failure {
   readonly error: DomainError;
   readonly count: number;
-  readonly retryAtMs: number;
   readonly loggedAtMs: number;
 }
 
@@ -67,6 +69,7 @@ export class SupervisedTask implements AsyncDisposable {
   readonly #nextRoundWaiters: ((end: RoundEnd) => void)[] = [];
   #progressedAtMs = 0;
   #failure: Failure | undefined;
+  #backoff: { readonly error: DomainError; readonly untilMs: number } | undefined;
 
   /** `round` receives `signal`, and must end soon after it aborts. */
   constructor(options: TaskOptions, round: (signal: AbortSignal) => Promise<void>) {
@@ -89,16 +92,30 @@ export class SupervisedTask implements AsyncDisposable {
 
   /** Why the last round failed or the current one has stalled, or undefined. */
   get problem(): string | undefined {
+    return this.#failure?.error.message ?? this.stall;
+  }
+
+  /** Says for how long the current round has made no progress, if that is too long. */
+  get stall(): string | undefined {
     const { clock, stallMs = 60_000 } = this.#options;
     const isStalled = this.#running !== undefined && clock.monotonicMs() - this.#progressedAtMs >= stallMs;
-    return this.#failure?.error.message ?? (isStalled ? `it has made no progress for ${stallMs / 1_000} s` : undefined);
+    return isStalled ? `it has made no progress for ${stallMs / 1_000} s` : undefined;
+  }
+
+  /** How many rounds in a row have failed. */
+  get failureCount(): number {
+    return this.#failure?.count ?? 0;
+  }
+
+  get #isBackingOff(): boolean {
+    return this.#backoff !== undefined && this.#options.clock.monotonicMs() < this.#backoff.untilMs;
   }
 
   /** Runs rounds on the task's own timer until it stops. A failed round's backoff can lengthen the delay. */
   start(schedule: TaskSchedule): this {
     assert(this.#schedule === undefined, `${this.#options.name} was started twice`);
     this.#schedule = schedule;
-    this.#plan(schedule.firstDelayMs);
+    this.#plan(0, schedule.firstDelayMs);
     return this;
   }
 
@@ -119,14 +136,14 @@ export class SupervisedTask implements AsyncDisposable {
 
   /** Starts a round now, unless one is running or the task is backing off. */
   tick(): void {
-    if (this.#running !== undefined) return;
-    this.run().catch(rethrowBug);
+    if (this.#running !== undefined || this.isStopped || this.#isBackingOff) return;
+    this.#begin().catch(rethrowBug);
   }
 
   /** Like `tick`, but waits for the round. It rejects with the round's error, or during a backoff with the last one. */
   async run(): Promise<void> {
     if (this.#running !== undefined || this.isStopped) return this.#running;
-    if (this.#failure && this.#options.clock.monotonicMs() < this.#failure.retryAtMs) throw this.#failure.error;
+    if (this.#isBackingOff) throw this.#backoff?.error;
     await this.#begin();
   }
 
@@ -160,6 +177,7 @@ export class SupervisedTask implements AsyncDisposable {
   reset(): void {
     if (this.#failure !== undefined) this.#options.logger.info({}, `${this.#options.name} has resumed`);
     this.#failure = undefined;
+    this.#backoff = undefined;
     this.#setTimer(this.#wantedAtMs);
   }
 
@@ -195,6 +213,8 @@ export class SupervisedTask implements AsyncDisposable {
 
   async #supervise(): Promise<void> {
     const waiters = this.#nextRoundWaiters.splice(0);
+    const { clock } = this.#options;
+    const startedAtMs = clock.monotonicMs();
     let end: RoundEnd;
     this.#cancelTimer();
     this.#wantedAtMs = Number.POSITIVE_INFINITY;
@@ -204,26 +224,26 @@ export class SupervisedTask implements AsyncDisposable {
       this.reset();
     } catch (error) {
       if (isDomainError(error)) end = error;
-      if (end !== undefined && end.code !== 'SHUTTING_DOWN' && !this.isStopped) this.#onFailure(end);
+      if (end !== undefined && !this.isStopped) this.#onFailure(end);
       throw error;
     } finally {
       this.#running = undefined;
-      this.#plan();
+      this.#plan(clock.monotonicMs() - startedAtMs);
       for (const resolve of waiters) resolve(end);
     }
   }
 
-  #plan(firstDelayMs?: number): void {
+  #plan(tookMs: number, firstDelayMs?: number): void {
     if (this.#schedule === undefined || this.isStopped) return;
     const { delayMs } = this.#schedule;
-    const waitMs = firstDelayMs ?? (typeof delayMs === 'number' ? delayMs : delayMs());
+    const waitMs = firstDelayMs ?? (typeof delayMs === 'number' ? delayMs : delayMs(tookMs));
     this.#setTimer(Math.min(this.#wantedAtMs, this.#options.clock.monotonicMs() + waitMs));
   }
 
   /** Only ever moves the timer to an earlier time. During a round there is no timer, because its end sets one. */
   #setTimer(wantedAtMs: number): void {
     if (this.#schedule === undefined || this.isStopped || this.#running !== undefined) return;
-    const atMs = Math.max(wantedAtMs, this.#failure?.retryAtMs ?? wantedAtMs);
+    const atMs = Math.max(wantedAtMs, this.#backoff?.untilMs ?? wantedAtMs);
     if (atMs >= this.#timerAtMs) return;
     this.#cancelTimer();
     this.#timerAtMs = atMs;
@@ -242,10 +262,12 @@ export class SupervisedTask implements AsyncDisposable {
     const { clock, logger, name, jitter = noJitter, backoff = { baseMs: 200, maxMs: 10_000 } } = this.#options;
     const nowMs = clock.monotonicMs();
     const { count = 0, loggedAtMs = Number.NEGATIVE_INFINITY } = this.#failure ?? {};
+    this.#backoff = { error, untilMs: nowMs + backoffMs(count + 1, backoff, jitter) };
+    // An orderly shutdown of this node or of a peer is not worth a report.
+    if (error.code === 'SHUTTING_DOWN') return;
     const isLogDue = nowMs - loggedAtMs >= logIntervalMs;
     if (isLogDue) logger.warn({ code: error.code, reason: error.message }, `${name} failed`);
-    const retryAtMs = nowMs + backoffMs(count + 1, backoff, jitter);
-    this.#failure = { error, count: count + 1, retryAtMs, loggedAtMs: isLogDue ? nowMs : loggedAtMs };
+    this.#failure = { error, count: count + 1, loggedAtMs: isLogDue ? nowMs : loggedAtMs };
   }
 
   #findings(): Finding[] {

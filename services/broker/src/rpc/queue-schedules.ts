@@ -32,7 +32,7 @@ export function scheduleCalls({ queues, listener, image }: RpcContext): Schedule
       committed(queue, (runner) => {
         const schedules = runner.queue.timetable.list().sort((left, right) => compareText(left.id, right.id));
         return {
-          schedules: schedules.map((each) => scheduleToProto(each, runner.scheduler.failures.get(each.id)?.reason)),
+          schedules: schedules.map((each) => scheduleToProto(each, runner.scheduler.problemOf(each.id))),
         };
       }),
     deleteSchedule: ({ queue, id }) => committed(queue, (runner) => ({ deleted: runner.queue.timetable.remove(id) })),

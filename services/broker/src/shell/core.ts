@@ -84,17 +84,15 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
   });
   const serving = servingChecks(localId, link, life.signal, () => backup.assertWritable());
   const removableEnd: RemovableEnd = (replica) => tiering.removableEnd(replica);
+  const dependencies = { ...identity, partitions, removableEnd, isDeletionPaused };
   const handlers = createHandlers(options, {
+    ...dependencies,
     remoteReader: reader,
-    partitions,
     keyIndexes,
     budgets,
     serving,
-    ...identity,
     stopping: life.signal,
-    removableEnd,
-    compact: () => void (isDeletionPaused() || core.compactor.tick()),
-    isDeletionPaused,
+    compact: () => core.compactor.tick(),
   });
   const backup: Backup = new Backup({
     ...options,
@@ -104,7 +102,7 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     tiering: () => tiering,
   });
   const tiering: Tiering = createTiering(options, { backup, partitions, reader, isDeletionPaused, pressure });
-  const maintenance = createUpkeep(options, { ...identity, partitions, backup, removableEnd }, life.signal);
+  const maintenance = createUpkeep(options, { ...dependencies, backup }, life.signal);
   const core: Core = {
     link,
     meter,
@@ -133,7 +131,9 @@ function createUpkeep(
     backup,
     removableEnd,
     ...parts
-  }: Pick<HandlerDependencies, 'partitions' | 'brokerEpoch' | 'removableEnd'> & { readonly backup: Backup },
+  }: Pick<HandlerDependencies, 'partitions' | 'brokerEpoch' | 'removableEnd' | 'isDeletionPaused'> & {
+    readonly backup: Backup;
+  },
   stopping: AbortSignal,
 ): ReturnType<typeof createMaintenance> & Pick<Core, 'repairs'> {
   const brokers = new BrokerCalls(options.watch.image, options.transportAt, stopping);
@@ -306,7 +306,11 @@ const rebuildCheckMs = 1_000;
 
 function createMaintenance(
   { config, clock, timers, random, logger, calls, watch, metrics, conditions, journal }: CoreOptions,
-  { partitions, brokerEpoch }: Pick<HandlerDependencies, 'partitions' | 'brokerEpoch'>,
+  {
+    partitions,
+    brokerEpoch,
+    isDeletionPaused,
+  }: Pick<HandlerDependencies, 'partitions' | 'brokerEpoch' | 'isDeletionPaused'>,
   backup: { readonly removableEnd: RemovableEnd; readonly requestBackup: RequestBackup },
   brokers: BrokerCalls,
 ): Maintenance {
@@ -327,14 +331,12 @@ function createMaintenance(
     periodMs: 250,
     onChange: (kind) => metrics.isrChanges.series(kind).add(),
   });
-  const retention = new Retention({ partitions, clock, logger, conditions, ...backup });
+  const common = { partitions, clock, timers, logger, conditions, isDeletionPaused };
+  const retention = new Retention({ ...common, ...backup, checkMs: config.broker['retention-check-ms'] });
   const scrubber = new Scrubber({
-    partitions,
-    clock,
+    ...common,
     random,
-    logger,
-    conditions,
-    bytesPerTick: config.broker['scrub-bytes-per-second'],
+    bytesPerSecond: config.broker['scrub-bytes-per-second'],
     roundMs: config.broker['scrub-round-ms'],
     onRead: (bytes) => metrics.scrubbedBytes.add(bytes),
     onDamage() {
@@ -356,12 +358,8 @@ function createMaintenance(
     },
   });
   const compactor = new Compactor({
-    conditions,
+    ...common,
     config,
-    partitions,
-    clock,
-    timers,
-    logger,
     metrics,
     codecs: nodeCodecs,
     removableEnd,

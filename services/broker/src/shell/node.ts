@@ -24,7 +24,6 @@ import type { BrokerEpoch, BufferPool, Checksum, Clock, Disk, Logger, Random, Ti
 import { Conditions, openServerBuffers, SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
 import type { DataFolder, MetricsRegistry } from '@fleetmq/shared/node';
 import type { BrokerConfig } from '../config.ts';
-import { Alarm } from './alarm.ts';
 import type { BackupPorts } from './backup/backup.ts';
 import type { LinkState } from './cluster/controller-link.ts';
 import { DeletionGuard } from './cluster/deletion-guard.ts';
@@ -106,8 +105,6 @@ export interface BrokerNode extends Omit<Core, 'follow' | 'beginStop'>, ClientAc
   beginStop(options?: { readonly handOver?: boolean }): Promise<void>;
 }
 
-/** One tick per second, because the scrub rate is configured per second. */
-const scrubTickMs = 1_000;
 const diskCheckMs = 2_000;
 
 /** Opens everything below the RPC handlers. Nothing is sent and no log is opened before `start`. */
@@ -174,13 +171,7 @@ export async function createBrokerNode(
       core.follow();
       // Earlier heartbeats reported an older metadata version. This one puts the broker in service.
       core.link.beatSoon();
-      startMaintenance(
-        config,
-        { ...ports, conditions },
-        core,
-        { checkpoint, deletionGuard, watch: links.watch },
-        parts,
-      );
+      startMaintenance(config, { ...ports, conditions }, core, { checkpoint, watch: links.watch }, parts);
       await core.link.untilInService(signal);
     },
     async beginStop({ handOver = true } = {}) {
@@ -345,17 +336,12 @@ function startMaintenance(
   { broker }: BrokerConfig,
   ports: BrokerNodePorts & Supervision,
   core: Core,
-  {
-    checkpoint: save,
-    deletionGuard,
-    watch,
-  }: { readonly watch: MetadataWatch; readonly checkpoint: () => Promise<void>; readonly deletionGuard: DeletionGuard },
+  { checkpoint: save, watch }: { readonly watch: MetadataWatch; readonly checkpoint: () => Promise<void> },
   parts: AsyncDisposableStack,
 ): void {
   const { retention, compactor, scrubber } = core;
-  const { clock, timers } = ports;
-  const checkpoint = new SupervisedTask({ ...ports, name: 'checkpointing' }, save);
-  parts.defer(() => checkpoint.stop());
+  const { timers } = ports;
+  const checkpoint = parts.use(new SupervisedTask({ ...ports, name: 'checkpointing' }, save));
   parts.defer(() => retention.stop());
   parts.defer(() => compactor.stop());
   parts.defer(() => scrubber.stop());
@@ -364,36 +350,13 @@ function startMaintenance(
   parts.use(core.queues);
   parts.use(core.backup).start();
   parts.use(core.tiering);
-  const every = (periodMs: number, run: () => void): void => {
-    const timer = timers.every(periodMs, run);
-    parts.defer(() => timer.cancel());
-  };
-  const unlessPaused = (task: { tick(): void }) => (): void => {
-    if (deletionGuard.problem === undefined) task.tick();
-  };
-  const expireKeys = (nowMs: number): number => {
-    if (deletionGuard.problem === undefined) retention.expireKeys();
-    return nowMs + retention.expiryCheckMs;
-  };
-  const expiry = parts.use(new Alarm({ clock, timers, onRing: expireKeys }));
-  const planExpiry = (): void => expiry.within(retention.expiryCheckMs);
-  parts.defer(watch.onChange((events) => events.some(({ kind }) => kind === 'topic-changed') && planExpiry()));
-  planExpiry();
-  every(broker['retention-check-ms'], () => {
-    unlessPaused(retention)();
-    core.tiering.tick();
-    planExpiry();
-  });
-  every(broker['compaction-check-ms'], unlessPaused(compactor));
-  every(broker['watermark-checkpoint-ms'], () => checkpoint.tick());
-  if (broker['scrub-bytes-per-second'] === 0) return;
-  const scrubbing = new Alarm({
-    clock,
-    timers,
-    onRing: (nowMs) => {
-      scrubber.tick();
-      return Math.max(nowMs + scrubTickMs, scrubber.restsUntilMs);
-    },
-  });
-  parts.use(scrubbing).within(scrubTickMs);
+  checkpoint.start({ timers, delayMs: broker['watermark-checkpoint-ms'] });
+  retention.start();
+  compactor.start();
+  scrubber.start();
+  const tiering = timers.every(broker['retention-check-ms'], () => core.tiering.tick());
+  parts.defer(() => tiering.cancel());
+  parts.defer(
+    watch.onChange((events) => events.some(({ kind }) => kind === 'topic-changed') && retention.onTopicChanged()),
+  );
 }

@@ -64,6 +64,7 @@ export function createMembership(
         driver.quiet();
         forgetLeader();
       },
+      clock,
       timers,
       logger,
       askAfterMs: 3 * electionTimeoutMs,

@@ -15,7 +15,7 @@ import type { NodePorts, Start } from './node-ports.ts';
 import { AddressBook } from './quorum/address-book.ts';
 import { ClusterName } from './quorum/cluster-name.ts';
 import { Quorum } from './quorum/quorum.ts';
-import { DiskStallWatch } from './raft/disk-stall-watch.ts';
+import { watchForDiskStall } from './raft/disk-stall-watch.ts';
 import { LeadershipState } from './raft/leadership.ts';
 import { LinearReads } from './raft/linear-reads.ts';
 import { Proposals } from './raft/propose.ts';
@@ -241,7 +241,7 @@ function createProposals(
   const reserveBytes = config.limits['disk-reserve-bytes'];
   const handOver = (): Promise<boolean> => quorum.handOver();
   const reserve = opened.use(new DiskReserve({ disk: folder.disk, timers, logger, reserveBytes, handOver }));
-  opened.use(new DiskStallWatch({ writeMs: () => driver.writeMs, timers, logger, handOver }));
+  opened.use(watchForDiskStall({ writeMs: () => driver.writeMs, clock, timers, logger, handOver }));
   const proposals = new Proposals({
     driver,
     leadership,

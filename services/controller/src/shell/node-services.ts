@@ -79,6 +79,7 @@ export function createServices(start: Start, stateMachine: StateMachine, raft: R
       leadership,
       proposals,
       sessions,
+      clock,
       timers,
       logger,
       balanceIntervalMs: config.balance['interval-ms'],

@@ -22,11 +22,10 @@ import {
   DomainError,
   isDomainError,
   type Logger,
-  type Timer,
   type Timers,
   toSafeInteger,
 } from '@fleetmq/shared';
-import { Waiters } from '@fleetmq/shared/internal';
+import { SupervisedTask, Waiters } from '@fleetmq/shared/internal';
 import { LongList } from '../../domain/long-list.ts';
 import { assertOk } from '../assert-ok.ts';
 import type { FailedLog } from '../partitions/partitions.ts';
@@ -93,10 +92,7 @@ export class ControllerLink implements AsyncDisposable {
   #heartbeatMs: number;
   #wantsShutDown = false;
   #endDrain: ((end: DrainEnd) => void) | undefined;
-  #timer: Timer | undefined;
-  #beating: Promise<void> | undefined;
-  /** Set if something changed after the heartbeat in flight was sent. */
-  #hasNews = false;
+  readonly #heartbeats: SupervisedTask;
   #missed = 0;
   #clusterId = '';
   #mismatch: string | undefined;
@@ -108,6 +104,12 @@ export class ControllerLink implements AsyncDisposable {
   constructor(options: ControllerLinkOptions) {
     this.#options = options;
     this.#heartbeatMs = options.heartbeatMs;
+    const { clock, timers, logger } = options;
+    const task = { name: 'sending heartbeats', clock, logger, signal: this.#stopping.signal };
+    this.#heartbeats = new SupervisedTask(task, () => this.#beat());
+    // If a full pause followed a lost heartbeat, the silence would last a whole session.
+    const delayMs = (tookMs: number): number => this.#heartbeatMs - tookMs;
+    this.#heartbeats.start({ timers, delayMs, firstDelayMs: Number.POSITIVE_INFINITY });
   }
 
   get state(): LinkState {
@@ -181,13 +183,12 @@ export class ControllerLink implements AsyncDisposable {
 
   /** Starts sending heartbeats. */
   start(): void {
-    this.#schedule(0);
+    this.#heartbeats.wake();
   }
 
   /** Sends a heartbeat early, because something has changed that the controllers should know. */
   beatSoon(): void {
-    if (this.#beating !== undefined) this.#hasNews = true;
-    else if (this.#state !== 'starting') this.#schedule(0);
+    if (this.#state !== 'starting') this.#heartbeats.wake();
   }
 
   /**
@@ -218,31 +219,11 @@ export class ControllerLink implements AsyncDisposable {
 
   async stop(): Promise<void> {
     this.#stopping.abort(new DomainError('SHUTTING_DOWN', 'the broker is shutting down'));
-    this.#timer?.cancel();
-    await this.#beating;
+    await this.#heartbeats.stop();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
-  }
-
-  /**
-   * The interval runs from the start of one heartbeat to the start of the next. If a full pause followed a lost
-   * heartbeat, the silence would last a whole session.
-   */
-  #schedule(delayMs: number): void {
-    if (this.#stopping.signal.aborted) return;
-    const { clock, timers } = this.#options;
-    this.#timer?.cancel();
-    this.#timer = timers.after(delayMs, () => {
-      const beganMs = clock.monotonicMs();
-      this.#beating = this.#beat().finally(() => {
-        this.#beating = undefined;
-        const tookMs = clock.monotonicMs() - beganMs;
-        this.#schedule(this.#hasNews ? 0 : Math.max(0, this.#heartbeatMs - tookMs));
-        this.#hasNews = false;
-      });
-    });
   }
 
   async #beat(): Promise<void> {
@@ -286,7 +267,7 @@ export class ControllerLink implements AsyncDisposable {
       unassigned?.onChecked(unassignedLogs, answer.removedLogs);
       // Send the rest immediately, because the controllers wait only briefly before they choose among the logs that
       // they know of.
-      this.#hasNews ||= this.#failures.hasMore || this.#logEnds.hasMore;
+      if (this.#failures.hasMore || this.#logEnds.hasMore) this.#heartbeats.wake();
       this.#onHeartbeat(answer);
     } catch (error) {
       if (!isDomainError(error)) throw error;

@@ -104,7 +104,6 @@ export class KeyIndexes {
   stop(): void {
     this.#stopped.abort();
     this.#ticker?.cancel();
-    for (const task of this.#tasks) void task.stop();
   }
 
   #tick(): void {
@@ -125,7 +124,9 @@ export class KeyIndexes {
   }
 
   #task(name: string, step: Step): SupervisedTask {
-    const task: SupervisedTask = new SupervisedTask({ ...this.#options, name }, () => this.#round(task, step));
+    const task: SupervisedTask = new SupervisedTask({ ...this.#options, name, signal: this.#stopped.signal }, () =>
+      this.#round(task, step),
+    );
     return task;
   }
 

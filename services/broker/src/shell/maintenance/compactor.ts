@@ -7,7 +7,7 @@
 
 import type { CompactionReport, CompactionRequest, PartitionLog } from '@fleetmq/log';
 import type { Codecs } from '@fleetmq/record';
-import { DomainError, isDomainError, type Offset, type Timers } from '@fleetmq/shared';
+import { isDomainError, type Offset, pause, type Timers } from '@fleetmq/shared';
 import { type Conditions, SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
 import type { BrokerConfig } from '../../config.ts';
 import type { BrokerMetrics } from '../metrics.ts';
@@ -21,6 +21,7 @@ export interface CompactorOptions extends Supervision {
   readonly timers: Timers;
   readonly metrics: BrokerMetrics;
   readonly codecs: Codecs;
+  readonly isDeletionPaused: () => boolean;
   readonly removableEnd?: RemovableEnd;
   readonly conditions?: Pick<Conditions, 'node' | 'watch' | 'note'> | undefined;
   /** Removes the journal's copies of the records that have been written so far. */
@@ -40,8 +41,6 @@ export class Compactor {
   readonly #task: SupervisedTask;
   /** For each queue's log, the number of records that the last pass kept. */
   readonly #keptJobs = new WeakMap<PartitionLog, number>();
-  /** Ends the pause between two chunks. */
-  #resume: () => void = () => undefined;
 
   constructor(options: CompactorOptions) {
     this.#options = options;
@@ -49,23 +48,28 @@ export class Compactor {
     this.#ages = new LogAges(options.clock, options.removableEnd);
   }
 
-  /** Call this periodically. */
+  start(): void {
+    const { timers, config } = this.#options;
+    this.#task.start({ timers, delayMs: config.broker['compaction-check-ms'] });
+  }
+
+  /** Starts a round early, unless one is running. */
   tick(): void {
-    if (this.#options.config.broker['compaction-bytes-per-second'] > 0) this.#task.tick();
+    this.#task.tick();
   }
 
   /** A running compaction stops at its next chunk. The log is unchanged except for the segments already compacted. */
   stop(): Promise<void> {
-    const stopped = this.#task.stop();
-    this.#resume();
-    return stopped;
+    return this.#task.stop();
   }
 
-  #round(): Promise<void> {
+  async #round(): Promise<void> {
+    const { config, isDeletionPaused } = this.#options;
+    if (config.broker['compaction-bytes-per-second'] === 0 || isDeletionPaused()) return;
     const replicas = [...this.#options.partitions.all()].filter(
       ({ config, neededJobs }) => config.compacts || config.isErasable || neededJobs,
     );
-    return this.#task.forEach(replicas, async (replica) => {
+    await this.#task.forEach(replicas, async (replica) => {
       try {
         while (!this.#task.isStopped && replica.config.isErasable && (await this.#erase(replica)));
         while (!this.#task.isStopped && (await this.#compact(replica)));
@@ -166,18 +170,12 @@ export class Compactor {
     });
   }
 
-  #pause(bytes: number): Promise<void> {
-    if (this.#task.isStopped) return Promise.reject(new DomainError('SHUTTING_DOWN', 'the broker is stopping'));
-    this.#task.progressed();
+  async #pause(bytes: number): Promise<void> {
     const { timers, config } = this.#options;
-    const pauseMs = (bytes * 1_000) / config.broker['compaction-bytes-per-second'];
-    return new Promise((resolve) => {
-      const timer = timers.after(pauseMs, resolve);
-      this.#resume = () => {
-        timer.cancel();
-        resolve();
-      };
-    });
+    const { signal } = this.#task;
+    signal.throwIfAborted();
+    this.#task.progressed();
+    await pause(timers, (bytes * 1_000) / config.broker['compaction-bytes-per-second'], signal);
   }
 }
 

@@ -3,7 +3,7 @@
  * or above the high watermark is deleted, and nothing that a backup still needs to upload.
  */
 import { countExpired, type PartitionLog } from '@fleetmq/log';
-import type { Offset } from '@fleetmq/shared';
+import type { Offset, Timers } from '@fleetmq/shared';
 import { SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
@@ -14,6 +14,10 @@ export type RequestBackup = (replica: Replica, offset: number) => void;
 
 export interface RetentionOptions extends Supervision {
   readonly partitions: Partitions;
+  readonly timers: Timers;
+  /** The time between two rounds over all logs. */
+  readonly checkMs: number;
+  readonly isDeletionPaused: () => boolean;
   readonly removableEnd?: RemovableEnd;
   readonly requestBackup?: RequestBackup;
 }
@@ -31,7 +35,7 @@ export class Retention {
   readonly #task: SupervisedTask;
   /** Short-lived keys can expire every second, so their offsets are logged once per full round. */
   readonly #expired = new Map<Replica, { readonly fromOffset: number; readonly beforeOffset: number }>();
-  #isFullRoundDue = false;
+  #fullRoundAtMs = 0;
 
   constructor(options: RetentionOptions) {
     this.#options = options;
@@ -39,23 +43,25 @@ export class Retention {
     this.#ages = new LogAges(options.clock, options.removableEnd);
   }
 
-  /** Call this periodically. */
-  tick(): void {
-    this.#isFullRoundDue = true;
-    this.#task.tick();
+  start(): void {
+    const { clock, timers, checkMs } = this.#options;
+    this.#fullRoundAtMs = clock.monotonicMs() + checkMs;
+    const delayMs = (): number => Math.min(this.#fullRoundAtMs - clock.monotonicMs(), this.#expiryCheckMs);
+    this.#task.start({ timers, delayMs });
   }
 
-  /** How often to call `expireKeys`, which is infinity unless some keys are short-lived. */
-  get expiryCheckMs(): number {
+  /** Call this when a topic has changed, because its keys may now be short-lived. */
+  onTopicChanged(): void {
+    this.#task.wake(this.#expiryCheckMs);
+  }
+
+  /** The time between two rounds over the logs with short-lived keys, or infinity if there are none. */
+  get #expiryCheckMs(): number {
     const replicas = [...this.#options.partitions.all()].filter(isShortLived);
     return Math.max(
       1_000,
       replicas.reduce((least, { config }) => Math.min(least, (config.retentionMs ?? 0) / 10), Infinity),
     );
-  }
-
-  expireKeys(): void {
-    this.#task.tick();
   }
 
   async stop(): Promise<void> {
@@ -64,10 +70,18 @@ export class Retention {
   }
 
   async #round(): Promise<void> {
-    const { partitions } = this.#options;
+    const { clock, checkMs, isDeletionPaused } = this.#options;
     // Only a full round shows that a failure is over.
-    const isFull = this.#isFullRoundDue || this.#task.problem !== undefined;
-    this.#isFullRoundDue = false;
+    const isFull = clock.monotonicMs() >= this.#fullRoundAtMs || this.#task.problem !== undefined;
+    try {
+      if (!isDeletionPaused()) await this.#applyToAll(isFull);
+    } finally {
+      if (isFull) this.#fullRoundAtMs = clock.monotonicMs() + checkMs;
+    }
+  }
+
+  async #applyToAll(isFull: boolean): Promise<void> {
+    const { partitions } = this.#options;
     const replicas = [...partitions.all()].filter((each) => isFull || isShortLived(each));
     try {
       await this.#task.forEach(replicas, (replica) => this.#apply(replica));

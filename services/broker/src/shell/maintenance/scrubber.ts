@@ -4,7 +4,7 @@
  * the last copy is reported. One read of at most `pieceBytes` is in flight at a time.
  */
 import { DamagedRangeError } from '@fleetmq/log/internal';
-import { isDomainError, type Offset, type Random } from '@fleetmq/shared';
+import { isDomainError, type Offset, type Random, type Timers } from '@fleetmq/shared';
 import { SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
 import type { Partitions } from '../partitions/partitions.ts';
 import type { Replica } from '../partitions/replica.ts';
@@ -12,8 +12,9 @@ import type { Replica } from '../partitions/replica.ts';
 export interface ScrubberOptions extends Supervision {
   readonly partitions: Partitions;
   readonly random: Random;
-  /** The bytes to read per tick. 0 disables scrubbing. */
-  readonly bytesPerTick: number;
+  readonly timers: Timers;
+  /** 0 disables scrubbing. */
+  readonly bytesPerSecond: number;
   /** The minimum interval between the starts of two rounds over all logs. */
   readonly roundMs: number;
   readonly onRead: (bytes: number) => void;
@@ -40,23 +41,26 @@ export class Scrubber {
     this.#task = new SupervisedTask({ ...options, name: 'scrubbing' }, () => this.#read());
   }
 
-  /** The monotonic time at which the next round may start, or 0 during a round. */
-  get restsUntilMs(): number {
-    return this.#place === undefined && this.#left.length === 0 ? this.#nextRoundMs : 0;
+  start(): void {
+    const { timers, bytesPerSecond } = this.#options;
+    const delayMs = (tookMs: number): number => Math.max(1_000 - tookMs, this.#restMs);
+    if (bytesPerSecond > 0) this.#task.start({ timers, delayMs });
   }
 
-  /** Call this periodically, except before `restsUntilMs`. */
-  tick(): void {
-    this.#task.tick();
+  /** The time until the next round over all logs may start, or 0 during such a round. */
+  get #restMs(): number {
+    const isResting = this.#place === undefined && this.#left.length === 0;
+    return isResting ? this.#nextRoundMs - this.#options.clock.monotonicMs() : 0;
   }
 
   stop(): Promise<void> {
     return this.#task.stop();
   }
 
+  /** Reads one second's allowance. */
   async #read(): Promise<void> {
     let bytes = 0;
-    while (!this.#task.isStopped && bytes < this.#options.bytesPerTick) {
+    while (!this.#task.isStopped && bytes < this.#options.bytesPerSecond) {
       this.#place ??= this.#nextPlace();
       if (this.#place === undefined) return;
       this.#task.progressed();

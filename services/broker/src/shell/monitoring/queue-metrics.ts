@@ -56,7 +56,7 @@ export function observeQueues(registry: MetricsRegistry, queues: Queues, queuesM
   gauge(
     'failing_schedules',
     'Schedules whose job is due but cannot be added.',
-    ({ runner }) => runner.scheduler.failures.size,
+    ({ runner }) => runner.scheduler.failingIds.length,
   );
   const help = 'Jobs by outcome: completed, failed, postponed, released, expired, dead, cancelled or duplicate.';
   registry.sampledCounter(...family('outcomes', help, 'outcome', ({ runner }) => runner.events));

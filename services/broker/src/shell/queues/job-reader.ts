@@ -21,8 +21,10 @@ import {
   isDomainError,
   type Logger,
   pause,
+  silentLogger,
   type Timers,
 } from '@fleetmq/shared';
+import { SupervisedTask } from '@fleetmq/shared/internal';
 import type { LRUCache } from 'lru-cache';
 import { type KeptKeys, keptKeyOf } from '../../domain/job-keys.ts';
 import type { Pager } from './pager.ts';
@@ -80,6 +82,7 @@ export class JobReader {
   /** See `QueueMoment`. */
   readUpToMs = 0;
   readonly #options: JobReaderOptions;
+  readonly #task: SupervisedTask;
   #endOffset = 0;
   /** How often the log was found shortened. */
   #truncations = 0;
@@ -87,7 +90,6 @@ export class JobReader {
   #scannedOffset = 0;
   #scanning: Promise<void> | undefined;
   #isPrefetching = false;
-  #resume: (() => void) | undefined;
   /** The read that all calls of `catchUp` share. */
   #catchingUp: Promise<void> | undefined;
 
@@ -95,6 +97,17 @@ export class JobReader {
     this.#options = options;
     this.problem = `partition ${options.partition} has not been read yet`;
     this.highWatermark = options.queue.cancelledIds.endOf(options.partition);
+    const { clock, signal } = options;
+    // Every change of leader fails a read. The queue's condition reports and logs a failure that lasts.
+    const task = { name: 'reading jobs', clock, signal, logger: silentLogger };
+    const backoff = { baseMs: retryMs, maxMs: retryMs };
+    this.#task = new SupervisedTask({ ...task, backoff }, () => this.#noting(() => this.#round()));
+  }
+
+  /** Why jobs cannot be read. Unlike `problem`, it includes a read that never ends. */
+  get stall(): string | undefined {
+    const { stall } = this.#task;
+    return this.problem ?? (stall && notReadable(this.#options.partition, stall).message);
   }
 
   /** The number of offsets that have not been read, including those that an open transaction holds up. */
@@ -122,42 +135,45 @@ export class JobReader {
     return Math.max(this.#cursor, this.#scannedOffset) < endOffset && this.#options.queue.capacity.searchesBacklog;
   }
 
+  get #hasWork(): boolean {
+    return this.#wantsJobs || this.#wantsScan(this.#endOffset);
+  }
+
   /** Reads ahead until the signal aborts. */
-  async run(): Promise<void> {
-    const { timers, signal } = this.#options;
-    while (!signal.aborted) {
-      if (this.#wantsJobs) {
-        await this.#guarded(() => this.#readAhead(readWaitMs));
-        continue;
-      }
-      if (this.#wantsScan(this.#endOffset)) {
-        await this.#guarded(() => this.#scan());
-        continue;
-      }
-      await pause(timers, idleMs, signal, (wake) => {
-        this.#resume = wake;
-        return () => (this.#resume = undefined);
-      });
-      if (!this.#wantsJobs) await this.catchUp();
-    }
+  start(): void {
+    this.#task.start({ timers: this.#options.timers, delayMs: () => (this.#hasWork ? 0 : idleMs) });
+    this.wake();
   }
 
   /** Call this when jobs have left the queue. */
   wake(): void {
-    if (this.#resume !== undefined && this.#wantsJobs) this.#resume();
+    if (this.#wantsJobs) this.#task.tick();
   }
 
   /** Resolves when the records that are committed now have been read, or when reading has stopped or failed. */
   catchUp(): Promise<void> {
-    return this.#guarded(async () => {
-      const lastStableOffset = await this.findEnd();
-      const endOffset = (): number => Math.min(lastStableOffset, this.#endOffset);
-      // Records that arrive twice are skipped, so these reads can overlap with those of `run`.
-      while (this.#cursor < endOffset() && (this.#wantsJobs || this.#wantsScan(endOffset()))) {
-        if (this.#wantsJobs) this.#catchingUp ??= this.#readAhead(0).finally(() => (this.#catchingUp = undefined));
-        await (this.#catchingUp ?? this.#scan());
-      }
-    });
+    return this.#guarded(() => this.#readToEnd());
+  }
+
+  /** A round lasts until the queue has read ahead far enough, which may be never. */
+  async #round(): Promise<void> {
+    if (!this.#hasWork) await this.#readToEnd();
+    while (this.#hasWork && !this.#task.isStopped) {
+      if (this.#wantsJobs) await this.#readAhead(readWaitMs);
+      else await this.#scan();
+      this.#task.progressed();
+    }
+  }
+
+  async #readToEnd(): Promise<void> {
+    const lastStableOffset = await this.findEnd();
+    const endOffset = (): number => Math.min(lastStableOffset, this.#endOffset);
+    // Records that arrive twice are skipped, so these reads can overlap with those of the task.
+    while (this.#cursor < endOffset() && (this.#wantsJobs || this.#wantsScan(endOffset()))) {
+      if (this.#wantsJobs) this.#catchingUp ??= this.#readAhead(0).finally(() => (this.#catchingUp = undefined));
+      await (this.#catchingUp ?? this.#scan());
+      this.#task.progressed();
+    }
   }
 
   /** Searches the next part of the backlog, and makes the queue read up to the last job there that has `ifPending`. */
@@ -348,14 +364,25 @@ export class JobReader {
     }
   }
 
-  /** Runs a step. If it fails, this notes the reason and waits before the caller retries. */
-  async #guarded(step: () => Promise<unknown>): Promise<void> {
-    const { partition, timers, signal } = this.#options;
+  /** Runs a step, and notes the reason if it fails. */
+  async #noting(step: () => Promise<unknown>): Promise<void> {
     try {
       await step();
     } catch (error) {
       if (!isDomainError(error)) throw error;
-      this.problem = (error.code === 'NOT_AVAILABLE' ? error : notReadable(partition, error.message)).message;
+      const failure = error.code === 'NOT_AVAILABLE' ? error : notReadable(this.#options.partition, error.message);
+      this.problem = failure.message;
+      throw failure;
+    }
+  }
+
+  /** Runs a step outside the task. If it fails, this waits before the caller retries. */
+  async #guarded(step: () => Promise<unknown>): Promise<void> {
+    const { timers, signal } = this.#options;
+    try {
+      await this.#noting(step);
+    } catch (error) {
+      if (!isDomainError(error)) throw error;
       await pause(timers, retryMs, signal);
     }
   }

@@ -39,8 +39,7 @@ export class Pager {
   constructor(options: PagerOptions) {
     const { clock, logger, signal } = options;
     this.#options = options;
-    this.#task = new SupervisedTask({ clock, logger, name: 'loading parked jobs' }, () => this.#loadWanted());
-    signal.addEventListener('abort', () => void this.#task.stop());
+    this.#task = new SupervisedTask({ clock, logger, signal, name: 'loading parked jobs' }, () => this.#loadWanted());
   }
 
   get problem(): string | undefined {

@@ -121,10 +121,10 @@ export class QueueRunner implements Disposable {
       onEvicted: (job) => options.cache.delete(job),
       onLoaded: () => this.wake(),
     });
-    this.scheduler = new Scheduler(this, { ...options, signal: this.#stopping.signal });
+    this.scheduler = new Scheduler(this, { ...options, logger, signal: this.#stopping.signal });
     this.#trimmer = new Trimmer(this, options.peers);
-    const task = { clock: options.clock, logger, name: 'queue maintenance', backoff: { baseMs: 0, maxMs: 0 } };
-    this.#maintenance = new SupervisedTask(task, () => this.#store());
+    const task = { name: 'queue maintenance', clock: options.clock, logger, signal: this.#stopping.signal };
+    this.#maintenance = new SupervisedTask({ ...task, backoff: { baseMs: 0, maxMs: 0 } }, () => this.#store());
     this.#alarm = new Alarm({ ...options, onRing: () => this.#dispatch() });
     this.update(topic);
   }
@@ -132,7 +132,6 @@ export class QueueRunner implements Disposable {
   [Symbol.dispose](): void {
     this.#stopping.abort(this.#stopped());
     this.#alarm[Symbol.dispose]();
-    void this.#maintenance.stop();
     for (const { end } of this.#waiters) end([]);
     this.watches.end();
     this.queue.table.visit((job) => this.#options.cache.delete(job));
@@ -155,9 +154,7 @@ export class QueueRunner implements Disposable {
   /** Why jobs cannot be read, or changes cannot be stored. */
   get stall(): string | undefined {
     return (
-      this.readers.find(({ problem }) => problem !== undefined)?.problem ??
-      this.#maintenance.problem ??
-      this.pager.problem
+      this.readers.find(({ stall }) => stall !== undefined)?.stall ?? this.#maintenance.problem ?? this.pager.problem
     );
   }
 
@@ -229,7 +226,7 @@ export class QueueRunner implements Disposable {
         onChange: () => this.#onRead(),
       });
       this.readers.push(reader);
-      void reader.run();
+      reader.start();
     }
     this.wake();
   }

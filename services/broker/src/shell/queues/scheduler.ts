@@ -1,14 +1,15 @@
 /**
  * Appends the jobs of a queue's schedules when they are due, and retries until that succeeds. A job may be appended twice,
- * and the queue then drops the second by its ID.
+ * and the queue then drops the second by its ID. Each schedule has its own task, so that one that fails holds up no other.
  */
+
 import { fromBinary } from '@bufbuild/protobuf';
 import { fateOf, type JobSchedule } from '@fleetmq/coordinator';
 import { RecordSchema } from '@fleetmq/gen/common/types';
 import { BatchBuilder } from '@fleetmq/record';
-import { isDomainError, jobIdHeader, jobIdOfOccurrence, partitionOfKey } from '@fleetmq/shared';
+import { jobIdHeader, jobIdOfOccurrence, partitionOfKey, Semaphore } from '@fleetmq/shared';
+import { SupervisedTask } from '@fleetmq/shared/internal';
 import type { BoundedWall } from '../../domain/bounded-wall.ts';
-import { Alarm } from '../alarm.ts';
 import { newestWithId } from './backlog.ts';
 import type { JobReaderOptions } from './job-reader.ts';
 import type { RunningQueue } from './running-queue.ts';
@@ -18,87 +19,88 @@ interface SchedulerOptions
   readonly wall: BoundedWall;
 }
 
-interface Failure {
-  readonly reason: string;
-  readonly count: number;
-  readonly retryAtMs: number;
-}
-
 const inFlightMax = 16;
-const retryMs = 500;
-/** The runner's tick comes before anything that is further away. */
-const alarmMaxMs = 5_000;
+const backoff = { baseMs: 500, maxMs: 500 };
+/** A schedule has a task only while it is due within this time. The runner's tick comes before anything that is further away. */
+const soonMs = 5_000;
 
 export class Scheduler {
-  /** By schedule ID. */
-  readonly failures: Map<string, Failure> = new Map();
   readonly #runner: RunningQueue;
   readonly #options: SchedulerOptions;
-  readonly #inFlight = new Map<string, Promise<void>>();
-  readonly #alarm: Alarm;
+  /** By schedule ID. */
+  readonly #tasks = new Map<string, SupervisedTask>();
+  readonly #turns = new Semaphore(inFlightMax);
 
   constructor(runner: RunningQueue, options: SchedulerOptions) {
     this.#runner = runner;
     this.#options = options;
-    this.#alarm = new Alarm({ ...options, onRing: (nowMs) => this.#startDue(nowMs) });
-    options.signal.addEventListener('abort', () => this.#alarm[Symbol.dispose]());
+  }
+
+  /** The IDs of the schedules that are due and cannot add their jobs. */
+  get failingIds(): string[] {
+    return [...this.#tasks.keys()].filter((id) => this.problemOf(id) !== undefined);
   }
 
   get problem(): string | undefined {
-    const [first] = this.failures;
-    return first && `the schedule ${JSON.stringify(first[0])} cannot add its job: ${first[1].reason}`;
+    const [id] = this.failingIds;
+    return id && `the schedule ${JSON.stringify(id)} cannot add its job: ${this.problemOf(id)}`;
+  }
+
+  problemOf(id: string): string | undefined {
+    return this.#dueInMs(id) <= 0 ? this.#tasks.get(id)?.problem : undefined;
   }
 
   /** Call this about once a second, and when a schedule has changed. */
   wake(): void {
-    if (!this.#options.signal.aborted) this.#alarm.at(this.#startDue(this.#options.clock.monotonicMs()));
+    const { timetable } = this.#runner.queue;
+    if (this.#options.signal.aborted) return;
+    const wallMs = this.#options.wall.latestMs();
+    timetable.correct(wallMs);
+    const soon = timetable.list().filter(({ nextMs }) => nextMs < wallMs + soonMs);
+    for (const { id, nextMs } of soon.sort((left, right) => left.nextMs - right.nextMs)) {
+      const task = this.#tasks.get(id) ?? this.#startTask(id);
+      if (nextMs <= wallMs) task.tick();
+      else task.wake(nextMs - wallMs);
+    }
   }
 
   /** Starts the appends that are due, and waits for them. */
   async catchUp(): Promise<void> {
     this.wake();
-    await Promise.all(this.#inFlight.values());
+    const due = [...this.#tasks].filter(([id]) => this.#dueInMs(id) <= 0);
+    await Promise.allSettled(due.map(([, task]) => task.run()));
   }
 
-  /** Returns when to look again. */
-  #startDue(nowMs: number): number {
-    const { timetable } = this.#runner.queue;
-    const wallMs = this.#options.wall.latestMs();
-    timetable.correct(wallMs);
-    const schedules = timetable.list();
-    const due = new Set(schedules.filter(({ nextMs }) => nextMs <= wallMs).map(({ id }) => id));
-    for (const id of this.failures.keys()) if (!due.has(id)) this.failures.delete(id);
-    const timeOf = ({ id, nextMs }: JobSchedule): number =>
-      this.failures.get(id)?.retryAtMs ?? nowMs + (nextMs - wallMs);
-    const soon = schedules.filter((each) => !this.#inFlight.has(each.id) && timeOf(each) < nowMs + alarmMaxMs);
-    for (const schedule of soon.sort((left, right) => timeOf(left) - timeOf(right))) {
-      if (timeOf(schedule) > nowMs) return timeOf(schedule);
-      if (this.#inFlight.size < inFlightMax) this.#inFlight.set(schedule.id, this.#add(schedule));
-    }
-    return Number.POSITIVE_INFINITY;
+  /** Infinity if the schedule has been removed. */
+  #dueInMs(id: string): number {
+    const nextMs = this.#runner.queue.timetable.get(id)?.nextMs ?? Number.POSITIVE_INFINITY;
+    return nextMs - this.#options.wall.latestMs();
   }
 
-  async #add(schedule: JobSchedule): Promise<void> {
-    const { wall, clock, logger, signal } = this.#options;
-    const { queue, topic, pager } = this.#runner;
-    const { id, nextMs: atMs } = schedule;
-    const count = this.failures.get(id)?.count ?? 0;
-    try {
-      // The schedule must be stored, and this broker must still be the coordinator.
-      await this.#runner.commit();
-      const skips = schedule.skipsIfPending && (await pager.withPages(() => this.#isLastPending(schedule)));
-      if (!skips) await this.#append(schedule, count);
-      if (!signal.aborted) queue.timetable[skips ? 'skip' : 'onAdded']({ id, atMs }, wall.latestMs());
-      this.failures.delete(id);
-    } catch (error) {
-      if (!isDomainError(error)) throw error;
-      const reason = error.message;
-      this.failures.set(id, { reason, count: count + 1, retryAtMs: clock.monotonicMs() + retryMs });
-      if (count === 1)
-        logger.warn({ queue: topic.name, schedule: id, reason }, 'a schedule cannot add its job, and keeps trying');
-    }
-    this.#inFlight.delete(id);
-    this.#alarm.within(0);
+  #startTask(id: string): SupervisedTask {
+    const { clock, timers, logger, signal } = this.#options;
+    const options = { name: "adding a schedule's job", clock, logger: logger.child({ schedule: id }), signal, backoff };
+    const task: SupervisedTask = new SupervisedTask(options, () => this.#round(id, task));
+    this.#tasks.set(id, task);
+    return task.start({ timers, delayMs: () => Math.min(this.#dueInMs(id), soonMs) });
+  }
+
+  async #round(id: string, task: SupervisedTask): Promise<void> {
+    if (this.#dueInMs(id) < soonMs) return this.#turns.run(() => this.#add(id, task.failureCount), this, task.signal);
+    this.#tasks.delete(id);
+    void task.stop();
+  }
+
+  async #add(id: string, retries: number): Promise<void> {
+    const { wall, signal } = this.#options;
+    const { queue, pager } = this.#runner;
+    const schedule = queue.timetable.get(id);
+    if (schedule === undefined || schedule.nextMs > wall.latestMs()) return;
+    // The schedule must be stored, and this broker must still be the coordinator.
+    await this.#runner.commit();
+    const skips = schedule.skipsIfPending && (await pager.withPages(() => this.#isLastPending(schedule)));
+    if (!skips) await this.#append(schedule, retries);
+    if (!signal.aborted) queue.timetable[skips ? 'skip' : 'onAdded']({ id, atMs: schedule.nextMs }, wall.latestMs());
   }
 
   async #isLastPending({ id, lastMs }: JobSchedule): Promise<boolean> {

@@ -5,8 +5,8 @@
  */
 
 import type { MetadataImage, PartitionImage } from '@fleetmq/metadata';
-import { type BrokerId, DomainError, isDomainError, type Logger, type Timers } from '@fleetmq/shared';
-import { mapConcurrently } from '@fleetmq/shared/internal';
+import { type BrokerId, type Clock, DomainError, isDomainError, type Logger, type Timers } from '@fleetmq/shared';
+import { mapConcurrently, SupervisedTask } from '@fleetmq/shared/internal';
 import { requirePartition } from '../../domain/apply/apply-partitions.ts';
 import type { ElectLeader, ElectUnclean } from '../../domain/commands.ts';
 import {
@@ -32,6 +32,7 @@ export interface LeaderAdminOptions {
   readonly leadership: LeadershipState;
   readonly proposals: Pick<Proposals, 'propose'>;
   readonly sessions: FailedLogs & { readonly cutOff: Pick<CutOffLeaders, 'keepsIsr'> };
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
   /** The interval between automatic rebalances, or 0 to disable them. Default 5 minutes. */
@@ -42,18 +43,17 @@ export interface LeaderAdminOptions {
 
 export class LeaderAdmin implements Disposable {
   readonly #options: LeaderAdminOptions;
-  readonly #stop: () => void;
-  #isBalancing = false;
+  readonly #balancing: SupervisedTask;
 
   constructor(options: LeaderAdminOptions) {
     this.#options = options;
-    const { balanceIntervalMs, timers } = options;
-    const timer = balanceIntervalMs > 0 ? timers.every(balanceIntervalMs, () => void this.#balance()) : undefined;
-    this.#stop = () => timer?.cancel();
+    const { balanceIntervalMs, clock, timers, logger } = options;
+    this.#balancing = new SupervisedTask({ name: 'restoring preferred leaders', clock, logger }, () => this.#balance());
+    if (balanceIntervalMs > 0) this.#balancing.start({ timers, delayMs: balanceIntervalMs });
   }
 
   [Symbol.dispose](): void {
-    this.#stop();
+    void this.#balancing.stop();
   }
 
   /**
@@ -113,24 +113,19 @@ export class LeaderAdmin implements Disposable {
 
   async #balance(): Promise<void> {
     const { leader, leadership, proposals, logger, imbalancePercentMax } = this.#options;
-    if (this.#isBalancing || !leadership.isReady) return;
-    this.#isBalancing = true;
-    try {
-      const due = this.#withFitTargets(balancingElections(leader.image, imbalancePercentMax));
-      const done = await mapConcurrently(due, commandsPerTaskMax, (command) =>
-        proposals.propose(command).then(
-          () => 1,
-          (error: unknown) => {
-            if (!isDomainError(error)) throw error;
-            return 0;
-          },
-        ),
-      );
-      const count = done.reduce<number>((sum, each) => sum + each, 0);
-      if (due.length > 0) logger.info({ due: due.length, done: count }, 'preferred leaders restored');
-    } finally {
-      this.#isBalancing = false;
-    }
+    if (!leadership.isReady) return;
+    const due = this.#withFitTargets(balancingElections(leader.image, imbalancePercentMax));
+    const done = await mapConcurrently(due, commandsPerTaskMax, (command) =>
+      proposals.propose(command).then(
+        () => 1,
+        (error: unknown) => {
+          if (!isDomainError(error)) throw error;
+          return 0;
+        },
+      ),
+    );
+    const count = done.reduce<number>((sum, each) => sum + each, 0);
+    if (due.length > 0) logger.info({ due: due.length, done: count }, 'preferred leaders restored');
   }
 }
 

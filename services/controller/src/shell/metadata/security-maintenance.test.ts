@@ -3,17 +3,17 @@ import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { setImmediate as settle } from 'node:timers/promises';
 import { emptyCluster, MetadataImage } from '@fleetmq/metadata';
 import { readPasswordFile } from '@fleetmq/security/login';
 import { deriveCredential } from '@fleetmq/security/scram';
 import { DomainError, seededRandom, silentLogger } from '@fleetmq/shared';
+import { HandClock } from '@fleetmq/shared/testing';
 import { applyAlterSecurity } from '../../domain/apply/apply-security.ts';
 import { SecurityMaintenance } from './security-maintenance.ts';
 
 const dayMs = 86_400_000;
 
-/** A leader whose proposals commit at once. `tick` fires its timer. */
+/** A leader whose proposals commit at once. `tick` runs one round. */
 function start({ level = 6, isSecured = true, administrator = undefined, resetsAdministrator = false } = {}) {
   const image = new MetadataImage();
   const cluster = { ...emptyCluster, clusterId: 'c', features: new Map([['metadata.version', level]]) };
@@ -26,28 +26,19 @@ function start({ level = 6, isSecured = true, administrator = undefined, resetsA
     const index = image.version + 1;
     image.apply(index, applyAlterSecurity(image, command, { index, timestampMs: leader.nowMs }).events);
   };
-  let onTimer = () => undefined;
-  new SecurityMaintenance({
+  const { task } = new SecurityMaintenance({
     stateMachine: { image, addListener: () => undefined },
     leadership: leader,
     proposals: { propose },
     isSecured,
     administrator,
     resetsAdministrator,
-    clock: { wallMs: () => leader.nowMs },
-    timers: {
-      every: (_periodMs, callback) => {
-        onTimer = callback;
-      },
-    },
+    clock: { wallMs: () => leader.nowMs, monotonicMs: () => 0 },
+    timers: new HandClock().timers,
     random: seededRandom(1),
     logger: { ...silentLogger, warn: log, error: log },
   });
-  const tick = async (until = () => true) => {
-    onTimer();
-    do await settle();
-    while (!until());
-  };
+  const tick = () => task.run();
   const keyIds = () =>
     image.security
       .list('token-key')
@@ -90,14 +81,14 @@ test('a proposal with an unknown outcome is retried with the same secrets, and l
 test('the first administrator is created once the password file can be read, and only while no user exists', async () => {
   using directory = mkdtempDisposableSync(join(tmpdir(), 'fleetmq-password-'));
   const file = join(directory.path, 'password');
-  const { leader, security, tick, keyIds } = start({
+  const { leader, security, tick } = start({
     administrator: { name: 'root', password: () => readPasswordFile(file) },
   });
-  await tick(() => keyIds().length > 0);
+  await tick();
   assert.match(leader.logs[0], /cannot create the first administrator: cannot read security.bootstrap.password-file/);
 
   writeFileSync(file, 'open sesame\r\n');
-  await tick(() => security.list('user').length > 0);
+  await tick();
   const [user] = security.list('user');
   assert.deepEqual([user.name, user.storedKey], ['root', (await deriveCredential('open sesame', user)).storedKey]);
   assert.deepEqual(
@@ -111,7 +102,7 @@ test('the first administrator is created once the password file can be read, and
 
 test('an open cluster gets no keys, and an empty password is refused', async () => {
   const { leader, tick } = start({ isSecured: false, administrator: { name: 'admin', password: async () => '' } });
-  await tick(() => leader.logs.length > 0);
+  await tick();
   assert.deepEqual(
     [leader.commands, leader.logs],
     [[], ['cannot create the first administrator: the password is empty']],
@@ -130,9 +121,9 @@ test('a reset is retried until it commits, and then never repeated', async () =>
   const administrator = { name: 'root', password: async () => 'new' };
   const { leader, tick } = start({ isSecured: false, administrator, resetsAdministrator: true });
   leader.failure = new DomainError('TIMEOUT', 'no response');
-  await tick(() => leader.logs.length === 1);
+  await tick();
   leader.failure = undefined;
-  await tick(() => leader.logs.length === 2);
+  await tick();
   assert.match(leader.logs.join('|'), /^cannot reset the administrator: no response\|administrator reset/);
   administrator.password = () => assert.fail('the password was read again');
   await tick();

@@ -12,8 +12,8 @@ import { levelOf, resourceTypes, type SecurityEntry, securityKey, type TokenKeyE
 import { keptPassword, withoutKeptPassword } from '@fleetmq/metadata/internal';
 import { checkAcl } from '@fleetmq/security';
 import { deriveCredential } from '@fleetmq/security/scram';
-import { type Clock, chunksOf, type Logger, type Random, type Timer, type Timers } from '@fleetmq/shared';
-import type { Conditions } from '@fleetmq/shared/internal';
+import { type Clock, chunksOf, type Logger, type Random, type Timers } from '@fleetmq/shared';
+import { type Conditions, SupervisedTask } from '@fleetmq/shared/internal';
 import { userFromProto } from '../../wire/security.ts';
 import type { LeadershipState } from '../raft/leadership.ts';
 import type { Proposals } from '../raft/propose.ts';
@@ -45,38 +45,36 @@ const sweepEveryMs = 600_000;
 const sweptMax = 1_000;
 
 export class SecurityMaintenance implements Disposable {
+  readonly task: SupervisedTask;
   readonly #options: SecurityMaintenanceOptions;
-  readonly #timer: Timer;
   /** A proposal that timed out may still commit, so its retry must carry the same secret. */
   readonly #proposedKeys = new Map<number, TokenKeyEntry>();
   readonly #reported = new Set<string>();
-  #isRunning = false;
   #isResetDue: boolean;
   #sweptAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: SecurityMaintenanceOptions) {
     this.#options = options;
     this.#isResetDue = options.resetsAdministrator ?? false;
-    const run = (): void => void this.#run();
-    this.#timer = options.timers.every(1_000, run);
-    options.leadership.addListener(run);
+    this.task = new SupervisedTask({ ...options, name: 'maintaining users and token keys' }, () => this.#round());
+    this.task.start({ timers: options.timers, delayMs: 1_000 });
+    // Listeners run while an entry is being applied, which must finish before anything is proposed. A tick would not wait.
+    options.leadership.addListener(() => this.task.wake());
     options.stateMachine.addListener({
       onEvents: (events) => {
-        if (events.some(({ kind }) => kind === 'cluster-changed')) run();
+        if (events.some(({ kind }) => kind === 'cluster-changed')) this.task.wake();
       },
     });
   }
 
   [Symbol.dispose](): void {
-    this.#timer.cancel();
+    void this.task.stop();
   }
 
-  async #run(): Promise<void> {
-    // Listeners call this while an entry is being applied, which must finish before anything is proposed.
-    await Promise.resolve();
+  async #round(): Promise<void> {
     const { stateMachine, leadership, isSecured, administrator } = this.#options;
     const { cluster, security } = stateMachine.image;
-    if (this.#isRunning || !leadership.isReady || cluster.clusterId === '') return;
+    if (!leadership.isReady || cluster.clusterId === '') return;
     const level = levelOf(cluster.features, 'metadata.version');
     if (level < 6) {
       const needs = `users and tokens need metadata.version 6, and the cluster is at ${level}`;
@@ -85,7 +83,6 @@ export class SecurityMaintenance implements Disposable {
       else this.#report('warn', `cannot create the first administrator yet: ${needs}; ${upgrade}`);
       return;
     }
-    this.#isRunning = true;
     if (this.#isResetDue && administrator !== undefined) {
       await this.#try('reset the administrator', this.#reset(administrator));
     } else if (security.list('user').length === 0) {
@@ -97,7 +94,6 @@ export class SecurityMaintenance implements Disposable {
     if (isSecured) await this.#try('rotate the token keys', this.#rotateKeys());
     await this.#try('remove expired revocations', this.#sweep());
     await this.#try('end an expired password', this.#endKeptPasswords());
-    this.#isRunning = false;
   }
 
   async #create(administrator: Administrator): Promise<void> {

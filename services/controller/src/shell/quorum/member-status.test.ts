@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { emptyConfState } from '@fleetmq/raft';
 import { DomainError, type LogIndex, silentLogger } from '@fleetmq/shared';
+import { HandClock } from '@fleetmq/shared/testing';
 import { noMembership } from '../../domain/membership.ts';
 import { MemberStatus, type QuorumNews } from './member-status.ts';
 
@@ -9,7 +10,7 @@ const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve)
 
 /** Returns the state of learner 4 after it queries voters 1 to 3. It is at index 26 and has heard nothing lately. */
 async function statusAfter(news: Readonly<Record<number, QuorumNews>>): Promise<string> {
-  let look = (): void => undefined;
+  const hand = new HandClock();
   await using memberStatus = new MemberStatus({
     controllerId: 4,
     diskId: 'disk',
@@ -24,17 +25,12 @@ async function statusAfter(news: Readonly<Record<number, QuorumNews>>): Promise<
     },
     silenceMs: () => 10_000,
     onRemoved: () => undefined,
-    timers: {
-      after: () => ({ cancel: () => undefined }),
-      every: (_periodMs, callback) => {
-        look = callback;
-        return { cancel: () => undefined };
-      },
-    },
+    clock: hand.clock,
+    timers: hand.timers,
     logger: silentLogger,
     askAfterMs: 3_000,
   });
-  look();
+  hand.moveTo(3_000);
   await turn();
   return memberStatus.state;
 }

@@ -7,8 +7,10 @@
  * response is enough. The node then stays idle: it starts no elections and reports no leader, and its disk can never
  * rejoin.
  */
+
 import { type ConfState, isMember } from '@fleetmq/raft';
-import type { Logger, LogIndex, Timer, Timers } from '@fleetmq/shared';
+import type { Clock, Logger, LogIndex, Timers } from '@fleetmq/shared';
+import { SupervisedTask } from '@fleetmq/shared/internal';
 import { isRetired, type Membership } from '../../domain/membership.ts';
 import type { PeerAddress } from '../../domain/peers.ts';
 
@@ -33,6 +35,7 @@ export interface MemberStatusOptions {
   readonly silenceMs: () => number;
   /** Called once, when this node learns that it was removed. */
   readonly onRemoved: () => void;
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
   /** A learner queries the members after this much silence, and at this interval. Default: three election timeouts. */
@@ -41,20 +44,18 @@ export interface MemberStatusOptions {
 
 export class MemberStatus implements AsyncDisposable {
   readonly #options: MemberStatusOptions;
-  readonly #ticker: Timer;
-  readonly #stopping = new AbortController();
-  #asking: Promise<void> | undefined;
+  readonly #asking: SupervisedTask;
   #isRemoved = false;
 
   constructor(options: MemberStatusOptions) {
+    const { clock, timers, logger, askAfterMs } = options;
     this.#options = options;
-    this.#ticker = options.timers.every(options.askAfterMs, () => this.#maybeAsk());
+    this.#asking = new SupervisedTask({ name: 'querying the quorum', clock, logger }, (signal) => this.#ask(signal));
+    this.#asking.start({ timers, delayMs: askAfterMs });
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    this.#ticker.cancel();
-    this.#stopping.abort();
-    await this.#asking;
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#asking.stop();
   }
 
   get state(): NodeState {
@@ -73,27 +74,19 @@ export class MemberStatus implements AsyncDisposable {
   removed(why: string): void {
     if (this.#isRemoved) return;
     this.#isRemoved = true;
-    this.#ticker.cancel();
+    void this.#asking.stop();
     this.#options.logger.warn({ why }, 'this controller was removed from the quorum and will stay idle');
     this.#options.onRemoved();
   }
 
   /** Only learners need to ask. Voters learn of their removal from the responses to their vote requests. */
-  #maybeAsk(): void {
-    const { controllerId, confState, silenceMs, askAfterMs } = this.#options;
-    const isLearner = confState().learners.includes(controllerId);
-    if (!isLearner || this.#isRemoved || this.#asking !== undefined || silenceMs() < askAfterMs) return;
-    this.#asking = this.#ask().finally(() => {
-      this.#asking = undefined;
-    });
-  }
-
-  async #ask(): Promise<void> {
-    const { controllerId, addresses, appliedIndex, ask, logger } = this.#options;
+  async #ask(signal: AbortSignal): Promise<void> {
+    const { controllerId, confState, silenceMs, askAfterMs, addresses, appliedIndex, ask, logger } = this.#options;
+    if (!confState().learners.includes(controllerId) || silenceMs() < askAfterMs) return;
     for (const address of addresses()) {
-      if (address.controllerId === controllerId || this.#stopping.signal.aborted) continue;
+      if (address.controllerId === controllerId || signal.aborted) continue;
       try {
-        const { appliedIndex: theirs, memberIds } = await ask(address, this.#stopping.signal);
+        const { appliedIndex: theirs, memberIds } = await ask(address, signal);
         // A member that still lists this node may have been removed earlier and be stale, so ask the others too.
         if (theirs < appliedIndex() || memberIds.length === 0 || memberIds.includes(controllerId)) continue;
         this.removed(`reported by controller ${address.controllerId}`);

@@ -3,11 +3,14 @@
  * entries that are on its own disk, so no command would complete. Heartbeats need no disk, so no other controller would
  * start an election either.
  */
-import type { Logger, Timer, Timers } from '@fleetmq/shared';
+
+import type { Clock, Logger, Timers } from '@fleetmq/shared';
+import { SupervisedTask } from '@fleetmq/shared/internal';
 
 export interface DiskStallWatchOptions {
   /** How long the in-flight write has taken so far. */
   readonly writeMs: () => number;
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
   /** Transfers leadership if this node is the leader. */
@@ -17,26 +20,12 @@ export interface DiskStallWatchOptions {
 /** A healthy disk never takes this long, however busy it is. */
 const patienceMs = 5_000;
 
-export class DiskStallWatch implements Disposable {
-  readonly #options: DiskStallWatchOptions;
-  readonly #ticker: Timer;
-  #isHandingOver = false;
-
-  constructor(options: DiskStallWatchOptions) {
-    this.#options = options;
-    this.#ticker = options.timers.every(1_000, () => void this.#look());
-  }
-
-  [Symbol.dispose](): void {
-    this.#ticker.cancel();
-  }
-
-  async #look(): Promise<void> {
-    const { writeMs, handOver, logger } = this.#options;
-    if (this.#isHandingOver || writeMs() < patienceMs) return;
-    this.#isHandingOver = true;
+export function watchForDiskStall({ writeMs, handOver, clock, timers, logger }: DiskStallWatchOptions): Disposable {
+  const task = new SupervisedTask({ name: 'watching the disk for a stall', clock, logger }, async () => {
+    if (writeMs() < patienceMs) return;
     logger.warn({ writeMs: writeMs() }, 'disk not responding');
     await handOver();
-    this.#isHandingOver = false;
-  }
+  });
+  task.start({ timers, delayMs: 1_000 });
+  return { [Symbol.dispose]: () => void task.stop() };
 }

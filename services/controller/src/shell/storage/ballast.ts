@@ -3,10 +3,13 @@
  * lets the controller start, win an election and commit the commands that free more. CockroachDB's ballast file is the
  * same idea.
  */
-import { type Disk, isDomainError, type Logger, type Random, type Timers } from '@fleetmq/shared';
+
+import { type Clock, type Disk, isDomainError, type Logger, type Random, type Timers } from '@fleetmq/shared';
+import { SupervisedTask } from '@fleetmq/shared/internal';
 
 interface BallastOptions {
   readonly disk: Disk;
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
   readonly logger: Logger;
@@ -17,36 +20,23 @@ const ballastBytes = 1024 * 1024;
 const checkMs = 2_000;
 
 /** Creates or deletes the file as the free space requires, once before it resolves and then periodically. */
-export async function keepBallast({ disk, timers, random, logger }: BallastOptions): Promise<AsyncDisposable> {
+export async function keepBallast({ disk, clock, timers, random, logger }: BallastOptions): Promise<AsyncDisposable> {
   let exists = (await disk.list('')).includes(fileName);
   async function adjust(): Promise<void> {
-    try {
-      const freeBytes = await disk.freeBytes();
-      if (exists && freeBytes < ballastBytes / 2) {
-        await disk.remove(fileName);
-        exists = false;
-        logger.warn({ freeBytes }, 'disk full; released the reserve file');
-      } else if (!exists && freeBytes > 4 * ballastBytes) {
-        // A file system that compresses would store zeros in no space.
-        await disk.writeFileAtomic(fileName, random.bytes(ballastBytes));
-        exists = true;
-      }
-    } catch (error) {
-      if (!isDomainError(error)) throw error;
-      logger.warn({ error }, 'could not maintain the reserve file');
+    const freeBytes = await disk.freeBytes();
+    if (exists && freeBytes < ballastBytes / 2) {
+      await disk.remove(fileName);
+      exists = false;
+      logger.warn({ freeBytes }, 'disk full; released the reserve file');
+    } else if (!exists && freeBytes > 4 * ballastBytes) {
+      // A file system that compresses would store zeros in no space.
+      await disk.writeFileAtomic(fileName, random.bytes(ballastBytes));
+      exists = true;
     }
   }
-  await adjust();
-  let adjusting: Promise<void> | undefined;
-  const ticker = timers.every(checkMs, () => {
-    adjusting ??= adjust().finally(() => {
-      adjusting = undefined;
-    });
+  const task = new SupervisedTask({ name: 'maintaining the reserve file', clock, logger }, adjust);
+  await task.run().catch((error: unknown) => {
+    if (!isDomainError(error)) throw error;
   });
-  return {
-    async [Symbol.asyncDispose]() {
-      ticker.cancel();
-      await adjusting;
-    },
-  };
+  return task.start({ timers, delayMs: checkMs });
 }

@@ -6,8 +6,8 @@ import { NodeConditionService, type ReportConditionsResponse } from '@fleetmq/ge
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import type { LaneTransport } from '@fleetmq/rpc';
 import { conditionToProto, reportedMax } from '@fleetmq/rpc/internal';
-import { apiVersion, type Clock, pause, type Random, randomId, type Timers } from '@fleetmq/shared';
-import type { Conditions, Finding } from '@fleetmq/shared/internal';
+import { apiVersion, type Clock, type Logger, type Random, randomId, type Timers } from '@fleetmq/shared';
+import { type Conditions, type Finding, SupervisedTask } from '@fleetmq/shared/internal';
 import { callNodes, lacksLeader, noControllerLeader, nodesOf, nodeTimeoutMs, type Outcome } from './nodes.ts';
 
 export interface ReporterOptions {
@@ -17,6 +17,7 @@ export interface ReporterOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
+  readonly logger: Logger;
 }
 
 const periodMs = 5_000;
@@ -28,18 +29,20 @@ const stopTimeoutMs = 300;
 export class ConditionReporter {
   readonly incarnationId: string;
   readonly #options: ReporterOptions;
-  readonly #stopping = new AbortController();
+  readonly #task: SupervisedTask;
   /** What the last round could not reach, by the finding's key. */
   #faults = new Map<
     string | undefined,
     { readonly finding: Finding; readonly sinceMs: number; readonly lastMs: number }
   >();
   #sequence = 0n;
-  #running: Promise<void> | undefined;
+  #isSettled = true;
 
   constructor(options: ReporterOptions) {
     this.#options = options;
     this.incarnationId = randomId(options.random, 8);
+    const { clock, logger } = options;
+    this.#task = new SupervisedTask({ name: 'reporting conditions', clock, logger }, (signal) => this.#round(signal));
     options.conditions.watch(() =>
       [...this.#faults.values()]
         .filter(({ sinceMs, lastMs }) => lastMs - sinceMs >= failoverMs)
@@ -49,34 +52,26 @@ export class ConditionReporter {
 
   /** Call this once the gateway has its name. */
   start(): void {
-    this.#running ??= this.#run();
+    if (this.#sequence > 0n) return;
+    this.#task.start({ timers: this.#options.timers, delayMs: () => (this.#isSettled ? periodMs : retryMs) });
+    this.#task.tick();
   }
 
   /** Tells the nodes that this gateway's silence is intended. */
   async stop(): Promise<void> {
-    this.#stopping.abort();
-    if (this.#running === undefined) return;
-    await this.#running;
-    await this.#report(undefined);
+    await this.#task.stop();
+    if (this.#sequence > 0n) await this.#report(undefined);
   }
 
-  async #run(): Promise<void> {
-    const { clock, timers } = this.#options;
-    const { signal } = this.#stopping;
-    while (!signal.aborted) {
-      // A fault counts from the start of one failed round to the start of another, so a pause of this process is not one.
-      const lastMs = clock.monotonicMs();
-      const findings = this.#findingsOf(await this.#report(signal));
-      const known = this.#faults;
-      this.#faults = new Map(
-        findings.map((finding) => [
-          finding.key,
-          { finding, sinceMs: known.get(finding.key)?.sinceMs ?? lastMs, lastMs },
-        ]),
-      );
-      const isSettled = known.size + findings.length === 0;
-      await pause(timers, isSettled ? periodMs : retryMs, signal);
-    }
+  async #round(signal: AbortSignal): Promise<void> {
+    // A fault counts from the start of one failed round to the start of another, so a pause of this process is not one.
+    const lastMs = this.#options.clock.monotonicMs();
+    const findings = this.#findingsOf(await this.#report(signal));
+    const known = this.#faults;
+    this.#faults = new Map(
+      findings.map((finding) => [finding.key, { finding, sinceMs: known.get(finding.key)?.sinceMs ?? lastMs, lastMs }]),
+    );
+    this.#isSettled = known.size + findings.length === 0;
   }
 
   /** The last report has no signal. */
