@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file controller/gateways.proto.
  */
 export const file_controller_gateways: GenFile = /*@__PURE__*/
-  fileDesc("Chljb250cm9sbGVyL2dhdGV3YXlzLnByb3RvEhFydXN0bXEuY29udHJvbGxlciI8CgxLYWZrYUFkZHJlc3MSEAoIbGlzdGVuZXIYASABKAkSDAoEaG9zdBgCIAEoCRIMCgRwb3J0GAMgASgNIpQBCgxHYXRld2F5RW50cnkSFgoOaW5jYXJuYXRpb25faWQYASABKAkSMgoJYWRkcmVzc2VzGAIgAygLMh8ucnVzdG1xLmNvbnRyb2xsZXIuS2Fma2FBZGRyZXNzEhAKCHN0b3BwaW5nGAMgASgIEiYKA2FnZRgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiJ2ChZBbm5vdW5jZUdhdGV3YXlSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SMAoHZ2F0ZXdheRgCIAEoCzIfLnJ1c3RtcS5jb250cm9sbGVyLkdhdGV3YXlFbnRyeSJMChdBbm5vdW5jZUdhdGV3YXlSZXNwb25zZRIxCghnYXRld2F5cxgBIAMoCzIfLnJ1c3RtcS5jb250cm9sbGVyLkdhdGV3YXlFbnRyeTKDAQoXR2F0ZXdheURpcmVjdG9yeVNlcnZpY2USaAoPQW5ub3VuY2VHYXRld2F5EikucnVzdG1xLmNvbnRyb2xsZXIuQW5ub3VuY2VHYXRld2F5UmVxdWVzdBoqLnJ1c3RtcS5jb250cm9sbGVyLkFubm91bmNlR2F0ZXdheVJlc3BvbnNlYgZwcm90bzM", [file_common_types, file_google_protobuf_duration]);
+  fileDesc("Chljb250cm9sbGVyL2dhdGV3YXlzLnByb3RvEhFydXN0bXEuY29udHJvbGxlciI8CgxLYWZrYUFkZHJlc3MSEAoIbGlzdGVuZXIYASABKAkSDAoEaG9zdBgCIAEoCRIMCgRwb3J0GAMgASgNIr8BCgxHYXRld2F5RW50cnkSFgoOaW5jYXJuYXRpb25faWQYASABKAkSMgoJYWRkcmVzc2VzGAIgAygLMh8ucnVzdG1xLmNvbnRyb2xsZXIuS2Fma2FBZGRyZXNzEhAKCHN0b3BwaW5nGAMgASgIEiYKA2FnZRgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIYChBwcmVzZW50X3NpbmNlX21zGAUgASgBEg8KB3NldHRsZWQYBiABKAgidgoWQW5ub3VuY2VHYXRld2F5UmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEjAKB2dhdGV3YXkYAiABKAsyHy5ydXN0bXEuY29udHJvbGxlci5HYXRld2F5RW50cnkiTAoXQW5ub3VuY2VHYXRld2F5UmVzcG9uc2USMQoIZ2F0ZXdheXMYASADKAsyHy5ydXN0bXEuY29udHJvbGxlci5HYXRld2F5RW50cnkygwEKF0dhdGV3YXlEaXJlY3RvcnlTZXJ2aWNlEmgKD0Fubm91bmNlR2F0ZXdheRIpLnJ1c3RtcS5jb250cm9sbGVyLkFubm91bmNlR2F0ZXdheVJlcXVlc3QaKi5ydXN0bXEuY29udHJvbGxlci5Bbm5vdW5jZUdhdGV3YXlSZXNwb25zZWIGcHJvdG8z", [file_common_types, file_google_protobuf_duration]);
 
 /**
  * An address that Kafka clients connect to.
@@ -86,6 +86,21 @@ export type GatewayEntry = Message<"rustmq.controller.GatewayEntry"> & {
    * @generated from field: google.protobuf.Duration age = 4;
    */
   age?: Duration | undefined;
+
+  /**
+   * Since when the gateway has reached the nodes without a break, in milliseconds since 1970 by its own clock.
+   * 0 from a gateway that predates this field.
+   *
+   * @generated from field: double present_since_ms = 5;
+   */
+  presentSinceMs: number;
+
+  /**
+   * Whether it has been present for so long that every Kafka client knows it.
+   *
+   * @generated from field: bool settled = 6;
+   */
+  settled: boolean;
 };
 
 /**

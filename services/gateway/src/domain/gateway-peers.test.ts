@@ -2,11 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { GatewayPeers } from './gateway-peers.ts';
 
+const groups = Array.from({ length: 40 }, (_, index) => `g${index}`);
 const at = (host) => ({ host, port: 7600 });
 const peer = (host, ageMs = 0, more = {}) => ({
   incarnationId: host,
   addresses: [{ listener: 'client', ...at(host) }],
   stopping: false,
+  presentSinceMs: 1,
   ageMs,
   ...more,
 });
@@ -19,6 +21,7 @@ const leadersOf = (brokers) => Array.from({ length: 300 }, (_, partition) => bro
 
 function viewOf(own, listed, { nowMs = 0, listener = 'client' } = {}) {
   const peers = new GatewayPeers(own);
+  peers.announce(0, 1);
   peers.onResponse(listed, 0);
   return peers.brokers(listener, at(own), false, nowMs);
 }
@@ -33,7 +36,7 @@ test('gateways agree on leaders, share them evenly, and move only those of one t
   const before = leadersOf(views[0]);
   for (const view of views) assert.deepEqual(leadersOf(view), before);
   for (const host of 'abc') assert.ok(before.filter((each) => each === host).length > 75);
-  for (let group = 0; group < 20; group++) assert.equal(views.filter((view) => view.lists(`g${group}`)).length, 1);
+  for (const group of groups) assert.equal(views.filter((view) => view.lists(group)).length, 1);
   for (const gone of [peer('c', 3_500), peer('c', 0, { stopping: true })]) {
     const after = viewOf('a', [peer('b'), gone]);
     assert.equal(hostsOf(after.all), 'ab');
@@ -61,25 +64,38 @@ test('a restarted gateway returns, although an outdated node still lists its old
   assert.equal(hostsOf(peers.brokers('client', at('a'), false, 200).all), 'ab');
 });
 
-test('a gateway lists the share of a peer that has joined or returned, until every client knows that peer', () => {
-  const groups = Array.from({ length: 40 }, (_, index) => `g${index}`);
-  const peers = new GatewayPeers('a');
-  const listedAt = (nowMs, listed) => {
-    peers.onResponse(listed, nowMs);
-    const view = peers.brokers('client', at('a'), false, nowMs);
-    return groups.filter((group) => view.lists(group));
+test('each group is listed once, by a gateway that every client knows, through starts, restarts and breaks', () => {
+  const gateways = new Map();
+  const directory = new Map();
+  let nowMs = 0;
+  /** The named gateways announce themselves for a while. Returns those of them that then list groups. */
+  const listersAmong = (hosts, seconds = 20) => {
+    for (let second = 0; second < seconds; second++) {
+      nowMs += 1_000;
+      for (const host of hosts) {
+        const peers = gateways.get(host) ?? new GatewayPeers(host);
+        gateways.set(host, peers);
+        directory.set(host, { ...peers.announce(nowMs, nowMs), atMs: nowMs });
+        const listed = [...directory].map(([name, { atMs, ...more }]) => peer(name, nowMs - atMs, more));
+        peers.onResponse(listed, nowMs);
+      }
+    }
+    const views = [...hosts].map((host) => gateways.get(host).brokers('client', at(host), false, nowMs));
+    const listed = views.map((view) => groups.filter((group) => view.lists(group)));
+    assert.deepEqual(listed.flat().sort(), groups.toSorted());
+    return [...hosts].filter((_, index) => listed[index].length > 0).join('');
   };
-  const share = groups.filter((group) => viewOf('a', [peer('b')]).lists(group));
-  assert.ok(share.length < groups.length);
-  assert.deepEqual(listedAt(0, []), groups);
-  assert.deepEqual(listedAt(20_000, [peer('b')]), groups);
-  assert.deepEqual(listedAt(380_000, [peer('b')]), share);
-  assert.deepEqual(listedAt(390_000, [peer('b', 10_000)]), groups);
-  assert.deepEqual(listedAt(391_000, [peer('b')]), groups);
-  assert.deepEqual(listedAt(751_000, [peer('b')]), share);
-  const stopping = peers.brokers('client', at('a'), true, 751_000);
+  assert.equal(listersAmong('ab'), 'ab');
+  assert.equal(listersAmong('abc'), 'ab');
+  assert.equal(listersAmong('abc', 360), 'abc');
+  const rollingRestart = ['bc', 'abc', 'ac', 'abc', 'ab', 'abc'];
   assert.deepEqual(
-    groups.filter((group) => stopping.lists(group)),
-    share,
+    rollingRestart.map((hosts) => listersAmong(hosts)),
+    ['bc', 'bc', 'c', 'c', 'a', 'a'],
   );
+});
+
+test('a peer of an earlier release is not relied on to list its share', () => {
+  const view = viewOf('a', [peer('b', 0, { presentSinceMs: 0 })]);
+  assert.ok(groups.every((group) => view.lists(group)));
 });

@@ -33,12 +33,12 @@ export class KafkaBrokers {
 
   /**
    * A gateway that does not lead stays listed, because a client forgets every address that is not.
-   * `settled` are the brokers that every client knows by now, including this one.
+   * `listers` are the brokers that every client knows by now, of which there is at least one.
    */
-  constructor(brokers: readonly KafkaBroker[], ownId: number, mayLead = true, settled = brokers) {
+  constructor(brokers: readonly KafkaBroker[], ownId: number, mayLead = true, listers = brokers) {
     this.all = [...new Map(brokers.map((each) => [each.nodeId, each])).values()].sort((a, b) => a.nodeId - b.nodeId);
     this.#leaders = this.all.filter(({ nodeId }) => mayLead || this.all.length === 1 || nodeId !== ownId);
-    this.#listers = settled;
+    this.#listers = listers;
     this.#ownId = ownId;
   }
 
@@ -60,10 +60,7 @@ export class KafkaBrokers {
     return this.#leaders[winnerOf(this.#leaders, name, partition)] as KafkaBroker;
   }
 
-  /**
-   * Clients ask every broker that they know for its groups and transactions. A share is left only to a settled broker, so a
-   * client with an outdated list misses nothing, and one with the current list may see an entry twice.
-   */
+  /** Clients add up the groups and transactions of all brokers that they know, so exactly one lists each. */
   lists(name: string): boolean {
     return this.#listers[winnerOf(this.#listers, name, 0)]?.nodeId === this.#ownId;
   }

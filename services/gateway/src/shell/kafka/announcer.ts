@@ -70,12 +70,13 @@ export class Announcer implements AsyncDisposable {
   async #announce(timeoutMs: number): Promise<void> {
     const { watch, ports, reporter } = this.#node;
     const { controller = [], broker = [] } = Object.groupBy(nodesOf(watch), ({ role }) => role);
+    const sentAtMs = ports.clock.monotonicMs();
     const gateway = {
       incarnationId: reporter.incarnationId,
       addresses: [...this.#addresses],
       stopping: this.#isStopping,
+      ...this.#peers.announce(sentAtMs, ports.clock.wallMs()),
     };
-    const sentAtMs = ports.clock.monotonicMs();
     const nodes = [...controller, ...broker.slice(0, brokersMax)];
     const method = GatewayDirectoryService.method.announceGateway;
     const calls = callNodes(nodes, ports.transportAt, method, { version: apiVersion, gateway }, { timeoutMs });
