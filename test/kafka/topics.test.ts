@@ -71,6 +71,14 @@ test('storage settings are reported back, are shown to have no effect, and can b
   assert.deepEqual(ownOf(await describe('tuned')), { 'cleanup.policy': 'compact,delete' });
 });
 
+test("a value that another setting implies is not reported as the topic's own, because Kafka would refuse a copy", async () => {
+  const settings = { 'flush.ms': '1000', 'message.timestamp.difference.max.ms': '5000' };
+  await create('implied', settings);
+  const described = await describe('implied');
+  assert.deepEqual(ownOf(described), settings);
+  assert.equal(described.configs.find(({ name }) => name === 'flush.policy').value, 'fsync');
+});
+
 test('an internal topic refuses an unsafe change, and a replacement that leaves out its cleanup policy', async () => {
   await admin.queues.create('jobs');
   await admin.queues.describe('jobs');

@@ -100,10 +100,12 @@ export function describeSettings(
   const own = describeTopicConfig(topic, cluster, replicationFactor).map(({ name, value, source, description }) => {
     const choiceType = name === 'cleanup.policy' ? 'list' : 'string';
     const type = topicSettings[name].kind === 'choice' ? choiceType : (kafkaRanges.get(name)?.type ?? 'long');
+    // Tools copy a topic's own settings, and Kafka would refuse one that another setting merely implies, such as flush.policy.
+    const isImplied = source === 'topic' && !topic.config.has(name);
     return {
       name,
       value: toKafkaValue(name, value),
-      configSource: sources[source],
+      configSource: isImplied ? sources.default : sources[source],
       configType: valueTypes[type],
       documentation: description,
     };
