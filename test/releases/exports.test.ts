@@ -11,6 +11,7 @@ const additions = {
   '@fleetmq/coordinator/sim': ['EvictedIds', 'Paging'],
   '@fleetmq/gateway/sim': ['KeySubscription', 'MemberTable', 'SubjectRows'],
   '@fleetmq/log/sim': ['Erasures'],
+  '@fleetmq/schema': ['avroHint'],
   '@fleetmq/security/scram': ['fetchParameters'],
   '@fleetmq/nestjs': ['FleetMQModule', 'InjectQueue', 'Processor', 'Workers', 'queueToken'],
 };

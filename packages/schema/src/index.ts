@@ -6,4 +6,4 @@ export { parseJsonSchema } from './json-document.ts';
 export { schemaWarnings } from './json-warnings.ts';
 export { Mismatch } from './mismatch.ts';
 export { ProtobufCodec, shortestFloat } from './protobuf-codec.ts';
-export { afterSchemaId, prefixedJson, protobufPayload } from './registry-prefix.ts';
+export { afterSchemaId, avroHint, prefixedJson, protobufPayload } from './registry-prefix.ts';

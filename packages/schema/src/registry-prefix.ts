@@ -16,7 +16,7 @@ const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 /** Returns the bytes after the schema ID, or undefined if the value cannot have one. */
 export function afterSchemaId(value: Uint8Array): Uint8Array | undefined {
   if (value[0] !== 0 || value.length <= prefixBytes) return undefined;
-  return new DataView(value.buffer, value.byteOffset).getInt32(1) > 0 ? value.subarray(prefixBytes) : undefined;
+  return schemaIdOf(value) > 0 ? value.subarray(prefixBytes) : undefined;
 }
 
 /**
@@ -34,6 +34,17 @@ export function prefixedJson(value: Uint8Array): string | undefined {
   } catch {
     return undefined;
   }
+}
+
+/** For a value that could not be decoded: says that it may be Avro, unless it has no prefix or is JSON. */
+export function avroHint(value: Uint8Array): string | undefined {
+  if (afterSchemaId(value) === undefined || value.length === int64Bytes) return undefined;
+  if (prefixedJson(value) !== undefined) return undefined;
+  return `it may be Avro, because it has a schema registry's prefix with schema ID ${schemaIdOf(value)}`;
+}
+
+function schemaIdOf(value: Uint8Array): number {
+  return new DataView(value.buffer, value.byteOffset).getInt32(1);
 }
 
 /** Returns the value without its prefix, if it has one. Throws a Mismatch if the prefix names another message. */

@@ -242,3 +242,18 @@ test("protobuf is read after a schema registry's prefix", async () => {
   assert.equal(await valuesOf('indexed'), lines(order(7), order(2)));
   assert.equal(await succeed(['query', 'indexed', '--select', 'sum(value.id) as n', '-o', 'ndjson']), lines('{"n":9}'));
 });
+
+test("a value with a registry's prefix that does not decode is said to be possibly Avro, with its schema ID", async () => {
+  const avro = Buffer.concat([Buffer.of(0, 0, 0, 1, 200), Buffer.from('\x0agreen')]);
+  for (const [topic, schema] of [
+    ['avro'],
+    ['avro-as-protobuf', v1],
+    ['avro-as-json', { jsonSchema: { type: 'object' } }],
+  ]) {
+    await create(topic, schema);
+    await fill(topic, [avro]);
+    const consumed = await execute(['consume', topic, ...everything]);
+    const queried = await execute(['query', topic, '--where', 'value.id == 1']);
+    for (const { err } of [consumed, queried]) assert.match(err, /may be Avro, .* schema ID 456/, topic);
+  }
+});

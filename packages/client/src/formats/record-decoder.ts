@@ -2,6 +2,7 @@
  * Decodes records by the newest schemas of their topics, and counts those that it cannot show in full. A reader that
  * runs for long picks up new versions: soon after a record that does not fit, and otherwise from time to time.
  */
+import { avroHint } from '@fleetmq/schema';
 import { isDomainError } from '@fleetmq/shared';
 import type { Admin } from '../admin/admin.ts';
 import type { TopicSchema } from '../admin/schemas.ts';
@@ -31,8 +32,12 @@ export async function findSchema(
 export class DecodeTally {
   readonly #failed = { count: 0, first: '' };
   readonly #partial = { count: 0, first: '' };
+  #maybeAvro: string | undefined;
 
-  add({ topic, partition, offset }: Decodable, decoded: DecodedValue | undefined): void {
+  add({ topic, partition, offset, valueBytes }: Decodable, decoded: DecodedValue | undefined): void {
+    const hint = decoded?.json === undefined && valueBytes !== undefined ? avroHint(valueBytes) : undefined;
+    if (hint !== undefined)
+      this.#maybeAvro ??= `the value at offset ${offset} of ${topic}-${partition} is not decoded: ${hint}`;
     if (!isMisfit(decoded)) return;
     const tally = decoded?.failure === undefined ? this.#partial : this.#failed;
     if (tally.count++ > 0) return;
@@ -46,7 +51,8 @@ export class DecodeTally {
         `showing bytes for ${countOf(failed.count, 'record')} that the schema cannot decode; the first is ${failed.first}`,
       partial.count > 0 &&
         `the JSON of ${countOf(partial.count, 'record')} leaves out fields that the schema does not define; the first is ${partial.first}`,
-    ].filter((notice) => notice !== false);
+      this.#maybeAvro,
+    ].filter((notice) => typeof notice === 'string');
   }
 }
 

@@ -1,6 +1,6 @@
 /** The variables of one record at a time. Each is decoded only if an expression reads it. */
 import { type OpenBatch, RecordView, recordBytesField, recordField } from '@fleetmq/record';
-import { prefixedJson } from '@fleetmq/schema';
+import { avroHint, prefixedJson } from '@fleetmq/schema';
 import type { Chunk } from '../jobs.ts';
 import { parseJson } from './json.ts';
 import { type TypedValues, typedValuesOf } from './typed-values.ts';
@@ -24,6 +24,7 @@ export class RecordVariables {
   #text: string | null | undefined;
   /** Undefined if the value is not JSON. */
   #value: unknown = unparsed;
+  #isUndecodable = false;
 
   constructor({ topic, partition, schema }: Chunk, batch: OpenBatch) {
     this.topic = topic;
@@ -36,6 +37,7 @@ export class RecordVariables {
     this.#position = position;
     this.#text = undefined;
     this.#value = unparsed;
+    this.#isUndecodable = false;
   }
 
   get view(): RecordView {
@@ -47,9 +49,20 @@ export class RecordVariables {
     return this.#value === undefined;
   }
 
+  /** What the value may be, if an expression has read it and it did not decode. */
+  get formatHint(): string | undefined {
+    const bytes = this.field(recordField.value);
+    return this.#isUndecodable && bytes !== undefined ? avroHint(bytes) : undefined;
+  }
+
   /** Throws if the topic has a schema and the value does not decode. */
   get value(): unknown {
-    if (this.#value === unparsed) this.#value = this.#decode();
+    if (this.#value === unparsed) {
+      // This stays set if decoding throws.
+      this.#isUndecodable = true;
+      this.#value = this.#decode();
+      this.#isUndecodable = this.lacksJson;
+    }
     return this.#value ?? null;
   }
 

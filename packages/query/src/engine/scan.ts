@@ -235,7 +235,8 @@ function positionsOf(batch: OpenBatch, { low, high }: Chunk, isBackward: boolean
 }
 
 function describeFailure(record: RecordVariables, error: unknown): string {
-  return `${nameOf(record)}: ${reasonOf(error)}${record.lacksJson ? ' (the value is not JSON)' : ''}`;
+  const notes = [record.lacksJson && 'the value is not JSON', record.formatHint].filter(Boolean);
+  return `${nameOf(record)}: ${reasonOf(error)}${notes.length > 0 ? ` (${notes.join('; ')})` : ''}`;
 }
 
 function nameOf(record: { topic: string; partition: number | bigint; offset: number | bigint }): string {
