@@ -1,29 +1,13 @@
-/** Collects what is missing from a backup, within a limit. */
+/** Converts what is missing from a backup to the messages of responses. */
 import { type BackupProblem, BackupProblemSchema } from '@fleetmq/gen/client/backup';
-import { fromPlain, type Plain } from '../../wire/backup/numbers.ts';
+import { type Problem, ProblemSet } from '../../domain/backup/problem-set.ts';
+import { fromPlain } from '../../wire/backup/numbers.ts';
 
-export type Problem = Plain<BackupProblem>;
+export type { Problem };
 
-const problemsMax = 1_000;
-
-export class Problems {
-  readonly #byKey = new Map<string, Problem>();
-
-  get size(): number {
-    return this.#byKey.size;
-  }
-
-  /** Ignores a problem that it already has, and any beyond the limit. Returns whether it was new. */
-  add(problem: Problem): boolean {
-    const { topic, partition, startOffset, endOffset, reason } = problem;
-    const key = `${topic} ${partition} ${startOffset} ${endOffset} ${startOffset === endOffset ? reason : ''}`;
-    if (this.#byKey.has(key) || this.size >= problemsMax) return false;
-    this.#byKey.set(key, problem);
-    return true;
-  }
-
+export class Problems extends ProblemSet {
   toMessages(): BackupProblem[] {
-    return Array.from(this.#byKey.values(), problemMessage);
+    return this.toArray().map(problemMessage);
   }
 }
 
