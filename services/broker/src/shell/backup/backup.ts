@@ -247,8 +247,7 @@ export class Backup implements AsyncDisposable {
       if (!events.some(({ kind }) => kind === 'topic-changed' || kind === 'topic-removed' || kind === 'broker-changed'))
         return;
       this.restores.attend();
-      for (const restoreId of this.#restorers.keys())
-        if (!this.restores.unfinished.includes(restoreId)) this.#restorers.delete(restoreId);
+      this.#dropEndedRestorers();
     });
     this.restores.attend();
     this.#stopping.signal.addEventListener('abort', stopWatching);
@@ -260,7 +259,7 @@ export class Backup implements AsyncDisposable {
     this.#rounds ??= Promise.all([this.#probe(), this.clones.locate(), this.coordinator.run()]);
   }
 
-  /** Resolves when the server may open its port. */
+  /** Runs `backup.restore-on-start`, and resolves when the server may open its port. */
   async restoreOnStart(
     isOpenByDefault: boolean,
     stopping: AbortSignal,
@@ -315,7 +314,7 @@ export class Backup implements AsyncDisposable {
     throw new DomainError('NOT_AVAILABLE', this.problem ?? 'the backup has not started yet');
   }
 
-  /** Returns the stores to restore from. Throws like `archive` if there is none. */
+  /** Returns the stores that a restore can read. If neither is configured, it throws like `archive`. */
   stores(): Stores {
     const { restoreStore, name, watch } = this.#options;
     if (restoreStore === undefined) return { own: this.archive(), name };
@@ -354,13 +353,13 @@ export class Backup implements AsyncDisposable {
     }
   }
 
-  /** See `PlannerOptions.localBytesMax`. */
+  /** Returns `PlannerOptions.localBytesMax`: half of the free disk space while this cluster's backup fails, and otherwise 0. */
   async localHistoryBytesMax(): Promise<number> {
     await this.refresh();
     return this.problem === undefined ? 0 : this.#options.headroom.freeBytes / 2;
   }
 
-  /** Returns this broker's part in a restore. */
+  /** Returns the restorer that fills this broker's partitions in a restore. The first call reads the plan. */
   async restorerOf(restoreId: string, signal: AbortSignal): Promise<Restorer> {
     const {
       watch: { image },
@@ -374,6 +373,14 @@ export class Backup implements AsyncDisposable {
       new Restorer({ ...this.#options, plan, archive, image, signal: this.#stopping.signal });
     this.#restorers.set(restoreId, restorer);
     return restorer;
+  }
+
+  #dropEndedRestorers(): void {
+    for (const [restoreId, restorer] of this.#restorers) {
+      if (this.restores.unfinished.includes(restoreId)) continue;
+      this.#restorers.delete(restoreId);
+      void restorer.stop();
+    }
   }
 
   #archiveOf({ fromSource, summary }: RestorePlan): Archive {
@@ -392,7 +399,7 @@ export class Backup implements AsyncDisposable {
     await Promise.all([
       this.#rounds,
       this.restores.idle(),
-      ...Array.from(this.#restorers.values(), (each) => each.idle()),
+      ...Array.from(this.#restorers.values(), (each) => each.stop()),
     ]);
   }
 
