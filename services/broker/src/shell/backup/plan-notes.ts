@@ -1,0 +1,76 @@
+/** Writes the notes that warn an operator of what a planned restore will lack or do. They never change the plan. */
+import { effectiveTopicConfig, isTiered } from '@fleetmq/metadata';
+import type { Range } from '../../domain/backup/position.ts';
+import { type ClusterBackup, formatTime, type Stores } from './catalog.ts';
+import type { NamedSource } from './cut-finder.ts';
+import { listed, type TopicDraft } from './plan-request.ts';
+import type { ChosenPoints } from './restore-points.ts';
+
+const staleMs = 3_600_000;
+
+export function warnOfChanges(points: ChosenPoints, notes: string[]): void {
+  if (points.before !== undefined && points.hasLaterChanges) {
+    const [from, to] = [formatTime(points.before.timeMs), formatTime(points.after.timeMs)];
+    notes.push(
+      `Topics, settings, users or access rules changed between ${from} and ${to}. They are restored as of the earlier time, so restore to the later one to include the changes.`,
+    );
+  }
+}
+
+export function warnOfLag(
+  sources: readonly NamedSource[],
+  { history }: ClusterBackup,
+  points: ChosenPoints,
+  notes: string[],
+): void {
+  const complete = history.points.findLast(({ isComplete, round }) => isComplete && round < points.after.round);
+  const isLagging = sources.some(({ position }) => position.behindSinceMs !== 0);
+  if (isLagging && complete !== undefined) {
+    notes.push(
+      `Some partitions were not fully backed up at that time, so transactions that wrote to them may be incomplete. The backup was last complete at ${formatTime(complete.timeMs)}.`,
+    );
+  }
+  if (points.before !== undefined && sources.some(({ isInterrupted }) => isInterrupted)) {
+    notes.push(
+      `The backup of some partitions restarted around that time. That does not affect a restore to ${formatTime(points.before.timeMs)}.`,
+    );
+  }
+}
+
+/**
+ * Records keep their append times, so retention may delete them as soon as they are restored. This warns if the restored
+ * state is older than an hour or than a tenth of a topic's `retention.ms`, such as 6 minutes for a retention of an hour.
+ */
+export function warnOfRetention(
+  topics: readonly TopicDraft[],
+  config: ReadonlyMap<string, string>,
+  ageMs: number,
+  notes: string[],
+): void {
+  const expiring = topics.filter((topic) => {
+    const { deletes, retentionMs } = effectiveTopicConfig(topic, { config }, topic.replicationFactor);
+    return deletes && retentionMs !== undefined && ageMs > Math.min(staleMs, retentionMs / 10);
+  });
+  if (expiring.length === 0) return;
+  const names = listed(expiring.map(({ name }) => name));
+  notes.push(
+    `Retention applies as soon as the topics open, and may delete the oldest records of ${names}. To keep them, restore with retention.ms=-1.`,
+  );
+}
+
+export function warnOfTiering(
+  topics: readonly TopicDraft[],
+  borrowed: ReadonlySet<Range>,
+  { own }: Stores,
+  notes: string[],
+): void {
+  const names = topics.filter(({ config }) => isTiered(config)).map(({ name }) => name);
+  if (names.length === 0) return;
+  notes.push(
+    own === undefined
+      ? `This cluster has no backup.url, so these tiered topics must fit on its disks: ${listed(names)}.`
+      : `The old records of these tiered topics are copied to this cluster's backup.url, which needs space for them: ${listed(names)}.`,
+  );
+  if (borrowed.size > 0)
+    notes.push('The topics open before those records have been copied, so keep this backup until the restore is done.');
+}
