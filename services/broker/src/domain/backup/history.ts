@@ -1,25 +1,26 @@
 /**
- * A backup's history, derived from the names of its restore points. It decides which objects count and which points
- * are kept.
+ * Derives a backup's history from the names of its restore points. It decides which objects belong to that history, and
+ * which points expiry keeps.
  *
- * A deposed coordinator may still finish a round after its successor has continued from an earlier point. Each point
- * names the one that its term continues, so the newest point's ancestors form one line, and everything else is ignored.
+ * A deposed coordinator may still finish a round after its successor has taken over. For example, term 2 continues from
+ * round 7 of term 1, and term 1 then writes its own round 8. Each point names the point that its term continues from, so
+ * the history is the newest point and its ancestors. Round 8 of term 1 is not among them, and its objects are ignored.
  */
 import type { PointName, Stamp } from './names.ts';
 
-/** Points older than this are thinned out. A restore between two of them scans more records to find its cut. */
+/** Points older than `denseMs` are thinned out to one per `sparseMs`. A restore between them just scans more records. */
 const denseMs = 3_600_000;
 const sparseMs = 5 * 60_000;
 
 export class History {
-  /** The points that count, oldest first. */
+  /** The points that belong to the history, oldest first. */
   readonly points: readonly PointName[];
-  /** The rounds that count in each term of the line. */
+  /** For each term of the history, the rounds that belong to it: those greater than `after`, up to and including `last`. */
   readonly #terms = new Map<number, { readonly after: number; readonly last: number }>();
-  /** The point that the line's oldest known term continues. Earlier terms have expired, along with their strays. */
+  /** The point that the oldest listed term continues from. Expiry has already deleted any ignored objects from before it. */
   readonly #root: Stamp;
 
-  /** `listed` must be in the order of the listing, which is newest first. */
+  /** `listed` must be sorted newest first, which is the order in which the store lists points. */
   constructor(listed: readonly PointName[]) {
     let next: Stamp = { term: listed[0]?.term ?? 0, round: Number.POSITIVE_INFINITY };
     for (const { term, parentTerm, parentRound } of listed) {
@@ -45,7 +46,10 @@ export class History {
     return term <= this.#root.term && round <= this.#root.round;
   }
 
-  /** Whether an object is known not to count. These points say nothing about a later term's objects. */
+  /**
+   * Returns whether an object is certainly outside the history. If the newest point is of term 2, for example, an object of
+   * term 3 is neither included nor excluded, because that term may be about to write its first point.
+   */
   excludes(stamp: Stamp): boolean {
     return stamp.term <= (this.newest?.term ?? 0) && !this.includes(stamp);
   }
@@ -55,8 +59,9 @@ export class History {
   }
 
   /**
-   * Returns the points to keep, oldest first, so that every time from `oldestMs` on can be restored. The last complete
-   * point is kept however old it is, and so are the first and the last of each edition.
+   * Returns the points to keep, oldest first. Every time from `oldestMs` on must stay restorable, so with points at 9:58
+   * and 10:03 and an `oldestMs` of 10:00, both are kept. If the last complete point is older, the kept points start just
+   * before that one. Thinning spares the points on either side of a change of the metadata, which starts a new edition.
    */
   kept(oldestMs: number, nowMs: number): PointName[] {
     const { points } = this;

@@ -1,9 +1,9 @@
 /**
- * Rewrites archived frames for the log that they are restored into. Offsets, append times and records stay as they are.
+ * Rewrites frames from a backup for the log that they are restored into. Offsets, append times and records do not change.
  *
- * A frame gets the current leader epoch, so that replication and failover treat it as any other append. Its producer ID
- * is shifted, because a live producer whose sequence numbers the log already knew would have its records discarded as
- * duplicates.
+ * Each frame gets the current leader epoch, so that replication and failover treat it like any other append. Its producer
+ * ID is shifted too. Suppose that a restored log had sequence numbers up to 50 from producer 7, and that a running producer
+ * with the same ID then sent number 50. Without the shift, the log would discard that new batch as a duplicate.
  */
 import {
   batchField,
@@ -25,17 +25,17 @@ export interface Restamp {
 
 const producerIdMax = 2n ** 63n - 1n;
 
-/** Kafka's protocol needs producer IDs below 2^63, and 0 means that a batch has none. */
+/** Returns an ID from 1 to 2^63 - 1, because 0 means that a batch has no producer, and Kafka's protocol allows no more. */
 export function shiftProducerId(producerId: bigint, shift: bigint): bigint {
   return ((producerId + shift) % producerIdMax) + 1n;
 }
 
-/** Returns the shift that has the effect of both. */
+/** Returns one shift with the effect of both, for the backup of a restored cluster. Each shift adds 1, so 10 and 20 give 31. */
 export function combineShifts(first: bigint | undefined, second: bigint): bigint {
   return first === undefined ? second : (first + second + 1n) % producerIdMax;
 }
 
-/** `frames` must have been verified, because they get new checksums. */
+/** The caller must have verified `frames`, because their new checksums would hide any corruption. */
 export function restamp(frames: Uint8Array, { leaderEpoch, producerIdShift, checksum }: Restamp): Uint8Array {
   const pieces: Uint8Array[] = [];
   const cursor = new FrameCursor(frames);
@@ -43,7 +43,7 @@ export function restamp(frames: Uint8Array, { leaderEpoch, producerIdShift, chec
     const { baseOffset, appendTimeMs, recordCount, lastOffsetDelta } = cursor.trailer;
     const batch = frames.subarray(cursor.batchStart, cursor.end - trailerBytes);
     const { producerId } = readBatchHeader(batch);
-    // Protobuf keeps the last value of a field.
+    // The new ID is appended to the batch. Protobuf uses a field's last value, so the batch need not be encoded again.
     const writer = WireWriter.transient(16);
     if (producerId !== 0n) writer.varint64Field(batchField.producerId, shiftProducerId(producerId, producerIdShift));
     const override = writer.finish();
@@ -55,7 +55,7 @@ export function restamp(frames: Uint8Array, { leaderEpoch, producerIdShift, chec
   return concatBytes(pieces);
 }
 
-/** Returns frames without records for the offsets from `baseOffset` to `endOffset`. */
+/** Returns frames without records that take up the offsets from `fields.baseOffset` up to, but excluding, `endOffset`. */
 export function gapFrames(fields: LeaderFields, endOffset: number, checksum: Checksum): Uint8Array {
   const frames: Uint8Array[] = [];
   for (let baseOffset = fields.baseOffset; baseOffset < endOffset; baseOffset += gapOffsetsMax) {

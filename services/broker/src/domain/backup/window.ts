@@ -1,6 +1,7 @@
 /**
- * Decides which part of a partition a restore takes from the two restore points around its time. The records between
- * the points' first readings are the window, in which `cut.ts` looks for the end.
+ * Decides which part of a partition a restore can take from the two restore points around its time. For example, if the
+ * high watermark was 100 at the earlier point and 150 at the later one, the offsets below 100 are always restored. The
+ * offsets from 100 to 150 are the window, in which `cut.ts` looks for the partition's end.
  */
 import { neverComplete, type Position, type Range, rangeOf } from './position.ts';
 
@@ -11,22 +12,23 @@ export interface PositionAt {
 
 export interface Source {
   readonly position: Position;
-  /** Everything that may be restored. */
+  /** All offsets that the restore could take, including those after the window. */
   readonly range: Range;
   /** The records before this offset are always restored. */
   readonly windowOffset: number;
   /** The records from this offset on are restored only to complete a transaction. */
   readonly cutOffset: number;
-  /** The series ended, so the records from `cutOffset` up to the time cannot be restored. */
+  /** Whether the upload restarted between the points. The records from `cutOffset` up to the time cannot be restored then. */
   readonly isInterrupted?: boolean;
 }
 
-/** `isLatest` means that the restore goes up to `after`, rather than to a time before it. */
+/** Returns undefined if there is nothing to restore. `isLatest` means that the restore goes up to `after`, not to a time before it. */
 export function sourceOf(before: PositionAt, after: PositionAt, isLatest: boolean): Source | undefined {
   const [earlier, later] = [before.position, after.position];
-  // A first upload that had not finished has less than the one that replaced it.
+  // If the earlier point has only an unfinished first upload, the upload that replaced it has more records.
   const isWorthUsing = later === undefined ? earlier?.endOffset !== 0 : earlier?.behindSinceMs !== neverComplete;
-  // The later point does not have the records as they were at the time: they were deleted or replaced.
+  // The series ended between the points, for example because the topic was deleted or had an unclean election. Only the
+  // earlier point then has the records as they were at the requested time.
   if (!isLatest && earlier !== undefined && isWorthUsing && earlier.series !== later?.series) {
     const { cutOffset } = earlier;
     const range = rangeOf(earlier, before.round);
@@ -35,12 +37,14 @@ export function sourceOf(before: PositionAt, after: PositionAt, isLatest: boolea
   if (later === undefined) return undefined;
   const { cutOffset } = later;
   const own = rangeOf(later, after.round);
-  // A later base may lack records that were superseded only after the time.
+  // The range starts from the earlier point's base, because a later base may have been compacted after the time. If a key
+  // was overwritten at 10:04, for example, a restore to 10:02 still needs its old value.
   const range =
     isLatest || earlier?.series !== later.series
       ? own
       : { ...rangeOf(earlier, before.round), endOffset: own.endOffset, lastRound: own.lastRound };
-  // A restored partition's first point has its whole history, but the remote log's transactions ended before that round.
+  // The first point of a restored partition has no earlier reading, so the window would cover its whole history. The remote
+  // log can be left out of the window, because all of its transactions ended before that round.
   const settledOffset = earlier?.cutOffset || (isLatest ? (later.remote?.endOffset ?? 0) : 0);
   const windowOffset = Math.max(range.startOffset, Math.min(settledOffset, cutOffset));
   return { position: later, range, windowOffset, cutOffset };

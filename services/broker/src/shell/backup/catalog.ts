@@ -1,4 +1,4 @@
-/** Lists the backups in a store, and chooses the one that a request means. */
+/** Lists the backups in a store, and chooses the one that a request refers to. */
 import { create } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import type { ArchiveMetadata } from '@fleetmq/gen/broker/archive';
@@ -19,30 +19,30 @@ import type { Archive } from '../store/archive.ts';
 import { ObjectFailure } from '../store/object-store.ts';
 import { offsetCounts } from './term.ts';
 
-/** This cluster's place in each store that it has. */
+/** This cluster's directory in each store that it is configured with. Other clusters' backups are found beside it. */
 export interface Stores {
-  /** At `backup.url`. */
+  /** The directory in the store at `backup.url`. */
   readonly own: Archive | undefined;
-  /** At `backup.restore-url`. */
+  /** The directory in the store at `backup.restore-url`. */
   readonly source?: Archive | undefined;
   /** This cluster's `backup.name`. */
   readonly name?: string | undefined;
 }
 
 export interface ClusterBackup extends Lineage {
-  /** The cluster's name or its first host, or empty. */
+  /** The cluster's `backup.name`, or else the name of its first host, or else an empty string. */
   readonly label: string;
   readonly archive: Archive;
   readonly history: History;
   readonly newest: PointName;
-  /** The newest point's metadata, or why it cannot be read. */
+  /** The newest point's metadata, or the error if it cannot be read. */
   readonly metadata: ArchiveMetadata | DomainError;
 }
 
 interface BackupChoice {
-  /** A cluster's ID or name, or empty. */
+  /** A cluster's ID or name, or an empty string if the request names no cluster. */
   readonly clusterId: string;
-  /** Empty for any topic. */
+  /** The topic that the backup must have. With an empty string, any topic will do. */
   readonly topic: string;
   readonly timeMs?: number | undefined;
   readonly isOwnWanted: boolean;
@@ -57,7 +57,8 @@ export async function listBackups(own: Archive, signal: AbortSignal): Promise<Cl
   for (const { key } of directories) {
     if (!/^[\w-]+\/$/.test(key)) continue;
     const backup = await readBackup(own, key.slice(0, -1), signal).catch((error: unknown) => {
-      // Another program's directory may be unreadable, but a cluster's must not be overlooked.
+      // An unreadable directory such as lost+found is skipped. One that is named like a cluster ID is not, because a restore
+      // could otherwise choose an older backup without noticing.
       if (!isDomainError(error) || signal.aborted || isClusterId(key.slice(0, -1))) throw error;
     });
     if (backup !== undefined) backups.push(backup);
@@ -68,6 +69,7 @@ export async function listBackups(own: Archive, signal: AbortSignal): Promise<Cl
   );
 }
 
+/** Adds the servers that each one has replaced. If A, B and C served one name in that order, C replaces B and A. */
 async function withClaims(
   own: Archive,
   backups: readonly ClusterBackup[],
@@ -117,8 +119,8 @@ export async function readBackup(
 }
 
 /**
- * Lists both stores. Given a cluster's ID, it reads no other backup. If there is a source, a failure of the cluster's own
- * store is only added to `notes`.
+ * Lists the backups in both stores, or only those of `cluster` if that is a cluster ID. If `backup.restore-url` has any, a
+ * failure of the cluster's own store only adds a note, so that a broken store does not prevent a restore from the other.
  */
 export async function listStores(
   { own, source }: Stores,
@@ -142,7 +144,10 @@ export async function listStores(
   }
 }
 
-/** Returns the one backup that the request can mean (`lineage.ts`), and names the alternatives in `notes`. */
+/**
+ * Returns the backup that the request refers to, by the rules in `lineage.ts`, and names the alternatives in `notes`. It
+ * never guesses: if two unrelated clusters match equally well, for example, the error asks for a cluster ID.
+ */
 export async function chooseBackup(
   stores: Stores,
   { clusterId: cluster, topic, timeMs, isOwnWanted }: BackupChoice,
@@ -184,7 +189,7 @@ export function formatBackups(backups: readonly ClusterBackup[]): string {
   return texts.join(', ') + (backups.length > listedMax ? ` and ${backups.length - listedMax} more` : '');
 }
 
-/** Describes a backup without its topics. */
+/** Describes a backup without listing its topics, so it reads nothing from the store. */
 export function summarizeBackup(backup: ClusterBackup): ClusterBackupMessage {
   const { clusterId, label, isOwn, isSource, firstMs, newest, history, origin } = backup;
   return create(ClusterBackupSchema, {
@@ -233,6 +238,7 @@ function userTopics({ topics }: ArchiveMetadata): TopicState[] {
   return topics.flatMap(({ state }) => (state === undefined || state.internal ? [] : [state]));
 }
 
+/** Use it with `catch`. It returns an error that concerns one object, such as corruption, and rethrows any other. */
 export function unreadable(error: unknown): DomainError {
   if (error instanceof ObjectFailure) return error;
   if (isDomainError(error) && (error.code === 'BACKUP_CORRUPT' || error.code === 'UNSUPPORTED_VERSION')) return error;

@@ -1,8 +1,8 @@
-/** Decodes the records of an internal topic in a backup. */
+/** Decodes the records of an internal topic, such as the groups' offsets, from frames that were read from a backup. */
 import type { StoredRecord } from '@fleetmq/coordinator';
 import { type FrameCursor, openBatch, viewRecords } from '@fleetmq/record';
 
-/** Yields each record of the cursor's frame with its offset, except those for which `decode` returns undefined. */
+/** Yields each record of the cursor's current frame with its offset. It skips those for which `decode` returns undefined. */
 export function* recordsOf<Record>(
   { bytes, batchStart, end, trailer }: FrameCursor,
   decode: (stored: StoredRecord) => Record | undefined,

@@ -1,6 +1,6 @@
 /**
- * Carries the state of queues from a backup into a restore. The plan holds a small state itself. A large one need not fit in
- * memory, so the plan names the offsets of its records, and the restore reads them from the backup again.
+ * Carries the state of queues from a backup into a restore. A small state is stored in the plan itself. A large one may not
+ * fit in memory, so the plan lists only the offsets of its records, and the restore reads them from the backup again.
  */
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { decodeQueueRecord, QueueCoordinator, type QueueRecord } from '@fleetmq/coordinator';
@@ -14,16 +14,16 @@ import { type ReaderOptions, readRanges } from '../store/range-reader.ts';
 import { recordsOf } from './internal-records.ts';
 
 interface FoundQueue {
-  /** The partition of the state log that has the queue's records. */
+  /** The range of the internal topic's partition that holds this queue's state. */
   readonly range: Range;
-  /** The latest record of each slot. */
+  /** The offset and size of each slot's latest record. A slot is one separately stored part of the queue's state. */
   readonly slots: Map<number, { readonly offset: number; readonly length: number }>;
   cursors: Uint8Array | undefined;
   bytes: number;
   isLarge: boolean;
 }
 
-/** The plan holds the state of a queue up to this size. */
+/** A queue's state is stored in the plan itself unless it grows beyond this size. */
 export const plannedQueueBytesMax = 4 * 1_048_576;
 
 export class QueueStates {
@@ -35,6 +35,7 @@ export class QueueStates {
     this.#bytesMax = bytesMax;
   }
 
+  /** Takes the state records in the order of their log. A queue that has once been large stays large, even if it shrinks. */
   apply(record: QueueRecord, offset: number, range: Range): void {
     const { topicId, slot, value } = record;
     const queue = this.#queues.get(topicId) ?? {
@@ -55,7 +56,7 @@ export class QueueStates {
     if (queue.isLarge) for (const tombstone of this.#small.forget(topicId).records) this.#small.apply(tombstone);
   }
 
-  /** Returns the plan's fields for a copy of the queue whose partitions end at these offsets. */
+  /** Returns the plan's fields for one queue. `endOffsets` says where each of its partitions ends after the restore. */
   plan(
     topicId: string,
     endOffsets: readonly number[],
@@ -74,7 +75,10 @@ export class QueueStates {
   }
 }
 
-/** Yields the values of the restored queue by slot, the same ones each time. Throws BACKUP_CORRUPT if one is missing. */
+/**
+ * Yields the slot values of a large queue's restored state. Every call yields the same values in the same order, so a later
+ * coordinator can safely store them again. Throws BACKUP_CORRUPT if the backup has lost one of them.
+ */
 export async function* readQueueState(stored: StoredQueueState, reader: ReaderOptions): AsyncGenerator<Uint8Array> {
   const copy = new QueueCopy(stored.cursors, stored.endOffsets.map(Number));
   yield copy.cursors;

@@ -1,4 +1,7 @@
-/** Stores the plans of restores and their finished steps: on the brokers' disks or, below that level, in the store. */
+/**
+ * Stores the plan of each restore and the record of its finished steps. They go to the disks of all brokers in service.
+ * Below `metadata.version` 14, which introduced those files, they go to the cluster's own backup store instead.
+ */
 import { create, type DescMessage, type MessageShape } from '@bufbuild/protobuf';
 import {
   type RestorePlan,
@@ -29,7 +32,7 @@ export class RestorePlans {
     return this.#write(RestoreRecordSchema, `${restoreId}.record`, record, signal);
   }
 
-  /** Rejects with BACKUP_NOT_FOUND for an unknown ID. */
+  /** Rejects with BACKUP_NOT_FOUND if neither a broker in service nor the store has the plan. */
   async readPlan(restoreId: string, signal: AbortSignal): Promise<{ plan: RestorePlan; isInStore: boolean }> {
     if (timeOfRestore(restoreId) !== undefined) {
       const onDisk = await this.#files.read(RestorePlanSchema, `${restoreId}.plan`);
@@ -40,7 +43,10 @@ export class RestorePlans {
     throw new DomainError('BACKUP_NOT_FOUND', text);
   }
 
-  /** Rejects like `readPlan`. */
+  /**
+   * Returns the plan and the highest revision of the record that a broker in service has. That record is outdated if, for
+   * example, only a broker that is now down stored the last revision. Rejects like `readPlan`.
+   */
   async read(restoreId: string, signal: AbortSignal): Promise<{ plan: RestorePlan; record: RestoreRecord }> {
     const { plan, isInStore } = await this.readPlan(restoreId, signal);
     const name = `${restoreId}.record`;

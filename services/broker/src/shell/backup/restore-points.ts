@@ -1,4 +1,7 @@
-/** Chooses the two restore points that a restore uses, and the topics that existed at its time. */
+/**
+ * Chooses the two restore points around the requested time, and the topics that existed then. For example, with points at
+ * 10:00 and 10:05, a restore to 10:02 takes its metadata from the first, and its last records from the second.
+ */
 import { equals } from '@bufbuild/protobuf';
 import { type ArchiveMetadata, ArchiveMetadataSchema, type ArchiveTopic } from '@fleetmq/gen/broker/archive';
 import { DomainError, isDomainError } from '@fleetmq/shared';
@@ -7,20 +10,23 @@ import type { Point } from '../store/archive.ts';
 import { type ClusterBackup, formatTime } from './catalog.ts';
 
 export interface ChosenPoints {
-  /** Undefined if `after` is the first point. */
+  /** The point that precedes `after`, or undefined if `after` is the backup's first point. */
   readonly before: Point | undefined;
   readonly after: Point;
-  /** The time to cut at. It is infinite if the restore goes up to `after`. */
+  /** The time at which the records are cut off. It is Infinity if the restore takes everything up to `after`. */
   readonly timeMs: number;
-  /** The metadata of the last point that is not after the time. */
+  /** The metadata of the last point at or before that time. */
   readonly metadata: ArchiveMetadata;
-  /** The topics that only `after` has. They existed at the time if they have records from before it. */
+  /** The topics that were created between the two points. One that has records from before the time existed by then. */
   readonly newTopics: readonly ArchiveTopic[];
-  /** Whether the metadata of `after` differs. Changes have no time of their own, so some may be from before the time. */
+  /** Whether the metadata changed between the points. The backup does not say when, so the restore may lack earlier changes. */
   readonly hasLaterChanges: boolean;
 }
 
-/** An empty `topic` stands for all. Remarks for the operator are added to `notes`. */
+/**
+ * An empty `topic` means the whole cluster. If the topic had been deleted by the requested time, this chooses the last point
+ * that still had it. Remarks for the operator are added to `notes`.
+ */
 export async function choosePoints(
   backup: ClusterBackup,
   { topic, timeMs }: { readonly topic: string; readonly timeMs: number | undefined },
@@ -35,7 +41,8 @@ export async function choosePoints(
   }
   if (timeMs !== undefined && timeMs > newest.timeMs)
     notes.push(`The backup ends at ${formatTime(newest.timeMs)}, before the requested time.`);
-  // The search starts at the end, because a point is dated too late if its coordinator's clock had jumped forward.
+  // The search starts with the newest point, because a clock that jumped forward dates a point too late. If the points are
+  // dated 10:00, 15:00, 10:02 and 10:03, for example, a restore to 10:02:30 must use the last two.
   const previous = history.points.findLastIndex((point) => point.timeMs < (timeMs ?? Number.POSITIVE_INFINITY));
   const chosen = await load(backup, history.points[previous + 1] ?? newest, timeMs, signal);
   if (topic === '') return chosen;
@@ -71,7 +78,7 @@ async function load(
   wantedMs: number | undefined,
   signal: AbortSignal,
 ): Promise<ChosenPoints> {
-  /** `usable` tells which points do not depend on the object. */
+  /** Adds an earlier time to the error for a corrupt object. `usable` says which points do not need that object. */
   const advise =
     (usable: (point: PointName) => boolean) =>
     (error: unknown): never => {
@@ -92,7 +99,7 @@ async function load(
   }
   const metadata = await readMetadata(before);
   const hasLaterChanges = !equals(ArchiveMetadataSchema, metadata, later);
-  // Partitions that were added between the points may have records from before the time.
+  // Topics get their later partition count, because a partition added between the points may have records from before the time.
   const counts = new Map(later.topics.map(({ state }) => [state?.topicId, state?.partitionCount]));
   for (const { state } of metadata.topics) {
     if (state !== undefined) state.partitionCount = counts.get(state.topicId) ?? state.partitionCount;

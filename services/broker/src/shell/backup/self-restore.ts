@@ -1,8 +1,10 @@
 /**
- * `backup.restore-on-start`: makes a single node the one server of its history before it opens its port. The history's
- * newest state is the backup of the last server that has served it, whatever else is in the store.
+ * Implements `backup.restore-on-start`. Before a single server opens its port, it takes the lease on its backup name, and
+ * restores the backup of the server that last served under that name, unless its own disk is at least as new. Other backups
+ * in the store, such as that of a restore drill, are ignored.
  *
- * It never starts empty unless told to, never skips missing records, and never serves a disk that the history has left behind.
+ * The server refuses to start in three cases: it would start empty without `backup.start-empty`, the backup lacks records,
+ * or another server has served since this disk was last used.
  */
 import type { RestorePlan } from '@fleetmq/gen/broker/archive';
 import { RestoreState } from '@fleetmq/gen/client/backup';
@@ -34,7 +36,7 @@ export interface SelfRestoreOptions {
   readonly lease: Lease;
   readonly name: string;
   readonly mayStartEmpty: boolean;
-  /** Whether the server is in open mode only by default. */
+  /** Whether the server is in open mode only because `security.mode` is not set. */
   readonly isOpenByDefault: boolean;
   readonly watch: MetadataWatch;
   readonly clock: Clock;
@@ -47,13 +49,14 @@ export interface SelfRestoreOptions {
 const pollMs = 100;
 const progressMs = 5_000;
 const stallMs = 10 * 60_000;
-/** Enough for the logs to open. */
+/** Backup rounds fail until the partitions' logs have opened, and this many leave enough time for that. */
 const failedRoundsMax = 12;
 const byHand = 'start without backup.restore-on-start, run "fleetmq backup restore", and then set it again';
 
 export async function restoreOnStart(options: SelfRestoreOptions): Promise<void> {
   const { backup, lease, signal } = options;
-  // A server that cannot start must not stop the one that is running, so everything is checked before the claim too.
+  // Taking the lease stops the server that is running now. Everything is therefore checked first, so that a replacement
+  // with a wrong setting, for example, fails without causing an outage.
   const expected = await findSource(options);
   if (expected === undefined) await backUp(options);
   else if (backup.restores.closed.length === 0) await plan(expected, options);
@@ -61,8 +64,8 @@ export async function restoreOnStart(options: SelfRestoreOptions): Promise<void>
 
   const source = await findSource(options);
   if (source !== undefined) {
-    await restore(backup.restores.closed[0] ?? (await start(source, options)), options);
-    // A restore that an earlier process began may be outdated by now.
+    await waitUntilOpen(backup.restores.closed[0] ?? (await start(source, options)), options);
+    // This throws if the restore was begun by an earlier process, and another server has served since.
     await findSource(options);
   }
   if (!(await backUp(options)) && source !== undefined)
@@ -74,7 +77,7 @@ export async function restoreOnStart(options: SelfRestoreOptions): Promise<void>
   await lease.renew(signal);
 }
 
-/** Returns the backup to restore, or undefined if the server is to serve its disk. */
+/** Returns the backup to restore, or undefined if the server should serve its own disk. Throws if it must not start. */
 async function findSource(options: SelfRestoreOptions): Promise<ClusterBackup | undefined> {
   const { backup, lease, watch, signal } = options;
   const own = backup.archive();
@@ -91,6 +94,8 @@ async function findSource(options: SelfRestoreOptions): Promise<ClusterBackup | 
   const head = await readBackup(own, last, signal);
   if (hasData) {
     const lastMs = head?.lastMs ?? 0;
+    // The disk may be served if it was restored from that server's final state, or if an operator restored it after that
+    // server's last backup, for example to go back to an earlier time.
     const isLatest = origin?.clusterId === last && origin.timeMs >= lastMs;
     const isLaterChoice = (timeOfRestore(origin?.restoreId ?? '') ?? 0) > lastMs;
     if (isLatest || isLaterChoice) return undefined;
@@ -102,7 +107,7 @@ async function findSource(options: SelfRestoreOptions): Promise<ClusterBackup | 
   throw new DomainError('BACKUP_NOT_FOUND', text);
 }
 
-/** Looks for the backup of a server that ran without the setting. */
+/** No server has claimed the name yet, so this looks for the backup of one that ran without `backup.restore-on-start`. */
 async function findUnclaimed({
   backup,
   name,
@@ -124,7 +129,7 @@ async function findUnclaimed({
   );
 }
 
-/** A later point than the last complete one could split a transaction. */
+/** Plans a restore to the last complete point, because a later, incomplete point could have only part of a transaction. */
 async function plan(
   source: ClusterBackup,
   { backup, isOpenByDefault, watch, random, clock, signal }: SelfRestoreOptions,
@@ -149,7 +154,7 @@ async function plan(
   return { ...planned, automatic: true };
 }
 
-/** Returns the restore's ID. */
+/** Plans and starts the restore, and returns its ID. */
 async function start(source: ClusterBackup, options: SelfRestoreOptions): Promise<string> {
   const { backup, logger, signal } = options;
   const planned = await plan(source, options);
@@ -163,8 +168,11 @@ async function start(source: ClusterBackup, options: SelfRestoreOptions): Promis
   return restoreId;
 }
 
-/** Resolves once the topics are open. The old records of tiered topics are copied while the server runs. */
-async function restore(
+/**
+ * Waits until the restore's own task has opened the topics, and rejects if it is blocked, cancelled or stalled. The old
+ * records of tiered topics are copied later, while the server runs.
+ */
+async function waitUntilOpen(
   restoreId: string,
   { backup, clock, timers, logger, signal }: SelfRestoreOptions,
 ): Promise<void> {
@@ -178,7 +186,8 @@ async function restore(
     );
     if (topicsOpen) return;
     if (state !== RestoreState.RUNNING) throw incomplete(problems?.[0]?.reason ?? 'the restore was cancelled');
-    const [offsets, nowMs] = [Number(restoredOffsets), clock.monotonicMs()];
+    const offsets = Number(restoredOffsets);
+    const nowMs = clock.monotonicMs();
     if (offsets !== last.offsets) last = { offsets, atMs: nowMs };
     if (nowMs - last.atMs >= stallMs) throw new DomainError('TIMEOUT', `the restore makes no progress: ${retrying}`);
     if (nowMs - loggedAtMs >= progressMs) {
@@ -189,7 +198,10 @@ async function restore(
   }
 }
 
-/** Returns false if some partition stays offline. Rejects if the store fails, or has newer data than the disk. */
+/**
+ * Waits for a complete restore point of the disk, and returns false if there is none because a partition stays offline.
+ * Rejects if the store fails, or if it has newer data than the disk.
+ */
 async function backUp({ backup, timers, logger, signal }: SelfRestoreOptions): Promise<boolean> {
   const { coordinator } = backup;
   backup.startRounds();

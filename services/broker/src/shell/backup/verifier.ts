@@ -1,6 +1,7 @@
 /**
- * Verifies a backup. It reads every object and checks its checksums, and then checks that no offset is missing from the
- * oldest restore point, the newest, or the last one of a deleted topic. An object that expires meanwhile is not a problem.
+ * Verifies a backup in two steps. First it reads every object and checks its checksums. Then it checks that no offset is
+ * missing from the oldest restore point, from the newest, or from the last point of each deleted topic. Expiry continues
+ * meanwhile, so an object that is deleted after it was listed is not reported.
  */
 import { ArchiveMetadataSchema, ArchivePointSchema } from '@fleetmq/gen/broker/archive';
 import { DomainError, isDomainError } from '@fleetmq/shared';
@@ -28,14 +29,14 @@ export interface VerifyProgress {
   readonly totalObjects: number;
   readonly checkedBytes: number;
   readonly totalBytes: number;
-  /** The problems found since the previous report. */
+  /** The problems that were found since the previous report. */
   readonly problems: readonly Problem[];
 }
 
 type Listed = Partial<ChunkName> & {
   readonly directory: Directory;
   readonly object: StoredObject;
-  /** Set for a remote log's object, which may be borrowed from another store. */
+  /** The backup that holds an object of a remote log. If the object is borrowed, that may be in another store. */
   readonly holder?: Archive;
 };
 
@@ -46,7 +47,7 @@ const parsers: readonly (readonly [Directory, (name: string) => Stamp | undefine
   ['tails', parseStamp],
 ];
 
-/** Yields after each object, and once at the end. */
+/** Yields the progress at the start, after each object, and once more after the check for missing offsets. */
 export async function* verifyBackup(backup: ClusterBackup, signal: AbortSignal): AsyncGenerator<VerifyProgress> {
   const { archive, history, metadata } = backup;
   const known = isDomainError(metadata)
@@ -81,12 +82,12 @@ export async function* verifyBackup(backup: ClusterBackup, signal: AbortSignal):
   yield { ...totals, ...checked, problems: problems.filter((problem) => seen.add(problem)) };
 }
 
-/** Returns the ranges of the newest point that cannot be read completely, or none if the point itself is unreadable. */
+/** Returns the newest point's ranges that cannot be read completely. It returns none if the point itself is unreadable. */
 export async function damagedRanges(archive: Archive, signal: AbortSignal, checkOnly = false): Promise<Range[]> {
   const history = await archive.history(signal);
   const point = history.newest && (await archive.readPoint(history.newest, signal).catch(unreadable));
   if (point === undefined || point instanceof DomainError) return [];
-  // The disks no longer have the records of remote logs, so another upload would not repair those.
+  // Remote logs are left out. Their records are no longer on the disks, so another upload could not repair them.
   const ranges = Array.from(point.positions.values(), (position) => withoutRemote(rangeOf(position, point.round)));
   const damaged = new Set<Range>();
   const isWanted = (range: Range): boolean => !damaged.has(range);
@@ -103,7 +104,7 @@ export async function damagedRanges(archive: Archive, signal: AbortSignal, check
   return [...damaged];
 }
 
-/** Yields the objects of the newest point's remote logs. */
+/** Yields the objects that hold the old records of tiered topics, as of the newest point. */
 async function* remoteObjects({ archive, newest }: ClusterBackup, signal: AbortSignal): AsyncGenerator<Listed> {
   const point = await archive.readPoint(newest, signal).catch(unreadable);
   for (const position of point instanceof DomainError ? [] : point.positions.values()) {
@@ -118,7 +119,7 @@ function isDamage(error: unknown): error is DomainError {
   return (isDomainError(error) && error.code === 'BACKUP_CORRUPT') || error instanceof ObjectFailure;
 }
 
-/** Returns an object's bytes, why they cannot be read, or undefined if it has expired since it was listed. */
+/** Returns an object's bytes, or the error if it is unreadable, or undefined if it has expired since it was listed. */
 async function readListed(
   archive: Archive,
   key: string,
@@ -219,7 +220,7 @@ async function checkContinuity(
   };
   for (const name of new Set([history.newest, history.points[0]])) await check(name);
   if (problems.length === 0) return [];
-  // A point expires before its objects, so only the problems of those that are still there count.
+  // Expiry deletes a point before its objects. If a point is gone by now, its missing objects have simply expired.
   const remaining = new Set((await archive.history(signal)).points.map(formatPoint));
   return problems.flatMap(([name, problem]) => (remaining.has(formatPoint(name)) ? [problem] : []));
 }
