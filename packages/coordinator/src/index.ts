@@ -4,6 +4,7 @@ export { GroupCoordinator } from './coordinator.ts';
 export { defaultGroupLimits, type GroupLimits } from './limits.ts';
 export type { GroupDescription, GroupPage, GroupSummary } from './overview.ts';
 export { assertNativePattern, kafkaPatternLimits, TopicPatterns } from './patterns.ts';
+export { type JobEvent, type JobReport, jobEvents } from './queues/attempts.ts';
 export { QueueCoordinator } from './queues/coordinator.ts';
 export { jobOfRecord } from './queues/new-job.ts';
 export {
@@ -17,9 +18,6 @@ export {
   statusOf,
 } from './queues/overview.ts';
 export {
-  type JobEvent,
-  type JobReport,
-  jobEvents,
   jobResponseBytes,
   Queue,
   queueLeaderLeaseMs,

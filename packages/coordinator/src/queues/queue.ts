@@ -1,5 +1,5 @@
 /**
- * The rules of one queue: leases, attempts, backoff, duplicates, cancellation and limits.
+ * The rules of one queue: which jobs it admits, replaces, cancels and leases. attempts.ts decides what becomes of a leased job.
  *
  * Unlike groups, a queue changes in memory first and is stored afterwards, one record per changed page. The caller must
  * therefore commit `table.changes()` before it reveals anything, and a change that could not be stored stays pending.
@@ -7,69 +7,35 @@
  * The calls that add, cancel, retry or drop jobs throw a PageFault if they need an evicted page. Polls and `advance` never do.
  */
 
-import { jobErrorLengthMax, occurrenceOf } from '@fleetmq/shared';
+import { occurrenceOf } from '@fleetmq/shared';
 import { jobPriorityLevelsMax, LimitExceeded } from '@fleetmq/shared/internal';
+import { Attempts, type JobReport, type OnEvent } from './attempts.ts';
 import { CancelledIds } from './cancelled-ids.ts';
 import { Capacity } from './capacity.ts';
-import { backoffMsOf, limitWait } from './delays.ts';
+import { limitWait } from './delays.ts';
 import { JobIndex } from './job-index.ts';
 import type { JobTable } from './job-table.ts';
-import { keptShare } from './memory.ts';
 import { isOlder, rankOf } from './order.ts';
 import { Paging } from './paging.ts';
 import { RateWindow } from './rate-window.ts';
 import { dropJobs, expireJobs } from './removal.ts';
-import { type JobResult, Results } from './results.ts';
+import { Results } from './results.ts';
 import type { Schedule } from './schedule.ts';
 import { Tally } from './tally.ts';
 import { Timetable } from './timetable.ts';
 import { UpdatedValues } from './updated-values.ts';
 import {
-  attemptsOf,
   createJob,
   defaultQueueLimits,
   isFinished,
   isSuspect,
   type Job,
   type JobPosition,
-  type Lease,
   type Lessee,
   type NewJob,
   type QueueLimits,
   type QueueMoment,
 } from './values.ts';
-
-export interface JobReport extends JobPosition {
-  readonly leaseRequestId: number;
-  readonly outcome: 'running' | 'completed' | 'failed' | 'postponed' | 'rejected' | 'released';
-  readonly error: string;
-  /** Replaces the backoff. */
-  readonly retryAfterMs: number | undefined;
-  /** The fraction by which the backoff is shortened. */
-  readonly jitter?: number;
-  readonly stack?: string;
-  /** If a completed job has none, `error` may say why. */
-  readonly result?: Uint8Array | undefined;
-  /** For a running job. Empty keeps the last one. */
-  readonly progress?: string;
-  /** For a running job: its new value, and the request that carries it. */
-  readonly update?: { readonly value: Uint8Array; readonly requestId: number } | undefined;
-  /** For a postponed job. */
-  readonly holdsQueue?: boolean;
-}
-
-export const jobEvents = [
-  'completed',
-  'failed',
-  'postponed',
-  'released',
-  'expired',
-  'dead',
-  'cancelled',
-  'duplicate',
-] as const;
-export type JobEvent = (typeof jobEvents)[number];
-type OnEvent = (event: JobEvent, job: JobPosition) => void;
 
 /** Returns the size of the job's record, or undefined if the record is not in memory and the job cannot be sent yet. */
 export type SizeOfJob = (job: Job) => number | undefined;
@@ -78,9 +44,6 @@ export type SizeOfJob = (job: Job) => number | undefined;
 export const queueLeaderLeaseMs = 1_000;
 /** Only the first job of a response may exceed this. */
 export const jobResponseBytes = 1_048_576;
-/** The ID of a scheduled job must outlast only the appends that were in flight when the job was read. */
-const occurrenceMemoryMs = 600_000;
-const noBytes = new Uint8Array(0);
 
 export class Queue {
   readonly table: JobTable;
@@ -101,6 +64,7 @@ export class Queue {
   droppedProgressCount = 0;
   readonly #limits: QueueLimits;
   readonly #onEvent: OnEvent;
+  readonly #attempts: Attempts;
   /** From the last `advance`. */
   #moment: QueueMoment;
   /** The stand-ins at which the last `advance` stopped removing expired jobs. */
@@ -123,6 +87,17 @@ export class Queue {
     this.paging = new Paging(table, this.index, this.#limits);
     this.capacity = new Capacity(table, this.index, this.values, this.#limits, () => this.#moment);
     this.tally = new Tally(table, moment.nowMs);
+    this.#attempts = new Attempts({
+      index: this.index,
+      results: this.results,
+      values: this.values,
+      tally: this.tally,
+      limits: this.#limits,
+      hasJobUpdates: () => this.#moment.hasJobUpdates === true,
+      onEvent,
+      onProgressDropped: () => this.droppedProgressCount++,
+      onUnfinished: (job) => this.#discardIfReplaced(job),
+    });
     // A restore or a failover can end the attempt of a replaced job.
     const replaced: Job[] = [];
     table.visit((job) => void (job.isReplaced && replaced.push(job)));
@@ -176,7 +151,7 @@ export class Queue {
     const job = createJob(fields);
     const tombstone = this.index.tombstones.size === 0 ? undefined : this.table.get(fields);
     if (tombstone?.addedMs === fields.addedMs || this.cancelledIds.covers(fields)) {
-      this.#keep(job, 'cancelled', this.#moment);
+      this.results.keep(job, 'cancelled', this.#moment);
       if (tombstone === undefined) this.#onEvent('duplicate', job);
       // Cancelling a replacement must not bring back the job that it replaced.
       if (fields.ifPending === 'replace' && known !== undefined && isOlder(known, job)) this.#supersede(known, fields);
@@ -187,7 +162,10 @@ export class Queue {
     if (fields.maxWaitMs !== undefined) limitWait(job, fields.maxWaitMs, known);
     if (known !== undefined && this.originalOf(fields) === undefined) this.#supersede(known, fields);
     else if (known !== undefined) {
-      this.#keep(job, 'duplicate', this.#moment, noBytes, { partition: known.partition, offset: known.offset });
+      this.results.keep(job, 'duplicate', this.#moment, undefined, {
+        partition: known.partition,
+        offset: known.offset,
+      });
       this.#onEvent('duplicate', job);
       return undefined;
     }
@@ -236,7 +214,7 @@ export class Queue {
     const { running } = this.schedule;
     this.schedule.advance(moment.wallMs);
     while ((running.first?.lease?.expiresAtMs ?? Number.POSITIVE_INFINITY) <= moment.nowMs) {
-      this.#expire(running.first as Job, moment);
+      this.#attempts.expire(running.first as Job, moment);
     }
     this.#moment = moment;
     for (const job of [...this.index.holders]) this.#discardIfReplaced(job);
@@ -258,7 +236,7 @@ export class Queue {
   /** Ends the leases of a worker that is presumed dead, as if they had run out, and returns their number. */
   expireWorker(workerId: string, moment: QueueMoment): number {
     const jobs = [...(this.index.workers.get(workerId) ?? [])];
-    for (const job of jobs) this.#expire(job, moment);
+    for (const job of jobs) this.#attempts.expire(job, moment);
     return jobs.length;
   }
 
@@ -271,17 +249,7 @@ export class Queue {
       const isCancelled = this.results.get(report, moment)?.kind === 'cancelled';
       return report.outcome === 'completed' && !isCancelled && report.offset < this.table.cursor(report.partition);
     }
-    if (job.lease?.workerId !== workerId || job.lease.requestId !== report.leaseRequestId) return false;
-    if (job.isCancelled) {
-      if (report.outcome !== 'running') this.#finish(job, moment);
-      return false;
-    }
-    if (report.update !== undefined) this.values.set(job, report.update.value, report.update.requestId);
-    if (report.outcome === 'running') this.#extend(job, moment, report.progress);
-    else if (report.outcome === 'completed') this.#complete(job, report, moment);
-    else if (report.outcome === 'released') this.#release(job);
-    else this.#fail(job, report, moment);
-    return true;
+    return this.#attempts.report(job, workerId, report, moment);
   }
 
   /** Returns the jobs that an earlier try of this request has leased, with fresh leases. */
@@ -289,7 +257,7 @@ export class Queue {
     const jobs: Job[] = [];
     for (const job of this.index.workers.get(workerId) ?? [])
       if (job.lease?.requestId === requestId && !job.isCancelled) jobs.push(job);
-    for (const job of jobs) this.#extend(job, moment);
+    for (const job of jobs) this.#attempts.extend(job, moment);
     return jobs;
   }
 
@@ -311,7 +279,7 @@ export class Queue {
    * or page `isLoading` holds up those with a lower priority.
    */
   lease(
-    { workerId, requestId }: Lessee,
+    lessee: Lessee,
     wanted: number,
     moment: QueueMoment,
     sizeOf: SizeOfJob,
@@ -327,17 +295,11 @@ export class Queue {
       const size = sizeOf(job);
       if (size === undefined || (bytes > 0 && bytes + size > jobResponseBytes)) return false;
       bytes += size + job.error.length + (this.values.get(job)?.length ?? 0);
-      schedule.onStart(job);
-      this.index.remove(job);
-      job.state = 'acquired';
-      job.attempt++;
-      job.holdsQueue &&= false;
-      job.lease = { workerId, requestId, expiresAtMs: moment.nowMs + moment.settings.leaseMs };
-      this.index.update(job);
+      this.#attempts.start(job, lessee, moment);
       jobs.push(job);
       return true;
     };
-    let takesSuspect = suspects.size > 0 && ![...(this.index.workers.get(workerId) ?? [])].some(isSuspect);
+    let takesSuspect = suspects.size > 0 && ![...(this.index.workers.get(lessee.workerId) ?? [])].some(isSuspect);
     for (let rank = moment.settings.priorityLevels ? 1 : jobPriorityLevelsMax; rank <= jobPriorityLevelsMax; rank++) {
       if (takesSuspect && take(suspects.first, rank)) takesSuspect = false;
       for (let misses = 0; misses < runnable.length && jobs.length < jobsMax; ) {
@@ -373,14 +335,14 @@ export class Queue {
   discard(position: JobPosition, keepsResult = true): boolean {
     const job = this.table.get(position);
     if (job === undefined || isFinished(job)) return false;
-    if (keepsResult) this.#keep(job, 'cancelled', this.#moment);
+    if (keepsResult) this.results.keep(job, 'cancelled', this.#moment);
     this.#onEvent('cancelled', job);
     this.index.remove(job);
     if (occurrenceOf(job.id) === undefined) job.id = '';
     job.isCancelled = true;
     job.holdsQueue &&= false;
     this.index.update(job);
-    if (job.lease === undefined) this.#finish(job, this.#moment);
+    if (job.lease === undefined) this.#attempts.finish(job, this.#moment);
     return true;
   }
 
@@ -414,125 +376,6 @@ export class Queue {
     for (const job of this.index.tombstones) if (!this.table.mayBeRead(job)) this.index.delete(job);
   }
 
-  #extend(job: Job, { nowMs, settings }: QueueMoment, progress = ''): void {
-    const { running } = this.schedule;
-    const lease = job.lease as Lease;
-    running.remove(job);
-    lease.expiresAtMs = nowMs + settings.leaseMs;
-    running.push(job);
-    if (progress === '') return;
-    const others = this.index.progressLength - (lease.progress?.length ?? 0);
-    const fits = others + progress.length <= this.#extraTextMax;
-    lease.progress = fits ? progress : '';
-    this.index.progressLength = others + lease.progress.length;
-    if (!fits) this.droppedProgressCount++;
-  }
-
-  get #extraTextMax(): number {
-    return (keptShare(this.#limits) * this.#limits.textMax) / 4;
-  }
-
-  #complete(job: Job, { result, error }: JobReport, moment: QueueMoment): void {
-    if (result !== undefined) this.#keep(job, 'returned', moment, result);
-    else
-      this.#keep(
-        job,
-        'unreported',
-        moment,
-        error === '' ? noBytes : new TextEncoder().encode(error.slice(0, jobErrorLengthMax)),
-      );
-    this.tally.completed++;
-    this.#onEvent('completed', job);
-    this.#finish(job, moment);
-  }
-
-  #keep(
-    job: Job,
-    kind: JobResult['kind'],
-    { wallMs, settings, hasJobOptions }: QueueMoment,
-    bytes: Uint8Array = noBytes,
-    original?: JobPosition,
-  ): void {
-    const isNotice = kind === 'cancelled' || (kind === 'duplicate' && hasJobOptions);
-    if (settings.keepResultsMs === 0 && !isNotice) return;
-    const id = original === undefined ? job.id : '';
-    const { partition, offset, addedMs } = job;
-    this.results.add({
-      partition,
-      offset,
-      addedMs,
-      finishedMs: wallMs,
-      kind,
-      attempt: attemptsOf(job),
-      original,
-      id,
-      bytes,
-      ...(job.keyText && { keyText: job.keyText }),
-    });
-  }
-
-  /** Forgets everything about a job except its ID. */
-  #finish(job: Job, { wallMs, settings }: QueueMoment): void {
-    if (job.id === '') {
-      this.index.delete(job);
-      return;
-    }
-    this.#endLease(job);
-    job.state = 'acknowledged';
-    job.dueMs = occurrenceOf(job.id) === undefined ? wallMs : wallMs + occurrenceMemoryMs - settings.deduplicationMs;
-    job.error = '';
-    job.stack &&= '';
-    this.index.update(job);
-  }
-
-  #release(job: Job): void {
-    this.#onEvent('released', job);
-    this.#endLease(job);
-    job.attempt--;
-    this.#afterAttempt(job);
-  }
-
-  #fail(job: Job, report: JobReport, { wallMs, settings }: QueueMoment): void {
-    const { outcome, error, stack = '' } = report;
-    const failures = attemptsOf(job) - job.expirations;
-    const doublings = outcome === 'postponed' ? (job.postponements ?? 0) : failures - 1;
-    const delayMs = Math.ceil(
-      report.retryAfterMs ?? backoffMsOf(job, doublings, settings) * (1 - (report.jitter ?? 0)),
-    );
-    if (outcome !== 'postponed') this.tally.failed++;
-    this.#onEvent(outcome === 'postponed' ? outcome : 'failed', job);
-    this.#endLease(job);
-    job.error = error.slice(0, jobErrorLengthMax).toWellFormed();
-    // `wallMs` is rounded down.
-    job.dueMs = delayMs === 0 ? wallMs : wallMs + delayMs + 1;
-    if (outcome === 'postponed') job.postponements = doublings + 1;
-    else if (outcome === 'rejected' || failures >= (job.attemptsMax ?? settings.attempts))
-      this.#archive(job, wallMs, stack);
-    if (outcome === 'postponed' && report.holdsQueue) job.holdsQueue = true;
-    this.#afterAttempt(job);
-  }
-
-  /** Only a suspect can die of an expired lease, because any other job may have shared its worker with the culprit. */
-  #expire(job: Job, moment: QueueMoment): void {
-    if (job.isCancelled) {
-      this.#finish(job, moment);
-      return;
-    }
-    const { wallMs, settings } = moment;
-    const { workerId } = job.lease as Lease;
-    this.#onEvent('expired', job);
-    this.#endLease(job);
-    job.error = `the lease expired: worker ${workerId} crashed, lost its connection or blocked its event loop`;
-    if (isSuspect(job) && attemptsOf(job) >= (job.attemptsMax ?? settings.attempts)) this.#archive(job, wallMs);
-    job.expirations++;
-    this.#afterAttempt(job);
-  }
-
-  #afterAttempt(job: Job): void {
-    this.index.update(job);
-    this.#discardIfReplaced(job);
-  }
-
   /** A retry of a replaced job would write its older value last. */
   #discardIfReplaced(job: Job): void {
     if (job.isReplaced && this.#canBeReplacedNow(job)) this.discard(job, this.#moment.settings.keepResultsMs > 0);
@@ -542,19 +385,5 @@ export class Queue {
   #canBeReplacedNow(job: Job): boolean {
     const isHolding = job.holdsQueue === true && !this.schedule.isDue(job);
     return job.state === 'available' && !isHolding;
-  }
-
-  #archive(job: Job, wallMs: number, stack = ''): void {
-    if (this.#moment.hasJobUpdates || this.index.stackLength < this.#extraTextMax) job.stack = stack;
-    this.#onEvent('dead', job);
-    job.state = 'archived';
-    job.dueMs = wallMs;
-  }
-
-  /** Leaves the job out of the indexes, for the caller to finish the change. */
-  #endLease(job: Job): void {
-    this.index.remove(job);
-    job.state = 'available';
-    job.lease = undefined;
   }
 }

@@ -11,7 +11,7 @@ import { Heap, type HeapItem } from './heap.ts';
 import type { JobTable } from './job-table.ts';
 import { keptResultBytes, keptShare, resultBlockBytes, resultsBytesMax } from './memory.ts';
 import { attachmentKind, attachmentWriter } from './record-codec.ts';
-import type { JobPosition, QueueLimits, QueueMoment } from './values.ts';
+import { attemptsOf, type Job, type JobPosition, type QueueLimits, type QueueMoment } from './values.ts';
 
 const kinds = ['returned', 'unreported', 'cancelled', 'duplicate'] as const;
 const hasKey = 4;
@@ -46,6 +46,7 @@ const blockBytes = 262_144;
 const resultBytes = 40;
 /** Every queue knows of a cancellation or a duplicate for this long, so that its caller can learn of it. */
 export const noticeMs = 60_000;
+const noBytes = new Uint8Array(0);
 const [encoder, decoder] = [new TextEncoder(), new TextDecoder('utf-8', { ignoreBOM: true })];
 
 export class Results {
@@ -95,6 +96,32 @@ export class Results {
       }
     }
     return results.sort(newestFirst);
+  }
+
+  /** Adds the result of a job, if its queue keeps results or its caller needs a notice. */
+  keep(
+    job: Job,
+    kind: JobResult['kind'],
+    { wallMs, settings, hasJobOptions }: QueueMoment,
+    bytes: Uint8Array = noBytes,
+    original?: JobPosition,
+  ): void {
+    const isNotice = kind === 'cancelled' || (kind === 'duplicate' && hasJobOptions);
+    if (settings.keepResultsMs === 0 && !isNotice) return;
+    const id = original === undefined ? job.id : '';
+    const { partition, offset, addedMs } = job;
+    this.add({
+      partition,
+      offset,
+      addedMs,
+      finishedMs: wallMs,
+      kind,
+      attempt: attemptsOf(job),
+      original,
+      id,
+      bytes,
+      ...(job.keyText && { keyText: job.keyText }),
+    });
   }
 
   add(result: JobResult): void {

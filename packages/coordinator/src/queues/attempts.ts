@@ -1,0 +1,209 @@
+/**
+ * Starts and ends the attempts of a queue's jobs. It decides whether a job whose lease has ended is finished, dead or due
+ * again, and when.
+ */
+import { jobErrorLengthMax, occurrenceOf } from '@fleetmq/shared';
+import { backoffMsOf } from './delays.ts';
+import type { JobIndex } from './job-index.ts';
+import { keptShare } from './memory.ts';
+import type { Results } from './results.ts';
+import type { Tally } from './tally.ts';
+import type { UpdatedValues } from './updated-values.ts';
+import {
+  attemptsOf,
+  isSuspect,
+  type Job,
+  type JobPosition,
+  type Lease,
+  type Lessee,
+  type QueueLimits,
+  type QueueMoment,
+} from './values.ts';
+
+export interface JobReport extends JobPosition {
+  readonly leaseRequestId: number;
+  readonly outcome: 'running' | 'completed' | 'failed' | 'postponed' | 'rejected' | 'released';
+  readonly error: string;
+  /** Replaces the backoff. */
+  readonly retryAfterMs: number | undefined;
+  /** The fraction by which the backoff is shortened. */
+  readonly jitter?: number;
+  readonly stack?: string;
+  /** If a completed job has none, `error` may say why. */
+  readonly result?: Uint8Array | undefined;
+  /** For a running job. Empty keeps the last one. */
+  readonly progress?: string;
+  /** For a running job: its new value, and the request that carries it. */
+  readonly update?: { readonly value: Uint8Array; readonly requestId: number } | undefined;
+  /** For a postponed job. */
+  readonly holdsQueue?: boolean;
+}
+
+export const jobEvents = [
+  'completed',
+  'failed',
+  'postponed',
+  'released',
+  'expired',
+  'dead',
+  'cancelled',
+  'duplicate',
+] as const;
+export type JobEvent = (typeof jobEvents)[number];
+export type OnEvent = (event: JobEvent, job: JobPosition) => void;
+
+interface AttemptParts {
+  readonly index: JobIndex;
+  readonly results: Results;
+  readonly values: UpdatedValues;
+  readonly tally: Tally;
+  readonly limits: QueueLimits;
+  readonly hasJobUpdates: () => boolean;
+  readonly onEvent: OnEvent;
+  /** Called when a job's progress is not kept, at a limit. */
+  readonly onProgressDropped: () => void;
+  /** Called after an attempt has ended without finishing its job. */
+  readonly onUnfinished: (job: Job) => void;
+}
+
+/** The ID of a scheduled job must outlast only the appends that were in flight when the job was read. */
+const occurrenceMemoryMs = 600_000;
+
+export class Attempts {
+  readonly #parts: AttemptParts;
+  readonly #index: JobIndex;
+
+  constructor(parts: AttemptParts) {
+    this.#parts = parts;
+    this.#index = parts.index;
+  }
+
+  start(job: Job, { workerId, requestId }: Lessee, moment: QueueMoment): void {
+    this.#index.schedule.onStart(job);
+    this.#index.remove(job);
+    job.state = 'acquired';
+    job.attempt++;
+    job.holdsQueue &&= false;
+    job.lease = { workerId, requestId, expiresAtMs: moment.nowMs + moment.settings.leaseMs };
+    this.#index.update(job);
+  }
+
+  /** Returns false if the worker does not hold that lease, or the job is cancelled. */
+  report(job: Job, workerId: string, report: JobReport, moment: QueueMoment): boolean {
+    if (job.lease?.workerId !== workerId || job.lease.requestId !== report.leaseRequestId) return false;
+    if (job.isCancelled) {
+      if (report.outcome !== 'running') this.finish(job, moment);
+      return false;
+    }
+    if (report.update !== undefined) this.#parts.values.set(job, report.update.value, report.update.requestId);
+    if (report.outcome === 'running') this.extend(job, moment, report.progress);
+    else if (report.outcome === 'completed') this.#complete(job, report, moment);
+    else if (report.outcome === 'released') this.#release(job);
+    else this.#fail(job, report, moment);
+    return true;
+  }
+
+  extend(job: Job, { nowMs, settings }: QueueMoment, progress = ''): void {
+    const { running } = this.#index.schedule;
+    const lease = job.lease as Lease;
+    running.remove(job);
+    lease.expiresAtMs = nowMs + settings.leaseMs;
+    running.push(job);
+    if (progress === '') return;
+    const others = this.#index.progressLength - (lease.progress?.length ?? 0);
+    const fits = others + progress.length <= this.#extraTextMax;
+    lease.progress = fits ? progress : '';
+    this.#index.progressLength = others + lease.progress.length;
+    if (!fits) this.#parts.onProgressDropped();
+  }
+
+  get #extraTextMax(): number {
+    return (keptShare(this.#parts.limits) * this.#parts.limits.textMax) / 4;
+  }
+
+  #complete(job: Job, { result, error }: JobReport, moment: QueueMoment): void {
+    const { results } = this.#parts;
+    const reason = error === '' ? undefined : new TextEncoder().encode(error.slice(0, jobErrorLengthMax));
+    if (result !== undefined) results.keep(job, 'returned', moment, result);
+    else results.keep(job, 'unreported', moment, reason);
+    this.#parts.tally.completed++;
+    this.#parts.onEvent('completed', job);
+    this.finish(job, moment);
+  }
+
+  /** Forgets everything about a job except its ID. */
+  finish(job: Job, { wallMs, settings }: QueueMoment): void {
+    if (job.id === '') {
+      this.#index.delete(job);
+      return;
+    }
+    this.#endLease(job);
+    job.state = 'acknowledged';
+    job.dueMs = occurrenceOf(job.id) === undefined ? wallMs : wallMs + occurrenceMemoryMs - settings.deduplicationMs;
+    job.error = '';
+    job.stack &&= '';
+    this.#index.update(job);
+  }
+
+  #release(job: Job): void {
+    this.#parts.onEvent('released', job);
+    this.#endLease(job);
+    job.attempt--;
+    this.#afterAttempt(job);
+  }
+
+  #fail(job: Job, report: JobReport, { wallMs, settings }: QueueMoment): void {
+    const { outcome, error, stack = '' } = report;
+    const failures = attemptsOf(job) - job.expirations;
+    const doublings = outcome === 'postponed' ? (job.postponements ?? 0) : failures - 1;
+    const delayMs = Math.ceil(
+      report.retryAfterMs ?? backoffMsOf(job, doublings, settings) * (1 - (report.jitter ?? 0)),
+    );
+    if (outcome !== 'postponed') this.#parts.tally.failed++;
+    this.#parts.onEvent(outcome === 'postponed' ? outcome : 'failed', job);
+    this.#endLease(job);
+    job.error = error.slice(0, jobErrorLengthMax).toWellFormed();
+    // `wallMs` is rounded down.
+    job.dueMs = delayMs === 0 ? wallMs : wallMs + delayMs + 1;
+    if (outcome === 'postponed') job.postponements = doublings + 1;
+    else if (outcome === 'rejected' || failures >= (job.attemptsMax ?? settings.attempts))
+      this.#archive(job, wallMs, stack);
+    if (outcome === 'postponed' && report.holdsQueue) job.holdsQueue = true;
+    this.#afterAttempt(job);
+  }
+
+  /** Only a suspect can die of an expired lease, because any other job may have shared its worker with the culprit. */
+  expire(job: Job, moment: QueueMoment): void {
+    if (job.isCancelled) {
+      this.finish(job, moment);
+      return;
+    }
+    const { wallMs, settings } = moment;
+    const { workerId } = job.lease as Lease;
+    this.#parts.onEvent('expired', job);
+    this.#endLease(job);
+    job.error = `the lease expired: worker ${workerId} crashed, lost its connection or blocked its event loop`;
+    if (isSuspect(job) && attemptsOf(job) >= (job.attemptsMax ?? settings.attempts)) this.#archive(job, wallMs);
+    job.expirations++;
+    this.#afterAttempt(job);
+  }
+
+  #afterAttempt(job: Job): void {
+    this.#index.update(job);
+    this.#parts.onUnfinished(job);
+  }
+
+  #archive(job: Job, wallMs: number, stack = ''): void {
+    if (this.#parts.hasJobUpdates() || this.#index.stackLength < this.#extraTextMax) job.stack = stack;
+    this.#parts.onEvent('dead', job);
+    job.state = 'archived';
+    job.dueMs = wallMs;
+  }
+
+  /** Leaves the job out of the indexes, for the caller to finish the change. */
+  #endLease(job: Job): void {
+    this.#index.remove(job);
+    job.state = 'available';
+    job.lease = undefined;
+  }
+}
