@@ -2,7 +2,7 @@
  * Starts and ends the attempts of a queue's jobs. It decides whether a job whose lease has ended is finished, dead or due
  * again, and when.
  */
-import { jobErrorLengthMax, occurrenceOf } from '@fleetmq/shared';
+import { assert, jobErrorLengthMax, occurrenceOf } from '@fleetmq/shared';
 import { backoffMsOf } from './delays.ts';
 import type { JobIndex } from './job-index.ts';
 import { keptShare } from './memory.ts';
@@ -14,7 +14,6 @@ import {
   isSuspect,
   type Job,
   type JobPosition,
-  type Lease,
   type Lessee,
   type QueueLimits,
   type QueueMoment,
@@ -79,6 +78,7 @@ export class Attempts {
   }
 
   start(job: Job, { workerId, requestId }: Lessee, moment: QueueMoment): void {
+    assert(job.state === 'available', 'only a waiting job can be leased');
     this.#index.schedule.onStart(job);
     this.#index.remove(job);
     job.state = 'acquired';
@@ -104,11 +104,12 @@ export class Attempts {
   }
 
   extend(job: Job, { nowMs, settings }: QueueMoment, progress = ''): void {
-    const { running } = this.#index.schedule;
-    const lease = job.lease as Lease;
-    running.remove(job);
+    // If stored state has two started jobs with one key, this need not be the heap of the running jobs.
+    const { heap, lease } = job;
+    assert(heap !== undefined && lease !== undefined, 'only a running job has a lease to extend');
+    heap.remove(job);
     lease.expiresAtMs = nowMs + settings.leaseMs;
-    running.push(job);
+    heap.push(job);
     if (progress === '') return;
     const others = this.#index.progressLength - (lease.progress?.length ?? 0);
     const fits = others + progress.length <= this.#extraTextMax;
@@ -179,7 +180,8 @@ export class Attempts {
       return;
     }
     const { wallMs, settings } = moment;
-    const { workerId } = job.lease as Lease;
+    assert(job.lease !== undefined, 'a lease has ended twice');
+    const { workerId } = job.lease;
     this.#parts.onEvent('expired', job);
     this.#endLease(job);
     job.error = `the lease expired: worker ${workerId} crashed, lost its connection or blocked its event loop`;

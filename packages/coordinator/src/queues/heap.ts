@@ -1,4 +1,5 @@
 /** A binary min-heap. Each item knows its position, so any item can be removed in logarithmic time. */
+import { assert } from '@fleetmq/shared';
 
 export interface HeapItem<Item extends HeapItem<Item>> {
   /** The one heap that holds the item. */
@@ -34,11 +35,13 @@ export class Heap<Item extends HeapItem<Item>> {
   }
 
   push(item: Item): void {
+    assert(item.heap === undefined, 'an item can be in only one heap');
     item.heap = this;
     this.#settle(item, this.#items.push(item) - 1);
   }
 
   remove(item: Item): void {
+    assert(this.#items[item.heapIndex] === item, 'an item was removed from a heap that does not hold it');
     const last = this.#items.pop() as Item;
     item.heap = undefined;
     if (last !== item) this.#settle(last, item.heapIndex);

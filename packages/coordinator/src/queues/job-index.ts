@@ -2,6 +2,7 @@
  * Keeps the indexes of a queue's jobs in step with its table. They are never stored. Call `remove` before any field of a job
  * changes, and `update` afterwards.
  */
+import { assert } from '@fleetmq/shared';
 import type { PageSummary } from './evicted-page.ts';
 import type { JobTable } from './job-table.ts';
 import { bytesOfEvictedPage, bytesOfJob, evictedIdBytes } from './memory.ts';
@@ -94,6 +95,7 @@ export class JobIndex {
 
   remove(job: Job): void {
     const { id, lease } = job;
+    assert(job.heap !== undefined || this.tombstones.has(job), 'a job was removed from the indexes twice');
     this.schedule.remove(job);
     this.#count(job, -1);
     if (id !== '') this.ids.delete(id);
@@ -106,6 +108,7 @@ export class JobIndex {
 
   #enter(job: Job): void {
     const { id, lease } = job;
+    assert((job.state === 'acquired') === (lease !== undefined), 'a job has a lease exactly while it is running');
     (isTombstone(job) ? this.tombstones : this.schedule).add(job);
     this.#count(job, 1);
     if (id !== '') this.ids.set(id, job);
@@ -129,6 +132,8 @@ export class JobIndex {
     this.stackLength += sign * stack.length;
     this.progressLength += sign * (job.lease?.progress?.length ?? 0);
     if (isDebounced(job)) this.debouncedCount += sign;
+    const least = Math.min(this.unfinishedBytes, this.rememberedBytes, this.deadCount, this.progressLength);
+    assert(least >= 0, 'a job was changed while it was in the indexes');
   }
 
   #countEvicted(summary: PageSummary, standInCount: number, sign: number): void {

@@ -53,14 +53,34 @@ export class JobTable {
     for (const [slot, { value, logOffset }] of stored) {
       this.#lastSlot = Math.max(this.#lastSlot, slot);
       this.#logOffsets[slot] = logOffset;
-      if (!(value instanceof Uint8Array)) this.#insert(value, slot, value.summary);
+      if (!(value instanceof Uint8Array)) this.#insertStored(value, slot, value.summary);
       else if (slot === cursorsSlot) this.#cursors = decodeCursors(value);
       else if (openAttachment(value) !== undefined) this.attachments.set(slot, value);
-      else this.#insert(decodePage(value), slot, undefined);
+      else this.#insertStored(decodePage(value), slot, undefined);
     }
     this.#storedCursors = [...this.#cursors];
     for (let slot = this.#lastSlot; slot > cursorsSlot; slot--) if (!stored.has(slot)) this.#freeSlots.push(slot);
     for (const page of this.pages()) this.#forgetUnread(page);
+  }
+
+  /** Two slots have the same page if a repair of the state log has given up the deletion of one. The newer record counts. */
+  #insertStored(stored: Page, slot: number, summary: PageSummary | undefined): void {
+    const rival = this.#pages[stored.partition]?.get(stored.number);
+    if (rival !== undefined && this.logOffsetOf(rival.slot) > this.logOffsetOf(slot)) {
+      this.#deleteObsolete(slot, summary);
+      return;
+    }
+    if (rival !== undefined) {
+      this.loaded.delete(rival);
+      this.#deleteObsolete(rival.slot, rival.summary);
+    }
+    this.#insert(stored, slot, summary);
+  }
+
+  #deleteObsolete(slot: number, summary: PageSummary | undefined): void {
+    this.evictedIds.delete(slot, summary?.idHashes);
+    this.#evicted.delete(slot);
+    this.detach(slot);
   }
 
   /** A failover can leave jobs past the cursor. They will be read again, so they must not run before that. */
@@ -130,7 +150,11 @@ export class JobTable {
       this.#pageOf(job) ?? this.#insert({ partition, number: pageOf(offset), jobs: [] }, this.newSlot(), undefined);
     const jobs = jobsOf(page);
     if (offset > (jobs.at(-1)?.offset ?? -1)) jobs.push(job);
-    else jobs.splice(lowerBound(jobs, offset), 0, job);
+    else {
+      const index = lowerBound(jobs, offset);
+      assert(jobs[index]?.offset !== offset, 'two jobs have the same position');
+      jobs.splice(index, 0, job);
+    }
     this.touch(job);
   }
 
@@ -144,8 +168,10 @@ export class JobTable {
 
   delete(job: Job): void {
     const { jobs } = this.#pageOf(job) as TablePage;
+    const index = lowerBound(jobs, job.offset);
+    assert(jobs[index] === job, 'a job was deleted that is not in its page');
     this.touch(job);
-    jobs.splice(lowerBound(jobs, job.offset), 1);
+    jobs.splice(index, 1);
   }
 
   /** Deletes all jobs of a page, without loading it. */
@@ -156,6 +182,7 @@ export class JobTable {
 
   /** Evicts a page, or without a summary loads it. */
   replace(page: TablePage, jobs: Job[], summary: PageSummary | undefined): void {
+    assert(summary === undefined || !this.#dirty.has(page.slot), 'a page was evicted before its changes were stored');
     this.evictedIds.delete(page.slot, page.summary?.idHashes);
     this.evictedIds.add(page.slot, summary?.idHashes);
     page.jobs = jobs;

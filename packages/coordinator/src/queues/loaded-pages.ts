@@ -1,4 +1,5 @@
 /** The loaded pages that are worth evicting, in the order of their last use, with their estimated heap. */
+import { assert } from '@fleetmq/shared';
 import { bytesOfJobs, isWorthEvicting } from './memory.ts';
 import type { TablePage } from './table-page.ts';
 
@@ -18,6 +19,7 @@ export class LoadedPages {
   delete(page: TablePage): void {
     this.bytes -= this.#sizes.get(page) ?? 0;
     this.#sizes.delete(page);
+    assert(this.#sizes.size > 0 ? this.bytes > 0 : this.bytes === 0, 'the loaded pages do not add up to their size');
   }
 
   /** Least recently used first. */

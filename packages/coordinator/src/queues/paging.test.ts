@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { Harness, offsetsOf } from '../testing/queue-harness.ts';
 import { firstUnfinishedOffset, jobsFrom, overviewOf, unfinishedOffsets } from './overview.ts';
+import { encodeQueueRecord } from './record-codec.ts';
 
 const level21 = { hasJobOptions: true, hasJobUpdates: true };
 
@@ -80,6 +81,7 @@ test('in any history, a queue that evicts its pages does exactly what one does t
         const answer = apply(here, each);
         here.pass(0);
         here.evict();
+        assertIndexed(here.queue);
         const { deadCount, rememberedCount, debouncedCount } = here.queue.index;
         const counts = { ...overviewOf(here.queue, here.timeMs), deadCount, rememberedCount, debouncedCount };
         return { answer, counts, first: firstUnfinishedOffset(here.queue, 0) };
@@ -94,6 +96,18 @@ test('in any history, a queue that evicts its pages does exactly what one does t
   fc.assert(property, { seed: 1, numRuns: 25, endOnFailure: true });
   assert.ok(loadCount > 1_000, `only ${loadCount} pages were loaded`);
 });
+
+/** Every job in memory is in exactly one part of the schedule, and no key has two jobs that may run. */
+function assertIndexed({ table, schedule }) {
+  const jobs = [...table.pages()].flatMap((page) => page.jobs);
+  const heaps = [schedule.delayed, schedule.overdue, schedule.running, schedule.dead, schedule.remembered];
+  const scheduled = heaps.reduce((sum, { size }) => sum + size, schedule.runnableCount + schedule.blockedCount);
+  assert.equal(scheduled, jobs.length);
+  const unblocked = [schedule.running, schedule.suspects, ...schedule.returning];
+  const mayRun = (job) => unblocked.includes(job.heap) || schedule.runnable.some((line) => line.has(job));
+  const keys = jobs.filter((job) => job.key !== 0 && mayRun(job)).map(({ key }) => key);
+  assert.equal(new Set(keys).size, keys.length);
+}
 
 function optionsOf(n) {
   return {
@@ -159,6 +173,26 @@ test('an evicted page that was stored without its cursor is read again, and no j
   assert.deepEqual(here.lease(), []);
   for (let n = 0; n < 300; n++) assert.notEqual(here.add({ id: `${n}` }), undefined);
   assert.equal(here.lease(1_000).length, 300);
+});
+
+test('a page whose deletion was given up by a repair yields to its newer copy in another slot', () => {
+  for (const loadedBytes of [0, Infinity]) {
+    for (const isSlotOlder of [false, true]) {
+      const here = new Evicting({}, { loadedBytes });
+      for (let n = 0; n < 50; n++) here.add({ id: `${n}` });
+      const [page, cursors] = here.queue.table.changes();
+      const obsolete = { ...page, slot: 9 };
+      here.queue.drop(0, 0, 10);
+      const [current] = here.queue.table.changes();
+      const records = [...(isSlotOlder ? [page] : []), obsolete, current, cursors];
+      here.log = records.map(encodeQueueRecord);
+      here.failOver();
+      here.evict();
+      assert.deepEqual(here.queue.table.slots(), [0, page.slot]);
+      assert.notEqual(here.add({ id: '0' }), undefined);
+      assert.equal(here.lease().length, 41);
+    }
+  }
 });
 
 test('a purge frees the IDs of evicted pages without loading them', () => {

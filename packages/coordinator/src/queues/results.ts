@@ -6,7 +6,7 @@
  * original's partition and offset, and then its ID and its bytes, each after its length. From metadata.version 20, the
  * kind may have the flag `hasKey`, and the key then follows in the same way.
  */
-import type { WireReader } from '@fleetmq/shared';
+import { assert, type WireReader } from '@fleetmq/shared';
 import { Heap, type HeapItem } from './heap.ts';
 import type { JobTable } from './job-table.ts';
 import { keptResultBytes, keptShare, resultBlockBytes, resultsBytesMax } from './memory.ts';
@@ -208,6 +208,7 @@ export class Results {
     this.#blocks.remove(block);
     this.#count -= block.results.length;
     this.#size -= block.size;
+    assert(this.#blocks.size > 0 || (this.#count === 0 && this.#size === 0), 'results are counted without a block');
     for (const result of block.results) {
       const byOffset = this.#byPosition[result.partition];
       if (byOffset?.get(result.offset) === result) byOffset.delete(result.offset);
