@@ -304,6 +304,10 @@ class Lookup {
   async #take(candidate: Candidate, erasures: Erasures): Promise<boolean> {
     const { key, offset, locator } = candidate;
     const offsets = { from: offset, to: offset + 1 };
+    assert(
+      this.#isDescending ? offset < this.#offset : offset >= this.#offset,
+      'a lookup would return an offset twice',
+    );
     const isErased = locator !== undefined && (await erasures.cover(key, offsets));
     // If the read is interrupted, the next call need not repeat the search.
     this.#offset = this.#isDescending ? offsets.to : offsets.from;

@@ -1,6 +1,14 @@
 /** What the key indexes of one broker share, so that their memory, open files and concurrency are limited together. */
 import type { Codecs } from '@fleetmq/record';
-import { type Checksum, type Disk, type DiskFile, isDomainError, type Logger, Semaphore } from '@fleetmq/shared';
+import {
+  assert,
+  type Checksum,
+  type Disk,
+  type DiskFile,
+  isDomainError,
+  type Logger,
+  Semaphore,
+} from '@fleetmq/shared';
 import type { PageRef } from './pages.ts';
 
 export interface KeyIndexLimits {
@@ -110,6 +118,7 @@ export class KeyIndexResources {
 
   /** Accounts for a run in memory. If there are too many, it evicts the oldest, which their indexes then drop. */
   hold(run: UnwrittenRun): void {
+    assert(!this.#unwritten.has(run), 'the memory of a run was counted twice');
     this.#unwrittenBytes += run.sizeBytes;
     for (const oldest of this.#unwritten) {
       if (this.#unwrittenBytes <= this.limits.unwrittenBytes) break;

@@ -16,8 +16,10 @@ function afterReading(step: (member: PullMember) => Promise<unknown>): () => voi
     method(PullCall.prototype, 'run').withAnswer(async (running) => {
       const pulled = await running;
       const member = pulled.cursor && members.get(pulled.cursor);
+      // The member would notice messages in its page, and the simulator's own checks would then not be tested.
+      const pieces = (pulled.pieces as Uint8Array[]).splice(0);
       if (member !== undefined) await step(member);
-      return pulled;
+      return { ...pulled, pieces };
     }),
   );
 }

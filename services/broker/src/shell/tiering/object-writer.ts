@@ -4,7 +4,7 @@
  */
 import type { EndedTransaction } from '@fleetmq/log';
 import type { MetadataImage, RemoteLog } from '@fleetmq/metadata';
-import { DomainError, type Logger, type Random } from '@fleetmq/shared';
+import { assert, DomainError, type Logger, type Random } from '@fleetmq/shared';
 import { gapFrames } from '../../domain/backup/restamp.ts';
 import { summarize } from '../../domain/tiering/frames.ts';
 import { formatRemote, remoteDirectory } from '../../domain/tiering/names.ts';
@@ -56,7 +56,10 @@ export class ObjectWriter {
     const series = continuedSeries(remote, this.#uncleanEpoch, hasStrays) ?? this.#randomId();
     const log = replica.openLog();
     const { parts, leases } = await readRun({ replica, log }, series, from, upTo, objectBytes, partBytes);
-    const aborted = [...log.abortedTransactions(from, (parts.at(-1) as Part).endOffset)];
+    const { startOffset } = parts[0] as Part;
+    const { endOffset } = parts.at(-1) as Part;
+    assert(startOffset <= from && from < endOffset, 'an object must continue the remote log without a gap');
+    const aborted = [...log.abortedTransactions(from, endOffset)];
     const extension = await this.#write(archive, remote, { from, parts, aborted });
     for (const lease of leases) lease?.release();
     return extension;

@@ -10,6 +10,7 @@
  */
 import type { EndedTransaction } from '@fleetmq/log';
 import {
+  assert,
   type Clock,
   CountedLease,
   DomainError,
@@ -196,6 +197,7 @@ export class ReadCache {
 
   /** Notes that a reader has taken these offsets, which may be none. */
   onRead(piece: Piece, from: number, upTo: number): void {
+    assert(piece.frames !== undefined && piece.state !== undefined, 'only a cached piece can be read');
     const wasRead = isRead(piece);
     piece.readFrom = Math.min(piece.readFrom, from);
     piece.readUpTo = wasRead ? upTo : Math.max(piece.readUpTo, upTo);
@@ -279,15 +281,19 @@ export class ReadCache {
     call.loadedAtMs = this.#options.clock.monotonicMs();
     this.#byPartition.set(plan.partition, [...this.piecesOf(plan.partition), piece]);
     this.#move(piece, 'unread');
+    assert(this.#bytes <= this.#options.bytesMax || this.#bytes === piece.bytes, 'the read cache exceeds its memory');
     return piece;
   }
 
   #evict(piece: Piece): void {
+    assert(piece.state !== undefined, 'a piece was evicted twice');
     piece.frames?.release();
     this.#move(piece, undefined);
     const others = this.piecesOf(piece.partition).filter((each) => each !== piece);
     if (others.length > 0) this.#byPartition.set(piece.partition, others);
     else this.#byPartition.delete(piece.partition);
+    assert((this.#byPartition.size === 0) === (this.#bytes === 0), 'the pieces do not add up to the size of the cache');
+    assert(piece.call.unreadBytes >= 0 && this.#unreadBytes <= this.#bytes, 'the unread bytes are miscounted');
   }
 
   /** Makes the piece the newest of its state. A piece without a state is not counted. */

@@ -2,6 +2,7 @@
  * Keeps the sealed blocks of all partitions within one budget. It first drops values, each of which costs one small fetch to get
  * back, and only then whole blocks, which cost a scan. A block that has been used since its last turn is spared once.
  */
+import { assert } from '@fleetmq/shared';
 import { countWhile, type SealedBlock } from './block.ts';
 
 interface Entry {
@@ -83,12 +84,15 @@ export class BlockCache {
   }
 
   #remove(entry: Entry): void {
-    const entries = this.#byLog.get(entry.log) as Entry[];
-    entries.splice(entries.indexOf(entry), 1);
+    const entries = this.#byLog.get(entry.log) ?? [];
+    const index = entries.indexOf(entry);
+    assert(index >= 0, 'a block was removed from the cache twice');
+    entries.splice(index, 1);
     if (entries.length === 0) this.#byLog.delete(entry.log);
     this.#bytes -= entry.block.bytes;
     this.#withValues.delete(entry);
     if (this.#keysOnly.delete(entry)) this.#keysOnlyBytes -= entry.block.bytes;
+    assert((this.#byLog.size === 0) === (this.#bytes === 0), 'the blocks do not add up to the size of the cache');
   }
 }
 
@@ -96,8 +100,8 @@ function indexAfter(entries: readonly Entry[], offset: number): number {
   return countWhile(entries.length, (index) => (entries[index] as Entry).block.from <= offset);
 }
 
-/** The set must not be empty. */
 function victimOf(entries: Set<Entry>): Entry {
+  assert(entries.size > 0, 'the cache is over its budget without a block to evict');
   for (;;) {
     const entry = entries.values().next().value as Entry;
     if (!entry.isUsed) return entry;

@@ -2,7 +2,7 @@
  * The records in a range of a partition's offsets, searchable by key. A block is open while records are added, and is then
  * sealed into a few flat arrays, which cost the garbage collector nothing per record. Keys are in the form of `toLatin1`.
  */
-import { concatBytes } from '@fleetmq/shared';
+import { assert, concatBytes } from '@fleetmq/shared';
 import { type KeySelection, selectsKey } from '@fleetmq/shared/internal';
 
 export interface Match {
@@ -49,6 +49,7 @@ export class OpenBlock implements Block {
   }
 
   add(record: KeyedRecord): void {
+    assert(record.offset >= this.to, 'the offsets of a block must increase');
     this.records.push(record);
     this.to = record.offset + 1;
     this.bytes += overhead.open + record.key.length + record.encoded.length;

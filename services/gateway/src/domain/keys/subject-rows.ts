@@ -2,6 +2,7 @@
  * One subject's rows in a membership table, from a lookup and from the live feed, in either order. Where a row has records in
  * several partitions, the one that was stored last decides, and a removal wins a tie.
  */
+import { assert } from '@fleetmq/shared';
 import type { KeyedRecord } from './block.ts';
 
 export interface Row {
@@ -30,7 +31,8 @@ export class SubjectRows {
 
   /** `rows` has each key's newest record before `loadedTo`. */
   load(rows: readonly Row[], loadedTo: ReadonlyMap<number, number>): void {
-    const early = this.#early ?? [];
+    const early = this.#early;
+    assert(early !== undefined, "a subject's rows are loaded only once");
     this.#early = undefined;
     this.#loadedTo = loadedTo;
     for (const row of rows) this.#put(row);

@@ -1,4 +1,5 @@
 /** Fills the response of one Pull from runs of encoded messages, within its limits. */
+import { assert } from '@fleetmq/shared';
 import { type KnownPosition, moveTo } from './cursor.ts';
 
 /** All messages of a partition from offset `from` up to `to`, as entries of `PullResponse.messages`. There may be none. */
@@ -32,7 +33,8 @@ export class Page {
   }
 
   /** Adds the messages that fit, and moves the position past them. The first message of a page always fits. */
-  take({ to, bytes, offsets, ends }: MessageRun, position: KnownPosition): void {
+  take({ from, to, bytes, offsets, ends }: MessageRun, position: KnownPosition): void {
+    assert(from <= position.offset && position.offset < to, 'a position would skip messages or move backward');
     const first = offsets.findLastIndex((offset) => offset < position.offset) + 1;
     const start = ends[first - 1] ?? 0;
     let next = first;

@@ -1,7 +1,7 @@
 /** A gateway's state for reads by key: the cached blocks, and the feeds and subscribers of each topic in use. */
 
 import type { TopicImage } from '@fleetmq/metadata';
-import { DomainError, type Logger, type Timer, type TopicId } from '@fleetmq/shared';
+import { assert, DomainError, type Logger, type Timer, type TopicId } from '@fleetmq/shared';
 import type { LimitLog } from '@fleetmq/shared/internal';
 import type { GatewayConfig } from '../../config.ts';
 import { callsOf } from '../../domain/call-shares.ts';
@@ -155,5 +155,6 @@ export class KeyFeeds implements Disposable {
     for (const feed of feeds.values()) feed.stop();
     this.#feedCount -= feeds.size;
     this.#topics.delete(image.topicId);
+    assert(this.#topics.size > 0 || this.#feedCount === 0, 'feeds are counted although no topic is followed');
   }
 }

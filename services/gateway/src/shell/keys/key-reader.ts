@@ -6,7 +6,7 @@
  * reads such a record again from the leader, which no longer returns it if it has left the log.
  */
 
-import { DomainError, isDomainError } from '@fleetmq/shared';
+import { assert, DomainError, isDomainError } from '@fleetmq/shared';
 import { type Block, OpenBlock } from '../../domain/keys/block.ts';
 import { isTransient } from '../follow/log-reads.ts';
 import type { Borrower } from './cached-blocks.ts';
@@ -118,6 +118,7 @@ export class KeyReader {
 
   #take(block: Block, allowance: Allowance, records: Uint8Array[]): void {
     const owner = this.#owner;
+    assert(block.from <= this.#next, 'a reader of keys would skip the offsets before a block');
     const isLoaded = block === this.#loaded;
     const isRecent = owner.mayUse(block);
     this.#loaded = undefined;
@@ -141,6 +142,7 @@ export class KeyReader {
   async #await(load: Promise<Block>): Promise<void> {
     const { blocks, signal } = this.#owner;
     const { upstreams, logger } = blocks.deps;
+    assert(this.#state === 'behind', 'a reader of keys loads one block at a time, and only while it is behind');
     this.#state = 'loading';
     try {
       const block = await load;

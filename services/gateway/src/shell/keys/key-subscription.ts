@@ -7,7 +7,7 @@ import { UnreadableFrameError } from '@fleetmq/record';
 import type { RawContext, RawMessage } from '@fleetmq/rpc';
 import { isThrottled, rightsOf } from '@fleetmq/security/gate';
 import { isScoped } from '@fleetmq/security/internal';
-import { DomainError, type Timer, whenAborted } from '@fleetmq/shared';
+import { assert, DomainError, type Timer, whenAborted } from '@fleetmq/shared';
 import type { KeySelection } from '@fleetmq/shared/internal';
 import { valueAgeMaxMs } from '../../domain/cache-age.ts';
 import type { Block, KeyedRecord } from '../../domain/keys/block.ts';
@@ -198,6 +198,7 @@ export class KeySubscription implements Subscriber, ReaderOwner, Disposable {
 
 function report(reader: KeyReader, recordBytes: number): Uint8Array[] {
   const { feed, position } = reader;
+  assert(position >= reader.reported, 'the position of a reader of keys has moved backward');
   reader.reported = position;
   return encodeResultHead(feed.place, position, Math.max(position, feed.tail?.to ?? 0), recordBytes);
 }

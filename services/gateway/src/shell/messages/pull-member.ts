@@ -12,8 +12,9 @@ import {
   type StartPosition,
 } from '@fleetmq/gen/client/consumer';
 import { durationFromProto, durationToProto } from '@fleetmq/metadata/wire';
-import { DomainError, isDomainError, type Random, type TopicPartitionName } from '@fleetmq/shared';
+import { assert, DomainError, isDomainError, type Random, type TopicPartitionName } from '@fleetmq/shared';
 import { inTurn, type KnownPosition, type Position, type PullCursor } from '../../domain/messages/cursor.ts';
+import type { Page } from '../../domain/messages/page.ts';
 import type { PullParams } from '../../wire/messages/pull.ts';
 import { askCoordinator } from '../routing/coordinator-calls.ts';
 import { commitOffsets, fetchCommitted, findStarts, type MemberCalls } from '../routing/group-offsets.ts';
@@ -50,13 +51,16 @@ export class PullMember {
   readonly #deps: MemberDeps;
   readonly #params: PullParams;
   readonly cursor: PullCursor;
+  /** The messages that this call has read. */
+  readonly #page: Page;
   #context: MessageContext;
   /** Whether `resume` has been put off, because the call may never need a heartbeat of its own. */
   #isDeferred = false;
   /** The interval that the coordinator has asked for in this call. */
   #intervalMs: number | undefined;
 
-  constructor(deps: MemberDeps, params: PullParams, cursor: PullCursor, context: MessageContext) {
+  constructor(deps: MemberDeps, params: PullParams, cursor: PullCursor, page: Page, context: MessageContext) {
+    this.#page = page;
     this.#deps = deps;
     this.#params = params;
     this.cursor = cursor;
@@ -214,6 +218,7 @@ export class PullMember {
 
   /** Commits the positions that have moved. Returns false if the member had lost their partitions. */
   async commit(): Promise<boolean> {
+    assert(this.#page.isEmpty, 'Pull would commit messages that its caller has not received');
     const moved = this.#moved;
     if (moved.length === 0) return true;
     const { topic, topicId } = this.cursor;
@@ -278,6 +283,7 @@ export class PullMember {
   }
 
   #heartbeat(extend = false): Promise<GroupHeartbeatResponse | Fencing> {
+    assert(this.#page.isEmpty, 'Pull could release a partition whose messages it is about to deliver');
     const { caller, context } = this.#calls;
     const owned = this.#targetsOf(this.cursor.positions);
     return unlessFenced(askCoordinator(this.#deps, method.groupHeartbeat, { ...caller, owned, extend }, context()));

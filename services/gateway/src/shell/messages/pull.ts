@@ -66,7 +66,7 @@ export class PullCall {
       return this.#response(cursor, false);
     }
     requireLevel(this.#deps.upstreams.image.cluster.features, sessionTimeoutLevel);
-    const member = new PullMember(this.#deps, params, cursor, this.#context);
+    const member = new PullMember(this.#deps, params, cursor, this.#page, this.#context);
     if (params.leave) return this.#response(undefined, false);
     if (params.extend) return await this.#extend(member);
     try {
@@ -88,7 +88,7 @@ export class PullCall {
     if (isTopicGone)
       this.#warnings.push(`nothing was committed, because the cursor's topic ${cursor.topic} was deleted`);
     if (cursor.group === '') return this.#response(cursor, false);
-    await new PullMember(this.#deps, this.#params, cursor, this.#context).leave(isTopicGone);
+    await new PullMember(this.#deps, this.#params, cursor, this.#page, this.#context).leave(isTopicGone);
     return this.#response(undefined, false);
   }
 
@@ -113,7 +113,7 @@ export class PullCall {
     const { topic: name, group, cursor } = this.#params;
     // The caller has to start again as a new member, which must not wait for this one's timeout.
     if (cursor !== undefined && (await this.#isTopicGone(cursor)) && group !== '')
-      await new PullMember(this.#deps, this.#params, cursor, this.#context).abandon();
+      await new PullMember(this.#deps, this.#params, cursor, this.#page, this.#context).abandon();
     const topic = await findTopic(upstreams, name);
     if (isQueue(topic))
       throw new DomainError('INVALID_REQUEST', `${name} is a queue: lease its jobs with Work or QueueService.PollJobs`);

@@ -2,7 +2,7 @@
  * Keeps the messages that a Pull has read ahead, so that small calls within a large batch share one fetch and one
  * decompression. It is only a cache: any call can miss it, and all readers of a partition share it.
  */
-import type { Clock } from '@fleetmq/shared';
+import { assert, type Clock } from '@fleetmq/shared';
 import { LRUCache } from 'lru-cache';
 import type { MessageRun } from '../../domain/messages/page.ts';
 
@@ -33,7 +33,9 @@ export class RunCache {
   find(key: string, offset: number): MessageRun | undefined {
     for (const run of this.#byKey.get(key) ?? []) {
       if (offset < run.from || offset >= run.to) continue;
-      if ((this.#runs.get(run)?.untilMs ?? 0) > this.#clock.monotonicMs()) return run;
+      const entry = this.#runs.get(run);
+      assert(entry !== undefined, 'an evicted run is still listed for its partition');
+      if (entry.untilMs > this.#clock.monotonicMs()) return run;
       this.#runs.delete(run);
     }
     return undefined;
