@@ -23,6 +23,7 @@ import { queueFeatureMutants } from './mutants/queue-features.ts';
 import { queueOptionMutants } from './mutants/queue-options.ts';
 import { queueParkingMutants } from './mutants/queue-parking.ts';
 import { queueMutants } from './mutants/queues.ts';
+import { repairMutants } from './mutants/repair.ts';
 import { roomMutants } from './mutants/rooms.ts';
 import { tableMutants } from './mutants/tables.ts';
 import { tieringMutants } from './mutants/tiering.ts';
@@ -47,6 +48,7 @@ export interface Scenario {
 }
 
 const allQueueMutants = [...queueMutants, ...queueFeatureMutants, ...queueOptionMutants, ...queueParkingMutants];
+const allHealthMutants = [...healthMutants, ...repairMutants];
 
 export const scenarios: readonly Scenario[] = [
   {
@@ -115,9 +117,9 @@ export const scenarios: readonly Scenario[] = [
   {
     name: 'health',
     run: ({ seed, faultsMs, print }) => runFleet({ seed, fixed: { ...health(seed), ...lasting(faultsMs) }, print }),
-    mutants: healthMutants,
-    sample: ['condition-never-ends', 'working-queue-reported'],
-    catchMutant: (name, options) => catchFleetMutant(named(healthMutants, name), options),
+    mutants: allHealthMutants,
+    sample: ['condition-never-ends', 'working-queue-reported', 'repair-gives-up-unasked'],
+    catchMutant: (name, options) => catchFleetMutant(named(allHealthMutants, name), options),
   },
   {
     name: 'rooms',

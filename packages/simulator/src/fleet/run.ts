@@ -52,6 +52,7 @@ import { limitQueues } from './queues/limits.ts';
 import type { QueuesSeedPart } from './queues/seed.ts';
 import { countWarnings } from './queues/trials/purge.ts';
 import { QueueWorkload } from './queues/workload.ts';
+import { playRepairTrial } from './repair/trial.ts';
 import { type RoomsSeedPart, shrinkKeyIndexes } from './rooms/seed.ts';
 import { RoomWorkload } from './rooms/workload.ts';
 import { fleetSeed } from './seed.ts';
@@ -274,6 +275,7 @@ class FleetRun {
     const { scheduler, seed } = world;
     if (this.#backup !== undefined) await playHistoryTrial(world, options.print);
     await playTieringTrial(world, options.fixed?.tiering?.trial, options.print);
+    await playRepairTrial(world, options.fixed?.repairTrial, options.print);
     if (world.failure !== undefined) return this.result();
     for (const seat of this.#cluster.seats) this.#cluster.start(seat);
     for (const seat of this.#brokers.seats) this.#brokers.start(seat);

@@ -7,6 +7,7 @@ import { method, patchGetter } from './mutant.ts';
 
 const twoBrokersDown: HealthSeedPart = {
   ...health(1),
+  repairTrial: undefined,
   brokers: 3,
   replicationFactor: 3,
   minInsyncReplicas: 2,
@@ -40,7 +41,7 @@ export const healthMutants: readonly FleetMutant[] = [
     name: 'working-queue-reported',
     about: 'a queue that works is reported as stalled',
     caughtBy: 'a healthy run has no error',
-    fixed: { ...health(5), faultsMs: 25_000 },
+    fixed: { ...health(5), repairTrial: undefined, faultsMs: 25_000 },
     apply: () => patchGetter(QueueRunner.prototype, 'stall', () => 'partition 0 has not been read yet'),
   },
 ];

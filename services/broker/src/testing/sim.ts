@@ -50,6 +50,7 @@ export { Producer } from '../shell/produce/producer.ts';
 export { JobReader } from '../shell/queues/job-reader.ts';
 export { QueuePeers } from '../shell/queues/queue-peers.ts';
 export { QueueRunner } from '../shell/queues/queue-runner.ts';
+export { Repairs } from '../shell/repair/repairs.ts';
 export { CatchUpThrottles } from '../shell/replication/catch-up-throttles.ts';
 export { Feed } from '../shell/replication/feed.ts';
 export { ReplicationReceiver } from '../shell/replication/follower.ts';

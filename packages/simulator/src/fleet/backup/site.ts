@@ -63,7 +63,8 @@ export class Site implements Disposable {
     this.#world = world;
     this.#cluster = new SimCluster(world, watcher, plain);
     const twists: FleetTwists = { ports: (ports) => ({ ...ports, location: async () => name }) };
-    this.brokers = new SimBrokers(world, { ...plain, twists, watcher, reference, store: this.store });
+    const store = world.seed.backup && this.store;
+    this.brokers = new SimBrokers(world, { ...plain, twists, watcher, reference, store });
     this.#gateway = new SimGateway(world, reference);
     this.client = client;
     for (const [index, seat] of this.#seats.entries()) seat.memory = snapshot?.disks[index] ?? seat.memory;

@@ -5,7 +5,7 @@ import type { FleetSeed, FleetSeedPart } from '../seed.ts';
 import type { FleetWorld } from '../world.ts';
 
 export interface Trial<Name> {
-  readonly kind: 'history trial' | 'tiering trial';
+  readonly kind: 'history trial' | 'tiering trial' | 'repair trial';
   readonly name: Name;
   readonly fixed: FleetSeedPart;
   readonly print: ((line: string) => void) | undefined;

@@ -2,10 +2,12 @@
 import { seededRandom } from '@fleetmq/shared';
 import { calmNetwork } from '../../seed.ts';
 import { oneOf } from '../operations.ts';
+import { type RepairSeed, repairSeed } from '../repair/seed.ts';
 import { type FleetFaultKind, type FleetSeedPart, unchanged } from '../seed.ts';
 
 export interface HealthSeedPart extends FleetSeedPart {
   readonly health: { readonly hasFaults: boolean };
+  readonly repairTrial: RepairSeed | undefined;
 }
 
 /** The gateway stays up, because it is the one that is asked. */
@@ -33,6 +35,7 @@ export function health(seed: number): HealthSeedPart {
   return {
     ...unchanged,
     health: { hasFaults: seed % 5 !== 0 },
+    repairTrial: repairSeed(seed),
     fleetFaults: [oneOf(random, lastingFaults), oneOf(random, lastingFaults)],
     faultEveryMs: oneOf(random, [8_000, 25_000, 1_000_000]),
     faultLastsMs: 1e9,
