@@ -21,7 +21,7 @@ import {
   statusOf,
 } from '@fleetmq/coordinator';
 import { effectiveQueueConfig, type QueueConfig, type TopicImage } from '@fleetmq/metadata';
-import { DomainError, pause, whenAborted } from '@fleetmq/shared';
+import { assert, DomainError, pause, whenAborted } from '@fleetmq/shared';
 import { LimitExceeded, SupervisedTask } from '@fleetmq/shared/internal';
 import type { BoundedWall } from '../../domain/bounded-wall.ts';
 import type { JobView, Polled } from '../../wire/queue.ts';
@@ -415,7 +415,8 @@ export class QueueRunner implements Disposable {
     if (signals.some(({ aborted }) => aborted)) return Promise.resolve([]);
     return new Promise((resolve) => {
       const end = (jobs: readonly JobView[]): void => {
-        this.#waiters.delete(waiter);
+        const wasWaiting = this.#waiters.delete(waiter);
+        assert(wasWaiting || jobs.length === 0, 'jobs were leased to a poll that has stopped waiting');
         timer.cancel();
         for (const stop of stops) stop();
         resolve(jobs);
