@@ -6,7 +6,7 @@ import { exportedNames, releases } from './testing/release.ts';
 
 /** The names for users that the next release adds, by entry point. Freezing that release empties this table. */
 const additions = {
-  '@fleetmq/broker/sim': ['JobReader'],
+  '@fleetmq/broker/sim': ['JobReader', 'Repairs'],
   '@fleetmq/client/outbox': ['Outbox'],
   '@fleetmq/coordinator/sim': ['EvictedIds', 'Paging'],
   '@fleetmq/gateway/sim': ['KeySubscription', 'MemberTable', 'SubjectRows'],
