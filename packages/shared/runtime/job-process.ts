@@ -7,7 +7,7 @@
  * the service.
  */
 
-import { type ChildProcess, fork } from 'node:child_process';
+import { type ChildProcess, type ForkOptions, fork } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { flushCompileCache } from 'node:module';
 import { createContext, Script } from 'node:vm';
@@ -20,7 +20,8 @@ import {
   type Timer,
   type Timers,
 } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { LimitExceeded, shortages } from '@fleetmq/shared/internal';
+import { noteShortage, notingShortage } from './host/shortage-log.ts';
 import { MemoryGuard } from './memory-guard.ts';
 import { allocatorEnvironment, formatMemoryLimit, memoryLimitBytes, semiSpaceFlag } from './memory-limit.ts';
 
@@ -130,7 +131,7 @@ export class JobProcess<Jobs extends JobTable<Jobs>> implements Disposable {
   async #start(): Promise<ChildProcess> {
     this.#assertOpen();
     const { name, owner, entry, heapBytes, logger } = this.#options;
-    const child = fork(entry, {
+    const options: ForkOptions = {
       // Node 24 would grow the young generation throughout a long scan.
       execArgv: [semiSpaceFlag(), `--max-old-space-size=${Math.ceil(heapBytes / 2 ** 20)}`],
       // cel-js converts between time zones by way of local time, which is exact only if that has no daylight saving.
@@ -139,7 +140,8 @@ export class JobProcess<Jobs extends JobTable<Jobs>> implements Disposable {
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
       // The services of a local cluster have no console, so Windows would open one for the child.
       windowsHide: true,
-    });
+    };
+    const child = notingShortage(() => fork(entry, options));
     this.#child = child;
     memoryGuard.watch(child, () => this.#onOutcome !== undefined);
     const report = (outcome: Outcome): void => {
@@ -151,7 +153,10 @@ export class JobProcess<Jobs extends JobTable<Jobs>> implements Disposable {
       if (this.#child === child) this.#childCpuMs = reply.cpuMs;
       report(reply);
     });
-    child.on('error', (error) => report({ kind: 'exited', cause: error.message }));
+    child.on('error', (error) => {
+      noteShortage(error);
+      report({ kind: 'exited', cause: error.message });
+    });
     child.on('exit', (code, signal) => report({ kind: 'exited', cause: signal ?? `exit code ${code}` }));
     const outcome = await this.#nextOutcome(startMs);
     this.#assertOpen();
@@ -188,7 +193,8 @@ export class JobProcess<Jobs extends JobTable<Jobs>> implements Disposable {
     const limitBytes = memoryLimitBytes();
     const cause = limitBytes === undefined ? 'ran out of memory' : `reached its ${formatMemoryLimit(limitBytes)}`;
     const text = `the ${name} was killed, probably because the ${owner} ${cause}: give it more memory or less work`;
-    return new LimitExceeded(text, retriable ? { retryAfterMs: 1_000 } : { retriable });
+    const { setting, remedy } = shortages.memory;
+    return new LimitExceeded(text, { setting, remedy, ...(retriable ? { retryAfterMs: 1_000 } : { retriable }) });
   }
 
   #assertOpen(): void {

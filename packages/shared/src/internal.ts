@@ -6,6 +6,7 @@ export * from './conditions/catalogue.ts';
 export * from './conditions/condition.ts';
 export * from './conditions/conditions.ts';
 export * from './conditions/limit-exceeded.ts';
+export * from './conditions/shortages.ts';
 export * from './conditions/supervised-task.ts';
 export * from './count-of.ts';
 export * from './end-users.ts';

@@ -2,6 +2,7 @@
 
 import type { ServiceRoutes } from '@fleetmq/rpc';
 import type { Logger } from '@fleetmq/shared';
+import type { Conditions } from '@fleetmq/shared/internal';
 import { type MetricsRegistry, setting } from '@fleetmq/shared/node';
 import { z } from 'zod';
 
@@ -23,6 +24,8 @@ export interface TelemetryOptions {
   };
   readonly metrics: MetricsRegistry;
   readonly logger: Logger;
+  /** Receives the failures of exports. */
+  readonly conditions?: Conditions | undefined;
 }
 
 /** Disposing of it exports what is left, for a limited time. */

@@ -150,7 +150,8 @@ export async function createBroker(given: BrokerConfig, overrides: Partial<Broke
   );
   const { conditions } = node;
   conditions.watch(() => security.findings(conditions.node));
-  opened.use(observeProcess(conditions, watching.registry, ports.disk === undefined ? config.data.folder : undefined));
+  const dataPath = ports.disk === undefined ? config.data.folder : undefined;
+  opened.use(observeProcess(conditions, { metrics: watching.registry, logger, dataPath }));
   const servers = await openListeners(config, ports, security, watching, node, opened);
   const listeners = { client: placeOf(servers.client), internal: placeOf(servers.internal) };
 
@@ -236,7 +237,7 @@ async function openListeners(
   opened: AsyncDisposableStack,
 ): Promise<Record<keyof Listeners, RpcServer>> {
   const telemetry = opened.use(
-    await openTelemetry({ role: 'broker', version: releaseVersion, config, metrics: registry, logger }),
+    await openTelemetry({ role: 'broker', version: releaseVersion, config, metrics: registry, logger, conditions: node.conditions }),
   );
   const client = telemetry.traced('client', brokerRoutes(node, 'client'));
   service.serves(['', ...client.map((routes) => routes.service.typeName)]);

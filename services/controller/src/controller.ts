@@ -109,7 +109,7 @@ export async function createController(
   const health = createHealthState();
   const stopping = new AbortController();
   const telemetry = opened.use(
-    await openTelemetry({ role: 'controller', version: releaseVersion, config, metrics, logger }),
+    await openTelemetry({ role: 'controller', version: releaseVersion, config, metrics, logger, conditions: node.conditions }),
   );
   const routes = telemetry.traced('internal', controllerRoutes(node, config, stopping.signal));
   const server = await security.listen('internal', {
@@ -183,7 +183,8 @@ function openMonitoring(
   security.addMetrics(metrics);
   const { conditions } = node;
   conditions.watch(() => security.findings(conditions.node));
-  opened.use(observeProcess(conditions, metrics, ports.disk === undefined ? config.data.folder : undefined));
+  const dataPath = ports.disk === undefined ? config.data.folder : undefined;
+  opened.use(observeProcess(conditions, { metrics, logger: ports.logger, dataPath }));
   return metrics;
 }
 

@@ -113,7 +113,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
   const buffers = openServerBuffers({ idleBytesMax, allocate: Buffer.allocUnsafeSlow }, nodeTimers, stack);
   const conditions = new Conditions('gateway starting', ports);
   conditions.watch(() => security.findings(conditions.node));
-  stack.use(observeProcess(conditions, metrics));
+  stack.use(observeProcess(conditions, { metrics, logger }));
   const calls = callOptionsOf(config, new LimitLog(logger, ports.clock, conditions), buffers);
   const { pool, subscriptionPool } = openPools(config, security, calls, stack);
   const { 'evaluation-ms': deadlineMs, 'heap-bytes': heapBytes } = config.query;
@@ -141,7 +141,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
   const hostGuard = security.hostGuard(config.listen.ops.host);
   const ops = stack.use(await startOps({ ...config.listen.ops, readiness, metrics, hostGuard }));
   const telemetry = stack.use(
-    await openTelemetry({ role: 'gateway', version: releaseVersion, config, metrics, logger }),
+    await openTelemetry({ role: 'gateway', version: releaseVersion, config, metrics, logger, conditions }),
   );
   const services = telemetry.traced('client', gatewayRoutes(node));
   const announcer = createAnnouncer(node);

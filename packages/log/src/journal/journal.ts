@@ -165,6 +165,7 @@ export class Journal {
   #nextSave: Promise<void> | undefined;
   #checkpointing: Promise<boolean> | undefined;
   #timer: Timer | undefined;
+  #failure: DomainError | undefined;
 
   /** `recovered` is the state that an earlier process has left. With it, a checkpoint must follow at once. */
   constructor(options: JournalOptions, backlogs: Backlogs, recovered?: JournalState) {
@@ -181,6 +182,11 @@ export class Journal {
   /** The bytes that have not reached their files yet. */
   get backlogBytes(): number {
     return this.backlogs.all().reduce((sum, { length }) => sum + length, 0);
+  }
+
+  /** The disk's last error, until the checkpoint that follows it succeeds. */
+  get failure(): DomainError | undefined {
+    return this.#timer !== undefined || this.#checkpointing !== undefined ? this.#failure : undefined;
   }
 
   /**
@@ -404,6 +410,7 @@ export class Journal {
       this.#writtenBackBelow = previous.number + 1;
       await this.#save();
       if (this.#filesToScrub & (1 << (previous.number % 2))) await this.#empty(previous.number);
+      this.#failure = undefined;
     });
   }
 
@@ -447,6 +454,7 @@ export class Journal {
     } catch (error) {
       if (!isDomainError(error)) throw error;
       this.#options.logger.warn({ reason: error.message }, message);
+      this.#failure = error;
       return false;
     }
   }

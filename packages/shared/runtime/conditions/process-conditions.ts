@@ -1,16 +1,76 @@
-/** What every real process adds to its node's conditions: their metric, and the capacities that only the system knows. */
-import { statfs } from 'node:fs/promises';
-import { type Conditions, type Finding, nearCapacity, warningShare } from '@fleetmq/shared/internal';
-import { countOpenFiles, openFilesLimit } from '../disk/open-files.ts';
+/**
+ * What every real process adds to its node's conditions: their metric, and the capacities that only the system knows. A
+ * measurement that fails or hangs is itself a condition, and its last result stays in place.
+ */
+import { access, constants, statfs } from 'node:fs/promises';
+import { DomainError, type Logger } from '@fleetmq/shared';
+import {
+  type Conditions,
+  type Finding,
+  type Shortage,
+  SupervisedTask,
+  shortageFinding,
+  shortages,
+  type Usage,
+  usageFindings,
+  warningShare,
+} from '@fleetmq/shared/internal';
+import { fileUsage, heapUsage, mapUsage, memoryUsage, readSystemFile, taskUsage } from '../host/host-usage.ts';
+import { noteShortage, recentShortages, watchConnections } from '../host/shortage-log.ts';
+import { nodeClock, nodeTimers } from '../node-clock.ts';
 import type { MetricsRegistry } from '../ops/metrics.ts';
 
-const seriesMax = 1_000;
-const diskCheckMs = 5_000;
-/** Listing 20,000 descriptors takes a while. */
-const filesCheckMs = 30_000;
+interface ProcessOptions {
+  readonly metrics: MetricsRegistry;
+  readonly logger: Logger;
+  /** Absent for a node without a directory on a real disk. */
+  readonly dataPath?: string | undefined;
+}
 
-/** `dataPath` is absent for a node without a directory on a real disk. Disposing of the result stops the measurements. */
-export function observeProcess(conditions: Conditions, metrics: MetricsRegistry, dataPath?: string): Disposable {
+interface Reading {
+  readonly usage: readonly Usage[];
+  readonly findings?: readonly Finding[];
+}
+
+const seriesMax = 1_000;
+const checkMs = 5_000;
+/** A process has hundreds of maps, and gains them slowly. */
+const mapsCheckMs = 60_000;
+const stallMs = 15_000;
+/** With none of these left, the next use fails. The others make room, or end the process. */
+const countable: readonly Shortage[] = [shortages.openFiles, shortages.systemFiles, shortages.inodes, shortages.tasks];
+
+/** Disposing of the result stops the measurements. */
+export function observeProcess(conditions: Conditions, { metrics, logger, dataPath }: ProcessOptions): Disposable {
+  addConditionsMetric(conditions, metrics);
+  const stack = new DisposableStack();
+  // A hung file system must not delay the shutdown, so nothing waits for a measurement.
+  const { signal } = stack.adopt(new AbortController(), (stopping) => stopping.abort());
+  const readings = new Map<string, Reading>();
+  const measure = (what: string, delayMs: number, read: () => Reading | Promise<Reading>): void => {
+    const options = { name: `measuring ${what}`, clock: nodeClock, logger, conditions, signal, stallMs };
+    const task = new SupervisedTask({ ...options, backoff: { baseMs: checkMs, maxMs: checkMs } }, async () => {
+      try {
+        readings.set(what, await read());
+      } catch (cause) {
+        // Reading a file takes a descriptor, so this failure is the measurement that none is left.
+        if (noteShortage(cause) !== undefined) return;
+        throw new DomainError('NOT_AVAILABLE', (cause as Error).message, { cause });
+      }
+    });
+    task.start({ timers: nodeTimers, delayMs }).tick();
+  };
+  if (dataPath !== undefined) measure('disk usage', checkMs, () => readDisk(conditions, dataPath));
+  measure('open files', checkMs, () => ({ usage: fileUsage(readSystemFile) }));
+  measure('processes', checkMs, () => ({ usage: taskUsage(readSystemFile) }));
+  measure('memory', checkMs, () => ({ usage: [...heapUsage(), ...memoryUsage(readSystemFile)] }));
+  measure('memory maps', mapsCheckMs, () => ({ usage: mapUsage(readSystemFile) }));
+  stack.use(watchConnections());
+  stack.defer(conditions.watch(() => hostFindings(conditions, [...readings.values()], dataPath !== undefined)));
+  return stack;
+}
+
+function addConditionsMetric(conditions: Conditions, metrics: MetricsRegistry): void {
   const help = 'The conditions that this node reports.';
   const labels = ['code', 'severity', 'subject', 'setting'] as const;
   metrics.sampled({ name: 'fleetmq_conditions', help, labels, seriesMax }, () => {
@@ -18,33 +78,28 @@ export function observeProcess(conditions: Conditions, metrics: MetricsRegistry,
     const series = [...Map.groupBy(rows, (row) => JSON.stringify(row)).values()].slice(0, seriesMax);
     return series.map((same) => ({ labels: same[0] ?? [], value: same.length }));
   });
-  const stack = new DisposableStack();
-  const measure = (periodMs: number, read: () => Promise<readonly Finding[]>): void => {
-    let findings: readonly Finding[] = [];
-    let reading: Promise<unknown> | undefined;
-    const update = (): void => {
-      // A measurement that fails or hangs leaves the last one in place.
-      reading ??= read()
-        .then((found) => (findings = found))
-        .catch(() => undefined)
-        .finally(() => (reading = undefined));
-    };
-    update();
-    stack.adopt(setInterval(update, periodMs).unref(), clearInterval);
-    stack.defer(conditions.watch(() => findings));
-  };
-  if (dataPath !== undefined) measure(diskCheckMs, () => diskFindings(conditions, dataPath));
-  measure(filesCheckMs, async () => {
-    const [used, max = Number.POSITIVE_INFINITY] = [await countOpenFiles(), await openFilesLimit()];
-    return nearCapacity(conditions.node, { used, max, what: 'open files', setting: 'LimitNOFILE' });
-  });
-  return stack;
 }
 
-async function diskFindings({ node }: Conditions, path: string): Promise<Finding[]> {
-  const { blocks, bfree, bavail } = await statfs(path);
+function hostFindings({ node }: Conditions, readings: readonly Reading[], hasDisk: boolean): Finding[] {
+  const usage = readings.flatMap((reading) => reading.usage);
+  const usedUp = usage.filter(({ shortage, used, max }) => countable.includes(shortage) && max > 0 && used >= max);
+  const reached = [...recentShortages(), ...usedUp.map(({ shortage }) => shortage)];
+  const isOwn = ({ isOfFileSystem }: Shortage): boolean => hasDisk || !isOfFileSystem;
+  return [
+    ...reached.filter(isOwn).map((shortage) => shortageFinding(node, shortage)),
+    ...usage.filter(({ shortage }) => isOwn(shortage)).flatMap((each) => usageFindings(node, each)),
+    ...readings.flatMap(({ findings = [] }) => findings),
+  ];
+}
+
+async function readDisk({ node }: Conditions, path: string): Promise<Reading> {
+  const { blocks, bfree, bavail, files, ffree } = await statfs(path);
+  // This finds a read-only file system before a write does.
+  await access(path, constants.W_OK).catch(noteShortage);
+  // A file system without a fixed number of inodes reports 0 of them, or none free when it has no bytes free.
+  const usage = bavail > 0 ? [{ shortage: shortages.inodes, used: files - ffree, max: files }] : [];
   // Like `df`, this leaves out the blocks that are reserved for root.
   const share = (blocks - bfree) / (blocks - bfree + bavail);
-  if (!(share >= warningShare)) return [];
-  return [{ code: 'DISK_LOW', message: `the disk of ${node} is ${Math.floor(share * 100)}% full` }];
+  const message = `the disk of ${node} is ${Math.floor(share * 100)}% full`;
+  return { usage, findings: share >= warningShare ? [{ code: 'DISK_LOW', message }] : [] };
 }

@@ -4,7 +4,11 @@
  */
 
 import { DomainError, type ErrorName, isDomainError } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { LimitExceeded, shortages } from '@fleetmq/shared/internal';
+import { errnoOf } from '../host/errno.ts';
+import { noteShortage } from '../host/shortage-log.ts';
+
+export { errnoOf };
 
 const names: Readonly<Record<string, ErrorName>> = {
   ENOSPC: 'DISK_FULL',
@@ -15,18 +19,15 @@ const names: Readonly<Record<string, ErrorName>> = {
 
 export function diskError(operation: string, path: string, cause: unknown): DomainError {
   const detail = cause instanceof Error ? cause.message : String(cause);
-  const text = `cannot ${operation} ${path === '' ? 'the data directory' : path}: ${detail}`;
-  if (isOutOfFiles(cause)) return new LimitExceeded(text, { cause, setting: 'LimitNOFILE', isFull: true });
+  const shortage = noteShortage(cause);
+  // The system's message for these two does not name the cause.
+  const hint = shortage === shortages.inodes || shortage === shortages.quota ? ` (the node ${shortage.state})` : '';
+  const text = `cannot ${operation} ${path === '' ? 'the data directory' : path}: ${detail}${hint}`;
+  if (isOutOfFiles(cause)) return new LimitExceeded(text, { cause, setting: shortage?.setting, isFull: true });
   return new DomainError(names[errnoOf(cause) ?? ''] ?? 'STORAGE_FAILED', text, { cause });
 }
 
 /** Whether the process or the machine has reached its open file limit. */
 export function isOutOfFiles(error: unknown): boolean {
   return names[errnoOf(isDomainError(error) ? error.cause : error) ?? ''] === 'LIMIT_EXCEEDED';
-}
-
-/** Returns the error's code, such as `ENOENT`, if it has one. */
-export function errnoOf(error: unknown): string | undefined {
-  if (!(error instanceof Error) || !('code' in error)) return undefined;
-  return typeof error.code === 'string' ? error.code : undefined;
 }

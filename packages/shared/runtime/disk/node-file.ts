@@ -9,6 +9,7 @@
  */
 import { close, fdatasync, fstat, ftruncate, read, write, writev } from 'node:fs';
 import { assert, type DiskFile, DomainError, isDomainError } from '@fleetmq/shared';
+import { noteFileEnd } from '../host/shortage-log.ts';
 import { diskError } from './disk-errors.ts';
 
 export interface NodeFileOptions {
@@ -47,6 +48,7 @@ export class NodeFile implements DiskFile {
       at += written;
       if (left > 0) rest = skipBytes(rest, written);
     }
+    noteFileEnd(at);
   }
 
   async read(position: number, length: number, into?: Uint8Array): Promise<Uint8Array> {

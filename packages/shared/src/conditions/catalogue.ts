@@ -163,7 +163,7 @@ const entries = {
   LIMIT_REACHED: {
     severity: 'error',
     concerns: 'applications',
-    meaning: 'A capacity that callers share has refused one of them in the last 30 s.',
+    meaning: 'In the last 30 s, a capacity that callers share has refused one of them, or the host has run out of a resource.',
     remedy: 'free some of the capacity',
     runbook: 'a-limit-is-reached',
   },
@@ -288,7 +288,7 @@ const entries = {
   TASK_FAILING: {
     severity: 'warning',
     concerns: 'nodes',
-    meaning: 'A background task, such as retention or compaction, is failing or has made no progress for a minute.',
+    meaning: 'A background task, such as retention or a measurement of the host, is failing or has stalled.',
     remedy: 'repair the cause that the message names, and the task resumes automatically',
     runbook: 'disk-problems',
   },

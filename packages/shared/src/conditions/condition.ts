@@ -17,6 +17,8 @@ export interface Finding {
   readonly subject?: Subject | undefined;
   readonly setting?: string | undefined;
   readonly remedy?: string | undefined;
+  /** Replaces the catalogue's heading. */
+  readonly runbook?: string | undefined;
   /** Distinguishes findings with the same code, subject and setting. */
   readonly key?: string | undefined;
   /** How long the state has lasted, if that is known. Default: since the node first saw the finding. */
@@ -49,7 +51,7 @@ export function conditionOf(finding: Finding, source: Subject, startTimeMs: numb
     startTimeMs: Math.floor(startTimeMs),
     message: boundText(message),
     remedy: finding.remedy ?? (setting === '' ? remedy : `${remedy}, or raise ${setting}`),
-    runbook: `docs/operating/runbooks.md#${runbook}`,
+    runbook: `docs/operating/runbooks.md#${finding.runbook ?? runbook}`,
     setting,
     unhealthy: isUnhealthy || severity === 'error',
   };

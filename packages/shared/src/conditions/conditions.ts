@@ -6,6 +6,7 @@ import type { Clock, Logger, Timers } from '../ports.ts';
 import { conditionCatalogue } from './catalogue.ts';
 import { type Condition, conditionOf, type Finding, type Subject, sortConditions } from './condition.ts';
 import { LimitExceeded } from './limit-exceeded.ts';
+import { causedBy, shortageOf } from './shortages.ts';
 
 interface Episode {
   readonly finding: Finding;
@@ -62,7 +63,8 @@ export class Conditions {
     const { isFull, setting, remedy, subject = about } = error.limit;
     const calls = [undefined, 'cluster', this.node].includes(subject) ? 'some calls' : `calls for ${subject}`;
     const message = `${this.node} is refusing ${calls}: ${error.message}`;
-    this.note({ code: isFull ? 'LIMIT_REACHED' : 'CALLS_THROTTLED', message, subject, setting, remedy });
+    const code = isFull ? 'LIMIT_REACHED' : 'CALLS_THROTTLED';
+    this.note(causedBy(shortageOf(error), { code, message, subject, setting, remedy }));
   }
 
   /** Returns the current conditions, errors first. */

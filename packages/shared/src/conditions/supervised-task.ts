@@ -11,6 +11,7 @@ import type { Clock, Logger, Random, Timer, Timers } from '../ports.ts';
 import { whenAborted } from '../when-aborted.ts';
 import type { Finding } from './condition.ts';
 import type { Conditions } from './conditions.ts';
+import { taskFailing } from './shortages.ts';
 
 export interface Supervision {
   readonly clock: Clock;
@@ -169,8 +170,9 @@ export class SupervisedTask implements AsyncDisposable {
       }
     }
     if (failures[0] === undefined) return;
-    const [[name, { code, message }], ...others] = failures;
-    throw new DomainError(code, `${name}${others.length === 0 ? '' : ` and ${others.length} more`}: ${message}`);
+    const [[name, cause], ...others] = failures;
+    const names = others.length === 0 ? name : `${name} and ${others.length} more`;
+    throw new DomainError(cause.code, `${names}: ${cause.message}`, { cause });
   }
 
   /** Forgets the last failure and ends its backoff, because its cause is known to be gone. */
@@ -272,9 +274,7 @@ export class SupervisedTask implements AsyncDisposable {
 
   #findings(): Finding[] {
     const { name, conditions } = this.#options;
-    const { problem } = this;
-    if (problem === undefined) return [];
-    return [{ code: 'TASK_FAILING', key: name, message: `${name} is failing on ${conditions?.node}: ${problem}` }];
+    return conditions === undefined ? [] : taskFailing(conditions.node, name, this.#failure?.error ?? this.problem);
   }
 }
 

@@ -3,6 +3,7 @@
  * path keeps its plain counters. Values are cumulative, so a failed export loses nothing that the next one does not have.
  */
 import type { Logger } from '@fleetmq/shared';
+import type { Conditions } from '@fleetmq/shared/internal';
 import type { CollectedFamily, MetricsRegistry } from '@fleetmq/shared/node';
 import { type HrTime, ValueType } from '@opentelemetry/api';
 import { type ExportResult, getNumberFromEnv, type InstrumentationScope, millisToHrTime } from '@opentelemetry/core';
@@ -15,6 +16,7 @@ interface MetricExportOptions {
   readonly resource: Resource;
   readonly scope: InstrumentationScope;
   readonly logger: Logger;
+  readonly conditions?: Conditions | undefined;
 }
 
 export class MetricExport {
@@ -29,7 +31,7 @@ export class MetricExport {
   constructor(registry: MetricsRegistry, options: MetricExportOptions) {
     this.#registry = registry;
     this.#options = options;
-    this.#health = new ExportHealth('metrics', options.logger);
+    this.#health = new ExportHealth('metrics', options.logger, options.conditions);
     const intervalMs = getNumberFromEnv('OTEL_METRIC_EXPORT_INTERVAL') ?? 60_000;
     this.#timer = setInterval(() => void this.#export(), Math.min(Math.max(intervalMs, 100), 2 ** 31 - 1)).unref();
   }

@@ -19,7 +19,7 @@ import { traceRoutes } from './trace-routes.ts';
 const flushMs = 1_000;
 
 export function startSdk(options: TelemetryOptions, signals: Record<'traces' | 'metrics', boolean>): Telemetry {
-  const { version, config, metrics, logger } = options;
+  const { version, config, metrics, logger, conditions } = options;
   logSdkWarnings(logger);
   const resource = resourceOf(options);
   const scope = { name: '@fleetmq/telemetry', version };
@@ -28,7 +28,7 @@ export function startSdk(options: TelemetryOptions, signals: Record<'traces' | '
     : undefined;
   const tracer =
     provider && new ServerTracer(provider.getTracer(scope.name, version), config.tracing['spans-per-second'], metrics);
-  const metricExport = signals.metrics ? new MetricExport(metrics, { resource, scope, logger }) : undefined;
+  const metricExport = signals.metrics ? new MetricExport(metrics, { resource, scope, logger, conditions }) : undefined;
   logger.info(signals, 'exporting telemetry over OTLP');
   return {
     traced: (listener, routes) =>
@@ -53,9 +53,9 @@ function resourceOf({ role, config, version }: TelemetryOptions): Resource {
   }).merge(detectResources({ detectors: [envDetector] }));
 }
 
-function spanExporter({ metrics, logger }: TelemetryOptions): SpanExporter {
+function spanExporter({ metrics, logger, conditions }: TelemetryOptions): SpanExporter {
   const otlp = new OTLPTraceExporter();
-  const health = new ExportHealth('traces', logger);
+  const health = new ExportHealth('traces', logger, conditions);
   const exported = metrics.counter({ name: 'fleetmq_spans_exported', help: 'Spans that the collector has accepted.' });
   return {
     export: (spans, done) =>

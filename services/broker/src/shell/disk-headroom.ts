@@ -5,7 +5,8 @@
  * Producers are stopped first. Followers can then still copy what their leaders accepted, and groups and transactions
  * can commit for longest.
  */
-import { type Clock, DomainError, type ErrorName, type Logger } from '@fleetmq/shared';
+import { type Clock, DomainError, isDomainError, type Logger } from '@fleetmq/shared';
+import { type Shortage, shortageOf } from '@fleetmq/shared/internal';
 
 export interface DiskHeadroomOptions {
   readonly freeBytes: () => Promise<number>;
@@ -35,7 +36,7 @@ export class DiskHeadroom {
   #measureBelowBytes = 0;
   #measuring: Promise<void> | undefined;
   #wasFull = false;
-  #refusedAtMs = Number.NEGATIVE_INFINITY;
+  #refusal: { readonly atMs: number; readonly shortage: Shortage | undefined } | undefined;
 
   constructor(options: DiskHeadroomOptions) {
     this.#options = options;
@@ -51,14 +52,15 @@ export class DiskHeadroom {
   }
 
   /** Notes the result of a write. A disk can refuse writes without being measured as full, for example at a quota. */
-  onWrite(code: ErrorName | 'OK', clock: Clock): void {
-    if (code === 'OK') this.#refusedAtMs = Number.NEGATIVE_INFINITY;
-    else if (code === 'DISK_FULL' && this.freeBytesIfFull === undefined) this.#refusedAtMs = clock.monotonicMs();
+  onWrite(error: DomainError | undefined, clock: Clock): void {
+    if (error === undefined) this.#refusal = undefined;
+    else if (error.code === 'DISK_FULL' && this.freeBytesIfFull === undefined)
+      this.#refusal = { atMs: clock.monotonicMs(), shortage: shortageOf(error) };
   }
 
-  /** Whether the disk itself has refused a write lately, and none has succeeded since. */
-  isRefusing(clock: Clock): boolean {
-    return clock.monotonicMs() - this.#refusedAtMs < 30_000;
+  /** Present if the disk itself has refused a write lately, and none has succeeded since. */
+  recentRefusal(clock: Clock): { readonly shortage: Shortage | undefined } | undefined {
+    return this.#refusal !== undefined && clock.monotonicMs() - this.#refusal.atMs < 30_000 ? this.#refusal : undefined;
   }
 
   /** Accounts for a write, or throws DISK_FULL. */
@@ -71,10 +73,11 @@ export class DiskHeadroom {
     }
     this.#admittedBytes += bytes;
     this.#freeBytes -= bytes;
-    if (this.#freeBytes < this.#measureBelowBytes) void this.measure();
+    // If this measurement fails, the periodic one reports the cause.
+    if (this.#freeBytes < this.#measureBelowBytes) this.measure().catch(() => undefined);
   }
 
-  /** Call this periodically. It never rejects. */
+  /** Call this periodically. If it rejects, all writes are admitted until it succeeds again. */
   measure(): Promise<void> {
     this.#measuring ??= this.#measure().finally(() => {
       this.#measuring = undefined;
@@ -91,8 +94,7 @@ export class DiskHeadroom {
       // An estimate that only ever falls would end up rejecting every write.
       this.#freeBytes = Number.POSITIVE_INFINITY;
       this.#measureBelowBytes = 0;
-      logger.warn({ error }, 'could not measure free disk space');
-      return;
+      throw isDomainError(error) ? error : new DomainError('STORAGE_FAILED', String(error), { cause: error });
     }
     // Other brokers may share the disk, so measurements become more frequent as it fills.
     this.#measureBelowBytes = this.#freeBytes - Math.max(this.#freeBytes - headroomBytes, headroomBytes) / 8;

@@ -146,9 +146,9 @@ function writeObservers(
       metrics.traffic.onProduced(topic, records, bytes);
       metrics.batchesIn.add();
     },
-    onWrite(code) {
-      metrics.onWrite(code);
-      budgets.disk.onWrite(code, clock);
+    onWrite(error) {
+      metrics.onWrite(error?.code ?? 'OK');
+      budgets.disk.onWrite(error, clock);
     },
     onRefused(error, topic) {
       const { code, message: reason } = error;

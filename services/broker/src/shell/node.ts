@@ -21,7 +21,7 @@ import type { LaneTransport } from '@fleetmq/rpc';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import { type ClientAccess, type ClientAccessDeps, createClientAccess } from '@fleetmq/security/gate';
 import type { BrokerEpoch, BufferPool, Checksum, Clock, Disk, Logger, Random, Timers } from '@fleetmq/shared';
-import { Conditions, openServerBuffers, SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
+import { Conditions, openServerBuffers, SupervisedTask, type Supervision, taskFailing } from '@fleetmq/shared/internal';
 import type { DataFolder, MetricsRegistry } from '@fleetmq/shared/node';
 import type { BrokerConfig } from '../config.ts';
 import type { BackupPorts } from './backup/backup.ts';
@@ -144,7 +144,12 @@ export async function createBrokerNode(
   const file = new WatermarkFile({ disk, checksum, logger, watermarks: () => core.partitions.watermarks() });
   const checkpoint = (): Promise<void> => saveCheckpoint(file, deletionGuard, links.watch, core);
   const ending = closeInOrder({ ...core, journal }, disk, checkpoint, opened, previousBrokerEpoch);
-  if (ports.freeBytes !== undefined) await watchDisk(core, timers, opened);
+  if (ports.freeBytes !== undefined) await watchDisk(core, { ...ports, conditions }, opened);
+  conditions.watch(() => [
+    ...taskFailing(conditions.node, 'saving the high watermarks', file.failure),
+    ...taskFailing(conditions.node, 'saving the metadata version', deletionGuard.failure),
+    ...taskFailing(conditions.node, 'checkpointing the journal', journal.failure),
+  ]);
   const subscriptions = { count: 0 };
   const observed = { ...core, config, watch: links.watch, deletionGuard, subscriptions };
   opened.use(observe(observed, { ...ports, conditions }, metrics, journal));
@@ -259,10 +264,14 @@ function createBuffers(
   return openServerBuffers({ idleBytesMax, allocate, poison }, timers, opened);
 }
 
-async function watchDisk({ budgets }: Core, timers: Timers, opened: AsyncDisposableStack): Promise<void> {
-  await budgets.disk.measure();
-  const ticker = timers.every(diskCheckMs, () => void budgets.disk.measure());
-  opened.defer(() => ticker.cancel());
+async function watchDisk({ budgets }: Core, ports: BrokerNodePorts & Supervision, opened: AsyncDisposableStack): Promise<void> {
+  // A hung file system must not delay the shutdown, so nothing waits for a measurement.
+  const { signal } = opened.adopt(new AbortController(), (stopping) => stopping.abort());
+  const backoff = { baseMs: diskCheckMs, maxMs: diskCheckMs };
+  const task = new SupervisedTask({ ...ports, name: 'checking the disk headroom', backoff, signal }, () => budgets.disk.measure());
+  const firstRound = task.nextRound();
+  task.start({ timers: ports.timers, delayMs: diskCheckMs }).tick();
+  await firstRound;
 }
 
 interface Ending {

@@ -3,6 +3,7 @@
  * which starts with the first call. If the thread dies, its calls fail and the next call starts a new one.
  */
 import { Worker } from 'node:worker_threads';
+import { notingShortage } from '@fleetmq/shared/runtime/internal';
 import {
   type Budget,
   type ByteRange,
@@ -160,7 +161,8 @@ export class S3Store implements ObjectStore, AsyncDisposable {
   }
 
   #start(): Worker {
-    const worker = new Worker(new URL('./s3-thread.ts', import.meta.url), { workerData: this.#options });
+    const url = new URL('./s3-thread.ts', import.meta.url);
+    const worker = notingShortage(() => new Worker(url, { workerData: this.#options }));
     worker.on('message', (response: S3Response) => this.#inFlight.get(response.id)?.(response));
     const onEnd = (reason: unknown): void => {
       if (this.#worker !== worker) return;

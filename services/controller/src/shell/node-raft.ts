@@ -229,7 +229,7 @@ function driverOptions({ config, ports }: Start) {
 }
 
 function createProposals(
-  { config, folder, ports, opened }: Start,
+  { config, folder, ports, conditions, opened }: Start,
   stateMachine: StateMachine,
   {
     driver,
@@ -240,8 +240,8 @@ function createProposals(
   const { clock, timers, logger } = ports;
   const reserveBytes = config.limits['disk-reserve-bytes'];
   const handOver = (): Promise<boolean> => quorum.handOver();
-  const reserve = opened.use(new DiskReserve({ disk: folder.disk, timers, logger, reserveBytes, handOver }));
   opened.use(watchForDiskStall({ writeMs: () => driver.writeMs, clock, timers, logger, handOver }));
+  const reserve = opened.use(new DiskReserve({ disk: folder.disk, clock, conditions, timers, logger, reserveBytes, handOver }));
   const proposals = new Proposals({
     driver,
     leadership,

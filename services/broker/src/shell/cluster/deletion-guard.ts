@@ -5,7 +5,7 @@
  * A broker epoch is the log index of the registration, so it exceeds every earlier metadata version unless entries were
  * lost. The pause is a file, which survives restarts and which only an operator deletes.
  */
-import { type Disk, isDomainError, type Logger } from '@fleetmq/shared';
+import { type Disk, type DomainError, isDomainError, type Logger } from '@fleetmq/shared';
 
 const versionFile = 'metadata-version';
 const pauseFile = 'deletion-paused';
@@ -15,6 +15,8 @@ const explanation: string =
   `and their settings, then delete the file ${pauseFile} in the broker's data directory`;
 
 export class DeletionGuard {
+  /** Why the last checkpoint failed, if it did. */
+  failure: DomainError | undefined;
   readonly #disk: Disk;
   readonly #logger: Logger;
   #savedVersion = 0;
@@ -44,11 +46,14 @@ export class DeletionGuard {
         this.#isPaused = false;
         this.#logger.info({}, 'retention and compaction resumed');
       }
-      if (version <= this.#savedVersion) return;
-      await this.#write(versionFile, String(version));
-      this.#savedVersion = version;
+      if (version > this.#savedVersion) {
+        await this.#write(versionFile, String(version));
+        this.#savedVersion = version;
+      }
+      this.failure = undefined;
     } catch (error) {
       if (!isDomainError(error)) throw error;
+      this.failure = error;
       this.#logger.warn({ code: error.code, reason: error.message }, 'could not save the metadata version');
     }
   }

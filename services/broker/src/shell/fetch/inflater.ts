@@ -8,6 +8,7 @@
  */
 
 import { Worker } from 'node:worker_threads';
+import { notingShortage } from '@fleetmq/shared/runtime/internal';
 import { type CompressedRecords, type InflationLimits, UnreadableFrameError } from '@fleetmq/record';
 import { CountedLease, DomainError, type ErrorName, type Lease, type Logger, Semaphore } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
@@ -151,7 +152,7 @@ class InflationThread {
 
   #start(): Worker {
     const url = new URL('./inflation-thread.ts', import.meta.url);
-    const worker = new Worker(url, { resourceLimits, workerData: this.#options });
+    const worker = notingShortage(() => new Worker(url, { resourceLimits, workerData: this.#options }));
     worker.unref();
     worker.on('message', (result: InflationResult) => {
       // A late result of a dead worker must not settle a job of its successor.

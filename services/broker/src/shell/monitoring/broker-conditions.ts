@@ -2,7 +2,7 @@
 import type { Damage } from '@fleetmq/log/internal';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import { type Clock, formatTopicPartition, type TopicId } from '@fleetmq/shared';
-import { backupHealthOf, type Conditions, countOf, type Finding, nearCapacity } from '@fleetmq/shared/internal';
+import { backupHealthOf, causedBy, type Shortage, shortageOf, type Conditions, countOf, type Finding, nearCapacity } from '@fleetmq/shared/internal';
 import { backupFindings, deletionPaused, diskFull, logFailed, tieringFailing } from '@fleetmq/shared/runtime/internal';
 import type { BrokerConfig } from '../../config.ts';
 import type { DeletionGuard } from '../cluster/deletion-guard.ts';
@@ -48,7 +48,7 @@ function* storageFindings({
 }: BrokerParts): Generator<Finding> {
   const [{ id }, { freeBytesIfFull }] = [config.node, budgets.disk];
   if (freeBytesIfFull !== undefined) yield diskFull('broker', id, freeBytesIfFull);
-  else if (budgets.disk.isRefusing(clock)) yield diskFull('broker', id, 0);
+  else yield* refusalFindings(id, budgets.disk.recentRefusal(clock));
   if (deletionGuard.problem !== undefined) yield deletionPaused(id);
   for (const { topicId, partition, reason } of partitions.failures()) {
     const topic = watch.image.topicById(topicId as TopicId)?.name;
@@ -56,8 +56,21 @@ function* storageFindings({
     const replica = partitions.byName(topic, partition);
     const corrupt = replica?.failure === undefined ? (replica?.log?.damaged ?? []) : [];
     if (corrupt.length > 0) yield batchCorrupt(id, topic, partition, corrupt);
-    else yield logFailed(id, formatTopicPartition(topic, partition), reason);
+    else {
+      const cause = replica?.failure ?? (replica?.isSpoilt ? replica.lastRollback : undefined);
+      yield causedBy(shortageOf(cause), logFailed(id, formatTopicPartition(topic, partition), reason));
+    }
   }
+}
+
+function refusalFindings(brokerId: number, refusal: { readonly shortage: Shortage | undefined } | undefined): Finding[] {
+  if (refusal === undefined) return [];
+  const { shortage } = refusal;
+  if (shortage === undefined) return [diskFull('broker', brokerId, 0)];
+  // A lack of file descriptors has its own error, and nothing to do with the disk.
+  if (!shortage.isOfFileSystem) return [];
+  const subject = `broker ${brokerId}` as const;
+  return [causedBy(shortage, { code: 'DISK_FULL', subject, message: `${subject} ${shortage.state}: it rejects writes` })];
 }
 
 function batchCorrupt(brokerId: number, topic: string, partition: number, ranges: readonly Damage[]): Finding {

@@ -70,6 +70,8 @@ export class Replica {
   hasNoIntactPeer = false;
   /** Whether the replica has a key index. */
   isReadByKey = false;
+  /** Why the log last rolled back its writes. */
+  lastRollback: DomainError | undefined;
   /** For a queue: the records that its coordinator last needed. Another leader epoch may have reused their offsets. */
   neededJobs: { readonly runs: UnfinishedRuns; readonly leaderEpoch: number; readonly endOffset: number } | undefined;
   /** The latest state from the controllers. Either field may change while the replica waits for its log. */
@@ -311,6 +313,7 @@ export class Replica {
    * are certainly not written (P5).
    */
   onRolledBack(durableEnd: number, error: DomainError): void {
+    this.lastRollback = error;
     this.#chargePending();
     const exposedEnd = this.#exposure.onRolledBack(durableEnd, this.state.leader);
     this.acks.onRolledBack(durableEnd, exposedEnd, error);

@@ -4,7 +4,7 @@
  * corrupt one is treated as missing.
  */
 import type { UncleanElection } from '@fleetmq/metadata';
-import { type Checksum, type Disk, isDomainError, type Logger, viewOf, WireReader, WireWriter } from '@fleetmq/shared';
+import { type Checksum, type Disk, type DomainError, isDomainError, type Logger, viewOf, WireReader, WireWriter } from '@fleetmq/shared';
 
 const fileName = 'watermarks';
 const fileVersion = 1;
@@ -61,6 +61,8 @@ export interface WatermarkFileOptions {
 
 /** Writes the watermark file. The caller must not start a write while another is in progress. */
 export class WatermarkFile {
+  /** Why the last save failed, if it did. */
+  failure: DomainError | undefined;
   readonly #options: WatermarkFileOptions;
   #written: Uint8Array | undefined;
 
@@ -72,12 +74,14 @@ export class WatermarkFile {
   async save(): Promise<void> {
     const { disk, logger } = this.#options;
     const bytes = this.#encode();
-    if (this.#written !== undefined && isSame(bytes, this.#written)) return;
+    if (this.failure === undefined && this.#written !== undefined && isSame(bytes, this.#written)) return;
     try {
       await disk.writeFileAtomic(fileName, bytes);
       this.#written = bytes;
+      this.failure = undefined;
     } catch (error) {
       if (!isDomainError(error)) throw error;
+      this.failure = error;
       // Watermarks are only hints that save time, and the stored ones remain valid.
       logger.warn({ code: error.code, reason: error.message }, 'could not save the high watermarks');
     }

@@ -3,6 +3,7 @@
  * arrive. After an append, no error says that nothing was written unless that is certain (P5).
  */
 import { assert, DomainError } from '@fleetmq/shared';
+import { shortageOf } from '@fleetmq/shared/internal';
 import type { AckRule } from '../../domain/custom-acks.ts';
 import type { PartitionState } from '../../domain/partition.ts';
 import { AckQueue, type AckWaiter } from './ack-queue.ts';
@@ -66,7 +67,8 @@ export class Acknowledgments {
    * records up to `exposedEnd`, so the outcome of those is unknown.
    */
   onRolledBack(durableEnd: number, exposedEnd: number, error: DomainError): void {
-    const unknown = outcomeUnknown('the leader ran out of disk space, but followers may have the records');
+    const state = shortageOf(error)?.state ?? 'ran out of disk space';
+    const unknown = outcomeUnknown(`the leader ${state}, but followers may have the records`);
     this.#queue.fail(unknown, (_, { endOffset }) => endOffset > durableEnd && endOffset <= exposedEnd);
     this.#queue.fail(error, (_, { endOffset }) => endOffset > durableEnd);
   }

@@ -29,7 +29,7 @@ import {
   type TopicPartitionName,
   WireReader,
 } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { LimitExceeded, shortageOf } from '@fleetmq/shared/internal';
 import type { RequestSpan } from '@fleetmq/telemetry';
 import type { AppendCondition } from '../../domain/append-condition.ts';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
@@ -75,7 +75,7 @@ export interface ProducerOptions {
   readonly onWaited?: (durationMs: number) => void;
   readonly onRefused: (error: DomainError, topic: string) => void;
   /** Receives the result of every batch, whether it was refused, acknowledged or failed after the append. */
-  readonly onWrite: (code: ErrorName | 'OK') => void;
+  readonly onWrite: (error: DomainError | undefined) => void;
 }
 
 /** The parameters of an append. */
@@ -249,7 +249,7 @@ export class Producer {
   }
 
   #report(outcome: ProduceOutcome, tell: TellOutcome): void {
-    this.#options.onWrite(isDomainError(outcome) ? outcome.code : 'OK');
+    this.#options.onWrite(isDomainError(outcome) ? outcome : undefined);
     tell(outcome);
   }
 
@@ -329,8 +329,11 @@ export class Producer {
   #ruleOf(replica: Replica, leader: LeaderState, ask: AppendCommand): AckRule {
     // Followers may have confirmed the rolled-back offsets, so new records there would count as confirmed too (P6).
     if (replica.isSpoilt) {
-      const text = `${replica.name} rolled back writes on a full disk and accepts no more in leader epoch ${leader.leaderEpoch}`;
-      throw new DomainError('DISK_FULL', text);
+      const cause = replica.lastRollback;
+      const shortage = shortageOf(cause);
+      const why = shortage === undefined ? 'on a full disk' : `because the broker ${shortage.state},`;
+      const text = `${replica.name} rolled back writes ${why} and accepts no more in leader epoch ${leader.leaderEpoch}`;
+      throw new DomainError('DISK_FULL', text, { cause });
     }
     // A reassignment's new replicas do not count toward a majority, because they may need hours to catch up.
     const rule = ackRule(ask.acks, ask.customAckCount, replica.replicationFactor);

@@ -1,7 +1,7 @@
 /** What is wrong with this controller and, while it leads, with the cluster as a whole. */
 
 import { type MetadataImage, noBroker, replicationFactorOf } from '@fleetmq/metadata';
-import { type Conditions, countOf, type Finding, nearCapacity } from '@fleetmq/shared/internal';
+import { type Conditions, countOf, type Finding, nearCapacity, taskFailing } from '@fleetmq/shared/internal';
 import { clusterFindings, diskFull } from '@fleetmq/shared/runtime/internal';
 import type { ControllerConfig } from '../../config.ts';
 import { MinInsync } from '../../domain/min-insync.ts';
@@ -22,6 +22,7 @@ export function watchController(conditions: Conditions, parts: ControllerParts):
   const { config, feed, leadership } = parts;
   const watches = { max: config.limits.watches, what: 'metadata watches', setting: 'limits.watches' };
   conditions.watch(() => nearCapacity(conditions.node, { ...watches, used: feed.watchers }));
+  conditions.watch(() => taskFailing(conditions.node, 'saving a snapshot', parts.driver.snapshotFailure));
   conditions.watch(() => (leadership.isReady ? leaderFindings(parts) : []));
 }
 

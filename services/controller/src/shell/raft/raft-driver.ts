@@ -144,6 +144,10 @@ export class RaftDriver {
     return this.#snapshots.last;
   }
 
+  get snapshotFailure(): Error | undefined {
+    return this.#snapshots.failure;
+  }
+
   /** The newest term that survives a crash. This node must report this term to others, not the one in `status`. */
   get durableTerm(): Term {
     return this.#gate.durableTerm;

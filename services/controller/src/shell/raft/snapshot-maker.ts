@@ -49,6 +49,8 @@ const slicePauseMs = 1;
 const slicedRounds = 2;
 
 export class SnapshotMaker {
+  /** Why the last snapshot could not be saved, if it could not. */
+  failure: Error | undefined;
   readonly #options: SnapshotMakerOptions;
   /** Set when the membership has changed since the last snapshot. */
   #isDue = false;
@@ -150,11 +152,13 @@ export class SnapshotMaker {
       () => {
         const writeMs = clock.monotonicMs() - encodedMs;
         this.#last = { bytes: snapshot.data.length, encodeMs, writeMs };
+        this.failure = undefined;
         logger.info({ index, ...this.#last }, 'snapshot created');
       },
       // If the failure affected the log too, the next append reports it.
       (error: unknown) => {
         logger.error({ error, index }, 'could not create a snapshot');
+        this.failure = error as Error;
         this.#logBytes += logBytes;
         this.#retryLater(wasDue);
       },

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { silentLogger } from '@fleetmq/shared';
-import { nodeTimers } from '@fleetmq/shared/node';
+import { nodeClock, nodeTimers } from '@fleetmq/shared/node';
 import { DiskReserve } from './disk-reserve.ts';
 
 test('below the disk reserve, commands are refused and leadership transfer is retried periodically until space is freed', async () => {
@@ -9,6 +9,7 @@ test('below the disk reserve, commands are refused and leadership transfer is re
   let handOvers = 0;
   using reserve = new DiskReserve({
     disk: { freeBytes: async () => freeBytes },
+    clock: nodeClock,
     timers: nodeTimers,
     logger: silentLogger,
     reserveBytes: 1_000,
@@ -36,6 +37,7 @@ test('the reserve is for the commands that keep the cluster running or free spac
   let freeBytes = 1_000_000;
   using reserve = new DiskReserve({
     disk: { freeBytes: async () => freeBytes },
+    clock: nodeClock,
     timers: nodeTimers,
     logger: silentLogger,
     reserveBytes: 2_000_000,

@@ -5,13 +5,13 @@
  * leader that is out of space transfers leadership to a controller that may have some, and keeps trying for as long as
  * it is both full and the leader.
  */
-import { type Disk, DomainError, type Logger, type Timer, type Timers } from '@fleetmq/shared';
+import { type Disk, DomainError, type Timers } from '@fleetmq/shared';
+import { SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
 import type { MetadataCommand } from '../../domain/commands.ts';
 
-export interface DiskReserveOptions {
+export interface DiskReserveOptions extends Supervision {
   readonly disk: Pick<Disk, 'freeBytes'>;
   readonly timers: Timers;
-  readonly logger: Logger;
   /** Default 64 MiB. */
   readonly reserveBytes: number;
   /** Default 2 s. */
@@ -34,19 +34,22 @@ function mayUseReserve(command: MetadataCommand): boolean {
 
 export class DiskReserve implements Disposable {
   readonly #options: DiskReserveOptions;
-  readonly #ticker: Timer;
+  readonly #task: SupervisedTask;
   #freeBytes = Number.POSITIVE_INFINITY;
-  #isChecking = false;
   /** The number of consecutive checks that found the disk low on space. */
   #lowChecks = 0;
 
   constructor(options: DiskReserveOptions) {
     this.#options = options;
-    this.#ticker = options.timers.every(options.checkMs ?? 2_000, () => void this.check());
+    const { timers, checkMs = 2_000 } = options;
+    const backoff = { baseMs: checkMs, maxMs: checkMs };
+    this.#task = new SupervisedTask({ ...options, name: 'checking the disk reserve', backoff }, () => this.#measure());
+    this.#task.start({ timers, delayMs: checkMs });
   }
 
   [Symbol.dispose](): void {
-    this.#ticker.cancel();
+    // A hung file system must not delay the shutdown.
+    void this.#task.stop();
   }
 
   /** The free bytes while they are below the reserve, and otherwise undefined. */
@@ -67,23 +70,18 @@ export class DiskReserve implements Disposable {
     return new DomainError('DISK_FULL', text, { retryAfterMs: 2_000 });
   }
 
-  async check(): Promise<void> {
-    if (this.#isChecking) return;
-    this.#isChecking = true;
-    try {
-      this.#freeBytes = await this.#options.disk.freeBytes();
-      this.#lowChecks = this.#isLow ? this.#lowChecks + 1 : 0;
-      if (this.#lowChecks % checksPerHandOver !== 1) return;
-      this.#options.logger.warn(
-        { freeBytes: this.#freeBytes },
-        'disk nearly full; rejecting new topics and partitions',
-      );
-      await this.#options.handOver();
-    } catch (error) {
-      this.#options.logger.warn({ error }, 'could not measure free disk space');
-    } finally {
-      this.#isChecking = false;
-    }
+  /** Measures now, and rejects if that fails. The last measurement then stays in place. */
+  check(): Promise<void> {
+    return this.#task.run();
+  }
+
+  async #measure(): Promise<void> {
+    const { disk, logger, handOver } = this.#options;
+    this.#freeBytes = await disk.freeBytes();
+    this.#lowChecks = this.#isLow ? this.#lowChecks + 1 : 0;
+    if (this.#lowChecks % checksPerHandOver !== 1 || this.#task.isStopped) return;
+    logger.warn({ freeBytes: this.#freeBytes }, 'disk nearly full; rejecting new topics and partitions');
+    await handOver();
   }
 
   get #isLow(): boolean {
