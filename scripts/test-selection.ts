@@ -58,7 +58,7 @@ export const extendedTests: readonly string[] = [
   'test/contract/{error-messages,lag-and-size,versions}',
   'test/end-users/{access,denials,jobs,limits,offline,revocation,rooms,shared-stream,writes}',
   'test/fleet/{backup-frees-disk,bad-records,codecs,group-subscribe,journal,old-generation}',
-  'test/health/{console,queues}',
+  'test/health/{console,host,queues}',
   'test/kafka/{append-time,closed-connections,fetch,gateways,protocol,security,topics,transactions}',
   'test/messages/{access,work-access}',
   'test/metrics/{label-limits,usage}',

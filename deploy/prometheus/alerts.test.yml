@@ -126,6 +126,7 @@ tests:
       - { series: 'fleetmq_conditions{job="fleetmq",instance="n1",code="TIERING_FAILING",severity="error",subject="tiering_failing"}', values: '1x20' }
       - { series: 'fleetmq_conditions{job="fleetmq",instance="n1",code="DISK_LOW",severity="warning",subject="disk_low"}', values: '1x20' }
       - { series: 'fleetmq_conditions{job="fleetmq",instance="n1",code="CERTIFICATE_EXPIRING",severity="warning",subject="certificate_expiring"}', values: '1x20' }
+      - { series: 'fleetmq_conditions{job="fleetmq",instance="n1",code="NODE_CRASHING",severity="warning",subject="broker 1"}', values: '1x17 stale' }
       - { series: 'fleetmq_conditions{job="fleetmq",instance="n1",code="BROKER_DRAINING",severity="warning",subject="broker_draining"}', values: '1x20' }
       - { series: 'fleetmq_conditions{job="fleetmq",instance="n1",code="DISK_FULL",severity="error",subject="disk_full"}', values: '1x20' }
       - { series: 'fleetmq_conditions{job="fleetmq",instance="n1",code="NEAR_CAPACITY",severity="warning",subject="near_capacity"}', values: '1x20' }
@@ -148,6 +149,7 @@ tests:
           - { labels: '{alertname="FleetMQQueueScheduleFailing",queue="a"}', value: 1 }
           - { labels: '{alertname="FleetMQCorruptionFound"}', value: 1 }
           - { labels: '{alertname="FleetMQDeletionPaused"}', value: 1 }
+          - { labels: '{alertname="FleetMQNodeCrashing"}', value: 1 }
           - { labels: '{alertname="FleetMQBackupBehind"}', value: 1 }
           - { labels: '{alertname="FleetMQTieredStorageFailing"}', value: 1 }
           - { labels: '{alertname="FleetMQDiskAlmostFull"}', value: 1 }

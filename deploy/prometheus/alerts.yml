@@ -20,7 +20,7 @@ groups:
       - alert: FleetMQWarning
         expr: |
           max by (job, namespace, app_kubernetes_io_instance, code, subject, setting) (
-            fleetmq_conditions{severity="warning",setting!="LimitNOFILE",code!~"BROKER_FENCED|PARTITIONS_UNDER_REPLICATED|METADATA_STALE|BROKER_DEMOTED|TRANSACTION_OPEN|QUEUE_DEAD_JOBS|CORRUPTION_FOUND|DELETION_PAUSED|DISK_LOW|CERTIFICATE_EXPIRING|BROKER_DRAINING"}
+            fleetmq_conditions{severity="warning",setting!="LimitNOFILE",code!~"BROKER_FENCED|PARTITIONS_UNDER_REPLICATED|METADATA_STALE|BROKER_DEMOTED|TRANSACTION_OPEN|QUEUE_DEAD_JOBS|CORRUPTION_FOUND|DELETION_PAUSED|DISK_LOW|CERTIFICATE_EXPIRING|NODE_CRASHING|BROKER_DRAINING"}
           )
         for: 10m
         labels: { severity: warning }
@@ -160,7 +160,15 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'A certificate of {{ $labels.instance }} is about to expire.'
+          summary: 'A certificate of {{ $labels.instance }} is about to expire, has expired or is not valid yet.'
+          runbook: docs/reference/conditions.md
+
+      # The series has a gap at every crash, so this cannot wait for it to last.
+      - alert: FleetMQNodeCrashing
+        expr: max by (job, namespace, app_kubernetes_io_instance, subject) (max_over_time(fleetmq_conditions{code="NODE_CRASHING"}[5m]))
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.subject }} of {{ or $labels.app_kubernetes_io_instance $labels.job }} keeps crashing.'
           runbook: docs/reference/conditions.md
 
   # A node cannot report its own absence.

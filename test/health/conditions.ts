@@ -5,7 +5,7 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 const ofMachine = new Set(['DISK_LOW', 'DISK_SLOW']);
 
 export async function conditionsOf({ admin }) {
-  return (await admin.conditions()).filter(({ code }) => !ofMachine.has(code));
+  return (await admin.conditions()).filter(({ code, setting }) => !ofMachine.has(code) && setting !== 'MemoryMax');
 }
 
 /** Resolves with the first condition that has this code. With `clock`, each look advances it by 5 s. */

@@ -16,7 +16,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file client/conditions.proto.
  */
 export const file_client_conditions: GenFile = /*@__PURE__*/
-  fileDesc("ChdjbGllbnQvY29uZGl0aW9ucy5wcm90bxINcnVzdG1xLmNsaWVudCLrAQoJQ29uZGl0aW9uEgwKBGNvZGUYASABKAkSKQoIc2V2ZXJpdHkYAiABKA4yFy5ydXN0bXEuY2xpZW50LlNldmVyaXR5Eg8KB3N1YmplY3QYAyABKAkSDgoGc291cmNlGAQgASgJEi4KCnN0YXJ0X3RpbWUYBSABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg8KB21lc3NhZ2UYBiABKAkSDgoGcmVtZWR5GAcgASgJEg8KB3J1bmJvb2sYCCABKAkSDwoHc2V0dGluZxgJIAEoCRIRCgl1bmhlYWx0aHkYCiABKAgiVgoVTGlzdENvbmRpdGlvbnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJIkYKFkxpc3RDb25kaXRpb25zUmVzcG9uc2USLAoKY29uZGl0aW9ucxgBIAMoCzIYLnJ1c3RtcS5jbGllbnQuQ29uZGl0aW9uKk4KCFNldmVyaXR5EhgKFFNFVkVSSVRZX1VOU1BFQ0lGSUVEEAASFAoQU0VWRVJJVFlfV0FSTklORxABEhIKDlNFVkVSSVRZX0VSUk9SEAIydgoQQ29uZGl0aW9uU2VydmljZRJiCg5MaXN0Q29uZGl0aW9ucxIkLnJ1c3RtcS5jbGllbnQuTGlzdENvbmRpdGlvbnNSZXF1ZXN0GiUucnVzdG1xLmNsaWVudC5MaXN0Q29uZGl0aW9uc1Jlc3BvbnNlIgOQAgFiBnByb3RvMw", [file_common_types, file_google_protobuf_timestamp]);
+  fileDesc("ChdjbGllbnQvY29uZGl0aW9ucy5wcm90bxINcnVzdG1xLmNsaWVudCLrAQoJQ29uZGl0aW9uEgwKBGNvZGUYASABKAkSKQoIc2V2ZXJpdHkYAiABKA4yFy5ydXN0bXEuY2xpZW50LlNldmVyaXR5Eg8KB3N1YmplY3QYAyABKAkSDgoGc291cmNlGAQgASgJEi4KCnN0YXJ0X3RpbWUYBSABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg8KB21lc3NhZ2UYBiABKAkSDgoGcmVtZWR5GAcgASgJEg8KB3J1bmJvb2sYCCABKAkSDwoHc2V0dGluZxgJIAEoCRIRCgl1bmhlYWx0aHkYCiABKAgibgoVTGlzdENvbmRpdGlvbnNSZXF1ZXN0EioKB3ZlcnNpb24YASABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24SEQoJY2xpZW50X2lkGAIgASgJEhYKDmNhbGxlcl90aW1lX21zGAMgASgDIkYKFkxpc3RDb25kaXRpb25zUmVzcG9uc2USLAoKY29uZGl0aW9ucxgBIAMoCzIYLnJ1c3RtcS5jbGllbnQuQ29uZGl0aW9uKk4KCFNldmVyaXR5EhgKFFNFVkVSSVRZX1VOU1BFQ0lGSUVEEAASFAoQU0VWRVJJVFlfV0FSTklORxABEhIKDlNFVkVSSVRZX0VSUk9SEAIydgoQQ29uZGl0aW9uU2VydmljZRJiCg5MaXN0Q29uZGl0aW9ucxIkLnJ1c3RtcS5jbGllbnQuTGlzdENvbmRpdGlvbnNSZXF1ZXN0GiUucnVzdG1xLmNsaWVudC5MaXN0Q29uZGl0aW9uc1Jlc3BvbnNlIgOQAgFiBnByb3RvMw", [file_common_types, file_google_protobuf_timestamp]);
 
 /**
  * One thing that is wrong now.
@@ -121,6 +121,14 @@ export type ListConditionsRequest = Message<"rustmq.client.ListConditionsRequest
    * @generated from field: string client_id = 2;
    */
   clientId: string;
+
+  /**
+   * The caller's clock, in milliseconds since the Unix epoch, or 0. If it differs from the cluster's by as much as the
+   * timestamps of recent records do, the response includes CLOCK_SKEW.
+   *
+   * @generated from field: int64 caller_time_ms = 3;
+   */
+  callerTimeMs: bigint;
 };
 
 /**

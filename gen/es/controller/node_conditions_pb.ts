@@ -18,7 +18,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file controller/node_conditions.proto.
  */
 export const file_controller_node_conditions: GenFile = /*@__PURE__*/
-  fileDesc("CiBjb250cm9sbGVyL25vZGVfY29uZGl0aW9ucy5wcm90bxIRcnVzdG1xLmNvbnRyb2xsZXIisgEKDUdhdGV3YXlSZXBvcnQSFgoOaW5jYXJuYXRpb25faWQYASABKAkSEAoIc2VxdWVuY2UYAiABKAQSDwoHc3ViamVjdBgDIAEoCRIsCgpjb25kaXRpb25zGAQgAygLMhgucnVzdG1xLmNsaWVudC5Db25kaXRpb24SEAoIc3RvcHBpbmcYBSABKAgSJgoDYWdlGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIkMKFVJlYWRDb25kaXRpb25zUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uIpEBChZSZWFkQ29uZGl0aW9uc1Jlc3BvbnNlEiwKCmNvbmRpdGlvbnMYASADKAsyGC5ydXN0bXEuY2xpZW50LkNvbmRpdGlvbhIxCgdyZXBvcnRzGAIgAygLMiAucnVzdG1xLmNvbnRyb2xsZXIuR2F0ZXdheVJlcG9ydBIWCg5jb250cm9sbGVyX2lkcxgDIAMoDSJ3ChdSZXBvcnRDb25kaXRpb25zUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uEjAKBnJlcG9ydBgCIAEoCzIgLnJ1c3RtcS5jb250cm9sbGVyLkdhdGV3YXlSZXBvcnQiKgoYUmVwb3J0Q29uZGl0aW9uc1Jlc3BvbnNlEg4KBmxlYWRlchgBIAEoCDLvAQoUTm9kZUNvbmRpdGlvblNlcnZpY2USagoOUmVhZENvbmRpdGlvbnMSKC5ydXN0bXEuY29udHJvbGxlci5SZWFkQ29uZGl0aW9uc1JlcXVlc3QaKS5ydXN0bXEuY29udHJvbGxlci5SZWFkQ29uZGl0aW9uc1Jlc3BvbnNlIgOQAgESawoQUmVwb3J0Q29uZGl0aW9ucxIqLnJ1c3RtcS5jb250cm9sbGVyLlJlcG9ydENvbmRpdGlvbnNSZXF1ZXN0GisucnVzdG1xLmNvbnRyb2xsZXIuUmVwb3J0Q29uZGl0aW9uc1Jlc3BvbnNlYgZwcm90bzM", [file_client_conditions, file_common_types, file_google_protobuf_duration]);
+  fileDesc("CiBjb250cm9sbGVyL25vZGVfY29uZGl0aW9ucy5wcm90bxIRcnVzdG1xLmNvbnRyb2xsZXIisgEKDUdhdGV3YXlSZXBvcnQSFgoOaW5jYXJuYXRpb25faWQYASABKAkSEAoIc2VxdWVuY2UYAiABKAQSDwoHc3ViamVjdBgDIAEoCRIsCgpjb25kaXRpb25zGAQgAygLMhgucnVzdG1xLmNsaWVudC5Db25kaXRpb24SEAoIc3RvcHBpbmcYBSABKAgSJgoDYWdlGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIkMKFVJlYWRDb25kaXRpb25zUmVxdWVzdBIqCgd2ZXJzaW9uGAEgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uIrABChZSZWFkQ29uZGl0aW9uc1Jlc3BvbnNlEiwKCmNvbmRpdGlvbnMYASADKAsyGC5ydXN0bXEuY2xpZW50LkNvbmRpdGlvbhIxCgdyZXBvcnRzGAIgAygLMiAucnVzdG1xLmNvbnRyb2xsZXIuR2F0ZXdheVJlcG9ydBIWCg5jb250cm9sbGVyX2lkcxgDIAMoDRIdChVyZWNvcmRfdGltZV9vZmZzZXRfbXMYBCABKBIidwoXUmVwb3J0Q29uZGl0aW9uc1JlcXVlc3QSKgoHdmVyc2lvbhgBIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhIwCgZyZXBvcnQYAiABKAsyIC5ydXN0bXEuY29udHJvbGxlci5HYXRld2F5UmVwb3J0IjsKGFJlcG9ydENvbmRpdGlvbnNSZXNwb25zZRIOCgZsZWFkZXIYASABKAgSDwoHdGltZV9tcxgCIAEoAzLvAQoUTm9kZUNvbmRpdGlvblNlcnZpY2USagoOUmVhZENvbmRpdGlvbnMSKC5ydXN0bXEuY29udHJvbGxlci5SZWFkQ29uZGl0aW9uc1JlcXVlc3QaKS5ydXN0bXEuY29udHJvbGxlci5SZWFkQ29uZGl0aW9uc1Jlc3BvbnNlIgOQAgESawoQUmVwb3J0Q29uZGl0aW9ucxIqLnJ1c3RtcS5jb250cm9sbGVyLlJlcG9ydENvbmRpdGlvbnNSZXF1ZXN0GisucnVzdG1xLmNvbnRyb2xsZXIuUmVwb3J0Q29uZGl0aW9uc1Jlc3BvbnNlYgZwcm90bzM", [file_client_conditions, file_common_types, file_google_protobuf_duration]);
 
 /**
  * The conditions of one gateway.
@@ -123,6 +123,14 @@ export type ReadConditionsResponse = Message<"rustmq.controller.ReadConditionsRe
    * @generated from field: repeated uint32 controller_ids = 3;
    */
   controllerIds: number[];
+
+  /**
+   * From a broker: by how many milliseconds the timestamps of recent records were ahead of its clock, or behind it if negative.
+   * 0 if they agreed with it. This alone is not a condition, because a backfill or one client's clock can cause it.
+   *
+   * @generated from field: sint64 record_time_offset_ms = 4;
+   */
+  recordTimeOffsetMs: bigint;
 };
 
 /**
@@ -172,6 +180,13 @@ export type ReportConditionsResponse = Message<"rustmq.controller.ReportConditio
    * @generated from field: bool leader = 1;
    */
   leader: boolean;
+
+  /**
+   * This node's clock, in milliseconds since the Unix epoch. 0 from a node of 0.5.0.
+   *
+   * @generated from field: int64 time_ms = 2;
+   */
+  timeMs: bigint;
 };
 
 /**

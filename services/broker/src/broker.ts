@@ -47,7 +47,7 @@ import {
   type ServiceContext,
   startOps,
 } from '@fleetmq/shared/node';
-import { observeProcess } from '@fleetmq/shared/runtime/internal';
+import { observeProcess, RunRecord } from '@fleetmq/shared/runtime/internal';
 import { openTelemetry } from '@fleetmq/telemetry';
 import { type BrokerConfig, brokerSchema } from './config.ts';
 import { brokerRoutes } from './rpc/routes.ts';
@@ -126,6 +126,7 @@ export async function createBroker(given: BrokerConfig, overrides: Partial<Broke
   const security = opened.use(await openTransportSecurity({ settings: config.security, node: self, logger }));
   const watching = await openWatching(config, security, opened);
   const folder = await openFolder(config, ports, opened);
+  const run = ports.disk === undefined ? opened.use(await RunRecord.open(folder.disk, logger)) : undefined;
   security.addMetrics(watching.registry);
   addDiskMetrics(watching.registry, config.data.folder);
   const pool = opened.use(security.createPool({ keepalive }));
@@ -146,12 +147,16 @@ export async function createBroker(given: BrokerConfig, overrides: Partial<Broke
       allocate,
       freeBytes: ports.disk === undefined ? () => folder.disk.freeBytes() : undefined,
       listener: watching.service,
+      onFatal: (error) => {
+        run?.markFailed();
+        ports.onFatal(error);
+      },
     }),
   );
   const { conditions } = node;
   conditions.watch(() => security.findings(conditions.node));
   const dataPath = ports.disk === undefined ? config.data.folder : undefined;
-  opened.use(observeProcess(conditions, { metrics: watching.registry, logger, dataPath }));
+  opened.use(observeProcess(conditions, { metrics: watching.registry, logger, dataPath, run }));
   const servers = await openListeners(config, ports, security, watching, node, opened);
   const listeners = { client: placeOf(servers.client), internal: placeOf(servers.internal) };
 
@@ -237,7 +242,14 @@ async function openListeners(
   opened: AsyncDisposableStack,
 ): Promise<Record<keyof Listeners, RpcServer>> {
   const telemetry = opened.use(
-    await openTelemetry({ role: 'broker', version: releaseVersion, config, metrics: registry, logger, conditions: node.conditions }),
+    await openTelemetry({
+      role: 'broker',
+      version: releaseVersion,
+      config,
+      metrics: registry,
+      logger,
+      conditions: node.conditions,
+    }),
   );
   const client = telemetry.traced('client', brokerRoutes(node, 'client'));
   service.serves(['', ...client.map((routes) => routes.service.typeName)]);

@@ -22,6 +22,7 @@ import {
   silentLogger,
   type Timers,
 } from '@fleetmq/shared';
+import { type SupervisedTask, taskFailing } from '@fleetmq/shared/internal';
 import {
   addDiskMetrics,
   addProcessMetrics,
@@ -35,7 +36,7 @@ import {
   Readiness,
   startOps,
 } from '@fleetmq/shared/node';
-import { observeProcess } from '@fleetmq/shared/runtime/internal';
+import { observeProcess, RunRecord } from '@fleetmq/shared/runtime/internal';
 import { openTelemetry } from '@fleetmq/telemetry';
 import type { ControllerConfig } from './config.ts';
 import { type PartitionHealth, partitionHealth } from './domain/partition-health.ts';
@@ -45,7 +46,7 @@ import { type ControllerNode, createNode } from './shell/node.ts';
 import { authorityOf } from './shell/node-members.ts';
 import type { NodeState } from './shell/quorum/member-status.ts';
 import type { Failpoints } from './shell/raft/failpoint.ts';
-import { keepBallast } from './shell/storage/ballast.ts';
+import { ballastTaskName, keepBallast } from './shell/storage/ballast.ts';
 
 export interface ControllerPorts {
   readonly clock: Clock;
@@ -99,17 +100,25 @@ export async function createController(
   const security = opened.use(await openTransportSecurity({ settings: config.security, node: self, logger }));
   const transportAt = openPool(config, security, opened);
   const folder = await openFolder(config, ports, opened);
+  const files = await openOwnFiles(folder, ports, opened);
   const heapBytes = config.schemas['heap-bytes'];
   const schemaChecker = opened.use(processChecker({ owner: 'controller', heapBytes, timers: nodeTimers, logger }));
-  const allPorts = { ...ports, checksum: nodeChecksum, transportAt, schemaChecker };
+  const allPorts = { ...ports, checksum: nodeChecksum, transportAt, schemaChecker, onFatal: files.onFatal };
   const node = opened.use(await createNode(config, folder, peers, allPorts));
 
-  const metrics = openMonitoring(config, ports, node, security, opened);
+  const metrics = openMonitoring(config, { ...ports, ...files }, node, security, opened);
   const readiness = new Readiness([joined, serving]);
   const health = createHealthState();
   const stopping = new AbortController();
   const telemetry = opened.use(
-    await openTelemetry({ role: 'controller', version: releaseVersion, config, metrics, logger, conditions: node.conditions }),
+    await openTelemetry({
+      role: 'controller',
+      version: releaseVersion,
+      config,
+      metrics,
+      logger,
+      conditions: node.conditions,
+    }),
   );
   const routes = telemetry.traced('internal', controllerRoutes(node, config, stopping.signal));
   const server = await security.listen('internal', {
@@ -169,7 +178,7 @@ export async function createController(
 
 function openMonitoring(
   config: ControllerConfig,
-  ports: ControllerPorts,
+  ports: ControllerPorts & OwnFiles,
   node: ControllerNode,
   security: TransportSecurity,
   opened: AsyncDisposableStack,
@@ -183,8 +192,9 @@ function openMonitoring(
   security.addMetrics(metrics);
   const { conditions } = node;
   conditions.watch(() => security.findings(conditions.node));
+  conditions.watch(() => taskFailing(conditions.node, ballastTaskName, ports.ballast?.failure));
   const dataPath = ports.disk === undefined ? config.data.folder : undefined;
-  opened.use(observeProcess(conditions, { metrics, logger: ports.logger, dataPath }));
+  opened.use(observeProcess(conditions, { metrics, logger: ports.logger, dataPath, run: ports.run }));
   return metrics;
 }
 
@@ -195,10 +205,24 @@ async function openFolder(
 ): Promise<DataFolder> {
   const { random, disk } = ports;
   const options = { path: config.data.folder, role: 'controller', nodeId: config.node.id, random, disk } as const;
-  const folder = opened.use(await openDataFolder(options));
-  // An in-memory disk needs no ballast, because no other program can fill it.
-  if (disk === undefined) opened.use(await keepBallast({ ...ports, disk: folder.disk }));
-  return folder;
+  return opened.use(await openDataFolder(options));
+}
+
+interface OwnFiles extends Pick<ControllerPorts, 'onFatal'> {
+  readonly ballast?: SupervisedTask;
+  readonly run?: RunRecord;
+}
+
+/** An in-memory disk needs neither file, because no other program can fill it, and it ends with the process. */
+async function openOwnFiles({ disk }: DataFolder, ports: ControllerPorts, opened: AsyncDisposableStack): Promise<OwnFiles> {
+  if (ports.disk !== undefined) return { onFatal: ports.onFatal };
+  const ballast = opened.use(await keepBallast({ ...ports, disk }));
+  const run = opened.use(await RunRecord.open(disk, ports.logger));
+  const onFatal = (error: unknown): void => {
+    run.markFailed();
+    ports.onFatal(error);
+  };
+  return { ballast, run, onFatal };
 }
 
 /** Opens the pool of connections to the other controllers. */

@@ -44,6 +44,8 @@ interface Summary {
   readonly hosts: readonly string[];
   readonly issuer: string;
   readonly expiresAt: Date;
+  /** Present only while the certificate is not valid yet. */
+  readonly validFrom?: Date;
 }
 
 export async function createCa(terminal: Terminal, options: IssueOptions & { readonly name: string }): Promise<void> {
@@ -90,7 +92,7 @@ const columns: Column<Summary & { readonly certFile: string }>[] = [
   { title: 'HOSTS', value: ({ hosts }) => hosts.join(',') },
   { title: 'ISSUER', value: ({ issuer }) => issuer },
   { title: 'EXPIRES', value: dateOf },
-  { title: 'LEFT', value: ({ expiresAt }) => timeLeft(expiresAt.getTime() - Date.now()), align: 'right' },
+  { title: 'LEFT', value: timeLeft, align: 'right' },
 ];
 
 export async function showCertificates(
@@ -137,6 +139,7 @@ function summarize(certificate: X509Certificate): Summary {
     hosts: hostsOf(certificate),
     issuer: String(certificate.toLegacyObject().issuer?.CN ?? ''),
     expiresAt: certificate.validToDate,
+    ...(certificate.validFromDate.getTime() > Date.now() && { validFrom: certificate.validFromDate }),
   };
 }
 
@@ -144,7 +147,9 @@ function dateOf({ expiresAt }: Summary): string {
   return expiresAt.toISOString().replace('.000', '');
 }
 
-function timeLeft(ms: number): string {
+function timeLeft({ expiresAt, validFrom }: Summary): string {
+  const ms = expiresAt.getTime() - Date.now();
   if (ms <= 0) return 'expired';
+  if (validFrom !== undefined) return 'not valid yet';
   return ms < 86_400_000 ? countOf(Math.floor(ms / 3_600_000), 'hour') : countOf(Math.floor(ms / 86_400_000), 'day');
 }

@@ -30,9 +30,13 @@ export interface Condition {
 const attemptMinMs = 6_000;
 
 export async function listConditions(calls: AdminCalls, given: CallBounds): Promise<Condition[]> {
+  const { clientId, ports } = calls;
+  // A clock that the application supplies need not be the machine's.
+  const callerTimeMs = (): bigint => BigInt(ports.gatewayClock === undefined ? 0 : Math.floor(ports.clock.wallMs()));
   const { conditions } = await calls.idempotent(
     checkReadBounds(calls, 'conditions()', given),
-    (channel, call) => channel.unary(ConditionService.method.listConditions, { clientId: calls.clientId }, call),
+    (channel, call) =>
+      channel.unary(ConditionService.method.listConditions, { clientId, callerTimeMs: callerTimeMs() }, call),
     attemptMinMs,
   );
   return conditions.map(

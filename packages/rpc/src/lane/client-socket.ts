@@ -62,7 +62,7 @@ const explanations: readonly (readonly [code: RegExp, fault: ConnectionFault, te
   [
     /^CERT_NOT_YET_VALID$/,
     'server-certificate-dates',
-    "the server's certificate is not valid yet; check the clocks of both machines",
+    "the server's certificate is not valid yet, or its CA is not; check the clocks of both machines",
   ],
   [
     /SELF_SIGNED_CERT|UNABLE_TO_VERIFY_LEAF_SIGNATURE|UNABLE_TO_GET_ISSUER_CERT|CERT_SIGNATURE_FAILURE/,
@@ -113,5 +113,7 @@ function explainRejection(own: Partial<tls.PeerCertificate> | null): string | un
   const closed = 'the server closed the connection after receiving our certificate';
   const expiry = new Date(own.valid_to);
   if (expiry.getTime() <= Date.now()) return `${closed}, which expired at ${expiry.toISOString()}`;
+  const start = new Date(own.valid_from ?? 0);
+  if (start.getTime() > Date.now()) return `${closed}, which is not valid before ${start.toISOString()}`;
   return `${closed}; check that it trusts the CA that issued it (${JSON.stringify(own.issuer?.CN ?? '')})`;
 }

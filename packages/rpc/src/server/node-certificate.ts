@@ -54,9 +54,9 @@ function validityProblem({ validFromDate, validToDate }: X509Certificate): strin
 function chainProblem(code: string | undefined, { caFile }: TlsFiles): string | undefined {
   if (code === undefined) return undefined;
   if (code === 'INVALID_PURPOSE') return 'the certificate must allow both server and client authentication';
-  if (code === 'CERT_HAS_EXPIRED') return `the certificate's CA has expired`;
+  if (code === 'CERT_HAS_EXPIRED') return `the certificate's CA has expired, or an intermediate CA has`;
   if (code === 'CERT_NOT_YET_VALID') {
-    return `the certificate's CA is not valid yet: correct this machine's clock, or create a new CA if the clock was wrong then`;
+    return `the certificate's CA is not valid yet, or an intermediate CA is not: correct this machine's clock, or create a new CA if the clock was wrong then`;
   }
   return `the certificate cannot be verified with the CAs in ${caFile} (${code})`;
 }

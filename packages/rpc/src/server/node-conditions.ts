@@ -4,7 +4,15 @@ import { durationFromMs, timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { ConditionSchema, Severity, type Condition as WireCondition } from '@fleetmq/gen/client/conditions';
 import { type GatewayReport, NodeConditionService } from '@fleetmq/gen/controller/node_conditions';
 import { type Clock, DomainError } from '@fleetmq/shared';
-import type { Condition, Conditions } from '@fleetmq/shared/internal';
+import {
+  type Condition,
+  type Conditions,
+  crashesAfter,
+  crashFindings,
+  type Finding,
+  type Run,
+  type Subject,
+} from '@fleetmq/shared/internal';
 import { type ServiceRoutes, typedRoutes } from '../call/routes.ts';
 
 export interface NodeConditionOptions {
@@ -14,6 +22,15 @@ export interface NodeConditionOptions {
   readonly ledControllerIds?: () => number[];
   /** Brings slow sources up to date before a read. It must end within a second. */
   readonly refresh?: () => Promise<void>;
+  /** See `ReadConditionsResponse.record_time_offset_ms`. */
+  readonly recordTimeOffsetMs?: () => number;
+}
+
+/** A gateway's newest report, and when its first and its newest one arrived. */
+export interface KeptReport {
+  readonly report: GatewayReport;
+  readonly firstAtMs: number;
+  readonly atMs: number;
 }
 
 /** The most conditions in one gateway's report. */
@@ -24,15 +41,19 @@ const gatewaysMax = 1_000;
 const keptMs = 600_000;
 
 export function nodeConditionRoutes(options: NodeConditionOptions): ServiceRoutes {
-  const { conditions, clock, ledControllerIds = () => [], refresh } = options;
+  const { conditions, clock, ledControllerIds = () => [], refresh, recordTimeOffsetMs = () => 0 } = options;
   /** By incarnation, with the longest silence first. */
-  const reports = new Map<string, { readonly report: GatewayReport; readonly atMs: number }>();
+  const reports = new Map<string, KeptReport>();
   const forgetOld = (nowMs: number): void => {
     for (const [id, { atMs }] of reports) {
       if (reports.size <= gatewaysMax && nowMs - atMs < keptMs) return;
       reports.delete(id);
     }
   };
+  conditions.watch(() => {
+    forgetOld(clock.monotonicMs());
+    return ledControllerIds().length > 0 ? crashingGateways([...reports.values()]) : [];
+  });
   return typedRoutes(NodeConditionService, {
     async readConditions() {
       await refresh?.();
@@ -45,6 +66,7 @@ export function nodeConditionRoutes(options: NodeConditionOptions): ServiceRoute
           age: durationFromMs(Math.floor(nowMs - atMs)),
         })),
         controllerIds: ledControllerIds(),
+        recordTimeOffsetMs: BigInt(Math.round(recordTimeOffsetMs())),
       };
     },
     reportConditions({ report }) {
@@ -52,13 +74,31 @@ export function nodeConditionRoutes(options: NodeConditionOptions): ServiceRoute
         throw new DomainError('INVALID_REQUEST', `a report with at most ${reportedMax} conditions is required`);
       const { incarnationId, sequence } = report;
       if (sequence > (reports.get(incarnationId)?.report.sequence ?? 0n)) {
+        const atMs = clock.monotonicMs();
+        const firstAtMs = reports.get(incarnationId)?.firstAtMs ?? atMs;
         reports.delete(incarnationId);
-        reports.set(incarnationId, { report, atMs: clock.monotonicMs() });
-        forgetOld(clock.monotonicMs());
+        reports.set(incarnationId, { report, firstAtMs, atMs });
+        forgetOld(atMs);
       }
-      return { leader: ledControllerIds().length > 0 };
+      return { leader: ledControllerIds().length > 0, timeMs: BigInt(Math.floor(clock.wallMs())) };
     },
   });
+}
+
+/**
+ * A gateway has no disk on which to count its crashes. One has crashed if it fell silent without saying that it was stopping,
+ * and another then started under its name. Incarnations that overlap are different gateways that share a name.
+ */
+export function crashingGateways(reports: readonly KeptReport[]): Finding[] {
+  const inOrder = reports.toSorted((left, right) => left.firstAtMs - right.firstAtMs);
+  const lastRuns = new Map<Subject, Run & { readonly endMs: number }>();
+  for (const { report, firstAtMs, atMs } of inOrder) {
+    const subject = report.subject as Subject;
+    const previous = lastRuns.get(subject);
+    const crashes = previous !== undefined && previous.endMs <= firstAtMs ? crashesAfter(previous) : 0;
+    lastRuns.set(subject, { crashes, durationMs: atMs - firstAtMs, hasStopped: report.stopping, endMs: atMs });
+  }
+  return [...lastRuns].flatMap(([subject, run]) => crashFindings(subject, run));
 }
 
 export function conditionToProto({ severity, startTimeMs, ...fields }: Condition): WireCondition {

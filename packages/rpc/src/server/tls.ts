@@ -114,6 +114,11 @@ export interface WatchTlsOptions {
   readonly logger: Logger;
 }
 
+export interface TlsWatch extends Disposable {
+  /** Why the files could not be used, once two polls in a row have failed. */
+  readonly failure: Error | undefined;
+}
+
 /**
  * Calls `onChange` whenever the files have new, valid contents. If it throws, it is called again on the next poll. Comparing
  * contents instead of timestamps also detects swapped symbolic links and restored files. Dispose to stop.
@@ -122,11 +127,12 @@ export function watchTlsFiles(
   files: TlsFiles,
   onChange: (material: TlsMaterial) => unknown,
   options: WatchTlsOptions,
-): Disposable {
+): TlsWatch {
   const { pollMs = 10_000, logger } = options;
   const { certFile } = files;
   let { current } = options;
   let lastProblem: string | undefined;
+  let failure: Error | undefined;
   let isStopped = false;
   const poll = async (): Promise<void> => {
     try {
@@ -139,17 +145,22 @@ export function watchTlsFiles(
         logger.info({ certFile, expiresAt }, 'certificate reloaded');
       }
       lastProblem = undefined;
+      failure = undefined;
     } catch (error) {
       // This is expected between the writes of a certificate and of its key.
       const problem = (error as Error).message;
       if (problem !== lastProblem)
         logger.warn({ certFile, problem }, 'cannot reload the TLS certificate; keeping the old one');
+      if (lastProblem !== undefined) failure = error as Error;
       lastProblem = problem;
     }
     if (!isStopped) timer.refresh();
   };
   const timer = setTimeout(poll, pollMs).unref();
   return {
+    get failure() {
+      return failure;
+    },
     [Symbol.dispose]() {
       isStopped = true;
       clearTimeout(timer);

@@ -9,16 +9,17 @@
 import { X509Certificate } from 'node:crypto';
 import type { PeerCertificate } from 'node:tls';
 import type { Logger } from '@fleetmq/shared';
-import type { Finding, Subject } from '@fleetmq/shared/internal';
+import { type Finding, type Subject, taskFailing } from '@fleetmq/shared/internal';
 import type { MetricsRegistry } from '@fleetmq/shared/node';
 import { type CommonSecuritySettings, nodeTlsFiles } from '@fleetmq/shared/node';
-import { describeNode, type NodeIdentity, nodeIdentityOf, parseCertificates } from '@fleetmq/shared/runtime/identity';
+import { describeNode, type NodeIdentity, nodeIdentityOf } from '@fleetmq/shared/runtime/identity';
 import { type ClientTls, checkHost } from '../lane/client-socket.ts';
 import { createRpcPool, type RpcPool, type RpcPoolOptions } from '../lane/pool.ts';
+import { dateFindings, type Validity, validitiesOf } from './certificate-dates.ts';
 import { createHostGuard, type HostGuard, type HostGuardOptions } from './host-guard.ts';
 import { checkNodeCertificate, type ExpectedNode } from './node-certificate.ts';
 import { type RpcServer, type RpcServerOptions, startRpcServer } from './rpc-server.ts';
-import { loadTlsFiles, type ServerTls, type TlsFiles, type TlsMaterial, watchTlsFiles } from './tls.ts';
+import { loadTlsFiles, type ServerTls, type TlsFiles, type TlsMaterial, type TlsWatch, watchTlsFiles } from './tls.ts';
 
 export interface TransportSecurityOptions {
   readonly settings: CommonSecuritySettings;
@@ -26,19 +27,6 @@ export interface TransportSecurityOptions {
   /** What the client listener serves instead of the node's certificate. Files also apply to a node without one. */
   readonly clientListener?: TlsFiles | 'plaintext' | undefined;
   readonly logger: Logger;
-}
-
-interface Validity {
-  readonly fromMs: number;
-  readonly toMs: number;
-}
-
-const expiryWarningMs = 14 * 86_400_000;
-
-function validityOf(pem: TlsMaterial['cert']): Validity {
-  return parseCertificates(pem)
-    .map(({ validFromDate, validToDate }) => ({ fromMs: validFromDate.getTime(), toMs: validToDate.getTime() }))
-    .reduce((first, each) => (each.toMs < first.toMs ? each : first), { fromMs: 0, toMs: Number.POSITIVE_INFINITY });
 }
 
 type Listener = 'client' | 'kafka' | 'internal';
@@ -57,9 +45,11 @@ export class TransportSecurity implements Disposable {
   readonly #options: TransportSecurityOptions;
   readonly #watchers = new DisposableStack();
   readonly #servers = new Map<RpcServer, Listener>();
+  /** By certificate file. */
+  readonly #reloads = new Map<string, TlsWatch>();
   /** Undefined without TLS. */
   #node: TlsMaterial | undefined;
-  #parsed = new Map<TlsMaterial['cert'], Validity>();
+  #parsed = new Map<TlsMaterial['cert'], readonly Validity[]>();
   #outgoing: ClientTls | undefined;
   #forClients: TlsMaterial | undefined;
 
@@ -115,29 +105,32 @@ export class TransportSecurity implements Disposable {
     );
     const help = 'When a certificate expires, in Unix time.';
     metrics.sampled({ name: 'fleetmq_certificate_expiry_time_seconds', help, labels: ['certificate'] }, () => {
-      return this.#validities.map(({ name, toMs }) => ({ labels: [name], value: toMs / 1_000 }));
+      return this.#chains.map(({ name, chain }) => ({
+        labels: [name],
+        value: Math.min(...chain.map(({ toMs }) => toMs)) / 1_000,
+      }));
     });
   }
 
-  /** Warns of the certificates that are about to expire. A short-lived one is normally renewed with a third of its life left. */
+  /** Reports the certificates whose dates need attention, and the files that cannot be reloaded. */
   findings(node: Subject): Finding[] {
-    return this.#validities
-      .filter(({ fromMs, toMs }) => toMs - Date.now() < Math.min(expiryWarningMs, (toMs - fromMs) / 3))
-      .map(({ name, toMs }) => {
-        const message = `the ${name} certificate of ${node} is valid only until ${new Date(toMs).toISOString()}`;
-        return { code: 'CERTIFICATE_EXPIRING', key: name, message };
-      });
+    const reloads = [...this.#reloads].flatMap(([file, { failure }]) =>
+      taskFailing(node, `reloading the certificate ${file}`, failure),
+    );
+    return [
+      ...this.#chains.flatMap(({ name, chain }) => dateFindings(node, name, chain, Date.now())),
+      ...reloads.map((each) => ({ runbook: 'a-certificate-is-expiring', ...each })),
+    ];
   }
 
-  /** For a file with several certificates, the one that expires first. */
-  get #validities(): readonly (Validity & { readonly name: string })[] {
+  get #chains(): readonly { readonly name: string; readonly chain: readonly Validity[] }[] {
     const pems = { node: this.#node?.cert, ca: this.#node?.ca, client_listener: this.#forClients?.cert };
     const known = this.#parsed;
     const entries = Object.entries(pems).flatMap(([name, pem]) => {
-      return pem === undefined ? [] : { name, pem, validity: known.get(pem) ?? validityOf(pem) };
+      return pem === undefined ? [] : { name, pem, chain: known.get(pem) ?? validitiesOf(pem) };
     });
-    this.#parsed = new Map(entries.map(({ pem, validity }) => [pem, validity]));
-    return entries.map(({ name, validity }) => ({ name, ...validity }));
+    this.#parsed = new Map(entries.map(({ pem, chain }) => [pem, chain]));
+    return entries;
   }
 
   [Symbol.dispose](): void {
@@ -154,7 +147,8 @@ export class TransportSecurity implements Disposable {
       await use(material);
       this.#reloadServers();
     };
-    this.#watchers.use(watchTlsFiles(files, onChange, { current, pollMs: settings.tls['reload-ms'], logger }));
+    const watch = watchTlsFiles(files, onChange, { current, pollMs: settings.tls['reload-ms'], logger });
+    this.#reloads.set(files.certFile, this.#watchers.use(watch));
   }
 
   #reloadServers(): void {

@@ -1,10 +1,11 @@
 /**
- * What every real process adds to its node's conditions: their metric, and the capacities that only the system knows. A
- * measurement that fails or hangs is itself a condition, and its last result stays in place.
+ * What every real process adds to its node's conditions: their metric, its clock, and the capacities that only the system
+ * knows. A measurement that fails or hangs is itself a condition, and its last result stays in place.
  */
 import { access, constants, statfs } from 'node:fs/promises';
 import { DomainError, type Logger } from '@fleetmq/shared';
 import {
+  ClockWatch,
   type Conditions,
   type Finding,
   type Shortage,
@@ -19,12 +20,14 @@ import { fileUsage, heapUsage, mapUsage, memoryUsage, readSystemFile, taskUsage 
 import { noteShortage, recentShortages, watchConnections } from '../host/shortage-log.ts';
 import { nodeClock, nodeTimers } from '../node-clock.ts';
 import type { MetricsRegistry } from '../ops/metrics.ts';
+import type { RunRecord } from './run-record.ts';
 
 interface ProcessOptions {
   readonly metrics: MetricsRegistry;
   readonly logger: Logger;
   /** Absent for a node without a directory on a real disk. */
   readonly dataPath?: string | undefined;
+  readonly run?: RunRecord | undefined;
 }
 
 interface Reading {
@@ -41,7 +44,7 @@ const stallMs = 15_000;
 const countable: readonly Shortage[] = [shortages.openFiles, shortages.systemFiles, shortages.inodes, shortages.tasks];
 
 /** Disposing of the result stops the measurements. */
-export function observeProcess(conditions: Conditions, { metrics, logger, dataPath }: ProcessOptions): Disposable {
+export function observeProcess(conditions: Conditions, { metrics, logger, dataPath, run }: ProcessOptions): Disposable {
   addConditionsMetric(conditions, metrics);
   const stack = new DisposableStack();
   // A hung file system must not delay the shutdown, so nothing waits for a measurement.
@@ -67,6 +70,8 @@ export function observeProcess(conditions: Conditions, { metrics, logger, dataPa
   measure('memory maps', mapsCheckMs, () => ({ usage: mapUsage(readSystemFile) }));
   stack.use(watchConnections());
   stack.defer(conditions.watch(() => hostFindings(conditions, [...readings.values()], dataPath !== undefined)));
+  const clock = run?.clock ?? new ClockWatch(nodeClock);
+  stack.defer(conditions.watch(() => [...clock.findings(conditions.node), ...(run?.findings(conditions.node) ?? [])]));
   return stack;
 }
 

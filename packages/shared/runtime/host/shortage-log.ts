@@ -4,9 +4,9 @@
  * resources are: all nodes of a process share them.
  */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
-import { errorMonitor } from 'node:events';
+import { type EventEmitter, errorMonitor } from 'node:events';
 import { statfsSync } from 'node:fs';
-import { isIPv4, type Socket } from 'node:net';
+import { isIPv4 } from 'node:net';
 import { dirname } from 'node:path';
 import { type Shortage, shortages } from '@fleetmq/shared/internal';
 import { errnoOf } from './errno.ts';
@@ -43,7 +43,7 @@ export function recentShortages(): Shortage[] {
 /** Records the shortages that outgoing connections meet, without handling their errors. */
 export function watchConnections(): Disposable {
   const onSocket = (message: unknown): void => {
-    (message as { socket: Socket }).socket.once(errorMonitor, noteShortage);
+    (message as { socket: EventEmitter }).socket.once(errorMonitor, noteShortage);
   };
   subscribe('net.client.socket', onSocket);
   return { [Symbol.dispose]: () => void unsubscribe('net.client.socket', onSocket) };

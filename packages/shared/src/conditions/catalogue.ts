@@ -163,7 +163,8 @@ const entries = {
   LIMIT_REACHED: {
     severity: 'error',
     concerns: 'applications',
-    meaning: 'In the last 30 s, a capacity that callers share has refused one of them, or the host has run out of a resource.',
+    meaning:
+      'In the last 30 s, a capacity that callers share has refused one of them, or the host has run out of a resource.',
     remedy: 'free some of the capacity',
     runbook: 'a-limit-is-reached',
   },
@@ -324,9 +325,39 @@ const entries = {
   CERTIFICATE_EXPIRING: {
     severity: 'warning',
     concerns: 'nodes',
-    meaning: 'A certificate in use expires within 14 days, and within a third of its lifetime.',
+    meaning:
+      'A certificate in use has expired, is not valid yet, or expires within 14 days and a third of its lifetime.',
     remedy: 'replace its file with a renewed certificate, which needs no restart',
     runbook: 'a-certificate-is-expiring',
+  },
+  NODE_CRASHING: {
+    severity: 'warning',
+    concerns: 'nodes',
+    meaning: 'A node has restarted after a crash three times in a row, most recently in the last 15 minutes.',
+    remedy: "find the cause at the end of the node's previous log, or an out-of-memory kill in the kernel log",
+    runbook: 'a-node-keeps-crashing',
+  },
+  CLOCK_SKEW: {
+    severity: 'warning',
+    concerns: 'nodes',
+    meaning: "A node's clock differs from other nodes' by over 1 s, or from its clients' by over a minute.",
+    remedy: 'compare the clocks with a reliable source, and synchronize the wrong one with NTP',
+    runbook: 'a-clock-is-wrong',
+  },
+  CLOCK_JUMPED: {
+    severity: 'warning',
+    concerns: 'nodes',
+    meaning: "A node's clock has just jumped by over 5 s, or is behind a time that the node had already reached.",
+    remedy: 'compare the clock with a reliable source, and synchronize it with NTP if it is wrong',
+    runbook: 'a-clock-is-wrong',
+  },
+  REASSIGNMENT_STALLED: {
+    severity: 'warning',
+    concerns: 'nodes',
+    afterMs: 10_000,
+    meaning: 'A reassignment waits for a broker that is down, or has come no closer to its end for 20 s.',
+    remedy: 'cancel the reassignment and restart it with a higher --throttle, or reduce the write rate',
+    runbook: 'reassign-partitions',
   },
 } as const satisfies Record<string, ConditionEntry>;
 

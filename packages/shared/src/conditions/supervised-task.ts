@@ -91,6 +91,11 @@ export class SupervisedTask implements AsyncDisposable {
     return this.signal.aborted;
   }
 
+  /** The error of the last round, if it failed. */
+  get failure(): DomainError | undefined {
+    return this.#failure?.error;
+  }
+
   /** Why the last round failed or the current one has stalled, or undefined. */
   get problem(): string | undefined {
     return this.#failure?.error.message ?? this.stall;
@@ -274,7 +279,7 @@ export class SupervisedTask implements AsyncDisposable {
 
   #findings(): Finding[] {
     const { name, conditions } = this.#options;
-    return conditions === undefined ? [] : taskFailing(conditions.node, name, this.#failure?.error ?? this.problem);
+    return conditions === undefined ? [] : taskFailing(conditions.node, name, this.failure ?? this.problem);
   }
 }
 

@@ -24,7 +24,9 @@ export class ExportHealth {
   /** Returns whether the export succeeded. */
   note({ code, error }: ExportResult): boolean {
     const isAccepted = code === ExportResultCode.SUCCESS;
-    this.#failure = isAccepted ? undefined : { problem: error?.message || 'the collector did not accept them', atMs: performance.now() };
+    this.#failure = isAccepted
+      ? undefined
+      : { problem: error?.message || 'the collector did not accept them', atMs: performance.now() };
     if (isAccepted === this.#wasAccepted) return isAccepted;
     this.#wasAccepted = isAccepted;
     if (isAccepted) this.#logger.info({}, `the collector accepts ${this.#signal} again`);

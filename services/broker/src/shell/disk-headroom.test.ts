@@ -37,3 +37,12 @@ test('bytes that are pending, or admitted during a measurement, count as used', 
   headroom.admit('producer', 101);
   assert.equal(headroom.freeBytesIfFull, 999);
 });
+
+test('a measurement that fails rejects, and admits writes until the next one', async () => {
+  const disk = { free: 0, pending: 0 };
+  const headroom = start(disk);
+  await headroom.measure();
+  Object.defineProperty(disk, 'free', { get: () => assert.fail('statfs failed') });
+  await assert.rejects(headroom.measure(), { code: 'STORAGE_FAILED', message: /statfs failed/ });
+  headroom.admit('producer', 1);
+});

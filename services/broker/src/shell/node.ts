@@ -264,11 +264,17 @@ function createBuffers(
   return openServerBuffers({ idleBytesMax, allocate, poison }, timers, opened);
 }
 
-async function watchDisk({ budgets }: Core, ports: BrokerNodePorts & Supervision, opened: AsyncDisposableStack): Promise<void> {
+async function watchDisk(
+  { budgets }: Core,
+  ports: BrokerNodePorts & Supervision,
+  opened: AsyncDisposableStack,
+): Promise<void> {
   // A hung file system must not delay the shutdown, so nothing waits for a measurement.
   const { signal } = opened.adopt(new AbortController(), (stopping) => stopping.abort());
   const backoff = { baseMs: diskCheckMs, maxMs: diskCheckMs };
-  const task = new SupervisedTask({ ...ports, name: 'checking the disk headroom', backoff, signal }, () => budgets.disk.measure());
+  const task = new SupervisedTask({ ...ports, name: 'checking the disk headroom', backoff, signal }, () =>
+    budgets.disk.measure(),
+  );
   const firstRound = task.nextRound();
   task.start({ timers: ports.timers, delayMs: diskCheckMs }).tick();
   await firstRound;

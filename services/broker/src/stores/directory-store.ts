@@ -14,6 +14,7 @@ import { type FileHandle, lstat, mkdir, open, opendir, readdir, rmdir, stat, unl
 import { dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
+import { errnoOf } from '@fleetmq/shared/node';
 import { renameWhenClosed } from '@fleetmq/shared/runtime/rename';
 import {
   type Budget,
@@ -348,8 +349,9 @@ function topOf(key: string): string {
 }
 
 /** A temporary file's name is omitted, because it would make the message differ with each attempt. */
-function explain({ code = '', message }: NodeJS.ErrnoException): string {
-  const reason = message.replace(/(?<=\.tmp)[/\\][\da-f-]{36}/, '');
+function explain(error: NodeJS.ErrnoException): string {
+  const code = errnoOf(error) ?? '';
+  const reason = error.message.replace(/(?<=\.tmp)[/\\][\da-f-]{36}/, '');
   return code in causes ? `${causes[code]} (${reason})` : reason;
 }
 

@@ -365,3 +365,25 @@ test('refusals do not flood the source of the credentials', async (t) => {
   for (let call = 0; call < 30; call++) await assert.rejects(put(), /access key is wrong/);
   assert.ok(loads <= 2 + (performance.now() - startMs) / 5_000, `${loads} loads`);
 });
+
+for (const [name, lifeMs] of [
+  ['after a refusal', 3_600_000],
+  ['shortly before they expire', 240_000],
+] as const) {
+  test(`a source that fails ${name} is retried with a backoff, and its last credentials stay in use`, async (t) => {
+    let loads = 0;
+    const url = await serve(t, ({ response, refuse }) => {
+      if (++loads > 1) return refuse(404);
+      response.end(JSON.stringify({ ...temporary('old'), Expiration: new Date(Date.now() + lifeMs).toISOString() }));
+    });
+    Object.assign(process.env, { AWS_ACCESS_KEY_ID: '', AWS_CONTAINER_CREDENTIALS_FULL_URI: url });
+    const { valid, put } = await guarded(t);
+    await put();
+    valid.clear();
+    await assert.rejects(put(), /access key is wrong/);
+    valid.add('old');
+    const [before, startMs] = [loads, performance.now()];
+    for (let call = 0; call < 10; call++) await Promise.all([put(), put(), put()]);
+    assert.ok(loads - before <= 1 + (performance.now() - startMs) / 500, `${loads - before} loads`);
+  });
+}

@@ -241,7 +241,9 @@ function createProposals(
   const reserveBytes = config.limits['disk-reserve-bytes'];
   const handOver = (): Promise<boolean> => quorum.handOver();
   opened.use(watchForDiskStall({ writeMs: () => driver.writeMs, clock, timers, logger, handOver }));
-  const reserve = opened.use(new DiskReserve({ disk: folder.disk, clock, conditions, timers, logger, reserveBytes, handOver }));
+  const reserve = opened.use(
+    new DiskReserve({ disk: folder.disk, clock, conditions, timers, logger, reserveBytes, handOver }),
+  );
   const proposals = new Proposals({
     driver,
     leadership,

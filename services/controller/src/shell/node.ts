@@ -75,7 +75,7 @@ export async function createNode(
   clusterName.check();
   raft.memberStatus.check();
   const gate = opened.use(new AccessGate({ ...ports, mode: config.security.mode, metadata: () => stateMachine.image }));
-  watchController(conditions, { ...raft, ...services, config, image: () => stateMachine.image });
+  watchController(conditions, { ...raft, ...services, config, clock: ports.clock, image: () => stateMachine.image });
   opened.use(conditions.sample(ports.timers));
   const parts = opened.move();
   return {

@@ -16,8 +16,8 @@ const conditionsMax = 1_000;
 
 export function conditionRoutes(collector: ConditionCollector): ServiceRoutes {
   return typedRoutes(ConditionService, {
-    async listConditions(_request, call) {
-      const visible = visibleConditions(rightsOf(call), await collector.collect());
+    async listConditions({ callerTimeMs }, call) {
+      const visible = visibleConditions(rightsOf(call), await collector.collect(Number(callerTimeMs)));
       const sorted = sortConditions(visible, ({ severity }) => severity === Severity.ERROR);
       const byCode = Map.groupBy(sorted, ({ code }) => code);
       return { conditions: [...byCode.values()].flatMap((all) => all.slice(0, perCodeMax)).slice(0, conditionsMax) };

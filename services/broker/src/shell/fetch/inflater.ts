@@ -8,10 +8,10 @@
  */
 
 import { Worker } from 'node:worker_threads';
-import { notingShortage } from '@fleetmq/shared/runtime/internal';
 import { type CompressedRecords, type InflationLimits, UnreadableFrameError } from '@fleetmq/record';
 import { CountedLease, DomainError, type ErrorName, type Lease, type Logger, Semaphore } from '@fleetmq/shared';
 import { LimitExceeded } from '@fleetmq/shared/internal';
+import { notingShortage } from '@fleetmq/shared/runtime/internal';
 
 export type InflationJob =
   | ({ readonly kind: 'verify' } & CompressedRecords)

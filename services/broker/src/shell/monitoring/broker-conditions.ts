@@ -2,7 +2,17 @@
 import type { Damage } from '@fleetmq/log/internal';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import { type Clock, formatTopicPartition, type TopicId } from '@fleetmq/shared';
-import { backupHealthOf, causedBy, type Shortage, shortageOf, type Conditions, countOf, type Finding, nearCapacity } from '@fleetmq/shared/internal';
+import {
+  backupHealthOf,
+  type Conditions,
+  causedBy,
+  clientSkew,
+  countOf,
+  type Finding,
+  nearCapacity,
+  type Shortage,
+  shortageOf,
+} from '@fleetmq/shared/internal';
 import { backupFindings, deletionPaused, diskFull, logFailed, tieringFailing } from '@fleetmq/shared/runtime/internal';
 import type { BrokerConfig } from '../../config.ts';
 import type { DeletionGuard } from '../cluster/deletion-guard.ts';
@@ -28,6 +38,7 @@ export function watchBroker(conditions: Conditions, parts: BrokerParts): void {
   const sources = [
     storageFindings,
     peerFindings,
+    clockFindings,
     capacityFindings,
     transactionFindings,
     coordinatedBackupFindings,
@@ -63,14 +74,19 @@ function* storageFindings({
   }
 }
 
-function refusalFindings(brokerId: number, refusal: { readonly shortage: Shortage | undefined } | undefined): Finding[] {
+function refusalFindings(
+  brokerId: number,
+  refusal: { readonly shortage: Shortage | undefined } | undefined,
+): Finding[] {
   if (refusal === undefined) return [];
   const { shortage } = refusal;
   if (shortage === undefined) return [diskFull('broker', brokerId, 0)];
   // A lack of file descriptors has its own error, and nothing to do with the disk.
   if (!shortage.isOfFileSystem) return [];
   const subject = `broker ${brokerId}` as const;
-  return [causedBy(shortage, { code: 'DISK_FULL', subject, message: `${subject} ${shortage.state}: it rejects writes` })];
+  return [
+    causedBy(shortage, { code: 'DISK_FULL', subject, message: `${subject} ${shortage.state}: it rejects writes` }),
+  ];
 }
 
 function batchCorrupt(brokerId: number, topic: string, partition: number, ranges: readonly Damage[]): Finding {
@@ -96,6 +112,11 @@ function peerFindings({ config, probes }: BrokerParts): Finding[] {
       const message = `broker ${config.node.id} cannot reach broker ${brokerId}`;
       return { code: 'BROKER_UNREACHABLE', key: String(brokerId), ageMs, message };
     });
+}
+
+function clockFindings({ config, clock, producer }: BrokerParts): Finding[] {
+  const offsetMs = producer.recordTimes.refusedOffsetMs(clock.monotonicMs());
+  return offsetMs === undefined ? [] : [clientSkew(`broker ${config.node.id}`, offsetMs)];
 }
 
 function capacityFindings({ config, partitions, subscriptions, groups }: BrokerParts): Finding[] {

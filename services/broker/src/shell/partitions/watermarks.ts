@@ -4,7 +4,16 @@
  * corrupt one is treated as missing.
  */
 import type { UncleanElection } from '@fleetmq/metadata';
-import { type Checksum, type Disk, type DomainError, isDomainError, type Logger, viewOf, WireReader, WireWriter } from '@fleetmq/shared';
+import {
+  type Checksum,
+  type Disk,
+  type DomainError,
+  isDomainError,
+  type Logger,
+  viewOf,
+  WireReader,
+  WireWriter,
+} from '@fleetmq/shared';
 
 const fileName = 'watermarks';
 const fileVersion = 1;

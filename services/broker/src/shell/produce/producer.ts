@@ -41,7 +41,9 @@ import {
   assertTimestamp,
   buildLooseBatch,
   type ProduceBounds,
+  type TimestampBounds,
 } from '../../domain/produce.ts';
+import { RecordTimes } from '../../domain/record-times.ts';
 import { assertChangeable } from '../../domain/topics.ts';
 import type { ProduceOutcome, ProduceParams } from '../../wire/produce.ts';
 import type { ByteBudget } from '../byte-budget.ts';
@@ -116,6 +118,7 @@ export type TellOutcome = (outcome: ProduceOutcome) => void;
 const schemaRefusals: ReadonlySet<ErrorName> = new Set(['SCHEMA_VIOLATION', 'SCHEMA_NOT_FOUND']);
 
 export class Producer {
+  readonly recordTimes = new RecordTimes();
   readonly #options: ProducerOptions;
   /** The source of append times. */
   readonly #wall: BoundedWall;
@@ -382,12 +385,20 @@ export class Producer {
     }
     assertPartOfTransaction(ask.transactionalId ?? '', batch.attributes);
     if (config.usesAppendTime) return { ...batch, usesAppendTime: true };
-    assertTimestamp(
-      batch.maxTimestampMs,
-      { earliestMs: this.#wall.earliestMs(), latestMs: this.#wall.latestMs() },
-      config,
-    );
+    this.#checkTimestamp(batch.maxTimestampMs, config, ask);
     return batch;
+  }
+
+  #checkTimestamp(timestampMs: number, bounds: TimestampBounds, { isOwn }: AppendCommand): void {
+    const readings = { earliestMs: this.#wall.earliestMs(), latestMs: this.#wall.latestMs() };
+    const nowMs = this.#options.clock.monotonicMs();
+    if (isOwn !== true) this.recordTimes.onBatch(timestampMs, readings, nowMs);
+    try {
+      assertTimestamp(timestampMs, readings, bounds);
+    } catch (error) {
+      this.recordTimes.onRefused(timestampMs, readings, nowMs);
+      throw error;
+    }
   }
 
   #assertRoom(bytes: number): void {

@@ -1,29 +1,35 @@
 /** What is wrong with this controller and, while it leads, with the cluster as a whole. */
 
 import { type MetadataImage, noBroker, replicationFactorOf } from '@fleetmq/metadata';
+import type { Clock } from '@fleetmq/shared';
 import { type Conditions, countOf, type Finding, nearCapacity, taskFailing } from '@fleetmq/shared/internal';
 import { clusterFindings, diskFull } from '@fleetmq/shared/runtime/internal';
 import type { ControllerConfig } from '../../config.ts';
 import { MinInsync } from '../../domain/min-insync.ts';
 import { isBelowMinInsync } from '../../domain/partition-health.ts';
 import { usageOf } from '../../domain/planning/capacity.ts';
+import { StalledReassignments } from '../../domain/stalled-reassignments.ts';
 import type { RaftParts } from '../node-raft.ts';
 import type { ServiceParts } from '../node-services.ts';
 import { clusterDescription } from './cluster-description.ts';
 
 interface ControllerParts extends RaftParts, ServiceParts {
   readonly config: ControllerConfig;
+  readonly clock: Clock;
   readonly image: () => MetadataImage;
 }
 
 const namedTopicsMax = 20;
 
 export function watchController(conditions: Conditions, parts: ControllerParts): void {
-  const { config, feed, leadership } = parts;
+  const { config, clock, feed, leadership, reassignments, image } = parts;
   const watches = { max: config.limits.watches, what: 'metadata watches', setting: 'limits.watches' };
   conditions.watch(() => nearCapacity(conditions.node, { ...watches, used: feed.watchers }));
   conditions.watch(() => taskFailing(conditions.node, 'saving a snapshot', parts.driver.snapshotFailure));
   conditions.watch(() => (leadership.isReady ? leaderFindings(parts) : []));
+  const stalled = new StalledReassignments();
+  const progressOf = (reassignmentId: string) => reassignments.copiedBytes(reassignmentId);
+  conditions.watch(() => (leadership.isReady ? stalled.findings(image(), progressOf, clock.monotonicMs()) : []));
 }
 
 function* leaderFindings(parts: ControllerParts): Generator<Finding> {

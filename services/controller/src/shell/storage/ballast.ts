@@ -15,12 +15,13 @@ interface BallastOptions {
   readonly logger: Logger;
 }
 
+export const ballastTaskName = 'maintaining the reserve file';
 const fileName = 'disk-reserve';
 const ballastBytes = 1024 * 1024;
 const checkMs = 2_000;
 
 /** Creates or deletes the file as the free space requires, once before it resolves and then periodically. */
-export async function keepBallast({ disk, clock, timers, random, logger }: BallastOptions): Promise<AsyncDisposable> {
+export async function keepBallast({ disk, clock, timers, random, logger }: BallastOptions): Promise<SupervisedTask> {
   let exists = (await disk.list('')).includes(fileName);
   async function adjust(): Promise<void> {
     const freeBytes = await disk.freeBytes();
@@ -34,7 +35,7 @@ export async function keepBallast({ disk, clock, timers, random, logger }: Balla
       exists = true;
     }
   }
-  const task = new SupervisedTask({ name: 'maintaining the reserve file', clock, logger }, adjust);
+  const task = new SupervisedTask({ name: ballastTaskName, clock, logger }, adjust);
   await task.run().catch((error: unknown) => {
     if (!isDomainError(error)) throw error;
   });

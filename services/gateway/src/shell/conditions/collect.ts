@@ -8,11 +8,17 @@ import {
 } from '@fleetmq/gen/controller/node_conditions';
 import { conditionToProto } from '@fleetmq/rpc/internal';
 import { apiVersion, pause } from '@fleetmq/shared';
-import { conditionOf, type Finding, type Subject } from '@fleetmq/shared/internal';
+import { clientSkew, conditionOf, type Finding, type Subject } from '@fleetmq/shared/internal';
+import { confirmsOffset } from '../../domain/clock-skew.ts';
 import { callNodes, lacksLeader, noControllerLeader, nodesOf, nodeTimeoutMs, type Outcome } from './nodes.ts';
 import type { ReporterOptions } from './reporter.ts';
 
 type Read = Outcome<ReadConditionsResponse>;
+
+interface Collection {
+  readonly conditions: Condition[];
+  readonly reads: readonly Read[];
+}
 
 /** An election usually ends within this time. */
 const electionMs = 2_500;
@@ -32,14 +38,26 @@ const leads = ({ controllerIds }: ReadConditionsResponse): boolean => controller
 export class ConditionCollector {
   readonly #options: ReporterOptions & { readonly incarnationId: string };
   #nextAtMs = 0;
-  #next: Promise<Condition[]> | undefined;
+  #next: Promise<Collection> | undefined;
 
   constructor(options: ReporterOptions & { readonly incarnationId: string }) {
     this.#options = options;
   }
 
+  /** `callerTimeMs` is the caller's clock, or 0. */
+  async collect(callerTimeMs = 0): Promise<Condition[]> {
+    const nowMs = this.#options.clock.wallMs();
+    const { conditions, reads } = await this.#nextCollection();
+    const confirmed = reads.flatMap(({ node: { subject }, response }) => {
+      const offsetMs = Number(response?.recordTimeOffsetMs ?? 0);
+      if (callerTimeMs === 0 || !confirmsOffset(callerTimeMs - nowMs, offsetMs)) return [];
+      return conditionToProto(conditionOf(clientSkew(subject, offsetMs), subject, nowMs));
+    });
+    return withoutRepeatedSkew([...conditions, ...confirmed]);
+  }
+
   /** Callers share the next collection, so their number does not load the nodes, and none gets an older state. */
-  collect(): Promise<Condition[]> {
+  #nextCollection(): Promise<Collection> {
     const { clock, timers } = this.#options;
     this.#next ??= pause(timers, Math.max(0, this.#nextAtMs - clock.monotonicMs()), never).then(() => {
       [this.#next, this.#nextAtMs] = [undefined, clock.monotonicMs() + retryMs];
@@ -48,7 +66,7 @@ export class ConditionCollector {
     return this.#next;
   }
 
-  async #collect(): Promise<Condition[]> {
+  async #collect(): Promise<Collection> {
     const { conditions, clock, incarnationId } = this.#options;
     const reads = await this.#readAll();
     const reports = newestReports(reads).filter((each) => each.incarnationId !== incarnationId && !each.stopping);
@@ -78,7 +96,7 @@ export class ConditionCollector {
       ({ code, startTimeMs }) => code === 'NO_CONTROLLER_LEADER' && clock.wallMs() - startTimeMs >= noticedMs,
     );
     const hasLeader = !lacksLeader(reads, leads) || (isLongLeaderless && reads.some(followsControllers));
-    return [...(hasLeader ? known.map(blameGateway) : known), ...found.map(conditionToProto)];
+    return { conditions: [...(hasLeader ? known.map(blameGateway) : known), ...found.map(conditionToProto)], reads };
   }
 
   /** Leaves out the controllers that are configured here, but are no longer members. */
@@ -104,6 +122,13 @@ export class ConditionCollector {
       );
     }
   }
+}
+
+/** Every gateway compares the clocks, so each reports the same node. */
+function withoutRepeatedSkew(conditions: readonly Condition[]): Condition[] {
+  const skewed = conditions.filter(({ code }) => code === 'CLOCK_SKEW');
+  const bySubject = new Map(skewed.toReversed().map((each) => [each.subject, each]));
+  return conditions.filter((each) => each.code !== 'CLOCK_SKEW' || bySubject.get(each.subject) === each);
 }
 
 function followsControllers({ node, response }: Read): boolean {

@@ -1,6 +1,6 @@
 /**
  * Leaves this gateway's conditions with every controller and broker, from which any gateway can read them. The same calls show
- * which brokers it cannot reach, and whether it reaches a controller leader.
+ * which brokers it cannot reach, whether it reaches a controller leader, and whose clock differs from the others'.
  */
 import { NodeConditionService, type ReportConditionsResponse } from '@fleetmq/gen/controller/node_conditions';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
@@ -8,6 +8,7 @@ import type { LaneTransport } from '@fleetmq/rpc';
 import { conditionToProto, reportedMax } from '@fleetmq/rpc/internal';
 import { apiVersion, type Clock, type Logger, type Random, randomId, type Timers } from '@fleetmq/shared';
 import { type Conditions, type Finding, SupervisedTask } from '@fleetmq/shared/internal';
+import { type ClockOffset, clockOffset, skewFindings } from '../../domain/clock-skew.ts';
 import { callNodes, lacksLeader, noControllerLeader, nodesOf, nodeTimeoutMs, type Outcome } from './nodes.ts';
 
 export interface ReporterOptions {
@@ -19,6 +20,9 @@ export interface ReporterOptions {
   readonly random: Random;
   readonly logger: Logger;
 }
+
+/** A node that did not respond, or is too old to report its time, has no offset. */
+type TimedOutcome = Outcome<ReportConditionsResponse> & { readonly offset?: ClockOffset };
 
 const periodMs = 5_000;
 const retryMs = 1_000;
@@ -35,6 +39,7 @@ export class ConditionReporter {
     string | undefined,
     { readonly finding: Finding; readonly sinceMs: number; readonly lastMs: number }
   >();
+  #skew: readonly Finding[] = [];
   #sequence = 0n;
   #isSettled = true;
 
@@ -43,6 +48,7 @@ export class ConditionReporter {
     this.incarnationId = randomId(options.random, 8);
     const { clock, logger } = options;
     this.#task = new SupervisedTask({ name: 'reporting conditions', clock, logger }, (signal) => this.#round(signal));
+    options.conditions.watch(() => this.#skew);
     options.conditions.watch(() =>
       [...this.#faults.values()]
         .filter(({ sinceMs, lastMs }) => lastMs - sinceMs >= failoverMs)
@@ -66,7 +72,10 @@ export class ConditionReporter {
   async #round(signal: AbortSignal): Promise<void> {
     // A fault counts from the start of one failed round to the start of another, so a pause of this process is not one.
     const lastMs = this.#options.clock.monotonicMs();
-    const findings = this.#findingsOf(await this.#report(signal));
+    const outcomes = await this.#report(signal);
+    const findings = this.#findingsOf(outcomes);
+    const ownClock = { subject: this.#options.conditions.node, minMs: 0, maxMs: 0 };
+    this.#skew = skewFindings([...outcomes.flatMap(({ offset }) => offset ?? []), ownClock]);
     const known = this.#faults;
     this.#faults = new Map(
       findings.map((finding) => [finding.key, { finding, sinceMs: known.get(finding.key)?.sinceMs ?? lastMs, lastMs }]),
@@ -75,8 +84,8 @@ export class ConditionReporter {
   }
 
   /** The last report has no signal. */
-  #report(signal: AbortSignal | undefined): Promise<Outcome<ReportConditionsResponse>[]> {
-    const { conditions, watch, transportAt } = this.#options;
+  #report(signal: AbortSignal | undefined): Promise<TimedOutcome[]> {
+    const { clock, conditions, watch, transportAt } = this.#options;
     const stopping = signal === undefined;
     const report = {
       incarnationId: this.incarnationId,
@@ -90,7 +99,15 @@ export class ConditionReporter {
       stopping ? stopTimeoutMs : nodeTimeoutMs,
     ];
     const request = { version: apiVersion, report };
-    return Promise.all(callNodes(nodesOf(watch), transportAt, method, request, { signal, timeoutMs }));
+    const sentMs = clock.wallMs();
+    const withOffset = (outcome: Outcome<ReportConditionsResponse>): TimedOutcome => {
+      const timeMs = Number(outcome.response?.timeMs ?? 0);
+      return timeMs === 0
+        ? outcome
+        : { ...outcome, offset: clockOffset(outcome.node.subject, timeMs, sentMs, clock.wallMs()) };
+    };
+    const calls = callNodes(nodesOf(watch), transportAt, method, request, { signal, timeoutMs });
+    return Promise.all(calls.map((call) => call.then(withOffset)));
   }
 
   #findingsOf(outcomes: readonly Outcome<ReportConditionsResponse>[]): Finding[] {
