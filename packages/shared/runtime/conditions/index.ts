@@ -1,6 +1,6 @@
 /** Internal to FleetMQ's own packages. Any release may change or remove these names. */
 
-export { notingShortage } from '../host/shortage-log.ts';
+export { notingShortage, recentFileShortage } from '../host/shortage-log.ts';
 export * from './cluster-findings.ts';
 export * from './process-conditions.ts';
 export * from './run-record.ts';

@@ -40,6 +40,11 @@ export function recentShortages(): Shortage[] {
   return [...lastSeenAtMs].filter(([, atMs]) => performance.now() - atMs < recentMs).map(([shortage]) => shortage);
 }
 
+/** The recent shortage of file descriptors, if there was one. */
+export function recentFileShortage(): Shortage | undefined {
+  return recentShortages().find((each) => each === shortages.openFiles || each === shortages.systemFiles);
+}
+
 /** Records the shortages that outgoing connections meet, without handling their errors. */
 export function watchConnections(): Disposable {
   const onSocket = (message: unknown): void => {

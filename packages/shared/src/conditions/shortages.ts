@@ -18,7 +18,7 @@ export interface Shortage {
 export const shortages = {
   openFiles: {
     what: 'open files',
-    state: 'has run out of file descriptors (too many open files)',
+    state: 'has too many open files, and no file descriptors left',
     setting: 'LimitNOFILE',
     remedy: 'raise LimitNOFILE (ulimit -n), or lower limits.connections or limits.open-segments',
   },

@@ -13,10 +13,11 @@ import {
   type Shortage,
   shortageOf,
 } from '@fleetmq/shared/internal';
-import { backupFindings, deletionPaused, diskFull, logFailed, tieringFailing } from '@fleetmq/shared/runtime/internal';
+import { backupFindings, deletionPaused, diskFull, logFailed, recentFileShortage, tieringFailing } from '@fleetmq/shared/runtime/internal';
 import type { BrokerConfig } from '../../config.ts';
 import type { DeletionGuard } from '../cluster/deletion-guard.ts';
 import type { Core } from '../core-types.ts';
+import type { Replica } from '../partitions/replica.ts';
 import type { QueueRunner } from '../queues/queue-runner.ts';
 import { tieredTopics, tieringFailureOf } from './tiered-topics.ts';
 import { unfinishedTransactions } from './transaction-metrics.ts';
@@ -67,11 +68,17 @@ function* storageFindings({
     const replica = partitions.byName(topic, partition);
     const corrupt = replica?.failure === undefined ? (replica?.log?.damaged ?? []) : [];
     if (corrupt.length > 0) yield batchCorrupt(id, topic, partition, corrupt);
-    else {
-      const cause = replica?.failure ?? (replica?.isSpoilt ? replica.lastRollback : undefined);
-      yield causedBy(shortageOf(cause), logFailed(id, formatTopicPartition(topic, partition), reason));
-    }
+    else yield explainedLogFailure(id, formatTopicPartition(topic, partition), reason, replica);
   }
+}
+
+/** Does not blame the disk for a log that lacks something else. */
+function explainedLogFailure(brokerId: number, name: string, reason: string, replica: Replica | undefined): Finding {
+  const cause = replica?.failure ?? (replica?.isSpoilt ? replica.lastRollback : undefined);
+  // Each open waits for a descriptor before it fails, so a write that needs several can look stalled.
+  const awaited = cause === undefined && replica?.isStuck ? recentFileShortage() : undefined;
+  if (awaited === undefined) return causedBy(shortageOf(cause), logFailed(brokerId, name, reason));
+  return causedBy(awaited, logFailed(brokerId, name, `writes are stalled, because the broker ${awaited.state}`));
 }
 
 function refusalFindings(
