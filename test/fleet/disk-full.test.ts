@@ -150,7 +150,7 @@ test("after a crash on a full disk, the journal leaves the controller's reserve,
   using _ = { [Symbol.dispose]: shared.unmount };
   const folderOf = (role: string) => `--data.folder=${join(shared.folder, role)}`;
   const flags = {
-    controller: [folderOf('controller')],
+    controller: [folderOf('controller'), '--limits.disk-reserve-bytes=12MiB'],
     broker: [folderOf('broker'), '--journal.checkpoint-ms=10min'],
   };
   await using fleet = await startTestFleet({ controllers: 1, brokers: 1, flags });

@@ -21,7 +21,9 @@ async function startServer(directory: string, clockErrorMs = 0) {
   const server = fleetmq(['server', ...flags], { NODE_OPTIONS: `--import=${pathToFileURL(preload)}` });
   const { url, pid } = await server.ready();
   const client = await connect({ url });
-  await waitFor('every partition to have a leader', async () => (await conditionsOf(client)).every(({ unhealthy }) => !unhealthy));
+  await waitFor('every partition to have a leader', async () =>
+    (await conditionsOf(client)).every(({ unhealthy }) => !unhealthy),
+  );
   const kill = async (): Promise<void> => {
     await client.close({ timeoutMs: 1 }).catch(() => undefined);
     process.kill(pid, 'SIGKILL');
@@ -32,7 +34,8 @@ async function startServer(directory: string, clockErrorMs = 0) {
 
 test('a server names its wrong clock and its crashes, and is quiet about the clocks of clients', async () => {
   using directory = mkdtempDisposableSync(join(tmpdir(), 'fleetmq-host-'));
-  const send = ({ client }, errorMs: number) => client.producer().send([{ topic: 'a', value: 'a', timestamp: Date.now() + errorMs }]);
+  const send = ({ client }, errorMs: number) =>
+    client.producer().send([{ topic: 'a', value: 'a', timestamp: Date.now() + errorMs }]);
   const messages = async ({ client }) => (await conditionsOf(client)).map(({ message }) => message).join('\n');
   {
     await using server = await startServer(directory.path);
@@ -45,7 +48,10 @@ test('a server names its wrong clock and its crashes, and is quiet about the clo
   {
     await using server = await startServer(directory.path, 2 * hourMs);
     await send(server, 0);
-    assert.match(await messages(server), /^the clock of broker 1 is about 2 h ahead of the timestamps of its clients.*$/);
+    assert.match(
+      await messages(server),
+      /^the clock of broker 1 is about 2 h ahead of the timestamps of its clients.*$/,
+    );
   }
   {
     await using server = await startServer(directory.path, -2 * hourMs);
@@ -55,10 +61,15 @@ test('a server names its wrong clock and its crashes, and is quiet about the clo
   }
   await using server = await startServer(directory.path, 2 * hourMs);
   const conditions = await conditionsOf(server.client);
-  assert.deepEqual(conditions.map(({ code, subject, unhealthy }) => `${code} ${subject} ${unhealthy}`), ['NODE_CRASHING controller 1 false', 'NODE_CRASHING broker 1 false']);
+  assert.deepEqual(
+    conditions.map(({ code, subject, unhealthy }) => `${code} ${subject} ${unhealthy}`),
+    ['NODE_CRASHING controller 1 false', 'NODE_CRASHING broker 1 false'],
+  );
 });
 
-test('a server names the limits of its process that it reaches, and does not blame the disk', { skip: lacksPrlimit }, async () => {
+test('a server names the limits of its process that it reaches, and does not blame the disk', {
+  skip: lacksPrlimit,
+}, async () => {
   using directory = mkdtempDisposableSync(join(tmpdir(), 'fleetmq-host-'));
   await using server = await startServer(directory.path);
   const { client, pid } = server;
@@ -71,6 +82,10 @@ test('a server names the limits of its process that it reaches, and does not bla
   assert.equal((await raised(client, 'LIMIT_REACHED')).setting, 'LimitFSIZE');
 
   execFileSync('prlimit', [`--pid=${pid}`, '--nofile=3']);
-  await waitFor('the open-file limit', async () => (await conditionsOf(client)).some(({ setting }) => setting === 'LimitNOFILE'), { intervalMs: 300 });
+  await waitFor(
+    'the open-file limit',
+    async () => (await conditionsOf(client)).some(({ setting }) => setting === 'LimitNOFILE'),
+    { intervalMs: 300 },
+  );
   assert.doesNotMatch(JSON.stringify(await conditionsOf(client)), /check the disk|DISK_FULL|measuring/);
 });

@@ -214,7 +214,11 @@ interface OwnFiles extends Pick<ControllerPorts, 'onFatal'> {
 }
 
 /** An in-memory disk needs neither file, because no other program can fill it, and it ends with the process. */
-async function openOwnFiles({ disk }: DataFolder, ports: ControllerPorts, opened: AsyncDisposableStack): Promise<OwnFiles> {
+async function openOwnFiles(
+  { disk }: DataFolder,
+  ports: ControllerPorts,
+  opened: AsyncDisposableStack,
+): Promise<OwnFiles> {
   if (ports.disk !== undefined) return { onFatal: ports.onFatal };
   const ballast = opened.use(await keepBallast({ ...ports, disk }));
   const run = opened.use(await RunRecord.open(disk, ports.logger));

@@ -13,7 +13,14 @@ import {
   type Shortage,
   shortageOf,
 } from '@fleetmq/shared/internal';
-import { backupFindings, deletionPaused, diskFull, logFailed, recentFileShortage, tieringFailing } from '@fleetmq/shared/runtime/internal';
+import {
+  backupFindings,
+  deletionPaused,
+  diskFull,
+  logFailed,
+  recentFileShortage,
+  tieringFailing,
+} from '@fleetmq/shared/runtime/internal';
 import type { BrokerConfig } from '../../config.ts';
 import type { DeletionGuard } from '../cluster/deletion-guard.ts';
 import type { Core } from '../core-types.ts';
