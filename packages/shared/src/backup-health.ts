@@ -1,4 +1,4 @@
-/** Judges a backup's status, so that its condition, the command line and the console agree on when it is behind. */
+/** Judges a backup's status, so that conditions, alerts, the command line and the console agree on when it is behind. */
 import { countOf } from './count-of.ts';
 
 /** The fields of the client's `BackupStatus` that matter here. */
@@ -37,12 +37,20 @@ const lagIntervals = 6;
 /** A healthy round ends within this time. */
 const roundMaxMs = 5_000;
 
+/**
+ * This is the only rule for when a backup is behind: its lag exceeds both a minute and six intervals. With an interval
+ * of 5 s the limit is therefore 60 s, and with an interval of 1 h it is 6 h.
+ */
+export function isBackupBehind(lagMs: number, intervalMs: number): boolean {
+  return lagMs > Math.max(lagMinMs, lagIntervals * intervalMs);
+}
+
 /** `status` is undefined if backup is off. */
 export function backupHealthOf(status: BackupFacts | undefined): BackupHealth {
   if (status === undefined) return { state: 'off', needsAttention: false, text: 'off' };
   const { problem, expiryProblem, unrestored, lagMs, intervalMs, backupTimeMs } = status;
   if (problem !== undefined) return { state: 'failing', needsAttention: true, text: `failing: ${problem}` };
-  if (lagMs > Math.max(lagMinMs, lagIntervals * intervalMs)) {
+  if (isBackupBehind(lagMs, intervalMs)) {
     return { state: 'behind', needsAttention: true, text: `behind: ${whyBehind(status)}` };
   }
   const [blocked] = status.blockedRestoreIds;

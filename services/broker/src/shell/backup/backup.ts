@@ -17,7 +17,7 @@ import {
   type Random,
   type Timers,
 } from '@fleetmq/shared';
-import type { BackupFacts } from '@fleetmq/shared/internal';
+import { type BackupFacts, isBackupBehind } from '@fleetmq/shared/internal';
 import type { MetricsRegistry } from '@fleetmq/shared/node';
 import type { BrokerConfig } from '../../config.ts';
 import type { ClaimState } from '../../domain/backup/claims.ts';
@@ -203,7 +203,7 @@ export class Backup implements AsyncDisposable {
   }
 
   get isBehind(): boolean {
-    return this.problem !== undefined || this.lagMs > Math.max(silenceMaxMs, 6 * this.#options.intervalMs);
+    return this.problem !== undefined || isBackupBehind(this.lagMs, this.#options.intervalMs);
   }
 
   get sharesDisk(): boolean {
