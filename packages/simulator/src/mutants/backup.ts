@@ -233,7 +233,7 @@ export const backupMutants: readonly FleetMutant[] = [
     about: 'a point does not list what the brokers that are down have noted',
     caughtBy: 'ordinary faults never hold the backup',
     fixed: briefly({ trial: 'relay' }),
-    apply: () => method(Continuity.prototype, 'witness').withAwaited((noted) => ({ ...noted, witnesses: [] })),
+    apply: () => method(Continuity.prototype, 'witness').withAwaited((noted) => ({ ...noted, diskEditions: [] })),
   },
   {
     name: 'forgets-origin',

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { judgeEdition, nextWitnesses } from './holds.ts';
+import { judgeEdition, nextDiskEditions } from './holds.ts';
 
 const edition = (coordinatorId, term, edition) => ({ coordinatorId, term, edition });
 const [shared, last] = [edition(1, 998, 4), edition(3, 1_997, 9)];
@@ -12,11 +12,11 @@ function brokersWith(...inService) {
 }
 
 /** All brokers noted one edition, and broker 3 then wrote another while it was alone. */
-const witnesses = nextWitnesses(nextWitnesses([], brokersWith(1, 2, 3), shared), brokersWith(3), last);
+const diskEditions = nextDiskEditions(nextDiskEditions([], brokersWith(1, 2, 3), shared), brokersWith(3), last);
 
 function verdict(brokers, notes, { hasAllContent = false, ...point } = {}) {
   const hold = judgeEdition({
-    point: { ...last, isEditionNoted: true, witnesses, ...point },
+    point: { ...last, isEditionNoted: true, diskEditions, ...point },
     hasAllContent,
     brokers,
     notes,
@@ -26,10 +26,10 @@ function verdict(brokers, notes, { hasAllContent = false, ...point } = {}) {
 
 test('a point keeps the last edition of a broker that is down, and drops a disk that was replaced or removed', () => {
   const ofDisk = (id, noted) => ({ ...noted, diskId: `disk-${id}` });
-  assert.deepEqual(witnesses, [ofDisk(1, shared), ofDisk(2, shared), ofDisk(3, last)]);
-  assert.deepEqual(nextWitnesses(witnesses, brokersWith(1, 2, 3), undefined), witnesses);
+  assert.deepEqual(diskEditions, [ofDisk(1, shared), ofDisk(2, shared), ofDisk(3, last)]);
+  assert.deepEqual(nextDiskEditions(diskEditions, brokersWith(1, 2, 3), undefined), diskEditions);
   const [first, second] = brokersWith();
-  assert.deepEqual(nextWitnesses(witnesses, [first, { ...second, diskId: 'new' }], last), [ofDisk(1, shared)]);
+  assert.deepEqual(nextDiskEditions(diskEditions, [first, { ...second, diskId: 'new' }], last), [ofDisk(1, shared)]);
 });
 
 test('brokers that were down during the last edition continue without the one that noted it', () => {
@@ -53,7 +53,7 @@ test('a replaced disk does not count as an older one', () => {
 });
 
 test('a point of 0.4.0 needs a note of its own edition', () => {
-  const old = { witnesses: [] };
+  const old = { diskEditions: [] };
   assert.equal(verdict(brokersWith(1, 2), [shared], old), 'waits');
   assert.equal(verdict(brokersWith(1, 2, 3), [shared], { ...old, hasAllContent: true }), 'held');
   assert.equal(verdict(brokersWith(1, 3), [last], old), 'continues');

@@ -13,6 +13,8 @@ export interface Hold {
   readonly message: string;
   /** Set if the brokers in service cannot tell, because their disks are new or 0.4.0 wrote the point. */
   readonly awaitsBroker?: true;
+  /** This is set if the cause is a partition's log that lacks records which the backup has. */
+  readonly isDivergence?: true;
 }
 
 export interface Edition {
@@ -22,15 +24,15 @@ export interface Edition {
 }
 
 /** The last edition that a data directory is known to have noted. */
-export interface Witness extends Edition {
+export interface DiskEdition extends Edition {
   readonly diskId: string;
 }
 
 type Broker = Pick<BrokerImage, 'state' | 'diskId'> & { readonly brokerId: number };
 
 export interface Evidence {
-  /** The points of 0.4.0 have no witnesses. */
-  readonly point: Edition & { readonly isEditionNoted: boolean; readonly witnesses: readonly Witness[] };
+  /** The points of 0.4.0 have no diskEditions. */
+  readonly point: Edition & { readonly isEditionNoted: boolean; readonly diskEditions: readonly DiskEdition[] };
   /** Whether the cluster has every topic, setting and security entry of the point. */
   readonly hasAllContent: boolean;
   readonly brokers: readonly Broker[];
@@ -60,7 +62,7 @@ export function judgeEdition({ point, hasAllContent, brokers, notes }: Evidence)
     );
   if (isNoted(point)) return undefined;
   const unknown = olderData('topics, settings or users that these brokers have never had');
-  const present = point.witnesses.filter(({ diskId }) => inService(brokers).some((each) => each.diskId === diskId));
+  const present = point.diskEditions.filter(({ diskId }) => inService(brokers).some((each) => each.diskId === diskId));
   if (present.length > 0) return present.every(isNoted) ? undefined : unknown;
   if (!point.isEditionNoted) return undefined;
   const absent = brokers.find(({ state }) => state === 'fenced');
@@ -73,12 +75,12 @@ export function judgeEdition({ point, hasAllContent, brokers, notes }: Evidence)
   };
 }
 
-/** Returns the witnesses of the next point. `noted` is its edition, if the brokers in service have noted it. */
-export function nextWitnesses(
-  earlier: readonly Witness[],
+/** Returns the diskEditions of the next point. `noted` is its edition, if the brokers in service have noted it. */
+export function nextDiskEditions(
+  earlier: readonly DiskEdition[],
   brokers: readonly Broker[],
   noted: Edition | undefined,
-): Witness[] {
+): DiskEdition[] {
   return brokers.flatMap(({ diskId, state }) =>
     noted && state !== 'fenced' ? { ...noted, diskId } : earlier.filter((each) => each.diskId === diskId).slice(0, 1),
   );

@@ -1,85 +1,129 @@
+/**
+ * Runs the transcripts in `testdata/`. In a `round` block, each line above the dashes is the result of one action, and the
+ * output pairs it with the action that the state machine had requested. UPDATE_TRANSCRIPTS=1 rewrites the expected output.
+ *
+ *     round [check] [publish]   runs a round when it is due, for callers with these demands
+ *     idle rounds=N             runs rounds in which nothing changes, and lists those that use the store
+ *     wait seconds=N            lets time pass
+ *     override, resign          an administrator resumes the backup, or another broker coordinates
+ *     restart [brokers=N]       replaces the machine, as if another broker had taken over (default: 3 brokers)
+ */
 import assert from 'node:assert/strict';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
+import { formatTranscript, parseTranscript } from '@fleetmq/shared/transcript';
 import { RoundState } from './round-state.ts';
 
-const limits = { intervalMs: 1_000, retentionMs: 3_600_000 };
-const at = (startedAtMs, demand) => ({ startedAtMs, demand });
-const random = { next: () => 0.999 };
+const limits = { intervalMs: 10_000, retentionMs: 86_400_000 };
+const noJitter = { next: () => 1 };
 
-/** A term that began at 0 with a complete point. */
-function running() {
+const uploaded = (outcome, hasChanged, isCoordinator = true) => ({
+  kind: 'uploaded',
+  draft: { outcome, hasChanged },
+  isCoordinator,
+});
+const interrupted = (cause, more = {}) => ({ kind: 'interrupted', interruption: { cause, message: cause, ...more } });
+const events = {
+  'the newest point is ours': { kind: 'store-checked', isCurrent: true },
+  'the newest point is not ours': { kind: 'store-checked', isCurrent: false },
+  'the store has a complete point': { kind: 'term-begun', continuesCompletePoint: true },
+  'the store has no complete point': { kind: 'term-begun', continuesCompletePoint: false },
+  'new records': { kind: 'watermarks-read', plan: { hasBacklog: true } },
+  'no new records': { kind: 'watermarks-read', plan: { hasBacklog: false } },
+  'complete, changed': uploaded('complete', true),
+  'complete, unchanged': uploaded('complete', false),
+  'complete, but deposed': uploaded('complete', true, false),
+  'out of time': uploaded('behind', true),
+  'a leader failed': uploaded('failed', true),
+  'the store failed': interrupted('store'),
+  'a broker did not respond': interrupted('peer'),
+  'the disks are older': interrupted('hold'),
+  'a log lacks uploaded records': interrupted('hold', { isDivergence: true }),
+};
+const idleResults = {
+  'check-store': 'the newest point is ours',
+  'read-watermarks': 'no new records',
+  upload: 'complete, unchanged',
+  'write-point': 'written',
+};
+
+class Runner {
+  #state = new RoundState(limits);
+  #brokerCount = 3;
+  #nowMs = 0;
+  #dueMs = 0;
+
+  run({ name, args, input }) {
+    const number = Number(args[0]?.values[0] ?? 3);
+    if (name === 'idle') return this.#idle(number);
+    if (name === 'round') {
+      const results = input.split('\n').filter(Boolean);
+      const demands = args.map(({ key }) => key);
+      const lines = this.#round(demands, () => results.shift());
+      assert.deepEqual(results, [], 'the round has ended early');
+      return lines.join('\n');
+    }
+    if (name === 'wait') this.#nowMs += number * 1_000;
+    else if (name === 'override') this.#state.override();
+    else if (name === 'resign') this.#state.resign(this.#nowMs);
+    else {
+      assert.equal(name, 'restart');
+      this.#state = new RoundState(limits);
+      this.#brokerCount = number;
+    }
+    return 'ok';
+  }
+
+  /** `resultOf` returns the name of each action's result. The result "crash" abandons the round. */
+  #round(demands, resultOf) {
+    this.#nowMs = Math.max(this.#nowMs, this.#dueMs);
+    const lines = [];
+    let action = this.#state.step({ kind: 'started', demands, brokerCount: this.#brokerCount }, this.#nowMs);
+    while (action.kind !== 'end') {
+      const result = resultOf(action);
+      lines.push(`${action.kind}${action.isForced ? ' (forced)' : ''}: ${result}`);
+      if (result === 'crash') return lines;
+      const event = result === 'written' ? { kind: 'point-written', draft: action.draft } : events[result];
+      assert.ok(event, `no such result: ${lines.join('; ')}`);
+      action = this.#state.step(event, this.#nowMs);
+    }
+    const delayMs = this.#state.delayMs(this.#nowMs, noJitter);
+    this.#dueMs = this.#nowMs + delayMs;
+    const change = action.change === undefined ? '' : `, reports "${action.change}"`;
+    return [
+      ...lines,
+      `end at ${this.#nowMs / 1_000} s: ${action.outcome}${change}, next round in ${delayMs / 1_000} s`,
+    ];
+  }
+
+  #idle(count) {
+    const lines = [];
+    for (let round = 0; round < count; round++) {
+      const kinds = this.#round([], ({ kind }) => idleResults[kind]).map((line) => line.split(':')[0]);
+      const requests = kinds.filter((kind) => kind === 'check-store' || kind === 'write-point');
+      if (requests.length > 0) lines.push(`${this.#nowMs / 1_000} s: ${requests.join(', ')}`);
+    }
+    return lines.join('\n') || 'no requests';
+  }
+}
+
+const directory = join(import.meta.dirname, 'testdata');
+for (const name of readdirSync(directory).filter((file) => file.startsWith('rounds-'))) {
+  test(name, () => {
+    const text = readFileSync(join(directory, name), 'utf8');
+    const transcript = parseTranscript(text);
+    const runner = new Runner();
+    const outputs = transcript.blocks.map(({ command }) => `${runner.run(command)}\n`);
+    const updated = formatTranscript(transcript, outputs);
+    if (process.env.UPDATE_TRANSCRIPTS === '1') writeFileSync(join(directory, name), updated);
+    else assert.equal(updated, text);
+  });
+}
+
+test('an event that does not answer the last action is a bug', () => {
   const state = new RoundState(limits);
-  state.onTermBegun(true, 0);
-  state.onPublished(at(0));
-  state.onComplete(at(0));
-  return state;
-}
-
-function timesWhen(isTrue) {
-  return Array.from({ length: 130 }, (_, index) => index + 1).filter((second) => isTrue(second * 1_000));
-}
-
-test('an idle backup uses the store once in 60 intervals, and a young term whenever its age has doubled', () => {
-  const checksWith = (brokerCount) => {
-    const state = running();
-    return timesWhen((nowMs) => {
-      if (!state.mustCheck(at(nowMs), brokerCount)) return false;
-      state.onChecked(nowMs);
-      if (state.mustPublish(at(nowMs), 'complete', false, nowMs)) state.onPublished(at(nowMs));
-      return true;
-    });
-  };
-  assert.deepEqual(checksWith(1), [60, 120]);
-  assert.deepEqual(checksWith(3), [1, 2, 4, 8, 16, 32, 60, 120]);
-});
-
-test('an incomplete round is published only after 30 s, even on demand', () => {
-  const state = running();
-  assert.equal(timesWhen((nowMs) => state.mustPublish(at(nowMs, 'publish'), 'failed', true, nowMs))[0], 30);
-  assert.equal(state.mustPublish(at(1, 'publish'), 'complete', false, 1), true);
-  assert.equal(state.mustPublish(at(1, 'check'), 'complete', false, 1), false);
-});
-
-test('a refused upload or a silent broker becomes the problem only if it lasts, and a hold at once', () => {
-  const roundsUntilProblem = (fail) => {
-    const state = running();
-    return timesWhen((nowMs) => fail(state, nowMs) !== undefined)[0];
-  };
-  const interrupted = (cause) => (state, nowMs) => state.onInterrupted({ cause, message: cause }, nowMs);
-  assert.equal(
-    roundsUntilProblem((state, nowMs) => state.onEnded('failed', 'full', nowMs)),
-    3,
-  );
-  assert.deepEqual(['peer', 'store', 'hold'].map(interrupted).map(roundsUntilProblem), [7, 1, 1]);
-});
-
-test('a problem is reported once a minute as its text changes, and ends only with a round that writes', () => {
-  const state = running();
-  const fail = (nowMs) => state.onInterrupted({ cause: 'store', message: `object ${nowMs}` }, nowMs);
-  assert.deepEqual(timesWhen(fail), [1, 61, 121]);
-  assert.equal(state.onInterrupted({ cause: 'hold', message: 'older disks' }, 131_000), 'held');
-  assert.deepEqual([state.problemSinceMs, state.demandOf([])], [1_000, 'publish']);
-  assert.equal(state.onEnded('complete', undefined, 132_000), 'resumed');
-  assert.deepEqual([state.problem, state.demandOf([]), state.demandOf(['check'])], [undefined, undefined, 'check']);
-});
-
-test('the next round follows the interval, a backlog at once, and a failure within the interval', () => {
-  const state = running();
-  const delayAfter = (outcome) => {
-    state.onEnded(outcome, undefined, 300);
-    return state.delayMs(0, 300, random);
-  };
-  assert.deepEqual([delayAfter('complete'), delayAfter('behind')], [700, 0]);
-  const delays = Array.from({ length: 10 }, () => delayAfter('failed'));
-  assert.ok(delays[0] <= 400 && delays[9] > 900 && delays[9] <= 1_000, delays.join());
-});
-
-test('an override lasts until a round is complete', () => {
-  const state = running();
-  state.isForced = true;
-  state.onPublished(at(1));
-  state.onEnded('behind', undefined, 1);
-  assert.equal(state.isForced, true);
-  state.onComplete(at(2));
-  assert.equal(state.isForced, false);
+  assert.throws(() => state.step(events['the store failed'], 0), /interrupted after the action end/);
+  state.step({ kind: 'started', demands: [], brokerCount: 1 }, 0);
+  assert.throws(() => state.step(events['new records'], 0), /watermarks-read after the action begin-term/);
 });

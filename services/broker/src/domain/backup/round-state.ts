@@ -1,15 +1,22 @@
 /**
- * The backup coordinator's state between rounds. It decides when a round runs, whether it uses the store and writes a point,
- * and which failure is the backup's problem. All times are monotonic.
+ * The backup coordinator's state machine. `step` takes the result of the last action and returns the next action, which
+ * `shell/backup/rounds.ts` performs. The transcripts in `testdata/` show whole rounds. All times are monotonic.
  *
- * A round in which nothing has changed does not use the store. A round that some partition could not complete is published
- * only once that has lasted a while, so that after a failover the newest point is still a complete one.
+ *     started -> read-watermarks -> upload -> write-point -> end
+ *
+ * Two more actions are inserted where they are needed. `check-store` confirms that no other coordinator has written a
+ * restore point. If one has, or if this broker has no term yet, `begin-term` continues from the store's newest point, and
+ * the round starts again at `read-watermarks`. A round in which nothing has changed skips `write-point`, and usually does
+ * not use the store at all.
+ *
+ * Invariants: only one action is in progress at a time, and a round uploads new records or writes a point only after it
+ * has checked the store or begun a term.
  */
-import { backoffMs, type Random } from '@fleetmq/shared';
-import type { Hold } from './holds.ts';
+import { assert, backoffMs, type Random, unreachable } from '@fleetmq/shared';
 import type { Outcome } from './round.ts';
+import { type Change, type Interruption, RoundFailures } from './round-failures.ts';
 
-/** What a round must do even if nothing has changed: check the store, or also write a point. */
+/** A caller can demand that a round checks the store, or also writes a point, even if nothing has changed. */
 export type Demand = 'check' | 'publish';
 
 export interface RoundLimits {
@@ -17,143 +24,219 @@ export interface RoundLimits {
   readonly retentionMs: number;
 }
 
-export interface Round {
-  readonly startedAtMs: number;
-  readonly demand: Demand | undefined;
+/** What a round is going to upload. The shell adds the details, which the machine passes on to the next action. */
+export interface RoundPlan {
+  /** Whether any partition has records that are not in the store yet. */
+  readonly hasBacklog: boolean;
 }
 
-/** Why a round did not run to its end. */
-export interface Interruption extends Hold {
-  /** `peer` means that a broker did not respond. */
-  readonly cause: 'store' | 'peer' | 'hold';
+/** The restore point that a round could write after its uploads. The shell adds the details here too. */
+export interface DraftPoint {
+  readonly outcome: Outcome;
+  /** Whether the point differs from the last one. */
+  readonly hasChanged: boolean;
+  /** The store's error, if it refused one of the uploads. */
+  readonly storeFailure?: string | undefined;
 }
 
-/** What the end of a round has changed. `stopped` is repeated once a minute if the problem's text changes. */
-export type Change = 'stopped' | 'held' | 'resumed' | undefined;
+export type RoundEvent<Plan, Draft> =
+  | { readonly kind: 'started'; readonly demands: readonly Demand[]; readonly brokerCount: number }
+  | { readonly kind: 'store-checked'; readonly isCurrent: boolean }
+  | { readonly kind: 'term-begun'; readonly continuesCompletePoint: boolean }
+  | { readonly kind: 'watermarks-read'; readonly plan: Plan }
+  | { readonly kind: 'uploaded'; readonly draft: Draft; readonly isCoordinator: boolean }
+  | { readonly kind: 'point-written'; readonly draft: Draft }
+  | { readonly kind: 'interrupted'; readonly interruption: Interruption };
 
-/** Uploads that the store refuses become the backup's problem after this many failed rounds. */
-const storeFailuresMax = 2;
-/** A broker that does not respond is soon fenced, and callers should wait for that. */
-const peerFailuresMax = 6;
+/** `isForced` means that an administrator has said to accept the cluster's data, whatever the store holds. */
+export type RoundAction<Plan, Draft> =
+  | { readonly kind: 'check-store' }
+  | { readonly kind: 'begin-term'; readonly isForced: boolean }
+  | { readonly kind: 'read-watermarks' }
+  | { readonly kind: 'upload'; readonly plan: Plan; readonly isForced: boolean; readonly mayUseStore: boolean }
+  | { readonly kind: 'write-point'; readonly draft: Draft }
+  | { readonly kind: 'end'; readonly outcome: Outcome; readonly change: Change; readonly draft: Draft | undefined };
+
+/** The event that must follow each action, unless the action is interrupted. */
+const eventAfter = {
+  'check-store': 'store-checked',
+  'begin-term': 'term-begun',
+  'read-watermarks': 'watermarks-read',
+  upload: 'uploaded',
+  'write-point': 'point-written',
+  end: 'started',
+} as const;
+
 const incompleteMinMs = 30_000;
-const reportIntervalMs = 60_000;
 const never = Number.NEGATIVE_INFINITY;
 
-/** An idle cluster writes a point this often, which shows that the store works and lets older points expire. */
+/**
+ * Returns how often an idle cluster writes a point, which is every 10 minutes by default. That point shows that the store
+ * still works, and lets older points expire.
+ */
 export function idlePeriodMs({ intervalMs, retentionMs }: RoundLimits): number {
   return Math.min(60 * intervalMs, retentionMs / 4);
 }
 
-export class RoundState {
-  /** Why the backup cannot make progress, or undefined. */
-  problem: Interruption | undefined;
-  problemSinceMs = 0;
-  /** This stays set, or deleting the topic that differs would let the older data through. */
-  divergence: Hold | undefined;
-  /** Whether the cluster's data is accepted whatever the store holds. It lasts until a round is complete. */
-  isForced = false;
+export class RoundState<Plan extends RoundPlan = RoundPlan, Draft extends DraftPoint = DraftPoint> {
   readonly #limits: RoundLimits;
-  /** The number of consecutive failed rounds. */
-  #failures = 0;
-  #isBehind = false;
-  #termBegunAtMs = 0;
-  /** When the store last had the expected point. */
+  #failures = new RoundFailures();
+  #lastAction: RoundAction<Plan, Draft>['kind'] = 'end';
+  /** The current round, or between rounds the last one. */
+  #round = { startedAtMs: never, mustPublish: false, isChecked: false, isBehind: false };
+  /** The action that waits for `check-store` to succeed. */
+  #afterCheck: RoundAction<Plan, Draft> = { kind: 'read-watermarks' };
+  /** This is undefined while the broker has no term. */
+  #termBegunAtMs: number | undefined;
   #checkedAtMs = never;
   #completeAtMs = never;
   #publishedAtMs = never;
-  #reportedAtMs = 0;
+  /** The hold for a log that lacks records of its backup. It is kept, so that deleting the topic does not end the hold. */
+  #divergence: Interruption | undefined;
+  #isOverrideRequested = false;
+  #isForced = false;
 
   constructor(limits: RoundLimits) {
     this.#limits = limits;
   }
 
-  /** Returns the next round's demand, given those of the callers that wait for it. */
-  demandOf(waiting: readonly Demand[]): Demand | undefined {
-    // Only a write shows that a problem is over.
-    return this.problem !== undefined || waiting.includes('publish') ? 'publish' : waiting[0];
+  get failures(): Readonly<Pick<RoundFailures, 'problem' | 'problemSinceMs'>> {
+    return this.#failures;
   }
 
-  /** Whether the round starts by checking the store. Any other checks it only before it writes. */
-  mustCheck({ startedAtMs, demand }: Round, brokerCount: number): boolean {
-    // A deposed coordinator's point may still arrive, so a young term checks whenever its age has doubled.
-    const isYoung = startedAtMs - this.#checkedAtMs >= this.#checkedAtMs - this.#termBegunAtMs && brokerCount > 1;
-    return demand !== undefined || isYoung || this.#isPointDue(startedAtMs);
+  step(event: RoundEvent<Plan, Draft>, nowMs: number): RoundAction<Plan, Draft> {
+    const isInTurn =
+      event.kind === 'interrupted' ? this.#lastAction !== 'end' : event.kind === eventAfter[this.#lastAction];
+    assert(isInTurn, `the backup got the event ${event.kind} after the action ${this.#lastAction}`);
+    const action = this.#next(event, nowMs);
+    const writes = action.kind === 'write-point' || (action.kind === 'upload' && action.plan.hasBacklog);
+    assert(!writes || this.#round.isChecked, `the backup must check the store before the action ${action.kind}`);
+    this.#lastAction = action.kind;
+    return action;
   }
 
-  /** `hasChanged` is false if the round's point would only repeat the last one. */
-  mustPublish(round: Round, outcome: Outcome, hasChanged: boolean, nowMs: number): boolean {
-    const isWanted = hasChanged || this.#isPointDue(round.startedAtMs);
-    if (outcome === 'complete') return isWanted || round.demand === 'publish';
-    return isWanted && nowMs - this.#completeAtMs >= Math.max(3 * this.#limits.intervalMs, incompleteMinMs);
+  /** Ends a hold. The next round begins a term that accepts the cluster's data, which lasts until a round is complete. */
+  override(): void {
+    this.#isOverrideRequested = true;
   }
 
-  /** Whether a status would be outdated, because the backup has been idle. */
-  isUnchecked(nowMs: number): boolean {
-    return this.#failures === 0 && nowMs - this.#checkedAtMs >= 2 * this.#limits.intervalMs;
+  /** Forgets the term and all failures. The coordinator calls this in place of a round while another broker coordinates. */
+  resign(nowMs: number): void {
+    assert(this.#lastAction === 'end', 'the backup coordinator resigned during a round');
+    this.#endTerm(false);
+    this.#failures = new RoundFailures();
+    this.#round = { startedAtMs: nowMs, mustPublish: false, isChecked: false, isBehind: false };
   }
 
-  /** Returns the time until the round after one that began at `startedAtMs`. */
-  delayMs(startedAtMs: number, nowMs: number, random: Random): number {
+  /** Returns the time until the next round. A failed round is retried with backoff, and a backlog is continued at once. */
+  delayMs(nowMs: number, random: Pick<Random, 'next'>): number {
     const { intervalMs } = this.#limits;
-    if (this.#failures > 0) return backoffMs(this.#failures, { baseMs: 200, maxMs: intervalMs }, random);
-    return this.#isBehind ? 0 : Math.max(0, startedAtMs + intervalMs - nowMs);
+    const { count } = this.#failures;
+    if (count > 0) return backoffMs(count, { baseMs: 200, maxMs: intervalMs }, random);
+    return this.#round.isBehind ? 0 : Math.max(0, this.#round.startedAtMs + intervalMs - nowMs);
   }
 
-  onTermBegun(continuesCompletePoint: boolean, nowMs: number): void {
-    [this.#termBegunAtMs, this.#checkedAtMs] = [nowMs, nowMs];
-    this.#completeAtMs = continuesCompletePoint ? nowMs : never;
+  /** Whether idle rounds have left the store alone for so long that it may have failed without the status showing it. */
+  isUnchecked(nowMs: number): boolean {
+    return this.#failures.count === 0 && nowMs - this.#checkedAtMs >= 2 * this.#limits.intervalMs;
   }
 
-  onChecked(nowMs: number): void {
+  #next(event: RoundEvent<Plan, Draft>, nowMs: number): RoundAction<Plan, Draft> {
+    switch (event.kind) {
+      case 'started':
+        return this.#start(event.demands, event.brokerCount, nowMs);
+      case 'store-checked':
+        if (!event.isCurrent) return this.#beginTerm();
+        this.#onChecked(nowMs);
+        return this.#afterCheck;
+      case 'term-begun':
+        this.#termBegunAtMs = nowMs;
+        this.#completeAtMs = event.continuesCompletePoint ? nowMs : never;
+        this.#onChecked(nowMs);
+        return { kind: 'read-watermarks' };
+      case 'watermarks-read': {
+        const { plan } = event;
+        const mayUseStore = plan.hasBacklog || this.#round.isChecked;
+        const upload = { kind: 'upload', plan, isForced: this.#isForced, mayUseStore } as const;
+        return plan.hasBacklog ? this.#checkBefore(upload) : upload;
+      }
+      case 'uploaded':
+        if (!this.#needsPoint(event.draft, nowMs)) return this.#end(event.draft, nowMs);
+        if (!event.isCoordinator) return this.#end({ ...event.draft, outcome: 'failed' }, nowMs);
+        return this.#checkBefore({ kind: 'write-point', draft: event.draft });
+      case 'point-written':
+        this.#publishedAtMs = this.#round.startedAtMs;
+        return this.#end(event.draft, nowMs);
+      case 'interrupted':
+        return this.#interrupt(event.interruption, nowMs);
+      default:
+        return unreachable(event);
+    }
+  }
+
+  #start(demands: readonly Demand[], brokerCount: number, nowMs: number): RoundAction<Plan, Draft> {
+    // While there is a problem, every round writes a point, because only a successful write shows that it is over.
+    const mustPublish = demands.includes('publish') || this.#failures.problem !== undefined;
+    this.#round = { startedAtMs: nowMs, mustPublish, isChecked: false, isBehind: false };
+    if (this.#isOverrideRequested) this.#endTerm(true);
+    if (this.#divergence !== undefined) return this.#interrupt(this.#divergence, nowMs);
+    if (this.#termBegunAtMs === undefined) return this.#beginTerm();
+    // The previous coordinator's last point may still reach the store. Even an idle term therefore checks the store
+    // whenever its age has doubled: for example after 10, 20, 40 and 80 seconds.
+    const hasAgeDoubled = brokerCount > 1 && nowMs - this.#checkedAtMs >= this.#checkedAtMs - this.#termBegunAtMs;
+    const mustCheck = mustPublish || demands.includes('check') || hasAgeDoubled || this.#isIdlePointDue();
+    return mustCheck ? this.#checkBefore({ kind: 'read-watermarks' }) : { kind: 'read-watermarks' };
+  }
+
+  /** Returns the action itself if this round has already checked the store, and otherwise postpones it. */
+  #checkBefore(action: RoundAction<Plan, Draft>): RoundAction<Plan, Draft> {
+    if (this.#round.isChecked) return action;
+    this.#afterCheck = action;
+    return { kind: 'check-store' };
+  }
+
+  #onChecked(nowMs: number): void {
+    this.#round.isChecked = true;
     this.#checkedAtMs = nowMs;
   }
 
-  onPublished({ startedAtMs }: Round): void {
-    this.#publishedAtMs = startedAtMs;
+  #beginTerm(): RoundAction<Plan, Draft> {
+    this.#termBegunAtMs = undefined;
+    return { kind: 'begin-term', isForced: this.#isForced };
   }
 
-  onComplete({ startedAtMs }: Round): void {
-    [this.#completeAtMs, this.isForced] = [startedAtMs, false];
+  #endTerm(isForced: boolean): void {
+    this.#termBegunAtMs = undefined;
+    this.#divergence = undefined;
+    this.#isOverrideRequested = false;
+    this.#isForced = isForced;
   }
 
-  /** `storeFailure` is why the store refused an upload. */
-  onEnded(outcome: Outcome, storeFailure: string | undefined, nowMs: number): Change {
-    const isLasting = storeFailure !== undefined && this.#failures >= storeFailuresMax;
-    this.#count(outcome);
-    return this.#report(isLasting ? { cause: 'store', message: storeFailure } : undefined, nowMs);
+  #needsPoint({ outcome, hasChanged }: Draft, nowMs: number): boolean {
+    const isWanted = hasChanged || this.#isIdlePointDue();
+    if (outcome === 'complete') return isWanted || this.#round.mustPublish;
+    // An incomplete point is written only once no round has been complete for a while. For example, if a partition has
+    // no leader for five seconds during a failover, the newest point remains the last complete one.
+    return isWanted && nowMs - this.#completeAtMs >= Math.max(3 * this.#limits.intervalMs, incompleteMinMs);
   }
 
-  onInterrupted(interruption: Interruption, nowMs: number): Change {
-    const isTolerated = interruption.cause === 'peer' && this.#failures < peerFailuresMax;
-    this.#count('failed');
-    return isTolerated ? undefined : this.#report(interruption, nowMs);
+  #isIdlePointDue(): boolean {
+    return this.#round.startedAtMs - this.#publishedAtMs >= idlePeriodMs(this.#limits);
   }
 
-  /** Call this when another broker coordinates. */
-  onResigned(): void {
-    this.problem = undefined;
-    this.#count('complete');
+  #end(draft: Draft, nowMs: number): RoundAction<Plan, Draft> {
+    const { outcome, storeFailure } = draft;
+    if (outcome === 'complete') {
+      this.#completeAtMs = this.#round.startedAtMs;
+      this.#isForced = false;
+    }
+    this.#round.isBehind = outcome === 'behind';
+    return { kind: 'end', outcome, draft, change: this.#failures.onEnded(outcome, storeFailure, nowMs) };
   }
 
-  #count(outcome: Outcome): void {
-    this.#failures = outcome === 'failed' ? this.#failures + 1 : 0;
-    this.#isBehind = outcome === 'behind';
-  }
-
-  #report(problem: Interruption | undefined, nowMs: number): Change {
-    const last = this.problem;
-    this.problem = problem;
-    if (problem === undefined) return last && 'resumed';
-    if (last === undefined) this.problemSinceMs = nowMs;
-    const isHeld = problem.cause === 'hold';
-    const isNew = last === undefined || isHeld !== (last.cause === 'hold');
-    // The text of a lasting problem changes with the object that it names.
-    if (!isNew && (problem.message === last.message || nowMs - this.#reportedAtMs < reportIntervalMs)) return undefined;
-    this.#reportedAtMs = nowMs;
-    return isNew && isHeld ? 'held' : 'stopped';
-  }
-
-  #isPointDue(nowMs: number): boolean {
-    return nowMs - this.#publishedAtMs >= idlePeriodMs(this.#limits);
+  #interrupt(interruption: Interruption, nowMs: number): RoundAction<Plan, Draft> {
+    if (interruption.isDivergence) this.#divergence = interruption;
+    const change = this.#failures.onInterrupted(interruption, nowMs);
+    return { kind: 'end', outcome: 'failed', draft: undefined, change };
   }
 }

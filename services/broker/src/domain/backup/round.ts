@@ -119,3 +119,10 @@ export function settleRound(
   }
   return { outcome, positions, lagging };
 }
+
+/** Returns the brokers that lead a partition with records that a point with these positions may lack. */
+export function unsavedLeaders(tasks: readonly Task[], saved: ReadonlyMap<string, Position> | undefined): Set<number> {
+  const isSaved = ({ position, targetOffset }: Task): boolean =>
+    targetOffset === (saved?.get(keyOf(position))?.endOffset ?? 0);
+  return new Set(tasks.filter((task) => !isSaved(task)).map(({ leaderId }) => leaderId));
+}

@@ -132,7 +132,8 @@ export class Backup implements AsyncDisposable {
   /** The time of the newest complete restore point that this broker knows of, or 0. */
   #backupTimeMs = 0;
   readonly #createdAtMs: number;
-  #rounds: Promise<unknown> | undefined;
+  /** This is set once the rounds have started, and resolves when the checks that start with them have ended. */
+  #started: Promise<unknown> | undefined;
   /** The sender and the term of the latest round. */
   #coordinated: Pick<UploadRequest, 'brokerId' | 'term'> | undefined;
   #lastRound: Promise<boolean> | undefined;
@@ -256,7 +257,9 @@ export class Backup implements AsyncDisposable {
   }
 
   startRounds(): void {
-    this.#rounds ??= Promise.all([this.#probe(), this.clones.locate(), this.coordinator.run()]);
+    if (this.#started !== undefined) return;
+    this.#started = Promise.all([this.#probe(), this.clones.locate()]);
+    this.coordinator.start();
   }
 
   /** Runs `backup.restore-on-start`, and resolves when the server may open its port. */
@@ -397,7 +400,8 @@ export class Backup implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stopping.abort(new DomainError('SHUTTING_DOWN', 'the broker is stopping'));
     await Promise.all([
-      this.#rounds,
+      this.#started,
+      this.coordinator.stop(),
       this.restores.idle(),
       ...Array.from(this.#restorers.values(), (each) => each.stop()),
     ]);
@@ -432,7 +436,7 @@ export class Backup implements AsyncDisposable {
 
   async #runLastRound(): Promise<boolean> {
     const { logger, onLastUploadFailed } = this.#options;
-    if (this.#rounds === undefined || !this.#isActive || !(this.files.isSupported || this.coordinator.isCoordinator))
+    if (this.#started === undefined || !this.#isActive || !(this.files.isSupported || this.coordinator.isCoordinator))
       return true;
     const [reason] = await Promise.all([lastUpload(this.coordinator, this.#options), this.#mark('stopping')]);
     if (reason === undefined) await this.#mark('released');

@@ -9,7 +9,12 @@ import type { MetadataWatch } from '@fleetmq/metadata/link';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import { SupervisedTask, type Supervision } from '@fleetmq/shared/internal';
 import { type Heartbeat, mayBeRunning, silenceMs } from '../../domain/backup/heartbeats.ts';
-import { afterStart, awaitsHeartbeat, hasShortenedRetention, type Relocation } from '../../domain/backup/relocation.ts';
+import {
+  afterStart,
+  awaitsHeartbeat,
+  hasShortenedRetention,
+  type LocationNote,
+} from '../../domain/backup/location-note.ts';
 import { idlePeriodMs } from '../../domain/backup/round-state.ts';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
 import { parseRemoteDirectory } from '../../domain/tiering/names.ts';
@@ -36,7 +41,7 @@ export class CloneGuard {
   readonly #wall: BoundedWall;
   readonly #periodMs: number;
   #located: Promise<void> | undefined;
-  #relocation: Relocation | undefined;
+  #locationNote: LocationNote | undefined;
   /** The newest heartbeat of another copy in the last listing. */
   #rival: Heartbeat | undefined;
   /** Whether the store is known to have had remote logs, which may be those of deleted topics. */
@@ -60,10 +65,9 @@ export class CloneGuard {
       const evidence = periodMs === 0 ? '"fleetmq backup resume" replaced its data' : 'it last used the store';
       return `another copy of this cluster, such as a cloned VM or its original, may need them (${evidence} at ${formatTime(timeMs)}). ${reclaimAdvice}`;
     }
-    const relocation = this.#relocation;
-    if (!this.#hasRemoteLogs || !relocation || !hasShortenedRetention(relocation, this.#wall.earliestMs()))
-      return undefined;
-    return `those of tiered topics stay until ${formatTime(relocation.inheritedUntilMs)}, because backup.retention-ms was lowered after a reboot or a move, so this cluster may be a copy of one that needs them. ${reclaimAdvice}`;
+    const note = this.#locationNote;
+    if (!this.#hasRemoteLogs || !note || !hasShortenedRetention(note, this.#wall.earliestMs())) return undefined;
+    return `those of tiered topics stay until ${formatTime(note.inheritedUntilMs)}, because backup.retention-ms was lowered after a reboot or a move, so this cluster may be a copy of one that needs them. ${reclaimAdvice}`;
   }
 
   /** Every broker calls this when it starts, because any of them may come to coordinate. */
@@ -86,7 +90,7 @@ export class CloneGuard {
   async allowsRemoteExpiry(): Promise<boolean> {
     this.#hasRemoteLogs = true;
     await this.locate();
-    const isWaiting = this.#relocation !== undefined && awaitsHeartbeat(this.#relocation, this.#wall.earliestMs());
+    const isWaiting = this.#locationNote !== undefined && awaitsHeartbeat(this.#locationNote, this.#wall.earliestMs());
     return (await this.#list()).foreign.length === 0 && !isWaiting && this.problem === undefined;
   }
 
@@ -116,7 +120,7 @@ export class CloneGuard {
     }
     await this.#heartbeats.delete(foreign);
     await this.locate();
-    if (this.#relocation) await this.#note({ ...this.#relocation, inheritedRetentionMs: 0, inheritedUntilMs: 0 });
+    if (this.#locationNote) await this.#note({ ...this.#locationNote, inheritedRetentionMs: 0, inheritedUntilMs: 0 });
     logger.warn({}, 'an administrator has declared that no copy of this cluster needs the store');
     await this.#list();
   }
@@ -162,11 +166,11 @@ export class CloneGuard {
   }
 
   /** A full disk must not stop the broker. The old note then only makes the next start wait again. */
-  async #note(relocation: Relocation): Promise<void> {
+  async #note(note: LocationNote): Promise<void> {
     const { files, logger } = this.#options;
-    this.#relocation = relocation;
+    this.#locationNote = note;
     try {
-      await files.writeLocal(LocationNoteSchema, 'location', fromPlain(LocationNoteSchema, relocation));
+      await files.writeLocal(LocationNoteSchema, 'location', fromPlain(LocationNoteSchema, note));
     } catch (error) {
       if (!isDomainError(error)) throw error;
       logger.warn({ reason: error.message }, 'could not note the location of the data directory');

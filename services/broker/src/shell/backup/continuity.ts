@@ -10,13 +10,13 @@ import { hasRemoteRecords } from '@fleetmq/metadata';
 import type { ControllerCalls, MetadataWatch } from '@fleetmq/metadata/link';
 import { apiVersion, DomainError, isDomainError, type Logger } from '@fleetmq/shared';
 import {
+  type DiskEdition,
   type Edition,
   type Hold,
   judgeEdition,
   lostStore,
-  nextWitnesses,
+  nextDiskEditions,
   olderData,
-  type Witness,
 } from '../../domain/backup/holds.ts';
 import { formatPoint, type PointName } from '../../domain/backup/names.ts';
 import { archiveMetadata, hasAllContentOf, hasSameContent } from '../../wire/backup/metadata.ts';
@@ -131,19 +131,22 @@ export class Continuity {
       throw await this.#newerMetadata(point.metadataVersion);
     if (isKnown) return;
     const brokers = watch.image.brokers();
-    const coordinatorIds = new Set([point, ...point.witnesses].map(({ coordinatorId }) => coordinatorId));
+    const coordinatorIds = new Set([point, ...point.diskEditions].map(({ coordinatorId }) => coordinatorId));
     const notes = (await Promise.all(Array.from(coordinatorIds, (id) => this.#editionsOf(id)))).flat();
     const hold = judgeEdition({ point, hasAllContent: hasAllContentOf(current, metadata), brokers, notes });
     if (hold !== undefined) throw new BackupHeld(hold);
   }
 
   /** Notes the point's edition, and returns what the point says about that. */
-  async witness(name: PointName, earlier: readonly Witness[]): Promise<Pick<Point, 'isEditionNoted' | 'witnesses'>> {
+  async witness(
+    name: PointName,
+    earlier: readonly DiskEdition[],
+  ): Promise<Pick<Point, 'isEditionNoted' | 'diskEditions'>> {
     const { watch, localId: coordinatorId } = this.#options;
     const brokers = watch.image.brokers();
     const isEditionNoted = await this.noteEdition(name);
     const noted = isEditionNoted ? { coordinatorId, term: name.term, edition: name.edition } : undefined;
-    return { isEditionNoted, witnesses: nextWitnesses(earlier, brokers, noted) };
+    return { isEditionNoted, diskEditions: nextDiskEditions(earlier, brokers, noted) };
   }
 
   /** Returns whether all brokers that are in service at the call have noted it. */

@@ -4,13 +4,13 @@
  */
 
 import { backupCoordinatorOf } from '@fleetmq/metadata';
-import { DomainError, isDomainError, pause, type Random, whenAborted } from '@fleetmq/shared';
-import { LimitExceeded } from '@fleetmq/shared/internal';
+import { DomainError, pause, type Random, whenAborted } from '@fleetmq/shared';
+import { LimitExceeded, SupervisedTask } from '@fleetmq/shared/internal';
 import type { Hold } from '../../domain/backup/holds.ts';
-import type { Change, Demand, Interruption, RoundState } from '../../domain/backup/round-state.ts';
+import type { Change } from '../../domain/backup/round-failures.ts';
+import type { Demand } from '../../domain/backup/round-state.ts';
 import { ignoreDomainError, withDeadline } from '../store/best-effort.ts';
 import type { CloneGuard } from './clone-guard.ts';
-import { BackupHeld } from './continuity.ts';
 import type { ExpirySchedule } from './expiry-schedule.ts';
 import type { Problem } from './problems.ts';
 import { type RoundResult, Rounds, type RoundsOptions } from './rounds.ts';
@@ -40,30 +40,33 @@ export class BackupCoordinator {
   lagging: readonly Problem[] = [];
   readonly #options: CoordinatorOptions;
   readonly #rounds: Rounds;
-  readonly #state: RoundState;
+  readonly #task: SupervisedTask;
   readonly #waiters = new Set<Waiter>();
-  #isUrgent = false;
-  #wake: () => void = () => undefined;
+  /** Whether this broker was the coordinator when the task last ran. */
+  #wasCoordinator = false;
 
   constructor(options: CoordinatorOptions) {
     this.#options = options;
     this.#rounds = new Rounds(options);
-    this.#state = this.#rounds.state;
+    const { clock, logger, signal } = options;
+    // A failed round does not fail the task, whose backoff would also delay the rounds that callers wait for.
+    this.#task = new SupervisedTask({ clock, logger, signal, name: 'the backup' }, () => this.#runRound());
   }
 
   /** Why the backup cannot make progress, or undefined. */
   get problem(): string | undefined {
-    return this.#state.problem?.message;
+    return this.#rounds.state.failures.problem?.message;
   }
 
   /** The monotonic time since which there has been a problem. */
   get problemSinceMs(): number {
-    return this.#state.problemSinceMs;
+    return this.#rounds.state.failures.problemSinceMs;
   }
 
   /** The problem, if `resume` would override it. Nothing is written to the store or deleted from it meanwhile. */
   get hold(): Hold | undefined {
-    return this.#state.problem?.cause === 'hold' ? this.#state.problem : undefined;
+    const { problem } = this.#rounds.state.failures;
+    return problem?.cause === 'hold' ? problem : undefined;
   }
 
   get isHeld(): boolean {
@@ -75,27 +78,21 @@ export class BackupCoordinator {
     return backupCoordinatorOf(watch.image.brokers())?.brokerId === localId;
   }
 
-  /** Runs rounds whenever this broker is the coordinator, until the signal aborts. */
-  async run(): Promise<void> {
-    const { clock, timers, random, signal, watch, expiry, clones } = this.#options;
-    let result: RoundResult | undefined;
-    const stopWatching = watch.onChange(() => result === undefined && this.isCoordinator && this.#wake());
-    while (!signal.aborted) {
-      const startedAtMs = clock.monotonicMs();
-      const waiters = [...this.#waiters];
-      this.#isUrgent = false;
-      result = this.isCoordinator ? await this.#tryRound(waiters) : this.#resign();
-      if (result !== undefined) clones.task.tick();
-      // A full store accepts no point until its old objects are gone, so this does not wait for a round to succeed.
-      if (result !== undefined && !this.isHeld) expiry.tick();
-      for (const { resolve } of waiters) resolve(result);
-      const delayMs = this.#state.delayMs(startedAtMs, clock.monotonicMs(), random);
-      await pause(timers, this.#isUrgent ? 0 : delayMs, signal, (wake) => {
-        this.#wake = wake;
-        return () => undefined;
-      });
-    }
-    stopWatching();
+  /** Starts running rounds whenever this broker is the coordinator. */
+  start(): void {
+    const { clock, timers, random, watch } = this.#options;
+    const stopWatching = watch.onChange(() => {
+      if (!this.#wasCoordinator && this.isCoordinator) this.#task.wake();
+    });
+    whenAborted(this.#task.signal, stopWatching);
+    const delayMs = (): number => this.#rounds.state.delayMs(clock.monotonicMs(), random);
+    this.#task.start({ timers, delayMs, firstDelayMs: 0 });
+  }
+
+  /** Waits until the background tasks have ended. The signal in the options must have aborted before the call. */
+  async stop(): Promise<void> {
+    const { expiry, clones } = this.#options;
+    await this.#task.stop();
     for (const { resolve } of this.#waiters) resolve(undefined);
     await Promise.all([expiry.stop(), clones.task.stop()]);
   }
@@ -156,7 +153,7 @@ export class BackupCoordinator {
   /** Has an idle backup check its store, and waits briefly for that, so that a status is not outdated. */
   async refresh(): Promise<void> {
     const { clock, timers } = this.#options;
-    if (!this.isCoordinator || !this.#state.isUnchecked(clock.monotonicMs())) return;
+    if (!this.isCoordinator || !this.#rounds.state.isUnchecked(clock.monotonicMs())) return;
     await withDeadline(timers, refreshMs, (signal) => this.#nextRound('check', true, signal)).catch(ignoreDomainError);
   }
 
@@ -176,8 +173,7 @@ export class BackupCoordinator {
     const waiter = { demand, resolve };
     const unsubscribe = whenAborted(signal, () => reject(signal.reason));
     this.#waiters.add(waiter);
-    this.#isUrgent ||= isUrgent;
-    if (isUrgent) this.#wake();
+    if (isUrgent) this.#task.wake();
     try {
       const result = await promise;
       if (result !== undefined && this.isCoordinator) return result;
@@ -188,18 +184,22 @@ export class BackupCoordinator {
     }
   }
 
-  async #tryRound(waiters: readonly Waiter[]): Promise<RoundResult> {
-    const { clock } = this.#options;
-    try {
-      const result = await this.#rounds.run(this.#state.demandOf(waiters.map(({ demand }) => demand)));
-      this.lagging = result.lagging;
-      this.#onChange(this.#state.onEnded(result.outcome, result.storeFailure, clock.monotonicMs()));
-      return result;
-    } catch (error) {
-      if (!isDomainError(error)) throw error;
-      this.#onChange(this.#state.onInterrupted(interruptionOf(error), clock.monotonicMs()));
-      return { outcome: 'failed', lagging: this.lagging };
-    }
+  async #runRound(): Promise<void> {
+    const waiters = [...this.#waiters];
+    this.#wasCoordinator = this.isCoordinator;
+    const result = this.#wasCoordinator ? await this.#coordinate(waiters) : this.#resign();
+    for (const { resolve } of waiters) resolve(result);
+  }
+
+  async #coordinate(waiters: readonly Waiter[]): Promise<RoundResult> {
+    const { expiry, clones } = this.#options;
+    const result = await this.#rounds.run(waiters.map(({ demand }) => demand));
+    this.lagging = result.lagging ?? this.lagging;
+    this.#onChange(result.change);
+    clones.task.tick();
+    // Expiry also follows a failed round, because a full store accepts no point until its old objects are deleted.
+    if (!this.isHeld) expiry.tick();
+    return result;
   }
 
   #onChange(change: Change): void {
@@ -214,14 +214,7 @@ export class BackupCoordinator {
 
   #resign(): undefined {
     this.#rounds.reset();
-    this.#state.onResigned();
     this.#options.clones.task.reset();
     this.lagging = [];
   }
-}
-
-function interruptionOf(error: DomainError): Interruption {
-  if (error instanceof BackupHeld) return { ...error.hold, cause: 'hold' };
-  const isPeer = error.code === 'NOT_AVAILABLE' || error.code === 'TIMEOUT';
-  return { message: error.message, cause: isPeer ? 'peer' : 'store' };
 }

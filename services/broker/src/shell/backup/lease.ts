@@ -13,6 +13,7 @@ import {
   randomId,
   type Timers,
 } from '@fleetmq/shared';
+import { SupervisedTask } from '@fleetmq/shared/internal';
 import {
   type Claim,
   type ClaimState,
@@ -26,9 +27,9 @@ import { parseHeartbeat } from '../../domain/backup/heartbeats.ts';
 import type { Archive } from '../store/archive.ts';
 import { withDeadline } from '../store/best-effort.ts';
 import type { ListOptions } from '../store/object-store.ts';
+import { borrowedBy, borrowedByPoints } from './borrowed-logs.ts';
 import type { BackupCoordinator } from './coordinator.ts';
 import { deleteBackup } from './expiry.ts';
-import { loansOf, loansOfPoints } from './loans.ts';
 
 export interface LeaseOptions {
   readonly archive: () => Archive;
@@ -54,11 +55,23 @@ export class Lease {
   #id: string | undefined;
   /** When the last successful listing began, by both clocks, because the monotonic one stops while a machine sleeps. */
   #renewedAt = { monotonicMs: 0, wallMs: 0 };
-  #failure = '';
+  readonly #renewal: SupervisedTask;
+  #wasRefusing = false;
 
   constructor(options: LeaseOptions) {
     this.#options = options;
     this.#directory = claimsDirectory(options.name);
+    const { clock, logger, leaseMs } = options;
+    const signal = AbortSignal.any([options.signal, this.replaced]);
+    const retryMs = Math.min(leaseMs / 3, pollMs);
+    const task = {
+      clock,
+      logger,
+      signal,
+      name: 'renewing the backup lease',
+      backoff: { baseMs: retryMs, maxMs: retryMs },
+    };
+    this.#renewal = new SupervisedTask(task, () => this.#renewAndReport());
   }
 
   /** Aborts when another server has made a newer claim. */
@@ -76,7 +89,7 @@ export class Lease {
     const { monotonicMs, wallMs } = this.#renewedAt;
     if (this.#id === undefined || Math.max(clock.monotonicMs() - monotonicMs, clock.wallMs() - wallMs) < leaseMs)
       return undefined;
-    return `writes are refused until the backup store confirms that no other server has taken over (see backup.lease-ms): ${this.#failure || 'it has not responded'}`;
+    return `writes are refused until the backup store confirms that no other server has taken over (see backup.lease-ms): ${this.#renewal.problem ?? 'it has not responded'}`;
   }
 
   /** Returns the history's claims, newest first. */
@@ -106,7 +119,8 @@ export class Lease {
       if (isFirst) logger.warn({ waitMs }, 'waiting for the previous server to stop, or for its lease to end');
       await pause(timers, Math.min(waitMs, pollMs), signal);
     }
-    void this.#keepRenewing();
+    // After a failure, only the backoff delays the next attempt.
+    this.#renewal.start({ timers, delayMs: () => (this.#renewal.problem === undefined ? leaseMs / 3 : 0) });
   }
 
   /** Returns the claims. Rejects unless this server's is the newest. */
@@ -124,7 +138,7 @@ export class Lease {
       const text = `the store has lost this server's claim. Mount its disk, or run "fleetmq backup resume" and restart the server`;
       throw new DomainError('BACKUP_STORE_FAILED', text);
     }
-    [this.#renewedAt, this.#failure] = [startedAt, ''];
+    this.#renewedAt = startedAt;
     return claims;
   }
 
@@ -182,30 +196,24 @@ export class Lease {
   /** Returns the clusters whose objects this server needs, or a restore of these clusters to a time from `oldestMs` on. */
   async #lendersTo(clusterIds: ReadonlySet<string>, oldestMs: number): Promise<Set<string>> {
     const { archive, watch, signal } = this.#options;
-    const lenders = new Set(loansOf(watch.image.snapshot().partitions).map(({ clusterId }) => clusterId));
+    const lenders = new Set(borrowedBy(watch.image.snapshot().partitions).map(({ clusterId }) => clusterId));
     for (const borrower of Array.from(clusterIds, (clusterId) => archive().of(clusterId))) {
       const points = (await borrower.history(signal)).kept(oldestMs, oldestMs);
-      for (const { clusterId } of await loansOfPoints(borrower, points, signal)) lenders.add(clusterId);
+      for (const { clusterId } of await borrowedByPoints(borrower, points, signal)) lenders.add(clusterId);
     }
     return lenders;
   }
 
-  async #keepRenewing(): Promise<void> {
+  async #renewAndReport(): Promise<void> {
     const { leaseMs, timers, logger } = this.#options;
-    const signal = AbortSignal.any([this.#options.signal, this.replaced]);
-    let wasRefusing = false;
-    for (;;) {
-      await pause(timers, this.#failure === '' ? leaseMs / 3 : Math.min(leaseMs / 3, pollMs), signal);
-      if (signal.aborted) return;
-      await withDeadline(timers, leaseMs, (late) => this.renew(late, { limit: 20 })).catch((error: unknown) => {
-        if (!isDomainError(error)) throw error;
-        this.#failure = error.message;
-      });
+    try {
+      await withDeadline(timers, leaseMs, (late) => this.renew(late, { limit: 20 }));
+    } finally {
       const { problem } = this;
-      if (problem !== undefined && !wasRefusing)
+      if (problem !== undefined && !this.#wasRefusing)
         logger.error({ reason: problem }, 'this server has stopped accepting writes');
-      if (problem === undefined && wasRefusing) logger.info({}, 'this server accepts writes again');
-      wasRefusing = problem !== undefined;
+      if (problem === undefined && this.#wasRefusing) logger.info({}, 'this server accepts writes again');
+      this.#wasRefusing = problem !== undefined;
     }
   }
 }

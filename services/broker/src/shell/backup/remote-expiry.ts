@@ -9,7 +9,7 @@ import { keyOf, type PartitionRef } from '../../domain/backup/position.ts';
 import { parseRemoteDirectory, remoteDirectory } from '../../domain/tiering/names.ts';
 import type { Archive, Point } from '../store/archive.ts';
 import { objectsPast, type RemoteObject } from '../store/remote-objects.ts';
-import { lentStarts, loansOf, loansOfPoints } from './loans.ts';
+import { borrowedBy, borrowedByPoints, lentStarts } from './borrowed-logs.ts';
 
 export interface RemoteReferences {
   /** The metadata from before the points were listed. */
@@ -36,11 +36,11 @@ export async function* expiredRemoteKeys(
   const latest = await archive.readPoint(newest, signal);
   const { deletions } = await archive.readMetadata(newest, signal);
   const restorable = new Set(deletions.map(({ topicId }) => topicId));
-  const loans = [
-    ...loansOf([...live.partitions, ...oldest.flatMap(({ positions }) => [...positions.values()])]),
-    ...(await loansOfPoints(archive, kept, signal)),
+  const borrowed = [
+    ...borrowedBy([...live.partitions, ...oldest.flatMap(({ positions }) => [...positions.values()])]),
+    ...(await borrowedByPoints(archive, kept, signal)),
   ];
-  const lent = lentStarts(loans, archive.clusterId);
+  const lent = lentStarts(borrowed, archive.clusterId);
   for (const partition of partitions) {
     const key = keyOf(partition);
     const earlier = oldest.map(({ positions }) => positions.get(key));

@@ -1,16 +1,23 @@
 /**
- * Runs one round of the backup at a time: it reads the leaders' high watermarks, has them upload up to there, and writes
- * a restore point. `round.ts` and `round-state.ts` in `domain/backup/` have the rules.
- *
- * Replicas may remove only what a point in the store covers.
+ * Performs the actions of a backup round, and reports the result of each as an event. `domain/backup/round-state.ts`
+ * decides their order, and `domain/backup/round.ts` decides what each partition uploads.
  */
 
-import { backupCoordinatorOf } from '@fleetmq/metadata';
-import type { Clock, Logger, TopicId } from '@fleetmq/shared';
+import type { ArchiveMetadata, ArchiveOrigin } from '@fleetmq/gen/broker/archive';
+import { backupCoordinatorOf, type MetadataSnapshotImage } from '@fleetmq/metadata';
+import { assert, type Clock, isDomainError, type Logger, type TopicId, unreachable } from '@fleetmq/shared';
 import { olderData } from '../../domain/backup/holds.ts';
-import { keyOf, type Position, type Range } from '../../domain/backup/position.ts';
-import { type Outcome, planRound, settleRound, type Task } from '../../domain/backup/round.ts';
-import { type Demand, RoundState } from '../../domain/backup/round-state.ts';
+import type { Position, Range } from '../../domain/backup/position.ts';
+import { type Outcome, planRound, settleRound, type Task, unsavedLeaders } from '../../domain/backup/round.ts';
+import type { Change, Interruption } from '../../domain/backup/round-failures.ts';
+import {
+  type Demand,
+  type DraftPoint,
+  type RoundAction,
+  type RoundEvent,
+  type RoundPlan,
+  RoundState,
+} from '../../domain/backup/round-state.ts';
 import { BoundedWall } from '../../domain/bounded-wall.ts';
 import type { Archive } from '../store/archive.ts';
 import { BackupHeld, type Continuity } from './continuity.ts';
@@ -28,25 +35,43 @@ export interface RoundsOptions extends RoundCallOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly retentionMs: number;
+  /** Receives the time before which everything that was committed is in the store. */
   readonly onBackupTime: (timeMs: number) => void;
 }
 
+/** A round that was interrupted has neither `lagging` nor `unsaved`. */
 export interface RoundResult {
   readonly outcome: Outcome;
-  /** The partitions that it did not complete. */
-  readonly lagging: readonly Problem[];
-  /** Why the store refused an upload. */
-  readonly storeFailure?: string | undefined;
-  /** The brokers that lead a partition whose records the newest point may lack. */
+  readonly change: Change;
+  /** The partitions that the round did not upload completely. */
+  readonly lagging?: readonly Problem[];
+  /** The brokers that lead a partition with records that the newest point may lack. */
   readonly unsaved?: ReadonlySet<number>;
 }
 
+interface Plan extends RoundPlan {
+  /** The wall-clock time before the first reading, which becomes the time of the point. */
+  readonly timeMs: number;
+  readonly snapshot: MetadataSnapshotImage;
+  readonly origin: ArchiveOrigin | undefined;
+  readonly tasks: readonly Task[];
+}
+
+interface Draft extends DraftPoint {
+  readonly plan: Plan;
+  readonly metadata: ArchiveMetadata;
+  readonly lagging: readonly Problem[];
+}
+
+type Event = RoundEvent<Plan, Draft>;
+type Action<Kind> = Extract<RoundAction<Plan, Draft>, { kind: Kind }>;
+
 export class Rounds {
-  readonly state: RoundState;
+  readonly state: RoundState<Plan, Draft>;
   readonly #options: RoundsOptions;
   readonly #wall: BoundedWall;
-  #term: Term | undefined;
-  #previousTerm = 0;
+  /** The term that this broker began last. The state machine knows whether it is still valid. */
+  #lastTerm: Term | undefined;
 
   constructor(options: RoundsOptions) {
     this.state = new RoundState(options);
@@ -54,113 +79,141 @@ export class Rounds {
     this.#wall = new BoundedWall(options.clock);
   }
 
-  /** Ends the term. With `isForced`, the next one accepts the cluster's data until it has written a complete point. */
+  /** Runs one round for callers with these demands. A failure is part of the result, so only a bug makes it reject. */
+  async run(demands: readonly Demand[] = []): Promise<RoundResult> {
+    const { clock, watch } = this.#options;
+    let event: Event = { kind: 'started', demands, brokerCount: watch.image.brokers().length };
+    for (;;) {
+      const action: RoundAction<Plan, Draft> = this.state.step(event, clock.monotonicMs());
+      if (action.kind === 'end') return this.#end(action);
+      event = await this.#perform(action).catch(interrupted);
+    }
+  }
+
+  /** Ends the term, either because an administrator overrides a hold (`isForced`) or because another broker coordinates. */
   reset(isForced = false): void {
-    [this.#term, this.state.divergence, this.state.isForced] = [undefined, undefined, isForced];
+    if (isForced) this.state.override();
+    else this.state.resign(this.#options.clock.monotonicMs());
   }
 
+  /** Makes the next round upload the partitions of these ranges again, from the start of their logs. */
   repair(damaged: readonly Range[]): void {
-    this.#term?.repair(damaged);
+    this.#lastTerm?.repair(damaged);
   }
 
-  /** Rejects if the store cannot or must not be used. */
-  async run(demand: Demand | undefined): Promise<RoundResult> {
-    const { watch, localId, identity, clock, retentionMs, signal, onBackupTime } = this.#options;
-    const { state } = this;
-    if (state.divergence !== undefined) throw new BackupHeld(state.divergence);
-    const round = { startedAtMs: clock.monotonicMs(), demand };
-    const isChecked = this.#term === undefined || state.mustCheck(round, watch.image.brokers().length);
-    const term = isChecked ? await this.#currentTerm() : (this.#term as Term);
-
-    const timeMs = this.#wall.latestMs();
-    const [first, second] = [await readWatermarks(this.#options), await readWatermarks(this.#options)];
-    const snapshot = watch.image.snapshot();
-    const origin = await identity.originIn(snapshot);
-    const tasks = planRound(snapshot, term.intactPositions(), first, second);
-    const hasBacklog = tasks.some(({ position, targetOffset }) => targetOffset !== position.endOffset);
-    if (!isChecked && hasBacklog && !(await this.#confirm(term))) return this.run('check');
-    const uploads = await uploadAll({ term, snapshot, tasks, keepDiverged: !state.isForced }, this.#options);
-    await this.assertNotDiverged(uploads);
-    const { positions, outcome, ...settled } = settleRound(tasks, uploads, term.timeMs || 1);
-    term.advance(positions, timeMs);
-    const lagging = settled.lagging.map(({ position, ...rest }) => {
-      return {
-        topic: this.#topicOf(position),
-        partition: position.partition,
-        startOffset: position.endOffset,
-        ...rest,
-      };
-    });
-    const result = { outcome, lagging, storeFailure: [...uploads.values()].find((each) => each.storeFailed)?.problem };
-
-    const isComplete = outcome === 'complete';
-    const own = identity.next(term, isComplete ? origin : undefined);
-    if (own !== undefined && (isChecked || hasBacklog)) await identity.searchStore(own);
-    const metadata = term.nextMetadata(snapshot, own, this.#wall.earliestMs() - retentionMs);
-    if (state.mustPublish(round, outcome, !term.repeats(metadata, isComplete), clock.monotonicMs())) {
-      if (backupCoordinatorOf(watch.image.brokers())?.brokerId !== localId) return { ...result, outcome: 'failed' };
-      if (!isChecked && !hasBacklog && !(await this.#confirm(term))) return this.run('check');
-      await term.publish(metadata, snapshot.version, isComplete, signal);
-      state.onPublished(round);
-    }
-    if (isComplete) {
-      term.completeMs = timeMs;
-      state.onComplete(round);
-    }
-    onBackupTime(term.completeMs);
-    const unsaved = tasks.filter(
-      ({ position, targetOffset }) => targetOffset !== (term.point?.positions.get(keyOf(position))?.endOffset ?? 0),
-    );
-    return { ...result, unsaved: new Set(unsaved.map(({ leaderId }) => leaderId)) };
-  }
-
-  /** Throws BackupHeld if a current leader lacks records that the backup has. */
+  /** Throws BackupHeld if the current leader of a partition lacks records that the backup has. */
   async assertNotDiverged(uploads: ReadonlyMap<Task, UploadResult>): Promise<void> {
     const [task] = [...uploads].find(([{ problem }, { diverged }]) => diverged && problem === undefined) ?? [];
-    if (task === undefined || this.state.isForced) return;
+    if (task === undefined) return;
     const { position } = task;
     const name = `${this.#topicOf(position)}-${position.partition}`;
     const lacking = `records of ${name} before offset ${position.endOffset} that this cluster lacks`;
-    if (this.#term?.point) await this.#options.continuity.noteDivergence(this.#term.point, lacking);
-    this.state.divergence = olderData(lacking);
-    throw new BackupHeld(this.state.divergence);
+    if (this.#term.point) await this.#options.continuity.noteDivergence(this.#term.point, lacking);
+    throw new BackupHeld({ ...olderData(lacking), isDivergence: true });
   }
 
-  /** Ends the term unless the store's newest point is the one that it expects. */
-  async #confirm(term: Term): Promise<boolean> {
-    const isCurrent = await term.isCurrent(this.#options.signal);
-    if (isCurrent) this.state.onChecked(this.#options.clock.monotonicMs());
-    else this.#term = undefined;
-    return isCurrent;
+  get #term(): Term {
+    assert(this.#lastTerm !== undefined, 'a round of the backup has no term');
+    return this.#lastTerm;
   }
 
-  async #currentTerm(): Promise<Term> {
-    const { archive, continuity, watch, identity, logger, clock, signal, onBackupTime } = this.#options;
-    const last = this.#term;
-    if (last !== undefined && (await this.#confirm(last))) return last;
+  async #perform(action: Exclude<RoundAction<Plan, Draft>, { kind: 'end' }>): Promise<Event> {
+    switch (action.kind) {
+      case 'check-store':
+        return { kind: 'store-checked', isCurrent: await this.#term.isCurrent(this.#options.signal) };
+      case 'begin-term':
+        return this.#beginTerm(action);
+      case 'read-watermarks':
+        return this.#readWatermarks();
+      case 'upload':
+        return this.#upload(action);
+      case 'write-point':
+        return this.#writePoint(action);
+      default:
+        return unreachable(action);
+    }
+  }
+
+  async #beginTerm({ isForced }: Action<'begin-term'>): Promise<Event> {
+    const { archive, continuity, watch, identity, logger, signal, onBackupTime } = this.#options;
     identity.invalidateOrigin();
-    const term = await Term.begin(
-      {
-        ...this.#options,
-        archive: archive(),
-        metadataVersion: watch.version,
-        previousTerm: this.#previousTerm,
-        isForced: this.state.isForced,
-      },
-      signal,
-    );
-    this.#previousTerm = term.term;
-    // A copy that was made while the cluster ran has points whose objects it missed.
+    const previousTerm = this.#lastTerm?.term ?? 0;
+    const start = { archive: archive(), metadataVersion: watch.version, previousTerm, isForced };
+    const term = await Term.begin({ ...this.#options, ...start }, signal);
+    this.#lastTerm = term;
+    // If the store was copied to a new URL while the cluster ran, the copy can have a point but lack some of its objects.
     if (term.point !== undefined && (await continuity.hasMoved()))
       term.repair(await damagedRanges(archive(), signal, true));
-    this.#term = term;
-    this.state.onTermBegun(term.point?.isComplete ?? false, clock.monotonicMs());
     onBackupTime(term.completeMs);
     logger.info({ term: term.term }, 'this broker coordinates the backup');
-    return term;
+    return { kind: 'term-begun', continuesCompletePoint: term.point?.isComplete ?? false };
+  }
+
+  async #readWatermarks(): Promise<Event> {
+    const { watch, identity } = this.#options;
+    const timeMs = this.#wall.latestMs();
+    const first = await readWatermarks(this.#options);
+    const second = await readWatermarks(this.#options);
+    const snapshot = watch.image.snapshot();
+    const origin = await identity.originIn(snapshot);
+    const tasks = planRound(snapshot, this.#term.intactPositions(), first, second);
+    const hasBacklog = tasks.some(({ position, targetOffset }) => targetOffset !== position.endOffset);
+    return { kind: 'watermarks-read', plan: { timeMs, snapshot, origin, tasks, hasBacklog } };
+  }
+
+  /** The leaders are called even without a backlog, because the call also tells each replica how much it may delete. */
+  async #upload({ plan, isForced, mayUseStore }: Action<'upload'>): Promise<Event> {
+    const { watch, localId, identity, retentionMs } = this.#options;
+    const { timeMs, snapshot, origin, tasks } = plan;
+    const term = this.#term;
+    const uploads = await uploadAll({ term, snapshot, tasks, keepDiverged: !isForced }, this.#options);
+    if (!isForced) await this.assertNotDiverged(uploads);
+    const { positions, outcome, lagging } = settleRound(tasks, uploads, term.timeMs || 1);
+    term.advance(positions, timeMs);
+
+    const isComplete = outcome === 'complete';
+    const own = identity.next(term, isComplete ? origin : undefined);
+    if (own !== undefined && mayUseStore) await identity.searchStore(own);
+    const metadata = term.nextMetadata(snapshot, own, this.#wall.earliestMs() - retentionMs);
+    const draft = {
+      plan,
+      metadata,
+      outcome,
+      hasChanged: !term.repeats(metadata, isComplete),
+      storeFailure: [...uploads.values()].find(({ storeFailed }) => storeFailed)?.problem,
+      lagging: lagging.map(({ position, endOffset, reason }) => {
+        const { partition, endOffset: startOffset } = position;
+        return { topic: this.#topicOf(position), partition, startOffset, endOffset, reason };
+      }),
+    };
+    return { kind: 'uploaded', draft, isCoordinator: backupCoordinatorOf(watch.image.brokers())?.brokerId === localId };
+  }
+
+  async #writePoint({ draft }: Action<'write-point'>): Promise<Event> {
+    const { metadata, plan, outcome } = draft;
+    await this.#term.publish(metadata, plan.snapshot.version, outcome === 'complete', this.#options.signal);
+    return { kind: 'point-written', draft };
+  }
+
+  #end({ outcome, change, draft }: Action<'end'>): RoundResult {
+    if (draft === undefined) return { outcome, change };
+    if (outcome === 'complete') this.#options.onBackupTime(this.#term.markComplete());
+    const unsaved = unsavedLeaders(draft.plan.tasks, this.#term.point?.positions);
+    return { outcome, change, lagging: draft.lagging, unsaved };
   }
 
   #topicOf({ topicId }: Position): string {
     return this.#options.watch.image.topicById(topicId as TopicId)?.name ?? '';
   }
+}
+
+/** Turns the error of an action into an event. Any error other than a DomainError is a bug, and is thrown again. */
+function interrupted(error: unknown): Event {
+  if (!isDomainError(error)) throw error;
+  const isPeer = error.code === 'NOT_AVAILABLE' || error.code === 'TIMEOUT';
+  const interruption: Interruption =
+    error instanceof BackupHeld
+      ? { ...error.hold, cause: 'hold' }
+      : { message: error.message, cause: isPeer ? 'peer' : 'store' };
+  return { kind: 'interrupted', interruption };
 }

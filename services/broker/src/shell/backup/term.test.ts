@@ -7,7 +7,12 @@ import { Term } from './term.ts';
 
 const { signal } = new AbortController();
 
-const continuity = { assertNew() {}, assertHasRemoteLogs() {}, witness: () => ({ witnesses: [] }), notePublished() {} };
+const continuity = {
+  assertNew() {},
+  assertHasRemoteLogs() {},
+  witness: () => ({ diskEditions: [] }),
+  notePublished() {},
+};
 
 /** A store whose next write of a point takes effect but fails. */
 function setUp() {

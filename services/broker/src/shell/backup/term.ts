@@ -175,6 +175,12 @@ export class Term {
     this.timeMs = timeMs;
   }
 
+  /** Records that the store has everything up to the time of the latest round, and returns that time. */
+  markComplete(): number {
+    this.completeMs = this.timeMs;
+    return this.completeMs;
+  }
+
   /** Returns the metadata of the next point. Deleted topics are listed until `oldestMs`. */
   nextMetadata(
     snapshot: MetadataSnapshotImage,
@@ -212,13 +218,13 @@ export class Term {
     if (!isSame) await archive.write(ArchiveMetadataSchema, archive.metadataKey(name), metadata, signal);
     // The disks that a forced term finds in the last point are those of the history that it replaces.
     const isReplacing = this.#options.isForced && this.point === this.#parent;
-    const noted = await continuity.witness(name, isReplacing ? [] : (this.point?.witnesses ?? []));
+    const noted = await continuity.witness(name, isReplacing ? [] : (this.point?.diskEditions ?? []));
     const message = {
       coordinatorId,
       metadataVersion: BigInt(metadataVersion),
       positions: Array.from(positions.values(), positionToProto),
       editionNoted: noted.isEditionNoted,
-      witnesses: noted.witnesses.map((each) => fromPlain(ArchiveWitnessSchema, each)),
+      witnesses: noted.diskEditions.map((each) => fromPlain(ArchiveWitnessSchema, each)),
     };
     this.#attempted = name;
     await archive.write(ArchivePointSchema, archive.keyOf('points', formatPoint(name)), message, signal);

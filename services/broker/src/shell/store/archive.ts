@@ -13,7 +13,7 @@ import {
 import type { Checksum } from '@fleetmq/shared';
 import { type Claim, claimsDirectory, parseClaims } from '../../domain/backup/claims.ts';
 import { History } from '../../domain/backup/history.ts';
-import type { Witness } from '../../domain/backup/holds.ts';
+import type { DiskEdition } from '../../domain/backup/holds.ts';
 import { formatPoint, formatStamp, type PointName, parsePoint } from '../../domain/backup/names.ts';
 import { keyOf, type Position } from '../../domain/backup/position.ts';
 import type { RemoteSource } from '../../domain/tiering/borrowing.ts';
@@ -37,7 +37,7 @@ export interface Point extends PointName {
   readonly metadataVersion: number;
   /** See `ArchivePoint.edition_noted`. */
   readonly isEditionNoted: boolean;
-  readonly witnesses: readonly Witness[];
+  readonly diskEditions: readonly DiskEdition[];
   /** Keyed by `keyOf`. */
   readonly positions: ReadonlyMap<string, Position>;
 }
@@ -188,8 +188,9 @@ export class Archive {
     const point = await this.read(ArchivePointSchema, this.keyOf('points', formatPoint(name)), signal);
     const positions = new Map(point.positions.map((position) => [keyOf(position), positionFromProto(position)]));
     const { coordinatorId, editionNoted: isEditionNoted } = point;
-    const [metadataVersion, witnesses] = [Number(point.metadataVersion), point.witnesses.map(toPlain)];
-    return { ...name, coordinatorId, isEditionNoted, witnesses, metadataVersion, positions };
+    const metadataVersion = Number(point.metadataVersion);
+    const diskEditions = point.witnesses.map(toPlain);
+    return { ...name, coordinatorId, isEditionNoted, diskEditions, metadataVersion, positions };
   }
 
   metadataKey({ term, edition }: Pick<PointName, 'term' | 'edition'>): string {

@@ -9,7 +9,7 @@ import type { Archive } from '../store/archive.ts';
 import type { ObjectStore } from '../store/object-store.ts';
 
 /** The lender's objects that end after `startOffset` are needed. */
-export interface Loan extends PartitionRef {
+export interface BorrowedLog extends PartitionRef {
   readonly clusterId: string;
   readonly startOffset: number;
 }
@@ -17,10 +17,10 @@ export interface Loan extends PartitionRef {
 type Log = PartitionRef & { readonly remote?: RemoteLog | undefined };
 
 const readsMax = 4;
-/** The loans of the points that were read last time, by store, cluster and name. A point never changes. */
-const known = new WeakMap<ObjectStore, Map<string, ReadonlyMap<string, readonly Loan[]>>>();
+/** The borrowed of the points that were read last time, by store, cluster and name. A point never changes. */
+const known = new WeakMap<ObjectStore, Map<string, ReadonlyMap<string, readonly BorrowedLog[]>>>();
 
-export function loansOf(logs: Iterable<Log>): Loan[] {
+export function borrowedBy(logs: Iterable<Log>): BorrowedLog[] {
   return [...logs].flatMap(({ partition, remote }) =>
     borrowedSpans(remote).map(({ source: { clusterId, topicId }, startOffset }) => ({
       clusterId,
@@ -31,27 +31,27 @@ export function loansOf(logs: Iterable<Log>): Loan[] {
   );
 }
 
-/** `points` are oldest first. A restored topic starts an edition and then only returns its loans, so each edition's first point has all. */
-export async function loansOfPoints(
+/** `points` are oldest first. A restored topic starts an edition and then only returns its borrowed, so each edition's first point has all. */
+export async function borrowedByPoints(
   archive: Archive,
   points: readonly PointName[],
   signal: AbortSignal,
-): Promise<Loan[]> {
-  const byCluster = known.get(archive.store) ?? new Map<string, ReadonlyMap<string, readonly Loan[]>>();
+): Promise<BorrowedLog[]> {
+  const byCluster = known.get(archive.store) ?? new Map<string, ReadonlyMap<string, readonly BorrowedLog[]>>();
   known.set(archive.store, byCluster);
-  const read = async (name: PointName): Promise<readonly Loan[] | undefined> => {
+  const read = async (name: PointName): Promise<readonly BorrowedLog[] | undefined> => {
     try {
       const cached = byCluster.get(archive.clusterId)?.get(formatPoint(name));
-      return cached ?? loansOf((await archive.readPoint(name, signal)).positions.values());
+      return cached ?? borrowedBy((await archive.readPoint(name, signal)).positions.values());
     } catch (error) {
       if (error instanceof DomainError && error.code === 'BACKUP_CORRUPT') return undefined;
       throw error;
     }
   };
-  const firstReadable = async (edition: readonly PointName[]): Promise<[string, readonly Loan[]][]> => {
+  const firstReadable = async (edition: readonly PointName[]): Promise<[string, readonly BorrowedLog[]][]> => {
     for (const name of edition) {
-      const loans = await read(name);
-      if (loans !== undefined) return [[formatPoint(name), loans]];
+      const borrowed = await read(name);
+      if (borrowed !== undefined) return [[formatPoint(name), borrowed]];
     }
     return [];
   };
@@ -62,9 +62,9 @@ export async function loansOfPoints(
 }
 
 /** Returns the first offset that one cluster has lent of each of its partitions, by `keyOf`. */
-export function lentStarts(loans: readonly Loan[], clusterId: string): Map<string, number> {
+export function lentStarts(borrowed: readonly BorrowedLog[], clusterId: string): Map<string, number> {
   const starts = new Map<string, number>();
-  for (const loan of loans.filter((each) => each.clusterId === clusterId))
-    starts.set(keyOf(loan), Math.min(loan.startOffset, starts.get(keyOf(loan)) ?? loan.startOffset));
+  for (const log of borrowed.filter((each) => each.clusterId === clusterId))
+    starts.set(keyOf(log), Math.min(log.startOffset, starts.get(keyOf(log)) ?? log.startOffset));
   return starts;
 }

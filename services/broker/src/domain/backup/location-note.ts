@@ -11,7 +11,7 @@ export interface Start {
   readonly periodMs: number;
 }
 
-export interface Relocation extends Start {
+export interface LocationNote extends Start {
   readonly movedMs: number;
   readonly waitMs: number;
   readonly inheritedRetentionMs: number;
@@ -19,7 +19,7 @@ export interface Relocation extends Start {
 }
 
 /** Neither a restart nor a further move shortens a wait. */
-export function afterStart(last: Relocation | undefined, start: Start, nowMs: number): Relocation {
+export function afterStart(last: LocationNote | undefined, start: Start, nowMs: number): LocationNote {
   if (last === undefined) return { ...start, movedMs: 0, waitMs: 0, inheritedRetentionMs: 0, inheritedUntilMs: 0 };
   if (last.location === start.location) return { ...last, ...start };
   return {
@@ -35,11 +35,11 @@ export function afterStart(last: Relocation | undefined, start: Start, nowMs: nu
 }
 
 /** Nothing reports this wait, so a clock that was wrong at the start must not prolong it. */
-export function awaitsHeartbeat({ movedMs, waitMs }: Relocation, nowMs: number): boolean {
+export function awaitsHeartbeat({ movedMs, waitMs }: LocationNote, nowMs: number): boolean {
   return Math.abs(nowMs - movedMs) < waitMs;
 }
 
 /** Whether expiry would leave a stopped original less time to come back than its own retention. */
-export function hasShortenedRetention(relocation: Relocation, nowMs: number): boolean {
-  return relocation.retentionMs < relocation.inheritedRetentionMs && nowMs < relocation.inheritedUntilMs;
+export function hasShortenedRetention(note: LocationNote, nowMs: number): boolean {
+  return note.retentionMs < note.inheritedRetentionMs && nowMs < note.inheritedUntilMs;
 }

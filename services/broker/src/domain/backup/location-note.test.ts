@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { afterStart, awaitsHeartbeat, hasShortenedRetention } from './relocation.ts';
+import { afterStart, awaitsHeartbeat, hasShortenedRetention } from './location-note.ts';
 
 /** Returns the note after these starts, which follow one at `a` with a retention of 1,000 ms. */
 function after(...starts) {
