@@ -1,5 +1,6 @@
 /** Internal to FleetMQ's own packages. Any release may change or remove these names. */
 
+export { isIdleGroupRecord } from './idle-records.ts';
 export { limitWait } from './queues/delays.ts';
 export { replayedBytesMax } from './queues/memory.ts';
 export type { JobRules } from './queues/new-job.ts';

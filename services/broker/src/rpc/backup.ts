@@ -135,14 +135,19 @@ export function backupPeerRoutes({
   watch,
   groups,
   queues,
+  transactions,
   assertServing,
 }: RpcContext): ServiceRoutes {
+  const coordinators = [groups, queues.coordinators, transactions];
   return typedRoutes(BackupPeerService, {
     readWatermarks() {
       assertServing();
-      const watermarks = [...partitions.all()].flatMap(({ topicId, partition, state: { leader } }) => {
-        if (leader?.servable !== true) return [];
-        return [{ topicId, partition, leaderEpoch: leader.leaderEpoch, highWatermark: BigInt(leader.highWatermark) }];
+      const watermarks = [...partitions.all()].flatMap((replica) => {
+        const { topicId, partition, state } = replica;
+        if (state.leader?.servable !== true) return [];
+        const { leaderEpoch, highWatermark } = state.leader;
+        const idleOffsets = BigInt(Math.max(...coordinators.map((each) => each.idleOffsetsOf(replica))));
+        return [{ topicId, partition, leaderEpoch, highWatermark: BigInt(highWatermark), idleOffsets }];
       });
       return { metadataVersion: BigInt(watch.version), watermarks };
     },

@@ -12,6 +12,7 @@ import type { Deletions } from '../checks/deletions.ts';
 import { openClient } from '../clients/open-client.ts';
 import { insist } from '../operations.ts';
 import { clientNumberOf, type FleetWorld, partitionName } from '../world.ts';
+import { isIdleFrame } from './idle-frames.ts';
 import { framesOf, Ledger, type LedgerLog, startAt } from './ledger.ts';
 import { type Objects, type SimStore, type StoreWatcher, storeOf } from './store.ts';
 
@@ -150,8 +151,9 @@ export class BackupWatch implements StoreWatcher {
   #checkComplete({ timeMs, term, round }: PointName, log: LedgerLog, cutOffset: number): void {
     const { nowMs } = this.ledger;
     if (timeMs > nowMs + this.ledger.skewMs || this.#parts.lost.has(partitionName(log))) return;
-    const dueOffset =
-      log.frames.findLast(({ committedAtMs }) => committedAtMs < timeMs - this.ledger.skewMs)?.endOffset ?? 0;
+    const isDue = (frame: LedgerLog['frames'][number]): boolean =>
+      frame.committedAtMs < timeMs - this.ledger.skewMs && (frame.endOffset <= cutOffset || !isIdleFrame(log, frame));
+    const dueOffset = log.frames.findLast(isDue)?.endOffset ?? 0;
     if (dueOffset <= Math.max(cutOffset, startAt(log, nowMs))) return;
     const text = `round ${round} of term ${term} has ${partitionName(log)} up to ${cutOffset} instead of ${dueOffset}`;
     this.#world.fail('safety', 'a complete point has everything that was committed before its time', text);

@@ -144,13 +144,31 @@ test("a reading counts only if it is the current leader's and every broker in se
   };
   const reading = (versions, leaderEpoch = 4) => ({
     versions: new Map(versions.map((version, i) => [i + 1, version])),
-    watermarks: new Map([[`${ref.topicId}:0`, { leaderEpoch, highWatermark: 7 }]]),
+    watermarks: new Map([[`${ref.topicId}:0`, { leaderEpoch, highWatermark: 7, idleOffsets: 0 }]]),
   });
   const problemOf = (second) => planRound(metadata, new Map(), reading([5, 5]), second)[0].problem;
   assert.equal(problemOf(reading([5, 4])), undefined);
   assert.match(problemOf(reading([5])), /broker 2 does not respond/);
   assert.match(problemOf(reading([5, 6])), /newer metadata/);
   assert.match(problemOf(reading([5, 5], 3)), /no leader/);
+});
+
+test('a partition is not uploaded while the backup lacks only idle records', () => {
+  const metadata = { version: 5, brokers: [], topics: [], partitions: [{ ...ref, leaderId: 1, leaderEpoch: 4 }] };
+  const key = `${ref.topicId}:0`;
+  const targetOf = (endOffset, idleOffsets) => {
+    const reading = {
+      versions: new Map(),
+      watermarks: new Map([[key, { leaderEpoch: 4, highWatermark: 10, idleOffsets }]]),
+    };
+    const positions = new Map(endOffset === 0 ? [] : [[key, emptyPosition(ref, 1, endOffset)]]);
+    return planRound(metadata, positions, reading, reading)[0]?.targetOffset;
+  };
+  assert.deepEqual(
+    [6, 7, 8, 10, 11].map((endOffset) => targetOf(endOffset, 3)),
+    [10, 7, 8, 10, 10],
+  );
+  assert.deepEqual([targetOf(0, 9), targetOf(0, 10)], [10, undefined]);
 });
 
 test('restamping changes only the leader epoch and the producer ID', () => {

@@ -13,6 +13,8 @@ import { emptyPosition, keyOf, type Position } from './position.ts';
 export interface Watermark {
   readonly leaderEpoch: number;
   readonly highWatermark: number;
+  /** The number of records directly below the high watermark that no restore needs. */
+  readonly idleOffsets: number;
 }
 
 export interface Reading {
@@ -63,16 +65,24 @@ export function planRound(
     if (restoring.has(partition.topicId)) return [];
     const { leaderId, leaderEpoch } = partition;
     const key = keyOf(partition);
+    const position = positions.get(key) ?? emptyPosition(partition);
     const [cut, target] = [first, second].map(({ watermarks }) => {
       const watermark = watermarks.get(key);
-      return watermark?.leaderEpoch === leaderEpoch && leaderId !== 0 ? watermark.highWatermark : undefined;
+      return watermark?.leaderEpoch === leaderEpoch && leaderId !== 0 ? neededEnd(watermark, position) : undefined;
     });
     const problem = cut === undefined || target === undefined ? 'it has no leader that can serve it' : doubt;
-    const known = positions.get(key);
-    if (problem === undefined && target === 0 && (known?.endOffset ?? 0) === 0) return [];
-    const position = known ?? emptyPosition(partition);
+    if (problem === undefined && target === 0 && position.endOffset === 0) return [];
     return [{ position, leaderId, leaderEpoch, cutOffset: cut ?? position.cutOffset, targetOffset: target, problem }];
   });
+}
+
+/**
+ * Returns the offset up to which the backup needs a partition. That is the high watermark, unless the backup lacks only
+ * idle records. For example, if offsets 7 to 9 are a queue coordinator's proofs of leadership, a backup that ends at 7 or 8
+ * is left as it is, and one that ends at 6 is continued up to 10.
+ */
+function neededEnd({ highWatermark, idleOffsets }: Watermark, { endOffset }: Position): number {
+  return endOffset >= highWatermark - idleOffsets ? Math.min(endOffset, highWatermark) : highWatermark;
 }
 
 function doubtAbout({ brokers, version }: MetadataSnapshotImage, { versions }: Reading): string | undefined {

@@ -46,6 +46,11 @@ export interface CoordinatorKind<Machine extends Coordinator<Record>, Record> {
   readonly attend?: (host: CoordinatorHost<Machine, Record>) => void;
   /** Called about once a second while this broker has coordinators, and once after the last has ended. */
   readonly onTick?: () => void;
+  /**
+   * Whether a restore from a backup would be the same without this record, which has not been applied yet. A barrier
+   * record is always idle, and by default no other record is.
+   */
+  readonly isIdle?: (coordinator: Machine, record: Record) => boolean;
   /** Called after a new record was applied, which may be before it is committed. */
   readonly onApplied?: (record: Record) => void;
 }
@@ -62,6 +67,8 @@ export interface HostOptions<Machine extends Coordinator<Record>, Record> {
 const readBytesMax = 1_048_576;
 /** Upper bounds on the overhead of a batch and of a record, in bytes, in addition to keys and values. */
 const [batchRoom, recordRoom] = [100, 20];
+/** Compaction waits for the backup, so idle records are backed up after all once they have reached this size. */
+const idleBytesMax = 4 * 1_048_576;
 const commitTimeoutMs = 10_000;
 const committed = ackRule(ackLevel.all, 0, 1);
 
@@ -70,6 +77,9 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
   readonly #coordinator: Machine;
   /** The state reflects the log up to this offset. */
   #endOffset: number;
+  /** All records from this offset on are idle. Those that were replayed do not count as idle. */
+  #idleFromOffset: number;
+  #idleBytes = 0;
   /** When the last committed record was appended. No other broker had taken over by then. */
   #ledAtMs = Number.NEGATIVE_INFINITY;
   #renewing: Promise<void> | undefined;
@@ -79,6 +89,7 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
     this.#options = options;
     this.#coordinator = coordinator;
     this.#endOffset = endOffset;
+    this.#idleFromOffset = endOffset;
   }
 
   /**
@@ -119,6 +130,17 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
   get isCurrent(): boolean {
     const { replica, leaderEpoch } = this.#options;
     return !this.#isOver && replica.state.leader?.leaderEpoch === leaderEpoch;
+  }
+
+  /**
+   * The number of idle records directly below the high watermark. Clients that merely wait cause such records all the
+   * time, so the backup does not upload a partition for their sake.
+   */
+  get idleOffsets(): number {
+    const { state, log } = this.#options.replica;
+    if (!this.isCurrent || state.leader === undefined || log === undefined) return 0;
+    // After compaction, an idle record may be the only remaining copy of the record that it repeated.
+    return Math.max(0, state.leader.highWatermark - Math.max(this.#idleFromOffset, log.compactedOffset));
   }
 
   /**
@@ -184,7 +206,7 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
    */
   async read<Answer>(look: (coordinator: Machine) => Answer): Promise<Answer> {
     const answer = look(this.#coordinator);
-    await this.#append([barrierRecord], () => undefined);
+    await this.#append([barrierRecord], true, () => undefined);
     return answer;
   }
 
@@ -243,7 +265,8 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
           kind.onApplied?.(record);
         }
       };
-      stored.push(this.#append(batch, apply));
+      const isIdle = batch.every(({ record }) => kind.isIdle?.(this.#coordinator, record) ?? false);
+      stored.push(this.#append(batch, isIdle, apply));
       if (this.#endOffset !== before) continue;
       // This batch was rejected, and the later ones would do harm without it. If part of the decision is already in the
       // log, a reloaded coordinator has to deal with it.
@@ -254,7 +277,7 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
   }
 
   /** Resolves when the records are committed. If they were appended, `onAppended` is called before this returns. */
-  async #append(records: readonly StoredRecord[], onAppended: () => void): Promise<void> {
+  async #append(records: readonly StoredRecord[], isIdle: boolean, onAppended: () => void): Promise<void> {
     const { replica, producer, checksum } = this.#options;
     const { topic, partition, config } = replica;
     const { nowMs } = this.#options.moment();
@@ -270,8 +293,10 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
       timeoutMs: commitTimeoutMs,
       ...({ callMs: undefined, listener: 'internal', isOwn: true } as const),
     };
+    const { bytes } = builder.build({}, checksum);
+    const { length } = bytes;
     await new Promise<void>((resolve, reject) => {
-      producer.appendBatch(ask, builder.build({}, checksum).bytes, (outcome) => {
+      producer.appendBatch(ask, bytes, (outcome) => {
         if (!isDomainError(outcome)) {
           this.#ledAtMs = Math.max(this.#ledAtMs, nowMs);
           resolve();
@@ -282,8 +307,17 @@ export class CoordinatorHost<Machine extends Coordinator<Record>, Record> {
       });
       if (log.endOffset === before) return;
       this.#endOffset = log.endOffset;
+      this.#countIdle(isIdle, length);
       onAppended();
     });
+  }
+
+  /** Accounts for the batch that has just been appended. */
+  #countIdle(isIdle: boolean, bytes: number): void {
+    this.#idleBytes += bytes;
+    if (isIdle && this.#idleBytes < idleBytesMax) return;
+    this.#idleFromOffset = this.#endOffset;
+    this.#idleBytes = 0;
   }
 
   async #untilCommitted(): Promise<void> {

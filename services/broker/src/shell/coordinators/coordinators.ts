@@ -101,6 +101,12 @@ export class Coordinators<Machine extends Coordinator<Record>, Record> implement
     for (const { host } of this.#hostings.values()) if (host?.isCurrent === true) yield host;
   }
 
+  /** Returns `CoordinatorHost.idleOffsets` of the replica's coordinator, or 0 if it has none of this kind. */
+  idleOffsetsOf(replica: Replica): number {
+    const hosting = this.#hostings.get(replica.partition);
+    return hosting?.replica === replica ? (hosting.host?.idleOffsets ?? 0) : 0;
+  }
+
   /**
    * Returns all of this broker's coordinators. It waits for them to load, so that one that has just moved here is
    * included. Rejects like `hostAt`.

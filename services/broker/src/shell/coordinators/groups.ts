@@ -6,6 +6,7 @@ import {
   type GroupLimits,
   type GroupRecord,
 } from '@fleetmq/coordinator';
+import { isIdleGroupRecord } from '@fleetmq/coordinator/internal';
 import { groupsTopic } from '@fleetmq/metadata';
 import type { Barriers } from './barriers.ts';
 import type { CoordinatorHost } from './coordinator-host.ts';
@@ -29,6 +30,7 @@ export function createGroups(limits: GroupLimits, barriers: Barriers, options: C
       create,
       encode: encodeGroupRecord,
       decode: decodeGroupRecord,
+      isIdle: ({ groups }, record) => isIdleGroupRecord(groups.get(record.groupId), record),
       onApplied: ({ kind, groupId }) => kind === 'group' && barriers.wake(groupId),
       // A successor grants every member a full session, so for that long it cannot reassign a partition that this
       // coordinator lets a member read.

@@ -20,6 +20,7 @@ import {
 } from '@fleetmq/coordinator';
 import { type ListenerName, transactionsTopic } from '@fleetmq/metadata';
 import { type DomainError, isDomainError, type Logger } from '@fleetmq/shared';
+import type { Replica } from '../partitions/replica.ts';
 import { Coordinators, type CoordinatorsOptions } from './coordinators.ts';
 import type { TransactionEnds, TransactionHost } from './transaction-ends.ts';
 
@@ -71,6 +72,11 @@ export class Transactions implements Disposable {
   /** See `Coordinators.wake`. */
   wake(): void {
     this.#coordinators.wake();
+  }
+
+  /** See `Coordinators.idleOffsetsOf`. */
+  idleOffsetsOf(replica: Replica): number {
+    return this.#coordinators.idleOffsetsOf(replica);
   }
 
   /** See `Coordinators.hosts`. */
