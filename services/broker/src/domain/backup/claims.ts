@@ -1,17 +1,25 @@
 /**
- * The claims by which servers with `backup.restore-on-start` agree on who runs a history. A claim is a few objects whose
- * names say everything, and the one that sorts first wins. Each server writes its claim before it lists the others', so
- * of any two at least one sees the other. That needs consistent listings, but no conditional writes.
+ * Servers with `backup.restore-on-start` use claims to agree on which of them may accept writes. All servers with the
+ * same `backup.name` continue one history, and each writes a numbered claim to the store when it starts. The newest
+ * claim wins. A claim consists of one object for each state that it has reached, and the objects' names hold all its
+ * data.
+ *
+ * Each server writes its claim before it lists the others. If servers A and B start at the same time, at least one of
+ * them therefore sees the other. This requires a store whose listings show every finished write, but no conditional
+ * writes.
  */
 
-/** `serving` means that the cluster's backup holds the whole history, and `stopping` that its last upload has begun. */
+/**
+ * A claim starts as `claimed`. It becomes `serving` once the server's own backup holds the whole history, `stopping`
+ * when the server begins its last upload, and `released` when its successor no longer has to wait for it.
+ */
 export type ClaimState = 'claimed' | 'serving' | 'stopping' | 'released';
 
 export interface Claim {
-  /** The name of its objects without their state. A newer claim sorts first. */
+  /** The name of the claim's objects, without the suffix for the state. The ID of a newer claim sorts first. */
   readonly id: string;
   readonly number: number;
-  /** Its server refuses writes once it has not listed the claims for this long. */
+  /** The claim's server refuses writes if it has not managed to list the claims for this long. */
   readonly leaseMs: number;
   readonly timeMs: number;
   readonly clusterId: string;
@@ -20,17 +28,19 @@ export interface Claim {
 
 const numberMax = 999_999_999_999;
 
-/** Returns the start of the keys of a history's claims. */
+/** Returns the key prefix of all claims on the history with this `backup.name`. */
 export function claimsDirectory(name: string): string {
   return `claims/${name || '_'}/`;
 }
 
-/** `nonce` is random, and decides between servers that start at once. */
+/**
+ * Returns a claim's ID. If two servers start at once and choose the same number, the random `nonce` decides which wins.
+ */
 export function claimId({ number, leaseMs, timeMs, clusterId }: Omit<Claim, 'id' | 'states'>, nonce: string): string {
   return [numberMax - number, nonce, leaseMs, timeMs, clusterId].join('-');
 }
 
-/** Returns the claims of a listing, newest first. Other names are ignored. */
+/** Parses the object names of a listing into claims, newest first. It ignores names that do not belong to a claim. */
 export function parseClaims(names: readonly string[]): Claim[] {
   const claims = new Map<string, Claim>();
   for (const name of names) {
@@ -49,17 +59,24 @@ export function hasServed({ states }: Claim): boolean {
 }
 
 /**
- * Returns how long after writing its own claim a server must wait. Only the last server that has served counts: it waited
- * for the earlier ones, and any other will see the new claim before it serves.
+ * Returns how long a server must wait, after it has written its own claim, until no earlier server can accept writes.
+ * For example, it waits 31.5 s if the previous server crashed with a lease of 30 s, and not at all if that server
+ * released its claim.
+ *
+ * Only the last server that reached `serving` matters. That server has itself waited for all earlier ones, and any
+ * later one will see the new claim before it starts to serve.
  */
 export function takeoverDelayMs(claims: readonly Claim[], uploadMs: number): number {
   const last = claims.find(hasServed);
   if (last === undefined || last.states.has('released')) return 0;
-  // The margin covers clocks that run at different rates.
+  // The margin of 5% allows for clocks that run at different rates.
   return 1.05 * last.leaseMs + (last.states.has('stopping') ? uploadMs : 0);
 }
 
-/** Returns the claims that had been replaced by `oldestMs`. */
+/**
+ * Returns the claims whose servers had been replaced before `oldestMs`. For example, if claim 3 was written before that
+ * time and reached `serving`, the result is claims 2 and 1.
+ */
 export function expiredClaims(claims: readonly Claim[], oldestMs: number): Claim[] {
   const index = claims.findIndex((claim) => hasServed(claim) && claim.timeMs < oldestMs);
   return index < 0 ? [] : claims.slice(index + 1);

@@ -1,15 +1,19 @@
-/** Decides which chunks a range of offsets is read from, and which chunks a restore point still needs. */
+/** Decides which chunks a restore reads for a range of offsets, and which chunks a restore point still needs. */
 import type { ChunkName } from './names.ts';
 import type { Position, Range } from './position.ts';
 
-/** Offsets of a range, and the chunk that holds them. Without a chunk, they are in tails or nowhere. */
+/** A part of a range, with the chunk that holds it. If it has no chunk, its records are either in tails or missing. */
 export interface Span<Chunk> {
   readonly startOffset: number;
   readonly endOffset: number;
   readonly chunk: Chunk | undefined;
 }
 
-/** Divides the range into consecutive spans. `chunks` are the partition's, and may overlap after a repeated upload. */
+/**
+ * Divides the range into consecutive spans. `chunks` are those of the range's partition, and they can overlap if an
+ * upload was retried. For example, with chunks for offsets 0-10 and 5-20, the range 0-25 has the spans 0-10, 10-20, and
+ * 20-25 without a chunk.
+ */
 export function spansOf<Chunk extends ChunkName>(range: Range, chunks: readonly Chunk[]): Span<Chunk>[] {
   const { startOffset, endOffset, series, baseSeries, baseEndOffset } = range;
   const border = Math.min(Math.max(baseEndOffset, startOffset), endOffset);
@@ -33,7 +37,11 @@ function* cover<Chunk extends ChunkName>(chunks: readonly Chunk[], from: number,
   if (next < to) yield { startOffset: next, endOffset: to, chunk: undefined };
 }
 
-/** Whether a point with this position, or any later point, can need a chunk that existed at the time. */
+/**
+ * Returns whether a point with this position, or any later point, can need a chunk that already existed when the point
+ * was written. For example, a chunk that ends at offset 100 is no longer needed once the log starts at 100, or once a
+ * base has replaced the offsets up to 100.
+ */
 export function isNeeded({ series, endOffset }: ChunkName, position: Position | undefined): boolean {
   if (position === undefined || endOffset <= position.startOffset) return false;
   if (series === position.series) return endOffset > position.baseEndOffset;

@@ -1,20 +1,28 @@
 /**
- * Chooses where a restore ends each log, so that no transaction is half visible.
+ * Chooses the offset at which a restore ends each log, called its cut, so that no transaction is only partly visible.
  *
- * Each log starts with a tentative cut, by time or by a round's first reading. A transaction counts as committed if
- * anything before a cut shows its commit, and every cut then moves past that transaction's writes, which may uncover more
- * commits. A transaction's writes all precede its commit, so they are in the backup (`round.ts`). The restore commits
- * those transactions wherever they are still open, and aborts all others.
+ * Each log starts with a tentative cut, which comes from the requested time or from a round's first reading. A
+ * transaction counts as committed if any log shows its commit before the cut. Every cut then moves past that
+ * transaction's writes, which may bring further commits inside a cut. For example, if partition A has the commit marker
+ * of transaction T before its cut at offset 10, and T wrote offset 12 of partition B, then B's cut moves from 10 to 13.
+ *
+ * Those writes are always in the backup, because they all precede the commit (see `round.ts`). The restore commits
+ * these transactions in the partitions where they are still open, and aborts all other open transactions.
  */
 
 interface Log {
   cutOffset: number;
-  /** The commits after the cut, in order. `next` is the first that the cut has not passed. */
+  /**
+   * The commits after the tentative cut, in log order. `next` is the index of the first one that the cut has not
+   * passed.
+   */
   readonly commits: { readonly transaction: string; readonly endOffset: number }[];
   next: number;
 }
 
-/** Every transaction has its own producer epoch (P16). */
+/**
+ * Returns a key that identifies a transaction. It is unique because every transaction has its own producer epoch (P16).
+ */
 export function transactionId(producerId: bigint, producerEpoch: number): string {
   return `${producerId}/${producerEpoch}`;
 }
@@ -22,10 +30,13 @@ export function transactionId(producerId: bigint, producerEpoch: number): string
 export class Cut {
   readonly committed: Set<string> = new Set();
   readonly #logs = new Map<string, Log>();
-  /** For each transaction, where its writes after the cuts end. */
+  /** For each transaction, this holds the end of its last write in each log where it wrote after the cut. */
   readonly #writes = new Map<string, Map<Log, number>>();
 
-  /** Sets a log's tentative cut. It may be lowered later, but not below an event that was already reported. */
+  /**
+   * Sets a log's tentative cut. The caller may lower it later, but not below a write or commit that it has already
+   * reported.
+   */
   set(key: string, cutOffset: number): void {
     this.#logOf(key).cutOffset = cutOffset;
   }
@@ -34,7 +45,10 @@ export class Cut {
     return this.#logOf(key).cutOffset;
   }
 
-  /** A log's writes and commits must be reported in order. */
+  /**
+   * Reports a transactional write. The caller must report the writes and commits of each log in the order of their
+   * offsets.
+   */
   onWrite(key: string, transaction: string, endOffset: number): void {
     const log = this.#logOf(key);
     if (endOffset <= log.cutOffset) return;
@@ -47,10 +61,13 @@ export class Cut {
     else log.commits.push({ transaction, endOffset });
   }
 
-  /** Moves the cuts once everything has been reported. Returns the number of transactions that moved one. */
+  /**
+   * Moves the cuts to their final offsets, after all writes and commits have been reported. Returns the number of
+   * committed transactions that had writes after a tentative cut.
+   */
   close(): number {
     let completed = 0;
-    // The iteration also visits the transactions that it adds.
+    // `#extend` can add transactions to the set, and this loop then visits them too.
     for (const transaction of this.committed) {
       const writes = [...(this.#writes.get(transaction) ?? [])];
       if (writes.length > 0) completed++;

@@ -1,32 +1,38 @@
 /**
- * The heartbeats by which copies of a cluster, such as cloned VMs, find each other in the store that they share. A
- * coordinator notes each heartbeat on the brokers' disks before it writes it, so one that the disks lack was written by
- * another copy after they parted. Nothing here decides which copy is the original.
+ * Copies of a cluster, such as cloned VMs, find each other through the heartbeats that they write to their shared
+ * store. The coordinator records each heartbeat on the brokers' disks before it writes it. A heartbeat that is in the
+ * store but not on the disks was therefore written by another copy, after the disks were copied.
+ *
+ * For example, if a VM is cloned at 10:00 and the original writes a heartbeat at 10:05, the clone finds that heartbeat
+ * in the store and has no record of it. Nothing here decides which of the two is the original.
  */
 
 export interface Heartbeat {
   readonly brokerId: number;
-  /** A random ID of the process that wrote it. */
+  /** A random ID of the process that wrote the heartbeat. All heartbeats with the same ID form a run. */
   readonly runId: string;
-  /** It increases within a run. */
+  /** The wall-clock time of the heartbeat, which always increases within a run. */
   readonly timeMs: number;
-  /** The time until the run's next heartbeat, or 0 if this one only stands for a history that `resume` has replaced. */
+  /**
+   * The time until the run's next heartbeat. It is 0 for a heartbeat that `backup resume` wrote on behalf of the
+   * cluster whose backup it replaced.
+   */
   readonly periodMs: number;
 }
 
-/** The time of each run's latest heartbeat, by its ID. */
+/** Maps the ID of each run to the time of its latest heartbeat. */
 export type Runs = ReadonlyMap<string, number>;
 
-/** A run that has written nothing for this many periods has stopped. */
+/** A run counts as stopped once it has written no heartbeat for this many periods. */
 export const silentPeriods = 2;
-/** Short periods alone would let a brief stall pass for a stop. */
+/** The silence must also last this long, so that a brief stall does not look like a stop if the period is short. */
 const silenceMinMs = 10_000;
 
 export function formatHeartbeat({ brokerId, runId, timeMs, periodMs }: Heartbeat): string {
   return [brokerId, runId, timeMs, periodMs].join('-');
 }
 
-/** Returns undefined for any other name. */
+/** Parses the name of a heartbeat object, and returns undefined for any other name. */
 export function parseHeartbeat(name: string): Heartbeat | undefined {
   const [, brokerId, runId, timeMs, periodMs] = /^(\d{1,10})-([0-9a-f]+)-(\d{1,15})-(\d{1,10})$/.exec(name) ?? [];
   if (runId === undefined) return undefined;
@@ -37,12 +43,17 @@ export function isNoted({ runId, timeMs }: Heartbeat, runs: Runs): boolean {
   return timeMs <= (runs.get(runId) ?? -1);
 }
 
-/** Returns how long after this heartbeat its run counts as running. */
+/**
+ * Returns how long a run counts as running after this heartbeat, for example 20 minutes if its period is 10 minutes.
+ */
 export function silenceMs({ periodMs }: Heartbeat): number {
   return periodMs === 0 ? 0 : Math.max(silentPeriods * periodMs, silenceMinMs);
 }
 
-/** A time far in the future comes from a wrong clock, and must not count as running until then. */
+/**
+ * Returns whether the heartbeat's run may still be running. A heartbeat that is dated far in the future comes from a
+ * wrong clock, so it does not count as running for all the time until then.
+ */
 export function mayBeRunning(heartbeat: Heartbeat, nowMs: number): boolean {
   return Math.abs(nowMs - heartbeat.timeMs) < silenceMs(heartbeat);
 }

@@ -1,17 +1,26 @@
 /**
- * Decides whether a cluster may continue the newest restore point in its store. It may not if the backup has metadata that
- * these disks never had. No crash, failover or network fault may look like that.
+ * Decides whether a cluster may continue from the newest restore point in its store. It must not if that point has
+ * metadata that the cluster's disks never had, as when the cluster was started from an old disk snapshot. The backup is
+ * then held, which means that it writes no points. A crash, a failover or a network fault must never cause a hold.
  *
- * Metadata versions alone cannot show older disks, which catch up with every restart. A coordinator therefore notes each
- * edition on the disks of the brokers in service before it writes it, and each point lists the last edition that every disk has
- * noted. Any one broker can then testify, whichever others are down.
+ * Comparing metadata versions is not enough, because every restart raises the version, so older disks eventually catch
+ * up. The backup compares editions instead. An edition is one version of the backed-up metadata, numbered by the round
+ * that wrote it. Before the coordinator writes a point, it notes the point's edition on the disks of all brokers in
+ * service. The point also lists the last edition that each disk has noted, so any one broker can check it while the
+ * others are down.
+ *
+ * For example, a point says that broker 2's disk has noted edition 40. If broker 2 now only has a note of edition 31,
+ * it runs on an older copy of that disk, and the backup is held.
  */
 import type { BrokerImage } from '@fleetmq/metadata';
 
-/** Why the coordinator writes no point. `backup resume` overrides it. */
+/** The reason why the coordinator refuses to write points. An administrator can override it with `backup resume`. */
 export interface Hold {
   readonly message: string;
-  /** Set if the brokers in service cannot tell, because their disks are new or 0.4.0 wrote the point. */
+  /**
+   * This is set if no broker in service can check the point, because their disks are new or release 0.4.0 wrote the
+   * point.
+   */
   readonly awaitsBroker?: true;
   /** This is set if the cause is a partition's log that lacks records which the backup has. */
   readonly isDivergence?: true;
@@ -23,7 +32,9 @@ export interface Edition {
   readonly edition: number;
 }
 
-/** The last edition that a data directory is known to have noted. */
+/**
+ * The last edition that one data directory is known to have noted. The stored format calls this an `ArchiveWitness`.
+ */
 export interface DiskEdition extends Edition {
   readonly diskId: string;
 }
@@ -31,16 +42,16 @@ export interface DiskEdition extends Edition {
 type Broker = Pick<BrokerImage, 'state' | 'diskId'> & { readonly brokerId: number };
 
 export interface Evidence {
-  /** The points of 0.4.0 have no diskEditions. */
+  /** The newest point. Its `diskEditions` are empty if release 0.4.0 wrote it. */
   readonly point: Edition & { readonly isEditionNoted: boolean; readonly diskEditions: readonly DiskEdition[] };
-  /** Whether the cluster has every topic, setting and security entry of the point. */
+  /** Whether the cluster has every topic, setting and security entry that the point has. */
   readonly hasAllContent: boolean;
   readonly brokers: readonly Broker[];
-  /** The notes of the brokers in service. */
+  /** The editions that the brokers in service have noted on their disks. */
   readonly notes: readonly Edition[];
 }
 
-/** `what` completes "the backup has ...". */
+/** Returns the hold for a cluster that is older than its backup. `what` completes the sentence "the backup has ...". */
 export function olderData(what: string): Hold {
   return {
     message: `the backup has ${what}, so this cluster does not write to it. If the cluster was started from older disks, restore the backup into an empty cluster. If it is a copy, give it a backup.url of its own. To replace the backup's newest state with this cluster's, run "fleetmq backup resume"`,
@@ -53,7 +64,10 @@ export function lostStore(storeName: string): Hold {
   };
 }
 
-/** Judges a point whose topics, settings or users differ from the cluster's. */
+/**
+ * Decides about a point whose topics, settings or users differ from the cluster's. Returns undefined if the cluster may
+ * continue from it, because the difference comes from the cluster's own later changes.
+ */
 export function judgeEdition({ point, hasAllContent, brokers, notes }: Evidence): Hold | undefined {
   const isNoted = ({ coordinatorId, term, edition }: Edition): boolean =>
     notes.some(
@@ -67,7 +81,7 @@ export function judgeEdition({ point, hasAllContent, brokers, notes }: Evidence)
   if (!point.isEditionNoted) return undefined;
   const absent = brokers.find(({ state }) => state === 'fenced');
   if (absent === undefined) return unknown;
-  // The first broker of a new cluster may write a point before the others have started.
+  // In a new cluster, the first broker can write a point before the others have started and noted anything.
   if (hasAllContent) return undefined;
   return {
     awaitsBroker: true,
@@ -75,7 +89,11 @@ export function judgeEdition({ point, hasAllContent, brokers, notes }: Evidence)
   };
 }
 
-/** Returns the diskEditions of the next point. `noted` is its edition, if the brokers in service have noted it. */
+/**
+ * Returns the disk editions that the next point lists. `noted` is that point's edition, or undefined if some broker in
+ * service failed to note it. For example, if broker 3 is down while edition 41 is noted, brokers 1 and 2 are listed
+ * with edition 41, and broker 3 keeps its entry from the `earlier` point.
+ */
 export function nextDiskEditions(
   earlier: readonly DiskEdition[],
   brokers: readonly Broker[],

@@ -1,34 +1,41 @@
 /**
- * Decides which of a store's backups a request can mean. It never picks one of two histories by their times.
+ * Decides which of the backups in a store a request can refer to. If two unrelated histories match, it returns both,
+ * and never chooses the one that is more recent.
  *
- * A restore by hand may be a drill or a recovery, and the store cannot tell which. A restored cluster therefore continues
- * its origin only if it has the same `backup.name` or restored itself, and the origin has written nothing since.
+ * A cluster's origin is the backup that it was restored from. A manual restore can be a drill or a real recovery, and
+ * the store does not show which. A restored cluster therefore counts as the continuation of its origin only if the
+ * origin has written nothing after the restored time, and if the cluster either has the same `backup.name` or restored
+ * itself on start. For example, if "shop" is lost and restored into a new cluster that is also named "shop", a later
+ * restore uses the new cluster's backup. A cluster named "drill" would be a separate history.
  */
 
 export interface Lineage {
   readonly clusterId: string;
-  /** The cluster's `backup.name`, or empty. */
+  /** The cluster's `backup.name`, which is empty if it has none. */
   readonly name: string;
   readonly isOwn: boolean;
-  /** Whether the backup is at `backup.restore-url`. */
+  /** Whether the backup is in the store that `backup.restore-url` names. */
   readonly isSource: boolean;
-  /** When the backup began, and the times of its oldest point and its newest complete one. */
+  /**
+   * The time at which the backup began. `firstMs` is the time of its oldest point, and `lastMs` of its newest complete
+   * one.
+   */
   readonly startedMs: number;
   readonly firstMs: number;
   readonly lastMs: number;
   readonly wasComplete: boolean;
-  /** The clusters that served its history before it did, with `backup.restore-on-start`. */
+  /** The IDs of the clusters that served the same history before this one, with `backup.restore-on-start`. */
   readonly replaces?: readonly string[];
   readonly origin: { readonly clusterId: string; readonly timeMs: number; readonly automatic: boolean } | undefined;
 }
 
 export interface Wanted<Backup> {
-  /** A cluster's ID or name, or empty. */
+  /** The ID or name of the requested cluster, which is empty if the request names none. */
   readonly cluster: string;
-  /** This cluster's `backup.name`, or empty. */
+  /** The `backup.name` of the cluster that handles the request, which is empty if it has none. */
   readonly ownName: string;
   readonly timeMs?: number | undefined;
-  /** Whether this cluster's own backup is meant whenever it has what is requested. */
+  /** Whether the request refers to this cluster's own backup, provided that it has the requested data. */
   readonly isOwnWanted: boolean;
   readonly isIn: (backup: Backup) => boolean;
 }
@@ -40,7 +47,10 @@ export class Lineages<Backup extends Lineage> {
     this.#all = all;
   }
 
-  /** Returns those that neither the others nor their ancestors continue, and that none has replaced. */
+  /**
+   * Returns the backups that are the latest of their histories. For example, if C continues B and B continues A, the
+   * only head of [A, C] is C. A backup whose server was replaced by one of the others is not a head either.
+   */
   heads(backups: readonly Backup[]): Backup[] {
     const continued = new Set(
       backups.flatMap((backup) =>
@@ -51,7 +61,10 @@ export class Lineages<Backup extends Lineage> {
     return backups.filter((backup) => !continued.has(backup) && !replaced.has(backup.clusterId));
   }
 
-  /** Returns the backups that can be meant. If all start after the time, it returns the earliest. */
+  /**
+   * Returns the backups that the request can refer to. If all start after the requested time, it considers the
+   * earliest.
+   */
   candidates({ cluster, ownName, timeMs, isOwnWanted, isIn }: Wanted<Backup>): Backup[] {
     const matching = this.#all.filter(
       (each) => each.clusterId === cluster || ((cluster === '' || each.name === cluster) && isIn(each)),
@@ -75,13 +88,16 @@ export class Lineages<Backup extends Lineage> {
     const nearest = ancestors.find((each) => others.includes(each));
     if (nearest !== undefined) return [nearest];
     if (own === undefined) return others;
-    // A cluster that ran beside this one must not stand in for it.
+    // A cluster that ran at the same time as this one has a different history, so it must not be chosen silently.
     const isRival = (each: Backup): boolean =>
       matching.includes(own) ? !each.isSource && each.lastMs >= own.startedMs : !isOwnWanted && isFork(each);
     return others.some(isRival) ? [own, ...others] : others;
   }
 
-  /** Follows the origins, nearest first. Clusters can have been restored from each other. */
+  /**
+   * Returns the backup's origin, that origin's origin, and so on. It stops at a cycle, which arises if two clusters
+   * were restored from each other.
+   */
   #ancestors(backup: Backup): Backup[] {
     const line = [backup];
     for (const child of line) {

@@ -1,19 +1,28 @@
 /**
- * The names of a backup's objects, which are part of its stored format (docs/internals/backup.md). A name holds enough to
- * choose objects and to expire them from a listing alone. The parsers return undefined for any other name.
+ * Formats and parses the names of a backup's objects, which are part of the stored format (docs/internals/backup.md). A
+ * name holds enough information that restores and expiry can choose objects from a listing, without reading them. Each
+ * parser returns undefined for a name of any other form.
  */
 
-/** Says who wrote an object and when: a coordinator's term, and the round within the backup's history. */
+/**
+ * Identifies who wrote an object and when. The term belongs to one coordinator, and each term continues the numbering
+ * of the rounds from the newest point.
+ */
 export interface Stamp {
   readonly term: number;
   readonly round: number;
 }
 
 export interface PointName extends Stamp {
-  /** The term and the round of the point that this term continues from. Both are 0 if there is none. */
+  /**
+   * The term and the round of the point from which this point's term began. Both are 0 if the store had no point then.
+   */
   readonly parentTerm: number;
   readonly parentRound: number;
-  /** The round that wrote the point's metadata. */
+  /**
+   * The number of the round that wrote the point's metadata object. Points share an edition while nothing in it
+   * changes.
+   */
   readonly edition: number;
   readonly timeMs: number;
   /** Whether everything that was committed before `timeMs` is in the store. */
@@ -26,7 +35,7 @@ export interface ChunkName extends Stamp {
   readonly series: number;
   readonly startOffset: number;
   readonly endOffset: number;
-  /** The object's size when it was written. */
+  /** The object's size in bytes when it was written, by which a listing reveals a truncated object. */
   readonly size: number;
 }
 
@@ -34,7 +43,10 @@ const counterMax = 999_999_999_999;
 const counter = (value: number): string => String(value).padStart(12, '0');
 const offset = (value: number): string => String(value).padStart(16, '0');
 
-/** The newest point sorts first, so one short listing finds it. */
+/**
+ * Returns a point's name. The term and the round are subtracted from 999999999999, so the newest point sorts first and
+ * a listing of one name finds it.
+ */
 export function formatPoint(point: PointName): string {
   const { term, round, parentTerm, parentRound, edition, timeMs, isComplete } = point;
   const order = `${counter(counterMax - term)}-${counter(counterMax - round)}`;
@@ -54,7 +66,7 @@ export function formatChunk(chunk: ChunkName): string {
   return `${topicId}-${partition}-${series}-${offset(startOffset)}-${offset(endOffset)}-${round}-${term}-${size}`;
 }
 
-/** Returns the listing options for the chunks of one series that start at or after the offset. */
+/** Returns the options for listing those chunks of one series that start at or after the offset. */
 export function chunksFrom(
   { topicId, partition, series }: Pick<ChunkName, 'topicId' | 'partition' | 'series'>,
   startOffset: number,
@@ -71,7 +83,7 @@ export function parseChunk(name: string): ChunkName | undefined {
   return { topicId: match[1] as string, partition, series, startOffset, endOffset, round, term, size };
 }
 
-/** Names a metadata object, or with `suffix` a tail. These sort by round. */
+/** Returns the name of a metadata object, or with a `suffix` the name of a tail. These names sort by round. */
 export function formatStamp({ round, term }: Stamp, ...suffix: readonly number[]): string {
   return [counter(round), term, ...suffix].join('-');
 }
@@ -81,15 +93,18 @@ export function parseStamp(name: string): Stamp | undefined {
   return match === null ? undefined : { round: Number(match[1]), term: Number(match[2]) };
 }
 
-/** Returns a string that sorts just before the names of this round's tails. */
+/** Returns a string that sorts just before the names of this round's tails, so that a listing can start there. */
 export function beforeRound(round: number): string {
   return counter(round);
 }
 
-/** A plan stays for at least a day, so that there is time to confirm it. */
+/** A restore's plan is kept for at least a day, so that an administrator has time to confirm it. */
 export const planMinMs = 86_400_000;
 
-/** A restore's ID starts with the time of its plan. Returns undefined for an invalid ID. */
+/**
+ * Returns the time at which a restore was planned, which is the first part of its ID, or undefined if the ID is
+ * invalid.
+ */
 export function timeOfRestore(restoreId: string): number | undefined {
   const match = /^(\d{1,15})-[0-9a-f]{8}$/.exec(restoreId);
   return match === null ? undefined : Number(match[1]);

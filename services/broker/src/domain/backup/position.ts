@@ -1,10 +1,17 @@
 /**
- * How far a partition is backed up, and when its leader writes a chunk or a new base. `ArchivePosition` and
- * `ArchiveRange` in `proto/broker/archive.proto` describe the fields.
+ * A position describes how far one partition is backed up. This file advances positions, and decides when a leader
+ * writes a chunk or a new base. `ArchivePosition` and `ArchiveRange` in `proto/broker/archive.proto` describe the
+ * fields.
+ *
+ * A chunk is an object with consecutive frames of one partition. Frames that do not fill a chunk yet go into a tail,
+ * which a broker's partitions share, and are uploaded again in the next chunk. A series is a sequence of uploads that
+ * continue each other. A base is a compacted copy of the log, which replaces the chunks before its end. For example,
+ * with `chunkEndOffset` 100 and `endOffset` 120, the offsets below 100 are in chunks, and 100 to 119 are only in tails.
  *
  * Invariants: `startOffset <= endOffset`, `chunkEndOffset <= endOffset`, and a base never ends after `chunkEndOffset`.
  */
 import { type RemoteLog, type TopicConfig, wholeLogStart } from '@fleetmq/metadata';
+import { assert } from '@fleetmq/shared';
 import { withLaterCopies } from '../tiering/borrowing.ts';
 
 export interface PartitionRef {
@@ -46,7 +53,7 @@ export interface Range extends PartitionRef {
   readonly remote?: RemoteLog;
 }
 
-/** Consecutive frames that have been uploaded. */
+/** Describes consecutive frames that have just been uploaded. */
 export interface Uploaded {
   readonly endOffset: number;
   readonly bytes: number;
@@ -58,7 +65,7 @@ export interface ChunkLimits {
   readonly ageMs: number;
 }
 
-/** The value of `behindSinceMs` for a series that has never been complete. */
+/** `behindSinceMs` has this value while no round has completed the series. The value 0 means that it is complete. */
 export const neverComplete = 1;
 
 const noTail = { tailBytes: 0, tailRound: 0, tailTimeMs: 0 };
@@ -68,7 +75,7 @@ export function keyOf({ topicId, partition }: PartitionRef): string {
   return `${topicId}:${partition}`;
 }
 
-/** Returns the position of a series that has nothing yet. */
+/** Returns the position of a series for which nothing has been uploaded yet. */
 export function emptyPosition({ topicId, partition }: PartitionRef, series = 0, startOffset = 0): Position {
   return {
     topicId,
@@ -89,19 +96,21 @@ export function emptyPosition({ topicId, partition }: PartitionRef, series = 0, 
   };
 }
 
-/** Below this size, a chunk or a remote object costs more in requests than in storage, so tiered topics avoid them. */
+/** An object below this size costs more in requests than in storage, so tiered topics avoid writing smaller ones. */
 export const smallObjectBytes: number = 512 * 1024;
 
 /**
- * Retention and compaction wait for chunks, so a topic's own limits apply if they are lower than the broker's. Offloading
- * instead requests chunks when it needs them.
+ * Returns the size and the age at which a partition's tails are turned into a chunk. Retention and compaction remove
+ * only records that are in chunks, so the topic's own limits apply if they are lower than the broker's. For example, a
+ * topic that keeps records for five minutes gets a chunk after five minutes instead of an hour. A topic that offloads
+ * its segments ignores `segment.ms`, because offloading requests a chunk whenever it needs one.
  */
 export function chunkLimitsOf(limits: ChunkLimits, topic: TopicConfig): ChunkLimits {
   const isOffloaded = (topic.localRetention?.ms ?? topic.localRetention?.bytes) !== undefined;
   const retentionMs = (topic.deletes ? topic.retentionMs : undefined) ?? Number.POSITIVE_INFINITY;
   const { maxCompactionLagMs: lagMs = Number.POSITIVE_INFINITY } = topic;
   const compactionLagMs = topic.compacts ? lagMs : Number.POSITIVE_INFINITY;
-  // A marker must be in a chunk by the time that it is due.
+  // An erasure marker must already be in a chunk when compaction is due to apply it, so it gets half of the lag.
   const erasureLagMs = topic.isErasable ? lagMs / 2 : Number.POSITIVE_INFINITY;
   return {
     bytes: Math.min(limits.bytes, Math.max(topic.segmentBytes, isOffloaded ? smallObjectBytes : 0)),
@@ -115,28 +124,41 @@ export function chunkLimitsOf(limits: ChunkLimits, topic: TopicConfig): ChunkLim
   };
 }
 
+function isConsistent(position: Position): boolean {
+  const { startOffset, endOffset, chunkEndOffset, baseEndOffset, nextBaseEndOffset } = position;
+  const basesEnd = Math.max(baseEndOffset, nextBaseEndOffset);
+  return startOffset <= endOffset && chunkEndOffset <= endOffset && basesEnd <= chunkEndOffset;
+}
+
+/** Applies a change, which must preserve the invariants. A position that came from the store may already violate them. */
+function changed(position: Position, change: Partial<Position>): Position {
+  const result = { ...position, ...change };
+  assert(isConsistent(result) || !isConsistent(position), () => `an upload made the position of ${keyOf(position)} inconsistent`);
+  return result;
+}
+
 export function afterTail(position: Position, tail: Uploaded, round: number, nowMs: number): Position {
   const { endOffset, lastChecksum } = tail;
   const since = position.tailBytes === 0 && { tailRound: round, tailTimeMs: nowMs };
-  return { ...position, ...since, endOffset, lastChecksum, tailBytes: position.tailBytes + tail.bytes };
+  return changed(position, { ...since, endOffset, lastChecksum, tailBytes: position.tailBytes + tail.bytes });
 }
 
-/** The chunk must include everything that was only in tails. */
+/** Returns the position after a chunk was written. That chunk must include all the frames that were only in tails. */
 export function afterChunk(position: Position, { endOffset, bytes, lastChecksum }: Uploaded): Position {
-  return {
-    ...position,
+  return changed(position, {
     ...noTail,
     endOffset,
     lastChecksum,
     chunkEndOffset: endOffset,
     chunkBytes: position.chunkBytes + bytes,
     nextChunkBytes: position.nextBaseSeries === 0 ? 0 : position.nextChunkBytes + bytes,
-  };
+  });
 }
 
 /**
- * Whether a series has given up records that this log still has. That happens when the last upload came from a copy of
- * the cluster that deleted or compacted them, or from a leader that failed before its followers had deleted them too.
+ * Returns whether the series has dropped records that this log still has, for example if it starts at offset 100 and
+ * the log starts at 0. That happens if the last upload came from a copy of the cluster that had deleted or compacted
+ * those records, or from a leader that failed before its followers had deleted them too.
  */
 export function lacksRecordsOf(
   { startOffset, baseSeries }: Position,
@@ -147,7 +169,10 @@ export function lacksRecordsOf(
   return baseSeries !== 0 && !compacts && log.compactedOffset === 0;
 }
 
-/** Whether the chunks of a compacted partition have grown to twice the size of its log. */
+/**
+ * Returns whether the chunks of a compacted partition have grown to twice the size of its log, and fill at least one
+ * chunk.
+ */
 export function needsBase({ chunkBytes }: Position, logBytes: number, limits: ChunkLimits): boolean {
   return chunkBytes >= Math.max(2 * logBytes, limits.bytes);
 }
@@ -157,20 +182,25 @@ export function withNextBase(position: Position, nextBaseSeries: number): Positi
   return { ...position, nextBaseSeries, nextBaseOffset, nextBaseEndOffset, nextChunkBytes: 0 };
 }
 
-/** The next base takes effect only once it is whole. */
+/**
+ * Returns the position after a chunk of the next base was written. The new base takes effect only with its last chunk.
+ */
 export function afterBaseChunk(position: Position, { endOffset, bytes }: Omit<Uploaded, 'lastChecksum'>): Position {
   const { nextBaseSeries: baseSeries, nextBaseEndOffset: baseEndOffset } = position;
   const chunkBytes = position.nextChunkBytes + bytes;
   if (endOffset < baseEndOffset) return { ...position, nextBaseOffset: endOffset, nextChunkBytes: chunkBytes };
-  return { ...position, ...noNextBase, baseSeries, baseEndOffset, chunkBytes };
+  return changed(position, { ...noNextBase, baseSeries, baseEndOffset, chunkBytes });
 }
 
-/** Returns the first offset that a restore gets, which is before the series if the partition is tiered. */
+/**
+ * Returns the first offset that a restore gets. For a tiered partition, it is in the remote log, before the series
+ * starts.
+ */
 export function firstOffsetOf({ remote, startOffset, cutOffset }: Position): number {
   return Math.min(wholeLogStart(remote, startOffset), Math.max(startOffset, cutOffset));
 }
 
-/** Returns all that the store held of a partition at a point in this round. */
+/** Returns the range of everything that the store held of a partition when the point of this round was written. */
 export function rangeOf(position: Position, round: number): Range {
   const { topicId, partition, series, endOffset, baseSeries, baseEndOffset, chunkEndOffset, remote } = position;
   const startOffset = firstOffsetOf(position);
@@ -189,18 +219,23 @@ export function rangeOf(position: Position, round: number): Range {
   };
 }
 
-/** Has a range of an earlier point read the copies of borrowed objects that the newest point has. */
+/**
+ * Makes a range from an earlier point read a borrowed object from the cluster's own copy, if the newest point has one.
+ * The original may have expired since it was copied.
+ */
 export function withNewestCopies(range: Range, newest: ReadonlyMap<string, Position>): Range {
   const { remote } = range;
   return remote ? { ...range, remote: withLaterCopies(remote, newest.get(keyOf(range))?.remote) } : range;
 }
 
-/** Returns the part of a range that is in chunks and tails. */
+/** Returns the part of a range that is in chunks and tails, and not in the remote log. */
 export function withoutRemote({ remote, ...range }: Range): Range {
   return { ...range, startOffset: Math.max(range.startOffset, Math.min(remote?.endOffset ?? 0, range.endOffset)) };
 }
 
-/** Like `withoutRemote`, but the result is still known to be tiered. */
+/**
+ * Returns the same offsets as `withoutRemote`, but keeps the `remote` field, which shows that the partition is tiered.
+ */
 export function afterRemote(range: Range): Range {
   return { ...range, startOffset: withoutRemote(range).startOffset };
 }

@@ -1,11 +1,14 @@
 /**
  * Decides what a round of the backup uploads, and whether its restore point is complete.
  *
- * A round reads every leader's high watermark twice. The second readings all start after the first have all ended, so
- * whatever caused a record below a first reading is below a second one. `cut.ts` relies on that.
+ * A round reads every leader's high watermark twice, and starts the second reading only after all of the first has
+ * ended. Whatever caused a record below the first reading is therefore below the second one, and `cut.ts` relies on
+ * that. For example, if the first reading of partition A includes a transaction's commit marker, the second reading of
+ * partition B includes that transaction's writes.
  *
- * A deposed leader's high watermark is committed but stale. A reading therefore counts only if every broker in service
- * has responded, and none of them knows a newer leader. That needs no controller, so the backup continues without them.
+ * A deposed leader still reports a high watermark, which may be far behind its successor's. A reading therefore counts
+ * only if every broker in service has responded, and none of them has newer metadata than the coordinator. This rule
+ * needs no controller, so the backup continues while the controllers are down.
  */
 import type { MetadataSnapshotImage } from '@fleetmq/metadata';
 import { emptyPosition, keyOf, type Position } from './position.ts';
@@ -18,28 +21,33 @@ export interface Watermark {
 }
 
 export interface Reading {
-  /** The metadata version of each broker that responded. */
+  /** Maps the ID of each broker that responded to its metadata version. */
   readonly versions: ReadonlyMap<number, number>;
-  /** Keyed by `keyOf`. If two brokers claim a partition, it has the newer leader's. */
+  /**
+   * The watermarks by `keyOf`. If two brokers claim to lead a partition, this has the one with the higher leader epoch.
+   */
   readonly watermarks: ReadonlyMap<string, Watermark>;
 }
 
-/** One partition's part in a round. */
+/**
+ * The work of one round for one partition. `cutOffset` comes from the first reading, and `targetOffset` from the
+ * second.
+ */
 export interface Task {
   readonly position: Position;
   readonly leaderId: number;
   readonly leaderEpoch: number;
   readonly cutOffset: number;
-  /** Undefined if the leader's high watermark is unknown, and nothing can be uploaded. */
+  /** This is undefined if the leader's high watermark is unknown, in which case nothing can be uploaded. */
   readonly targetOffset: number | undefined;
-  /** Why the partition cannot be complete in this round. */
+  /** The reason why this round cannot complete the partition, even if its upload succeeds. */
   readonly problem: string | undefined;
 }
 
-/** `behind` means that the round made progress without reaching the end. */
+/** A round is `behind` if nothing failed, but its time ran out before the leaders had uploaded everything. */
 export type Outcome = 'complete' | 'behind' | 'failed';
 
-/** What a leader reports of a task. `problem` is empty if nothing has failed. */
+/** A leader's result for one task. `problem` is empty if nothing has failed. */
 export interface Progress {
   readonly position: Position;
   readonly problem: string;
@@ -48,11 +56,16 @@ export interface Progress {
 export interface Settlement {
   readonly outcome: Outcome;
   readonly positions: Map<string, Position>;
-  /** The partitions that the round did not complete, with the offsets that are not uploaded. */
+  /**
+   * The partitions that the round did not complete. Each lacks the offsets from the end of its position to `endOffset`.
+   */
   readonly lagging: readonly { readonly position: Position; readonly endOffset: number; readonly reason: string }[];
 }
 
-/** Returns a task for each partition, except those that are known to be empty and those that are being restored. */
+/**
+ * Returns a task for each partition, except those that are known to need no backup yet and those that are being
+ * restored.
+ */
 export function planRound(
   metadata: MetadataSnapshotImage,
   positions: ReadonlyMap<string, Position>,
@@ -95,8 +108,8 @@ function doubtAbout({ brokers, version }: MetadataSnapshotImage, { versions }: R
 }
 
 /**
- * Returns the position to store after the leader has reached `uploaded`. `previousMs` is the time of the previous round,
- * at which a partition that was not behind was last complete.
+ * Returns the position that the point stores after the leader has uploaded up to `uploaded`. A partition that falls
+ * behind in this round was last complete in the previous round, so `previousMs` becomes its `behindSinceMs`.
  */
 function settle(task: Task, uploaded: Position, hasFailed: boolean, previousMs: number): Position {
   const { startOffset, endOffset, behindSinceMs } = uploaded;
@@ -108,7 +121,10 @@ function settle(task: Task, uploaded: Position, hasFailed: boolean, previousMs: 
   };
 }
 
-/** Settles all tasks. One without progress keeps its position. */
+/**
+ * Combines the leaders' results into the round's outcome. A task for which no leader returned a result keeps its
+ * position.
+ */
 export function settleRound(
   tasks: readonly Task[],
   progress: ReadonlyMap<Task, Progress>,

@@ -1,6 +1,6 @@
 /**
- * Wires a broker's parts of the backup together (docs/internals/backup.md). Every broker uploads and restores the
- * partitions that it leads, and one of them also coordinates.
+ * Connects the parts of the backup on one broker (docs/internals/backup.md). Every broker uploads and restores the
+ * partitions that it leads, and one broker also coordinates the rounds.
  */
 
 import type { RestorePlan } from '@fleetmq/gen/broker/archive';
@@ -55,21 +55,27 @@ export interface BackupPorts {
   readonly restoreStore?: ObjectStore | undefined;
   /** Whether `backup.url` is known to be on the data directory's file system. */
   readonly sharesDisk?: (() => boolean) | undefined;
-  /** Labels a backup that has no name. */
+  /** The host name, which identifies the backup in listings if it has no `backup.name`. */
   readonly hostName?: string | undefined;
-  /** Returns a text that differs for a copy of the data directory, and usually survives a restart. */
+  /**
+   * Returns a string that identifies where the data directory is. It differs for a copy, and usually survives a
+   * restart.
+   */
   readonly location?: (() => Promise<string>) | undefined;
   readonly onLastUploadFailed?: (() => void) | undefined;
 }
 
-/** The settings that callers who were written for 0.3.0 do not pass. */
+/** These settings are optional, because callers that were written for release 0.3.0 do not pass them. */
 type LaterSetting = 'restore-on-start' | 'start-empty' | 'lease-ms' | 'shutdown-ms';
 
 export interface BackupOptions extends BackupPorts {
   readonly config: Pick<BrokerConfig, 'node'> & {
     readonly backup: Omit<BrokerConfig['backup'], LaterSetting> & Partial<BrokerConfig['backup']>;
   };
-  /** Without it, the plans of restores go to the store, and older disks may go unnoticed. */
+  /**
+   * The data directory. Without it, the plans of restores go to the store, and a start from older disks may go
+   * unnoticed.
+   */
   readonly disk?: Disk | undefined;
   readonly watch: MetadataWatch;
   readonly calls: ControllerCalls;
@@ -78,7 +84,7 @@ export interface BackupOptions extends BackupPorts {
   readonly groups: Groups;
   readonly queues: Queues;
   readonly headroom: DiskHeadroom;
-  /** Without it, restored records stay on the disks. */
+  /** Returns the broker's tiered storage. Without it, all restored records stay on the disks. */
   readonly tiering?: (() => BackupTiering) | undefined;
   readonly registry: MetricsRegistry;
   readonly checksum: Checksum;
@@ -97,12 +103,14 @@ export interface UploadRequest extends UploadRound {
   readonly archived: readonly (PartitionRef & { readonly offset: number })[];
 }
 
-/** The store is reported once it has ended no request for this long. */
+/** The store is reported as a problem if requests have been in flight for this long without any of them ending. */
 const silenceMaxMs = 30_000;
 const markTimeoutMs = 3_000;
-/** A round that stops short of its target gives no complete point, so this is long enough for a burst of writes. */
+/**
+ * A round that runs out of time produces no complete point, so the budget is long enough to upload a burst of writes.
+ */
 const uploadBudgetMs = 60_000;
-/** 0.3.0 had no `backup.shutdown-ms`, and waited this long. */
+/** Release 0.3.0 had no `backup.shutdown-ms` setting, and always waited this long for the last upload. */
 const fallbackShutdownMs = 5_000;
 
 const noTiering: BackupTiering = {
@@ -129,12 +137,12 @@ export class Backup implements AsyncDisposable {
   #lease: Lease | undefined;
   readonly #stopping = new AbortController();
   readonly #restorers = new Map<string, Restorer>();
-  /** The time of the newest complete restore point that this broker knows of, or 0. */
+  /** The latest time before which this broker knows everything to be in the store, or 0 if it knows of none. */
   #backupTimeMs = 0;
   readonly #createdAtMs: number;
   /** This is set once the rounds have started, and resolves when the checks that start with them have ended. */
   #started: Promise<unknown> | undefined;
-  /** The sender and the term of the latest round. */
+  /** The coordinator that sent the latest upload request, and its term. */
   #coordinated: Pick<UploadRequest, 'brokerId' | 'term'> | undefined;
   #lastRound: Promise<boolean> | undefined;
   #isUploading = false;
@@ -211,14 +219,14 @@ export class Backup implements AsyncDisposable {
     return this.#options.sharesDisk?.() ?? false;
   }
 
-  /** Why the backup cannot make progress, or undefined. */
+  /** The reason why the backup cannot make progress, or undefined if it can. */
   get problem(): string | undefined {
     const isSilent = (this.#store?.silentMs() ?? 0) >= silenceMaxMs;
     const silence = `${this.#options.storeName} has not responded for over ${silenceMaxMs / 1_000} s`;
     return this.#lease?.problem ?? (isSilent ? silence : this.coordinator.problem);
   }
 
-  /** Only the coordinator's are complete. */
+  /** The facts from which the backup's health is judged. Only the coordinator knows all of them. */
   get facts(): BackupFacts {
     const { coordinator, restores } = this;
     return {
@@ -236,12 +244,12 @@ export class Backup implements AsyncDisposable {
     };
   }
 
-  /** Has an idle backup check its store, so that its status is not outdated. It takes at most a second. */
+  /** Makes an idle backup check its store, so that the status is current. It waits for at most a second. */
   async refresh(): Promise<void> {
     if (this.isOn) await this.coordinator.refresh();
   }
 
-  /** Call it once the metadata has caught up. */
+  /** Starts the backup's background work. Call this once the broker's metadata has caught up. */
   start(): void {
     if (!this.isOn && this.#options.restoreStore === undefined) return;
     const stopWatching = this.#options.watch.onChange((events) => {
@@ -252,7 +260,8 @@ export class Backup implements AsyncDisposable {
     });
     this.restores.attend();
     this.#stopping.signal.addEventListener('abort', stopWatching);
-    // A server that fails to restore itself must not leave an empty backup.
+    // With `backup.restore-on-start`, the rounds start only after the restore, so a failed restore leaves no empty
+    // backup.
     if (this.isOn && !this.#options.config.backup['restore-on-start']) this.startRounds();
   }
 
@@ -288,12 +297,13 @@ export class Backup implements AsyncDisposable {
       await this.#mark('released');
       throw error;
     });
-    // Any further point would look like a second history. After a failure, the rounds continue and save what they can.
+    // A replaced server stops its backup after one last round, because any further point would look like a second
+    // history. If that round fails, the rounds continue and save what they can.
     lease.replaced.addEventListener('abort', async () => (await this.lastRound()) && this[Symbol.asyncDispose]());
     return lease;
   }
 
-  /** Throws if a write could never reach the backup from which the next server will start. */
+  /** Throws if a write that is accepted now might never reach the backup from which the next server will start. */
   assertWritable(): void {
     const problem = this.#lease?.problem;
     if (problem !== undefined) throw new DomainError('NOT_AVAILABLE', problem, { retryAfterMs: 500 });
@@ -301,18 +311,24 @@ export class Backup implements AsyncDisposable {
       throw new DomainError('SHUTTING_DOWN', 'the broker is backing up its last records');
   }
 
-  /** Returns this cluster's backup. Throws INVALID_CONFIG if backup is off, and UNSUPPORTED_VERSION below its level. */
+  /**
+   * Returns this cluster's backup. Throws INVALID_CONFIG if backup is off, and UNSUPPORTED_VERSION if the cluster's
+   * `metadata.version` is too low.
+   */
   archive(): Archive {
     return this.#archiveIn(this.#store, 'backup.url');
   }
 
-  /** Like `archive`, for an object that becomes an only copy. Its write fails unless this is the store that the backup uses. */
+  /**
+   * Returns the archive for writing an object that will be the only copy of its records, as in tiered storage. The
+   * write fails unless this broker sees the same store as the coordinator.
+   */
   writableArchive(): Archive {
     const archive = this.archive();
     const problem = this.#lease?.problem ?? this.coordinator.hold?.message;
     if (problem !== undefined) throw new DomainError('NOT_AVAILABLE', problem);
     if (this.#coordinated !== undefined) return this.#checked(archive, this.#coordinated);
-    // A server that restores itself runs no rounds yet, but its claim is in the store.
+    // A server that is restoring itself runs no rounds yet, but its claim has shown that this is the right store.
     if (this.#lease !== undefined) return archive;
     throw new DomainError('NOT_AVAILABLE', this.problem ?? 'the backup has not started yet');
   }
@@ -325,7 +341,10 @@ export class Backup implements AsyncDisposable {
     return { own: this.#store && this.archive(), source: this.#archiveIn(restoreStore, 'backup.restore-url'), name };
   }
 
-  /** Retention and compaction must leave the replica's records from this offset on. */
+  /**
+   * Returns the first offset of the replica that retention and compaction must keep, because the backup may still need
+   * it.
+   */
   removableEnd(replica: Replica): number {
     return this.#isActive ? this.uploader.archivedOffset(replica) : Number.POSITIVE_INFINITY;
   }
@@ -391,7 +410,10 @@ export class Backup implements AsyncDisposable {
     return inStore.of(summary?.clusterId ?? '');
   }
 
-  /** Backs up what has been committed since the last round, once, and returns false if that failed. */
+  /**
+   * Backs up what has been committed since the last round, before a shutdown. It resolves with false if that failed.
+   * Further calls return the same promise.
+   */
   lastRound(): Promise<boolean> {
     this.#lastRound ??= this.#runLastRound();
     return this.#lastRound;
@@ -420,7 +442,10 @@ export class Backup implements AsyncDisposable {
     return new Archive(store, watch.image.cluster.clusterId, checksum, otherStore);
   }
 
-  /** Returns an archive whose first write checks that it is in the coordinator's store. */
+  /**
+   * Returns an archive that checks, before its first write, that the store shows the coordinator's term. This detects,
+   * for example, a `file:` URL that names a different local directory on each broker.
+   */
   #checked(archive: Archive, { term, brokerId }: Pick<UploadRequest, 'brokerId' | 'term'>): Archive {
     const { localId, storeName } = this.#options;
     const { store, clusterId, checksum } = archive;
@@ -447,14 +472,19 @@ export class Backup implements AsyncDisposable {
     return reason === undefined;
   }
 
-  /** Without a mark, the next server simply waits for the lease to end. */
+  /**
+   * Records the state of this server's claim. A failure is ignored, because the next server then waits for the lease to
+   * end.
+   */
   #mark(state: ClaimState): Promise<void> {
     return withDeadline(this.#options.timers, markTimeoutMs, async (late) => this.#lease?.mark(state, late)).catch(
       ignoreDomainError,
     );
   }
 
-  /** Reports wrong credentials or a missing bucket at the start. The coordinator's first round does that for it. */
+  /**
+   * Logs wrong credentials or a missing bucket when the broker starts. The coordinator leaves that to its first round.
+   */
   async #probe(): Promise<void> {
     const { signal } = this.#stopping;
     try {
@@ -466,7 +496,7 @@ export class Backup implements AsyncDisposable {
   }
 }
 
-/** Returns the options that the parts have in common. */
+/** Returns the options that all parts of the backup have in common. */
 function sharedOptions(options: BackupOptions, archive: () => Archive, signal: AbortSignal) {
   const { backup, node } = options.config;
   return {

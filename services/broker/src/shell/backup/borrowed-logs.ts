@@ -1,4 +1,8 @@
-/** Finds the objects that a cluster or its restore points have borrowed, which no expiry may delete. */
+/**
+ * Finds the objects that a cluster or its restore points have borrowed, which expiry must not delete. A restored tiered
+ * topic borrows the remote log that it was restored from: it reads that log's objects where they are, until it has made
+ * its own copies. The cluster that owns the objects is called the lender.
+ */
 import type { RemoteLog } from '@fleetmq/metadata';
 import { DomainError } from '@fleetmq/shared';
 import { mapConcurrently } from '@fleetmq/shared/internal';
@@ -8,7 +12,7 @@ import { borrowedSpans } from '../../domain/tiering/borrowing.ts';
 import type { Archive } from '../store/archive.ts';
 import type { ObjectStore } from '../store/object-store.ts';
 
-/** The lender's objects that end after `startOffset` are needed. */
+/** Names a lender's remote log. The borrower needs all of its objects that end after `startOffset`. */
 export interface BorrowedLog extends PartitionRef {
   readonly clusterId: string;
   readonly startOffset: number;
@@ -17,7 +21,7 @@ export interface BorrowedLog extends PartitionRef {
 type Log = PartitionRef & { readonly remote?: RemoteLog | undefined };
 
 const readsMax = 4;
-/** The borrowed of the points that were read last time, by store, cluster and name. A point never changes. */
+/** Caches what the points of the last call have borrowed, by store, cluster ID and point name. Points never change. */
 const known = new WeakMap<ObjectStore, Map<string, ReadonlyMap<string, readonly BorrowedLog[]>>>();
 
 export function borrowedBy(logs: Iterable<Log>): BorrowedLog[] {
@@ -31,7 +35,10 @@ export function borrowedBy(logs: Iterable<Log>): BorrowedLog[] {
   );
 }
 
-/** `points` are oldest first. A restored topic starts an edition and then only returns its borrowed, so each edition's first point has all. */
+/**
+ * Returns the logs that any of these points borrows. `points` must be ordered oldest first. Only the first readable
+ * point of each edition is read, because a restore starts a new edition, and from then on its topics only borrow less.
+ */
 export async function borrowedByPoints(
   archive: Archive,
   points: readonly PointName[],
@@ -61,7 +68,7 @@ export async function borrowedByPoints(
   return [...byPoint.values()].flat();
 }
 
-/** Returns the first offset that one cluster has lent of each of its partitions, by `keyOf`. */
+/** Returns the first offset that is borrowed from each partition of this cluster, by `keyOf`. */
 export function lentStarts(borrowed: readonly BorrowedLog[], clusterId: string): Map<string, number> {
   const starts = new Map<string, number>();
   for (const log of borrowed.filter((each) => each.clusterId === clusterId))

@@ -1,6 +1,6 @@
 /**
- * Decides which remote logs a restore borrows, so that their topics can open before they have been copied. The number of
- * its requests does not depend on the length of the history.
+ * Decides which remote logs a restore can borrow. A borrowed log is read in place, so its topic can open before the
+ * objects have been copied. The number of requests to the store does not depend on the length of the log.
  */
 import { hasRemoteRecords, type RemoteLog } from '@fleetmq/metadata';
 import { attribute, FrameCursor, readBatchHeader } from '@fleetmq/record';
@@ -11,8 +11,9 @@ import { type Missing, type ReaderOptions, readRanges, remoteAbsence, wrongSize 
 import { firstPageSize, remoteSpans } from '../store/remote-objects.ts';
 
 /**
- * Returns the ranges whose remote logs can be used as they are. One cannot if the restore ends inside it, or before the
- * marker of one of its transactions, because its objects have the outcomes that came later.
+ * Returns the ranges whose remote logs can be used unchanged. That is impossible if the restore ends inside the remote
+ * log, or before the marker of a transaction that began in it. For example, if a transaction committed after the
+ * restored time, the restore must abort it, but the remote objects record it as committed.
  */
 export async function borrowableRanges(ranges: readonly Range[], reader: ReaderOptions): Promise<Range[]> {
   const whole = ranges.filter(
@@ -33,7 +34,10 @@ export async function borrowableRanges(ranges: readonly Range[], reader: ReaderO
   return whole.filter((range) => !isWanted(range));
 }
 
-/** Yields what is missing at the ends of each remote log, which shows a store that lacks a whole directory. */
+/**
+ * Checks the first and last objects of each remote log, and yields the offsets that are missing. This cheaply detects a
+ * store that lacks a whole directory.
+ */
 export async function* missingAtEnds(
   ranges: readonly Range[],
   reader: ReaderOptions,

@@ -1,6 +1,7 @@
 /**
- * The files that the backup keeps on the disks of all brokers in service. They hold what the store cannot: the plans of
- * restores, because it may be full or read-only, and the notes that it is checked against. They need no controller.
+ * Keeps copies of small files on the disks of all brokers in service, without involving the controllers. These files
+ * hold what cannot be kept in the store: the plans of restores, because the store may be full or read-only, and the
+ * notes against which the store's contents are checked.
  */
 import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import { BackupPeerService } from '@fleetmq/gen/broker/backup';
@@ -23,7 +24,9 @@ import type { BrokerCalls } from '../cluster/broker-calls.ts';
 
 export interface BrokerFilesOptions {
   readonly localId: number;
-  /** Without it, the backup works as it does below the level of these files. */
+  /**
+   * The data directory. Without it, the backup works as it does below `metadata.version` 14, which has no such files.
+   */
   readonly disk?: Disk | undefined;
   readonly brokers: BrokerCalls;
   readonly checksum: Checksum;
@@ -44,13 +47,19 @@ export class BrokerFiles {
     this.#options = options;
   }
 
-  /** Until this is true, no file can be written. */
+  /**
+   * Whether this broker has a disk and the cluster's `metadata.version` is high enough. Callers check it before they
+   * write.
+   */
   get isSupported(): boolean {
     const { disk, brokers } = this.#options;
     return disk !== undefined && hasLevel(brokers.image.cluster.features, backupHistoryLevel);
   }
 
-  /** Rejects if this broker cannot store the file. Returns whether all others in service at the call have it too. */
+  /**
+   * Stores the file on this broker, or rejects, and then has the other brokers copy it. Returns whether all brokers
+   * that were in service at the time of the call have a copy.
+   */
   async write<Schema extends DescMessage>(
     schema: Schema,
     name: string,
@@ -85,7 +94,9 @@ export class BrokerFiles {
     return this.#open(schema, name, await this.#options.disk?.readFile(pathOf(name)))[0];
   }
 
-  /** Returns the intact copies of all brokers in service, and rejects if one of them does not respond. */
+  /**
+   * Returns the intact copies that the brokers in service have. It rejects if any of those brokers does not respond.
+   */
   async readAll<Schema extends DescMessage>(schema: Schema, name: string): Promise<MessageShape<Schema>[]> {
     if (!this.isSupported) return [];
     const local = this.#options.disk?.readFile(pathOf(name));
@@ -93,7 +104,7 @@ export class BrokerFiles {
     return copies.flatMap((bytes) => this.#open(schema, name, bytes));
   }
 
-  /** Reads a file that never changes. If this broker lacks it, it keeps a copy. */
+  /** Reads a file whose content never changes. If only other brokers have the file, this broker stores a copy. */
   async read<Schema extends DescMessage>(schema: Schema, name: string): Promise<MessageShape<Schema> | undefined> {
     const local = await this.readLocal(schema, name);
     if (local !== undefined) return local;
@@ -144,7 +155,7 @@ export class BrokerFiles {
     }
   }
 
-  /** Writes are serialized, because two of the same file would share a temporary file. */
+  /** Writes one file at a time, because two concurrent writes of the same file would use the same temporary file. */
   #save(name: string, bytes: Uint8Array): Promise<void> {
     const { disk } = this.#options;
     return this.#writes.run(async () => {
@@ -155,7 +166,7 @@ export class BrokerFiles {
     });
   }
 
-  /** Deletes the files of old restores, unless they are unfinished. */
+  /** Deletes the files of old restores, except those whose topics are still being restored or still borrow objects. */
   async #prune(disk: Disk, nowMs: number): Promise<void> {
     const { brokers, retentionMs, logger } = this.#options;
     const unfinished = new Set([

@@ -1,6 +1,10 @@
 /**
- * Stops expiry while another copy of the cluster may need the remote logs, which are an only copy. It never stops the
- * backup, and makes no requests for a cluster that does not use tiered storage. See docs/internals/tiered-storage.md.
+ * Pauses expiry while another copy of the cluster may need the remote logs, which are the only copy of their records.
+ * For example, if a VM is cloned and someone deletes a tiered topic on the clone, the original must still be able to
+ * read it.
+ *
+ * The guard never stops the backup's rounds, and it makes no requests if the cluster does not use tiered storage.
+ * docs/internals/tiered-storage.md describes the rules.
  */
 
 import { LocationNoteSchema } from '@fleetmq/gen/broker/archive';
@@ -24,7 +28,7 @@ import { Heartbeats, type HeartbeatsOptions } from './heartbeats.ts';
 
 export interface CloneGuardOptions extends HeartbeatsOptions, Pick<Supervision, 'conditions'> {
   readonly watch: MetadataWatch;
-  /** See `BackupPorts`. */
+  /** `BackupPorts` describes this function. */
   readonly location?: (() => Promise<string>) | undefined;
   readonly intervalMs: number;
   readonly retentionMs: number;
@@ -33,7 +37,9 @@ export interface CloneGuardOptions extends HeartbeatsOptions, Pick<Supervision, 
 const reclaimAdvice =
   'Once every other copy has been discarded or has a backup.url of its own, run "fleetmq backup resume --reclaim" on the cluster that keeps this store';
 
-/** The coordinator ticks its task after every round, even while the backup is held. */
+/**
+ * The coordinator ticks `task` after each of its rounds, even while the backup is held, so only it writes heartbeats.
+ */
 export class CloneGuard {
   readonly task: SupervisedTask;
   readonly #options: CloneGuardOptions;
@@ -42,11 +48,14 @@ export class CloneGuard {
   readonly #periodMs: number;
   #located: Promise<void> | undefined;
   #locationNote: LocationNote | undefined;
-  /** The newest heartbeat of another copy in the last listing. */
+  /** The newest heartbeat of another copy that the last listing showed, if any. */
   #rival: Heartbeat | undefined;
-  /** Whether the store is known to have had remote logs, which may be those of deleted topics. */
+  /** Whether the store is known to have had remote logs. They can belong to topics that have since been deleted. */
   #hasRemoteLogs = false;
-  /** Since when every listing has shown another copy. Its silence before that may be due to an outage of the store. */
+  /**
+   * The time since which every listing has succeeded and shown another copy. Only the copy's silence after this time
+   * counts, because before it an outage of the store may have kept the copy from writing heartbeats.
+   */
   #watchedSinceMs: number | undefined;
   #dueAtMs = 0;
 
@@ -58,7 +67,7 @@ export class CloneGuard {
     this.#periodMs = Math.ceil(Math.max(options.intervalMs, idlePeriodMs(options)));
   }
 
-  /** Why expiry waits for an administrator, or undefined. */
+  /** The reason why expiry is paused until an administrator acts, or undefined if it is not. */
   get problem(): string | undefined {
     if (this.#rival !== undefined) {
       const { timeMs, periodMs } = this.#rival;
@@ -70,23 +79,28 @@ export class CloneGuard {
     return `those of tiered topics stay until ${formatTime(note.inheritedUntilMs)}, because backup.retention-ms was lowered after a reboot or a move, so this cluster may be a copy of one that needs them. ${reclaimAdvice}`;
   }
 
-  /** Every broker calls this when it starts, because any of them may come to coordinate. */
+  /**
+   * Notes the location of the data directory. Every broker does so at its start, because it may become the coordinator.
+   */
   locate(): Promise<void> {
     this.#located ??= this.#locate();
     return this.#located;
   }
 
-  /** Has the next tick write a heartbeat. */
+  /** Makes the next tick write a heartbeat, even if none is due yet. */
   hurry(): void {
     this.#dueAtMs = 0;
   }
 
-  /** Whether anything may expire. */
+  /** Returns whether any object may expire, which is not the case while the store has another copy's heartbeat. */
   async allowsExpiry(): Promise<boolean> {
     return !this.#isNeeded || (await this.#list()).foreign.length === 0;
   }
 
-  /** Whether the remote logs that the caller has just listed may expire. It writes nothing, because the store may be full. */
+  /**
+   * Returns whether objects of the remote logs that the caller has just listed may expire. It writes nothing to the
+   * store, which may be full.
+   */
   async allowsRemoteExpiry(): Promise<boolean> {
     this.#hasRemoteLogs = true;
     await this.locate();
@@ -94,7 +108,10 @@ export class CloneGuard {
     return (await this.#list()).foreign.length === 0 && !isWaiting && this.problem === undefined;
   }
 
-  /** Call this before a hold is overridden. Whichever cluster wrote the newest point may have stopped before its next heartbeat. */
+  /**
+   * Writes a heartbeat on behalf of the cluster whose backup is about to be replaced. That cluster may have stopped
+   * before it wrote a heartbeat of its own, and may still need its remote logs. Call this before a hold is overridden.
+   */
   async beforeOverride(): Promise<void> {
     const { archive, signal } = this.#options;
     if ((await archive().list('remote', parseRemoteDirectory, signal, { limit: 1 })).length === 0) return;
@@ -104,7 +121,10 @@ export class CloneGuard {
     await this.#list();
   }
 
-  /** Accepts an administrator's word that no other copy needs the store, unless one still writes heartbeats. */
+  /**
+   * Deletes the heartbeats of other copies, because an administrator has declared that none of them needs the store. It
+   * throws INVALID_REQUEST if one of those copies may still be running.
+   */
   async reclaim(): Promise<void> {
     const { clock, logger } = this.#options;
     const { foreign } = await this.#list();
@@ -134,7 +154,8 @@ export class CloneGuard {
   async #beat(): Promise<void> {
     const { clock } = this.#options;
     if (clock.monotonicMs() < this.#dueAtMs || !this.#isNeeded) return;
-    // Ticks are an interval apart, so waiting for the whole period would often miss one.
+    // Ticks come an interval apart. The heartbeat is due half an interval early, so that it does not slip to a later
+    // tick.
     this.#dueAtMs = clock.monotonicMs() + this.#periodMs - this.#options.intervalMs / 2;
     try {
       await this.#heartbeats.renew(await this.#list(), this.#periodMs);
@@ -165,7 +186,10 @@ export class CloneGuard {
     await this.#note(afterStart(last ? toPlain(last) : undefined, start, this.#wall.earliestMs()));
   }
 
-  /** A full disk must not stop the broker. The old note then only makes the next start wait again. */
+  /**
+   * Stores the note, and only logs a failure, because a full disk must not stop the broker. If the old note remains,
+   * the next start merely waits again.
+   */
   async #note(note: LocationNote): Promise<void> {
     const { files, logger } = this.#options;
     this.#locationNote = note;
@@ -178,7 +202,7 @@ export class CloneGuard {
   }
 }
 
-/** `backup.retention-ms` has no upper limit, but a date has. */
+/** Formats a time, and caps it at the latest valid date, because `backup.retention-ms` has no upper limit. */
 function formatTime(timeMs: number): string {
   return new Date(Math.min(timeMs, 8.64e15)).toISOString();
 }

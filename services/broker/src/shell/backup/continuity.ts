@@ -1,6 +1,7 @@
 /**
- * Collects the evidence by which `domain/backup/holds.ts` decides whether a cluster may continue what its store holds, and keeps
- * the notes on the brokers' disks. The leaders compare the records.
+ * Checks whether the cluster may continue the backup that its store holds. It collects the evidence that
+ * `domain/backup/holds.ts` judges, and writes the notes on the brokers' disks that serve as evidence later. It compares
+ * only metadata, because each leader compares its own records in `uploader.ts`.
  */
 
 import type { MessageInitShape } from '@bufbuild/protobuf';
@@ -55,26 +56,29 @@ const controllerTimeoutMs = 3_000;
 
 export class Continuity {
   readonly #options: ContinuityOptions;
-  /** By file, what was last noted on which brokers. */
+  /** Records for each file what was last noted and on which brokers, so that an unchanged note is not written again. */
   readonly #noted = new Map<string, string>();
-  /** The metadata of this process's last point. */
+  /** The metadata of the last point that this process has written. */
   #published: ArchiveMetadata | undefined;
 
   constructor(options: ContinuityOptions) {
     this.#options = options;
   }
 
-  /** Throws BackupHeld if the store, which has no restore point of this cluster, has had one. */
+  /**
+   * Checks a store in which no restore point of this cluster was found. It throws BackupHeld if the store had one
+   * before, as when `backup.url` names a mount point whose disk is no longer mounted.
+   */
   async assertNew(archive?: Archive): Promise<void> {
     const { files, storeName, signal } = this.#options;
     const notes = await files.readAll(BackupNoteSchema, 'store');
     if (this.#published === undefined && !notes.some(({ store }) => store === storeName)) return;
-    // The note follows the point, so only a listing after it shows that the point is lost.
+    // The note is written after the first point, so only a listing made after reading the note proves that it is lost.
     if ((await archive?.history(signal))?.newest === undefined) throw new BackupHeld(lostStore(storeName));
     throw new DomainError('NOT_AVAILABLE', 'the previous coordinator has just written its first restore point');
   }
 
-  /** Whether this broker's last point was in another store. */
+  /** Returns whether the last point that this broker knows of was written to a different store. */
   async hasMoved(): Promise<boolean> {
     const { files, storeName } = this.#options;
     const note = await files.readLocal(BackupNoteSchema, 'store');
@@ -82,8 +86,9 @@ export class Continuity {
   }
 
   /**
-   * Throws if the store lacks the end of a remote log that was written to another one, or with `checksAll`, of any. No
-   * `resume` overrides that, because the backup would then claim to have those records.
+   * Throws if the store lacks the last object of a remote log. It checks the logs that were written to a different
+   * store, or with `checksAll` all logs. `backup resume` cannot override this error, because the backup would then
+   * claim to have records that it lacks.
    */
   async assertHasRemoteLogs(archive: Archive, checksAll: boolean, signal: AbortSignal): Promise<void> {
     const {
@@ -119,14 +124,17 @@ export class Continuity {
     );
   }
 
-  /** Throws BackupHeld if the point has newer metadata than this cluster, or records that it is known to lack. */
+  /**
+   * Throws BackupHeld if the point has newer metadata than this cluster, or records that the cluster is known to lack.
+   */
   async assertContinues({ point, metadata }: Published): Promise<void> {
     const { files, watch, localId } = this.#options;
     for (const { point: name, lacking } of await files.readAll(BackupNoteSchema, 'divergence'))
       if (name === formatPoint(point)) throw new BackupHeld(olderData(lacking));
     const current = archiveMetadata(watch.image.snapshot(), []);
     const isKnown = [current, this.#published].some((each) => each !== undefined && hasSameContent(each, metadata));
-    // A copy of this broker has higher versions merely because it started later.
+    // A copy of this broker can have a higher metadata version just because it started later. That is harmless if the
+    // topics, settings and users are the same.
     if (point.metadataVersion > watch.version && !(isKnown && point.coordinatorId === localId))
       throw await this.#newerMetadata(point.metadataVersion);
     if (isKnown) return;
@@ -137,7 +145,10 @@ export class Continuity {
     if (hold !== undefined) throw new BackupHeld(hold);
   }
 
-  /** Notes the point's edition, and returns what the point says about that. */
+  /**
+   * Notes the point's edition on the brokers' disks, and returns the fields of the point that record which disk has
+   * noted which edition. The method is named after the stored field `witnesses`.
+   */
   async witness(
     name: PointName,
     earlier: readonly DiskEdition[],
@@ -149,12 +160,18 @@ export class Continuity {
     return { isEditionNoted, diskEditions: nextDiskEditions(earlier, brokers, noted) };
   }
 
-  /** Returns whether all brokers that are in service at the call have noted it. */
+  /**
+   * Notes the edition, and returns whether all brokers that were in service at the time of the call have stored the
+   * note.
+   */
   noteEdition({ term, edition }: PointName): Promise<boolean> {
     return this.#note(`edition-${this.#options.localId}`, { term: BigInt(term), edition: BigInt(edition) });
   }
 
-  /** Keeps the backup held at this point, even if the topic that differs is deleted. */
+  /**
+   * Notes that the cluster lacks records of this point, so that the hold outlasts a restart and the deletion of the
+   * topic.
+   */
   async noteDivergence(point: PointName, lacking: string): Promise<void> {
     await this.#note('divergence', { point: formatPoint(point), lacking });
   }
@@ -169,7 +186,10 @@ export class Continuity {
     return notes.map(({ term, edition }) => ({ coordinatorId, term: Number(term), edition: Number(edition) }));
   }
 
-  /** Only the controllers know whether the whole cluster is behind the backup, or merely this broker. */
+  /**
+   * Returns the error for a point with newer metadata than this broker has. Only the controllers know whether the whole
+   * cluster is older than the backup, which causes a hold, or whether this broker merely has to catch up.
+   */
   async #newerMetadata(version: number): Promise<DomainError> {
     const { calls, watch, signal } = this.#options;
     const what = `newer metadata (version ${version}) than this broker (${watch.version})`;
@@ -181,7 +201,10 @@ export class Continuity {
     return new DomainError('NOT_AVAILABLE', `the backup has ${what}, and waits for the controllers to send it`);
   }
 
-  /** A failure does not stop the backup, because a full disk is freed only by retention, which waits for the backup. */
+  /**
+   * Writes a note on all brokers in service, and returns whether that succeeded. A failure must not stop the backup: a
+   * full disk is freed only by retention, and retention waits for the backup.
+   */
   async #note(name: string, note: MessageInitShape<typeof BackupNoteSchema>): Promise<boolean> {
     const { files, watch, logger } = this.#options;
     const brokers = watch.image.brokers().map(({ brokerEpoch, state }) => (state === 'fenced' ? 0 : brokerEpoch));

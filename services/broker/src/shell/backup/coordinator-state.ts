@@ -1,4 +1,6 @@
-/** Sends a restore's group offsets and queue state to their coordinators. Both are safe to repeat. */
+/**
+ * Sends the group offsets and the queue state of a restore to their coordinators. Both operations are safe to retry.
+ */
 import type { PlannedOffset, PlannedTopic } from '@fleetmq/gen/broker/archive';
 import { BackupPeerService } from '@fleetmq/gen/broker/backup';
 import { groupsTopic, partitionOfId, type TopicImage } from '@fleetmq/metadata';
@@ -19,7 +21,7 @@ export interface CoordinatorStateOptions {
 }
 
 const callTimeoutMs = 30_000;
-/** A request grows until it has this many bytes of a queue's state. */
+/** A queue's state is sent in requests of about this many bytes. */
 const requestBytes = 1_048_576;
 
 export async function restoreOffsets(
@@ -38,7 +40,9 @@ export async function restoreOffsets(
   }
 }
 
-/** Does nothing for a topic that is not a queue. `archive` returns the backup that is being restored. */
+/**
+ * Restores a queue's state, and does nothing if the topic is not a queue. `archive` returns the backup to read it from.
+ */
 export async function restoreQueue(
   { topic, queueState, storedQueueState }: PlannedTopic,
   archive: () => Archive,
@@ -70,8 +74,9 @@ export async function restoreQueue(
 }
 
 /**
- * Returns a function that finds an ID's coordinator. If the internal topic does not exist yet, `use` creates it, and may
- * then fail because another broker is the coordinator.
+ * Returns a function that finds the coordinator of a group or queue. If the internal topic does not exist yet, it calls
+ * `use` to create it. That call may fail afterward because another broker is the coordinator, which does not matter
+ * here.
  */
 async function locator(
   topic: string,

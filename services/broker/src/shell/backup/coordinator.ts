@@ -1,6 +1,6 @@
 /**
- * The backup coordinator, which runs on the broker in service with the lowest ID. It runs the rounds when
- * `domain/backup/round-state.ts` says so, and serves the callers that wait for one.
+ * The backup coordinator runs on the broker in service with the lowest ID. It runs rounds at the times that
+ * `domain/backup/round-state.ts` chooses, and serves the callers that wait for a round, such as `backup sync`.
  */
 
 import { backupCoordinatorOf } from '@fleetmq/metadata';
@@ -24,7 +24,7 @@ export interface CoordinatorOptions extends RoundsOptions {
 
 interface Waiter {
   readonly demand: Demand;
-  /** The result is undefined if this broker is not the coordinator. */
+  /** Receives the result of the round, or undefined if this broker is not the coordinator or is stopping. */
   readonly resolve: (result: RoundResult | undefined) => void;
 }
 
@@ -32,7 +32,7 @@ const waitersMax = 1_000;
 const syncAttempts = 3;
 const flushAttempts = 6;
 const flushRetryMs = 500;
-/** Gateways wait 2 s for a status. */
+/** A status request waits at most this long for a round, because gateways wait only 2 s for the status. */
 const refreshMs = 1_000;
 
 export class BackupCoordinator {
@@ -53,17 +53,19 @@ export class BackupCoordinator {
     this.#task = new SupervisedTask({ clock, logger, signal, name: 'the backup' }, () => this.#runRound());
   }
 
-  /** Why the backup cannot make progress, or undefined. */
+  /** The reason why the backup cannot make progress, or undefined if it can. */
   get problem(): string | undefined {
     return this.#rounds.state.failures.problem?.message;
   }
 
-  /** The monotonic time since which there has been a problem. */
+  /** The monotonic time at which the backup stopped making progress. */
   get problemSinceMs(): number {
     return this.#rounds.state.failures.problemSinceMs;
   }
 
-  /** The problem, if `resume` would override it. Nothing is written to the store or deleted from it meanwhile. */
+  /**
+   * The problem, if it is a hold, which `resume` can override. During a hold, no point is written and nothing expires.
+   */
   get hold(): Hold | undefined {
     const { problem } = this.#rounds.state.failures;
     return problem?.cause === 'hold' ? problem : undefined;
@@ -98,8 +100,8 @@ export class BackupCoordinator {
   }
 
   /**
-   * Returns true once a round that started after the call is complete, and false once `failuresMax` have failed. Rejects
-   * with the signal's reason or the problem.
+   * Waits for a complete round that started after the call, and returns true. It returns false once `failuresMax`
+   * rounds have failed, and rejects if the signal aborts or the backup has a problem.
    */
   async sync(signal: AbortSignal, failuresMax: number = Number.POSITIVE_INFINITY): Promise<boolean> {
     for (let failures = 0; failures < failuresMax; ) {
@@ -111,14 +113,20 @@ export class BackupCoordinator {
     return false;
   }
 
-  /** Like `sync`, for a task that retries: it returns the obstacle, and adds no rounds while the store fails. */
+  /**
+   * Waits like `sync`, on behalf of a task that retries anyway. It returns the obstacle instead of rejecting, and
+   * requests no extra round while the backup has a problem.
+   */
   async trySync(): Promise<string | undefined> {
     const isSynced =
       this.problem === undefined && (await this.sync(this.#options.signal, syncAttempts).catch(ignoreDomainError));
     return isSynced ? undefined : this.obstacle;
   }
 
-  /** Like `sync`, for a broker that is stopping. It retries a failing store, and ignores other brokers' partitions. */
+  /**
+   * Waits until the partitions that a stopping broker leads are backed up, whatever the state of the others. Unlike
+   * `sync`, it retries a few times if the store fails.
+   */
   async flush(brokerId: number, signal: AbortSignal): Promise<void> {
     const { watch, timers } = this.#options;
     for (let failures = 0; ; ) {
@@ -130,13 +138,16 @@ export class BackupCoordinator {
     }
   }
 
-  /** What kept the last round from completing. */
+  /** Describes what kept the last round from completing. */
   get obstacle(): string {
     const [first] = this.lagging;
     return this.problem ?? (first ? `${first.topic}-${first.partition}: ${first.reason}` : 'the store is slow');
   }
 
-  /** Accepts the cluster's data as the backup's newest state, and then waits like `sync`. Only `reclaim` ends a pause of expiry. */
+  /**
+   * Overrides a hold, so that the cluster's data becomes the backup's newest state, and then waits like `sync`. If
+   * expiry is paused because of another copy of the cluster, it stays paused unless `reclaim` is set.
+   */
   async resume(signal: AbortSignal, reclaim = false): Promise<void> {
     const { identity, clones, logger } = this.#options;
     if (reclaim) await clones.reclaim();
@@ -150,14 +161,14 @@ export class BackupCoordinator {
     await this.sync(signal);
   }
 
-  /** Has an idle backup check its store, and waits briefly for that, so that a status is not outdated. */
+  /** Makes an idle backup check its store, and waits briefly for the result, so that the status is current. */
   async refresh(): Promise<void> {
     const { clock, timers } = this.#options;
     if (!this.isCoordinator || !this.#rounds.state.isUnchecked(clock.monotonicMs())) return;
     await withDeadline(timers, refreshMs, (signal) => this.#nextRound('check', true, signal)).catch(ignoreDomainError);
   }
 
-  /** Has the next rounds upload again whatever the newest restore point cannot restore. */
+  /** Finds the partitions that the newest point cannot restore, and makes the next rounds upload them again. */
   async repair(signal: AbortSignal): Promise<void> {
     const { archive, logger } = this.#options;
     const damaged = await damagedRanges(archive(), signal);
@@ -165,7 +176,9 @@ export class BackupCoordinator {
     this.#rounds.repair(damaged);
   }
 
-  /** Returns the result of the first round that starts after the call. */
+  /**
+   * Returns the result of the first round that starts after the call. With `isUrgent`, that round starts without delay.
+   */
   async #nextRound(demand: Demand, isUrgent: boolean, signal: AbortSignal): Promise<RoundResult> {
     for (const each of [signal, this.#options.signal]) each.throwIfAborted();
     if (this.#waiters.size >= waitersMax) throw new LimitExceeded('too many calls are waiting for the backup');

@@ -1,7 +1,7 @@
 /**
- * Reads what a restore's cut depends on, and finds it (`domain/backup/cut.ts`): the transactional frames in each
- * partition's window, the transaction coordinators' decisions, the groups' offsets and the queues' state. It reads frame
- * headers, and decodes only the records of the internal topics.
+ * Reads the records on which a restore's cut depends, and then finds the cut with `domain/backup/cut.ts`. It reads the
+ * transactional frames in each partition's window, the decisions of the transaction coordinators, the groups' offsets
+ * and the queues' state. It decodes only the records of the internal topics, and otherwise looks only at frame headers.
  */
 import {
   decodeGroupRecord,
@@ -25,30 +25,36 @@ import type { QueueStates } from './queue-states.ts';
 export interface NamedSource extends Source {
   readonly topic: string;
   /**
-   * The earlier point's second reading. The commits before it count whatever their time, because the same transaction's
-   * other markers may precede their windows, where they are not read.
+   * The second reading of the point before the requested time. A commit before this offset always counts, whatever its
+   * timestamp. The same transaction's markers in other partitions may come before their windows, where they are not
+   * read but are restored.
    */
   readonly decidedOffset: number;
 }
 
 export interface FoundCut {
   readonly cut: Cut;
-  /** The number of transactions for which records after the time are restored. */
+  /** The number of transactions that are completed by restoring records from after the requested time. */
   readonly completedCount: number;
-  /** The groups at the cut, with the offsets of open transactions committed or discarded. */
+  /** The state of the groups at the cut, after the offsets of open transactions have been committed or discarded. */
   readonly groups: GroupCoordinator;
 }
 
-/** Receives one log's frames in order, after its tentative cut has been updated. */
+/**
+ * A scanner receives the frames of one log in order. The log's tentative cut is updated before each frame is passed on.
+ */
 interface Scanner {
   onFrame(cursor: FrameCursor): void;
-  /** Called when all logs have been read. */
+  /** This is called once all logs have been read. */
   onEnd?(): void;
-  /** Called when the cut is final. */
+  /** This is called once the cut is final. */
   onCut?(): void;
 }
 
-/** Interrupted logs, and whatever is missing from the internal topics, are added to `problems`, and the queues' records to `queues`. */
+/**
+ * Finds the cut for a time. It adds to `problems` the logs whose backup was interrupted around that time, and any
+ * offsets that are missing from the internal topics. It passes the records of the queues' state to `queues`.
+ */
 export async function findCut(
   sources: readonly NamedSource[],
   timeMs: number,
@@ -107,7 +113,8 @@ function recordScanner(key: string, cut: Cut, { decidedOffset }: NamedSource): S
       const { attributes, producerId, producerEpoch } = readBatchHeader(bytes, batchStart, end);
       if (attributes === attribute.transactional)
         cut.onWrite(key, transactionId(producerId, producerEpoch), trailer.endOffset);
-      // A marker has the epoch of the producer's next transaction.
+      // A commit marker carries the epoch of the producer's next transaction, so its own transaction has the one
+      // before.
       if (attributes === (attribute.transactional | attribute.control)) {
         const endOffset = trailer.endOffset <= decidedOffset ? 0 : trailer.endOffset;
         cut.onCommit(key, transactionId(producerId, producerEpoch - 1), endOffset);
@@ -116,7 +123,10 @@ function recordScanner(key: string, cut: Cut, { decidedOffset }: NamedSource): S
   };
 }
 
-/** A transaction may have been committed before the window, and some partition may still have been waiting for its marker. */
+/**
+ * Finds the commits in the transaction coordinators' log. It also reads the records before the window, because a
+ * transaction may have been committed there while some partition was still waiting for its marker.
+ */
 function decisionScanner(key: string, cut: Cut, { windowOffset, decidedOffset }: NamedSource): Scanner {
   const committing = new Map<string, string>();
   return {
@@ -137,7 +147,10 @@ function decisionScanner(key: string, cut: Cut, { windowOffset, decidedOffset }:
   };
 }
 
-/** Staging an offset is a transaction's write. Replacing the staged offset with a committed one shows its commit. */
+/**
+ * Rebuilds the groups at the cut. A staged offset counts as a write of its transaction, and the pair of records that
+ * replaces it with a committed offset counts as that transaction's commit.
+ */
 function groupScanner(key: string, cut: Cut, { decidedOffset }: NamedSource, groups: GroupCoordinator): Scanner {
   const later: { readonly record: GroupRecord; readonly endOffset: number }[] = [];
   const staged = new Map<string, string>();
@@ -177,7 +190,7 @@ function groupScanner(key: string, cut: Cut, { decidedOffset }: NamedSource, gro
   };
 }
 
-/** No transaction writes the queues' state, so its tentative cut is final. */
+/** Collects the queues' state. Transactions never write to this log, so its tentative cut is already final. */
 function queueScanner(key: string, cut: Cut, { range }: NamedSource, queues: QueueStates): Scanner {
   return {
     onFrame(cursor) {

@@ -1,4 +1,8 @@
-/** Decides when expired objects are deleted. The backup's status reports its `problem`. */
+/**
+ * Decides when expired objects are deleted, which is once an hour unless the retention is short. This task has no
+ * timer: the coordinator ticks it after each round, because only a round can show that the backup is not held. The
+ * backup's status reports the task's `problem`.
+ */
 
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import type { Clock, Logger } from '@fleetmq/shared';
@@ -10,7 +14,7 @@ import { expire } from './expiry.ts';
 
 export interface ExpiryScheduleOptions {
   readonly archive: () => Archive;
-  /** Deletes the backups of the servers that had been replaced by this time. */
+  /** Deletes the backups of the servers that had already been replaced at this time. */
   readonly expireReplaced: (oldestMs: number) => Promise<void> | undefined;
   readonly clones?: Pick<CloneGuard, 'allowsExpiry' | 'allowsRemoteExpiry'>;
   readonly watch: MetadataWatch;
@@ -33,14 +37,15 @@ export class ExpirySchedule extends SupervisedTask {
   constructor(options: ExpiryScheduleOptions) {
     const { clock, logger } = options;
     const backoff = { baseMs: options.intervalMs, maxMs: periodMsOf(options) };
-    // A large store takes long to list, and the backup notices one that is silent.
+    // A stall is not reported here. Listing a large store takes long, and the backup itself reports an unresponsive
+    // store.
     const stallMs = Number.POSITIVE_INFINITY;
     super({ clock, logger, name: 'deleting expired backup objects', backoff, stallMs }, () => this.#run());
     this.#options = options;
     this.#wall = new BoundedWall(options.clock);
   }
 
-  /** Call this when the store works again, so that a failure during its outage is not reported any longer. */
+  /** Forgets the last failure. Call this when the store works again, so that the status stops reporting the outage. */
   retry(): void {
     this.reset();
   }
@@ -48,7 +53,7 @@ export class ExpirySchedule extends SupervisedTask {
   async #run(): Promise<void> {
     const { watch, clock } = this.#options;
     const nowMs = this.#wall.earliestMs();
-    // A restore may need the oldest objects.
+    // Nothing expires while a restore is unfinished, because it may need the oldest objects.
     if (clock.monotonicMs() < this.#dueAtMs || watch.image.topics().some(({ restoreId }) => restoreId !== undefined))
       return;
     await this.#expire(nowMs);

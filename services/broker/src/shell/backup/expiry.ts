@@ -1,10 +1,13 @@
 /**
- * Deletes the objects that no kept restore point needs. It judges by the oldest kept point: later points derive from
- * that one and from later uploads, so whatever it does not need, and was written before it, is never needed again.
- * That holds whoever runs it, even a deposed coordinator.
+ * Deletes the objects that no kept restore point needs. Only the oldest kept point has to be read for that, because
+ * every later point builds on that point and on later uploads. For example, if the oldest kept point is from round 50,
+ * a chunk from round 40 that this point does not need will never be needed again. This holds no matter who runs the
+ * expiry, even a deposed coordinator.
  *
- * It never writes, so it works on a full store. It holds the names of the points, and one page of any other listing.
+ * Expiry never writes, so it works on a full store. It keeps the names of all points in memory, but only one page of
+ * any other listing. Invariant: the newest point never expires.
  */
+import { assert } from '@fleetmq/shared';
 import { isNeeded } from '../../domain/backup/coverage.ts';
 import { parseHeartbeat } from '../../domain/backup/heartbeats.ts';
 import { History } from '../../domain/backup/history.ts';
@@ -24,14 +27,21 @@ import type { Archive, Directory, Point } from '../store/archive.ts';
 import { ObjectFailure, type ObjectStore } from '../store/object-store.ts';
 import { allRemoteKeys, expiredRemoteKeys, type RemoteReferences } from './remote-expiry.ts';
 
-/** If more expired points than this remain, everything from the oldest of them on is kept. */
+/**
+ * A store can refuse to delete expired points, which then keep their objects. If more than this many remain, they are
+ * not read one by one, and everything from the oldest of them on is kept.
+ */
 const lockedPointsMax = 16;
-/** The key of the oldest kept point at each store's last complete expiry. Only points expire until it changes. */
+/**
+ * For each store, this holds the key of the oldest kept point at the last complete expiry. While that point remains the
+ * oldest, no further chunk, tail or metadata can have expired, so they are not listed again.
+ */
 const expiredUpTo = new WeakMap<ObjectStore, string>();
 
 /**
- * Keeps what is needed to restore any time from `oldestMs` on. Returns the number of objects deleted. If the store
- * refuses to delete some, it deletes the others and then rejects. Remote logs expire only if `remote` is given.
+ * Deletes what is not needed to restore any time from `oldestMs` on, and returns the number of deleted objects. If the
+ * store refuses to delete some objects, it deletes the others and then rejects. Objects of remote logs expire only if
+ * `remote` is given.
  */
 export async function expire(
   archive: Archive,
@@ -45,14 +55,17 @@ export async function expire(
   const kept = new Set(history.kept(oldestMs, nowMs));
   const [oldest] = kept;
   if (oldest === undefined) return 0;
+  assert(kept.has(history.newest as PointName), 'expiry would delete the newest restore point');
   const oldestKey = archive.keyOf('points', formatPoint(oldest));
-  // Until the first point is this old, the write of an earlier one that seemed to fail may still land.
+  // No data expires until the oldest point is past the retention. Until then, an earlier point whose write seemed to
+  // fail could still arrive in the store.
   const hasExpired = oldest.timeMs < oldestMs && expiredUpTo.get(archive.store) !== oldestKey;
   const floor = hasExpired ? await archive.readPoint(oldest, signal) : undefined;
   const deletion = new Deletion(archive, signal);
   let isComplete = hasExpired;
 
-  // A term's points tell which objects are a deposed coordinator's, so those must be gone before its last point goes.
+  // A stray is an object of a deposed coordinator that the history does not include. Only a term's points show which of
+  // its objects are strays, so the strays must be deleted before the term's last point.
   const isStray = (stamp: Stamp): boolean => stamp.round <= oldest.round && history.excludes(stamp);
   if (history.points[0]?.term !== oldest.term) {
     await deletion.sweep('chunks', parseChunk, isStray);
@@ -63,7 +76,7 @@ export async function expire(
     for (const last of new Map(history.points.map((point) => [point.term, point])).values()) kept.add(last);
   }
 
-  // The points go before their objects, so that none is left without them if this is interrupted.
+  // Points are deleted before their objects, so that an interruption never leaves a point that cannot be restored.
   await deletion.deletePoints(history.points.filter((point) => !kept.has(point)));
   if (floor !== undefined) {
     const remaining = deletion.refusal === undefined ? [] : (await archive.history(signal)).points;
@@ -73,7 +86,8 @@ export async function expire(
     const references = { oldest: await Promise.all(anchors), newest: history.newest as PointName, kept: [...kept] };
     await deleteUnneeded(deletion, history, references.oldest);
     if (remote !== undefined) {
-      // A full store gets no new point, so remote logs that had to wait must be tried again with this one.
+      // If the remote logs have to wait, the next expiry must try again even with the same oldest point, because a full
+      // store never gets a newer one.
       const isAllowed = async (): Promise<boolean> => {
         isComplete = await remote.isAllowed();
         return isComplete;
@@ -87,10 +101,13 @@ export async function expire(
   return deletion.count;
 }
 
-/** Deletes a cluster's backup, but no foreign files. It can be repeated after an interruption. */
+/**
+ * Deletes a cluster's whole backup, but no files that the backup did not write. It can be retried after an
+ * interruption.
+ */
 export async function deleteBackup(archive: Archive, signal: AbortSignal): Promise<void> {
   const deletion = new Deletion(archive, signal);
-  // The newest point goes last, so that what remains never passes for a backup that ended earlier.
+  // The newest point is deleted last, so that a partly deleted backup never looks like one that ended earlier.
   const points = await archive.list('points', parsePoint, signal);
   for (const some of [points.slice(1).reverse(), points.slice(0, 1)]) {
     await deletion.deletePoints(some);
@@ -109,7 +126,7 @@ export async function deleteBackup(archive: Archive, signal: AbortSignal): Promi
   await archive.store.delete([archive.termKey, ...directories, `${archive.clusterId}/`], signal);
 }
 
-/** Deletes what was written up to the last of these points, and is needed by none of them. */
+/** Deletes the objects that were written up to the last of these points, and that none of these points needs. */
 async function deleteUnneeded(deletion: Deletion, history: History, points: readonly Point[]): Promise<void> {
   const needs = points.map((point) => {
     const firstRounds = Array.from(point.positions.values(), (each) => rangeOf(each, point.round).firstRound);
@@ -145,7 +162,10 @@ function parseRestore(name: string): { readonly timeMs: number } | undefined {
   return timeMs === undefined ? undefined : { timeMs };
 }
 
-/** Continues past objects that the store refuses to delete, but not past a failure of the whole store. */
+/**
+ * Deletes objects and counts them. It continues if the store refuses single objects, but rejects if the whole store
+ * fails.
+ */
 class Deletion {
   count = 0;
   refusal: ObjectFailure | undefined;

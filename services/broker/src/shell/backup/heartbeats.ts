@@ -1,6 +1,6 @@
 /**
- * Writes this cluster's heartbeats, and finds those of its copies (`domain/backup/heartbeats.ts`). A copy's heartbeat never
- * expires, because a cluster that is stopped still needs its objects.
+ * Writes this cluster's heartbeats, and finds those of its copies (see `domain/backup/heartbeats.ts`). The heartbeat of
+ * another copy never expires, because a cluster that is stopped for months still needs its objects.
  */
 import { HeartbeatNoteSchema } from '@fleetmq/gen/broker/archive';
 import { type Clock, type Logger, type Random, randomId } from '@fleetmq/shared';
@@ -19,13 +19,15 @@ export interface HeartbeatsOptions {
   readonly signal: AbortSignal;
 }
 
-/** Both lists start with the newest. */
+/** The heartbeats of this cluster and of its copies. Both lists are ordered newest first. */
 interface Listing {
   readonly own: readonly Heartbeat[];
   readonly foreign: readonly Heartbeat[];
 }
 
-/** Earlier runs are remembered because a late write, or a copy of the store, can bring their heartbeats back. */
+/**
+ * The notes remember this many runs, because a late write or a copy of the store can bring back an old run's heartbeat.
+ */
 const runsMax = 1_000;
 
 export class Heartbeats {
@@ -36,7 +38,9 @@ export class Heartbeats {
     this.#options = options;
   }
 
-  /** The notes are read after the listing, so they cover whatever this cluster has in it. */
+  /**
+   * Lists the heartbeats. It reads the notes after the listing, so they include every listed heartbeat of this cluster.
+   */
   async list(): Promise<Listing> {
     const { archive, signal } = this.#options;
     const all = await archive().list('heartbeats', parseHeartbeat, signal);
@@ -50,10 +54,13 @@ export class Heartbeats {
     return { own, foreign };
   }
 
-  /** Writes a heartbeat, and deletes the cluster's old ones. Calls must not overlap. */
+  /**
+   * Writes a heartbeat, and deletes this cluster's old ones. The caller must wait for one call before it makes the
+   * next.
+   */
   async renew({ own, foreign }: Listing, periodMs: number): Promise<void> {
     const { localId, files, clock, random, logger } = this.#options;
-    // A VM that was cloned with its memory continues the same run.
+    // A VM that was cloned with its memory has the same run ID as its original, so a new run begins if that is noticed.
     if (this.#runId === undefined || foreign.some(({ runId }) => runId === this.#runId))
       this.#runId = randomId(random, 8);
     const runId = this.#runId;
@@ -67,11 +74,14 @@ export class Heartbeats {
     const timesMs = Object.fromEntries(Array.from(runs, ([id, ms]) => [id, BigInt(ms)]));
     await files.write(HeartbeatNoteSchema, `heartbeats-${localId}`, { timesMs });
     await this.#put({ brokerId: localId, runId, timeMs, periodMs });
-    // The previous one stays, because a listing that is not atomic could otherwise miss both.
+    // The previous heartbeat is kept, because a listing that is not atomic could otherwise miss both it and the new
+    // one.
     await this.delete(own.slice(1)).catch(ignoreDomainError);
   }
 
-  /** Writes a heartbeat that no disk has noted, so that every copy takes it for another's. */
+  /**
+   * Writes a heartbeat without noting it on any disk, so that every copy of the cluster attributes it to another copy.
+   */
   writeForeign(): Promise<void> {
     const { localId, clock, random } = this.#options;
     return this.#put({
@@ -97,7 +107,7 @@ export class Heartbeats {
     return this.#options.archive().keyOf('heartbeats', formatHeartbeat(heartbeat));
   }
 
-  /** Merges the notes of the brokers in service, oldest run first. */
+  /** Returns the runs of one broker, oldest first, merged from the notes of all brokers in service. */
   async #runsOf(brokerId: number): Promise<Map<string, number>> {
     const notes = await this.#options.files.readAll(HeartbeatNoteSchema, `heartbeats-${brokerId}`);
     const runs = notes.flatMap(({ timesMs }) => Object.entries(timesMs));

@@ -1,6 +1,7 @@
 /**
- * What a cluster records about itself in its backup: its name, and the backup that it was restored from. A new cluster
- * without an origin may be the replacement of a lost one, so it also looks for backups that nobody has restored.
+ * Maintains what a cluster records about itself in its backup: its name, and its origin, which is the backup that it
+ * was restored from. A new cluster without an origin may be the replacement of a lost one, so this file also searches
+ * the store for backups that nobody has restored.
  */
 import { create } from '@bufbuild/protobuf';
 import { timestampMs } from '@bufbuild/protobuf/wkt';
@@ -30,11 +31,14 @@ export interface IdentityOptions {
   readonly signal: AbortSignal;
 }
 
-/** A backup that continues for this many intervals after this one began belongs to a cluster that shares the store. */
+/**
+ * If another backup has continued for this many intervals after this one began, its cluster is not lost, but merely
+ * shares the store.
+ */
 const overlapIntervals = 6;
 
 export class Identity {
-  /** Describes the backups that this cluster should perhaps have been restored from. It is empty if there are none. */
+  /** Describes the backups from which this cluster should perhaps have been restored. It is empty if there are none. */
   unrestored = '';
   readonly #options: IdentityOptions;
   #origin: ArchiveOrigin | undefined;
@@ -46,44 +50,53 @@ export class Identity {
     this.#options = options;
   }
 
-  /** Returns the latest whole restore that has copied all its records. */
+  /**
+   * Reads the origin from the brokers' disks. It names the latest restore of a whole cluster that has copied all
+   * records.
+   */
   async loadOrigin(): Promise<ArchiveOrigin | undefined> {
     const copies = await this.#options.files.readAll(ArchiveOriginSchema, 'origin');
     this.#origin = latestOf([...copies, this.#origin]);
     return this.#origin;
   }
 
-  /** Call this before the restored topics are opened. Returns the origin, if the restore is one. */
+  /**
+   * Records and returns the origin, if the plan restores all of another cluster. Call this before the topics are
+   * opened.
+   */
   async recordOrigin({ summary, automatic }: RestorePlan): Promise<ClusterOrigin | undefined> {
     const { files } = this.#options;
     if (!summary?.wholeCluster || summary.source?.own || !files.isSupported) return undefined;
     const { restoreId, clusterId, time } = summary;
     const origin = { restoreId, clusterId, timeMs: BigInt(time ? timestampMs(time) : 0), automatic };
     await files.write(ArchiveOriginSchema, 'origin', origin);
-    [this.#origin, this.unrestored] = [create(ArchiveOriginSchema, origin), ''];
+    this.#origin = create(ArchiveOriginSchema, origin);
+    this.unrestored = '';
     return origin;
   }
 
-  /** Returns the origin if the snapshot, which must be current, has all that was restored. */
+  /** Returns the origin, unless its topics are still being restored. The snapshot must be of the current metadata. */
   async originIn({ cluster, topics }: MetadataSnapshotImage): Promise<ArchiveOrigin | undefined> {
     if (this.#mayBeStale) await this.loadOrigin();
-    // The brokers that have the file may all be out of service.
+    // The metadata is consulted too, because all the brokers that have the origin's file may be out of service.
     this.#origin = latestOf([this.#origin, cluster.origin && create(ArchiveOriginSchema, cluster.origin)]);
-    // A deposed coordinator may be the one that finishes a restore.
+    // During a restore, the file is read again in every round, because a deposed coordinator may be the one to write
+    // it.
     this.#mayBeStale = topics.some(({ restoreId }) => restoreId !== undefined);
     return topics.some(({ restoreId }) => restoreId === this.#origin?.restoreId) ? undefined : this.#origin;
   }
 
-  /** Call this when another broker may have been the coordinator. */
+  /** Makes the next round read the origin again. Call this when another broker may have been the coordinator. */
   invalidateOrigin(): void {
     this.#mayBeStale = true;
   }
 
   declareIndependent(): void {
-    [this.#isIndependent, this.unrestored] = [true, ''];
+    this.#isIndependent = true;
+    this.unrestored = '';
   }
 
-  /** Returns the identity of the term's next point. */
+  /** Returns the identity to store with the term's next point. */
   next({ metadata, startedMs }: Term, newOrigin: ArchiveOrigin | undefined): ArchiveIdentity | undefined {
     const { name, hostName = '', files, clock } = this.#options;
     if (!files.isSupported) return undefined;
@@ -93,13 +106,16 @@ export class Identity {
       name,
       host: last?.host ?? hostName,
       startedMs: last?.startedMs ?? BigInt(Math.floor(startedMs ?? clock.wallMs())),
-      // A backup that an earlier release began may have an origin that was never recorded.
+      // If an earlier release began the backup, its origin was never recorded, so the cluster counts as independent.
       independent: this.#isIndependent || (last?.independent ?? metadata !== undefined),
       ...(origin && { origin }),
     });
   }
 
-  /** Updates `unrestored` now and then, until there is none. A failure does not stop the backup. */
+  /**
+   * Searches the store and updates `unrestored`, at growing intervals, until a search finds nothing. A failure is only
+   * logged, and does not stop the backup.
+   */
   async searchStore({ name, startedMs, independent, origin }: ArchiveIdentity): Promise<void> {
     const { archive, clock, intervalMs, logger, signal } = this.#options;
     const isSettled = (): boolean => independent || this.#isIndependent || (origin ?? this.#origin) !== undefined;

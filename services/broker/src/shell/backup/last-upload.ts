@@ -1,4 +1,4 @@
-/** The last upload of a broker that is stopping, or of a server that a newer one has replaced. */
+/** Performs the last upload of a broker that is stopping, or of a server that a newer one has replaced. */
 import { BackupPeerService } from '@fleetmq/gen/broker/backup';
 import { backupCoordinatorOf } from '@fleetmq/metadata';
 import { apiVersion, type Clock, DomainError, isDomainError, pause, type Timers } from '@fleetmq/shared';
@@ -17,25 +17,28 @@ export interface LastUploadOptions {
   readonly signal: AbortSignal;
 }
 
-/** The coordinator may be stopping too, and another broker then takes over. */
+/** The request is retried, because the coordinator may be stopping too, and another broker then takes over. */
 const attemptsMax = 10;
 const retryMs = 400;
 const settleCheckMs = 5;
 
-/** Backs up the partitions that this broker leads. Returns why that failed, or undefined. */
+/** Backs up the partitions that this broker leads. Returns the reason if that failed, and otherwise undefined. */
 export async function lastUpload(
   coordinator: BackupCoordinator,
   options: LastUploadOptions,
 ): Promise<string | undefined> {
   const { brokers, clock, shutdownMs } = options;
   const deadlineMs = clock.monotonicMs() + shutdownMs;
-  // In a larger cluster, the next leader uploads what is committed later.
+  // Only a single broker waits for its writes in flight. In a larger cluster, the next leader uploads them.
   const isSettled = brokers.image.brokers().length > 1 || (await settle(deadlineMs - shutdownMs / 2, options));
   const failure = await flush(coordinator, deadlineMs, options);
   return failure ?? (isSettled ? undefined : 'the disk has not finished its last writes');
 }
 
-/** Waits for the writes in flight, which will still be acknowledged. The caller must already refuse new ones. */
+/**
+ * Waits until the writes in flight are durable, because they will still be acknowledged and must be in the last upload.
+ * The caller must already be refusing new writes. Returns false if the deadline passes first.
+ */
 async function settle(deadlineMs: number, { partitions, clock, timers, signal }: LastUploadOptions): Promise<boolean> {
   for (const replica of [...partitions.all()]) {
     while (!replica.failure && (replica.state.leader?.durableEndOffset ?? Infinity) < (replica.log?.endOffset ?? 0)) {

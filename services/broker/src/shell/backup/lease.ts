@@ -1,6 +1,8 @@
 /**
- * A single node's claim on its history (`domain/backup/claims.ts`). The server accepts writes only while a recent listing
- * has shown that its claim is the newest, so a successor that waits for that long never writes at the same time.
+ * Maintains a single-node server's claim on its history (see `domain/backup/claims.ts`). The server accepts writes only
+ * within one lease of a listing which showed that its claim is the newest. Its successor waits for that long, so the
+ * two never accept writes at the same time. For example, with a lease of 30 s, a server that is cut off from the store
+ * refuses writes within 30 s, and its successor starts to serve 31.5 s after writing its own claim at the earliest.
  */
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import {
@@ -33,7 +35,7 @@ import { deleteBackup } from './expiry.ts';
 
 export interface LeaseOptions {
   readonly archive: () => Archive;
-  /** The cluster's `backup.name`, or empty. */
+  /** The cluster's `backup.name`, which is empty if it has none. */
   readonly name: string;
   readonly watch: Pick<MetadataWatch, 'image'>;
   readonly leaseMs: number;
@@ -53,7 +55,10 @@ export class Lease {
   readonly #directory: string;
   readonly #replaced = new AbortController();
   #id: string | undefined;
-  /** When the last successful listing began, by both clocks, because the monotonic one stops while a machine sleeps. */
+  /**
+   * The time at which the last successful listing began. It is taken from both clocks, because the monotonic clock
+   * stops while the machine sleeps.
+   */
   #renewedAt = { monotonicMs: 0, wallMs: 0 };
   readonly #renewal: SupervisedTask;
   #wasRefusing = false;
@@ -74,16 +79,16 @@ export class Lease {
     this.#renewal = new SupervisedTask(task, () => this.#renewAndReport());
   }
 
-  /** Aborts when another server has made a newer claim. */
+  /** This signal aborts when another server has written a newer claim. */
   get replaced(): AbortSignal {
     return this.#replaced.signal;
   }
 
-  /** Why writes must be refused, or undefined. */
+  /** The reason why the server must refuse writes, or undefined if it may accept them. */
   get problem(): string | undefined {
     const { clock, leaseMs, coordinator } = this.#options;
     if (this.replaced.aborted) return (this.replaced.reason as DomainError).message;
-    // This limits what the loss of the disk costs.
+    // Refusing writes while the backup fails limits how many acknowledged records can be lost with the disk.
     if (coordinator.problem !== undefined && clock.monotonicMs() - coordinator.problemSinceMs >= leaseMs)
       return `writes are refused until they can be backed up (see backup.lease-ms): ${coordinator.problem}`;
     const { monotonicMs, wallMs } = this.#renewedAt;
@@ -97,7 +102,10 @@ export class Lease {
     return this.#options.archive().claims(this.#options.name, signal, options);
   }
 
-  /** Makes the newest claim, and waits until the previous server can no longer accept writes. */
+  /**
+   * Writes a claim that is newer than all others, waits until the previous server can no longer accept writes, and then
+   * starts renewing the lease.
+   */
   async acquire(signal: AbortSignal): Promise<void> {
     const { archive, leaseMs, shutdownMs, clock, timers, random, logger } = this.#options;
     const number = ((await this.claims(signal))[0]?.number ?? 0) + 1;
@@ -123,7 +131,7 @@ export class Lease {
     this.#renewal.start({ timers, delayMs: () => (this.#renewal.problem === undefined ? leaseMs / 3 : 0) });
   }
 
-  /** Returns the claims. Rejects unless this server's is the newest. */
+  /** Lists and returns the claims. It renews the lease if this server's claim is the newest, and otherwise rejects. */
   async renew(signal: AbortSignal, options?: ListOptions): Promise<Claim[]> {
     const { clock } = this.#options;
     const startedAt = { monotonicMs: clock.monotonicMs(), wallMs: clock.wallMs() };
@@ -142,7 +150,10 @@ export class Lease {
     return claims;
   }
 
-  /** For a server that was replaced: returns true once its successor has given up, and false once one has served. */
+  /**
+   * Waits, on a server that was replaced, for the fate of its successor. It returns true if the successor released its
+   * claim without having served, so that this server can take over again, and false once a successor has served.
+   */
   async isHandedBack(signal: AbortSignal): Promise<boolean> {
     const { timers, leaseMs } = this.#options;
     while (!signal.aborted) {
@@ -158,14 +169,16 @@ export class Lease {
     return false;
   }
 
-  /** Does nothing before `acquire`. */
+  /** Records that this server's claim has reached a state. It does nothing if `acquire` has not been called. */
   async mark(state: ClaimState, signal: AbortSignal): Promise<void> {
     if (this.#id === undefined) return;
     const { store } = this.#options.archive();
     await store.put(`${this.#directory}${this.#id}.${state}`, [new TextEncoder().encode(state)], signal);
   }
 
-  /** Deletes the claims and backups of the servers that had been replaced by `oldestMs`, and have been silent since. */
+  /**
+   * Deletes the claims and backups of the servers that were replaced before `oldestMs`, and have written nothing since.
+   */
   async expire(oldestMs: number): Promise<void> {
     const { archive, logger, signal } = this.#options;
     const { store } = archive();
@@ -178,7 +191,8 @@ export class Lease {
       if (!kept.has(clusterId)) {
         const replaced = archive().of(clusterId);
         if (((await replaced.history(signal)).newest?.timeMs ?? 0) >= oldestMs) continue;
-        // A copy of that server whose backup is held writes no points, but still reads its remote logs.
+        // A copy of that server may be running with its backup held. It writes no points, but still needs its remote
+        // logs.
         const heartbeats = await replaced.list('heartbeats', parseHeartbeat, signal);
         if (heartbeats.some(({ timeMs }) => timeMs >= oldestMs)) continue;
         lenders ??= await this.#lendersTo(kept, oldestMs);
@@ -193,7 +207,10 @@ export class Lease {
     }
   }
 
-  /** Returns the clusters whose objects this server needs, or a restore of these clusters to a time from `oldestMs` on. */
+  /**
+   * Returns the IDs of the clusters whose objects are still borrowed, either by this server or by a point of one of the
+   * given clusters that can be restored to a time from `oldestMs` on.
+   */
   async #lendersTo(clusterIds: ReadonlySet<string>, oldestMs: number): Promise<Set<string>> {
     const { archive, watch, signal } = this.#options;
     const lenders = new Set(borrowedBy(watch.image.snapshot().partitions).map(({ clusterId }) => clusterId));

@@ -1,7 +1,10 @@
 /**
- * Finds the objects of remote logs that nothing can read any longer. They may be the only copy of their records, so it
- * needs proof, which stays valid however outdated this broker's metadata is: a remote log's start never decreases, and a
- * deleted topic never returns. That proof says nothing about a copy of the cluster, which is what `isAllowed` is for.
+ * Finds the objects of remote logs that nothing can read any longer. Such an object may be the only copy of its
+ * records, so this relies only on facts that remain true however outdated this broker's metadata is: the start of a
+ * remote log never decreases, and a deleted topic never returns. For example, an object that ends at offset 500 expires
+ * once the log starts at 500 or later in both the metadata and the oldest kept point.
+ *
+ * These facts say nothing about a copy of the cluster that shares the store, so `isAllowed` checks for one.
  */
 import type { MetadataSnapshotImage } from '@fleetmq/metadata';
 import type { PointName } from '../../domain/backup/names.ts';
@@ -12,19 +15,19 @@ import { objectsPast, type RemoteObject } from '../store/remote-objects.ts';
 import { borrowedBy, borrowedByPoints, lentStarts } from './borrowed-logs.ts';
 
 export interface RemoteReferences {
-  /** The metadata from before the points were listed. */
+  /** The cluster's metadata, which must have been taken before the points were listed. */
   readonly live: Pick<MetadataSnapshotImage, 'version' | 'partitions'>;
-  /** Called after the listing, and only if the store has remote logs. */
+  /** Returns whether remote logs may expire. It is called after they were listed, and only if the store has any. */
   readonly isAllowed: () => Promise<boolean>;
   readonly oldest: readonly Point[];
   readonly newest: PointName;
-  /** The kept points, oldest first. Those of a restored topic may refer to the objects of another one. */
+  /** The kept points, oldest first. A restored topic in one of them may borrow the objects of another topic. */
   readonly kept?: readonly PointName[];
 }
 
 const keysPerPage = 1_000;
 
-/** Yields pages of keys to delete. */
+/** Yields the keys of the expired objects, one page at a time. */
 export async function* expiredRemoteKeys(
   archive: Archive,
   { live, isAllowed, oldest, newest, kept = [] }: RemoteReferences,
@@ -55,13 +58,16 @@ export async function* expiredRemoteKeys(
   }
 }
 
-/** Yields the keys of all the cluster's remote logs. */
+/** Yields the keys of all objects in the cluster's remote logs, one page at a time. */
 export async function* allRemoteKeys(archive: Archive, signal: AbortSignal): AsyncGenerator<string[]> {
   for (const partition of await archive.list('remote', parseRemoteDirectory, signal))
     yield* keysWhile(archive, partition, () => true, signal);
 }
 
-/** If all objects are expired, the last key is that of their directory. */
+/**
+ * Yields the keys of a partition's objects, up to the first object that has not expired. If all have expired, it also
+ * yields the key of their directory.
+ */
 async function* keysWhile(
   archive: Archive,
   partition: PartitionRef,

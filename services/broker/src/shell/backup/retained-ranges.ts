@@ -1,6 +1,7 @@
 /**
- * Leaves out of a restore the oldest objects, if the retention that it was asked for would delete them anyway. It judges by
- * names alone, and keeps an object unless all its records have expired.
+ * Removes the oldest objects from a restore, if the retention that was requested for it would delete their records
+ * anyway. For example, a restore with a retention of one day does not download last month's chunks. It decides by the
+ * objects' names alone, and keeps an object unless all of its records have expired.
  */
 import type { RemoteLog } from '@fleetmq/metadata';
 import { mapConcurrently } from '@fleetmq/shared/internal';
@@ -12,7 +13,7 @@ import type { ReaderOptions } from '../store/range-reader.ts';
 import { type CountedObject, remoteSpans } from '../store/remote-objects.ts';
 
 export interface Retention {
-  /** The bytes to keep of each partition. */
+  /** The number of bytes to keep of each partition. */
   readonly bytes: number;
   /** Records from before this time have expired. */
   readonly oldestMs: number;
@@ -20,7 +21,7 @@ export interface Retention {
 
 const searchesMax = 16;
 
-/** Returns the ranges in the same order. Those without a retention stay as they are. */
+/** Returns the shortened ranges, in the same order. A range for which there is no retention is returned unchanged. */
 export async function retainedRanges(
   ranges: readonly Range[],
   retentionOf: (range: Range) => Retention | undefined,
@@ -40,7 +41,7 @@ async function retained(
   { bytes, oldestMs }: Retention,
   reader: ReaderOptions,
 ): Promise<Range> {
-  // A chunk's records were appended before the next round began.
+  // A chunk's records were all appended before the next round began, so they have expired if a later round has.
   const expiredRound = reader.history.points.findLast(({ timeMs }) => timeMs < oldestMs)?.round ?? 0;
   let laterBytes = 0;
   for (const { chunk, startOffset, endOffset } of spansOf(withoutRemote(range), chunks).toReversed()) {
@@ -56,7 +57,7 @@ async function retained(
   return last === undefined ? range : startingAt(range, Math.min(last.endOffset, last.span.endOffset), last.endBytes);
 }
 
-/** A binary search, which takes one listing per step. */
+/** Finds the last expired object of a remote log by binary search, which takes one listing for each step. */
 async function lastExpired(
   range: Range & { readonly remote: RemoteLog },
   isExpired: (object: CountedObject) => boolean,

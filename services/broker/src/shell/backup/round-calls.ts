@@ -1,4 +1,7 @@
-/** The calls that the backup coordinator makes to all brokers in a round. A broker's failure affects only its partitions. */
+/**
+ * Makes the calls that the backup coordinator sends to all brokers in service during a round. A broker that fails does
+ * not keep the other brokers from uploading their partitions.
+ */
 import { BackupPeerService } from '@fleetmq/gen/broker/backup';
 import type { MetadataSnapshotImage } from '@fleetmq/metadata';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
@@ -18,7 +21,7 @@ export interface RoundCallOptions {
   readonly brokers: Pick<BrokerCalls, 'call'>;
   readonly timers: Timers;
   readonly intervalMs: number;
-  /** Ends the rounds. */
+  /** This signal aborts when the backup stops. */
   readonly signal: AbortSignal;
 }
 
@@ -26,15 +29,18 @@ interface Round {
   readonly term: Term;
   readonly snapshot: MetadataSnapshotImage;
   readonly tasks: readonly Task[];
-  /** See `UploadPartitionsRequest.keep_diverged`. */
+  /** Whether a log that differs from its backup fails its upload, instead of starting a new series. */
   readonly keepDiverged: boolean;
 }
 
 const readTimeoutMs = 2_000;
-/** The time that an upload may take beyond its budget, which is enough for a slow store to accept its last objects. */
+/** An upload call may take this long in addition to the interval, so that a slow store can accept its last objects. */
 const uploadTimeoutMs = 300_000;
 
-/** A broker that does not respond is left out. The local metadata gets a moment to catch up with the others'. */
+/**
+ * Reads the high watermarks from all brokers in service, and leaves out any broker that does not respond. If one of
+ * them has newer metadata, it waits briefly for this broker's metadata to catch up.
+ */
 export async function readWatermarks({ watch, brokers, timers, signal }: RoundCallOptions): Promise<Reading> {
   const versions = new Map<number, number>();
   const watermarks = new Map<string, Watermark>();
@@ -114,7 +120,11 @@ export async function uploadAll(
   return results;
 }
 
-/** Returns, by broker, how much each of its replicas may remove. Nothing may be removed while a base is being uploaded. */
+/**
+ * Returns for each broker the offsets up to which its replicas may delete and compact records. That is the end of the
+ * chunks in the newest point, so replicas only remove what a point in the store covers. A partition is left out, and
+ * may remove nothing, while its new series is not in a point yet or a base is being uploaded.
+ */
 function archivedOffsets({ point, positions }: Term, { partitions }: MetadataSnapshotImage) {
   const byBroker = new Map<number, { topicId: string; partition: number; offset: bigint }[]>();
   for (const { topicId, partition, replicas } of partitions) {

@@ -1,6 +1,9 @@
 /**
- * One coordinator's tenure: the positions that it continues from the newest restore point, and the points that it
- * writes. It also notices when something else writes to the same backup.
+ * A term is the period in which one coordinator writes to the backup. It continues the positions of the newest restore
+ * point, writes further points, and notices when another coordinator has written to the same backup.
+ *
+ * Invariants: a term has a higher number than every term that it found in the store, and it writes at most one point
+ * per round, so no point is ever overwritten.
  */
 
 import { create, equals } from '@bufbuild/protobuf';
@@ -14,7 +17,7 @@ import {
   ArchiveWitnessSchema,
 } from '@fleetmq/gen/broker/archive';
 import { equalValues, type MetadataSnapshotImage } from '@fleetmq/metadata';
-import { isDomainError, type Logger } from '@fleetmq/shared';
+import { assert, isDomainError, type Logger } from '@fleetmq/shared';
 import type { History } from '../../domain/backup/history.ts';
 import { formatPoint, type PointName, parsePoint } from '../../domain/backup/names.ts';
 import { firstOffsetOf, keyOf, type Position, type Range } from '../../domain/backup/position.ts';
@@ -29,39 +32,47 @@ export interface TermOptions {
   readonly archive: Archive;
   readonly localId: number;
   readonly metadataVersion: number;
-  /** This broker's previous term, or 0. Reusing it would reuse the names of its objects. */
+  /**
+   * The number of this broker's previous term, or 0. Using that number again would also reuse the names of its objects.
+   */
   readonly previousTerm: number;
   readonly continuity: Continuity;
-  /** Whether an administrator has said to continue whatever the store holds. */
+  /** Whether an administrator has said to continue the backup, whatever the store holds. */
   readonly isForced: boolean;
   readonly logger: Logger;
 }
 
-/** A term's remainder is its broker's, so two brokers that begin at once never write the same names. It is a prime. */
+/**
+ * A term's number is a multiple of this prime plus the broker's ID modulo the prime. For example, if brokers 1 and 2
+ * begin a term at the same time, they choose 998 and 999, so they never write objects with the same name.
+ */
 const termStride = 997;
 
 export class Term {
   readonly term: number;
-  /** The positions of all uploads so far, including those that no point has yet. */
+  /** The positions after all uploads so far, including uploads that no point refers to yet. */
   positions: ReadonlyMap<string, Position>;
-  /** The time of the latest round. */
+  /** The wall-clock time at which the latest round began to read the watermarks. */
   timeMs: number;
-  /** The time before which everything is in the store, or 0. */
+  /** Everything that was committed before this time is in the store. It is 0 if no round has ever been complete. */
   completeMs: number;
-  /** The time of the oldest point that the term found. */
+  /** The time of the oldest point that was in the store when the term began. */
   readonly startedMs: number | undefined;
   readonly #options: TermOptions;
   readonly #parent: PointName | undefined;
-  /** The newest point that the store should have, which is later than `#published` if that is unreadable. */
+  /** The newest point that the store is expected to have. It is later than `#published` if it could not be read. */
   #newest: PointName | undefined;
-  /** The last point whose write began. A write that seemed to fail can have succeeded. */
+  /** The last point that this term tried to write. It may be in the store even if the write seemed to fail. */
   #attempted: PointName | undefined;
   #published: Published | undefined;
   #round: number;
-  /** Whether the next point needs a new edition, as it does after a series has ended. */
+  /**
+   * Whether the next point must start a new edition even if the metadata is the same, as it must after a series has
+   * ended.
+   */
   #hasBreak = false;
   #damaged: readonly Range[] = [];
-  /** Set by `repair`, which may be called while a point is being written. */
+  /** `repair` sets this and not `#hasBreak`, because it may be called during a `publish`, which clears `#hasBreak`. */
   #needsEdition = false;
 
   private constructor(options: TermOptions, { newest, points }: History, published: Published | undefined) {
@@ -72,6 +83,7 @@ export class Term {
     this.#round = newest?.round ?? 0;
     const least = Math.max(options.metadataVersion, (newest?.term ?? 0) + 1, options.previousTerm + 1);
     this.term = Math.ceil(least / termStride) * termStride + (options.localId % termStride);
+    assert(this.term > Math.max(newest?.term ?? 0, options.previousTerm), `term ${this.term} was used before`);
     this.positions = published?.point.positions ?? new Map();
     this.timeMs = published?.point.timeMs ?? 0;
     this.completeMs =
@@ -79,7 +91,10 @@ export class Term {
     this.startedMs = points[0]?.timeMs;
   }
 
-  /** Continues from the newest point that can be read. Rejects with BackupHeld if the cluster must not. */
+  /**
+   * Begins a term from the newest point that can be read. It rejects with BackupHeld if the cluster must not continue
+   * it.
+   */
   static async begin(options: TermOptions, signal: AbortSignal): Promise<Term> {
     const { archive, continuity, isForced, logger } = options;
     const history = await archive.history(signal);
@@ -99,7 +114,8 @@ export class Term {
     await continuity.assertHasRemoteLogs(archive, isForced && history.newest === undefined, signal);
     if (!isForced && history.newest === undefined) await continuity.assertNew(archive);
     if (!isForced && published !== undefined) await continuity.assertContinues(published);
-    // A term that wrote no point, such as that of a copy of this cluster, may still have uploaded objects.
+    // The number must also exceed the last announced one. That term may have uploaded objects without writing a point,
+    // for example if it belonged to a copy of this cluster.
     const announced = new TextDecoder().decode(await archive.store.get(archive.termKey, signal));
     const previousTerm = Math.max(options.previousTerm, /^\d{1,11}$/.test(announced) ? Number(announced) : 0);
     const term = new Term({ ...options, previousTerm }, history, published);
@@ -107,7 +123,7 @@ export class Term {
     return term;
   }
 
-  /** The newest point that this term has written or continues. */
+  /** The newest point that this term has written, or before that the point from which it began. */
   get point(): Point | undefined {
     return this.#published?.point;
   }
@@ -116,13 +132,16 @@ export class Term {
     return this.#published?.metadata;
   }
 
-  /** Has the next round upload the metadata again, and start a new series for each of these ranges. */
+  /** Makes the next round upload the metadata again, and start a new series for the partition of each damaged range. */
   repair(damaged: readonly Range[]): void {
     this.#damaged = damaged;
     this.#needsEdition = true;
   }
 
-  /** Returns the positions that the next round continues. */
+  /**
+   * Returns the positions from which the next round continues, without those of the series that are known to be
+   * damaged.
+   */
   intactPositions(): ReadonlyMap<string, Position> {
     this.#hasBreak ||= this.#needsEdition;
     this.#needsEdition = false;
@@ -133,15 +152,18 @@ export class Term {
     return positions;
   }
 
-  /** Returns the number of the next round. */
+  /** Advances to the next round, and returns its number. */
   nextRound(): number {
     return ++this.#round;
   }
 
-  /** Returns false if another coordinator has written the store's newest point, or the store has lost points. */
+  /**
+   * Checks that the store's newest point is the one that this term expects. It returns false if another coordinator has
+   * written a newer point, or if the store has lost points.
+   */
   async isCurrent(signal: AbortSignal): Promise<boolean> {
     const { archive, logger } = this.#options;
-    // Other files that sort first, such as those that a file manager leaves, must not hide the points.
+    // The name of every point starts with 9. The prefix skips other files that would sort first, such as `.DS_Store`.
     const [listed] = await archive.list('points', parsePoint, signal, { prefix: '9', limit: 1 });
     const [found, expected, attempted] = [listed, this.#newest, this.#attempted].map(
       (each) => each && formatPoint(each),
@@ -155,8 +177,8 @@ export class Term {
       return false;
     }
     this.#newest = listed;
-    // An earlier coordinator's announcement may have replaced this one's, and the other brokers then refuse to upload.
-    // So do the leaders that copy borrowed objects, even if the cluster is idle.
+    // A deposed coordinator's late announcement may have overwritten this term's. The other brokers would then refuse
+    // to upload, and to copy borrowed objects, so the term is announced again while either is unfinished.
     const isUploading = ({ behindSinceMs, remote }: Position): boolean =>
       behindSinceMs !== 0 || borrowedSpans(remote).length > 0;
     if ([...this.positions.values()].some(isUploading)) await this.#announce(signal);
@@ -181,7 +203,10 @@ export class Term {
     return this.completeMs;
   }
 
-  /** Returns the metadata of the next point. Deleted topics are listed until `oldestMs`. */
+  /**
+   * Returns the metadata for the next point. It lists a deleted topic until the last point with it is older than
+   * `oldestMs`.
+   */
   nextMetadata(
     snapshot: MetadataSnapshotImage,
     identity: ArchiveIdentity | undefined,
@@ -191,16 +216,17 @@ export class Term {
     return { ...archiveMetadata(snapshot, deletions), ...(identity && { identity }) };
   }
 
-  /** Whether the point of the latest round would only repeat the last one. */
+  /** Returns whether the point of the latest round would have the same content as the last point. */
   repeats(metadata: ArchiveMetadata, isComplete: boolean): boolean {
     const last = this.point?.positions;
-    // Two idle copies of a cluster would otherwise replace each other's points forever.
+    // A point that this broker ID wrote in another term counts too. Otherwise, two idle copies of a cluster would keep
+    // replacing each other's points.
     const term = this.point?.coordinatorId === this.#options.localId ? this.point.term : this.term;
     if (this.#sameEdition(metadata, isComplete, term) === undefined || last?.size !== this.positions.size) return false;
     return [...this.positions].every(([key, position]) => equalValues(position, last.get(key)));
   }
 
-  /** Writes the point of the latest round. */
+  /** Writes the point of the latest round, preceded by its metadata if the point starts a new edition. */
   async publish(
     metadata: ArchiveMetadata,
     metadataVersion: number,
@@ -209,14 +235,16 @@ export class Term {
   ): Promise<void> {
     const { archive, continuity, localId: coordinatorId } = this.#options;
     const { term, positions, timeMs } = this;
+    assert(this.#attempted?.round !== this.#round, `round ${this.#round} of the backup wrote two points`);
     const edition = this.#sameEdition(metadata, isComplete) ?? this.#round;
     const isSame = edition !== this.#round;
     const parent = { parentTerm: this.#parent?.term ?? 0, parentRound: this.#parent?.round ?? 0 };
     const name = { term, round: this.#round, ...parent, edition, timeMs, isComplete };
-    // A write that fails may still land, and expiry relies on no later point having an older edition.
+    // If this write fails, the point may still arrive. The next point must then start a new edition too, because expiry
+    // relies on editions never decreasing.
     this.#hasBreak ||= !isSame;
     if (!isSame) await archive.write(ArchiveMetadataSchema, archive.metadataKey(name), metadata, signal);
-    // The disks that a forced term finds in the last point are those of the history that it replaces.
+    // The first point of a forced term drops the earlier disk editions, which belong to the history that it replaces.
     const isReplacing = this.#options.isForced && this.point === this.#parent;
     const noted = await continuity.witness(name, isReplacing ? [] : (this.point?.diskEditions ?? []));
     const message = {
@@ -234,7 +262,10 @@ export class Term {
     await continuity.notePublished(metadata);
   }
 
-  /** Returns the last point's edition, unless the next needs a new one, which keeps both from being thinned out. */
+  /**
+   * Returns the last point's edition if the next point can share it, and otherwise undefined. When expiry thins out old
+   * points, it keeps those on both sides of a change of edition.
+   */
   #sameEdition(metadata: ArchiveMetadata, isComplete: boolean, term: number = this.term): number | undefined {
     const last = this.#published;
     if (last?.point.term !== term || last.point.isComplete !== isComplete || this.#hasBreak) return undefined;
@@ -258,7 +289,7 @@ export class Term {
   }
 }
 
-/** Returns the number of offsets that a point restores, by topic ID. */
+/** Returns the number of offsets that a point would restore of each topic, by topic ID. */
 export function offsetCounts({ positions }: Point): Map<string, number> {
   const counts = new Map<string, number>();
   for (const position of positions.values()) {

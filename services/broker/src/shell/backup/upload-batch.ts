@@ -1,11 +1,13 @@
 /**
- * The objects that one broker writes in one round. Full chunks are objects of their own, and the remainders of all
- * partitions share a tail, so requests grow with bytes and not with partitions. A position advances only once the
- * object is in the store.
+ * Writes the objects of one broker in one round. Each full chunk is an object of its own, and the remaining frames of
+ * all partitions share a tail. The number of requests therefore depends on the bytes, and not on the partitions: if
+ * 1,000 partitions have one small record each, the round writes a single tail.
+ *
+ * A partition's position advances only after the object with its frames has been stored.
  */
 import type { PartitionLog } from '@fleetmq/log';
 import { readTrailer } from '@fleetmq/record';
-import { type Clock, type DomainError, isDomainError } from '@fleetmq/shared';
+import { assert, type Clock, type DomainError, isDomainError } from '@fleetmq/shared';
 import { formatChunk, formatStamp, type Stamp } from '../../domain/backup/names.ts';
 import {
   afterBaseChunk,
@@ -16,7 +18,7 @@ import {
   type Uploaded,
 } from '../../domain/backup/position.ts';
 import type { Replica } from '../partitions/replica.ts';
-import type { Archive, Part } from '../store/archive.ts';
+import type { Archive } from '../store/archive.ts';
 import { type Run, readRun } from '../store/runs.ts';
 
 export interface UploadResult {
@@ -26,12 +28,14 @@ export interface UploadResult {
   storeFailed: boolean;
 }
 
-/** Returns the result of an upload that has stored nothing. */
+/** Returns the result of an upload that has not stored anything. */
 export function unchanged(position: Position, problem = ''): UploadResult {
   return { position, problem, diverged: false, storeFailed: false };
 }
 
-/** A partition that is being uploaded. `result.position` covers only what is in the store. */
+/**
+ * The upload of one partition in this round. `result.position` covers only the frames that are already in the store.
+ */
 export interface Job {
   readonly replica: Replica;
   readonly log: PartitionLog;
@@ -54,14 +58,18 @@ export class UploadBatch {
   #tail: { readonly result: UploadResult; readonly run: Run }[] = [];
   #tailBytes = 0;
   #tails = 0;
-  /** After a failure of the store, the other partitions do not each wait for their own. */
+  /**
+   * The store's first failure. The remaining partitions fail with it at once, instead of each waiting for a timeout.
+   */
   #storeFailure: DomainError | undefined;
 
   constructor(options: BatchOptions) {
     this.#options = options;
   }
 
-  /** Runs a step, and records its failure in the result. */
+  /**
+   * Runs a step of a partition's upload. If the step fails, it records the error in the result instead of rejecting.
+   */
   async attempt(result: UploadResult, step: () => Promise<void>): Promise<void> {
     try {
       if (this.#storeFailure !== undefined) throw this.#storeFailure;
@@ -74,6 +82,10 @@ export class UploadBatch {
     }
   }
 
+  /**
+   * Uploads the partition up to `targetOffset`, for as long as the round has time. It writes a chunk whenever the
+   * frames since the last chunk reach the size or the age limit, and adds the rest to the tail.
+   */
   async catchUp(job: Job, targetOffset: number, hasTime: () => boolean): Promise<void> {
     const { log, limits, result } = job;
     while (hasTime()) {
@@ -81,12 +93,13 @@ export class UploadBatch {
       const isOld = tailBytes > 0 && this.#options.clock.wallMs() - tailTimeMs >= limits.ageMs;
       if (endOffset >= targetOffset && !isOld) return;
       const room = Math.max(1, limits.bytes - tailBytes);
-      // A topic with small segments gets its chunks early, but a backlog must not cost it one request per segment.
+      // A topic with small segments has a lower chunk limit. A backlog is still read up to the full object size, so
+      // that it does not cost one request per segment.
       const bytesMin = Math.max(room, this.#options.objectBytes - tailBytes);
       const run = await readRun(job, series, endOffset, targetOffset, bytesMin);
       if (run.bytes < room && !isOld && log.compactedOffset <= chunkEndOffset)
         return await this.#addToTail(result, run);
-      // Records may have been deleted since the round began, and the chunk then starts after them.
+      // If records have been deleted since the round began, the chunk starts after them.
       const startOffset = Math.min(Math.max(result.position.startOffset, log.startOffset), endOffset);
       const earlier = await readRun(job, series, Math.max(chunkEndOffset, startOffset), endOffset);
       const uploaded = await this.#writeChunk(earlier, run);
@@ -110,7 +123,8 @@ export class UploadBatch {
   async flushTail(): Promise<void> {
     const { archive, stamp, localId, clock, signal } = this.#options;
     const entries = this.#tail;
-    [this.#tail, this.#tailBytes] = [[], 0];
+    this.#tail = [];
+    this.#tailBytes = 0;
     if (entries.length === 0) return;
     const key = archive.keyOf('tails', formatStamp(stamp, localId, this.#tails++));
     const parts = entries.flatMap(({ run }) => run.parts);
@@ -131,7 +145,7 @@ export class UploadBatch {
     if (this.#tailBytes >= this.#options.objectBytes) await this.flushTail();
   }
 
-  /** Returns undefined if the runs are empty, because their records have been deleted. */
+  /** Writes the runs as one chunk. It writes nothing and returns undefined if all their records have been deleted. */
   async #writeChunk(...runs: Run[]): Promise<Uploaded | undefined> {
     const { archive, stamp, signal } = this.#options;
     const parts = runs.flatMap((run) => run.parts);
@@ -147,9 +161,11 @@ export class UploadBatch {
   }
 }
 
-/** Frees the memory of a run that has been uploaded, which must not be empty. */
+/** Frees the memory of a run that has been uploaded, and returns its summary. The run must not be empty. */
 function release({ parts, leases, bytes }: Run): Uploaded {
-  const { endOffset, batchChecksum: lastChecksum } = readTrailer((parts.at(-1) as Part).frames);
+  const last = parts.at(-1);
+  assert(last !== undefined, 'the backup uploaded a run without frames');
+  const { endOffset, batchChecksum: lastChecksum } = readTrailer(last.frames);
   for (const lease of leases) lease?.release();
   return { endOffset, bytes, lastChecksum };
 }

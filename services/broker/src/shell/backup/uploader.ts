@@ -1,9 +1,9 @@
 /**
- * The leader's part in a round of the backup: it uploads committed frames, starting at the position that the
- * coordinator sends, and returns the new position. It keeps no state that matters after a restart.
+ * Performs a leader's part in a round of the backup. It uploads committed frames from the position that the coordinator
+ * sends, and returns the new position. It keeps no state that would be missed after a restart.
  *
- * It never uploads a frame at or above the high watermark, so a deposed leader's upload is harmless. It holds at most
- * one chunk per worker and one tail in memory, and no write ever waits for it.
+ * It rejects a target above its high watermark, so it uploads only committed frames, and a deposed leader's upload is
+ * harmless. It holds at most one chunk per worker and one tail in memory, and producers never wait for it.
  */
 
 import type { PartitionLog } from '@fleetmq/log';
@@ -34,9 +34,9 @@ export interface UploaderOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly limits: ChunkLimits;
-  /** No new object is started after this long, so that a large backlog is uploaded over several rounds. */
+  /** The uploader starts no further object after this much time, so a large backlog is spread over several rounds. */
   readonly budgetMs: number;
-  /** The same for bases, which the round's restore point need not wait for. */
+  /** The corresponding budget for uploading bases. It is shorter, because a point is complete without them. */
   readonly baseBudgetMs: number;
 }
 
@@ -47,7 +47,7 @@ export interface Upload {
 }
 
 export interface UploadRound extends Stamp {
-  /** See `UploadPartitionsRequest.keep_diverged`. */
+  /** Whether a log that differs from its backup fails its upload, instead of starting a new series. */
   readonly keepDiverged?: boolean;
 }
 
@@ -55,7 +55,9 @@ const workers = 3;
 
 export class Uploader {
   readonly #options: UploaderOptions;
-  /** Identifies the uploads that each log is known to continue. */
+  /**
+   * For each log, this holds the token of the last upload, so that the log need not be compared again in every round.
+   */
   readonly #verified = new WeakMap<PartitionLog, string>();
   #archived = new WeakMap<Replica, number>();
   readonly #requested = new WeakMap<Replica, number>();
@@ -64,12 +66,17 @@ export class Uploader {
     this.#options = options;
   }
 
-  /** Retention and compaction must leave the replica's records from this offset on. */
+  /**
+   * Returns the first offset of the replica that retention and compaction must keep, because the backup may still need
+   * it.
+   */
   archivedOffset(replica: Replica): number {
     return this.#archived.get(replica) ?? 0;
   }
 
-  /** Has the records before the offset put into chunks without further delay, so that they can leave the disk. */
+  /**
+   * Makes the next round put the records before this offset into a chunk, so that they can be removed from the disk.
+   */
   requestChunks(replica: Replica, offset: number): void {
     this.#requested.set(replica, offset);
   }
@@ -82,7 +89,7 @@ export class Uploader {
     }
   }
 
-  /** Returns one result per upload. */
+  /** Uploads the partitions, and returns one result for each, in the order of `uploads`. */
   async upload(
     archive: Archive,
     stamp: UploadRound,
@@ -95,7 +102,7 @@ export class Uploader {
     const hasTime = (): boolean => clock.monotonicMs() < deadlineMs;
     const results = uploads.map(({ position }) => unchanged(position));
     const jobs: Job[] = [];
-    // Small backlogs go first, so that a large one does not delay them.
+    // The smallest backlogs are uploaded first, so that one large backlog does not use up the time of all the others.
     const queue = [...uploads.entries()].sort(([, a], [, b]) => backlogOf(a) - backlogOf(b));
     await mapConcurrently(queue, workers, async ([index, upload]) => {
       const result = results[index] as UploadResult;
@@ -114,16 +121,20 @@ export class Uploader {
         leaderEpoch,
         result,
       } = job;
-      // This is read last, so that it reaches the local start that the position has.
+      // The remote log is read after the upload, so that it reaches at least the local log start that the position has.
       if (remote !== undefined) result.position = { ...result.position, remote };
-      // A failure only delays the base, and the partition is complete without it.
+      // The partition is complete without a new base, so a failure is recorded in a copy of the result and then
+      // ignored.
       if (result.problem === '') await batch.attempt({ ...result }, () => this.#rebase(job, batch, hasTime));
       this.#verified.set(log, tokenOf(stamp, leaderEpoch, result.position));
     }
     return results;
   }
 
-  /** Checks that this broker leads the partition, and starts a new series unless the log continues the old one. */
+  /**
+   * Checks that this broker leads the partition, and decides whether its log continues the position's series. If not,
+   * as after an unclean election, it starts a new series at the start of the log.
+   */
   async #resume(
     { position, leaderEpoch, targetOffset }: Upload,
     result: UploadResult,
@@ -140,7 +151,8 @@ export class Uploader {
     let continues =
       position.series !== 0 && position.uncleanEpoch === uncleanEpoch && log.startOffset <= position.endOffset;
     if (continues && isFirst) {
-      // Each replica compacts on its own, so the rest of this log may lack a tombstone that the uploaded part needs.
+      // Each replica compacts independently. If this log was compacted past the uploaded chunks, it may have dropped
+      // the tombstone for a record that is already in the backup, and a restore would bring that record back.
       const isMixed =
         log.compactedOffset > position.chunkEndOffset ||
         (replica.config.compacts && position.behindSinceMs === neverComplete);
@@ -150,18 +162,23 @@ export class Uploader {
     }
     result.diverged ||= position.uncleanEpoch > uncleanEpoch;
     if (result.diverged && stamp.keepDiverged) throw new DomainError('STALE_EPOCH', 'its log differs from its backup');
-    // A new leader's log may start earlier than the old one's, with records that the remote log has too.
+    // A new leader's log can start before the old leader's. The series keeps its start, because the remote log has
+    // those earlier records.
     const startOffset = Math.max(position.startOffset, log.startOffset);
     if (continues) result.position = { ...position, ...(isFirst && noNextBase), startOffset };
     else result.position = { ...emptyPosition(position, this.#newSeries(), log.startOffset), uncleanEpoch };
     const limits = chunkLimitsOf(this.#options.limits, replica.config);
     const isRequested = (this.#requested.get(replica) ?? 0) > result.position.chunkEndOffset;
-    // A follower's segments end at other offsets, so it may wait for these tails although the leader does not.
+    // Tails that exceed `retention.bytes` become a chunk at once. A follower's segments end at different offsets, so
+    // its retention may be waiting for these records even if the leader's is not.
     const isInExcess = log.config.retentionBytes >= 0 && result.position.tailBytes > log.config.retentionBytes;
     return { replica, log, leaderEpoch, result, limits: isRequested || isInExcess ? { ...limits, ageMs: 0 } : limits };
   }
 
-  /** Uploads the compacted log as a new base. Compaction pauses meanwhile, so that all its chunks fit together. */
+  /**
+   * Uploads the compacted log as a new base. Compaction is paused meanwhile, so that all chunks of the base are
+   * consistent.
+   */
   async #rebase(job: Job, batch: UploadBatch, hasTime: () => boolean): Promise<void> {
     const { replica, log, result, limits } = job;
     const { position } = result;
@@ -172,7 +189,8 @@ export class Uploader {
       result.position = withNextBase(position, this.#newSeries());
     }
     this.#archived.delete(replica);
-    // Compaction may have relied on a commit that this round's point lacks, so the upload starts in the next round.
+    // The upload of a new base begins in the next round, because compaction may have relied on a commit that this
+    // round's point does not include yet.
     if (position.nextBaseSeries === 0) return;
     while (result.position.nextBaseSeries !== 0 && hasTime()) await batch.writeBaseChunk(job);
   }
@@ -182,7 +200,10 @@ export class Uploader {
   }
 }
 
-/** A log is compared with its position again whenever one of these has changed, as after a lost response. */
+/**
+ * Returns a token for an upload. When it changes, as after a lost response, the log is compared with its position
+ * again.
+ */
 function tokenOf({ term }: Stamp, leaderEpoch: number, { series, nextBaseSeries }: Position): string {
   return `${term} ${leaderEpoch} ${series} ${nextBaseSeries}`;
 }
@@ -191,7 +212,10 @@ function backlogOf({ position, targetOffset }: Upload): number {
   return targetOffset - position.endOffset;
 }
 
-/** Whether the last frame that was uploaded is in the log. A frame that was deleted or compacted cannot be compared. */
+/**
+ * Returns whether the log has the last frame that was uploaded, judging by its checksum. If that frame has been deleted
+ * or compacted, it cannot be compared, and the result is true.
+ */
 async function endsWith(
   log: PartitionLog,
   { startOffset, endOffset, lastChecksum }: Position,
@@ -201,6 +225,6 @@ async function endsWith(
   if (endOffset <= Math.max(startOffset, log.startOffset, log.compactedOffset)) return true;
   const { bytes } = await log.read({ from: (endOffset - 1) as Offset, upTo: endOffset as Offset, maxBytes: 1 });
   const cursor = new FrameCursor(bytes);
-  // A read clips a gap, which changes its checksum.
+  // A gap is not compared, because reading part of a gap changes its checksum.
   return cursor.next() === 'frame' && (isGap(cursor) || cursor.trailer.batchChecksum === lastChecksum);
 }

@@ -1,4 +1,6 @@
-/** Reads, writes and lists one cluster's objects in the store. docs/internals/backup.md describes them. */
+/**
+ * Reads, writes and lists the objects of one cluster in the store. docs/internals/backup.md describes these objects.
+ */
 
 import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import {
@@ -35,20 +37,20 @@ export type Directory =
 export interface Point extends PointName {
   readonly coordinatorId: number;
   readonly metadataVersion: number;
-  /** See `ArchivePoint.edition_noted`. */
+  /** Whether all brokers in service noted the point's edition on their disks before the point was written. */
   readonly isEditionNoted: boolean;
   readonly diskEditions: readonly DiskEdition[];
-  /** Keyed by `keyOf`. */
+  /** The position of each partition, by `keyOf`. */
   readonly positions: ReadonlyMap<string, Position>;
 }
 
-/** Consecutive frames of one partition. */
+/** A part holds consecutive frames of one partition. Chunks and tails consist of parts. */
 export type Part = Omit<Plain<ArchivePart>, 'length'> & { readonly frames: Uint8Array };
 
-/** A part, and the position of its frames in a chunk or a tail. */
+/** Describes a part, with the byte position of its frames in the chunk or tail. */
 export type IndexEntry = Plain<ArchivePart> & { readonly position: number };
 
-/** The index of a tail with several hundred partitions fits. */
+/** The first read of an index requests this many bytes, which is enough for a tail with several hundred partitions. */
 const indexGuessBytes = 64 * 1024;
 const keysPerPage = 1_000;
 
@@ -66,18 +68,24 @@ export class Archive {
     this.#otherStore = otherStore;
   }
 
-  /** Returns another cluster's archive in the same store. */
+  /** Returns the archive of another cluster in the same store. */
   of(clusterId: string): Archive {
     return new Archive(this.store, clusterId, this.checksum, this.#otherStore);
   }
 
-  /** Returns the archive that has the objects of a borrowed span, or undefined if the broker lacks its store. */
+  /**
+   * Returns the archive from which a restored topic borrows a span of its remote log, or undefined if that archive is
+   * in a store that this broker is not configured with.
+   */
   lender({ clusterId, store }: RemoteSource): Archive | undefined {
     if (store === '') return this.of(clusterId);
     return this.#otherStore && new Archive(this.#otherStore, clusterId, this.checksum, this.store);
   }
 
-  /** Returns the same archive for a caller that may read a lot, and so must not use the budget of uploads. */
+  /**
+   * Returns the same archive for a caller that may read a lot, such as a restore. Its requests use the `reads` budget,
+   * so they cannot delay uploads.
+   */
   forReads(): Archive {
     return new Archive(
       forReads(this.store),
@@ -91,19 +99,25 @@ export class Archive {
     return `${this.clusterId}/${directory}/${name}`;
   }
 
-  /** This object holds the current term, which shows the other brokers that they see the coordinator's store. */
+  /** The key of the object in which the coordinator announces its term. Other brokers read it to check their store. */
   get termKey(): string {
     return `${this.clusterId}/term`;
   }
 
-  /** Whether this is the store of the term's coordinator. A deposed one may have overwritten the term's announcement. */
+  /**
+   * Returns whether this is the store that the term's coordinator writes to. A deposed coordinator may have overwritten
+   * the announcement, so it is also enough if the newest point belongs to the term.
+   */
   async showsTerm(term: number, signal: AbortSignal): Promise<boolean> {
     if (new TextDecoder().decode(await this.store.get(this.termKey, signal)) === String(term)) return true;
     const [newest] = await this.list('points', parsePoint, signal, { prefix: '9', limit: 1 });
     return newest?.term === term;
   }
 
-  /** Lists the objects whose names `parse` accepts. The options refer to those names, not to keys. */
+  /**
+   * Lists the objects whose names `parse` accepts. `prefix` and `after` refer to names within the directory, not to
+   * keys.
+   */
   async list<Name extends object>(
     directory: Directory,
     parse: (name: string) => Name | undefined,
@@ -121,7 +135,10 @@ export class Archive {
     return found;
   }
 
-  /** Yields all names in a directory in pages, in any order. The caller may delete them meanwhile. */
+  /**
+   * Yields the names of all objects in a directory, in pages and in any order. The caller may delete them during the
+   * scan.
+   */
   async *scan(directory: Directory, signal: AbortSignal): AsyncGenerator<string[]> {
     const base = this.keyOf(directory, '');
     if (this.store.scan !== undefined) {
@@ -132,7 +149,7 @@ export class Archive {
       yield page.map(({ key }) => key.slice(base.length));
   }
 
-  /** Without `firstLimit`, the first page has everything. */
+  /** Yields the pages of a listing. If `firstLimit` is undefined, the whole listing is returned as a single page. */
   async *#pages(
     prefix: string,
     start: string | undefined,
@@ -150,12 +167,15 @@ export class Archive {
     }
   }
 
-  /** Reads an object that should exist. A store's replica or cache may miss it once, so it is requested twice. */
+  /**
+   * Reads an object that should exist. If it is not found, it is requested once more, because a replica or a cache of
+   * the store can briefly lack it.
+   */
   async fetch(key: string, signal: AbortSignal, range?: ByteRange): Promise<Uint8Array | undefined> {
     return (await this.store.get(key, signal, range)) ?? this.store.get(key, signal, range);
   }
 
-  /** Returns the store's claims on the history with this name, newest first. */
+  /** Returns the claims on the history with this `backup.name`, newest first. */
   async claims(name: string, signal: AbortSignal, options?: ListOptions): Promise<Claim[]> {
     const directory = claimsDirectory(name);
     const objects = await this.store.list(`${directory}9`, signal, options);
@@ -166,7 +186,7 @@ export class Archive {
     return new History(await this.list('points', parsePoint, signal));
   }
 
-  /** Rejects with BACKUP_CORRUPT if the object is missing or corrupt. */
+  /** Reads and decodes an object. It rejects with BACKUP_CORRUPT if the object is missing or corrupt. */
   async read<Schema extends DescMessage>(
     schema: Schema,
     key: string,
@@ -201,7 +221,7 @@ export class Archive {
     return this.read(ArchiveMetadataSchema, this.metadataKey(point), signal);
   }
 
-  /** Writes a chunk or a tail. `keyFor` receives the object's size. */
+  /** Writes a chunk or a tail. `keyFor` receives the object's size, which is part of a chunk's name. */
   writeParts(keyFor: (size: number) => string, parts: readonly Part[], signal: AbortSignal): Promise<void> {
     const pieces = [
       sealEnvelope(ArchiveIndexSchema, { parts: parts.map(partMessage) }, this.checksum),
@@ -210,14 +230,16 @@ export class Archive {
     return this.store.put(keyFor(pieces.reduce((sum, { length }) => sum + length, 0)), pieces, signal);
   }
 
-  /** Reads only the index of a chunk or a tail. Rejects like `read`. */
+  /** Reads only the index of a chunk or a tail. It rejects with BACKUP_CORRUPT if the index is missing or corrupt. */
   async readIndex(key: string, signal: AbortSignal): Promise<IndexEntry[]> {
     const first = await this.fetch(key, signal, { start: 0, length: indexGuessBytes });
     const length = first?.length === indexGuessBytes ? envelopeLength(first) : 0;
     return this.indexOf(key, length > indexGuessBytes ? await this.fetch(key, signal, { start: 0, length }) : first);
   }
 
-  /** Decodes the index at the start of a chunk or a tail. Throws like `read`. */
+  /**
+   * Decodes the index at the start of a chunk or a tail. It throws BACKUP_CORRUPT if the index is missing or corrupt.
+   */
   indexOf(key: string, bytes: Uint8Array | undefined): IndexEntry[] {
     return entriesOf(openEnvelope(ArchiveIndexSchema, key, bytes, this.checksum), bytes as Uint8Array);
   }
@@ -227,7 +249,10 @@ export function partMessage(part: Part): ArchivePart {
   return fromPlain(ArchivePartSchema, { ...part, length: part.frames.length });
 }
 
-/** Locates the parts of the index that `bytes` start with. */
+/**
+ * Returns each part of an index with its byte position. `bytes` must start with the encoded index, which the parts
+ * follow.
+ */
 export function entriesOf({ parts }: ArchiveIndex, bytes: Uint8Array): IndexEntry[] {
   let end = envelopeLength(bytes);
   return parts.map((part) => {

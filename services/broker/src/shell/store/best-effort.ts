@@ -1,7 +1,7 @@
-/** For work that may be late or fail without stopping the backup. */
+/** Helpers for work that is allowed to time out or fail without stopping the backup. */
 import { DomainError, isDomainError, type Timers } from '@fleetmq/shared';
 
-/** The signal of `work` aborts with TIMEOUT after `timeoutMs`. */
+/** Runs `work` with a signal that aborts with a TIMEOUT error after `timeoutMs`. */
 export async function withDeadline<Result>(
   timers: Timers,
   timeoutMs: number,
@@ -16,7 +16,7 @@ export async function withDeadline<Result>(
   }
 }
 
-/** Any other error is a bug, and is thrown again. */
+/** Ignores a DomainError. Any other error is a bug, and is thrown again. */
 export function ignoreDomainError(error: unknown): void {
   if (!isDomainError(error)) throw error;
 }

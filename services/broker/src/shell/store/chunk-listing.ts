@@ -1,6 +1,6 @@
 /**
- * Lists the chunks that ranges may need. A tiered partition's chunks also repeat much of its remote log, so only those
- * from about the range's start on are listed.
+ * Lists the chunks that may be needed to read a set of ranges. The older chunks of a tiered partition duplicate its
+ * remote log, so for such a partition the listing starts near the end of the remote log.
  */
 import { mapConcurrently } from '@fleetmq/shared/internal';
 import type { History } from '../../domain/backup/history.ts';
@@ -26,7 +26,7 @@ export async function listChunks(ranges: readonly Range[], listing: Listing): Pr
   );
   const topicIds = new Set(others.map(({ topicId }) => topicId));
   const keys = new Set(others.map(keyOf));
-  // A few topics are listed singly, because the others may have far more chunks.
+  // If only a few topics are wanted, each is listed separately, because the other topics may have far more chunks.
   const prefixes = topicIds.size <= (tiered.length > 0 ? 4 * listingsMax : 3) ? [...topicIds] : [''];
   const [ofTopics, recent] = await Promise.all([
     mapConcurrently(prefixes, listingsMax, (prefix) => archive.list('chunks', parseChunk, signal, { prefix })),
@@ -36,8 +36,9 @@ export async function listChunks(ranges: readonly Range[], listing: Listing): Pr
 }
 
 /**
- * Names sort by their start offsets, so it goes further back until it has a chunk that reaches the range's start. Even a
- * series' first chunk can begin before that, because a log may start within a frame.
+ * Lists a tiered partition's chunks from the end of its remote log on. Names sort by start offset, and the chunk that
+ * holds the first wanted offset can start much earlier, so the listing is repeated from further back until it has that
+ * chunk. Even the first chunk of a series can start before the series, because a log can start inside a frame.
  */
 async function recentChunks(range: Range, { archive, history, signal }: Listing): Promise<ListedChunk[]> {
   const start = Math.min(withoutRemote(range).startOffset, range.chunkEndOffset);

@@ -1,14 +1,14 @@
-/** Counts the requests to the backup's store, and notices when it stops responding. */
+/** Wraps the backup's store to count its requests, and to notice when it stops responding. */
 import type { Clock } from '@fleetmq/shared';
 import type { MetricsRegistry } from '@fleetmq/shared/node';
 import type { ObjectStore } from './object-store.ts';
 
 export interface MeteredStore extends ObjectStore {
-  /** How long requests have been in flight without any of them ending. */
+  /** Returns how long requests have been in flight without any of them ending, or 0 if none is in flight. */
   silentMs(): number;
 }
 
-/** The metrics exist even without a store. */
+/** Registers the metrics and wraps the store. The metrics are registered even if there is no store. */
 export function meteredStore(
   store: ObjectStore | undefined,
   registry: MetricsRegistry,

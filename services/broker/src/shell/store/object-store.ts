@@ -1,12 +1,16 @@
 /**
- * The port through which backups reach their store. `stores/` implements it for S3 and for a directory.
+ * The port through which the backup and tiered storage reach their store. `stores/` implements it for S3 and for a
+ * directory.
  *
- * Every method ends in bounded time, and promptly once its signal aborts. Other failures are BACKUP_STORE_FAILED, with a
- * message that names the store and the cause, and never a credential.
+ * Every method ends within a limited time, and promptly once its signal aborts. Any other failure is a
+ * BACKUP_STORE_FAILED error, whose message names the store and the cause, and never contains a credential.
  */
 import { DomainError } from '@fleetmq/shared';
 
-/** The store works, but cannot read or delete particular objects, which may be archived, locked or damaged. */
+/**
+ * The store itself works, but it cannot read or delete certain objects, for example because they are archived or
+ * locked.
+ */
 export class ObjectFailure extends DomainError {
   constructor(message: string) {
     super('BACKUP_STORE_FAILED', message);
@@ -14,7 +18,7 @@ export class ObjectFailure extends DomainError {
 }
 
 export interface StoredObject {
-  /** The full key. It ends with `/` for a directory, whose size is 0. */
+  /** The object's full key. The key of a directory ends with `/`, and its size is 0. */
   readonly key: string;
   readonly size: number;
 }
@@ -22,7 +26,7 @@ export interface StoredObject {
 export interface ListOptions {
   /** Lists only the keys that sort after this one. */
   readonly after?: string;
-  /** Default: all. */
+  /** The maximum number of entries to return. By default, there is no limit. */
   readonly limit?: number;
 }
 
@@ -32,32 +36,43 @@ export interface ByteRange {
 }
 
 /**
- * Each budget has its own slots. `reads` is for consumers, restores and verification, and `uploads` for everything that the
- * backup and offloading need to make progress, including their own listings and reads.
+ * A budget limits the number of concurrent requests, so that heavy reading cannot delay uploads. `reads` is for
+ * consumers, restores and verification. `uploads` is for all requests that the backup and offloading need to make
+ * progress, including their own listings and reads.
  */
 export type Budget = 'reads' | 'uploads';
 
-/** Keys are relative to the store's URL, and consist of ASCII names that are separated by `/`. The default budget is `uploads`. */
+/**
+ * A key is relative to the store's URL, and consists of ASCII names separated by `/`. The default budget is `uploads`.
+ */
 export interface ObjectStore {
-  /** Stores the pieces as one object, durably and atomically. They must stay unchanged until the promise settles. */
+  /**
+   * Stores the pieces as one object, durably and atomically. The caller must not change them until the promise settles.
+   */
   put(key: string, pieces: readonly Uint8Array[], signal: AbortSignal): Promise<void>;
   /**
-   * Returns undefined if there is no such object, and fewer bytes than the range, or none, if the object ends earlier.
-   * The caller owns the result's whole buffer, and may free it.
+   * Reads an object or a range of it, and returns undefined if the object does not exist. If the object ends before the
+   * range does, the result is shorter or empty. The caller owns the result's whole buffer, and may free it.
    */
   get(key: string, signal: AbortSignal, range?: ByteRange, budget?: Budget): Promise<Uint8Array | undefined>;
-  /** Lists the objects and directories whose keys start with `prefix`, in ascending order. It does not descend. */
+  /**
+   * Lists the objects and directories whose keys start with `prefix`, in ascending order, without entering the
+   * directories.
+   */
   list(prefix: string, signal: AbortSignal, options?: ListOptions, budget?: Budget): Promise<StoredObject[]>;
-  /** Yields the keys of a directory's objects in pages, in any order. Without it, callers page through `list`. */
+  /**
+   * Yields the keys of a directory's objects, in pages and in any order. If a store lacks this method, callers use
+   * `list`.
+   */
   scan?(directory: string, signal: AbortSignal): AsyncIterable<readonly string[]>;
   /**
-   * Keys that do not exist are ignored. A key that ends with `/` removes a directory if it is empty. An `ObjectFailure`
-   * means that some objects remain, and that the others were deleted.
+   * Deletes the objects, and ignores keys that do not exist. A key that ends with `/` removes that directory if it is
+   * empty. If it rejects with an `ObjectFailure`, some objects remain, but all others have been deleted.
    */
   delete(keys: readonly string[], signal: AbortSignal): Promise<void>;
 }
 
-/** Returns the same store, with its reads and listings in the readers' budget. */
+/** Returns a view of the store whose reads and listings use the `reads` budget. */
 export function forReads(store: ObjectStore): ObjectStore {
   return {
     put: (...args) => store.put(...args),

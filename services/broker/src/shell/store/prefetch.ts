@@ -1,10 +1,10 @@
-/** Overlaps requests to the store, whose latency is high, within a limit on memory. */
+/** Hides the store's high latency by running several requests at once, within a limit on their memory. */
 import { scaleToMemory } from '@fleetmq/shared/runtime/memory-limit';
 
 const requestsMax = 16;
 const bytesMax = scaleToMemory(48, 8) * 1024 * 1024;
 
-/** Yields each item with its result, in order, while later ones are being fetched. `items` is consumed lazily. */
+/** Yields each item with its result, in order, while later items are already being fetched. It reads `items` lazily. */
 export async function* prefetch<Item, Result>(
   items: Iterable<Item> | AsyncIterable<Item>,
   sizeOf: (item: Item) => number,
@@ -19,7 +19,8 @@ export async function* prefetch<Item, Result>(
   };
   for await (const item of items) {
     const result = fetch(item);
-    // The failure is thrown when its turn comes, and ignored if the caller has left by then.
+    // A failure is thrown when its item is yielded. If the caller stops before that, it must not become an unhandled
+    // rejection.
     result.catch(() => undefined);
     pending.push({ item, result });
     bytes += sizeOf(item);

@@ -1,7 +1,10 @@
 /**
- * Reads ranges of offsets from a backup: first from remote logs, then from chunks, and then from the tails, each of which
- * is read once for all ranges. Every offset of a range is reported exactly once and in order, as verified frames or as
- * missing. Different ranges are interleaved.
+ * Reads ranges of offsets from a backup. It reads the remote logs first, then the chunks, and then the tails, and it
+ * reads each tail only once for all ranges.
+ *
+ * Every offset of a range is reported exactly once and in order, either in verified frames or as missing. For example,
+ * if the middle one of three chunks is lost, the caller receives frames, then the missing offsets, and then frames
+ * again. The events of different ranges are interleaved.
  */
 import { FrameCursor } from '@fleetmq/record';
 import { type Checksum, isDomainError } from '@fleetmq/shared';
@@ -22,7 +25,9 @@ export interface Missing {
   readonly reason: string;
 }
 
-/** The first frames of a range may start before it. */
+/**
+ * Reports the next frames of a range, or the next offsets that are missing. The first frame can start before the range.
+ */
 export type RangeEvent =
   | { readonly range: Range; readonly frames: Uint8Array; readonly missing?: undefined }
   | { readonly range: Range; readonly missing: Missing };
@@ -31,22 +36,28 @@ export interface ReaderOptions {
   readonly archive: Archive;
   readonly history: History;
   readonly signal: AbortSignal;
-  /** Reports only what listings and indexes show to be missing or truncated, and reads no frames. Default false. */
+  /**
+   * If this is true, no frames are read, and only offsets that listings and indexes show to be missing or truncated are
+   * reported. The default is false.
+   */
   readonly checkOnly?: boolean;
-  /** Reports the offsets of an object that the store cannot read as missing, instead of rejecting. Default false. */
+  /**
+   * If this is true, an object that the store cannot read does not fail the call, and its offsets are reported as
+   * missing. The default is false.
+   */
   readonly skipsUnreadable?: boolean;
-  /** Nothing more is read for a range once this returns false. */
+  /** The reader skips the rest of a range once this function returns false for it. */
   readonly isWanted?: (range: Range) => boolean;
 }
 
-/** A chunk, or an object of a remote log. */
+/** The reader treats an object of a remote log like a chunk. */
 type Chunk = ListedChunk | CountedObject;
 
 interface Progress {
   readonly range: Range;
   /** The next offset to report. */
   next: number;
-  /** The spans from the first one that may be in tails. */
+  /** The spans that are left after the chunks have been read, starting with the first span that may be in tails. */
   readonly rest: Span<Chunk>[];
 }
 
@@ -55,7 +66,10 @@ export async function* readRanges(ranges: readonly Range[], options: ReaderOptio
   if (wanted.length > 0) yield* new RangeReader(options).read(wanted);
 }
 
-/** Returns the end of the frames at the start of `bytes` that are intact and continue each other from `entry`'s start. */
+/**
+ * Measures the frames at the start of `bytes` that have valid checksums and consecutive offsets from the entry's start.
+ * It returns their length in bytes and their end offset.
+ */
 export function intactPrefix(
   bytes: Uint8Array,
   entry: Pick<IndexEntry, 'startOffset'>,
@@ -69,20 +83,22 @@ export function intactPrefix(
   return { length, endOffset };
 }
 
-/** Says why a listing has no object for an offset of a remote log. */
+/** Returns the reason why a listing has no object for this offset of a remote log. */
 export function remoteAbsence(archive: Archive, { remote, partition }: Range, offset: number): string {
   const source = sourceAt(remote, offset);
   return source ? absenceFrom(archive, source, partition) : 'the object of tiered storage that held them is missing';
 }
 
-/** Returns undefined if the object is listed with the size that its name says. */
+/** Returns a reason if the object's listed size differs from the size in its name, and otherwise undefined. */
 export function wrongSize({ object, size }: Chunk): string | undefined {
   return object.size === size ? undefined : `${object.key} has ${object.size} bytes instead of ${size}`;
 }
 
 class RangeReader {
   readonly #options: ReaderOptions;
-  /** Why a tail was skipped. It probably held whatever turns out to be missing. */
+  /**
+   * The reason why a tail could not be read. It is reported for missing offsets, because that tail probably held them.
+   */
   #unreadableTail: string | undefined;
 
   constructor(options: ReaderOptions) {
@@ -166,7 +182,7 @@ class RangeReader {
     }
   }
 
-  /** Reports the part's frames from the range's next offset up to `limit`. */
+  /** Reports the part's frames from the range's next offset up to `limit`, and any that are damaged as missing. */
   *#readPart(
     progress: Progress,
     key: string,
@@ -212,7 +228,9 @@ class RangeReader {
     }
   }
 
-  /** Yields, in the order of their rounds, the tails that have parts of these ranges, and where those parts are. */
+  /**
+   * Yields the tails that have parts of these ranges, in the order of their rounds, with the byte range of those parts.
+   */
   async *#tailsFor(open: readonly Progress[]) {
     const { archive, history, signal, isWanted = () => true } = this.#options;
     const byKey = new Map(open.map((progress) => [keyOf(progress.range), progress]));
@@ -260,7 +278,7 @@ class RangeReader {
     }
   }
 
-  /** Reports the offsets before `offset` that no tail had, from later chunks if there are any. */
+  /** Reports the offsets before `offset` that no tail had. It reads them from later chunks if there are any. */
   async *#advanceTo(progress: Progress, offset: number): AsyncGenerator<RangeEvent> {
     if (progress.next >= offset) return;
     const spans = progress.rest

@@ -1,4 +1,4 @@
-/** Lists the objects of remote logs, a page at a time, and encodes and decodes their indexes. */
+/** Lists the objects of remote logs one page at a time, and encodes and decodes their indexes. */
 import { ArchiveIndexSchema } from '@fleetmq/gen/broker/archive';
 import type { EndedTransaction } from '@fleetmq/log';
 import { equalValues, type RemoteLog } from '@fleetmq/metadata';
@@ -15,7 +15,10 @@ import type { StoredObject } from './object-store.ts';
 
 export type RemoteObject = RemoteName & { readonly object: StoredObject };
 
-/** An object that counts for a span of a remote log. It is in another partition's directory if the span is borrowed. */
+/**
+ * An object that belongs to a span of a remote log, unlike one that a deposed leader left behind. If the span is
+ * borrowed, the object is in the directory of the partition that it was restored from.
+ */
 export type CountedObject = RemoteObject & { readonly archive: Archive; readonly span: RemoteSpan };
 
 export interface RemoteIndex {
@@ -23,10 +26,10 @@ export interface RemoteIndex {
   readonly aborted: readonly EndedTransaction[];
 }
 
-/** Most callers need only the first few names. */
+/** The first page of a listing is small, because most callers need only the first few names. */
 export const firstPageSize = 32;
 
-/** Yields all of the partition's objects that end after the offset, whether or not they count. */
+/** Yields all objects in the partition's directory that end after the offset, even those that belong to no span. */
 export async function* objectsPast(
   archive: Archive,
   partition: PartitionRef,
@@ -41,7 +44,10 @@ export async function* objectsPast(
   }
 }
 
-/** Divides the remote log from `from` on into consecutive spans. A span without an object is missing from the store. */
+/**
+ * Divides the remote log from the offset `from` on into consecutive spans, each with the object that holds it. A span
+ * without an object is missing from the store.
+ */
 export async function* remoteSpans(
   archive: Archive,
   { topicId, partition, remote }: PartitionRef & { readonly remote?: RemoteLog | undefined },
@@ -67,7 +73,7 @@ export async function* remoteSpans(
   }
 }
 
-/** Groups the consecutive spans that one listing covers. */
+/** Groups consecutive spans whose objects are in the same directory, so that one listing covers each group. */
 function byDirectory(spans: readonly RemoteSpan[]): RemoteSpan[][] {
   const groups: RemoteSpan[][] = [];
   for (const span of spans) {
@@ -78,13 +84,16 @@ function byDirectory(spans: readonly RemoteSpan[]): RemoteSpan[][] {
   return groups;
 }
 
-/** Returns an object's verified frames as its partition's readers must get them. */
+/**
+ * Prepares an object's verified frames for readers. If the object's span was restored, the frames get leader epoch 0
+ * and the restore's shifted producer IDs.
+ */
 export function asRestored({ archive, span: { producerIdShift } }: CountedObject, frames: Uint8Array): Uint8Array {
   if (producerIdShift === undefined) return frames;
   return restamp(frames, { leaderEpoch: 0, producerIdShift, checksum: archive.checksum });
 }
 
-/** Says why borrowed offsets have no object. */
+/** Returns the reason why no object was found for offsets that a restored topic borrows. */
 export function absenceFrom(archive: Archive, source: RemoteSource, partition: number): string {
   const directory = `${source.clusterId}/${remoteDirectory({ topicId: source.topicId, partition })}/`;
   if (archive.lender(source) === undefined)
@@ -92,7 +101,10 @@ export function absenceFrom(archive: Archive, source: RemoteSource, partition: n
   return `their object is missing from ${directory}${source.store && ` in ${source.store}`}, from which they were being restored`;
 }
 
-/** Whether the store of a borrowed span has anything at all. An unmounted disk must not pass for lost objects. */
+/**
+ * Returns whether the store of a borrowed span has any content. If it is empty, its disk is probably not mounted, and
+ * the objects must not be treated as lost.
+ */
 export async function isLenderMounted(archive: Archive, source: RemoteSource, signal: AbortSignal): Promise<boolean> {
   return (await archive.lender(source)?.store.list('', signal, { limit: 1 }))?.length === 1;
 }
@@ -113,7 +125,7 @@ export function encodeIndex(
   return sealEnvelope(ArchiveIndexSchema, index, checksum);
 }
 
-/** Throws BACKUP_CORRUPT. */
+/** Decodes the index of a remote object. It throws BACKUP_CORRUPT if the index is missing or corrupt. */
 export function decodeIndex(archive: Archive, key: string, bytes: Uint8Array | undefined): RemoteIndex {
   const message = openEnvelope(ArchiveIndexSchema, key, bytes, archive.checksum);
   const { maxTimesMs, aborted } = message;
@@ -126,7 +138,7 @@ export function decodeIndex(archive: Archive, key: string, bytes: Uint8Array | u
   };
 }
 
-/** Whether an index describes what the object's key says. */
+/** Returns whether the index has the partition, the series and the offsets that the object's key promises. */
 export function isIndexOf(
   { topicId, partition }: PartitionRef,
   { series, startOffset, endOffset, span }: CountedObject,

@@ -1,4 +1,4 @@
-/** Reads consecutive frames from a local log, as the parts of an object. */
+/** Reads a run of consecutive frames from a local log, divided into the parts of an object. */
 import type { PartitionLog } from '@fleetmq/log';
 import { DomainError, isDomainError, type Lease, type Offset } from '@fleetmq/shared';
 import type { Replica } from '../partitions/replica.ts';
@@ -10,7 +10,7 @@ export interface Run {
   bytes: number;
 }
 
-/** Reads from `from` until it has reached `upTo` or has at least `bytesMin`. */
+/** Reads frames from the offset `from` on, until it reaches `upTo` or has read at least `bytesMin` bytes. */
 export async function readRun(
   { replica, log }: { readonly replica: Replica; readonly log: PartitionLog },
   series: number,
