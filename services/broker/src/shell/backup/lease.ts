@@ -51,6 +51,8 @@ export interface LeaseOptions {
 const pollMs = 500;
 
 export class Lease {
+  /** Lists the claims three times per lease, once `acquire` has succeeded. */
+  readonly renewal: SupervisedTask;
   readonly #options: LeaseOptions;
   readonly #directory: string;
   readonly #replaced = new AbortController();
@@ -60,7 +62,6 @@ export class Lease {
    * stops while the machine sleeps.
    */
   #renewedAt = { monotonicMs: 0, wallMs: 0 };
-  readonly #renewal: SupervisedTask;
   #wasRefusing = false;
 
   constructor(options: LeaseOptions) {
@@ -76,7 +77,7 @@ export class Lease {
       name: 'renewing the backup lease',
       backoff: { baseMs: retryMs, maxMs: retryMs },
     };
-    this.#renewal = new SupervisedTask(task, () => this.#renewAndReport());
+    this.renewal = new SupervisedTask(task, () => this.#renewAndReport());
   }
 
   /** This signal aborts when another server has written a newer claim. */
@@ -94,7 +95,7 @@ export class Lease {
     const { monotonicMs, wallMs } = this.#renewedAt;
     if (this.#id === undefined || Math.max(clock.monotonicMs() - monotonicMs, clock.wallMs() - wallMs) < leaseMs)
       return undefined;
-    return `writes are refused until the backup store confirms that no other server has taken over (see backup.lease-ms): ${this.#renewal.problem ?? 'it has not responded'}`;
+    return `writes are refused until the backup store confirms that no other server has taken over (see backup.lease-ms): ${this.renewal.problem ?? 'it has not responded'}`;
   }
 
   /** Returns the history's claims, newest first. */
@@ -128,7 +129,7 @@ export class Lease {
       await pause(timers, Math.min(waitMs, pollMs), signal);
     }
     // After a failure, only the backoff delays the next attempt.
-    this.#renewal.start({ timers, delayMs: () => (this.#renewal.problem === undefined ? leaseMs / 3 : 0) });
+    this.renewal.start({ timers, delayMs: () => (this.renewal.problem === undefined ? leaseMs / 3 : 0) });
   }
 
   /** Lists and returns the claims. It renews the lease if this server's claim is the newest, and otherwise rejects. */
