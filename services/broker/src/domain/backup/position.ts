@@ -133,7 +133,10 @@ function isConsistent(position: Position): boolean {
 /** Applies a change, which must preserve the invariants. A position that came from the store may already violate them. */
 function changed(position: Position, change: Partial<Position>): Position {
   const result = { ...position, ...change };
-  assert(isConsistent(result) || !isConsistent(position), () => `an upload made the position of ${keyOf(position)} inconsistent`);
+  assert(
+    isConsistent(result) || !isConsistent(position),
+    () => `an upload made the position of ${keyOf(position)} inconsistent`,
+  );
   return result;
 }
 

@@ -71,3 +71,33 @@ test('a log whose tail is rolled back during loading, as on a full disk, is load
   const loading = CoordinatorHost.load(options as unknown as HostOptions<Machine, number>);
   await assert.rejects(loading, { code: 'NOT_AVAILABLE', retriable: true });
 });
+
+test('barriers and idle records count as idle until a change, compaction or 4 MiB ends the run', async () => {
+  const log = { startOffset: 0, endOffset: 0, compactedOffset: 0 };
+  const leader = { leaderEpoch: 1, highWatermark: 0 };
+  const host = await CoordinatorHost.load({
+    kind: {
+      create: () => new Machine(),
+      encode: (record) => ({ key: Uint8Array.of(record), value: new Uint8Array(1_048_576) }),
+      isIdle: ({ records }, record) => records.includes(record),
+    },
+    leaderEpoch: 1,
+    checksum: nodeChecksum,
+    replica: { config: { maxMessageBytes: 2_000_000 }, state: { leader }, log, openLog: () => log },
+    producer: {
+      appendBatch(_, __, tell) {
+        leader.highWatermark = ++log.endOffset;
+        tell({});
+      },
+    },
+    moment: () => ({ nowMs: 0 }),
+  });
+  const counts = [];
+  for (const record of ['barrier', 1, 1, 2, 1, 2, 1, 2, 1, 'barrier']) {
+    await (record === 'barrier' ? host.read(() => undefined) : host.call(() => ({ records: [record] })));
+    counts.push(host.idleOffsets);
+  }
+  assert.deepEqual(counts, [1, 0, 1, 0, 1, 2, 3, 0, 1, 2]);
+  log.compactedOffset = 9;
+  assert.equal(host.idleOffsets, 1);
+});
