@@ -20,9 +20,8 @@ test('waiting clients of every kind upload nothing, and a new offset or job is u
   await emails.schedule('digest', { cron: '0 0 29 2 *' }, 'digest');
   clients.use(emails.work(() => undefined));
   clients.use(await client.table('stock'));
-  await clients.use(client.transactionalProducer({ transactionalId: 'billing-1' })).transaction(async (transaction) => {
-    await transaction.send('orders', 'c');
-  });
+  const producer = clients.use(client.transactionalProducer({ transactionalId: 'billing-1' }));
+  await producer.transaction((transaction) => transaction.send('orders', 'c'));
   const member = client.consumer({ topic: 'orders', group: 'billing', from: 'earliest' });
   const consumed = Array.fromAsync(member);
   clients.defer(() => member.close().then(() => consumed));
@@ -45,7 +44,7 @@ test('waiting clients of every kind upload nothing, and a new offset or job is u
     cursors[method] = result.cursor;
   };
   const poll = () =>
-    Promise.all([call('Work', { queue: 'emails' }), call('Pull', { topic: 'orders', group: 'web' }), commit('1')]);
+    Promise.all([call('Work', { queue: 'emails' }), call('Pull', { topic: 'orders', group: 'web' }), commit('1'), producer.transaction(async () => undefined)]);
   const pollUntilBackupTime = async (afterMs) => {
     const timeMs = (await admin.backup.status()).backupTimeMs + afterMs;
     await waitFor('more rounds', async () => (await poll()) && (await admin.backup.status()).backupTimeMs > timeMs);

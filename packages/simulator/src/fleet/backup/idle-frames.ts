@@ -1,17 +1,20 @@
 /** Decides which committed frames a complete restore point may lack, independently of the broker's own rule. */
-import { barrierRecord, decodeGroupRecord } from '@fleetmq/coordinator';
-import { groupsTopic, isInternalTopic } from '@fleetmq/metadata';
+import { barrierRecord, decodeGroupRecord, decodeTransactionRecord } from '@fleetmq/coordinator';
+import { groupsTopic, isInternalTopic, transactionsTopic } from '@fleetmq/metadata';
 import type { Frame, LedgerLog, LedgerRecord } from './ledger.ts';
 
-/** Whether the frame has only barrier records, changes of a group's membership, or offsets that were committed before. */
+/** Whether the frame has only barriers, changes of membership, repeated offsets or producers without a transaction. */
 export function isIdleFrame(log: LedgerLog, { records }: Frame): boolean {
   return isInternalTopic(log.topic) && records.every((record) => isIdle(log, record));
 }
 
 function isIdle(log: LedgerLog, record: LedgerRecord): boolean {
   if (record.key?.join() === barrierRecord.key.join()) return true;
-  if (log.topic !== groupsTopic || record.key === undefined) return false;
-  const { kind } = decodeGroupRecord({ key: record.key, value: record.value }) ?? {};
+  if (record.key === undefined) return false;
+  const stored = { key: record.key, value: record.value };
+  if (log.topic === transactionsTopic) return decodeTransactionRecord(stored)?.value?.phase === 'idle';
+  if (log.topic !== groupsTopic) return false;
+  const { kind } = decodeGroupRecord(stored) ?? {};
   if (kind !== 'offset') return kind === 'member' || kind === 'group';
   const previous = log.frames
     .flatMap(({ records }) => records)

@@ -59,6 +59,8 @@ export class Transactions implements Disposable {
         create,
         encode: encodeTransactionRecord,
         decode: decodeTransactionRecord,
+        // A restore needs only the decisions about open transactions, so an empty transaction changes nothing for it.
+        isIdle: (_, { value }) => value?.phase === 'idle',
         attend: (host) => this.#goOn(host),
       },
       options,
