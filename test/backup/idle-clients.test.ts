@@ -44,7 +44,12 @@ test('waiting clients of every kind upload nothing, and a new offset or job is u
     cursors[method] = result.cursor;
   };
   const poll = () =>
-    Promise.all([call('Work', { queue: 'emails' }), call('Pull', { topic: 'orders', group: 'web' }), commit('1'), producer.transaction(async () => undefined)]);
+    Promise.all([
+      call('Work', { queue: 'emails' }),
+      call('Pull', { topic: 'orders', group: 'web' }),
+      commit('1'),
+      producer.transaction(async () => undefined),
+    ]);
   const pollUntilBackupTime = async (afterMs) => {
     const timeMs = (await admin.backup.status()).backupTimeMs + afterMs;
     await waitFor('more rounds', async () => (await poll()) && (await admin.backup.status()).backupTimeMs > timeMs);
