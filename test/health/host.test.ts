@@ -47,22 +47,20 @@ test('a server names its wrong clock and its crashes, and is quiet about the clo
   }
   {
     await using server = await startServer(directory.path, 2 * hourMs);
-    await send(server, 0);
-    assert.match(
-      await messages(server),
-      /^the clock of broker 1 is about 2 h ahead of the timestamps of its clients.*$/,
-    );
+    assert.match(await messages(server), /^the clock of gateway \S+ is about 2 h ahead of yours.*$/);
   }
   {
     await using server = await startServer(directory.path, -2 * hourMs);
     await assert.rejects(send(server, 0), { code: 'INVALID_REQUEST' });
-    assert.match(await messages(server), /broker 1 is about 2 h behind the timestamps/);
+    assert.match(await messages(server), /is about 2 h behind yours/);
     assert.match(await messages(server), /broker 1 went back to 4 h behind/);
   }
   await using server = await startServer(directory.path, 2 * hourMs);
   const conditions = await conditionsOf(server.client);
   assert.deepEqual(
-    conditions.map(({ code, subject, unhealthy }) => `${code} ${subject} ${unhealthy}`),
+    conditions
+      .filter(({ code }) => code !== 'CLOCK_SKEW')
+      .map(({ code, subject, unhealthy }) => `${code} ${subject} ${unhealthy}`),
     ['NODE_CRASHING controller 1 false', 'NODE_CRASHING broker 1 false'],
   );
 });

@@ -123,8 +123,8 @@ export type ListConditionsRequest = Message<"rustmq.client.ListConditionsRequest
   clientId: string;
 
   /**
-   * The caller's clock, in milliseconds since the Unix epoch, or 0. If it differs from the cluster's by as much as the
-   * timestamps of recent records do, the response includes CLOCK_SKEW.
+   * The caller's clock, in milliseconds since the Unix epoch, or 0. If it differs from the gateway's by over a minute,
+   * this caller's response includes CLOCK_SKEW.
    *
    * @generated from field: int64 caller_time_ms = 3;
    */

@@ -22,8 +22,6 @@ export interface NodeConditionOptions {
   readonly ledControllerIds?: () => number[];
   /** Brings slow sources up to date before a read. It must end within a second. */
   readonly refresh?: () => Promise<void>;
-  /** See `ReadConditionsResponse.record_time_offset_ms`. */
-  readonly recordTimeOffsetMs?: () => number;
 }
 
 /** A gateway's newest report, and when its first and its newest one arrived. */
@@ -41,7 +39,7 @@ const gatewaysMax = 1_000;
 const keptMs = 600_000;
 
 export function nodeConditionRoutes(options: NodeConditionOptions): ServiceRoutes {
-  const { conditions, clock, ledControllerIds = () => [], refresh, recordTimeOffsetMs = () => 0 } = options;
+  const { conditions, clock, ledControllerIds = () => [], refresh } = options;
   /** By incarnation, with the longest silence first. */
   const reports = new Map<string, KeptReport>();
   const forgetOld = (nowMs: number): void => {
@@ -66,7 +64,6 @@ export function nodeConditionRoutes(options: NodeConditionOptions): ServiceRoute
           age: durationFromMs(Math.floor(nowMs - atMs)),
         })),
         controllerIds: ledControllerIds(),
-        recordTimeOffsetMs: BigInt(Math.round(recordTimeOffsetMs())),
       };
     },
     reportConditions({ report }) {

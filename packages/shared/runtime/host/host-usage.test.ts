@@ -1,7 +1,14 @@
 import assert from 'node:assert/strict';
 import { constants } from 'node:os';
 import { test } from 'node:test';
-import { conditionOf, shortageOf, taskFailing, usageFindings } from '@fleetmq/shared/internal';
+import {
+  conditionOf,
+  shortageFinding,
+  shortageOf,
+  shortages,
+  taskFailing,
+  usageFindings,
+} from '@fleetmq/shared/internal';
 import { diskError } from '../disk/disk-errors.ts';
 import { fileUsage, mapUsage, memoryUsage, taskUsage } from './host-usage.ts';
 import { noteFileEnd, noteShortage } from './shortage-log.ts';
@@ -72,6 +79,12 @@ test('a limit is reported by its setting from 80% on', () => {
     const settings = usage.flatMap((each) => usageFindings('broker 1', each)).map(({ setting }) => setting);
     assert.deepEqual(settings, expected, name);
   }
+});
+
+test('a shortage is an error only if it makes writes fail', () => {
+  const isError = (name) => conditionOf(shortageFinding('broker 1', shortages[name]), 'broker 1', 0).unhealthy;
+  const errors = ['openFiles', 'systemFiles', 'inodes', 'quota', 'fileSize', 'readOnly'];
+  assert.deepEqual(Object.keys(shortages).filter(isError), errors);
 });
 
 const systemError = (fields: object): Error => Object.assign(new Error('it failed'), fields);

@@ -164,7 +164,7 @@ const entries = {
     severity: 'error',
     concerns: 'applications',
     meaning:
-      'In the last 30 s, a capacity that callers share has refused one of them, or the host has run out of a resource.',
+      'In the last 30 s, a capacity that callers share has refused one of them, or the host lacks a resource that writes need.',
     remedy: 'free some of the capacity',
     runbook: 'a-limit-is-reached',
   },

@@ -112,6 +112,9 @@ export function causedBy(shortage: Shortage | undefined, finding: Finding): Find
 export function shortageFinding(node: Subject, shortage: Shortage): Finding {
   const { state, setting, what } = shortage;
   const message = `${node} ${state}${hintOf(setting)}`;
+  // An error changes the exit code of `cluster health`, so it is only for a shortage that makes writes fail.
+  const stopsWrites = shortage.isOfFileSystem || shortage === shortages.openFiles || shortage === shortages.systemFiles;
+  if (!stopsWrites) return causedBy(shortage, { code: 'NEAR_CAPACITY', setting, key: what, message });
   // Without a key, this is the same condition as a caller's refusal at that setting.
   return causedBy(shortage, { code: 'LIMIT_REACHED', setting, key: setting === undefined ? what : undefined, message });
 }

@@ -35,9 +35,8 @@ test('only lasting refusals at one offset, with no client that agrees, are a con
   }
 });
 
-test('the condition ends with a correct timestamp or with the refusals, and a suspicion expires', () => {
+test('the condition ends with a correct timestamp or with the refusals', () => {
   const times = run(40, () => [hours]);
-  assert.deepEqual([times.refusedOffsetMs(100_000), times.suspectedOffsetMs(100_000)], [undefined, hours]);
-  assert.equal(times.suspectedOffsetMs(340_000), 0);
+  assert.deepEqual([times.refusedOffsetMs(41_000), times.refusedOffsetMs(100_000)], [hours, undefined]);
   assert.equal(run(0, () => [0], times, 41).refusedOffsetMs(41_000), undefined);
 });

@@ -1,7 +1,6 @@
 /**
- * Compares the timestamps of clients' records with the broker's clock, which is all the evidence that a single server has.
- * A backfill, or one client with a wrong clock, looks the same at first. A difference is therefore only a suspicion, which a
- * gateway can confirm with its caller's clock, until the broker has refused everything for a while.
+ * Compares the timestamps of clients' records with the broker's clock. A backfill, or one client with a wrong clock, looks the
+ * same as a wrong broker at first, so a difference counts only once the broker has refused everything for a while.
  */
 import type { ClockReadings } from './produce.ts';
 
@@ -13,23 +12,20 @@ const refusingMinMs = 30_000;
 const refusalGapMaxMs = 60_000;
 const rememberedMs = 300_000;
 
-interface Offset {
+interface Refusals {
   /** The records' time less the broker's. */
   readonly offsetMs: number;
+  readonly sinceMs: number;
   readonly atMs: number;
 }
 
 export class RecordTimes {
   #agreedAtMs = Number.NEGATIVE_INFINITY;
-  #different: Offset | undefined;
-  #refused: (Offset & { readonly sinceMs: number }) | undefined;
+  #refused: Refusals | undefined;
 
   /** Notes a batch's largest timestamp, which is 0 if it has none. `nowMs` is monotonic. */
   onBatch(timestampMs: number, clock: ClockReadings, nowMs: number): void {
-    if (timestampMs === 0) return;
-    const offsetMs = offsetOf(timestampMs, clock);
-    if (Math.abs(offsetMs) <= agreementMs) this.#agreedAtMs = nowMs;
-    else this.#different = { offsetMs, atMs: nowMs };
+    if (timestampMs !== 0 && Math.abs(offsetOf(timestampMs, clock)) <= agreementMs) this.#agreedAtMs = nowMs;
   }
 
   /** Notes that the batch was refused for its timestamp. */
@@ -39,11 +35,6 @@ export class RecordTimes {
     const continues =
       last !== undefined && nowMs - last.atMs < refusalGapMaxMs && Math.abs(offsetMs - last.offsetMs) <= spreadMs;
     this.#refused = continues ? { ...last, atMs: nowMs } : { offsetMs, atMs: nowMs, sinceMs: nowMs };
-  }
-
-  /** The offset of the last batch that disagreed with the clock, or 0 if none has lately. */
-  suspectedOffsetMs(nowMs: number): number {
-    return this.#different !== undefined && nowMs - this.#different.atMs < rememberedMs ? this.#different.offsetMs : 0;
   }
 
   /** The offset for which batches keep being refused, unless some client agrees with the clock. */

@@ -86,13 +86,10 @@ function internalRoutes(context: RpcContext): readonly ServiceRoutes[] {
 }
 
 /** Gateways call these periodically. On the lane, one in the same process needs no socket for that. */
-function gatewayRoutes({ conditions, clock, backup, producer }: BrokerNode): ServiceRoutes[] {
+function gatewayRoutes({ conditions, clock, backup }: BrokerNode): ServiceRoutes[] {
   // An idle backup would not notice that its store is gone.
   const refresh = (): Promise<void> => backup.refresh();
-  const recordTimeOffsetMs = (): number => producer.recordTimes.suspectedOffsetMs(clock.monotonicMs());
-  return [nodeConditionRoutes({ conditions, clock, refresh, recordTimeOffsetMs }), gatewayDirectoryRoutes(clock)].map(
-    onLane,
-  );
+  return [nodeConditionRoutes({ conditions, clock, refresh }), gatewayDirectoryRoutes(clock)].map(onLane);
 }
 
 /** These calls decode records, which brokers never do. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { clockOffset, confirmsOffset, skewFindings } from './clock-skew.ts';
+import { callerSkew, clockOffset, skewFindings } from './clock-skew.ts';
 
 /** Each node is its clock's error and the duration of the call, at whose end it reads its clock. */
 const clusters: [string, [number, number][], RegExp[]][] = [
@@ -61,16 +61,8 @@ test('the clock that disagrees with the majority is named', () => {
   }
 });
 
-test("a caller's clock confirms only the offset that it shares with the records", () => {
-  const pairs = [
-    [7_200_000, 7_199_000],
-    [0, -86_400_000],
-    [7_200_000, 0],
-    [0, 0],
-    [7_200_000, -7_200_000],
-  ];
-  assert.deepEqual(
-    pairs.map(([caller, records]) => confirmsOffset(caller, records)),
-    [true, false, false, false, false],
-  );
+test("a caller is told if its clock differs from the gateway's by over a minute", () => {
+  const messageFor = (callerMs) => callerSkew('gateway a', 1e12, callerMs)?.message;
+  assert.deepEqual([0, 1e12 - 60_000, 1e12 + 60_000].map(messageFor), [undefined, undefined, undefined]);
+  assert.match(messageFor(1e12 + 7_200_000), /gateway a is about 2 h behind yours/);
 });

@@ -14,8 +14,8 @@ export interface ClockOffset {
 }
 
 const skewMaxMs = 1_000;
-/** A batch and a call both take time to arrive, so their offsets differ a little. */
-const confirmationMs = 30_000;
+/** A call takes time to arrive, and a caller's clock is often less exact than a server's. */
+const callerSkewMaxMs = 60_000;
 
 /** `sentMs` and `receivedMs` are this gateway's wall times, which a jump of its clock can put in either order. */
 export function clockOffset(subject: Subject, timeMs: number, sentMs: number, receivedMs: number): ClockOffset {
@@ -43,7 +43,9 @@ function gapMs(clock: ClockOffset, other: ClockOffset): number {
   return Math.max(0, clock.minMs - other.maxMs) + Math.min(0, clock.maxMs - other.minMs);
 }
 
-/** Whether a caller's clock is off by as much as the timestamps of a broker's recent records, which are 0 if they agree. */
-export function confirmsOffset(callerOffsetMs: number, recordOffsetMs: number): boolean {
-  return recordOffsetMs !== 0 && Math.abs(callerOffsetMs - recordOffsetMs) <= confirmationMs;
+/** A single server has no other clock to compare with. Only that caller is told, so its own wrong clock alarms nobody else. */
+export function callerSkew(gateway: Subject, gatewayMs: number, callerMs: number): Finding | undefined {
+  if (callerMs === 0 || Math.abs(gatewayMs - callerMs) <= callerSkewMaxMs) return undefined;
+  const message = `the clock of ${gateway} is ${describeOffset(gatewayMs - callerMs)} yours: either may be wrong`;
+  return { code: 'CLOCK_SKEW', subject: gateway, message };
 }

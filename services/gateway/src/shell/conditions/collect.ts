@@ -8,17 +8,12 @@ import {
 } from '@fleetmq/gen/controller/node_conditions';
 import { conditionToProto } from '@fleetmq/rpc/internal';
 import { apiVersion, pause } from '@fleetmq/shared';
-import { clientSkew, conditionOf, type Finding, type Subject } from '@fleetmq/shared/internal';
-import { confirmsOffset } from '../../domain/clock-skew.ts';
+import { conditionOf, type Finding, type Subject } from '@fleetmq/shared/internal';
+import { callerSkew } from '../../domain/clock-skew.ts';
 import { callNodes, lacksLeader, noControllerLeader, nodesOf, nodeTimeoutMs, type Outcome } from './nodes.ts';
 import type { ReporterOptions } from './reporter.ts';
 
 type Read = Outcome<ReadConditionsResponse>;
-
-interface Collection {
-  readonly conditions: Condition[];
-  readonly reads: readonly Read[];
-}
 
 /** An election usually ends within this time. */
 const electionMs = 2_500;
@@ -38,7 +33,7 @@ const leads = ({ controllerIds }: ReadConditionsResponse): boolean => controller
 export class ConditionCollector {
   readonly #options: ReporterOptions & { readonly incarnationId: string };
   #nextAtMs = 0;
-  #next: Promise<Collection> | undefined;
+  #next: Promise<Condition[]> | undefined;
 
   constructor(options: ReporterOptions & { readonly incarnationId: string }) {
     this.#options = options;
@@ -46,18 +41,15 @@ export class ConditionCollector {
 
   /** `callerTimeMs` is the caller's clock, or 0. */
   async collect(callerTimeMs = 0): Promise<Condition[]> {
-    const nowMs = this.#options.clock.wallMs();
-    const { conditions, reads } = await this.#nextCollection();
-    const confirmed = reads.flatMap(({ node: { subject }, response }) => {
-      const offsetMs = Number(response?.recordTimeOffsetMs ?? 0);
-      if (callerTimeMs === 0 || !confirmsOffset(callerTimeMs - nowMs, offsetMs)) return [];
-      return conditionToProto(conditionOf(clientSkew(subject, offsetMs), subject, nowMs));
-    });
-    return withoutRepeatedSkew([...conditions, ...confirmed]);
+    const { clock, conditions } = this.#options;
+    const nowMs = clock.wallMs();
+    const skew = callerSkew(conditions.node, nowMs, callerTimeMs);
+    const own = skew === undefined ? [] : [conditionToProto(conditionOf(skew, conditions.node, nowMs))];
+    return withoutRepeatedSkew([...(await this.#nextCollection()), ...own]);
   }
 
   /** Callers share the next collection, so their number does not load the nodes, and none gets an older state. */
-  #nextCollection(): Promise<Collection> {
+  #nextCollection(): Promise<Condition[]> {
     const { clock, timers } = this.#options;
     this.#next ??= pause(timers, Math.max(0, this.#nextAtMs - clock.monotonicMs()), never).then(() => {
       [this.#next, this.#nextAtMs] = [undefined, clock.monotonicMs() + retryMs];
@@ -66,7 +58,7 @@ export class ConditionCollector {
     return this.#next;
   }
 
-  async #collect(): Promise<Collection> {
+  async #collect(): Promise<Condition[]> {
     const { conditions, clock, incarnationId } = this.#options;
     const reads = await this.#readAll();
     const reports = newestReports(reads).filter((each) => each.incarnationId !== incarnationId && !each.stopping);
@@ -96,7 +88,7 @@ export class ConditionCollector {
       ({ code, startTimeMs }) => code === 'NO_CONTROLLER_LEADER' && clock.wallMs() - startTimeMs >= noticedMs,
     );
     const hasLeader = !lacksLeader(reads, leads) || (isLongLeaderless && reads.some(followsControllers));
-    return { conditions: [...(hasLeader ? known.map(blameGateway) : known), ...found.map(conditionToProto)], reads };
+    return [...(hasLeader ? known.map(blameGateway) : known), ...found.map(conditionToProto)];
   }
 
   /** Leaves out the controllers that are configured here, but are no longer members. */
