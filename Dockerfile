@@ -37,9 +37,9 @@ RUN npm pkg delete scripts.prepare && pnpm install --prod --frozen-lockfile \
       --filter-prod @fleetmq/controller... --filter-prod @fleetmq/broker... \
       --filter-prod @fleetmq/gateway... --filter-prod @fleetmq/cli...
 COPY . /source
-# The console's libraries are installed outside /app, because only its bundle ships.
+# The libraries of the console and the manual are installed outside /app, because only the built files ship.
 RUN cd /source && pnpm install --prod --frozen-lockfile --ignore-scripts \
-      --filter @fleetmq/scripts --filter @fleetmq/console... && node scripts/build-console.ts
+      --filter @fleetmq/scripts --filter @fleetmq/console... && node scripts/build-console.ts && node scripts/build-manual.ts
 RUN node /source/scripts/image-sources.ts /source /app
 
 FROM node:24.24.0-bookworm-slim

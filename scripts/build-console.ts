@@ -12,6 +12,9 @@ const entries = ['main.tsx', 'styles/index.css', 'logo.svg'];
 const dist = join(root, 'services', 'gateway', 'dist');
 const assets = join(dist, 'console', 'assets');
 
+/** The oldest browsers that have the CSS function light-dark(). */
+export const browserTargets: string[] = ['chrome123', 'firefox120', 'safari17.5'];
+
 export async function buildConsole(): Promise<void> {
   const { outputFiles, metafile } = await build({
     absWorkingDir: root,
@@ -23,8 +26,7 @@ export async function buildConsole(): Promise<void> {
     splitting: true,
     minify: true,
     format: 'esm',
-    // The oldest browsers that have the CSS function light-dark().
-    target: ['chrome123', 'firefox120', 'safari17.5'],
+    target: browserTargets,
     legalComments: 'none',
     metafile: true,
     write: false,
@@ -55,7 +57,7 @@ function pageOf({ outputs }: Metafile): string {
 }
 
 /** The license of each bundled library, which must accompany its code. */
-function licensesOf({ inputs }: Metafile): string {
+export function licensesOf({ inputs }: Metafile): string {
   const directories = Object.keys(inputs).flatMap((path) => /.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []);
   const sections = [...new Set(directories)].sort().map((directory) => {
     const read = (file: string): string => readFileSync(join(root, directory, file), 'utf8');

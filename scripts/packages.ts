@@ -4,6 +4,7 @@ import { cpSync, existsSync, globSync, mkdirSync, readFileSync, writeFileSync } 
 import { dirname, join } from 'node:path';
 import { transform } from 'esbuild';
 import { buildConsole } from './build-console.ts';
+import { buildManual } from './build-manual.ts';
 import { ClientContents, clientName } from './package-client.ts';
 import { publishedManifest, readManifest, readModule, type WorkspacePackage } from './package-manifest.ts';
 import { assetFiles, reachableFiles, withExtension } from './reachable.ts';
@@ -50,6 +51,7 @@ export async function buildPackages(modules: string, others: readonly WorkspaceP
   const projects = ['apps/cli', 'packages/testkit', 'packages/shared/released'];
   tsc('-b', '--noCheck', ...projects, ...others.map(({ directory }) => directory));
   await buildConsole();
+  await buildManual();
   const client = new ClientContents(clientPackages);
   const packages = [...shippedPackages, ...others];
   await Promise.all(packages.map((entry) => writePackage(entry, join(modules, entry.manifest.name), client)));

@@ -3,7 +3,7 @@
  * for Node 20, because it runs before anything is installed. It needs npm and a package registry, and writes only to
  * `node_modules` and `dist` directories. Everything else runs on the Node that workspace-node.mjs chooses.
  *
- * `npm run setup -- --zstd-addon` also builds the zstd addon.
+ * `npm run setup` also builds the manual, and with `-- --zstd-addon` the zstd addon.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -36,7 +36,7 @@ export async function setUp({ isDemo = false } = {}) {
   requireSupportedNode();
   await installIfNeeded(isDemo ? ['--filter=!@fleetmq/nestjs'] : []);
   const nodeBinary = chooseNode();
-  if (!isConsoleCurrent()) buildConsole(nodeBinary);
+  if (!isCurrent('console')) build('console', nodeBinary);
   return nodeBinary;
 }
 
@@ -48,15 +48,24 @@ function chooseNode() {
   }
 }
 
-/** Everything else works without the console, so its build may fail. */
-function buildConsole(nodeBinary) {
-  const { status } = spawnSync(nodeBinary, [join(root, 'scripts', 'build-console.ts')], { stdio: ['ignore', 2, 2] });
-  if (status !== 0) process.stderr.write('setup: the console could not be built; continuing without rebuilding it\n');
+/** `part` is the console or the manual. Everything else works without them, so the build may fail. */
+function build(part, nodeBinary) {
+  const { status } = spawnSync(nodeBinary, [join(root, 'scripts', `build-${part}.ts`)], { stdio: ['ignore', 2, 2] });
+  if (status !== 0) process.stderr.write(`setup: the ${part} could not be built; continuing without rebuilding it\n`);
 }
 
-/** Compares the files that the last build of the console read with the time of that build. */
-function isConsoleCurrent() {
-  const list = join(root, 'services', 'gateway', 'dist', 'console-inputs.json');
+/** A gateway reads the manual only when it is first requested, so no command has to wait for this build. */
+export function refreshManualInBackground(nodeBinary) {
+  if (isCurrent('manual')) return;
+  const options = { stdio: 'ignore', detached: true, windowsHide: true };
+  const child = spawn(nodeBinary, [join(root, 'scripts', 'build-manual.ts')], options);
+  child.on('error', (error) => process.stderr.write(`setup: the manual could not be built: ${error.message}\n`));
+  child.unref();
+}
+
+/** Compares the files that the last build of the console or the manual read with the time of that build. */
+function isCurrent(part) {
+  const list = join(root, 'services', 'gateway', 'dist', `${part}-inputs.json`);
   const changedAt = (path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Number.NaN;
   const builtAt = changedAt(list);
   return builtAt > 0 && JSON.parse(readFileSync(list, 'utf8')).every((file) => changedAt(join(root, file)) <= builtAt);
@@ -178,7 +187,8 @@ function fail(message) {
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  await setUp();
+  const nodeBinary = await setUp();
+  if (!isCurrent('manual')) build('manual', nodeBinary);
   if (process.argv.includes('--zstd-addon')) buildZstdAddon();
   process.stderr.write('setup: everything is installed\n');
 }

@@ -11,6 +11,11 @@ export interface Preparation {
 
 export const preparations: readonly Preparation[] = [
   {
+    name: 'manual',
+    neededBy: /^(services\/gateway\/src\/console|test\/(docs\/manual|health\/\w+))\./,
+    program: 'scripts/build-manual.ts',
+  },
+  {
     name: 'clients in other languages',
     neededBy: /^test\/(foreign\/|examples\/(backlog|languages|workers)\.)/,
     program: 'test/foreign/prepare.ts',

@@ -85,7 +85,7 @@ export const gatewaySchema = z.strictObject({
   }),
   console: z
     .strictObject({
-      /** Serves the web console at `/`. */
+      /** Serves the web console at `/`, and the manual at `/docs/`. */
       enabled: z.boolean().default(true),
       /**
        * Origins that the console may call besides the gateway and the OIDC issuer, such as that of a token endpoint.

@@ -53,6 +53,24 @@ test('serves the page uncached under a strict policy, and its assets as immutabl
   }
 });
 
+test('serves the manual under the same policy, also at the paths that conditions cite', async () => {
+  await using bench = await startBench();
+  const get = (path) => fetch(`${bench.url}/${path}`, { redirect: 'manual' });
+  const policyOf = ({ headers }) => headers.get('content-security-policy');
+  assert.equal((await get('docs')).headers.get('location'), 'docs/');
+  const front = await get('docs/');
+  assert.deepEqual([policyOf(front), front.headers.get('cache-control')], [policyOf(await get('')), 'no-cache']);
+  const page = await (await get('docs/using/concepts.md')).text();
+  assert.equal(page, await (await get('docs/using/concepts.html')).text());
+  const diagram = await get(`docs/${/assets\/cluster[^"]+/.exec(page)[0]}`);
+  assert.match(diagram.headers.get('cache-control'), /immutable/);
+  assert.match(policyOf(diagram), /^default-src 'none'; script-src 'self'; style-src 'unsafe-inline';/);
+  for (const path of ['absent.html', 'using/', '..%2Fmanual-inputs.json']) {
+    const response = await get(`docs/${path}`);
+    assert.deepEqual([response.status, await response.json()], [404, { error: 'the manual has no such file' }]);
+  }
+});
+
 test('the page may call the OIDC issuer and the configured origins, which must be origins', async () => {
   const security = { mode: 'secured', oidc: { issuer: 'https://login.example.com/realm', audience: 'fleetmq' } };
   await using app = fastify();

@@ -105,6 +105,8 @@ export async function assertCommandWorks(project: Project, fleetmq: string): Pro
     const script = /assets\/[^"]+\.js/.exec(await download(''))?.[0];
     const screens = /screens-\w+\.js/.exec(await download(script))?.[0];
     assert.ok((await download(`assets/${screens}`)).includes('No queues yet'), 'the gateway serves the console');
+    assert.match(await download('docs/operating/runbooks.html'), /id="free-disk-space"/);
+    assert.match(await download('docs/repository/examples-README.html'), /<h1/);
   } finally {
     // The pipes close only when the server has noticed that its launcher is gone.
     server.child.kill('SIGKILL');

@@ -1,10 +1,11 @@
 /**
- * Serves the web console, which scripts/build-console.ts writes to this package's dist/console. The files are public
- * and hold no data, so they need no login. They are read once, at the first request, and no path from a request reaches
- * the file system.
+ * Serves the web console and the manual, which scripts/build-console.ts and scripts/build-manual.ts write to this package's
+ * dist. The files are public and hold no data, so they need no login. They are read once, at the first request, and no path
+ * from a request reaches the file system.
  */
 import { readdir, readFile } from 'node:fs/promises';
-import { extname } from 'node:path';
+import { extname, join, relative, sep } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
@@ -15,22 +16,26 @@ export interface ConsoleOptions {
   readonly connectOrigins: readonly string[];
 }
 
-interface ConsoleFile {
+type Site = 'console' | 'manual';
+
+interface StaticFile {
   readonly plain: Buffer;
   readonly gzipped: Buffer;
 }
 
-const directory = new URL('../../../dist/console/', import.meta.url);
-const page = 'index.html';
+const frontPage = 'index.html';
 
 const contentTypes: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
   '.js': 'text/javascript; charset=utf-8',
   '.css': 'text/css; charset=utf-8',
   '.svg': 'image/svg+xml',
+  '.png': 'image/png',
+  '.json': 'application/json',
+  '.txt': 'text/plain; charset=utf-8',
 };
 
-/** Returns undefined if the console is turned off. */
+/** Returns undefined if the console, and with it the manual, is turned off. */
 export function consoleOptionsOf({ console, security }: GatewayConfig): ConsoleOptions | undefined {
   if (!console.enabled) return undefined;
   const { issuer } = security.oidc;
@@ -38,42 +43,53 @@ export function consoleOptionsOf({ console, security }: GatewayConfig): ConsoleO
 }
 
 export function addConsole(app: FastifyInstance, options: ConsoleOptions): void {
-  const headers = securityHeaders(options);
-  let loading: Promise<ReadonlyMap<string, ConsoleFile>> | undefined;
+  const serveConsole = fileServer('console', options.connectOrigins);
+  app.get('/', (request, reply) => serveConsole(frontPage, request, reply));
+  app.get<{ Params: { name: string } }>('/assets/:name', (request, reply) =>
+    serveConsole(`assets/${request.params.name}`, request, reply),
+  );
 
-  const serve = async (name: string, request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> => {
-    loading ??= loadFiles();
+  const serveManual = fileServer('manual', []);
+  // The location is relative, so that it keeps the prefix of a reverse proxy.
+  app.get('/docs', (_request, reply) => reply.redirect('docs/'));
+  // Conditions and messages cite pages by their path in the repository, such as docs/operating/runbooks.md.
+  app.get<{ Params: { '*': string } }>('/docs/*', (request, reply) =>
+    serveManual(request.params['*'].replace(/\.md$/, '.html') || frontPage, request, reply),
+  );
+}
+
+function fileServer(site: Site, connectOrigins: readonly string[]) {
+  let loading: Promise<ReadonlyMap<string, StaticFile>> | undefined;
+
+  return async (name: string, request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> => {
+    loading ??= loadFiles(site);
     const files = await loading.catch((error: NodeJS.ErrnoException) => {
       loading = undefined;
       if (error.code !== 'ENOENT') throw error;
     });
-    if (files === undefined) return reply.code(503).send({ error: 'the console is not built: run `npm run setup`' });
+    if (files === undefined) return reply.code(503).send({ error: `the ${site} is not built: run \`npm run setup\`` });
     const file = files.get(name);
-    if (file === undefined) return reply.code(404).send({ error: 'the console has no such file' });
+    if (file === undefined) return reply.code(404).send({ error: `the ${site} has no such file` });
     const isGzipped = /\bgzip\b(?!\s*;\s*q=0(?![.\d]*[1-9]))/i.test(request.headers['accept-encoding'] ?? '');
     return reply
       .headers({
-        ...headers,
+        ...securityHeaders(name, connectOrigins),
         ...(isGzipped && { 'content-encoding': 'gzip' }),
         'content-type': contentTypes[extname(name)] ?? 'application/octet-stream',
-        // An asset's name contains a hash of its contents. The page names the current assets, so it is always
-        // requested.
-        'cache-control': name === page ? 'no-cache' : 'public, max-age=31536000, immutable',
+        // An asset's name contains a hash of its contents. A page names the current assets, so it is always requested.
+        'cache-control': name.startsWith('assets/') ? 'public, max-age=31536000, immutable' : 'no-cache',
         vary: 'origin, accept-encoding',
       })
       .send(isGzipped ? file.gzipped : file.plain);
   };
-  app.get('/', (request, reply) => serve(page, request, reply));
-  app.get<{ Params: { name: string } }>('/assets/:name', (request, reply) =>
-    serve(`assets/${request.params.name}`, request, reply),
-  );
 }
 
-function securityHeaders({ connectOrigins }: ConsoleOptions): Record<string, string> {
+function securityHeaders(name: string, connectOrigins: readonly string[]): Record<string, string> {
   const policy = [
     "default-src 'none'",
     "script-src 'self'",
-    "style-src 'self'",
+    // An SVG image cannot load a style sheet, so its colors for both themes are inline.
+    name.endsWith('.svg') ? "style-src 'unsafe-inline'" : "style-src 'self'",
     "img-src 'self'",
     ["connect-src 'self'", ...connectOrigins].join(' '),
     "base-uri 'none'",
@@ -90,13 +106,17 @@ function securityHeaders({ connectOrigins }: ConsoleOptions): Record<string, str
   };
 }
 
-async function loadFiles(): Promise<ReadonlyMap<string, ConsoleFile>> {
-  const names = [page, ...(await readdir(new URL('assets/', directory))).map((name) => `assets/${name}`)];
-  const files = new Map<string, ConsoleFile>();
+async function loadFiles(site: Site): Promise<ReadonlyMap<string, StaticFile>> {
+  const directory = fileURLToPath(new URL(`../../../dist/${site}/`, import.meta.url));
+  const files = new Map<string, StaticFile>();
 
-  for (const name of names) {
-    const plain = await readFile(new URL(name, directory));
-    files.set(name, { plain, gzipped: await promisify(gzip)(plain) });
+  for (const entry of await readdir(directory, { recursive: true, withFileTypes: true })) {
+    if (entry.isDirectory()) continue;
+    const path = join(entry.parentPath, entry.name);
+    const plain = await readFile(path);
+    files.set(relative(directory, path).replaceAll(sep, '/'), { plain, gzipped: await promisify(gzip)(plain) });
   }
+  // The console's first build writes its page last.
+  if (!files.has(frontPage)) throw Object.assign(new Error(`${directory} has no ${frontPage}`), { code: 'ENOENT' });
   return files;
 }
