@@ -1,6 +1,7 @@
 # Alerts for FleetMQ. They expect one scrape job per cluster, with "fleetmq" in its name, or a shared Kubernetes job that
 # copies each pod's namespace and labels.
 # docs/operating/monitoring.md describes them, and alerts.test.yml tests them.
+# Each runbook_url starts with the external label fleetmq_manual, such as https://mq.example.com/docs.
 groups:
   # The nodes decide what is wrong. These rules only choose how long a condition may last before someone is told.
   - name: fleetmq-conditions
@@ -16,6 +17,7 @@ groups:
         annotations:
           summary: '{{ or $labels.app_kubernetes_io_instance $labels.job }} reports {{ $labels.code }} for {{ $labels.subject }}. Run "fleetmq cluster health".'
           runbook: docs/reference/conditions.md
+          runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/reference/conditions.html'
 
       - alert: FleetMQWarning
         expr: |
@@ -27,6 +29,7 @@ groups:
         annotations:
           summary: '{{ or $labels.app_kubernetes_io_instance $labels.job }} reports {{ $labels.code }} for {{ $labels.subject }}. Run "fleetmq cluster health".'
           runbook: docs/reference/conditions.md
+          runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/reference/conditions.html'
 
       - alert: FleetMQOfflinePartitions
         expr: max by (job, namespace, app_kubernetes_io_instance) (fleetmq_conditions{code="PARTITIONS_OFFLINE"})
@@ -35,6 +38,7 @@ groups:
         annotations:
           summary: 'Partitions of {{ or $labels.app_kubernetes_io_instance $labels.job }} have no leader.'
           runbook: docs/reference/conditions.md
+          runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/operating/runbooks.html#the-last-in-sync-replica-is-lost'
 
       - alert: FleetMQLogFailed
         expr: fleetmq_conditions{code=~"LOG_FAILED|BATCH_CORRUPT"}
@@ -43,6 +47,7 @@ groups:
         annotations:
           summary: '{{ $value }} logs on {{ $labels.instance }} have failed.'
           runbook: docs/reference/conditions.md
+          runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/reference/conditions.html'
 
       - alert: FleetMQBrokerFenced
         expr: max by (job, namespace, app_kubernetes_io_instance, subject) (fleetmq_conditions{code="BROKER_FENCED"})
@@ -51,6 +56,7 @@ groups:
         annotations:
           summary: 'In {{ or $labels.app_kubernetes_io_instance $labels.job }}, {{ $labels.subject }} is not sending heartbeats.'
           runbook: docs/reference/conditions.md
+          runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/operating/runbooks.html#replace-a-lost-broker'
 
       - alert: FleetMQUnderReplicatedPartitions
         expr: max by (job, namespace, app_kubernetes_io_instance) (fleetmq_conditions{code="PARTITIONS_UNDER_REPLICATED"})
@@ -59,6 +65,7 @@ groups:
         annotations:
           summary: 'Partitions of {{ or $labels.app_kubernetes_io_instance $labels.job }} have a replica that is out of sync.'
           runbook: docs/reference/conditions.md
+          runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/operating/runbooks.html#a-broker-is-slow'
 
       - alert: FleetMQStaleMetadata
         expr: fleetmq_conditions{code="METADATA_STALE"}
@@ -67,6 +74,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot reach a controller.'
           runbook: docs/reference/conditions.md
+          runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/operating/runbooks.html#a-node-cannot-reach-another'
 
       - alert: FleetMQBrokerSlow
         expr: max by (job, namespace, app_kubernetes_io_instance, subject) (fleetmq_conditions{code="BROKER_DEMOTED"})
@@ -75,6 +83,7 @@ groups:
         annotations:
           summary: 'In {{ or $labels.app_kubernetes_io_instance $labels.job }}, {{ $labels.subject }} is demoted because its disk or network is slow.'
           runbook: docs/reference/conditions.md
+          runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/operating/runbooks.html#a-broker-is-slow'
 
       - alert: FleetMQTransactionStuck
         expr: fleetmq_conditions{code=~"TRANSACTION_OPEN|TRANSACTION_STUCK"}
@@ -83,6 +92,7 @@ groups:
         annotations:
           summary: 'At {{ $labels.instance }}, {{ $labels.subject }} is unfinished.'
           runbook: docs/reference/conditions.md
+          runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/operating/runbooks.html#a-transaction-is-stuck'
 
       - alert: FleetMQQueueDeadJobs
         expr: max by (job, namespace, app_kubernetes_io_instance, subject) (fleetmq_conditions{code="QUEUE_DEAD_JOBS"})
@@ -91,6 +101,7 @@ groups:
         annotations:
           summary: 'In {{ or $labels.app_kubernetes_io_instance $labels.job }}, {{ $labels.subject }} has dead jobs.'
           runbook: docs/reference/conditions.md
+          runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/operating/runbooks.html#jobs-are-dead-or-late'
 
       - alert: FleetMQQueueLimitReached
         expr: max by (job, namespace, app_kubernetes_io_instance, subject) (fleetmq_conditions{code="QUEUE_LIMIT_REACHED"})
@@ -99,6 +110,7 @@ groups:
         annotations:
           summary: 'In {{ or $labels.app_kubernetes_io_instance $labels.job }}, {{ $labels.subject }} has reached a limit, which holds up its jobs.'
           runbook: docs/reference/conditions.md
+          runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/operating/runbooks.html#jobs-are-dead-or-late'
 
       - alert: FleetMQQueueScheduleFailing
         expr: max by (job, namespace, app_kubernetes_io_instance, subject) (fleetmq_conditions{code="SCHEDULE_FAILING"})
@@ -107,6 +119,7 @@ groups:
         annotations:
           summary: 'In {{ or $labels.app_kubernetes_io_instance $labels.job }}, {{ $labels.subject }} has a schedule that cannot add its job.'
           runbook: docs/reference/conditions.md
+          runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/operating/runbooks.html#jobs-are-dead-or-late'
 
       - alert: FleetMQCorruptionFound
         expr: fleetmq_conditions{code="CORRUPTION_FOUND"}
@@ -114,6 +127,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} found corrupt data on its disk.'
           runbook: docs/reference/conditions.md
+          runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/operating/runbooks.html#disk-problems'
 
       - alert: FleetMQDeletionPaused
         expr: fleetmq_conditions{code="DELETION_PAUSED"}
@@ -122,6 +136,7 @@ groups:
         annotations:
           summary: 'Retention and compaction are paused on {{ $labels.instance }}, so its disk will fill.'
           runbook: docs/reference/conditions.md
+          runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/operating/runbooks.html#the-controllers-have-older-or-foreign-metadata'
 
       - alert: FleetMQBackupBehind
         expr: max by (job, namespace, app_kubernetes_io_instance) (fleetmq_conditions{code="BACKUP_FAILING"})
@@ -130,6 +145,7 @@ groups:
         annotations:
           summary: 'The backup of {{ or $labels.app_kubernetes_io_instance $labels.job }} is failing or behind. Retention and compaction may wait for it, so disks will fill.'
           runbook: docs/reference/conditions.md
+          runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/operating/runbooks.html#the-backup-is-behind'
 
       - alert: FleetMQTieredStorageFailing
         expr: fleetmq_conditions{code="TIERING_FAILING"}
@@ -138,6 +154,7 @@ groups:
         annotations:
           summary: 'Tiered storage is failing on {{ $labels.instance }} for {{ $labels.subject }}. Old records cannot be read, or the disks will fill.'
           runbook: docs/reference/conditions.md
+          runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/operating/runbooks.html#tiered-storage-is-failing'
 
       - alert: FleetMQDiskAlmostFull
         expr: fleetmq_conditions{code="DISK_LOW"}
@@ -146,6 +163,7 @@ groups:
         annotations:
           summary: 'At least 80% of the disk of {{ $labels.instance }} is in use.'
           runbook: docs/reference/conditions.md
+          runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/operating/runbooks.html#free-disk-space'
 
       - alert: FleetMQOpenFilesHigh
         expr: fleetmq_conditions{code="NEAR_CAPACITY",setting="LimitNOFILE"}
@@ -154,6 +172,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} uses at least 80% of its open-file limit.'
           runbook: docs/reference/conditions.md
+          runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/operating/runbooks.html#a-limit-is-reached'
 
       - alert: FleetMQCertificateExpiring
         expr: fleetmq_conditions{code="CERTIFICATE_EXPIRING"}
@@ -170,6 +189,7 @@ groups:
         annotations:
           summary: '{{ $labels.subject }} of {{ or $labels.app_kubernetes_io_instance $labels.job }} keeps crashing.'
           runbook: docs/reference/conditions.md
+          runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/operating/runbooks.html#a-certificate-is-expiring'
 
   # A node cannot report its own absence.
   - name: fleetmq-availability
@@ -222,6 +242,7 @@ groups:
         annotations:
           summary: 'Queue {{ $labels.queue }} has a job that has been due for {{ $value | humanizeDuration }}.'
           runbook: docs/operating/runbooks.md#jobs-are-dead-or-late
+          runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/operating/runbooks.html#jobs-are-dead-or-late'
 
       - alert: FleetMQEventLoopLag
         expr: fleetmq_event_loop_lag_seconds{quantile="0.99"} > 0.25

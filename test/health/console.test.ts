@@ -24,6 +24,12 @@ test('the overview shows a full disk with its remedy, until space is freed', nee
   await tab.sees('Enlarge the disk, or delete files or records.');
   assert.match(await tab.page.locator('.health.danger').textContent(), /needs attention: it has 1 error/);
   await tab.audit();
+  const [runbook] = await Promise.all([
+    tab.page.waitForEvent('popup'),
+    tab.page.getByRole('listitem').filter({ hasText: 'DISK_FULL' }).getByRole('link', { name: 'runbook' }).click(),
+  ]);
+  assert.equal(await runbook.locator(':target').textContent(), 'Free disk space');
+  await runbook.close();
 
   await deleteAll(fleet.client, 'big');
   await filling;

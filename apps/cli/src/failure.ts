@@ -7,6 +7,7 @@ import {
   isDomainError,
 } from '@fleetmq/shared';
 import { InputError } from './input/input-error.ts';
+import { pageUrl } from './manual.ts';
 import { escapeJson, escapeText, shellWord } from './output/escape.ts';
 
 export const exitCode = { ok: 0, failed: 1, usage: 2, unavailable: 3, denied: 4 } as const;
@@ -114,6 +115,8 @@ function adviceOf(error: DomainError): string | undefined {
   if (code === 'SCHEMA_VIOLATION') return 'correct the record to match fleetmq schema get';
   if (code === 'GROUP_NOT_FOUND') return 'fleetmq group list';
   if (code === 'UNKNOWN_PRODUCER') return 'fleetmq txn list';
+  if (code === 'UNIMPLEMENTED')
+    return `see ${pageUrl('docs/reference/rpcs.md')} for the calls that each listener serves`;
   return errorCatalogue[code].advice;
 }
 

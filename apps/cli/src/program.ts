@@ -72,6 +72,8 @@ Getting started:
   echo hello | fleetmq produce greetings
   fleetmq consume greetings --from earliest
 
+Gateways serve the manual at /docs/, such as http://127.0.0.1:7600/docs/.
+
 Exit codes: 0 success, 1 failure, 2 usage error, 3 cluster unavailable, 4 permission denied.`;
 
 /** Runs the arguments that follow `fleetmq`, and returns the exit code. It never throws or exits. */

@@ -30,11 +30,11 @@ const pingTimeoutMs = 5000;
 export async function withClient<Result>(
   terminal: Terminal,
   options: ConnectionOptions,
-  use: (client: Client, target: Target) => Promise<Result>,
+  use: (client: Client, target: Target, credentials: Credentials) => Promise<Result>,
 ): Promise<Result> {
   const target = await resolveTarget(terminal.env, options);
   const credentials = await loadCredentials(terminal, target);
-  return await withConnection(terminal, options, { target, credentials }, (client) => use(client, target));
+  return await withConnection(terminal, options, { target, credentials }, (client) => use(client, target, credentials));
 }
 
 export interface Connection {

@@ -67,6 +67,10 @@ function Shell({ identity }: { identity: Identity }) {
             </a>
           ))}
         </nav>
+        <a class="manual" href="docs/" target="_blank" rel="noopener">
+          <Icon name="manual" />
+          Manual
+        </a>
         <Account identity={identity} />
       </header>
       <main ref={main} tabIndex={-1}>

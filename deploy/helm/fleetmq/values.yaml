@@ -1,4 +1,4 @@
-# docs/operating/containers.md explains how to install the chart.
+# docs/operating/containers.md explains how to install the chart. Gateways serve these pages, under the same paths.
 
 image:
   # FleetMQ has no public image yet. Build the repository's Dockerfile, and push it to your registry.

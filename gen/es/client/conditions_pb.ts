@@ -74,7 +74,7 @@ export type Condition = Message<"rustmq.client.Condition"> & {
   remedy: string;
 
   /**
-   * The path of the manual's section about it.
+   * The path of the manual's section about it, which is also a URL relative to a gateway that serves the manual.
    *
    * @generated from field: string runbook = 8;
    */

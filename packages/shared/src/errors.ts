@@ -142,7 +142,7 @@ export const errorCatalogue = {
     32,
     'unimplemented',
     false,
-    'see docs/reference/rpcs.md for the calls that each listener serves',
+    'see /docs/reference/rpcs.md on a gateway for the calls that each listener serves',
   ),
   CANCELLED: entry(
     33,

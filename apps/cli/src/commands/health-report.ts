@@ -3,6 +3,7 @@ import type { ClusterDescription, Condition } from '@fleetmq/client';
 import { type backupHealthOf, formatDuration } from '@fleetmq/client/formats';
 import { BrokerState } from '@fleetmq/gen/common/metadata';
 import { concernsNodes } from '@fleetmq/shared/internal';
+import { pageUrl } from '../manual.ts';
 import { countOf } from '../output/words.ts';
 import { lagOf } from './node-tables.ts';
 
@@ -73,7 +74,7 @@ function messagesOf(conditions: readonly Condition[]): string[] {
   ]);
 }
 
-export function formatReport(report: HealthReport, withRemedies: boolean): string[] {
+export function formatReport(report: HealthReport): string[] {
   const { healthy, problems, conditions, leaderId, controllers, activeBrokers, brokers, backup } = report;
   const voters = countOf(controllers.filter(({ voter }) => voter).length, 'voting controller');
   const summary = `${voters}, led by ${leaderId}; ${activeBrokers} of ${countOf(brokers, 'broker')} active`;
@@ -85,15 +86,14 @@ export function formatReport(report: HealthReport, withRemedies: boolean): strin
     ...others('error').map((each) => `not judged: ${each}`),
     ...others('warning').map((each) => `warning: ${each}`),
     ...(backup ? [formatBackup(backup)] : []),
-    ...(withRemedies ? formatRemedies(conditions) : []),
   ];
 }
 
-function formatRemedies(conditions: readonly Condition[]): string[] {
+export function formatRemedies(conditions: readonly Condition[], gatewayManual: string | undefined): string[] {
   return [...Map.groupBy(conditions, ({ code, remedy }) => `${code} ${remedy}`).values()].flatMap((all) => {
     const { code, remedy, runbook } = all[0] as Condition;
     const since = new Date(Math.min(...all.map(({ startTimeMs }) => startTimeMs))).toISOString().slice(0, 19);
-    return ['', `${code} since ${since}Z`, `  try: ${remedy}`, `  see: ${runbook}`];
+    return ['', `${code} since ${since}Z`, `  try: ${remedy}`, `  see: ${pageUrl(runbook, gatewayManual)}`];
   });
 }
 

@@ -2,12 +2,21 @@
 import type { CallBounds, Client, ClusterDescription, Condition, TopicUsage } from '@fleetmq/client';
 import { backupHealthOf } from '@fleetmq/client/formats';
 import { DomainError, isDomainError } from '@fleetmq/shared';
+import { listItems } from '../arguments/parse.ts';
 import { Cancelled, CommandError, exitCode, Unhealthy } from '../failure.ts';
+import { findGatewayManual } from '../manual.ts';
 import { printOne } from '../output/print.ts';
 import { type CommonOptions, ifAvailable, pause, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
 import { derivedConditions, omittedCorruption } from './health-fallback.ts';
-import { type BackupReport, formatReport, type HealthReport, judgeOnlyNodes, reportWith } from './health-report.ts';
+import {
+  type BackupReport,
+  formatRemedies,
+  formatReport,
+  type HealthReport,
+  judgeOnlyNodes,
+  reportWith,
+} from './health-report.ts';
 
 interface HealthOptions extends CommonOptions {
   readonly watch?: boolean;
@@ -26,7 +35,7 @@ export async function clusterHealth(terminal: Terminal, options: HealthOptions):
   const { output, watch = false, exitWhenHealthy = false, interval } = options;
   const isWatching = watch || exitWhenHealthy;
   const format = isWatching && output === 'json' ? 'ndjson' : output;
-  await withClient(terminal, { ...options, waitsForGateway: isWatching }, async (client) => {
+  await withClient(terminal, { ...options, waitsForGateway: isWatching }, async (client, { settings }, { tls }) => {
     let last: HealthReport | undefined;
     let printed = '';
     do {
@@ -36,7 +45,12 @@ export async function clusterHealth(terminal: Terminal, options: HealthOptions):
         (error: unknown) => withoutResponse(error, last, terminal.interrupted.aborted),
       );
       last = report;
-      const lines = formatReport(report, !isWatching);
+      const lines = formatReport(report);
+      if (!isWatching && format === 'table' && report.conditions.length > 0) {
+        const gateways = settings.url === undefined ? [] : listItems(settings.url);
+        const manual = await findGatewayManual(gateways, tls, terminal.interrupted);
+        lines.push(...formatRemedies(report.conditions, manual));
+      }
       // Some conditions get a new start time at each reading.
       const shown = JSON.stringify(format === 'table' ? lines : report, (key, value) =>
         key === 'startTimeMs' ? 0 : value,

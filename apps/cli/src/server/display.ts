@@ -36,6 +36,7 @@ interface LoggedError {
 export function formatSummary({ url, kafka, data, backup, hasConsole, security }: Summary): string {
   const rows = [
     ['Console', hasConsole && `${url}/`],
+    ['Manual', hasConsole && `${url}/docs/`],
     ['Kafka', kafka],
     ['Data', data],
     ['Backup', backup],

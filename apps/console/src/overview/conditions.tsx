@@ -57,7 +57,12 @@ function Item({
         <p>{screen === undefined ? asSentence(message) : <a href={href(path)}>{asSentence(message)}</a>}</p>
         <p>{asSentence(remedy)}</p>
         <small>
-          <code>{code}</code> since {formatTime(startTimeMs).slice(0, -4)}. See <code>{runbook}</code>.
+          <code>{code}</code> since {formatTime(startTimeMs).slice(0, -4)}.{' '}
+          {runbook.startsWith('docs/') && (
+            <a href={runbook} target="_blank" rel="noopener">
+              Open the runbook
+            </a>
+          )}
         </small>
       </div>
     </li>

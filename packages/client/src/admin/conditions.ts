@@ -18,7 +18,7 @@ export interface Condition {
   readonly message: string;
   /** What to do about it. */
   readonly remedy: string;
-  /** The path of the manual's section about it. */
+  /** The path of the manual's section about it, which is also a URL relative to a gateway that serves the manual. */
   readonly runbook: string;
   /** The setting whose limit is the cause, or empty. */
   readonly setting: string;
