@@ -189,6 +189,7 @@ groups:
         annotations:
           summary: '{{ $labels.subject }} of {{ or $labels.app_kubernetes_io_instance $labels.job }} keeps crashing.'
           runbook: docs/reference/conditions.md
+          runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/operating/runbooks.html#a-node-keeps-crashing'
           runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/operating/runbooks.html#a-certificate-is-expiring'
 
   # A node cannot report its own absence.

@@ -29,7 +29,10 @@ test('jobs without workers and dead jobs are warnings until they are handled', a
   await addDeadJob(client, 'emails');
   const { subject, message, unhealthy } = await raised(client, 'QUEUE_DEAD_JOBS');
   assert.deepEqual([subject, message, unhealthy], ['queue emails', 'queue emails has 1 dead job', false]);
-  await client.admin.queues.retry('emails', 'dead');
+  const { out } = await execute(['cluster', 'health'], { url: fleet.url });
+  const [, command, runbook] = /QUEUE_DEAD_JOBS .*\n {2}try: .*?"fleetmq (.*)".*\n {2}see: (.*)/.exec(out);
+  assert.equal(runbook, `${fleet.url}/docs/operating/runbooks.html#jobs-are-dead-or-late`);
+  assert.equal((await execute(command.split(' '), { url: fleet.url })).code, 0);
   assert.deepEqual(await conditionsOf(client), []);
   assert.equal((await raised(client, 'QUEUE_UNATTENDED', clock)).subject, 'queue emails');
   await using _worker = client.queue('emails').work(() => undefined);

@@ -19,5 +19,6 @@ export * from './limit-log.ts';
 export * from './map-concurrently.ts';
 export * from './portable.ts';
 export * from './server-buffers.ts';
+export * from './shell-word.ts';
 export * from './unchanged-keys.ts';
 export * from './waiters.ts';

@@ -90,10 +90,17 @@ export function formatReport(report: HealthReport): string[] {
 }
 
 export function formatRemedies(conditions: readonly Condition[], gatewayManual: string | undefined): string[] {
-  return [...Map.groupBy(conditions, ({ code, remedy }) => `${code} ${remedy}`).values()].flatMap((all) => {
-    const { code, remedy, runbook } = all[0] as Condition;
+  return [...Map.groupBy(conditions, ({ code }) => code).values()].flatMap((all) => {
+    const { code, runbook } = all[0] as Condition;
     const since = new Date(Math.min(...all.map(({ startTimeMs }) => startTimeMs))).toISOString().slice(0, 19);
-    return ['', `${code} since ${since}Z`, `  try: ${remedy}`, `  see: ${pageUrl(runbook, gatewayManual)}`];
+    const remedies = [...new Set(all.map(({ remedy }) => remedy))];
+    return [
+      '',
+      `${code} since ${since}Z`,
+      ...remedies.slice(0, shownPerCode).map((remedy) => `  try: ${remedy}`),
+      ...(remedies.length > shownPerCode ? [`  -o json lists ${remedies.length - shownPerCode} more remedies`] : []),
+      `  see: ${pageUrl(runbook, gatewayManual)}`,
+    ];
   });
 }
 

@@ -1,7 +1,3 @@
 /** Keeps text from users and servers inert in a terminal and in a shell. */
 export { escapeBytes, escapeJson, escapeText } from '@fleetmq/client/formats';
-
-/** Quotes a word of a suggested command, so that it is safe to paste into a shell. */
-export function shellWord(text: string): string {
-  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
-}
+export { shellWord } from '@fleetmq/shared/internal';

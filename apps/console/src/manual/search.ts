@@ -47,6 +47,7 @@ const synonyms = new Map(
     'dlq: dead',
     'later: delay',
     'fail: failure',
+    'spreadsheet excel: csv',
   ].flatMap((row) => {
     const [words = '', term = ''] = row.split(': ');
     return words.split(' ').map((word) => [stemmer(word), stemmer(term)] as const);

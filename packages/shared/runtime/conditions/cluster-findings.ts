@@ -15,9 +15,7 @@ export function* clusterFindings(cluster: Omit<DescribeClusterResponse, '$typeNa
   if (brokers.length === 0) yield { code: 'NO_BROKERS', subject, message: 'the cluster has no brokers' };
   for (const { broker, state } of brokers) {
     const subject = `broker ${broker?.id}` as const;
-    const remedy = `remove the broker, or run "fleetmq broker drain ${broker?.id} --cancel"`;
-    if (state === BrokerState.DRAINING)
-      yield { code: 'BROKER_DRAINING', subject, message: `${subject} is draining`, remedy };
+    if (state === BrokerState.DRAINING) yield { code: 'BROKER_DRAINING', subject, message: `${subject} is draining` };
     else if (state !== BrokerState.ACTIVE) yield { code: 'BROKER_FENCED', subject, message: `${subject} is fenced` };
   }
   for (const { brokerId, part } of cluster.slowBrokers) {

@@ -16,7 +16,10 @@ export interface ConditionEntry {
   readonly afterMs?: number;
   /** For the reference page. */
   readonly meaning: string;
-  /** An imperative sentence without its capital letter and period. A finding may have a more exact one. */
+  /**
+   * An imperative sentence without its capital letter and period. A finding may have a more exact one. In the quoted commands
+   * of both, the subject's name replaces TOPIC, QUEUE, GROUP or ID.
+   */
   readonly remedy: string;
   /** A heading of `docs/operating/runbooks.md`. */
   readonly runbook: string;
@@ -43,7 +46,7 @@ const entries = {
     concerns: 'nodes',
     isUnhealthy: true,
     meaning: 'The controller leader does not hear from a controller.',
-    remedy: 'restart it, or replace it with "fleetmq controller replace"',
+    remedy: 'restart it, or replace it with "fleetmq controller replace ID HOST:PORT"',
     runbook: 'change-the-controller-quorum',
   },
   CONTROLLER_CATCHING_UP: {
@@ -127,7 +130,7 @@ const entries = {
     concerns: 'nodes',
     afterMs: 15_000,
     meaning: 'Names a topic with partitions that are offline or below `min.insync.replicas`.',
-    remedy: 'find the missing replicas with "fleetmq topic describe", and bring their brokers back',
+    remedy: 'find the missing replicas with "fleetmq topic describe TOPIC", and bring their brokers back',
     runbook: 'the-last-in-sync-replica-is-lost',
   },
   LOG_FAILED: {
@@ -142,7 +145,7 @@ const entries = {
     concerns: 'nodes',
     meaning:
       'A replica has corrupt or missing batches that no other in-sync replica has replaced yet. Reads of them fail.',
-    remedy: 'run "fleetmq partition repair"',
+    remedy: 'run "fleetmq partition repair TOPIC"',
     runbook: 'a-batch-is-corrupt',
   },
   BROKER_UNREACHABLE: {
@@ -196,7 +199,7 @@ const entries = {
     severity: 'error',
     concerns: 'applications',
     meaning: 'A transaction has been committing or aborting for 30 s, which holds up consumers.',
-    remedy: 'find its partitions with "fleetmq txn describe", and make them available',
+    remedy: 'find its partitions with "fleetmq txn describe ID", and make them available',
     runbook: 'a-transaction-is-stuck',
   },
   BACKUP_FAILING: {
@@ -217,7 +220,8 @@ const entries = {
     severity: 'error',
     concerns: 'store',
     meaning: 'Objects of a tiered topic are missing from the store, or corrupt.',
-    remedy: 'put the objects back, or give up those and all earlier records with "fleetmq topic delete-records"',
+    remedy:
+      'put the objects back, or give up those and all earlier records with "fleetmq topic delete-records TOPIC --partition N --before OFFSET"',
     runbook: 'tiered-storage-is-failing',
   },
   NODE_OUTDATED: {
@@ -297,7 +301,7 @@ const entries = {
     severity: 'warning',
     concerns: 'applications',
     meaning: 'A transaction has been open for a minute, and consumers of committed records wait for it.',
-    remedy: 'wait for its producer, or run "fleetmq txn abort"',
+    remedy: 'wait for its producer, or run "fleetmq txn abort ID"',
     runbook: 'a-transaction-is-stuck',
   },
   TOPIC_NOT_REPLICATED: {
@@ -312,7 +316,7 @@ const entries = {
     concerns: 'applications',
     afterMs: 45_000,
     meaning: 'A queue that is not paused has waiting jobs and no workers.',
-    remedy: 'start a worker, or pause the queue',
+    remedy: 'start a worker, or run "fleetmq queue pause QUEUE"',
     runbook: 'jobs-are-dead-or-late',
   },
   QUEUE_DEAD_JOBS: {

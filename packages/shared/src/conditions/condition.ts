@@ -2,6 +2,7 @@
 import { countOf } from '../count-of.ts';
 import { boundText } from '../errors.ts';
 import { type ConditionCode, conditionCatalogue, type Severity } from './catalogue.ts';
+import { nameSubject } from './remedy.ts';
 
 /** A type and a name. It decides who may see a condition. */
 export type Subject =
@@ -50,7 +51,7 @@ export function conditionOf(finding: Finding, source: Subject, startTimeMs: numb
     source,
     startTimeMs: Math.floor(startTimeMs),
     message: boundText(message),
-    remedy: finding.remedy ?? (setting === '' ? remedy : `${remedy}, or raise ${setting}`),
+    remedy: nameSubject(finding.remedy ?? (setting === '' ? remedy : `${remedy}, or raise ${setting}`), subject),
     runbook: `docs/operating/runbooks.md#${finding.runbook ?? runbook}`,
     setting,
     unhealthy: isUnhealthy || severity === 'error',

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { DomainError } from '../errors.ts';
 import { silentLogger } from '../ports.ts';
 import { HandClock } from '../testing/hand-clock.ts';
-import { nearCapacity } from './condition.ts';
+import { conditionOf, nearCapacity } from './condition.ts';
 import { Conditions } from './conditions.ts';
 import { LimitExceeded } from './limit-exceeded.ts';
 
@@ -109,4 +109,20 @@ test('a flood of events displaces those that have not happened for longest', () 
 test('a capacity warns from 80% on', () => {
   const warns = (used) => nearCapacity('cluster', { used, max: 50, what: 'topics', setting: 'limits.topics' }).length;
   assert.deepEqual([39, 40, 51].map(warns), [0, 1, 1]);
+});
+
+test("a remedy's command names the subject, as one word of a shell", () => {
+  const cases = [
+    ['QUEUE_DEAD_JOBS', 'queue emails', 'queue retry emails --dead'],
+    ['QUEUE_DEAD_JOBS', 'queue -x', 'queue retry --dead -- -x'],
+    ['QUEUE_DEAD_JOBS', 'cluster', 'queue retry QUEUE --dead'],
+    ['TOPIC_UNAVAILABLE', 'topic QUEUE', 'topic describe QUEUE'],
+    ['CONTROLLER_UNREACHABLE', 'controller 2', 'controller replace 2 HOST:PORT'],
+    ['TRANSACTION_OPEN', "transaction it's $& ID", "txn abort 'it'\\''s $& ID'"],
+    ['TASK_FAILING', 'group -a b', "x --group '-a b' TOPIC", 'run "fleetmq x --group GROUP TOPIC"'],
+  ];
+  for (const [code, subject, command, remedy] of cases) {
+    const condition = conditionOf({ code, subject, remedy, message: '' }, 'broker 1', 0);
+    assert.equal(/"fleetmq (.*)"/.exec(condition.remedy)[1], command);
+  }
 });

@@ -113,7 +113,7 @@ function batchCorrupt(brokerId: number, topic: string, partition: number, ranges
     subject: `topic ${topic}`,
     key: `${partition} ${brokerId}`,
     message: `offsets ${offsets} of ${formatTopicPartition(topic, partition)} are corrupt on broker ${brokerId}${missing ? `: ${missing.reason}` : ''}`,
-    remedy: `run "fleetmq partition repair ${topic} --partition ${partition}"`,
+    remedy: `run "fleetmq partition repair TOPIC --partition ${partition}"`,
   };
 }
 

@@ -69,12 +69,12 @@ function* unreplicatedTopics(image: MetadataImage): Generator<Finding> {
     yield { code: 'TOPIC_NOT_REPLICATED', subject: 'cluster', message };
   }
   for (const { name, internal } of topics.slice(0, namedTopicsMax)) {
-    const move = `run "fleetmq partition move ${name} -r ${Math.min(brokerCount, 3)}"`;
+    const move = `run "fleetmq partition move TOPIC -r ${Math.min(brokerCount, 3)}"`;
     yield {
       code: 'TOPIC_NOT_REPLICATED',
       subject: `topic ${name}`,
       message: `topic ${name} has a single replica, although the cluster has ${brokerCount} brokers`,
-      remedy: internal ? move : `${move}, or accept that with "fleetmq topic alter ${name} -c min.insync.replicas=1"`,
+      remedy: internal ? move : `${move}, or accept that with "fleetmq topic alter TOPIC -c min.insync.replicas=1"`,
     };
   }
 }
