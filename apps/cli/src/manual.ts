@@ -1,5 +1,6 @@
 /** Turns a page's path in the repository, such as docs/reference/rpcs.md, into a URL that the user can open. */
 import { existsSync } from 'node:fs';
+import type { RequestOptions } from 'node:https';
 import type { TlsOptions } from '@fleetmq/client/node';
 
 const probeTimeoutMs = 2_000;
@@ -31,8 +32,9 @@ export async function findGatewayManual(
     const { request } = await (url.protocol === 'https:' ? import('node:https') : import('node:http'));
     // A proxy may respond to /docs/ with another application's page, which is unlikely to have this one too.
     const page = new URL('operating/runbooks.html', url);
+    const options = { ...(tls as RequestOptions), method: 'HEAD', agent: false, signal: limit };
     const status = await new Promise((resolve, reject) => {
-      request(page, { ...tls, method: 'HEAD', agent: false, signal: limit }, (response) => resolve(response.statusCode))
+      request(page, options, (response) => resolve(response.statusCode))
         .on('error', reject)
         .end();
     });
