@@ -40,7 +40,7 @@ export const extendedTests: readonly string[] = [
   'apps/cli/src/{dev,program,commands/{admin,bench,queue,rebalance}}',
   'packages/shared/runtime/ops/lifecycle',
   'test/browser',
-  'test/docs/{examples,operations,other-languages,tutorial}',
+  'test/docs/{examples,manual,operations,other-languages,tutorial}',
   'test/examples/{examples,workers}',
   // Smaller features, and the slower variants of those that have other end-to-end tests.
   'apps/cli/src/{commands/{consume,produce},query/commands}',

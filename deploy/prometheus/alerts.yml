@@ -181,6 +181,7 @@ groups:
         annotations:
           summary: 'A certificate of {{ $labels.instance }} is about to expire, has expired or is not valid yet.'
           runbook: docs/reference/conditions.md
+          runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/operating/runbooks.html#a-certificate-is-expiring'
 
       # The series has a gap at every crash, so this cannot wait for it to last.
       - alert: FleetMQNodeCrashing
@@ -190,7 +191,6 @@ groups:
           summary: '{{ $labels.subject }} of {{ or $labels.app_kubernetes_io_instance $labels.job }} keeps crashing.'
           runbook: docs/reference/conditions.md
           runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/operating/runbooks.html#a-node-keeps-crashing'
-          runbook_url: '{{ or $externalLabels.fleetmq_manual "http://127.0.0.1:7600/docs" }}/operating/runbooks.html#a-certificate-is-expiring'
 
   # A node cannot report its own absence.
   - name: fleetmq-availability
