@@ -19,6 +19,7 @@ import { addContext } from './grammar/context.ts';
 import { addController } from './grammar/controller.ts';
 import { addDev } from './grammar/dev.ts';
 import { addGroup } from './grammar/group.ts';
+import { addImport } from './grammar/import.ts';
 import { addLoad } from './grammar/load.ts';
 import { addLogin } from './grammar/login.ts';
 import { refuseRepeatedOptions } from './grammar/options.ts';
@@ -53,6 +54,7 @@ const groups = [
   addPartition,
   addController,
   addBackup,
+  addImport,
   addCerts,
   addLogin,
   addContext,

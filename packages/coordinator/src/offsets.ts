@@ -117,7 +117,9 @@ export function committedOffsets(
   return partitions.map(({ topic, partition }) => {
     // A member that found no offset now would later ignore the restored one.
     if (topics(topic)?.restoreId !== undefined) {
-      throw new DomainError('NOT_AVAILABLE', `topic ${topic} is being restored from a backup`, { retryAfterMs: 500 });
+      throw new DomainError('NOT_AVAILABLE', `topic ${topic} is being restored from a backup, or imported from Kafka`, {
+        retryAfterMs: 500,
+      });
     }
     const known = group?.offsets.get(formatTopicPartition(topic, partition));
     if (known !== undefined && isCurrent(known)) return answerOf(known);

@@ -1,6 +1,7 @@
-/** Decompresses the records of a Kafka batch, within the limits that apply to stored batches. */
+/** Decompresses the records of a Kafka batch, by default within the limits that apply to stored batches. */
 import {
   codecId,
+  type InflationLimits,
   inflateRecords,
   inflateRecordsInBackground,
   requireCodec,
@@ -30,12 +31,17 @@ export function storedCodecOf(type: number): number {
 }
 
 /** Rejects with RECORD_TOO_LARGE or CORRUPT_BATCH. */
-export async function decompress(type: number, bytes: Uint8Array, ports: TranscodingPorts): Promise<Uint8Array> {
-  const bytesMax = storedInflationLimits.inflatedBytesMax;
+export async function decompress(
+  type: number,
+  bytes: Uint8Array,
+  ports: TranscodingPorts,
+  outerLimits: InflationLimits = storedInflationLimits,
+): Promise<Uint8Array> {
+  const bytesMax = outerLimits.inflatedBytesMax;
   if (type === compression.gzip) return ports.gunzip(bytes, bytesMax);
   const codec = requireCodec(ports.codecs, storedCodecOf(type));
   const inflate = (block: Uint8Array, inflatedBytesMax: number): Uint8Array | Promise<Uint8Array> => {
-    const limits = { ...storedInflationLimits, inflatedBytesMax };
+    const limits = { ...outerLimits, inflatedBytesMax };
     const isLarge = block.length >= (codec.background?.decompressFrom ?? Number.POSITIVE_INFINITY);
     return (isLarge ? inflateRecordsInBackground : inflateRecords)(codec, block, limits);
   };

@@ -10,16 +10,13 @@ import {
   codecId,
   defaultBatchLimits,
   headerRoom,
-  recordTag,
   requireCodec,
   timestampBytesMax,
-  writeTimestamp,
 } from '@fleetmq/record';
-import { DomainError, type RecordError, varintSize, viewOf, writeVarint } from '@fleetmq/shared';
+import { type RecordError, viewOf } from '@fleetmq/shared';
 import {
   attributeBits,
   compression,
-  copyRange,
   ensureCapacity,
   header,
   magic,
@@ -28,6 +25,7 @@ import {
 } from './batch-layout.ts';
 import { decompress, storedCodecOf } from './decompress.ts';
 import { KafkaError, RefusedRecords } from './errors.ts';
+import { EncodedTime, RecordReader } from './record-reader.ts';
 
 /** A Kafka batch whose header and checksum are valid. */
 export interface KafkaBatch {
@@ -148,6 +146,7 @@ function convertRecords(
   let hasBadTime = false;
   for (let index = 0; index < recordCount && faults.length < faultsMax; index++) {
     record.next(index);
+    if (record.offsetDelta !== index) throw invalid(`record ${index} has the wrong offset delta`);
     const timestampMs = options.usesAppendTime ? noTimestamp : baseTimestampMs + record.timestampDelta;
     const fault = contentFault(record, requiresKeys);
     const message = fault ?? timestampFault(timestampMs, options);
@@ -156,20 +155,13 @@ function convertRecords(
       hasBadTime ||= fault === undefined;
       continue;
     }
-    time.set(timestampMs);
+    time.set(timestampMs === noTimestamp ? undefined : timestampMs);
     if (timestampMs === noTimestamp) hasUndated = true;
     if (index === 0) firstTimestampMs = Math.max(0, timestampMs);
     if (timestampMs > maxTimestampMs) maxTimestampMs = timestampMs;
 
-    const { keyStart, keyLength, valueStart, valueLength, headerCount } = record;
-    const length = fieldSize(keyLength) + fieldSize(valueLength) + record.convertedHeaderBytes + time.length;
-    target = ensureCapacity(ports, target, at, at + length + 6);
-    target[at] = recordTag;
-    at = writeVarint(target, at + 1, length);
-    at = writeField(target, at, 0x0a, source, keyStart, keyLength);
-    at = writeField(target, at, 0x12, source, valueStart, valueLength);
-    if (headerCount > 0) at = record.convertHeaders(target, at);
-    at = copyRange(time.bytes, 0, time.length, target, at);
+    target = ensureCapacity(ports, target, at, at + record.convertedBytes + time.length + 6);
+    at = record.convert(target, at, time);
   }
   if (faults.length > 0) throw new RefusedRecords(hasBadTime ? 'INVALID_TIMESTAMP' : 'INVALID_RECORD', faults);
   if (!record.isLast) throw invalid(`the batch has more than the ${recordCount} records that it declares`);
@@ -178,13 +170,16 @@ function convertRecords(
   return new ClosedRecords(target, undefined, facts);
 }
 
-function contentFault({ keyLength, headerCount }: RecordReader, requiresKeys: boolean): string | undefined {
+export function contentFault({ keyLength, headerCount }: RecordReader, requiresKeys: boolean): string | undefined {
   const { headersMax } = defaultBatchLimits;
   if (requiresKeys && keyLength < 0) return 'has no key, but the topic is compacted';
   return headerCount > headersMax ? `has ${headerCount} headers; the limit is ${headersMax}` : undefined;
 }
 
-function timestampFault(timestampMs: number, { nowMs, timestampLimits }: FromKafkaOptions): string | undefined {
+export function timestampFault(
+  timestampMs: number,
+  { nowMs, timestampLimits }: Pick<FromKafkaOptions, 'nowMs' | 'timestampLimits'>,
+): string | undefined {
   if (timestampMs < timestampRange.minMs || timestampMs > timestampRange.maxMs)
     return `has timestamp ${timestampMs}, which is outside the years 1 to 9999`;
   if (timestampLimits === undefined || timestampMs === noTimestamp) return undefined;
@@ -192,136 +187,6 @@ function timestampFault(timestampMs: number, { nowMs, timestampLimits }: FromKaf
   const limitMs = isAfter ? timestampLimits.timestampAfterMaxMs : timestampLimits.timestampBeforeMaxMs;
   if (limitMs === undefined || Math.abs(timestampMs - nowMs) <= limitMs) return undefined;
   return `has timestamp ${timestampMs}, which exceeds message.timestamp.${isAfter ? 'after' : 'before'}.max.ms (${limitMs})`;
-}
-
-/** The `timestamp` field of a record. Consecutive records usually have the same one. */
-class EncodedTime {
-  readonly bytes = new Uint8Array(2 + timestampBytesMax);
-  length = 0;
-  #timestampMs = noTimestamp;
-
-  set(timestampMs: number): void {
-    if (timestampMs === this.#timestampMs) return;
-    this.#timestampMs = timestampMs;
-    this.length = timestampMs === noTimestamp ? 0 : writeTimestamp(this.bytes, 2, timestampMs);
-    this.bytes[0] = 0x22;
-    this.bytes[1] = this.length - 2;
-  }
-}
-
-/** Locates the fields of one record after another. A length of -1 means null. */
-class RecordReader {
-  timestampDelta = 0;
-  keyStart = 0;
-  keyLength = 0;
-  valueStart = 0;
-  valueLength = 0;
-  headerCount = 0;
-  /** The size of the headers in FleetMQ's format. */
-  convertedHeaderBytes = 0;
-  readonly #bytes: Uint8Array;
-  #position = 0;
-  #headersStart = 0;
-
-  constructor(bytes: Uint8Array) {
-    this.#bytes = bytes;
-  }
-
-  get isLast(): boolean {
-    return this.#position === this.#bytes.length;
-  }
-
-  next(index: number): void {
-    const end = this.#varint() + this.#position;
-    if (end > this.#bytes.length) throw invalid(`record ${index} is longer than its batch`);
-    this.#position++;
-    this.timestampDelta = this.#varint();
-    if (this.#varint() !== index) throw invalid(`record ${index} has the wrong offset delta`);
-    this.keyLength = this.#length();
-    this.keyStart = this.#skip(this.keyLength);
-    this.valueLength = this.#length();
-    this.valueStart = this.#skip(this.valueLength);
-    this.headerCount = this.#varint();
-    if (this.headerCount < 0) throw invalid(`record ${index} has ${this.headerCount} headers`);
-    this.#headersStart = this.#position;
-    this.convertedHeaderBytes = 0;
-    for (let left = this.headerCount; left > 0; left--) {
-      const nameLength = this.#length();
-      if (nameLength < 0) throw invalid(`record ${index} has a header without a name`);
-      this.#skip(nameLength);
-      const valueLength = this.#length();
-      this.#skip(valueLength);
-      this.convertedHeaderBytes += fieldSize(headerSize(nameLength, valueLength));
-    }
-    if (this.#position !== end) throw invalid(`record ${index} does not have its declared length`);
-  }
-
-  /** Writes the current record's headers, and returns the position after them. */
-  convertHeaders(target: Uint8Array, position: number): number {
-    let at = position;
-    this.#position = this.#headersStart;
-    for (let left = this.headerCount; left > 0; left--) {
-      const nameLength = this.#length();
-      const nameStart = this.#skip(nameLength);
-      const valueLength = this.#length();
-      const valueStart = this.#skip(valueLength);
-      target[at] = 0x1a;
-      at = writeVarint(target, at + 1, headerSize(nameLength, valueLength));
-      if (nameLength > 0) at = writeField(target, at, 0x0a, this.#bytes, nameStart, nameLength);
-      if (valueLength > 0) at = writeField(target, at, 0x12, this.#bytes, valueStart, valueLength);
-      if (valueLength < 0) at = copyRange(nullValueField, 0, nullValueField.length, target, at);
-    }
-    return at;
-  }
-
-  #length(): number {
-    return Math.max(-1, this.#varint());
-  }
-
-  /** Returns the start of the skipped bytes. */
-  #skip(length: number): number {
-    const start = this.#position;
-    if (length > 0) this.#position += length;
-    return start;
-  }
-
-  /** A value beyond 2^53 is rounded, and then fails the range check of its field. */
-  #varint(): number {
-    const bytes = this.#bytes;
-    let value = 0;
-    for (let scale = 1; scale < 2 ** 70 && this.#position < bytes.length; scale *= 128) {
-      const byte = bytes[this.#position++] as number;
-      value += (byte & 0x7f) * scale;
-      if (byte < 0x80) return (value & 1) === 0 ? value / 2 : -(value + 1) / 2;
-    }
-    throw new DomainError('CORRUPT_BATCH', 'the batch ends inside a record');
-  }
-}
-
-/** `Header.null_value = true`. */
-const nullValueField = Uint8Array.of(0x18, 1);
-
-/** As protobuf requires, an empty name or value is left out. */
-function headerSize(nameLength: number, valueLength: number): number {
-  const valueSize = valueLength < 0 ? nullValueField.length : valueLength && fieldSize(valueLength);
-  return (nameLength && fieldSize(nameLength)) + valueSize;
-}
-
-function fieldSize(length: number): number {
-  return length < 0 ? 0 : 1 + varintSize(length) + length;
-}
-
-function writeField(
-  target: Uint8Array,
-  at: number,
-  tag: number,
-  source: Uint8Array,
-  start: number,
-  length: number,
-): number {
-  if (length < 0) return at;
-  target[at] = tag;
-  return copyRange(source, start, start + length, target, writeVarint(target, at + 1, length));
 }
 
 function invalid(message: string): KafkaError {

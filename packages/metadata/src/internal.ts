@@ -16,6 +16,7 @@ export {
   unchangedKeysLevel,
 } from './features.ts';
 export { formerPasswordsMax, keptPassword, withFormerPasswords, withoutKeptPassword } from './former-passwords.ts';
+export * from './imports.ts';
 export { kafkaOperations } from './kafka-operations.ts';
 export {
   granularityLevel,

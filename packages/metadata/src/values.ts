@@ -9,6 +9,7 @@
  * - During a reassignment, `replicas` lists the target replicas, followed by the source replicas that will be removed
  *   (KIP-455).
  */
+
 import {
   type BrokerEpoch,
   type BrokerId,
@@ -19,6 +20,7 @@ import {
   type PartitionId,
   type TopicId,
 } from '@fleetmq/shared';
+import { describeClosedTopic, importIdOf } from './imports.ts';
 import type { RemoteLog } from './remote-log.ts';
 import type { SecurityEntry } from './security.ts';
 
@@ -81,7 +83,7 @@ export interface TopicImage {
   /** Whether the cluster itself creates and writes the topic. */
   readonly internal: boolean;
   readonly partitionCount: number;
-  /** Set while a restore fills the topic, which clients can neither read nor write. Requires metadata.version 10. */
+  /** Set while a restore or an import (imports.ts) fills the topic, which clients cannot use. Requires metadata.version 10. */
   readonly restoreId?: string;
   /** The restore that has filled and opened the topic. Requires metadata.version 20. */
   readonly restoredBy?: string;
@@ -254,10 +256,12 @@ export function backupCoordinatorOf(brokers: readonly BrokerImage[]): BrokerImag
   return brokers.find(({ state }) => state !== 'fenced');
 }
 
-/** Throws NOT_AVAILABLE while a restore fills the topic. */
+/** Throws NOT_AVAILABLE while a restore or an import fills the topic. */
 export function assertRestored(name: string, topic: Pick<TopicImage, 'restoreId'> | undefined): void {
   if (topic?.restoreId === undefined) return;
-  throw new DomainError('NOT_AVAILABLE', `topic ${name} is being restored from a backup`, { retryAfterMs: 500 });
+  throw new DomainError('NOT_AVAILABLE', describeClosedTopic(name, importIdOf(topic) !== undefined), {
+    retryAfterMs: 500,
+  });
 }
 
 /** Returns the broker's endpoint for this listener, if it has one. */

@@ -5,6 +5,7 @@
  * A topic or partition that does not exist is reported by an error code in the response body. A request that is
  * malformed as a whole causes an exception.
  */
+
 import { create } from '@bufbuild/protobuf';
 import {
   type GetBrokerListResponse,
@@ -37,6 +38,7 @@ import {
   requireSchema,
   type TopicImage,
 } from '@fleetmq/metadata';
+import { importIdOf } from '@fleetmq/metadata/internal';
 import { DomainError, type ErrorName, isTopicName, toResultError } from '@fleetmq/shared';
 import { brokerToProto, durationToProto, topicToProto } from './common.ts';
 import { newestSchemaToProto, schemaSummaryToProto, schemaToProto } from './schemas.ts';
@@ -119,6 +121,7 @@ export function listTopicsAnswer(
         replicationFactor: image.replicationFactor(topic.topicId),
         internal: topic.internal,
         schema: newestSchemaToProto(topic),
+        importId: importIdOf(topic) ?? '',
       }),
     ),
     nextPageToken: hasMore ? `${tokenPrefix}${page.at(-1)?.name}` : '',

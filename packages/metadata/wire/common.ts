@@ -28,7 +28,7 @@ import {
   type TopicConfigEntry,
   type TopicImage,
 } from '@fleetmq/metadata';
-import { jobOptionsLevel, jobUpdatesLevel } from '@fleetmq/metadata/internal';
+import { importIdOf, jobOptionsLevel, jobUpdatesLevel } from '@fleetmq/metadata/internal';
 import { DomainError } from '@fleetmq/shared';
 import { newestSchemaToProto } from './schemas.ts';
 import { brokerStateToProto, endpointToProto, partitionToProto } from './values.ts';
@@ -46,6 +46,7 @@ export function topicToProto(image: MetadataImage, topic: TopicImage): TopicMeta
     partitions: image.partitions(topic.topicId).map(partitionToProto),
     internal: topic.internal,
     restoring: topic.restoreId !== undefined,
+    importId: importIdOf(topic) ?? '',
     schema: newestSchemaToProto(topic),
     config: Object.fromEntries(topic.config),
     maxMessageBytes,

@@ -1,4 +1,7 @@
 /** Internal to FleetMQ's own packages. Any release may change or remove these names. */
+
+export { type Digest, DigestBuilder, isSameDigest } from './digest.ts';
 export { type Erasure, erases, erasureOf, isErasureMarker } from './erasure.ts';
 export { erasureBatch } from './erasure-marker.ts';
+export { type CheckedImport, checkImportedBatch, digestStoredBatch, type ImportedBatch } from './imported.ts';
 export { type SingleRecord, singleRecordsOf } from './single-records.ts';

@@ -21,6 +21,7 @@ import { CallService } from '@fleetmq/gen/client/calls';
 import { ConditionService } from '@fleetmq/gen/client/conditions';
 import { ConsumerService } from '@fleetmq/gen/client/consumer';
 import { FeedService } from '@fleetmq/gen/client/feeds';
+import { ImportService } from '@fleetmq/gen/client/import';
 import { KeyService } from '@fleetmq/gen/client/keys';
 import { MetadataService } from '@fleetmq/gen/client/metadata';
 import { MonitoringService } from '@fleetmq/gen/client/monitoring';
@@ -246,6 +247,14 @@ const clientRules = [
     planRestore: administrator,
     startRestore: { ...administrator, isAudited: true },
     getRestore: administrator,
+  }),
+  ...rulesOf(ImportService, {
+    listImports: administrator,
+    createImportTopic: { ...administrator, isAudited: true },
+    syncImport: administrator,
+    appendImport: administrator,
+    importOffsets: administrator,
+    finishImport: { ...administrator, isAudited: true },
   }),
   ...rulesOf(StreamingService, {
     interactiveQuery: {

@@ -1,6 +1,8 @@
 /** Measures the logs of a topic for display. A partition whose leader is down is left out, so that the rest can still be shown. */
+
 import type { Admin, PartitionListing } from '@fleetmq/client';
 import type { TopicMetadata } from '@fleetmq/gen/common/metadata';
+import { describeClosedTopic } from '@fleetmq/metadata/internal';
 import { DomainError } from '@fleetmq/shared';
 import { countOf, formatBytes } from '../output/words.ts';
 import { type ConnectionOptions, ifAvailable } from '../session.ts';
@@ -23,7 +25,7 @@ export async function measureLogs(
   onFailure?: (error: DomainError) => void,
 ): Promise<LogExtent[]> {
   if (topic.restoring) {
-    onFailure?.(new DomainError('NOT_AVAILABLE', `topic ${topic.name} is being restored from a backup`));
+    onFailure?.(new DomainError('NOT_AVAILABLE', describeClosedTopic(topic.name, topic.importId !== '')));
     return [];
   }
   const byLeader = Map.groupBy(topic.partitions, ({ leaderId }) => leaderId);

@@ -68,12 +68,22 @@ const topicColumns: Column<TopicSummary>[] = [
   { title: 'ID', value: ({ topicId }) => topicId },
 ];
 
+const importColumn: Column<TopicSummary> = { title: 'CLOSED BY', value: ({ importId }) => importId };
+
 export async function listTopics(terminal: Terminal, options: ListOptions): Promise<void> {
   const { prefix = '', internal = false } = options;
   const topics = await withClient(terminal, options, ({ admin }) =>
     admin.listTopics({ prefix, includeInternal: internal }),
   );
-  await printRows(terminal, options.output, topics, topicColumns, (topic) => plainOf(TopicSummarySchema, topic));
+  const isImporting = topics.some(({ importId }) => importId !== '');
+  const columns = isImporting ? [...topicColumns, importColumn] : topicColumns;
+  await printRows(terminal, options.output, topics, columns, (topic) => plainOf(TopicSummarySchema, topic));
+  if (isImporting && options.output === 'table')
+    await say(
+      terminal,
+      options,
+      'to resume an import that has stopped, run "fleetmq import kafka" again, or add --abandon',
+    );
 }
 
 const partitionColumns: Column<PartitionMetadata>[] = [

@@ -60,7 +60,12 @@ export function TopicScreen({ topic }: { topic: string }) {
   );
   return (
     <Page title={topic} parent="Topics" summary={stats.value && summaryOf(stats.value)} actions={actions}>
-      {isRestoring && <Notice tone="warning">The topic {topic} is being restored from a backup.</Notice>}
+      {isRestoring && (
+        <Notice tone="warning">
+          The topic {topic} is being{' '}
+          {description.value?.topic.importId ? 'imported from Kafka' : 'restored from a backup'}.
+        </Notice>
+      )}
       {isQueue && (
         <Notice>
           This topic is a <a href={href(['queues', topic])}>queue</a>. Its records include finished jobs, and retention

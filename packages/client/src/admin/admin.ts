@@ -2,6 +2,7 @@
  * The public face of administration, which the files in `admin/` implement. Most calls go to a gateway, which forwards
  * them to the controller leader; a client connected only to brokers gets UNIMPLEMENTED for those.
  */
+import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import { MetadataService, type TopicSummary } from '@fleetmq/gen/client/metadata';
 import type { BrokerMetadata, ConfigEntry, TopicMetadata } from '@fleetmq/gen/common/metadata';
 import type { ControllerStatus } from '@fleetmq/gen/controller/admin';
@@ -311,5 +312,17 @@ export class Admin {
    */
   repairPartition(target: PartitionRef, options: RepairOptions = {}): Promise<PartitionRepair> {
     return this.#topics.repairPartition(target, options);
+  }
+
+  /**
+   * Makes a call that is safe to retry, for the commands of `fleetmq` that the client has no method for.
+   * @internal
+   */
+  callIdempotent<Input extends DescMessage, Output extends DescMessage>(
+    method: DescMethodUnary<Input, Output>,
+    request: MessageInitShape<Input>,
+    bounds: CallBounds,
+  ): Promise<MessageShape<Output>> {
+    return this.#deps.metadata.call(bounds, (channel, call) => channel.unary(method, request, call));
   }
 }

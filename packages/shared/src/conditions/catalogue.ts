@@ -326,6 +326,13 @@ const entries = {
     remedy: 'fix the cause and run "fleetmq queue retry QUEUE --dead", discard them, or set queue.dead.ms',
     runbook: 'jobs-are-dead-or-late',
   },
+  IMPORT_UNFINISHED: {
+    severity: 'warning',
+    concerns: 'applications',
+    meaning: 'An import keeps its topics closed. It may still be running.',
+    remedy: 'if "fleetmq import kafka" has stopped, run it again to resume the import, or add --abandon',
+    runbook: 'other-problems',
+  },
   CERTIFICATE_EXPIRING: {
     severity: 'warning',
     concerns: 'nodes',

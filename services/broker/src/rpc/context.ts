@@ -32,6 +32,7 @@ import type { Repairs } from '../shell/repair/repairs.ts';
 import type { ReplicationReceiver } from '../shell/replication/follower.ts';
 import type { Replicator } from '../shell/replication/replicator.ts';
 import type { DiskPressure } from '../shell/tiering/disk-pressure.ts';
+import type { RemoteReader } from '../shell/tiering/remote-reader.ts';
 import type { Tiering } from '../shell/tiering/tiering.ts';
 
 export interface StreamLimits {
@@ -84,6 +85,7 @@ export interface RpcContext {
   readonly migrations: Migrations;
   readonly backup: Backup;
   readonly tiering: Tiering;
+  readonly remoteReader: RemoteReader;
   readonly pressure: DiskPressure;
   readonly repairs: Repairs;
   readonly config: BrokerConfig;

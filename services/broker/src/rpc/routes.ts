@@ -17,6 +17,7 @@ import { consumerRoutes } from './consumer.ts';
 import type { RpcContext } from './context.ts';
 import { healthRoutes } from './health.ts';
 import { idleMemberRoutes } from './idle-members.ts';
+import { importRoutes } from './import.ts';
 import { kafkaGroupRoutes, kafkaTransactionRoutes } from './kafka.ts';
 import { keyIndexRoutes } from './keys.ts';
 import { monitoringRoutes } from './monitoring.ts';
@@ -82,6 +83,7 @@ function internalRoutes(context: RpcContext): readonly ServiceRoutes[] {
     monitoringRoutes(context),
     backupRoutes(context),
     backupPeerRoutes(context),
+    importRoutes(context),
   ];
 }
 

@@ -45,6 +45,7 @@ import type { IsrProposer } from './replication/isr-proposer.ts';
 import type { MoveProgress } from './replication/move-progress.ts';
 import type { Replicator } from './replication/replicator.ts';
 import type { DiskPressure } from './tiering/disk-pressure.ts';
+import type { RemoteReader } from './tiering/remote-reader.ts';
 import type { Tiering } from './tiering/tiering.ts';
 
 export interface CoreOptions extends BackupPorts {
@@ -87,6 +88,7 @@ export interface Core extends Handlers, Maintenance, ServingChecks {
   readonly migrations: Migrations;
   readonly backup: Backup;
   readonly tiering: Tiering;
+  readonly remoteReader: RemoteReader;
   readonly pressure: DiskPressure;
   readonly repairs: Repairs;
   /** Returns the progress of the reassignments of the partitions that this broker leads. */

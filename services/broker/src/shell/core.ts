@@ -114,6 +114,7 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     moves,
     backup,
     tiering,
+    remoteReader: reader,
     pressure,
     ...maintenance,
     ...handlers,

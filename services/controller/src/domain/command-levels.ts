@@ -6,6 +6,7 @@
  * A new command or kind of security entry does not compile until it has a level here. A new field needs one too,
  * unless every controller ignores it below that level. A new topic setting states its level in `topicSettings`.
  */
+
 import {
   demotionLevel,
   type FeatureLevels,
@@ -19,6 +20,8 @@ import {
 import {
   borrowingLevel,
   formerPasswordsLevel,
+  importIdOf,
+  importLevel,
   kafkaAclsLevel,
   kafkaOperations,
   subjectRevocationLevel,
@@ -65,6 +68,7 @@ function requirementsOf(command: MetadataCommand): readonly Requirement[] {
       return [
         ...settingRequirements(command.config),
         ...when(command.restoreId !== undefined, 10, 'a restore'),
+        ...(importIdOf(command) === undefined ? [] : [importLevel]),
         ...when(command.name === queuesTopic, 11, 'a queue'),
       ];
     case 'finish-restore':

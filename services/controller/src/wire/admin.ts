@@ -2,6 +2,7 @@
  * Converts the requests and responses of AdminService, and of the BrokerReplicationService calls that controllers
  * serve.
  */
+
 import { create } from '@bufbuild/protobuf';
 import { type ConfigEntry, type TopicMetadata, TopicMetadataSchema } from '@fleetmq/gen/common/metadata';
 import type { TopicPartition as TopicPartitionMessage } from '@fleetmq/gen/common/types';
@@ -14,6 +15,7 @@ import {
   type MetadataImage,
   replicationFactorOf,
 } from '@fleetmq/metadata';
+import { importIdOf } from '@fleetmq/metadata/internal';
 import { configEntryToProto, newestSchemaToProto, partitionToProto } from '@fleetmq/metadata/wire';
 import { DomainError, type PartitionId, type TopicPartition } from '@fleetmq/shared';
 import type { AlterConfig } from '../domain/commands.ts';
@@ -44,6 +46,7 @@ export function topicAnswerToProto({ topic, partitions }: TopicAnswer): TopicMet
     partitions: partitions.map(partitionToProto),
     internal: topic.internal,
     restoring: topic.restoreId !== undefined,
+    importId: importIdOf(topic) ?? '',
     schema: newestSchemaToProto(topic),
     config: Object.fromEntries(topic.config),
   });

@@ -14,6 +14,7 @@ import { backupRoutes } from './backup.ts';
 import { conditionRoutes } from './conditions.ts';
 import { consumerRoutes } from './consumer.ts';
 import { feedRoutes } from './feeds.ts';
+import { importRoutes } from './import.ts';
 import { keyRoutes } from './keys.ts';
 import { messageRoutes } from './messages.ts';
 import { monitoringRoutes } from './monitoring.ts';
@@ -53,6 +54,7 @@ export function gatewayRoutes(node: GatewayNode): readonly ServiceRoutes[] {
     monitoringRoutes(node.upstreams),
     conditionRoutes(new ConditionCollector({ ...ports, ...node, incarnationId: node.reporter.incarnationId })),
     backupRoutes(node.upstreams),
+    importRoutes(node),
     adminRoutes(node),
     streamingRoutes(node),
     node.logins.routes,

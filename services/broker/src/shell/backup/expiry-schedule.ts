@@ -4,6 +4,7 @@
  * backup's status reports the task's `problem`.
  */
 
+import { backupRestoreIdOf } from '@fleetmq/metadata/internal';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import type { Clock, Logger } from '@fleetmq/shared';
 import { SupervisedTask } from '@fleetmq/shared/internal';
@@ -54,8 +55,7 @@ export class ExpirySchedule extends SupervisedTask {
     const { watch, clock } = this.#options;
     const nowMs = this.#wall.earliestMs();
     // Nothing expires while a restore is unfinished, because it may need the oldest objects.
-    if (clock.monotonicMs() < this.#dueAtMs || watch.image.topics().some(({ restoreId }) => restoreId !== undefined))
-      return;
+    if (clock.monotonicMs() < this.#dueAtMs || watch.image.topics().some(backupRestoreIdOf)) return;
     await this.#expire(nowMs);
     this.#dueAtMs = clock.monotonicMs() + periodMsOf(this.#options);
   }

@@ -3,6 +3,7 @@
  * was restored from. A new cluster without an origin may be the replacement of a lost one, so this file also searches
  * the store for backups that nobody has restored.
  */
+
 import { create } from '@bufbuild/protobuf';
 import { timestampMs } from '@bufbuild/protobuf/wkt';
 import {
@@ -13,6 +14,7 @@ import {
   type RestorePlan,
 } from '@fleetmq/gen/broker/archive';
 import { type ClusterOrigin, compareText, type MetadataSnapshotImage } from '@fleetmq/metadata';
+import { backupRestoreIdOf } from '@fleetmq/metadata/internal';
 import { type Clock, isDomainError, type Logger } from '@fleetmq/shared';
 import { Lineages } from '../../domain/backup/lineage.ts';
 import type { Archive } from '../store/archive.ts';
@@ -82,7 +84,7 @@ export class Identity {
     this.#origin = latestOf([this.#origin, cluster.origin && create(ArchiveOriginSchema, cluster.origin)]);
     // During a restore, the file is read again in every round, because a deposed coordinator may be the one to write
     // it.
-    this.#mayBeStale = topics.some(({ restoreId }) => restoreId !== undefined);
+    this.#mayBeStale = topics.some(backupRestoreIdOf);
     return topics.some(({ restoreId }) => restoreId === this.#origin?.restoreId) ? undefined : this.#origin;
   }
 

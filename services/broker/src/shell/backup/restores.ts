@@ -3,9 +3,11 @@
  * requests to start and to describe a restore. The metadata says which restores are unfinished, so a broker that becomes
  * the coordinator continues them without any handover.
  */
+
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import type { RestorePlan } from '@fleetmq/gen/broker/archive';
 import { type GetRestoreResponseSchema, RestoreState } from '@fleetmq/gen/client/backup';
+import { backupRestoreIdOf } from '@fleetmq/metadata/internal';
 import { type Clock, type DomainError, isDomainError, silentLogger, type Timers } from '@fleetmq/shared';
 import { SupervisedTask } from '@fleetmq/shared/internal';
 import { restoreRoundMs } from '../../domain/backup/restore-machine.ts';
@@ -56,7 +58,7 @@ export class Restores {
 
   /** The IDs of the restores that have not opened their topics yet. */
   get closed(): string[] {
-    return [...new Set(this.#options.watch.image.topics().flatMap(({ restoreId }) => restoreId ?? []))];
+    return [...new Set(this.#options.watch.image.topics().flatMap((topic) => backupRestoreIdOf(topic) ?? []))];
   }
 
   /** The IDs of the restores that wait for an operator, because objects are missing or corrupt. */

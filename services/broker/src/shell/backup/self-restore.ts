@@ -6,8 +6,10 @@
  * The server refuses to start in three cases: it would start empty without `backup.start-empty`, the backup lacks records,
  * or another server has served since this disk was last used.
  */
+
 import type { RestorePlan } from '@fleetmq/gen/broker/archive';
 import { RestoreState } from '@fleetmq/gen/client/backup';
+import { backupRestoreIdOf } from '@fleetmq/metadata/internal';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import { type Clock, DomainError, type Logger, pause, type Random, type Timers } from '@fleetmq/shared';
 import { hasServed } from '../../domain/backup/claims.ts';
@@ -86,7 +88,7 @@ async function findSource(options: SelfRestoreOptions): Promise<ClusterBackup | 
   const hasData =
     served.includes(own.clusterId) ||
     (origin !== undefined && !backup.restores.closed.includes(origin.restoreId)) ||
-    watch.image.topics().some(({ internal, restoreId }) => !internal && restoreId === undefined);
+    watch.image.topics().some((topic) => !topic.internal && backupRestoreIdOf(topic) === undefined);
   const [last] = served;
   if (last === undefined) return hasData ? undefined : findUnclaimed(options);
   if (last === own.clusterId) return undefined;

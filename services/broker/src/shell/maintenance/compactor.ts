@@ -67,7 +67,7 @@ export class Compactor {
     const { config, isDeletionPaused } = this.#options;
     if (config.broker['compaction-bytes-per-second'] === 0 || isDeletionPaused()) return;
     const replicas = [...this.#options.partitions.all()].filter(
-      ({ config, neededJobs }) => config.compacts || config.isErasable || neededJobs,
+      ({ config, neededJobs, isImporting }) => !isImporting && (config.compacts || config.isErasable || neededJobs),
     );
     await this.#task.forEach(replicas, async (replica) => {
       try {

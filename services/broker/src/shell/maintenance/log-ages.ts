@@ -27,6 +27,12 @@ export class LogAges {
     this.#wall = new BoundedWall(clock);
   }
 
+  /** Like `of` with the log's retention time, but nothing is old while the replica holds expiry. */
+  forRetention(replica: Replica, log: PartitionLog): LogAge {
+    const age = this.of(replica, log, log.config.retentionMs);
+    return replica.holdsExpiry(age.nowMs) ? { ...age, nowMs: 0, agedOffset: 0 as Offset } : age;
+  }
+
   /** The records below `agedOffset` are older than `ageMs`. A negative `ageMs` is unlimited. */
   of(replica: Replica, log: PartitionLog, ageMs: number): LogAge {
     const { state } = replica;

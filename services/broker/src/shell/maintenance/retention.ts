@@ -95,9 +95,9 @@ export class Retention {
 
   async #apply(replica: Replica): Promise<void> {
     const { log, failure, isBusy } = replica;
-    if (log === undefined || failure !== undefined || isBusy) return;
+    if (log === undefined || failure !== undefined || isBusy || replica.isImporting) return;
     const { startOffset } = log;
-    const age = this.#ages.of(replica, log, log.config.retentionMs);
+    const age = this.#ages.forRetention(replica, log);
     const report = await log.applyRetention({ ...age, expiresFrames: replica.config.expiresRecords === true });
     await this.#hurryBackup(replica, log, age);
     if (report.deletedSegments === 0 && log.startOffset <= startOffset) return;

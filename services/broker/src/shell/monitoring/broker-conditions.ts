@@ -1,5 +1,8 @@
 /** What is wrong with this broker and with what it leads or coordinates. Each function only reads the state in memory. */
+
 import type { Damage } from '@fleetmq/log/internal';
+import { backupCoordinatorOf } from '@fleetmq/metadata';
+import { importIdOf } from '@fleetmq/metadata/internal';
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import { type Clock, formatTopicPartition, type TopicId } from '@fleetmq/shared';
 import {
@@ -50,6 +53,7 @@ export function watchBroker(conditions: Conditions, parts: BrokerParts): void {
     capacityFindings,
     transactionFindings,
     coordinatedBackupFindings,
+    importFindings,
     tieringFindings,
   ];
   for (const source of sources) conditions.watch(() => source(parts));
@@ -193,6 +197,16 @@ function* transactionFindings({ transactions, clock }: BrokerParts): Generator<F
 /** The coordinator speaks for the whole backup. */
 function coordinatedBackupFindings({ backup }: BrokerParts): Finding[] {
   return backup.isOn && backup.coordinator.isCoordinator ? backupFindings(backupHealthOf(backup.facts)) : [];
+}
+
+/** Every broker knows the imports, so only one reports them. */
+function importFindings({ config, watch: { image } }: BrokerParts): Finding[] {
+  if (backupCoordinatorOf(image.brokers())?.brokerId !== config.node.id) return [];
+  const byImport = Map.groupBy(image.topics().filter(importIdOf), importIdOf);
+  return [...byImport].map(([key, topics]) => {
+    const message = `${key} from Kafka has not finished, and keeps ${countOf(topics.length, 'topic')} closed`;
+    return { code: 'IMPORT_UNFINISHED', subject: 'cluster', key, message };
+  });
 }
 
 function* tieringFindings(parts: BrokerParts): Generator<Finding> {

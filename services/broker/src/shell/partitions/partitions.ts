@@ -286,6 +286,7 @@ export class Partitions {
       replicationFactor,
       config: this.#configOf(partition) as TopicConfig,
       remote: () => image.partition(topicId, number)?.remote,
+      topicImage: () => image.topicById(topicId),
       isRestoring: () => image.topicById(topicId)?.restoreId !== undefined,
       uncleanElection: partition.uncleanElection,
       highWatermark: watermarks.get(watermarkKey(partition)) ?? 0,

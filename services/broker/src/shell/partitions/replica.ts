@@ -6,10 +6,18 @@
  * Invariants: a replica whose log has failed is offline; each waiter completes exactly once, through progress, an error
  * or its deadline; an error after the append never claims that nothing was written (P5).
  */
+
 import type { UnfinishedRuns } from '@fleetmq/coordinator/internal';
 import type { PartitionLog } from '@fleetmq/log';
 import { DamagedRangeError } from '@fleetmq/log/internal';
-import { type RemoteLog, type TopicConfig, type UncleanElection, wholeLogStart } from '@fleetmq/metadata';
+import {
+  type RemoteLog,
+  type TopicConfig,
+  type TopicImage,
+  type UncleanElection,
+  wholeLogStart,
+} from '@fleetmq/metadata';
+import { holdsExpiry, importIdOf } from '@fleetmq/metadata/internal';
 import { UnreadableFrameError } from '@fleetmq/record';
 import { assert, DomainError, formatTopicPartition, isDomainError, type LeaderEpoch } from '@fleetmq/shared';
 import { Exposure } from '../../domain/exposure.ts';
@@ -44,6 +52,8 @@ export interface ReplicaOptions {
   readonly uncleanElection?: UncleanElection | undefined;
   /** Returns the partition's remote log from the current metadata. */
   readonly remote?: () => RemoteLog | undefined;
+  /** Returns the topic from the current metadata. */
+  readonly topicImage?: () => TopicImage | undefined;
   readonly isRestoring?: () => boolean;
   /** The high watermark that an earlier incarnation stored. */
   readonly highWatermark: number;
@@ -126,6 +136,16 @@ export class Replica {
       this.config.compacts ||
       (this.config.isQueue === true && log !== undefined && log.compactedOffset > log.startOffset)
     );
+  }
+
+  /** Whether an import keeps the topic closed. Its log must stay as it was copied, so it is not trimmed or compacted. */
+  get isImporting(): boolean {
+    return importIdOf(this.#options.topicImage?.()) !== undefined;
+  }
+
+  /** Whether the topic was imported so recently that its records must not expire by age. */
+  holdsExpiry(nowMs: number): boolean {
+    return holdsExpiry(this.#options.topicImage?.(), this.config.retentionMs ?? 0, nowMs);
   }
 
   get remote(): RemoteLog | undefined {

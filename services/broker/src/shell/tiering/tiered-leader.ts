@@ -118,7 +118,7 @@ export class TieredLeader {
     const { backup, totalAges } = this.#options;
     const replica = this.#replica;
     const log = replica.openLog();
-    const age = totalAges.of(replica, log, log.config.retentionMs);
+    const age = totalAges.forRetention(replica, log);
     if (hasRemoteRecords(this.#remote)) {
       const { offset, bytes } = await this.#retention.newStart(replica, age, this.#options);
       await this.#commit((remote) => trim(remote, offset, bytes));

@@ -16,7 +16,7 @@ import {
   type PartitionImage,
   type TopicImage,
 } from '@fleetmq/metadata';
-import { restoreOutcomeLevel } from '@fleetmq/metadata/internal';
+import { parseImportMark, restoreOutcomeLevel } from '@fleetmq/metadata/internal';
 import {
   type BrokerId,
   DomainError,
@@ -70,10 +70,16 @@ export function applyCreateTopic(view: MetadataView, command: CreateTopic): Appl
 }
 
 /** The outcome is stored by the step that opens the topics, so that every later backup coordinator knows it. */
-export function applyFinishRestore(view: MetadataView, { restoreId, origin }: FinishRestore): Applied<undefined> {
+export function applyFinishRestore(
+  view: MetadataView,
+  { restoreId, origin }: FinishRestore,
+  { timestampMs }: ApplyContext,
+): Applied<undefined> {
   const { cluster } = view;
   const keepsOutcome = hasLevel(cluster.features, restoreOutcomeLevel);
   const events = view.topics().flatMap(({ restoreId: closedBy, ...topic }): MetadataEvent[] => {
+    if (parseImportMark(closedBy)?.importId === restoreId)
+      return [{ kind: 'topic-changed', topic: { ...topic, restoredBy: `${closedBy}/${Math.floor(timestampMs)}` } }];
     if (closedBy !== restoreId) return [];
     return [{ kind: 'topic-changed', topic: keepsOutcome ? { ...topic, restoredBy: restoreId } : topic }];
   });

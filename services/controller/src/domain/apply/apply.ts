@@ -87,7 +87,7 @@ function decide(view: MetadataView, command: MetadataCommand, context: ApplyCont
     case 'alter-remote-log':
       return applyAlterRemoteLog(view, command);
     case 'finish-restore':
-      return applyFinishRestore(view, command);
+      return applyFinishRestore(view, command, context);
     case 'delete-topic':
       return applyDeleteTopic(view, command, context);
     case 'add-partitions':

@@ -1,0 +1,47 @@
+/** `fleetmq import kafka`. Only this command loads the Kafka client. */
+import { listItems } from '../arguments/parse.ts';
+import { type ConfirmOptions, confirm, requireConfirmable } from '../confirm.ts';
+import { UsageError } from '../failure.ts';
+import { readClientConfig } from '../import/client-config.ts';
+import { KafkaConnections, parseAddress } from '../import/kafka-connections.ts';
+import { KafkaSource } from '../import/kafka-source.ts';
+import { type RunOptions, runImport } from '../import/run.ts';
+import { topicMatcher } from '../import/selection.ts';
+import { ImportTarget } from '../import/target.ts';
+import { listOf } from '../output/words.ts';
+import { sayDone, withClient } from '../session.ts';
+import type { Terminal } from '../terminal.ts';
+
+interface ImportOptions extends RunOptions, ConfirmOptions {
+  readonly bootstrapServer?: readonly string[];
+  readonly commandConfig?: string;
+  readonly abandon?: boolean;
+}
+
+export async function importKafka(terminal: Terminal, options: ImportOptions): Promise<void> {
+  if (options.abandon) return await abandon(terminal, options);
+  const config = readClientConfig(options.commandConfig);
+  const servers = options.bootstrapServer ?? (config.bootstrapServers ? listItems(config.bootstrapServers) : []);
+  if (servers.length === 0) throw new UsageError('--bootstrap-server is required');
+  using connections = new KafkaConnections(config, options.timeout, terminal.interrupted);
+  const source = new KafkaSource(connections, servers.map(parseAddress));
+  await withClient(terminal, options, ({ admin }) =>
+    runImport(terminal, options, source, new ImportTarget(admin, terminal.interrupted)),
+  );
+}
+
+/** It does not contact Kafka, which may be gone. */
+async function abandon(terminal: Terminal, options: ImportOptions): Promise<void> {
+  requireConfirmable(terminal, options, 'delete the topics of unfinished imports');
+  await withClient(terminal, options, async ({ admin }) => {
+    const target = new ImportTarget(admin, terminal.interrupted);
+    const isSelected = topicMatcher(options);
+    const closed = (await target.closedTopics()).filter(({ name }) => isSelected(name));
+    const plain = { abandoned: closed.map(({ name }) => name) };
+    if (closed.length === 0) return await sayDone(terminal, options, 'there is no unfinished import to abandon', plain);
+    const action = `delete the unfinished copies of ${listOf(plain.abandoned)}`;
+    if (!(await confirm(terminal, options, { action, plain }))) return;
+    for (const { name, importId } of closed) await target.discard(name, importId);
+    await sayDone(terminal, options, `deleted the unfinished copies of ${listOf(plain.abandoned)}`, plain);
+  });
+}

@@ -1,0 +1,128 @@
+/** Describes a planned import before it starts: its sizes, its groups, and what stays behind in Kafka. */
+import { DomainError, formatTopicPartition, isDomainError } from '@fleetmq/shared';
+import { mapConcurrently } from '@fleetmq/shared/internal';
+import { CommandError } from '../failure.ts';
+import { countOf, listOf } from '../output/words.ts';
+import { concurrentCalls } from './copier.ts';
+import { isDenial, isTransient, refusal } from './failures.ts';
+import { type GroupPlan, planGroups } from './group-rules.ts';
+import { readGroups } from './kafka-groups.ts';
+import type { Extent, KafkaSource, SourceAcl, SourcePartition } from './kafka-source.ts';
+import { type Plan, type PlanOptions, topicNotes } from './plan.ts';
+import type { ImportTarget } from './target.ts';
+
+export interface Survey extends GroupPlan {
+  /** By partition name. */
+  readonly extents: ReadonlyMap<string, Extent>;
+  /** By topic name. Undefined if Kafka does not report them to this user. */
+  readonly sizes: ReadonlyMap<string, number> | undefined;
+  readonly acls: readonly SourceAcl[];
+}
+
+/** Kafka's broker settings that applications notice, and what corresponds to each. */
+const counterparts: Readonly<Record<string, string>> = {
+  'auto.create.topics.enable': "the gateway's kafka.auto-create-topics",
+  'num.partitions': "the gateway's kafka.num-partitions",
+  'offsets.retention.minutes': "the broker's groups.offsets-retention-ms",
+  'transaction.max.timeout.ms': "the broker's transactions.timeout-max-ms",
+};
+
+export async function surveyImport(
+  source: KafkaSource,
+  target: ImportTarget,
+  plan: Plan,
+  options: PlanOptions,
+): Promise<Survey> {
+  const partitions = plan.topics.flatMap(({ source }) => source.partitions);
+  const extents = await readExtents(source, partitions);
+  const notes = [...plan.notes, ...topicNotes(plan.topics)];
+  const open = [...extents].filter(([, { stableOffset, endOffset }]) => stableOffset < endOffset).map(([name]) => name);
+  if (open.length > 0) notes.push(`transactions are open, and must end before the import can finish: ${listOf(open)}`);
+  const large = plan.topics.filter(({ notes }) =>
+    notes.some((note) => /^max\.message\.bytes=.* becomes \d/.test(note)),
+  );
+  if (large.length > 0)
+    notes.push(`a record above 3.9 MiB would stop the import: ${listOf(large.map(({ name }) => name))}`);
+
+  const existing = new Set((await target.admin.groups.list(target.bounds)).map(({ groupId }) => groupId));
+  const inKafka = await readGroups(source, options.group, new Set(plan.topics.map(({ name }) => name)));
+  const { groups, notes: groupNotes } = planGroups(inKafka, { extents, existing, selected: options.group });
+  notes.push(...groupNotes);
+
+  const acls = await source.acls().catch((error: unknown) => {
+    const hidden = isDenial(error) ? '; topics and groups that it may not describe are left out without notice' : '';
+    notes.push(`ACLs are not listed: ${optionalFailure(error)}${hidden}`);
+    return [];
+  });
+  if (acls.length > 0)
+    notes.push(`${countOf(acls.length, 'ACL')}, and all users and quotas, are not imported; --dry-run lists the ACLs`);
+  const brokerSettings = await source.brokerSettings().catch((error: unknown) => {
+    notes.push(`the brokers' own settings are not listed: ${optionalFailure(error)}`);
+    return [];
+  });
+  for (const { name, value, source } of brokerSettings) {
+    if (source !== 'default' && Object.hasOwn(counterparts, name))
+      notes.push(`the brokers' ${name}=${value} is not imported; see ${counterparts[name]}`);
+  }
+  const sizes = await source.sizes(partitions).catch((error: unknown) => {
+    notes.push(`sizes are not listed: ${optionalFailure(error)}`);
+    return undefined;
+  });
+  return { extents, sizes, groups, acls, notes };
+}
+
+/** Asks FleetMQ whether it would create each new topic. */
+export async function creationProblems({ admin, bounds }: ImportTarget, { topics }: Plan): Promise<CommandError[]> {
+  const added = topics.filter(({ storedPartitionCount }) => storedPartitionCount === 0);
+  const problems = await mapConcurrently(
+    added,
+    concurrentCalls,
+    async ({ name, partitionCount, replicationFactor, config }) => {
+      try {
+        await admin.createTopic(name, {
+          ...bounds,
+          partitions: partitionCount,
+          replicationFactor,
+          config,
+          validateOnly: true,
+        });
+        return [];
+      } catch (error) {
+        if (!isDomainError(error) || error.retriable) throw error;
+        // An import does not need CREATE, and the plan has its own check for existing topics.
+        if (error.code === 'TOPIC_ALREADY_EXISTS' || error.code === 'UNAUTHORIZED') return [];
+        return [
+          refusal(
+            error.code,
+            `topic ${name} cannot be created: ${error.message}`,
+            'correct that, or add --exclude-topic',
+          ),
+        ];
+      }
+    },
+  );
+  return problems.flat();
+}
+
+/** It also fetches from each topic, because reading extents does not need the permission to read records. */
+async function readExtents(source: KafkaSource, partitions: readonly SourcePartition[]): Promise<Map<string, Extent>> {
+  const extents = new Map<string, Extent>();
+  for (const [leaderId, led] of Map.groupBy(partitions, ({ leaderId }) => leaderId)) {
+    if (leaderId < 0) throw new DomainError('NOT_AVAILABLE', `a partition of ${led[0]?.topic} has no leader in Kafka`);
+    const probes = [];
+    for (const [index, extent] of (await source.extents(leaderId, led)).entries()) {
+      const each = led[index] as SourcePartition;
+      if (extent instanceof DomainError) throw extent;
+      extents.set(formatTopicPartition(each.topic, each.partition), extent);
+      if (each.partition === 0) probes.push({ ...each, offset: extent.stableOffset, maxBytes: 1 });
+    }
+    if (probes.length > 0) await source.fetch(leaderId, probes, 0);
+  }
+  return extents;
+}
+
+/** Hosted services leave out or restrict these calls, and an import does not depend on them. */
+function optionalFailure(error: unknown): string {
+  if (error instanceof CommandError || isTransient(error)) return error.message;
+  throw error;
+}

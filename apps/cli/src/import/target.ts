@@ -1,0 +1,115 @@
+/** An import's calls to FleetMQ. Each carries the newest metadata version seen, so no server acts on an older state. */
+import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
+import type { Admin } from '@fleetmq/client';
+import { ImportService, type ImportTopic } from '@fleetmq/gen/client/import';
+import type { CopiedRange } from '@fleetmq/kafka/internal';
+import type { Digest } from '@fleetmq/record/internal';
+import { chunksOf, type TopicPartitionName } from '@fleetmq/shared';
+import type { GroupOffset } from './kafka-groups.ts';
+
+export type StoredExtent = Readonly<
+  Record<'startOffset' | 'endOffset' | 'tailOffset' | 'sizeBytes' | 'excessBytes', number>
+>;
+
+export interface NewTopic {
+  readonly name: string;
+  readonly sourceId: string;
+  readonly partitionCount: number;
+  readonly replicationFactor: number;
+  readonly config: Readonly<Record<string, string>>;
+}
+
+const { method } = ImportService;
+
+export class ImportTarget {
+  readonly admin: Admin;
+  readonly bounds: { readonly signal: AbortSignal };
+  /** Empty until the import has been planned. */
+  importId = '';
+  #metadataVersion = 0n;
+
+  constructor(admin: Admin, signal: AbortSignal) {
+    this.admin = admin;
+    this.bounds = { signal };
+  }
+
+  /** Returns the topics of all unfinished imports. */
+  async closedTopics(): Promise<ImportTopic[]> {
+    return this.#noteVersion(await this.#call(method.listImports, {})).topics;
+  }
+
+  async create(topic: NewTopic): Promise<void> {
+    this.#noteVersion(await this.#call(method.createImportTopic, { ...topic, ref: this.#ref }));
+  }
+
+  /** Deletes a topic, but only while the import keeps it closed. */
+  async discard(name: string, importId: string = this.importId): Promise<void> {
+    const isOwn = (await this.closedTopics()).some((each) => each.name === name && each.importId === importId);
+    if (isOwn) await this.admin.deleteTopic(name, this.bounds);
+  }
+
+  /** Deletes the records below `startOffset`, and returns what is stored. */
+  async sync({ topic, partition }: TopicPartitionName, startOffset = 0): Promise<StoredExtent> {
+    const request = { ref: this.#ref, topicPartition: { topic, partition }, startOffset: BigInt(startOffset) };
+    const response = await this.#call(method.syncImport, request);
+    return {
+      startOffset: Number(response.startOffset),
+      endOffset: Number(response.endOffset),
+      tailOffset: Number(response.tailOffset),
+      sizeBytes: Number(response.sizeBytes),
+      excessBytes: Number(response.excessBytes),
+    };
+  }
+
+  /** Returns the digest of what the leader has stored in the range. */
+  async append(
+    { topic, partition }: TopicPartitionName,
+    range: CopiedRange,
+    { compareOnly, gapTimeMs }: { readonly compareOnly: boolean; readonly gapTimeMs: number },
+  ): Promise<Digest> {
+    const { stored } = await this.#call(method.appendImport, {
+      ref: this.#ref,
+      topicPartition: { topic, partition },
+      fromOffset: BigInt(range.fromOffset),
+      toOffset: BigInt(range.toOffset),
+      batches: range.batches.map(({ baseOffset, endOffset, logAppendTimeMs, ...content }) => ({
+        ...content,
+        baseOffset: BigInt(baseOffset),
+        endOffset: BigInt(endOffset),
+        ...(logAppendTimeMs !== undefined && { logAppendTimeMs: BigInt(logAppendTimeMs) }),
+      })),
+      digest: { ...range.digest, recordCount: BigInt(range.digest.recordCount) },
+      gapTimeMs: BigInt(gapTimeMs),
+      compareOnly,
+    });
+    return { recordCount: Number(stored?.recordCount ?? -1), checksum: stored?.checksum ?? 0 };
+  }
+
+  async setOffsets(groupId: string, all: readonly GroupOffset[]): Promise<void> {
+    // This many fit into a request even with the longest metadata.
+    for (const some of chunksOf(all, 250)) {
+      const offsets = some.map((each) => ({ ...each, offset: BigInt(each.offset) }));
+      await this.#call(method.importOffsets, { ref: this.#ref, groupId, offsets });
+    }
+  }
+
+  async finish(topics: readonly string[]): Promise<void> {
+    this.#noteVersion(await this.#call(method.finishImport, { ref: this.#ref, topics: [...topics] }));
+  }
+
+  get #ref() {
+    return { importId: this.importId, metadataVersion: this.#metadataVersion };
+  }
+
+  #noteVersion<Response extends { readonly metadataVersion: bigint }>(response: Response): Response {
+    if (response.metadataVersion > this.#metadataVersion) this.#metadataVersion = response.metadataVersion;
+    return response;
+  }
+
+  #call<Input extends DescMessage, Output extends DescMessage>(
+    called: DescMethodUnary<Input, Output>,
+    request: MessageInitShape<Input>,
+  ): Promise<MessageShape<Output>> {
+    return this.admin.callIdempotent(called, request, this.bounds);
+  }
+}

@@ -1,0 +1,64 @@
+/**
+ * How the metadata marks the topics of an import, and what follows from that mark. An import closes and opens topics as a
+ * restore does, so it uses the same two fields, with values that no restore has:
+ *
+ *     restoreId    import-START-RANDOM/SOURCE            while the topic is closed
+ *     restoredBy   import-START-RANDOM/SOURCE/OPENED     afterwards
+ *
+ * START and OPENED are milliseconds since 1970, and SOURCE identifies the original topic.
+ */
+
+/** An older broker would take an import for a restore whose plan is lost. */
+export const importLevel = { name: 'metadata.version', level: 21, what: 'importing topics' } as const;
+
+export interface ImportMark {
+  readonly importId: string;
+  readonly sourceId: string;
+  readonly startedAtMs: number;
+  readonly openedAtMs: number | undefined;
+}
+
+interface MarkedTopic {
+  readonly restoreId?: string;
+  readonly restoredBy?: string;
+}
+
+const markPattern = /^(import-(\d{1,15})-[0-9a-f]{8})\/([0-9a-f]{1,64})(?:\/(\d+))?$/;
+const expiryHoldMaxMs = 86_400_000;
+
+export function formatImportMark(importId: string, sourceId: string): string {
+  return `${importId}/${sourceId}`;
+}
+
+/** Returns undefined for the ID of a restore. */
+export function parseImportMark(mark: string | undefined): ImportMark | undefined {
+  const [, importId, started, sourceId, opened] = markPattern.exec(mark ?? '') ?? [];
+  if (importId === undefined || sourceId === undefined) return undefined;
+  const openedAtMs = opened === undefined ? undefined : Number(opened);
+  return { importId, sourceId, startedAtMs: Number(started), openedAtMs };
+}
+
+/** Returns the ID of the import that keeps the topic closed. */
+export function importIdOf(topic: MarkedTopic | undefined): string | undefined {
+  return parseImportMark(topic?.restoreId)?.importId;
+}
+
+/** Returns the ID of the restore from a backup that keeps the topic closed. */
+export function backupRestoreIdOf(topic: MarkedTopic): string | undefined {
+  return importIdOf(topic) === undefined ? topic.restoreId : undefined;
+}
+
+/** Says why a closed topic cannot be used. */
+export function describeClosedTopic(name: string, isImport: boolean): string {
+  if (!isImport) return `topic ${name} is being restored from a backup`;
+  return `topic ${name} is closed until its import finishes: run "fleetmq import kafka" again to resume it, or add --abandon`;
+}
+
+/**
+ * Whether no record of a newly imported topic may expire by age yet. The source keeps expired records that share a segment
+ * with newer ones, and the copy's segments end elsewhere, so a lagging consumer could otherwise lose records by moving.
+ */
+export function holdsExpiry(topic: MarkedTopic | undefined, retentionMs: number, nowMs: number): boolean {
+  const openedAtMs = parseImportMark(topic?.restoredBy)?.openedAtMs;
+  return openedAtMs !== undefined && nowMs < openedAtMs + Math.min(retentionMs, expiryHoldMaxMs);
+}

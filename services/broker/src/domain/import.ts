@@ -1,0 +1,107 @@
+/** The rules for an import's appends: which requests are valid, what a log does with one, and the frames that it gets. */
+import type { MetadataImage, TopicImage } from '@fleetmq/metadata';
+import { importIdOf } from '@fleetmq/metadata/internal';
+import { joinFrame, sealFrame } from '@fleetmq/record';
+import type { CheckedImport, Digest, ImportedBatch } from '@fleetmq/record/internal';
+import { type Checksum, concatBytes, DomainError, type TopicPartitionName } from '@fleetmq/shared';
+import { gapFrames } from './backup/restamp.ts';
+
+/** See `AppendImportRequest` in proto/client/import.proto. */
+export interface ImportRange {
+  readonly fromOffset: number;
+  readonly toOffset: number;
+  readonly batches: readonly ImportedBatch[];
+  readonly digest: Digest;
+  readonly gapTimeMs: number;
+  readonly compareOnly: boolean;
+}
+
+export interface ImportedOffset extends TopicPartitionName {
+  readonly offset: number;
+  readonly metadata: string;
+}
+
+/** Each 2^35 offsets of a gap take a frame. */
+const offsetMax = 2 ** 48;
+/** Kafka's clients get a batch's offset deltas as 32-bit numbers. */
+const batchOffsetsMax = 2 ** 31 - 1;
+const offsetsPerCallMax = 1_000;
+const metadataMax = 4_096;
+const timestampMaxMs = 253_402_300_799_999;
+
+/** Throws TOPIC_NOT_FOUND unless the import keeps the topic closed. */
+export function requireImportTopic(importId: string, name: string, topic: TopicImage | undefined): TopicImage {
+  if (topic !== undefined && importIdOf(topic) === importId) return topic;
+  throw new DomainError('TOPIC_NOT_FOUND', `import ${importId} has no closed topic ${name.slice(0, 260)}`);
+}
+
+/** Throws INVALID_REQUEST. */
+export function checkImportRange({ fromOffset, toOffset, batches }: ImportRange): void {
+  if (fromOffset >= toOffset || toOffset > offsetMax)
+    throw invalid(`offsets ${fromOffset} to ${toOffset} are not a range below ${offsetMax}`);
+  let nextOffset = fromOffset;
+  for (const { baseOffset, endOffset, logAppendTimeMs = 0 } of batches) {
+    if (baseOffset < nextOffset || endOffset <= baseOffset || endOffset > toOffset)
+      throw invalid(`the batch from offset ${baseOffset} to ${endOffset} is not within ${nextOffset} to ${toOffset}`);
+    if (endOffset - baseOffset > batchOffsetsMax)
+      throw invalid(`the batch at offset ${baseOffset} spans more than ${batchOffsetsMax} offsets`);
+    if (logAppendTimeMs > timestampMaxMs) throw invalid(`log_append_time_ms ${logAppendTimeMs} is after the year 9999`);
+    nextOffset = endOffset;
+  }
+}
+
+/** Throws TOPIC_NOT_FOUND, PARTITION_NOT_FOUND or INVALID_REQUEST. */
+export function checkImportedOffsets(
+  importId: string,
+  offsets: readonly ImportedOffset[],
+  image: Pick<MetadataImage, 'topicByName'>,
+): void {
+  if (offsets.length > offsetsPerCallMax)
+    throw invalid(`${offsets.length} offsets exceed the limit of ${offsetsPerCallMax}`);
+  for (const { topic, partition, metadata } of offsets) {
+    if (partition >= requireImportTopic(importId, topic, image.topicByName(topic)).partitionCount)
+      throw new DomainError('PARTITION_NOT_FOUND', `topic ${topic} has no partition ${partition}`);
+    if (metadata.length > metadataMax)
+      throw invalid(`the metadata for ${topic}-${partition} exceeds ${metadataMax} characters`);
+  }
+}
+
+/** Returns false if the log already has the range, and throws OFFSET_CONFLICT if the range does not continue it. */
+export function needsAppend(
+  { fromOffset, toOffset, compareOnly }: Pick<ImportRange, 'fromOffset' | 'toOffset' | 'compareOnly'>,
+  log: { readonly startOffset: number; readonly endOffset: number },
+): boolean {
+  if (fromOffset >= log.startOffset && toOffset <= log.endOffset) return false;
+  if (fromOffset === log.endOffset && !compareOnly) return true;
+  const text = `offsets ${fromOffset} to ${toOffset} do not fit the log, which has ${log.startOffset} to ${log.endOffset}`;
+  throw new DomainError('OFFSET_CONFLICT', text);
+}
+
+/** Returns frames for every offset of the range. `checked` has the result for each of its batches. */
+export function importFrames(
+  range: ImportRange,
+  checked: readonly CheckedImport[],
+  {
+    leaderEpoch,
+    nowMs,
+    checksum,
+  }: { readonly leaderEpoch: number; readonly nowMs: number; readonly checksum: Checksum },
+): Uint8Array {
+  // With the current time, a gap would make its segment look new to retention and to searches by time.
+  const gapTimeMs = Math.min(range.gapTimeMs || nowMs, nowMs);
+  const gap = (baseOffset: number, endOffset: number): Uint8Array =>
+    gapFrames({ baseOffset, leaderEpoch, appendTimeMs: gapTimeMs }, endOffset, checksum);
+  const frames: Uint8Array[] = [];
+  let nextOffset = range.fromOffset;
+  for (const [index, { baseOffset, endOffset, logAppendTimeMs }] of range.batches.entries()) {
+    const fields = { baseOffset, leaderEpoch, appendTimeMs: logAppendTimeMs ?? nowMs };
+    frames.push(gap(nextOffset, baseOffset), joinFrame(sealFrame(checked[index] as CheckedImport, fields, checksum)));
+    nextOffset = endOffset;
+  }
+  frames.push(gap(nextOffset, range.toOffset));
+  return concatBytes(frames);
+}
+
+function invalid(message: string): DomainError {
+  return new DomainError('INVALID_REQUEST', message);
+}

@@ -1,0 +1,51 @@
+/** ImportService, which gateways forward to a partition's leader, a group's coordinator or any broker. */
+import { type ImportRef, ImportService } from '@fleetmq/gen/client/import';
+import { requireLevel } from '@fleetmq/metadata';
+import { importLevel } from '@fleetmq/metadata/internal';
+import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
+import { toOffset } from '@fleetmq/shared';
+import { checkImportedOffsets } from '../domain/import.ts';
+import { ImportedPartitions } from '../shell/import/imported-partitions.ts';
+import { ImportedTopics } from '../shell/import/imported-topics.ts';
+import { importedOffsetsOf, importRangeOf, importTargetOf } from '../wire/import.ts';
+import type { RpcContext } from './context.ts';
+
+export function importRoutes(context: RpcContext): ServiceRoutes {
+  const { watch, image, groups } = context;
+  const importedPartitions = new ImportedPartitions(context);
+  const topics = new ImportedTopics(context);
+  /** Returns the import's ID, once this broker knows as much as the caller. */
+  const admit = async (ref: ImportRef | undefined, signal: AbortSignal): Promise<string> => {
+    await watch.waitForVersion(Number(ref?.metadataVersion ?? 0), signal);
+    requireLevel(image.cluster.features, importLevel);
+    return ref?.importId ?? '';
+  };
+  return typedRoutes(ImportService, {
+    listImports: async () => ({ topics: await topics.list(), metadataVersion: BigInt(watch.version) }),
+    async createImportTopic(request, { signal }) {
+      return { metadataVersion: await topics.create(await admit(request.ref, signal), request, signal) };
+    },
+    async syncImport(request, { signal }) {
+      const target = { ...importTargetOf(request), importId: await admit(request.ref, signal), signal };
+      const extent = await importedPartitions.sync(target, toOffset(request.startOffset));
+      return Object.fromEntries(Object.entries(extent).map(([name, value]) => [name, BigInt(value)]));
+    },
+    async appendImport(request, { signal }) {
+      const target = { ...importTargetOf(request), importId: await admit(request.ref, signal), signal };
+      const { recordCount, checksum } = await importedPartitions.append(target, importRangeOf(request));
+      return { stored: { recordCount: BigInt(recordCount), checksum } };
+    },
+    async importOffsets(request, { signal }) {
+      const { groupId } = request;
+      const importId = await admit(request.ref, signal);
+      const offsets = importedOffsetsOf(request);
+      checkImportedOffsets(importId, offsets, image);
+      const host = await groups.hostOf(groupId, 'internal');
+      await host.call((coordinator, moment) => coordinator.restore(groupId, offsets, moment));
+      return {};
+    },
+    async finishImport(request, { signal }) {
+      return { metadataVersion: await topics.finish(await admit(request.ref, signal), request.topics, signal) };
+    },
+  });
+}

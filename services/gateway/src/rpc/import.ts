@@ -1,0 +1,47 @@
+/** ImportService: forwards each call to a partition's leader, a group's coordinator or any broker. */
+import { type DescMessage, type DescMethodUnary, fromBinary, type MessageShape, toBinary } from '@bufbuild/protobuf';
+import type { HandlerContext } from '@connectrpc/connect';
+import { type AppendImportRequest, ImportService } from '@fleetmq/gen/client/import';
+import { importLevel } from '@fleetmq/metadata/internal';
+import { type ServiceRoutes, typedRoutes } from '@fleetmq/rpc';
+import { requireKnownLevel } from '../domain/locate.ts';
+import type { GatewayNode } from '../shell/node.ts';
+import { type CallContext, callPartitionLeader } from '../shell/routing/broker-calls.ts';
+import { callCoordinator } from '../shell/routing/coordinator-calls.ts';
+
+type Routing = Partial<Pick<AppendImportRequest, 'ref' | 'topicPartition'>>;
+
+export function importRoutes({ upstreams, watch, ports }: GatewayNode): ServiceRoutes {
+  const send = async (
+    method: DescMethodUnary,
+    request: Uint8Array,
+    { ref, topicPartition }: Routing,
+    context: CallContext,
+  ) => {
+    await watch.waitForVersion(Number(ref?.metadataVersion ?? 0), context.signal);
+    requireKnownLevel(upstreams.image, importLevel);
+    if (topicPartition === undefined) return await callCoordinator(upstreams, method, request, context, ports.random);
+    const location = upstreams.locate(topicPartition);
+    if (location.kind === 'missing') throw location.error;
+    return await callPartitionLeader(upstreams, { method, request, target: topicPartition }, context);
+  };
+  const forward =
+    <Input extends DescMessage, Output extends DescMessage>(method: DescMethodUnary<Input, Output>) =>
+    async (message: MessageShape<Input>, call: HandlerContext): Promise<MessageShape<Output>> => {
+      const header = (name: string): string | undefined => call.requestHeader.get(name) ?? undefined;
+      const context = { signal: call.signal, values: call.values, header, deadlineMs: call.timeoutMs() };
+      return fromBinary(
+        method.output,
+        await send(method, toBinary(method.input, message), message as Routing, context),
+      );
+    };
+  const { method } = ImportService;
+  return typedRoutes(ImportService, {
+    listImports: forward(method.listImports),
+    createImportTopic: forward(method.createImportTopic),
+    syncImport: forward(method.syncImport),
+    appendImport: forward(method.appendImport),
+    importOffsets: forward(method.importOffsets),
+    finishImport: forward(method.finishImport),
+  });
+}
