@@ -33,7 +33,7 @@ export const extendedTests: readonly string[] = [
   'services/broker/src/{compaction,full-disk,groups,reset,silence}',
   'test/backup/{outcomes,takeover}',
   'test/deploy/{server,windows}',
-  'test/fleet/{corrupt-batch,drain,exactly-once,last-copy,membership,migrate,rebalance,slow-broker,unclean-election}',
+  'test/fleet/{corrupt-batch,drain,exactly-once,last-copy,lost-files,membership,migrate,rebalance,slow-broker,unclean-election}',
   'test/liveness/killed',
   'test/tiering/restore',
   // Exhaustive tests that start many programs or a browser.

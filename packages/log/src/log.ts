@@ -349,6 +349,10 @@ export class Log implements PartitionLog {
     return this.#upkeep.repair(request);
   }
 
+  verifySegment(path: string): Promise<void> {
+    return this.#upkeep.verifySegment(path);
+  }
+
   configure(settings: Partial<LogConfig>): void {
     const config = logConfig({ ...this.#state.config, ...settings });
     this.#state.config = config;

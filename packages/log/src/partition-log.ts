@@ -281,6 +281,11 @@ export interface PartitionLog {
    * SHUTTING_DOWN.
    */
   repair(request: RepairRequest): Promise<string>;
+  /**
+   * Scans the segment at this path, whose file something else has deleted or truncated, so that `damaged` lists what it has
+   * lost. An active segment is sealed first. Does nothing if the log has no such segment.
+   */
+  verifySegment?(path: string): Promise<void>;
   /** Applies new settings. If it throws INVALID_CONFIG, the old settings remain. */
   configure(settings: Partial<LogConfig>): void;
   /** Resolves once everything that was appended before the call is durable. */

@@ -201,12 +201,42 @@ export class Segment {
   async #open(mode: 'read-write' | 'create'): Promise<DiskFile> {
     try {
       const { disk, durableWrites } = this.#folder;
-      return await disk.open(this.path, mode, { durableWrites });
+      const file = await disk.open(this.path, mode, { durableWrites });
+      this.absence = undefined;
+      return file;
     } catch (error) {
+      if (mode === 'read-write' && (await this.#isMissing(error))) {
+        // Its offsets become a corrupt range, as if the file had been missing when the log was opened.
+        this.absence = `${this.path} is missing`;
+        return absentFile(this.path);
+      }
       this.#file = undefined;
       throw error;
     }
   }
+
+  /** Whether an open has failed because something else has deleted the file. */
+  async #isMissing(error: unknown): Promise<boolean> {
+    if (!isDomainError(error) || error.code !== 'STORAGE_FAILED' || this.size === 0) return false;
+    const { disk, path } = this.#folder;
+    const names = await disk.list(path).catch(() => undefined);
+    return names?.includes(fileName(this.baseOffset, 'log')) === false && !this.isRemoved;
+  }
+}
+
+/** Stands in for a missing file. It is empty, and cannot be written. */
+export function absentFile(path: string): DiskFile {
+  const refuse = () => Promise.reject(new DomainError('CORRUPT_LOG', `${path} is missing`));
+  const nothing = async () => undefined;
+  return {
+    path,
+    read: async () => new Uint8Array(0),
+    size: async () => 0,
+    write: refuse,
+    truncate: refuse,
+    sync: nothing,
+    close: nothing,
+  };
 }
 
 /**

@@ -194,6 +194,20 @@ export class Upkeep {
     return path;
   }
 
+  /** See `PartitionLog.verifySegment`. */
+  verifySegment(path: string): Promise<void> {
+    return this.#change(async () => {
+      const { parts, config } = this.#state;
+      const segment = parts.segments.list.find((each) => each.path === path);
+      if (segment === undefined) return;
+      if (segment === parts.segments.active) await this.writer.roll();
+      // Recovery would stop at the lost bytes, or take them for a torn write.
+      if (parts.books.recorded.recovery.segment <= segment.baseOffset)
+        await this.#orFail(() => this.#checkpoint(false));
+      await parts.segments.with(segment, () => segment.rebuildIndex(config.indexIntervalBytes));
+    });
+  }
+
   /** Without the repaired frames, the producer state would not hide the records of their aborted transactions. */
   async #relearnProducers(from: number): Promise<void> {
     const { parts, start, end } = this.#state;

@@ -12,5 +12,6 @@ export function forwardingTo(disk: Disk): Disk {
     remove: (path) => disk.remove(path),
     syncFolder: (path) => disk.syncFolder(path),
     freeBytes: () => disk.freeBytes(),
+    ...(disk.stat && { stat: disk.stat.bind(disk) }),
   };
 }

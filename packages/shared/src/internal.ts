@@ -20,5 +20,7 @@ export * from './map-concurrently.ts';
 export * from './portable.ts';
 export * from './server-buffers.ts';
 export * from './shell-word.ts';
+export type { FileRole } from './storage-guard/guarded-disk.ts';
+export * from './storage-guard/storage-guard.ts';
 export * from './unchanged-keys.ts';
 export * from './waiters.ts';

@@ -60,7 +60,18 @@ export interface DiskFile {
   sync(): Promise<void>;
   truncate(size: number): Promise<void>;
   size(): Promise<number>;
+  /** Describes the open file, even if its name has been removed. */
+  stat?(): Promise<FileStatus>;
   close(): Promise<void>;
+}
+
+/** What tells one file from another. The strings are only compared. */
+export interface FileStatus {
+  readonly device: string;
+  readonly inode: string;
+  readonly size: number;
+  /** Combines the size, the number of links and the times, so it differs for a copy, and changes with the file. */
+  readonly stamp: string;
 }
 
 export type OpenMode = 'read' | 'read-write' | 'create';
@@ -92,6 +103,12 @@ export interface Disk {
   syncFolder(path: string): Promise<void>;
   /** Free bytes for this process on the file system. */
   freeBytes(): Promise<number>;
+  /**
+   * Describes what is at a path now, or returns undefined if nothing is. It needs no file descriptor. The empty path is the
+   * root, which counts as missing if the path that it was opened by leads elsewhere now. Without this method, a node does
+   * not notice that its files were deleted.
+   */
+  stat?(path: string): Promise<FileStatus | undefined>;
 }
 
 export interface Logger {

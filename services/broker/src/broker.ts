@@ -73,6 +73,8 @@ export interface BrokerPorts {
   readonly poisonBuffers: boolean;
   /** See `ServiceContext`. */
   readonly localLanes?: ServiceContext['localLanes'];
+  /** See `ServiceContext`. */
+  readonly dataLoss?: ServiceContext['dataLoss'];
   /** Called once if the broker cannot continue because a newer incarnation has started. Dispose of the broker then. */
   readonly onFatal: (error: unknown) => void;
   /** Called if a controlled shutdown could not back up the last records. */
@@ -112,7 +114,7 @@ const keepalive = { intervalMs: 2_000, timeoutMs: 2_000 };
 export async function createBroker(given: BrokerConfig, overrides: Partial<BrokerPorts> = {}): Promise<Broker> {
   const config = withNewSections(given);
   checkConfig(config);
-  const ports: BrokerPorts = { ...nodePorts(), ...overrides };
+  const ports = { ...nodePorts(), ...overrides, dataLoss: overrides.dataLoss ?? new AbortController() };
   const { logger } = ports;
   // Only the single-node server keeps clients away until the restore has ended.
   if (config.backup['restore-on-start'] && ports.localLanes === undefined)
@@ -126,7 +128,7 @@ export async function createBroker(given: BrokerConfig, overrides: Partial<Broke
   const security = opened.use(await openTransportSecurity({ settings: config.security, node: self, logger }));
   const watching = await openWatching(config, security, opened);
   const folder = await openFolder(config, ports, opened);
-  const run = ports.disk === undefined ? opened.use(await RunRecord.open(folder.disk, logger)) : undefined;
+  const run = ports.disk === undefined ? opened.use(await RunRecord.open(folder.disk, logger, ports.dataLoss.signal)) : undefined;
   security.addMetrics(watching.registry);
   addDiskMetrics(watching.registry, config.data.folder);
   const pool = opened.use(security.createPool({ keepalive }));
@@ -154,6 +156,7 @@ export async function createBroker(given: BrokerConfig, overrides: Partial<Broke
     }),
   );
   const { conditions } = node;
+  watching.service.watchStorage(node.guard.lost);
   conditions.watch(() => security.findings(conditions.node));
   const dataPath = ports.disk === undefined ? config.data.folder : undefined;
   opened.use(observeProcess(conditions, { metrics: watching.registry, logger, dataPath, run }));

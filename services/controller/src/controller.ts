@@ -21,6 +21,7 @@ import {
   releaseVersion,
   silentLogger,
   type Timers,
+  whenAborted,
 } from '@fleetmq/shared';
 import { type SupervisedTask, taskFailing } from '@fleetmq/shared/internal';
 import {
@@ -57,6 +58,8 @@ export interface ControllerPorts {
   readonly onFatal: (error: unknown) => void;
   /** Replaces the files of the data directory, for in-memory clusters. By default, real files are used. */
   readonly disk?: Disk;
+  /** See `ServiceContext`. */
+  readonly dataLoss?: AbortController | undefined;
   /** For brokers in the same process: one that is known to be running is never fenced for late heartbeats. */
   readonly isBrokerRunning?: ((brokerId: number) => boolean) | undefined;
   /** Hooks that tests run between the steps of the Raft driver. Disabled by default. */
@@ -100,10 +103,11 @@ export async function createController(
   const security = opened.use(await openTransportSecurity({ settings: config.security, node: self, logger }));
   const transportAt = openPool(config, security, opened);
   const folder = await openFolder(config, ports, opened);
-  const files = await openOwnFiles(folder, ports, opened);
+  const dataLoss = ports.dataLoss ?? new AbortController();
+  const files = await openOwnFiles(folder, ports, dataLoss.signal, opened);
   const heapBytes = config.schemas['heap-bytes'];
   const schemaChecker = opened.use(processChecker({ owner: 'controller', heapBytes, timers: nodeTimers, logger }));
-  const allPorts = { ...ports, checksum: nodeChecksum, transportAt, schemaChecker, onFatal: files.onFatal };
+  const allPorts = { ...ports, checksum: nodeChecksum, transportAt, schemaChecker, dataLoss, onFatal: files.onFatal };
   const node = opened.use(await createNode(config, folder, peers, allPorts));
 
   const metrics = openMonitoring(config, { ...ports, ...files }, node, security, opened);
@@ -139,13 +143,17 @@ export async function createController(
   const ops = opened.use(await startOps({ ...config.listen.ops, readiness, metrics, hostGuard }));
 
   const tell = (): void => {
-    const isJoined = node.leadership.leaderId !== 0 && !stopping.signal.aborted;
+    // The watches must move to a controller whose metadata still advances.
+    if (dataLoss.signal.aborted && node.driver.isStopped)
+      stopping.abort(new DomainError('SHUTTING_DOWN', dataLoss.signal.reason.message));
+    const isJoined = node.leadership.leaderId !== 0 && !stopping.signal.aborted && !dataLoss.signal.aborted;
     if (isJoined) readiness.pass(joined);
-    else readiness.fail(joined, reasons[node.memberStatus.state]);
+    else readiness.fail(joined, dataLoss.signal.reason?.message ?? reasons[node.memberStatus.state]);
     const status = isJoined ? 'serving' : 'not_serving';
     for (const service of ['', ...routes.map((each) => each.service.typeName)]) health.set(service, status);
   };
   node.leadership.addListener(tell);
+  opened.defer(whenAborted(dataLoss.signal, tell));
   readiness.pass(serving);
   tell();
   node.start();
@@ -217,11 +225,12 @@ interface OwnFiles extends Pick<ControllerPorts, 'onFatal'> {
 async function openOwnFiles(
   { disk }: DataFolder,
   ports: ControllerPorts,
+  lost: AbortSignal,
   opened: AsyncDisposableStack,
 ): Promise<OwnFiles> {
   if (ports.disk !== undefined) return { onFatal: ports.onFatal };
-  const ballast = opened.use(await keepBallast({ ...ports, disk }));
-  const run = opened.use(await RunRecord.open(disk, ports.logger));
+  const ballast = opened.use(await keepBallast({ ...ports, disk, lost }));
+  const run = opened.use(await RunRecord.open(disk, ports.logger, lost));
   const onFatal = (error: unknown): void => {
     run.markFailed();
     ports.onFatal(error);

@@ -10,13 +10,14 @@ export const controllerService: ServiceDefinition<typeof controllerSchema, Contr
   name: 'controller',
   schema: controllerSchema,
   logLevel: (config) => config.log.level,
-  async start(config, { logger, fail }) {
+  async start(config, { logger, fail, dataLoss }) {
     if (config.quorum.recover) {
       await recoverQuorum(config, logger);
       return undefined;
     }
     return await createController(config, {
       logger,
+      dataLoss,
       onFatal: (error) => fail('the Raft log or the state machine failed', error),
     });
   },

@@ -68,6 +68,8 @@ export interface GatewayPorts {
   /** See `ServiceContext`. The listeners must be there before the gateway starts. */
   readonly localLanes?: ServiceContext['localLanes'];
   readonly assertWritable?: ServiceContext['assertWritable'];
+  /** See `ServiceContext`. */
+  readonly dataLoss?: ServiceContext['dataLoss'];
 }
 
 export interface Listener {
@@ -136,6 +138,7 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
   );
   addNodeMetrics(metrics, node, security, evaluator);
   requireSupport(readiness, node);
+  if (ports.dataLoss !== undefined) requireData(readiness, ports.dataLoss.signal);
   node.start();
 
   const hostGuard = security.hostGuard(config.listen.ops.host);
@@ -175,6 +178,11 @@ export async function createGateway(config: GatewayConfig, ports: GatewayPorts):
     stop,
     [Symbol.asyncDispose]: stop,
   };
+}
+
+/** The readiness of a single-node server is that of its gateway. */
+function requireData(readiness: Readiness, lost: AbortSignal): void {
+  lost.addEventListener('abort', () => readiness.fail('data directory', lost.reason.message));
 }
 
 function requireSupport(readiness: Readiness, { watch }: GatewayNode): void {

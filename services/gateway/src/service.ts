@@ -10,11 +10,17 @@ export const gatewayService: ServiceDefinition<typeof gatewaySchema, Gateway> = 
   schema: gatewaySchema,
   logLevel: (config) => config.log.level,
   stopDeadlineMs: (config) => config.limits['drain-ms'] + 5_000,
-  async start(config, { logger, stopping, fail, localLanes, assertWritable }) {
+  async start(config, { logger, stopping, fail, localLanes, assertWritable, dataLoss }) {
     await checkOpenFiles(connectionsMaxOf(config), logger);
     const onOtherCluster = (error: unknown): void =>
       fail('the controllers now belong to a different cluster; the gateway must restart', error);
-    const gateway = await createGateway(config, { ...nodePorts(logger), onOtherCluster, localLanes, assertWritable });
+    const gateway = await createGateway(config, {
+      ...nodePorts(logger),
+      onOtherCluster,
+      localLanes,
+      assertWritable,
+      dataLoss,
+    });
     try {
       if (config.security.mode === 'open')
         logger.warn(

@@ -31,10 +31,10 @@ export function derivedConditions(
 
 /**
  * A gateway of 0.5.0 omits the corrupt batches of the topics that the caller may not describe. They still appear as failed
- * replicas, and any other failed replica has a LOG_FAILED.
+ * replicas, and any other failed replica has a LOG_FAILED, unless a data directory is lost.
  */
 export function omittedCorruption({ failedReplicas }: ClusterDescription, reported: readonly Condition[]): Condition[] {
-  if (reported.some(({ code }) => code === 'BATCH_CORRUPT')) return [];
+  if (reported.some(({ code }) => code === 'BATCH_CORRUPT' || code === 'DATA_DIRECTORY_LOST')) return [];
   const explained = new Set(reported.filter(({ code }) => code === 'LOG_FAILED').map(({ subject }) => subject));
   const corrupt = failedReplicas.filter(({ brokerId }) => !explained.has(`broker ${brokerId}`));
   const count = new Set(corrupt.map(({ topicPartition }) => topicPartition?.topic)).size;

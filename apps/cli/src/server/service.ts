@@ -81,6 +81,7 @@ async function startServices(config: ServerConfig, context: ServiceContext): Pro
 
   const described: Partial<Record<FleetRole, unknown>> = {};
   const localLanes: ServiceContext['localLanes'] = new Map();
+  const dataLoss = new AbortController();
   let broker: Broker | undefined;
   const assertWritable = (): void => broker?.backup.assertWritable();
   async function start<Schema extends ConfigSchema, Service extends AsyncDisposable>(
@@ -92,7 +93,13 @@ async function startServices(config: ServerConfig, context: ServiceContext): Pro
     const own = configFor(definition.schema, config, assigned);
     context.stopping.throwIfAborted();
     const service = opened.use(
-      await definition.start(own, { ...context, localLanes, assertWritable, logger: context.logger.child({ role }) }),
+      await definition.start(own, {
+        ...context,
+        localLanes,
+        assertWritable,
+        dataLoss,
+        logger: context.logger.child({ role }),
+      }),
     );
     assert(service !== undefined, 'only quorum.recover starts no service');
     described[role] = definition.describe?.(service, own);

@@ -2,24 +2,14 @@
  * Stands in for a segment file that is missing or empty, so that its offsets are a corrupt range like any other. It
  * changes nothing on disk: a repair creates the file, and so may an operator who has a copy.
  */
-import { type DiskFile, DomainError, type Offset } from '@fleetmq/shared';
+import type { DiskFile, Offset } from '@fleetmq/shared';
 import { fileName } from '../files.ts';
-import { type LogFolder, Segment } from '../segment.ts';
+import { absentFile, type LogFolder, Segment } from '../segment.ts';
 import type { Segments } from '../segments.ts';
 
 class MissingSegment extends Segment {
   override async file(): Promise<DiskFile> {
-    const refuse = () => Promise.reject(new DomainError('CORRUPT_LOG', `${this.path} is missing`));
-    const nothing = async () => undefined;
-    return {
-      path: this.path,
-      read: async () => new Uint8Array(0),
-      size: async () => 0,
-      write: refuse,
-      truncate: refuse,
-      sync: nothing,
-      close: nothing,
-    };
+    return absentFile(this.path);
   }
 }
 

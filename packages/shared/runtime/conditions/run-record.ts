@@ -31,22 +31,27 @@ export class RunRecord implements AsyncDisposable {
   readonly #crashes: number;
   readonly #startedAtMs = nodeClock.monotonicMs();
   readonly #saving: SupervisedTask;
+  readonly #lost: AbortSignal | undefined;
   #hasFailed = false;
 
-  /** Records the start of a run, which counts as crashed unless the record is disposed of. */
-  static async open(disk: Disk, logger: Logger): Promise<RunRecord> {
-    const record = new RunRecord(disk, logger, await readRun(disk));
+  /**
+   * Records the start of a run, which counts as crashed unless the record is disposed of. `lost` aborts when the data
+   * directory is lost, after which nothing is written.
+   */
+  static async open(disk: Disk, logger: Logger, lost?: AbortSignal): Promise<RunRecord> {
+    const record = new RunRecord(disk, logger, await readRun(disk), lost);
     const firstRound = record.#saving.nextRound();
     record.#saving.start({ timers: nodeTimers, delayMs: () => record.#delayMs() }).tick();
     await firstRound;
     return record;
   }
 
-  private constructor(disk: Disk, logger: Logger, previous: StoredRun | undefined) {
+  private constructor(disk: Disk, logger: Logger, previous: StoredRun | undefined, lost: AbortSignal | undefined) {
     this.clock = new ClockWatch(nodeClock, previous?.latestTimeMs);
     this.#disk = disk;
+    this.#lost = lost;
     this.#crashes = crashesAfter(previous);
-    this.#saving = new SupervisedTask({ name: taskName, clock: nodeClock, logger }, () => this.#save(false));
+    this.#saving = new SupervisedTask({ name: taskName, clock: nodeClock, logger, signal: lost }, () => this.#save(false));
   }
 
   /** Makes this run count as crashed, although the node closes its files. */
@@ -60,6 +65,7 @@ export class RunRecord implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#saving.stop();
+    if (this.#lost?.aborted) return;
     try {
       // A directory that was emptied must stay empty, or it could not be used again.
       if ((await readRun(this.#disk)) !== undefined) await this.#save(!this.#hasFailed);

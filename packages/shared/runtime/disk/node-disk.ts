@@ -8,12 +8,20 @@
  * the next write of that file replaces it.
  */
 import { constants, promises as fs, open } from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, resolve as resolvePath } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { assert, type Disk, type DiskFile, DomainError, type OpenMode, type OpenOptions } from '@fleetmq/shared';
+import {
+  assert,
+  type Disk,
+  type DiskFile,
+  DomainError,
+  type FileStatus,
+  type OpenMode,
+  type OpenOptions,
+} from '@fleetmq/shared';
 import { diskError, errnoOf, isOutOfFiles } from './disk-errors.ts';
 import { checkedFolder, checkedPath } from './disk-path.ts';
-import { NodeFile } from './node-file.ts';
+import { NodeFile, statusOf } from './node-file.ts';
 import { renameWhenClosed } from './rename.ts';
 
 export interface NodeDiskOptions {
@@ -34,6 +42,8 @@ const removeRetries = process.platform === 'win32' ? 5 : 0;
 /** The retry count and interval for an open that hits the open file limit. */
 const openRetries = 10;
 const openRetryMs = 50;
+/** NFS reports ESTALE for a path whose directory was deleted on the server. */
+const nothingThere = new Set(['ENOENT', 'ENOTDIR', 'ELOOP', 'ESTALE']);
 
 const openFlags: Record<OpenMode, number> = {
   read: constants.O_RDONLY | NO_FOLLOW,
@@ -49,7 +59,7 @@ export async function openNodeDisk(root: string, options: NodeDiskOptions = {}):
     const made = await fs.mkdir(root, { recursive: true, mode: FOLDER_MODE }).catch(throwRealCause);
     const folder = await fs.realpath(root);
     if (made !== undefined) await syncNewFolders(folder, await fs.realpath(made));
-    return new NodeDisk(folder, readBytesMax);
+    return new NodeDisk(folder, resolvePath(root), readBytesMax);
   } catch (error) {
     throw diskError('open', root, error);
   }
@@ -94,12 +104,15 @@ async function whenAllowed<Opened>(open: () => Promise<Opened>): Promise<Opened>
 
 class NodeDisk implements Disk {
   readonly #root: string;
+  /** The root as it was configured, which may lead through symbolic links. */
+  readonly #givenRoot: string;
   readonly #readBytesMax: number;
   /** The latest pending replacement of each file, which serializes replacements of the same file. */
   readonly #replacing = new Map<string, Promise<void>>();
 
-  constructor(root: string, readBytesMax: number) {
+  constructor(root: string, givenRoot: string, readBytesMax: number) {
     this.#root = root;
+    this.#givenRoot = givenRoot;
     this.#readBytesMax = readBytesMax;
   }
 
@@ -196,6 +209,18 @@ class NodeDisk implements Disk {
       return bavail * bsize;
     } catch (error) {
       throw diskError('measure', '', error);
+    }
+  }
+
+  async stat(path: string): Promise<FileStatus | undefined> {
+    const absolute = this.#absolute(checkedFolder(path));
+    try {
+      const isLinked = path === '' && this.#givenRoot !== this.#root;
+      if (isLinked && (await fs.realpath(this.#givenRoot)) !== this.#root) return undefined;
+      return statusOf(await fs.lstat(absolute, { bigint: true }));
+    } catch (error) {
+      if (nothingThere.has(errnoOf(error) ?? '')) return undefined;
+      throw diskError('stat', path, error);
     }
   }
 

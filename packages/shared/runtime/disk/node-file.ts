@@ -7,8 +7,8 @@
  *   durable length then discards every page whose state is unknown.
  * - `close` waits for calls in flight, because the system reuses a closed descriptor for the next file that is opened.
  */
-import { close, fdatasync, fstat, ftruncate, read, write, writev } from 'node:fs';
-import { assert, type DiskFile, DomainError, isDomainError } from '@fleetmq/shared';
+import { type BigIntStats, close, fdatasync, fstat, ftruncate, read, write, writev } from 'node:fs';
+import { assert, type DiskFile, DomainError, type FileStatus, isDomainError } from '@fleetmq/shared';
 import { noteFileEnd } from '../host/shortage-log.ts';
 import { diskError } from './disk-errors.ts';
 
@@ -92,6 +92,10 @@ export class NodeFile implements DiskFile {
     return stats.size;
   }
 
+  async stat(): Promise<FileStatus> {
+    return statusOf(await this.#run<BigIntStats>('stat', (done) => fstat(this.#fd, { bigint: true }, done)));
+  }
+
   close(): Promise<void> {
     this.#closing ??= this.#closeWhenIdle();
     return this.#closing;
@@ -145,6 +149,12 @@ export class NodeFile implements DiskFile {
 }
 
 type Done<Result> = (error: NodeJS.ErrnoException | null, result?: Result) => void;
+
+/** Inode numbers can exceed the safe integers, as on Windows. */
+export function statusOf({ dev, ino, size, nlink, birthtimeNs, mtimeNs, ctimeNs }: BigIntStats): FileStatus {
+  const stamp = `${size} ${nlink} ${birthtimeNs} ${mtimeNs} ${ctimeNs}`;
+  return { device: String(dev), inode: String(ino), size: Number(size), stamp };
+}
 
 function totalLength(buffers: readonly Uint8Array[]): number {
   let total = 0;

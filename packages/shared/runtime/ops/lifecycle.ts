@@ -31,6 +31,8 @@ export interface ServiceContext {
   readonly fail: (reason: string, error?: unknown) => void;
   /** Throws while a single-node server must accept no changes, because another one may have taken over. */
   readonly assertWritable?: (() => void) | undefined;
+  /** Shared by the services of one process, and aborted when one of them loses its data directory. */
+  readonly dataLoss?: AbortController | undefined;
 }
 
 export interface ServiceDefinition<Schema extends ConfigSchema, Service extends AsyncDisposable = AsyncDisposable> {

@@ -26,6 +26,13 @@ export interface ConditionEntry {
 }
 
 const entries = {
+  DATA_DIRECTORY_LOST: {
+    severity: 'error',
+    concerns: 'nodes',
+    meaning: "A running node's data directory was deleted, moved, replaced or unmounted. The node accepts no writes.",
+    remedy: 'put the directory back and restart the node; if it is gone, read the runbook before you stop the node',
+    runbook: 'the-data-directory-is-lost',
+  },
   NO_CONTROLLER_LEADER: {
     severity: 'error',
     concerns: 'nodes',
@@ -132,6 +139,13 @@ const entries = {
     meaning: 'Names a topic with partitions that are offline or below `min.insync.replicas`.',
     remedy: 'find the missing replicas with "fleetmq topic describe TOPIC", and bring their brokers back',
     runbook: 'the-last-in-sync-replica-is-lost',
+  },
+  FILE_NOT_RESTORED: {
+    severity: 'error',
+    concerns: 'nodes',
+    meaning: 'A file in use was deleted or replaced, and the node rejects writes until it has written the file again.',
+    remedy: 'repair the cause that the message names, and do not stop the node, which has the only copy',
+    runbook: 'disk-problems',
   },
   LOG_FAILED: {
     severity: 'error',
@@ -288,6 +302,13 @@ const entries = {
     concerns: 'nodes',
     meaning: 'Scrubbing found corrupt data on a disk in the last hour.',
     remedy: 'check the disk',
+    runbook: 'disk-problems',
+  },
+  FILE_RESTORED: {
+    severity: 'warning',
+    concerns: 'nodes',
+    meaning: 'In the last hour, a node restored a file in use that something else had deleted or replaced.',
+    remedy: 'keep cleanup jobs and other programs out of the data directory',
     runbook: 'disk-problems',
   },
   TASK_FAILING: {

@@ -5,7 +5,7 @@ import type { LaneTransport } from '@fleetmq/rpc';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import type { AccessGate } from '@fleetmq/security/gate';
 import type { AnswerMemory, BufferPool, Checksum, Clock, Disk, Logger, Random, Timers } from '@fleetmq/shared';
-import type { Conditions, LimitLog } from '@fleetmq/shared/internal';
+import type { Conditions, LimitLog, StorageGuard } from '@fleetmq/shared/internal';
 import type { MetricsRegistry } from '@fleetmq/shared/node';
 import type { BrokerConfig } from '../config.ts';
 import type { Alarm } from './alarm.ts';
@@ -57,6 +57,7 @@ export interface CoreOptions extends BackupPorts {
   readonly conditions: Conditions;
   readonly disk: Disk;
   readonly timedDisk: TimedDisk;
+  readonly guard: StorageGuard;
   readonly freeBytes?: (() => Promise<number>) | undefined;
   readonly journal: { readonly backlogBytes: number; scrub(): Promise<void> };
   readonly checksum: Checksum;

@@ -82,7 +82,7 @@ export function createCore(options: CoreOptions & { readonly deletionGuard: Dele
     hasStore: options.backupStore !== undefined,
     listener: replicaListener(() => core),
   });
-  const serving = servingChecks(localId, link, life.signal, () => backup.assertWritable());
+  const serving = servingChecks(options, link, life.signal, () => backup.assertWritable());
   const removableEnd: RemovableEnd = (replica) => tiering.removableEnd(replica);
   const dependencies = { ...identity, partitions, removableEnd, isDeletionPaused };
   const handlers = createHandlers(options, {
@@ -391,11 +391,12 @@ function followerAddress(image: MetadataImage, brokerId: number) {
 }
 
 function servingChecks(
-  localId: number,
+  { config, guard }: CoreOptions,
   link: ControllerLink,
   stopping: AbortSignal,
   assertBackedUp: () => void,
 ): ServingChecks {
+  const localId = config.node.id;
   const assertServing = (): void => {
     if (stopping.aborted) throw new DomainError('SHUTTING_DOWN', `broker ${localId} is stopping`);
     if (link.isCaughtUp) return;
@@ -406,6 +407,8 @@ function servingChecks(
   const assertWritable = (): void => {
     assertServing();
     assertBackedUp();
+    const { problem } = guard;
+    if (problem !== undefined) throw new DomainError('NOT_AVAILABLE', problem.message, { retryAfterMs: 200 });
     if (link.state === 'active' || link.state === 'draining') return;
     throw new DomainError('NOT_AVAILABLE', `broker ${localId} is fenced by the controllers`, { retryAfterMs: 200 });
   };

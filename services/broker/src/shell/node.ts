@@ -21,7 +21,7 @@ import type { LaneTransport } from '@fleetmq/rpc';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import { type ClientAccess, type ClientAccessDeps, createClientAccess } from '@fleetmq/security/gate';
 import type { BrokerEpoch, BufferPool, Checksum, Clock, Disk, Logger, Random, Timers } from '@fleetmq/shared';
-import { Conditions, openServerBuffers, SupervisedTask, type Supervision, taskFailing } from '@fleetmq/shared/internal';
+import { Conditions, openServerBuffers, StorageGuard, SupervisedTask, type Supervision, taskFailing } from '@fleetmq/shared/internal';
 import type { DataFolder, MetricsRegistry } from '@fleetmq/shared/node';
 import type { BrokerConfig } from '../config.ts';
 import type { BackupPorts } from './backup/backup.ts';
@@ -34,6 +34,7 @@ import { type BrokerMetrics, createBrokerMetrics, observeBroker } from './metric
 import { MetricsHistory } from './metrics-history.ts';
 import { type BrokerParts, watchBroker } from './monitoring/broker-conditions.ts';
 import { openBrokerJournal } from './partitions/broker-journal.ts';
+import { brokerFileRole, handleLosses } from './partitions/broker-storage.ts';
 import { leaveCleanMark, takeCleanMark } from './partitions/clean-marker.ts';
 import { TimedDisk } from './partitions/timed-disk.ts';
 import { loadWatermarks, WatermarkFile } from './partitions/watermarks.ts';
@@ -69,6 +70,8 @@ export interface BrokerNodePorts
   /** Overwrites buffers when they are released, for tests. Default false. */
   readonly poisonBuffers?: boolean;
   readonly listener?: NodeListener | undefined;
+  /** See `ServiceContext`. */
+  readonly dataLoss?: AbortController | undefined;
   /** Called once if the node cannot continue because a newer incarnation has started. Dispose of the node then. */
   readonly onFatal: (error: unknown) => void;
 }
@@ -89,6 +92,7 @@ export interface BrokerNode extends Omit<Core, 'follow' | 'beginStop'>, ClientAc
   readonly history: MetricsHistory;
   readonly deletionGuard: DeletionGuard;
   readonly conditions: Conditions;
+  readonly guard: StorageGuard;
   /** The number of open subscriptions across all listeners. */
   readonly subscriptions: { count: number };
   /**
@@ -117,7 +121,9 @@ export async function createBrokerNode(
   await using opened = new AsyncDisposableStack();
   const seriesMax = config.limits['metric-series'];
   const metrics = createBrokerMetrics(ports.metrics, clock, seriesMax);
-  const timedDisk = new TimedDisk(folder.disk, clock, (durationMs) => metrics.syncSeconds.observe(durationMs / 1_000));
+  const conditions = new Conditions(`broker ${config.node.id}`, ports);
+  const guard = opened.use(await openGuard(config, folder, { ...ports, conditions }));
+  const timedDisk = new TimedDisk(guard.disk, clock, (durationMs) => metrics.syncSeconds.observe(durationMs / 1_000));
   const { disk } = timedDisk;
   const previousBrokerEpoch = await takeCleanMark(disk);
   const links = linkControllers(config, ports, opened);
@@ -125,7 +131,6 @@ export async function createBrokerNode(
   const deletionGuard = new DeletionGuard(disk, logger);
   const { journal, logDisk } = await openBrokerJournal(config, { ...ports, disk }, links.watch.image);
   const onStateChange = (state: LinkState): void => listener?.onLinkState(state);
-  const conditions = new Conditions(`broker ${config.node.id}`, ports);
   const core = createCore({
     conditions,
     config,
@@ -133,6 +138,7 @@ export async function createBrokerNode(
     ...links,
     disk: logDisk,
     timedDisk,
+    guard,
     journal,
     watermarks: await loadWatermarks(disk, checksum),
     buffers,
@@ -141,17 +147,14 @@ export async function createBrokerNode(
     deletionGuard,
     link: { diskId: folder.diskId, previousBrokerEpoch, onEnded: ports.onFatal, onStateChange },
   });
+  handleLosses(guard, core.partitions, journal);
   const file = new WatermarkFile({ disk, checksum, logger, watermarks: () => core.partitions.watermarks() });
-  const checkpoint = (): Promise<void> => saveCheckpoint(file, deletionGuard, links.watch, core);
+  const checkpoint = (): Promise<void> => saveCheckpoint(file, deletionGuard, links.watch, core, guard.lost);
   const ending = closeInOrder({ ...core, journal }, disk, checkpoint, opened, previousBrokerEpoch);
   if (ports.freeBytes !== undefined) await watchDisk(core, { ...ports, conditions }, opened);
-  conditions.watch(() => [
-    ...taskFailing(conditions.node, 'saving the high watermarks', file.failure),
-    ...taskFailing(conditions.node, 'saving the metadata version', deletionGuard.failure),
-    ...taskFailing(conditions.node, 'checkpointing the journal', journal.failure),
-  ]);
+  watchSaves(conditions, file, deletionGuard, journal);
   const subscriptions = { count: 0 };
-  const observed = { ...core, config, watch: links.watch, deletionGuard, subscriptions };
+  const observed = { ...core, config, watch: links.watch, deletionGuard, guard, subscriptions };
   opened.use(observe(observed, { ...ports, conditions }, metrics, journal));
   const history = opened.use(new MetricsHistory({ clock, timers, registry: ports.metrics }));
   const parts = opened.move();
@@ -166,11 +169,12 @@ export async function createBrokerNode(
     history,
     deletionGuard,
     conditions,
+    guard,
     subscriptions,
     ...links,
     ...core,
     async start(endpoints, signal) {
-      await joinCluster({ core, folder, watch: links.watch, listener, deletionGuard }, endpoints, signal);
+      await joinCluster({ core, folder, guard, watch: links.watch, listener, deletionGuard }, endpoints, signal);
       ending.hasWholeLogs = true;
       ending.isClean = false;
       core.follow();
@@ -180,12 +184,28 @@ export async function createBrokerNode(
       await core.link.untilInService(signal);
     },
     async beginStop({ handOver = true } = {}) {
-      if (handOver) await handOverAll(config, core, logger);
-      ending.isClean = handOver && ending.hasWholeLogs;
+      if (handOver) await handOverAll(config, core, guard, logger);
+      ending.isClean = handOver && ending.hasWholeLogs && !guard.lost.aborted;
       core.beginStop();
     },
     [Symbol.asyncDispose]: () => parts.disposeAsync(),
   };
+}
+
+function watchSaves(conditions: Conditions, file: WatermarkFile, deletionGuard: DeletionGuard, journal: Journal): void {
+  conditions.watch(() => [
+    ...taskFailing(conditions.node, 'saving the high watermarks', file.failure),
+    ...taskFailing(conditions.node, 'saving the metadata version', deletionGuard.failure),
+    ...taskFailing(conditions.node, 'checkpointing the journal', journal.failure),
+  ]);
+}
+
+function openGuard(
+  { data }: BrokerConfig,
+  { disk }: DataFolder,
+  ports: BrokerNodePorts & { readonly conditions: Conditions },
+): Promise<StorageGuard> {
+  return StorageGuard.open({ ...ports, disk, path: data.folder, roleOf: brokerFileRole });
 }
 
 /** Registers the metrics and conditions that are read from the node's parts. */
@@ -211,8 +231,15 @@ function observe(
   return conditions.sample(timers);
 }
 
-async function handOverAll({ broker }: BrokerConfig, { backup, link }: Core, logger: Logger): Promise<void> {
+async function handOverAll(
+  { broker }: BrokerConfig,
+  { backup, link }: Core,
+  guard: StorageGuard,
+  logger: Logger,
+): Promise<void> {
   await backup.lastRound();
+  // The broker already leads only what no other can, and a controller in the same process commits nothing more.
+  if (guard.lost.aborted) return;
   const end = await link.drain(broker['drain-ms']);
   if (end !== 'handed over') logger.warn({ reason: end }, 'controlled shutdown could not transfer all leaderships');
 }
@@ -222,7 +249,9 @@ async function saveCheckpoint(
   guard: DeletionGuard,
   watch: MetadataWatch,
   core: Core,
+  storageLost: AbortSignal,
 ): Promise<void> {
+  if (storageLost.aborted) return;
   await file.save();
   await guard.checkpoint(watch.version);
   await core.partitions.unassigned.refresh();
@@ -324,6 +353,7 @@ function closeInOrder(
 interface JoiningParts {
   readonly core: Core;
   readonly folder: DataFolder;
+  readonly guard: StorageGuard;
   readonly watch: MetadataWatch;
   readonly listener: NodeListener | undefined;
   readonly deletionGuard: DeletionGuard;
@@ -331,12 +361,12 @@ interface JoiningParts {
 
 /** Registers the broker and waits for the metadata to catch up with the registration, so that partitions can open. */
 async function joinCluster(
-  { core, folder, watch, listener, deletionGuard }: JoiningParts,
+  { core, folder, guard, watch, listener, deletionGuard }: JoiningParts,
   endpoints: readonly EndpointImage[],
   signal: AbortSignal,
 ): Promise<void> {
   const clusterId = await core.link.register(folder.clusterId ?? '', endpoints, signal);
-  await folder.bindCluster(clusterId);
+  await guard.changeMeta(() => folder.bindCluster(clusterId));
   await deletionGuard.onRegistered(core.link.brokerEpoch);
   listener?.onRegistered();
   watch.start();

@@ -4,7 +4,7 @@ import type { Transport } from '@connectrpc/connect';
 import type { RaftOptions } from '@fleetmq/raft';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import type { Checksum, Clock, Logger, Random, Timers } from '@fleetmq/shared';
-import type { Conditions } from '@fleetmq/shared/internal';
+import type { Conditions, StorageGuard } from '@fleetmq/shared/internal';
 import type { DataFolder } from '@fleetmq/shared/node';
 import type { ControllerConfig } from '../config.ts';
 import type { PeerAddress } from '../domain/peers.ts';
@@ -18,6 +18,8 @@ export interface NodePorts {
   readonly logger: Logger;
   /** Called once, when the node cannot continue. It has stopped participating. */
   readonly onFatal: (error: unknown) => void;
+  /** See `ServiceContext`. */
+  readonly dataLoss?: AbortController | undefined;
   readonly failpoint?: Failpoints | undefined;
   readonly isBrokerRunning?: ((brokerId: number) => boolean) | undefined;
   /** Overrides how the other controllers are reached. By default, the node connects to their addresses. */
@@ -40,6 +42,7 @@ export interface Start {
   readonly endpoints: ReadonlyMap<number, PeerAddress>;
   readonly ports: NodePorts;
   readonly conditions: Conditions;
+  readonly guard: StorageGuard;
   /** The resources opened so far, which are closed in reverse order. */
   readonly opened: AsyncDisposableStack;
 }

@@ -4,7 +4,7 @@
  */
 import { MetadataImage } from '@fleetmq/metadata';
 import { emptyConfState, noIndex, noTerm, type RaftLogger } from '@fleetmq/raft';
-import { DomainError, type Logger, type LogIndex, type Term } from '@fleetmq/shared';
+import { DomainError, type Logger, type LogIndex, type Term, whenAborted } from '@fleetmq/shared';
 import type { Membership } from '../domain/membership.ts';
 import type { PeerAddress } from '../domain/peers.ts';
 import { decodeMembership } from '../wire/membership.ts';
@@ -34,7 +34,7 @@ export async function openStorage({
   endpoints,
   ports,
   opened,
-}: Omit<Start, 'ports' | 'conditions'> & {
+}: Omit<Start, 'ports' | 'conditions' | 'guard'> & {
   readonly ports: Pick<NodePorts, 'checksum' | 'logger'>;
 }): Promise<DiskRaftStorage> {
   const storage = await DiskRaftStorage.open({
@@ -59,7 +59,7 @@ function firstState(join: boolean, voters: readonly number[]): RaftStorageOption
 export type RaftParts = Awaited<ReturnType<typeof createRaft>>;
 
 export async function createRaft(start: Start, storage: DiskRaftStorage, stateMachine: StateMachine) {
-  const { config, endpoints, ports, opened } = start;
+  const { config, endpoints, ports, guard, opened } = start;
   const { clock, timers, checksum, transportAt } = ports;
   const controllerId = config.node.id;
   const electionTimeoutMs = config.raft['election-timeout-ms'];
@@ -85,7 +85,8 @@ export async function createRaft(start: Start, storage: DiskRaftStorage, stateMa
   const forgetLeader = (): void => leadership.update({ role: 'StateFollower', leaderId: 0, term: leadership.term });
   const onFatal = once((error: unknown) => {
     forgetLeader();
-    ports.onFatal(error);
+    // A node that has lost its directory stays up to report that.
+    if (!guard.lost.aborted) ports.onFatal(error);
   });
 
   const hasFirstVoters = storage.initialState().confState.voters.length > 0;
@@ -113,6 +114,8 @@ export async function createRaft(start: Start, storage: DiskRaftStorage, stateMa
   const known = { controllerId, driver, storage, identity, leadership, addresses, membership, appliedIndex };
   const quorum = new Quorum({ ...known, clock, timers, logger: ports.logger, electionTimeoutMs });
 
+  opened.defer(whenAborted(guard.lost, () => void withdraw(driver, quorum, forgetLeader)));
+
   const { proposals, reserve } = createProposals(start, stateMachine, { driver, leadership, quorum });
   const reads = new LinearReads({ driver, leadership, appliedIndex, timers, timeoutMs: 5_000 });
   opened.defer(() => reads.close());
@@ -129,6 +132,18 @@ export async function createRaft(start: Start, storage: DiskRaftStorage, stateMa
   });
   const consensus = { driver, leadership, inbox, snapshots, proposals, reserve, reads };
   return { ...consensus, ...quorumMembers, identity, quorum, addresses, ask, clusterName };
+}
+
+/**
+ * Takes a node without a data directory out of the quorum. It can store nothing, but its heartbeats would keep it the leader,
+ * or make it look healthy. A sole voter continues, so that brokers and clients can still read the metadata.
+ */
+async function withdraw(driver: RaftDriver, quorum: Quorum, forgetLeader: () => void): Promise<void> {
+  const { voters, votersOutgoing } = driver.confState;
+  if (voters.length === 1 && votersOutgoing.length === 0) return;
+  await quorum.handOver();
+  await driver.stop();
+  forgetLeader();
 }
 
 function createPeers(
@@ -229,7 +244,7 @@ function driverOptions({ config, ports }: Start) {
 }
 
 function createProposals(
-  { config, folder, ports, conditions, opened }: Start,
+  { config, folder, ports, conditions, guard, opened }: Start,
   stateMachine: StateMachine,
   {
     driver,
@@ -253,10 +268,14 @@ function createProposals(
     pendingMax: config.limits.proposals,
     timeoutMs: 10_000,
     commandBytesMax: 8 * 1024 * 1024,
-    refusal: (command) => reserve.refusal(command),
+    refusal: (command) => storageRefusal(guard) ?? reserve.refusal(command),
   });
   opened.defer(() => proposals.close());
   return { proposals, reserve };
+}
+
+function storageRefusal({ problem }: Start['guard']): DomainError | undefined {
+  return problem && new DomainError('NOT_AVAILABLE', problem.message, { retryAfterMs: 1_000 });
 }
 
 function once<Argument>(call: (argument: Argument) => void): (argument: Argument) => void {

@@ -7,7 +7,7 @@
 import { memberIds } from '@fleetmq/raft';
 import { AccessGate } from '@fleetmq/security/gate';
 import { type Clock, DomainError } from '@fleetmq/shared';
-import { Conditions } from '@fleetmq/shared/internal';
+import { Conditions, type StorageGuard } from '@fleetmq/shared/internal';
 import type { DataFolder } from '@fleetmq/shared/node';
 import type { ControllerConfig } from '../config.ts';
 import type { PeerAddress } from '../domain/peers.ts';
@@ -17,6 +17,7 @@ import type { NodePorts, Start } from './node-ports.ts';
 import { createRaft, openStorage, type RaftParts } from './node-raft.ts';
 import { createServices, type ServiceParts } from './node-services.ts';
 import { AddressBook } from './quorum/address-book.ts';
+import { guardFolder } from './storage/guarded-folder.ts';
 import type { DiskRaftStorage } from './storage/raft-storage.ts';
 
 export type { NodePorts } from './node-ports.ts';
@@ -29,19 +30,22 @@ export interface ControllerNode extends AsyncDisposable, RaftParts, ServiceParts
   readonly gate: AccessGate;
   readonly clock: Clock;
   readonly conditions: Conditions;
+  readonly guard: StorageGuard;
   /** Starts participating in Raft. Call this once, after the listeners are open. */
   start(): void;
 }
 
 export async function createNode(
   config: ControllerConfig,
-  folder: DataFolder,
+  unguarded: DataFolder,
   endpoints: ReadonlyMap<number, PeerAddress>,
   ports: NodePorts,
 ): Promise<ControllerNode> {
   await using opened = new AsyncDisposableStack();
   const conditions = new Conditions(`controller ${config.node.id}`, ports);
-  const start: Start = { config, folder, endpoints, ports, conditions, opened };
+  const { folder, guard } = await guardFolder(unguarded, { ...ports, conditions, path: config.data.folder });
+  opened.use(guard);
+  const start: Start = { config, folder, endpoints, ports, conditions, guard, opened };
   const storage = await openStorage(start);
   const stateMachine = new StateMachine(storage.currentSnapshot());
   requireKnown(storage, new AddressBook(endpoints, stateMachine.membership));
@@ -85,6 +89,7 @@ export async function createNode(
     gate,
     clock: ports.clock,
     conditions,
+    guard,
     ...raft,
     ...services,
     start: () => raft.driver.start(),

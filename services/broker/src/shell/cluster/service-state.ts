@@ -3,7 +3,7 @@
  */
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import type { HealthState } from '@fleetmq/rpc';
-import type { BrokerId } from '@fleetmq/shared';
+import { type BrokerId, whenAborted } from '@fleetmq/shared';
 import type { Readiness } from '@fleetmq/shared/node';
 import { isCatchingUp } from '../../domain/rejoin.ts';
 import type { NodeListener } from '../node.ts';
@@ -21,7 +21,8 @@ export class ServiceState implements NodeListener {
   readonly #readiness: Readiness;
   readonly #health: HealthState;
   #services: readonly string[] = [];
-  #isStopping = false;
+  /** Whether the broker has left service permanently. */
+  #hasEnded = false;
 
   constructor(readiness: Readiness, health: HealthState) {
     this.#readiness = readiness;
@@ -45,10 +46,13 @@ export class ServiceState implements NodeListener {
     check();
   }
 
+  /** `lost` aborts when the broker loses its data directory. */
+  watchStorage(lost: AbortSignal): void {
+    whenAborted(lost, () => this.#end(lost.reason.message));
+  }
+
   onStop(): void {
-    this.#isStopping = true;
-    this.#readiness.fail(condition.inService, 'stopping');
-    this.#health.setAll('not_serving');
+    this.#end('stopping');
   }
 
   onRegistered(): void {
@@ -60,10 +64,16 @@ export class ServiceState implements NodeListener {
   }
 
   onLinkState(state: LinkState): void {
-    if (this.#isStopping) return;
+    if (this.#hasEnded) return;
     const isActive = state === 'active';
     if (isActive) this.#readiness.pass(condition.inService);
     else this.#readiness.fail(condition.inService, state);
     for (const service of this.#services) this.#health.set(service, isActive ? 'serving' : 'not_serving');
+  }
+
+  #end(reason: string): void {
+    this.#hasEnded = true;
+    this.#readiness.fail(condition.inService, reason);
+    this.#health.setAll('not_serving');
   }
 }

@@ -14,6 +14,7 @@ import {
   type Finding,
   nearCapacity,
   type Shortage,
+  type StorageGuard,
   shortageOf,
 } from '@fleetmq/shared/internal';
 import {
@@ -37,6 +38,7 @@ export interface BrokerParts extends Core {
   readonly clock: Clock;
   readonly watch: MetadataWatch;
   readonly deletionGuard: DeletionGuard;
+  readonly guard: StorageGuard;
   readonly subscriptions: { readonly count: number };
 }
 
@@ -67,8 +69,11 @@ function* storageFindings({
   watch,
   budgets,
   deletionGuard,
+  guard,
   partitions,
 }: BrokerParts): Generator<Finding> {
+  // Every replica has failed then, and the guard reports why.
+  if (guard.lost.aborted) return;
   const [{ id }, { freeBytesIfFull }] = [config.node, budgets.disk];
   if (freeBytesIfFull !== undefined) yield diskFull('broker', id, freeBytesIfFull);
   else yield* refusalFindings(id, budgets.disk.recentRefusal(clock));

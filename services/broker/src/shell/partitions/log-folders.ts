@@ -52,10 +52,7 @@ export class LogFolders {
 
   /** The logs on disk. Other names are ignored. */
   async list(): Promise<LogId[]> {
-    return (await this.#options.disk.list(logsFolder)).flatMap((name) => {
-      const match = folderName.exec(name);
-      return match === null ? [] : [{ topicId: match[1] as string, partition: Number(match[2]) }];
-    });
+    return (await this.#options.disk.list(logsFolder)).flatMap((name) => logAt(pathOfLog(name)) ?? []);
   }
 
   /** Call it as a job of this directory. With `keep`, the log is never deleted. */
@@ -145,6 +142,12 @@ export class LogFolders {
 
 export function pathOfLog(folder: string): string {
   return `${logsFolder}/${folder}`;
+}
+
+/** Returns the log that has this directory or file. */
+export function logAt(path: string): LogId | undefined {
+  const match = folderName.exec(path.split('/')[1] ?? '');
+  return match === null ? undefined : { topicId: match[1] as string, partition: Number(match[2]) };
 }
 
 /** Returns the name of a log's directory. */

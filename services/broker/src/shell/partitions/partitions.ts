@@ -43,7 +43,7 @@ import type { ByteBudget } from '../byte-budget.ts';
 import { folderOf, LogFolders, type LogId } from './log-folders.ts';
 import type { PartitionLimits } from './partition-limits.ts';
 import { Replica, type ReplicaListener } from './replica.ts';
-import { type ReplicaIndexes, ReplicaLogs } from './replica-logs.ts';
+import { type ReplicaIndexes, ReplicaLogs, type ReplicaLogsOptions } from './replica-logs.ts';
 import { UnassignedLogs } from './unassigned-logs.ts';
 import { type Watermark, watermarkKey } from './watermarks.ts';
 
@@ -62,6 +62,7 @@ export interface PartitionsOptions {
   readonly watermarks: ReadonlyMap<string, number>;
   readonly limits: PartitionLimits;
   readonly keyIndexes?: ReplicaIndexes;
+  readonly guard?: ReplicaLogsOptions['guard'];
   /** Whether there is a store for tiered topics. Default false. */
   readonly hasStore?: boolean;
 }
@@ -165,7 +166,8 @@ export class Partitions {
    * only lacked the resources to open. Returns whether any log had failed, in which case the caller must call again.
    */
   rebuildFailed(): boolean {
-    const { image, localId, clock } = this.#options;
+    const { image, localId, clock, guard } = this.#options;
+    if (guard?.lost.aborted) return false;
     let hasFailed = false;
     for (const replica of this.all()) {
       if (replica.failure === undefined) continue;

@@ -18,6 +18,7 @@ import {
   type Timers,
   type TopicId,
 } from '@fleetmq/shared';
+import type { StorageGuard } from '@fleetmq/shared/internal';
 import { mayLead } from '../../domain/topics.ts';
 import { folderOf, type LogFolders } from './log-folders.ts';
 import { deduplicationLimits, type PartitionLimits } from './partition-limits.ts';
@@ -43,6 +44,7 @@ export interface ReplicaLogsOptions {
   readonly folders: LogFolders;
   readonly limits: PartitionLimits;
   readonly keyIndexes?: ReplicaIndexes | undefined;
+  readonly guard?: Pick<StorageGuard, 'lost' | 'release'> | undefined;
   /** Whether the replica still belongs to this broker and the broker is not stopping. */
   readonly isHeld: (replica: Replica) => boolean;
 }
@@ -79,6 +81,7 @@ export class ReplicaLogs {
       if (!isDomainError(error)) throw error;
       this.#onFailure(replica, error);
     }
+    if (replica.log === undefined) await this.#release(replica);
   }
 
   /** Applies the replica's current settings to its log. */
@@ -101,7 +104,15 @@ export class ReplicaLogs {
       if (!isDomainError(error)) throw error;
       this.#options.logger.warn({ partition: replica.name, reason: error.message }, 'log was not closed cleanly');
       return false;
+    } finally {
+      await this.#release(replica);
     }
+  }
+
+  /** An operator may delete or edit the files of a log that is not open. */
+  #release(replica: Replica): Promise<void> | undefined {
+    const { guard, folders } = this.#options;
+    return guard?.release(folders.pathOf(folderOf(replica)));
   }
 
   async #openLog(replica: Replica): Promise<PartitionLog> {
@@ -174,6 +185,13 @@ export class ReplicaLogs {
   }
 
   #onFailure(replica: Replica, error: DomainError): void {
+    const lost = this.#options.guard?.lost;
+    if (lost?.aborted) {
+      // The log has dropped the appends that were not durable, and can still be read.
+      replica.onStorageLost(lost.reason);
+      if (replica.log !== undefined) replica.onRolledBack(replica.log.durableEndOffset, lost.reason);
+      return;
+    }
     this.#options.logger.error({ partition: replica.name, code: error.code, reason: error.message }, 'log failed');
     replica.onLogFailure(error);
   }

@@ -369,6 +369,15 @@ export class Replica {
     }
   }
 
+  /**
+   * Called when the broker has lost its data directory. The last copy keeps serving reads, because its open files may be
+   * all that is left of the records.
+   */
+  onStorageLost(error: DomainError): void {
+    if (this.#log === undefined) this.onLogFailure(error);
+    else this.onReadFailure(error);
+  }
+
   /** Called when the log has found corrupt frames. The controllers then prefer another leader. */
   onDamage(): void {
     this.hasNoIntactPeer = false;

@@ -136,7 +136,7 @@ export class RaftDriver {
 
   /** How long the in-flight write has taken so far, or 0 if there is none. */
   get writeMs(): number {
-    return this.#writes.writeMs;
+    return this.#isStopped ? 0 : this.#writes.writeMs;
   }
 
   /** Undefined until this process has created a snapshot. */

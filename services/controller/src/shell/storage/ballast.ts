@@ -13,6 +13,8 @@ interface BallastOptions {
   readonly timers: Timers;
   readonly random: Random;
   readonly logger: Logger;
+  /** Aborts when the data directory is lost, after which the file is left alone. */
+  readonly lost?: AbortSignal;
 }
 
 export const ballastTaskName = 'maintaining the reserve file';
@@ -21,7 +23,7 @@ const ballastBytes = 1024 * 1024;
 const checkMs = 2_000;
 
 /** Creates or deletes the file as the free space requires, once before it resolves and then periodically. */
-export async function keepBallast({ disk, clock, timers, random, logger }: BallastOptions): Promise<SupervisedTask> {
+export async function keepBallast({ disk, clock, timers, random, logger, lost }: BallastOptions): Promise<SupervisedTask> {
   let exists = (await disk.list('')).includes(fileName);
   async function adjust(): Promise<void> {
     const freeBytes = await disk.freeBytes();
@@ -35,7 +37,7 @@ export async function keepBallast({ disk, clock, timers, random, logger }: Balla
       exists = true;
     }
   }
-  const task = new SupervisedTask({ name: ballastTaskName, clock, logger }, adjust);
+  const task = new SupervisedTask({ name: ballastTaskName, clock, logger, signal: lost }, adjust);
   await task.run().catch((error: unknown) => {
     if (!isDomainError(error)) throw error;
   });
