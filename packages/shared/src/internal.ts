@@ -21,6 +21,7 @@ export * from './portable.ts';
 export * from './server-buffers.ts';
 export * from './shell-word.ts';
 export type { FileRole } from './storage-guard/guarded-disk.ts';
+export { GuardedFile } from './storage-guard/guarded-file.ts';
 export * from './storage-guard/storage-guard.ts';
 export * from './unchanged-keys.ts';
 export * from './waiters.ts';

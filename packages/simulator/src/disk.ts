@@ -8,7 +8,15 @@
  * syncs.
  */
 import { MemoryDisk } from '@fleetmq/log/testing';
-import { type Disk, type DiskFile, DomainError, type OpenMode, type OpenOptions, type Random } from '@fleetmq/shared';
+import {
+  type Disk,
+  type DiskFile,
+  DomainError,
+  type FileStatus,
+  type OpenMode,
+  type OpenOptions,
+  type Random,
+} from '@fleetmq/shared';
 import type { SimProcess } from './process.ts';
 
 /** A disk's fault settings. Each node has one such object, which survives crashes. */
@@ -26,6 +34,8 @@ export interface DiskState {
   refusedOpens: number;
   /** Whether files can be opened for durable writes, each of which takes as long as a sync. */
   hasDurableWrites: boolean;
+  /** Whether the disk has `stat`, without which a node does not guard its files. */
+  hasStat: boolean;
   /** The free space that is reported and available to writes that extend a file. Infinity means no limit. */
   freeBytes: number;
   /** Returns where a misdirected write lands, as a fraction of the file's length, or undefined for a normal write. */
@@ -45,6 +55,7 @@ export function healthyDisk(): DiskState {
     refusedOpenRate: 0,
     refusedOpens: 0,
     hasDurableWrites: false,
+    hasStat: false,
     freeBytes: Number.POSITIVE_INFINITY,
     misdirects: undefined,
     mustKeep: undefined,
@@ -54,11 +65,12 @@ export function healthyDisk(): DiskState {
 
 /** Clears the disk's faults, but keeps its capabilities and mutants. */
 export function repairDisk(disk: DiskState): void {
-  const { liesAbout, hasDurableWrites, refusedOpens } = disk;
-  Object.assign(disk, healthyDisk(), { liesAbout, hasDurableWrites, refusedOpens });
+  const { liesAbout, hasDurableWrites, hasStat, refusedOpens } = disk;
+  Object.assign(disk, healthyDisk(), { liesAbout, hasDurableWrites, hasStat, refusedOpens });
 }
 
 const pieceBytes = 512;
+const rootStatus: FileStatus = { device: '', inode: 'root', size: 0, stamp: 'root' };
 
 /** How long an open waits for another file to be closed before it fails, as with a real disk. */
 const openWaitMs = 500;
@@ -80,10 +92,12 @@ export interface SimDiskOptions {
 }
 
 export class SimDisk implements Disk {
+  declare readonly stat?: NonNullable<Disk['stat']>;
   readonly #options: SimDiskOptions;
 
   constructor(options: SimDiskOptions) {
     this.#options = options;
+    if (options.state.hasStat) this.stat = (path) => this.#stat(path);
   }
 
   async open(path: string, mode: OpenMode, { durableWrites = false }: OpenOptions = {}): Promise<DiskFile> {
@@ -111,6 +125,7 @@ export class SimDisk implements Disk {
         await file.truncate(size);
       },
       size: () => file.size(),
+      stat: () => file.stat(),
       close: () => file.close(),
     };
   }
@@ -165,6 +180,11 @@ export class SimDisk implements Disk {
   async freeBytes(): Promise<number> {
     await this.#enter();
     return this.#options.state.freeBytes;
+  }
+
+  async #stat(path: string): Promise<FileStatus | undefined> {
+    await this.#enter();
+    return path === '' ? rootStatus : this.#options.memory.statusOf(path);
   }
 
   async #write(file: DiskFile, buffers: readonly Uint8Array[], position: number): Promise<void> {

@@ -128,7 +128,8 @@ export async function createBroker(given: BrokerConfig, overrides: Partial<Broke
   const security = opened.use(await openTransportSecurity({ settings: config.security, node: self, logger }));
   const watching = await openWatching(config, security, opened);
   const folder = await openFolder(config, ports, opened);
-  const run = ports.disk === undefined ? opened.use(await RunRecord.open(folder.disk, logger, ports.dataLoss.signal)) : undefined;
+  const run =
+    ports.disk === undefined ? opened.use(await RunRecord.open(folder.disk, logger, ports.dataLoss.signal)) : undefined;
   security.addMetrics(watching.registry);
   addDiskMetrics(watching.registry, config.data.folder);
   const pool = opened.use(security.createPool({ keepalive }));

@@ -7,7 +7,7 @@
  * It is deterministic, with no clock or randomness of its own. Each call to the port consists of one or more
  * operations, which `intercept` sees.
  */
-import { type Disk, type DiskFile, DomainError, type OpenMode, type OpenOptions } from '@fleetmq/shared';
+import { type Disk, DomainError, type FileStatus, type OpenMode, type OpenOptions } from '@fleetmq/shared';
 import { type Admission, type DiskOperation, MemoryFile } from './memory-file.ts';
 import { Inode, type Survives } from './memory-inode.ts';
 
@@ -121,6 +121,11 @@ export class MemoryDisk implements Disk {
     return this.#names.get(path)?.content;
   }
 
+  /** Describes a file, bypassing fault injection. */
+  statusOf(path: string): FileStatus | undefined {
+    return this.#names.get(path)?.status;
+  }
+
   /** Returns what would remain of a file if a power failure lost everything unsynced, bypassing fault injection. */
   peekDurable(path: string): Uint8Array | undefined {
     return this.#durableNames.get(path)?.durable;
@@ -151,11 +156,12 @@ export class MemoryDisk implements Disk {
     return [...this.#names.keys()].sort();
   }
 
-  async open(path: string, mode: OpenMode, { durableWrites = false }: OpenOptions = {}): Promise<DiskFile> {
+  async open(path: string, mode: OpenMode, { durableWrites = false }: OpenOptions = {}): Promise<MemoryFile> {
     this.#begin({ kind: 'open', path, bytes: 0 });
     let inode = this.#names.get(path);
     if (inode === undefined) {
-      if (mode !== 'create') throw new DomainError('STORAGE_FAILED', `${path} does not exist`);
+      if (mode !== 'create')
+        throw new DomainError('STORAGE_FAILED', `${path} does not exist`, { cause: { code: 'ENOENT' } });
       inode = new Inode();
       this.#rename({ folder: folderOf(path), source: undefined, target: path, inode });
     }

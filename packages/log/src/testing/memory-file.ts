@@ -1,5 +1,5 @@
 /** An open file on the in-memory disk. */
-import { concatBytes, type DiskFile, DomainError } from '@fleetmq/shared';
+import { concatBytes, type DiskFile, DomainError, type FileStatus } from '@fleetmq/shared';
 import type { Inode } from './memory-inode.ts';
 
 export type OperationKind = 'open' | 'write' | 'read' | 'sync' | 'truncate' | 'rename' | 'remove' | 'sync-folder';
@@ -65,6 +65,10 @@ export class MemoryFile implements DiskFile {
   async size(): Promise<number> {
     this.#checkOpen();
     return this.#inode.content.length;
+  }
+
+  async stat(): Promise<FileStatus> {
+    return this.#inode.status;
   }
 
   async close(): Promise<void> {

@@ -1,4 +1,5 @@
 /** The content of a file on the in-memory disk, both as readers see it and as it would survive a power failure. */
+import type { FileStatus } from '@fleetmq/shared';
 
 /** Decides whether an unsynced piece survives. It is called once per piece, in order. */
 export type Survives = (piece: { readonly path: string; readonly what: 'data' | 'size' | 'name' }) => boolean;
@@ -12,6 +13,8 @@ interface Write {
 
 type Change = Write | { readonly size: number };
 
+let inodeCount = 0;
+
 /**
  * A file's content, independent of its names. Bytes that a reader has seen are never overwritten. A change allocates a
  * new array, unless it is an append that fits in the spare capacity.
@@ -22,12 +25,20 @@ export class Inode {
   durable: Uint8Array = new Uint8Array(0);
   /** The unsynced changes, in order. */
   changes: Change[] = [];
+  readonly #number = inodeCount++;
+  #changeCount = 0;
   #hasGivenUp = false;
   /** The buffer in which `content` can grow, and how much of it is in use. */
   #room: ArrayBuffer = new ArrayBuffer(0);
   #usedBytes = 0;
 
+  get status(): FileStatus {
+    const inode = String(this.#number);
+    return { device: '', inode, size: this.content.length, stamp: `${inode} ${this.#changeCount}` };
+  }
+
   apply(change: Change): void {
+    this.#changeCount++;
     const isAppended = 'bytes' in change && change.position >= this.content.length;
     this.content = isAppended ? this.#appended(change) : applied(this.content, change);
     this.changes.push(change);

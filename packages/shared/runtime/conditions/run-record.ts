@@ -51,7 +51,9 @@ export class RunRecord implements AsyncDisposable {
     this.#disk = disk;
     this.#lost = lost;
     this.#crashes = crashesAfter(previous);
-    this.#saving = new SupervisedTask({ name: taskName, clock: nodeClock, logger, signal: lost }, () => this.#save(false));
+    this.#saving = new SupervisedTask({ name: taskName, clock: nodeClock, logger, signal: lost }, () =>
+      this.#save(false),
+    );
   }
 
   /** Makes this run count as crashed, although the node closes its files. */

@@ -61,7 +61,7 @@ export class SimBrokers {
       readonly restoreStore?: SimStore | undefined;
     },
   ) {
-    const { brokers, durableWrites } = world.seed;
+    const { brokers, durableWrites, guardsFiles = false } = world.seed;
     this.#world = world;
     this.#twists = options.twists;
     this.#logger = options.logger;
@@ -73,6 +73,7 @@ export class SimBrokers {
     this.seats = Array.from({ length: brokers }, (_, index) => {
       const seat = newBrokerSeat(index + 1);
       seat.disk.hasDurableWrites = durableWrites;
+      seat.disk.hasStat = guardsFiles;
       options.twists.disk?.(seat.disk);
       return seat;
     });

@@ -90,6 +90,8 @@ export interface FleetSeed extends ControllersSeed {
   readonly streamBytes: number;
   /** Whether log writes are durable on completion, as on Linux. Otherwise a sync follows them. */
   readonly durableWrites: boolean;
+  /** Whether brokers check that their files are still there. Default false. */
+  readonly guardsFiles?: boolean;
   /** The brokers' `journal.*` settings. */
   readonly journal: { readonly writeBytes: number; readonly checkpointBytes: number; readonly checkpointMs: number };
   /** How long it takes to detect a silent peer. */

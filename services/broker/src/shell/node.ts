@@ -21,7 +21,14 @@ import type { LaneTransport } from '@fleetmq/rpc';
 import type { SchemaChecker } from '@fleetmq/schema/jobs';
 import { type ClientAccess, type ClientAccessDeps, createClientAccess } from '@fleetmq/security/gate';
 import type { BrokerEpoch, BufferPool, Checksum, Clock, Disk, Logger, Random, Timers } from '@fleetmq/shared';
-import { Conditions, openServerBuffers, StorageGuard, SupervisedTask, type Supervision, taskFailing } from '@fleetmq/shared/internal';
+import {
+  Conditions,
+  openServerBuffers,
+  StorageGuard,
+  SupervisedTask,
+  type Supervision,
+  taskFailing,
+} from '@fleetmq/shared/internal';
 import type { DataFolder, MetricsRegistry } from '@fleetmq/shared/node';
 import type { BrokerConfig } from '../config.ts';
 import type { BackupPorts } from './backup/backup.ts';

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Seat } from '../../controllers/seat.ts';
 import { repairDisk } from '../../disk.ts';
+import { deleteFilesInUse } from '../../mutants/scripts/replicas.ts';
 import { play } from '../../testing/play.ts';
 import type { Stage } from '../stage.ts';
 import { addressesOfBroker } from '../world.ts';
@@ -196,4 +197,28 @@ test('P14: a replica that does not yet know it is eligible keeps its failed log'
     },
     { sessionTimeoutMs: 30_000 },
   );
+});
+
+test('no acknowledged record is lost when the files in use are deleted on every broker', async () => {
+  await play(deleteFilesInUse, { guardsFiles: true });
+});
+
+test('a leader whose data directory is emptied is replaced, and writes nothing there', async () => {
+  const script = async (stage: Stage): Promise<void> => {
+    await stage.grow();
+    const { leader } = stage;
+    const seat = stage.broker(leader);
+    seat.isDamaged = true;
+    for (const path of seat.memory.paths()) seat.memory.lose(path);
+    await stage.failover(leader);
+    await stage.until('it is out of sync', () => !stage.isInSync(leader));
+    const paths = seat.memory.paths();
+    await stage.grow(100);
+    assert.deepEqual(seat.memory.paths(), paths);
+    stage.kill(leader);
+    for (const path of paths) seat.memory.lose(path);
+    seat.isWiped = true;
+    stage.start(leader);
+  };
+  await play(script, { guardsFiles: true });
 });

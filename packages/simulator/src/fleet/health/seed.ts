@@ -38,6 +38,7 @@ export function health(seed: number): HealthSeedPart {
     repairTrial: repairSeed(seed),
     fleetFaults: [oneOf(random, lastingFaults), oneOf(random, lastingFaults)],
     faultEveryMs: oneOf(random, [8_000, 25_000, 1_000_000]),
+    guardsFiles: true,
     faultLastsMs: 1e9,
     faultsMs: 90_000,
     network: calmNetwork(),

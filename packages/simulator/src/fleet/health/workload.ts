@@ -139,6 +139,8 @@ export class HealthWorkload {
     world.counts.add('conditions: readings');
     for (const { code } of conditions) world.counts.add(`conditions: ${code}`);
     if (stalled.length > 0) world.counts.add('conditions: readings during a stall');
+    const alarm = conditions.find(({ code }) => code === 'DATA_DIRECTORY_LOST' || code.startsWith('FILE_'));
+    if (alarm !== undefined) world.fail('safety', 'only a deleted file is reported as one', alarm.message);
     if (!this.#hasFaults && errors.length > 0)
       world.fail('safety', 'a healthy run has no error', errors.map(({ message }) => message).join('; '));
     if (stalled.length > 0 && errors.length === 0) {

@@ -1,10 +1,12 @@
 /** Mutants of the brokers' journal: syncing, replay, checkpoints and revocation. */
 import { Backlog, decodeState, encodeState, journalFolder, statePath } from '@fleetmq/log/sim';
+import { GuardedFile } from '@fleetmq/shared/internal';
 import { nodeChecksum } from '@fleetmq/shared/node';
 import { SimDisk } from '../../disk.ts';
 import type { FleetSeedPart } from '../../fleet/seed.ts';
 import type { FleetMutant } from '../fleet-mutant.ts';
 import { liar, method, patch } from '../mutant.ts';
+import { deleteFilesInUse } from '../scripts/replicas.ts';
 
 const { disk: journalNotSynced } = liar(/\.journal$/);
 
@@ -52,5 +54,13 @@ export const journalMutants: readonly FleetMutant[] = [
         const state = path === statePath ? decodeState(bytes, nodeChecksum) : undefined;
         return [path, state === undefined ? bytes : encodeState({ ...state, revoked: [] }, nodeChecksum)];
       }),
+  },
+  {
+    name: 'deleted-files-unnoticed',
+    about: 'a broker keeps writing to a journal and a segment that were deleted',
+    caughtBy: 'every electable replica has all committed records',
+    fixed: { journal, guardsFiles: true },
+    script: deleteFilesInUse,
+    apply: () => patch(GuardedFile.prototype, 'check', () => async () => undefined),
   },
 ];

@@ -188,6 +188,24 @@ export async function corruptSegmentOfLeader(stage: Stage): Promise<void> {
   await stage.until('it leads again', () => stage.leader === leader);
 }
 
+/** Every broker loses its active segment, checkpoint and journal while it runs, and later its power. It needs `guardsFiles`. */
+export async function deleteFilesInUse(stage: Stage): Promise<void> {
+  await stage.grow(50);
+  const ids = [stage.leader, ...stage.followers];
+  const seats = ids.map((id) => stage.broker(id));
+  for (const seat of seats) {
+    const { memory } = seat;
+    const others = memory.paths().filter((path) => path.startsWith('journal/') || path.endsWith('/checkpoint'));
+    for (const path of [...segmentsOf(memory, stage.partition).slice(-1), ...others]) memory.lose(path);
+    seat.isDamaged = true;
+  }
+  await stage.pass(4_000);
+  stage.cutPower(...ids);
+  for (const seat of seats) seat.isDamaged = false;
+  stage.start(...ids);
+  await stage.grow();
+}
+
 function openLogOf(stage: Stage, id: number): PartitionLog {
   const log = stage.logOf(id);
   if (log === undefined) throw new Error(`broker ${id} has no open log`);
