@@ -123,13 +123,13 @@ test('a server restores the files that it uses while it is written to, and loses
 test('a sealed segment that is deleted, and an active one that is emptied, are repaired without a restart', async () => {
   await using stack = new AsyncDisposableStack();
   const folder = temporaryFolder(stack);
-  const broker = { 'journal.write-bytes': 0 };
+  const broker = { 'journal.write-bytes': 0, 'broker.scrub-bytes-per-second': 0 };
   await using fleet = await startFleet({ controllers: 1, brokers: 1, storage: { folder }, settings: { broker } });
   const { client } = fleet;
   await client.admin.createTopic(topic, { partitions: 1, config: { 'segment.bytes': '65536' } });
   const producer = client.producer({ compression: 'none' });
   for (let n = 0; n < 5; n++) await producer.send(topic, String(n).padEnd(40_000));
-  // The restart closes the sealed segments, which could otherwise be restored.
+  // The restart closes the sealed segments, which could otherwise be restored. Scrubbing would open them again.
   await fleet.broker(1).stop();
   await fleet.broker(1).start();
   await client.admin.listOffsets(topic, 'latest');
@@ -142,7 +142,7 @@ test('a sealed segment that is deleted, and an active one that is emptied, are r
 
   const repair = await run(fleet.url, 'partition', 'repair', topic, '--unsafe-lose-records');
   assert.equal(repair.code, 0, repair.stderr);
-  await cleared(client, undefined, ['CORRUPTION_FOUND']);
+  await cleared(client);
   const expected = ['1', '2', '3', '5'];
   assert.deepEqual(
     (await valuesOf(client)).map((value) => value.trim()),
