@@ -114,14 +114,10 @@ const keepalive = { intervalMs: 2_000, timeoutMs: 2_000 };
 export async function createBroker(given: BrokerConfig, overrides: Partial<BrokerPorts> = {}): Promise<Broker> {
   const config = withNewSections(given);
   checkConfig(config);
-  const ports = { ...nodePorts(), ...overrides, dataLoss: overrides.dataLoss ?? new AbortController() };
+  const dataLoss = overrides.dataLoss ?? new AbortController();
+  const ports: BrokerPorts = { ...nodePorts(), ...overrides, dataLoss };
   const { logger } = ports;
-  // Only the single-node server keeps clients away until the restore has ended.
-  if (config.backup['restore-on-start'] && ports.localLanes === undefined)
-    throw new DomainError(
-      'INVALID_CONFIG',
-      'backup.restore-on-start works only in a single-node "fleetmq server": remove it',
-    );
+  checkSelfRestore(config, ports);
   await using opened = new AsyncDisposableStack();
 
   const self = { role: 'broker', id: config.node.id, host: advertisedHost(config, 'internal') } as const;
@@ -129,7 +125,7 @@ export async function createBroker(given: BrokerConfig, overrides: Partial<Broke
   const watching = await openWatching(config, security, opened);
   const folder = await openFolder(config, ports, opened);
   const run =
-    ports.disk === undefined ? opened.use(await RunRecord.open(folder.disk, logger, ports.dataLoss.signal)) : undefined;
+    ports.disk === undefined ? opened.use(await RunRecord.open(folder.disk, logger, dataLoss.signal)) : undefined;
   security.addMetrics(watching.registry);
   addDiskMetrics(watching.registry, config.data.folder);
   const pool = opened.use(security.createPool({ keepalive }));
@@ -310,6 +306,13 @@ function checkConfig(config: BrokerConfig): void {
       `limits.pending-bytes-per-log = ${limits['pending-bytes-per-log']} must not exceed limits.pending-bytes = ${limits['pending-bytes']}`,
     );
   }
+}
+
+/** Only the single-node server keeps clients away until the restore has ended. */
+function checkSelfRestore({ backup }: BrokerConfig, { localLanes }: BrokerPorts): void {
+  if (!backup['restore-on-start'] || localLanes !== undefined) return;
+  const text = 'backup.restore-on-start works only in a single-node "fleetmq server": remove it';
+  throw new DomainError('INVALID_CONFIG', text);
 }
 
 /** Rejects a wildcard as the advertised host, because other machines would resolve it to themselves. */

@@ -6,6 +6,7 @@
 
 import {
   createHealthState,
+  type HealthState,
   internalLimits,
   observeCalls,
   openTransportSecurity,
@@ -142,20 +143,9 @@ export async function createController(
   const hostGuard = security.hostGuard(config.listen.ops.host);
   const ops = opened.use(await startOps({ ...config.listen.ops, readiness, metrics, hostGuard }));
 
-  const tell = (): void => {
-    // The watches must move to a controller whose metadata still advances.
-    if (dataLoss.signal.aborted && node.driver.isStopped)
-      stopping.abort(new DomainError('SHUTTING_DOWN', dataLoss.signal.reason.message));
-    const isJoined = node.leadership.leaderId !== 0 && !stopping.signal.aborted && !dataLoss.signal.aborted;
-    if (isJoined) readiness.pass(joined);
-    else readiness.fail(joined, dataLoss.signal.reason?.message ?? reasons[node.memberStatus.state]);
-    const status = isJoined ? 'serving' : 'not_serving';
-    for (const service of ['', ...routes.map((each) => each.service.typeName)]) health.set(service, status);
-  };
-  node.leadership.addListener(tell);
-  opened.defer(whenAborted(dataLoss.signal, tell));
+  const services = ['', ...routes.map((each) => each.service.typeName)];
+  opened.defer(reportState(node, { readiness, health, services, stopping }));
   readiness.pass(serving);
-  tell();
   node.start();
   logger.info({ controller: config.node.id, internal: server.address, ops: ops.port }, 'controller listening');
 
@@ -182,6 +172,30 @@ export async function createController(
     stop: stopOnce,
     [Symbol.asyncDispose]: () => stopOnce(),
   };
+}
+
+interface StateReports {
+  readonly readiness: Readiness;
+  readonly health: HealthState;
+  readonly services: readonly string[];
+  /** Ends the long-running calls. */
+  readonly stopping: AbortController;
+}
+
+/** Keeps readiness and health up to date with the leadership and the data directory. Call the result at shutdown. */
+function reportState(node: ControllerNode, { readiness, health, services, stopping }: StateReports): () => void {
+  const { lost } = node.guard;
+  const report = (): void => {
+    // The watches must move to a controller whose metadata still advances.
+    if (lost.aborted && node.driver.isStopped) stopping.abort(new DomainError('SHUTTING_DOWN', lost.reason.message));
+    const isJoined = node.leadership.leaderId !== 0 && !stopping.signal.aborted && !lost.aborted;
+    if (isJoined) readiness.pass(joined);
+    else readiness.fail(joined, lost.reason?.message ?? reasons[node.memberStatus.state]);
+    for (const service of services) health.set(service, isJoined ? 'serving' : 'not_serving');
+  };
+  node.leadership.addListener(report);
+  report();
+  return whenAborted(lost, report);
 }
 
 function openMonitoring(

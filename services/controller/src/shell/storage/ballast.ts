@@ -23,7 +23,14 @@ const ballastBytes = 1024 * 1024;
 const checkMs = 2_000;
 
 /** Creates or deletes the file as the free space requires, once before it resolves and then periodically. */
-export async function keepBallast({ disk, clock, timers, random, logger, lost }: BallastOptions): Promise<SupervisedTask> {
+export async function keepBallast({
+  disk,
+  clock,
+  timers,
+  random,
+  logger,
+  lost,
+}: BallastOptions): Promise<SupervisedTask> {
   let exists = (await disk.list('')).includes(fileName);
   async function adjust(): Promise<void> {
     const freeBytes = await disk.freeBytes();
