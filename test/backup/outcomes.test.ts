@@ -112,3 +112,17 @@ test('a partial restore remembers what it has skipped, although the disk refused
   );
   assert.deepEqual([state, problems.length], ['done', 1]);
 });
+
+test("a stalled coordinator's outdated record does not erase what a partial restore has skipped", async (t) => {
+  using directory = storeDirectory();
+  const { store } = await afterDisaster(directory.path);
+  rmSync(objectsOf(store, 'chunks')[1]);
+  const saves = t.mock.method(RestorePlans.prototype, 'saveRecord');
+  await using fresh = await startBackedUp(store, { brokers: 2 });
+  const { restoreId } = (await restore(fresh.client, {}, true)).plan;
+  const [{ this: plans, arguments: firstSave }] = saves.mock.calls;
+  assert.deepEqual(firstSave[1].skipped, []);
+  await plans.saveRecord(restoreId, firstSave[1], t.signal);
+  const { record } = await plans.read(restoreId, t.signal);
+  assert.deepEqual([record.revision, record.skipped.length], [1, 1]);
+});

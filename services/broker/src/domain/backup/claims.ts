@@ -1,8 +1,8 @@
 /**
  * Servers with `backup.restore-on-start` use claims to agree on which of them may accept writes. All servers with the
  * same `backup.name` continue one history, and each writes a numbered claim to the store when it starts. The newest
- * claim wins. A claim consists of one object for each state that it has reached, and the objects' names hold all its
- * data.
+ * claim wins. A claim is stored as one object per state that it has reached, and all of its data is in the objects'
+ * names.
  *
  * Each server writes its claim before it lists the others. If servers A and B start at the same time, at least one of
  * them therefore sees the other. This requires a store whose listings show every finished write, but no conditional
@@ -19,7 +19,7 @@ export interface Claim {
   /** The name of the claim's objects, without the suffix for the state. The ID of a newer claim sorts first. */
   readonly id: string;
   readonly number: number;
-  /** The claim's server refuses writes if it has not managed to list the claims for this long. */
+  /** The length of the lease. The server refuses writes once it has failed to list the claims for this long. */
   readonly leaseMs: number;
   readonly timeMs: number;
   readonly clusterId: string;
@@ -28,7 +28,7 @@ export interface Claim {
 
 const numberMax = 999_999_999_999;
 
-/** Returns the key prefix of all claims on the history with this `backup.name`. */
+/** Returns the key prefix of all claims for this `backup.name`. */
 export function claimsDirectory(name: string): string {
   return `claims/${name || '_'}/`;
 }
@@ -59,9 +59,9 @@ export function hasServed({ states }: Claim): boolean {
 }
 
 /**
- * Returns how long a server must wait, after it has written its own claim, until no earlier server can accept writes.
- * For example, it waits 31.5 s if the previous server crashed with a lease of 30 s, and not at all if that server
- * released its claim.
+ * Returns how long a server must wait after writing its claim, so that no earlier server still accepts writes. For
+ * example, it waits 31.5 s if the previous server crashed with a lease of 30 s (plus a margin of 5%), and not at all if
+ * that server released its claim.
  *
  * Only the last server that reached `serving` matters. That server has itself waited for all earlier ones, and any
  * later one will see the new claim before it starts to serve.

@@ -1,8 +1,11 @@
-/** Decides which chunks a restore reads for a range of offsets, and which chunks a restore point still needs. */
+/**
+ * Decides which chunks a restore reads for a range of offsets, and which chunks a restore point still needs.
+ * `position.ts` defines chunks, tails, series and bases.
+ */
 import type { ChunkName } from './names.ts';
 import type { Position, Range } from './position.ts';
 
-/** A part of a range, with the chunk that holds it. If it has no chunk, its records are either in tails or missing. */
+/** Consecutive offsets, and the chunk that holds them. Without a chunk, they are either in tails or missing. */
 export interface Span<Chunk> {
   readonly startOffset: number;
   readonly endOffset: number;
@@ -38,9 +41,9 @@ function* cover<Chunk extends ChunkName>(chunks: readonly Chunk[], from: number,
 }
 
 /**
- * Returns whether a point with this position, or any later point, can need a chunk that already existed when the point
- * was written. For example, a chunk that ends at offset 100 is no longer needed once the log starts at 100, or once a
- * base has replaced the offsets up to 100.
+ * Returns whether the restore point with this position, or any later one, can need the chunk. The chunk must be no
+ * newer than that point. For example, a chunk that ends at offset 100 is no longer needed once the log starts at 100,
+ * or once a base has replaced the offsets up to 100.
  */
 export function isNeeded({ series, endOffset }: ChunkName, position: Position | undefined): boolean {
   if (position === undefined || endOffset <= position.startOffset) return false;

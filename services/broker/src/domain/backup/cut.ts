@@ -1,10 +1,11 @@
 /**
  * Chooses the offset at which a restore ends each log, called its cut, so that no transaction is only partly visible.
  *
- * Each log starts with a tentative cut, which comes from the requested time or from a round's first reading. A
- * transaction counts as committed if any log shows its commit before the cut. Every cut then moves past that
- * transaction's writes, which may bring further commits inside a cut. For example, if partition A has the commit marker
- * of transaction T before its cut at offset 10, and T wrote offset 12 of partition B, then B's cut moves from 10 to 13.
+ * Each log starts with a tentative cut, which comes from the requested time or from a backup round's first reading of
+ * the high watermarks. A transaction counts as committed if any log shows its commit before the cut. Every cut then
+ * moves past that transaction's writes, which may bring further commits inside a cut. For example, if partition A has
+ * the commit marker of transaction T before its cut at offset 10, and T wrote offset 12 of partition B, then B's cut
+ * moves to 13, just past that write.
  *
  * Those writes are always in the backup, because they all precede the commit (see `round.ts`). The restore commits
  * these transactions in the partitions where they are still open, and aborts all other open transactions.
@@ -21,7 +22,8 @@ interface Log {
 }
 
 /**
- * Returns a key that identifies a transaction. It is unique because every transaction has its own producer epoch (P16).
+ * Returns a key that identifies a transaction. It is unique because every transaction has its own producer epoch (P16
+ * in docs/internals/invariants.md).
  */
 export function transactionId(producerId: bigint, producerEpoch: number): string {
   return `${producerId}/${producerEpoch}`;
@@ -30,7 +32,7 @@ export function transactionId(producerId: bigint, producerEpoch: number): string
 export class Cut {
   readonly committed: Set<string> = new Set();
   readonly #logs = new Map<string, Log>();
-  /** For each transaction, this holds the end of its last write in each log where it wrote after the cut. */
+  /** The writes after the tentative cuts: by transaction and then by log, the end offset of the last write. */
   readonly #writes = new Map<string, Map<Log, number>>();
 
   /**
@@ -62,8 +64,8 @@ export class Cut {
   }
 
   /**
-   * Moves the cuts to their final offsets, after all writes and commits have been reported. Returns the number of
-   * committed transactions that had writes after a tentative cut.
+   * Moves the cuts to their final offsets, after all writes and commits have been reported. Returns how many committed
+   * transactions had writes after a tentative cut.
    */
   close(): number {
     let completed = 0;

@@ -9,23 +9,23 @@
 
 export interface Heartbeat {
   readonly brokerId: number;
-  /** A random ID of the process that wrote the heartbeat. All heartbeats with the same ID form a run. */
+  /** A random ID of the process that wrote the heartbeat. A run is the sequence of heartbeats with the same ID. */
   readonly runId: string;
   /** The wall-clock time of the heartbeat, which always increases within a run. */
   readonly timeMs: number;
   /**
-   * The time until the run's next heartbeat. It is 0 for a heartbeat that `backup resume` wrote on behalf of the
-   * cluster whose backup it replaced.
+   * The time until the run's next heartbeat. It is 0 if `backup resume` wrote the heartbeat on behalf of another
+   * cluster, before replacing that cluster's backup.
    */
   readonly periodMs: number;
 }
 
-/** Maps the ID of each run to the time of its latest heartbeat. */
+/** The time of each run's latest heartbeat, by run ID. */
 export type Runs = ReadonlyMap<string, number>;
 
-/** A run counts as stopped once it has written no heartbeat for this many periods. */
+/** The number of periods without a heartbeat after which a run counts as stopped. */
 export const silentPeriods = 2;
-/** The silence must also last this long, so that a brief stall does not look like a stop if the period is short. */
+/** The shortest silence that counts as a stop. With a short period, a brief stall would otherwise look like one. */
 const silenceMinMs = 10_000;
 
 export function formatHeartbeat({ brokerId, runId, timeMs, periodMs }: Heartbeat): string {
@@ -39,20 +39,22 @@ export function parseHeartbeat(name: string): Heartbeat | undefined {
   return { brokerId: Number(brokerId), runId, timeMs: Number(timeMs), periodMs: Number(periodMs) };
 }
 
+/** Returns whether the brokers' disks, from which `runs` was read, have a record of this heartbeat. */
 export function isNoted({ runId, timeMs }: Heartbeat, runs: Runs): boolean {
   return timeMs <= (runs.get(runId) ?? -1);
 }
 
 /**
- * Returns how long a run counts as running after this heartbeat, for example 20 minutes if its period is 10 minutes.
+ * Returns how long after this heartbeat its run still counts as running. A period of 10 minutes gives two periods, or
+ * 20 minutes.
  */
 export function silenceMs({ periodMs }: Heartbeat): number {
   return periodMs === 0 ? 0 : Math.max(silentPeriods * periodMs, silenceMinMs);
 }
 
 /**
- * Returns whether the heartbeat's run may still be running. A heartbeat that is dated far in the future comes from a
- * wrong clock, so it does not count as running for all the time until then.
+ * Returns whether the heartbeat's run may still be running. A heartbeat dated far in the future comes from a wrong
+ * clock, so it does not count until that date is near.
  */
 export function mayBeRunning(heartbeat: Heartbeat, nowMs: number): boolean {
   return Math.abs(nowMs - heartbeat.timeMs) < silenceMs(heartbeat);

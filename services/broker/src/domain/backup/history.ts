@@ -2,22 +2,29 @@
  * Derives a backup's history from the names of its restore points. It decides which objects belong to that history, and
  * which points expiry keeps.
  *
- * A deposed coordinator may still finish a round after its successor has taken over. For example, term 2 continues from
- * round 7 of term 1, and term 1 then writes its own round 8. Each point names the point that its term continues from, so
- * the history is the newest point and its ancestors. Round 8 of term 1 is not among them, and its objects are ignored.
+ * A term is one coordinator's time in office, and each of its rounds can write one point. A deposed coordinator may
+ * still finish a round after its successor has taken over. For example, term 2 continues from round 7 of term 1, and
+ * term 1 then writes its own round 8. Each point names the point that its term continues from, so the history is the
+ * newest point and its ancestors. Round 8 of term 1 is not among them, and its objects are ignored.
  */
 import type { PointName, Stamp } from './names.ts';
 
-/** Points older than `denseMs` are thinned out to one per `sparseMs`. A restore between them just scans more records. */
+/**
+ * The age up to which every point is kept. Older points are thinned out to one per `sparseMs`, which only makes a
+ * restore to a time between them scan more records.
+ */
 const denseMs = 3_600_000;
 const sparseMs = 5 * 60_000;
 
 export class History {
   /** The points that belong to the history, oldest first. */
   readonly points: readonly PointName[];
-  /** For each term of the history, the rounds that belong to it: those greater than `after`, up to and including `last`. */
+  /** The rounds of each term that belong to the history, by term. They run from `after + 1` to `last`, inclusive. */
   readonly #terms = new Map<number, { readonly after: number; readonly last: number }>();
-  /** The point that the oldest listed term continues from. Expiry has already deleted any ignored objects from before it. */
+  /**
+   * The point from which the oldest listed term began. Expiry has already deleted all earlier objects that were outside
+   * the history.
+   */
   readonly #root: Stamp;
 
   /** `listed` must be sorted newest first, which is the order in which the store lists points. */
@@ -59,9 +66,10 @@ export class History {
   }
 
   /**
-   * Returns the points to keep, oldest first. Every time from `oldestMs` on must stay restorable, so with points at 9:58
-   * and 10:03 and an `oldestMs` of 10:00, both are kept. If the last complete point is older, the kept points start just
-   * before that one. Thinning spares the points on either side of a change of the metadata, which starts a new edition.
+   * Returns the points to keep, oldest first. Every time from `oldestMs` on must stay restorable, so with points at
+   * 9:58 and 10:03 and an `oldestMs` of 10:00, both are kept. If the last complete point is older still, it and its
+   * predecessor are kept too. Thinning never removes the point just before or just after a change of edition (a new
+   * version of the metadata).
    */
   kept(oldestMs: number, nowMs: number): PointName[] {
     const { points } = this;

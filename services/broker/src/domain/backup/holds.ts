@@ -1,13 +1,14 @@
 /**
- * Decides whether a cluster may continue from the newest restore point in its store. It must not if that point has
- * metadata that the cluster's disks never had, as when the cluster was started from an old disk snapshot. The backup is
- * then held, which means that it writes no points. A crash, a failover or a network fault must never cause a hold.
+ * Decides whether a cluster may continue from the newest restore point in its store. It must not if the point has
+ * metadata that the cluster's disks have never had, for example because the cluster was started from an old disk
+ * snapshot. The backup is then held, which means that it writes no points. A crash, a failover or a network fault must
+ * never cause a hold.
  *
  * Comparing metadata versions is not enough, because every restart raises the version, so older disks eventually catch
  * up. The backup compares editions instead. An edition is one version of the backed-up metadata, numbered by the round
- * that wrote it. Before the coordinator writes a point, it notes the point's edition on the disks of all brokers in
- * service. The point also lists the last edition that each disk has noted, so any one broker can check it while the
- * others are down.
+ * that wrote it. Before the coordinator writes a point, it stores the point's edition in a note, which is a small file
+ * on the disk of every broker in service (every broker that is not fenced). The point lists the last edition in each
+ * disk's note, so a single broker can compare its own note with that list while the others are down.
  *
  * For example, a point says that broker 2's disk has noted edition 40. If broker 2 now only has a note of edition 31,
  * it runs on an older copy of that disk, and the backup is held.
@@ -18,11 +19,11 @@ import type { BrokerImage } from '@fleetmq/metadata';
 export interface Hold {
   readonly message: string;
   /**
-   * This is set if no broker in service can check the point, because their disks are new or release 0.4.0 wrote the
-   * point.
+   * Set if no broker in service can confirm that the point is from this cluster, because the point lists none of their
+   * disks. Either those disks are new, or release 0.4.0 wrote the point.
    */
   readonly awaitsBroker?: true;
-  /** This is set if the cause is a partition's log that lacks records which the backup has. */
+  /** Set if the cause is that a partition's log lacks records that are in the backup. */
   readonly isDivergence?: true;
 }
 
@@ -32,9 +33,7 @@ export interface Edition {
   readonly edition: number;
 }
 
-/**
- * The last edition that one data directory is known to have noted. The stored format calls this an `ArchiveWitness`.
- */
+/** The last edition known to be in the note of one data directory. The stored format calls this an `ArchiveWitness`. */
 export interface DiskEdition extends Edition {
   readonly diskId: string;
 }
@@ -65,8 +64,8 @@ export function lostStore(storeName: string): Hold {
 }
 
 /**
- * Decides about a point whose topics, settings or users differ from the cluster's. Returns undefined if the cluster may
- * continue from it, because the difference comes from the cluster's own later changes.
+ * Judges a point whose topics, settings or users differ from the cluster's. Returns undefined if the cluster's own
+ * later changes explain the difference, and otherwise a hold.
  */
 export function judgeEdition({ point, hasAllContent, brokers, notes }: Evidence): Hold | undefined {
   const isNoted = ({ coordinatorId, term, edition }: Edition): boolean =>
@@ -90,9 +89,9 @@ export function judgeEdition({ point, hasAllContent, brokers, notes }: Evidence)
 }
 
 /**
- * Returns the disk editions that the next point lists. `noted` is that point's edition, or undefined if some broker in
- * service failed to note it. For example, if broker 3 is down while edition 41 is noted, brokers 1 and 2 are listed
- * with edition 41, and broker 3 keeps its entry from the `earlier` point.
+ * Returns the list of each disk's edition for the next point. `noted` is that point's edition, or undefined if some
+ * broker in service failed to note it. For example, if broker 3 is down while edition 41 is noted, brokers 1 and 2 are
+ * listed with edition 41, and broker 3 keeps its entry from the `earlier` point.
  */
 export function nextDiskEditions(
   earlier: readonly DiskEdition[],

@@ -1,12 +1,14 @@
 /**
- * Decides which of the backups in a store a request can refer to. If two unrelated histories match, it returns both,
- * and never chooses the one that is more recent.
+ * Decides which of the backups in a store a request can refer to. A history is a cluster's backup together with the
+ * backups that continue it. If two unrelated histories match, it returns both, and never chooses the one that is more
+ * recent.
  *
- * A cluster's origin is the backup that it was restored from. A manual restore can be a drill or a real recovery, and
- * the store does not show which. A restored cluster therefore counts as the continuation of its origin only if the
- * origin has written nothing after the restored time, and if the cluster either has the same `backup.name` or restored
- * itself on start. For example, if "shop" is lost and restored into a new cluster that is also named "shop", a later
- * restore uses the new cluster's backup. A cluster named "drill" would be a separate history.
+ * A cluster's origin is the backup that it was restored from. A manual restore can be a drill (a test of the backup) or
+ * a real recovery, and the store does not show which. A restored cluster therefore counts as the continuation of its
+ * origin only under two conditions. First, the origin has written nothing after the restored time. Second, the cluster
+ * has the same `backup.name`, or was restored by `backup.restore-on-start`. For example, if "shop" is lost and restored
+ * into a new cluster that is also named "shop", a later restore uses the new cluster's backup. A cluster named "drill"
+ * would be a separate history.
  */
 
 export interface Lineage {
@@ -17,8 +19,7 @@ export interface Lineage {
   /** Whether the backup is in the store that `backup.restore-url` names. */
   readonly isSource: boolean;
   /**
-   * The time at which the backup began. `firstMs` is the time of its oldest point, and `lastMs` of its newest complete
-   * one.
+   * When the backup began. `firstMs` is the time of its oldest point, and `lastMs` that of its newest complete point.
    */
   readonly startedMs: number;
   readonly firstMs: number;
@@ -35,7 +36,7 @@ export interface Wanted<Backup> {
   /** The `backup.name` of the cluster that handles the request, which is empty if it has none. */
   readonly ownName: string;
   readonly timeMs?: number | undefined;
-  /** Whether the request refers to this cluster's own backup, provided that it has the requested data. */
+  /** Whether to prefer this cluster's own backup, if it has the requested data. */
   readonly isOwnWanted: boolean;
   readonly isIn: (backup: Backup) => boolean;
 }
@@ -48,8 +49,9 @@ export class Lineages<Backup extends Lineage> {
   }
 
   /**
-   * Returns the backups that are the latest of their histories. For example, if C continues B and B continues A, the
-   * only head of [A, C] is C. A backup whose server was replaced by one of the others is not a head either.
+   * Returns the heads, which are the backups that none of the others continues. For example, if C continues B and B
+   * continues A, the only head of [A, C] is C. A backup whose server was replaced by one of the others is not a head
+   * either.
    */
   heads(backups: readonly Backup[]): Backup[] {
     const continued = new Set(
@@ -62,8 +64,8 @@ export class Lineages<Backup extends Lineage> {
   }
 
   /**
-   * Returns the backups that the request can refer to. If all start after the requested time, it considers the
-   * earliest.
+   * Returns the backups that the request can refer to. If every backup starts after the requested time, only the
+   * earliest is considered.
    */
   candidates({ cluster, ownName, timeMs, isOwnWanted, isIn }: Wanted<Backup>): Backup[] {
     const matching = this.#all.filter(

@@ -1,7 +1,8 @@
 /**
  * Decides how long a broker must wait before it deletes objects of remote logs, after its data directory has appeared
- * in a new location. A location identifies the host, its boot and the directory, and the broker notes it on its disk at
- * every start. A new location may mean that this broker is a copy, and that the original still needs those objects.
+ * in a new location. A remote log holds the old records of a tiered partition in the store. A location identifies the
+ * host, its boot and the directory, and at every start the broker saves it in a small file, the note. A new location
+ * may mean that this broker is a copy, and that the original still needs those objects.
  *
  * A running original reveals itself by its next heartbeat, so the broker waits for two heartbeat periods. A stopped
  * original writes no heartbeat, so the broker also honors the retention of the previous location. For example, a clone
@@ -10,8 +11,8 @@
 import { silentPeriods } from './heartbeats.ts';
 
 /**
- * The values at the current start. `LocationNote` in `proto/broker/archive.proto` describes these fields and those
- * below.
+ * The location and settings at this start. `LocationNote` in `proto/broker/archive.proto` describes the fields of both
+ * interfaces.
  */
 export interface Start {
   readonly location: string;
@@ -45,14 +46,17 @@ export function afterStart(last: LocationNote | undefined, start: Start, nowMs: 
 }
 
 /**
- * Returns whether an original's heartbeat may still be on its way. No status reports this wait, so it must stay short
- * even if the clock was far ahead at the start, which is why the difference is absolute.
+ * Returns whether the broker must still wait for a heartbeat from a possible original. The time difference is absolute,
+ * so that a clock that was far ahead at the start cannot prolong the wait, which no status would report.
  */
 export function awaitsHeartbeat({ movedMs, waitMs }: LocationNote, nowMs: number): boolean {
   return Math.abs(nowMs - movedMs) < waitMs;
 }
 
-/** Returns whether expiry would give a stopped original less time to come back than its own retention does. */
+/**
+ * Returns whether the retention is shorter than at the previous location, where a stopped original may still rely on
+ * the longer one.
+ */
 export function hasShortenedRetention(note: LocationNote, nowMs: number): boolean {
   return note.retentionMs < note.inheritedRetentionMs && nowMs < note.inheritedUntilMs;
 }

@@ -5,8 +5,8 @@
  */
 
 /**
- * Identifies who wrote an object and when. The term belongs to one coordinator, and each term continues the numbering
- * of the rounds from the newest point.
+ * The term and the round in which an object was written. Each term has one coordinator, which continues the round
+ * numbers from the newest point.
  */
 export interface Stamp {
   readonly term: number;
@@ -20,8 +20,8 @@ export interface PointName extends Stamp {
   readonly parentTerm: number;
   readonly parentRound: number;
   /**
-   * The number of the round that wrote the point's metadata object. Points share an edition while nothing in it
-   * changes.
+   * The number of the round that wrote the point's metadata object. Points share an edition while that metadata is
+   * unchanged.
    */
   readonly edition: number;
   readonly timeMs: number;
@@ -35,7 +35,7 @@ export interface ChunkName extends Stamp {
   readonly series: number;
   readonly startOffset: number;
   readonly endOffset: number;
-  /** The object's size in bytes when it was written, by which a listing reveals a truncated object. */
+  /** The object's size in bytes when it was written. A listing that shows a smaller size reveals a truncated object. */
   readonly size: number;
 }
 
@@ -98,13 +98,10 @@ export function beforeRound(round: number): string {
   return counter(round);
 }
 
-/** A restore's plan is kept for at least a day, so that an administrator has time to confirm it. */
+/** The minimum time for which a restore's plan is kept. A day gives an administrator time to confirm it. */
 export const planMinMs = 86_400_000;
 
-/**
- * Returns the time at which a restore was planned, which is the first part of its ID, or undefined if the ID is
- * invalid.
- */
+/** Returns when a restore was planned, which is the first part of its ID. Returns undefined for an invalid ID. */
 export function timeOfRestore(restoreId: string): number | undefined {
   const match = /^(\d{1,15})-[0-9a-f]{8}$/.exec(restoreId);
   return match === null ? undefined : Number(match[1]);

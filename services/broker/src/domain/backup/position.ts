@@ -3,10 +3,11 @@
  * writes a chunk or a new base. `ArchivePosition` and `ArchiveRange` in `proto/broker/archive.proto` describe the
  * fields.
  *
- * A chunk is an object with consecutive frames of one partition. Frames that do not fill a chunk yet go into a tail,
- * which a broker's partitions share, and are uploaded again in the next chunk. A series is a sequence of uploads that
- * continue each other. A base is a compacted copy of the log, which replaces the chunks before its end. For example,
- * with `chunkEndOffset` 100 and `endOffset` 120, the offsets below 100 are in chunks, and 100 to 119 are only in tails.
+ * A frame is one record batch as the log stores it. A chunk is an object with consecutive frames of one partition.
+ * Frames that do not fill a chunk yet go into a tail, an object shared by all of a broker's partitions, and are
+ * uploaded again in the next chunk. A series is a sequence of uploads that continue each other. A base is a compacted
+ * copy of the log, which replaces the chunks before its end. For example, with `chunkEndOffset` 100 and `endOffset`
+ * 120, the offsets below 100 are in chunks, and 100 to 119 are only in tails.
  *
  * Invariants: `startOffset <= endOffset`, `chunkEndOffset <= endOffset`, and a base never ends after `chunkEndOffset`.
  */
@@ -65,7 +66,9 @@ export interface ChunkLimits {
   readonly ageMs: number;
 }
 
-/** `behindSinceMs` has this value while no round has completed the series. The value 0 means that it is complete. */
+/**
+ * The value of `behindSinceMs` for a series that has never caught up with its log. A series that is caught up has 0.
+ */
 export const neverComplete = 1;
 
 const noTail = { tailBytes: 0, tailRound: 0, tailTimeMs: 0 };
@@ -96,7 +99,7 @@ export function emptyPosition({ topicId, partition }: PartitionRef, series = 0, 
   };
 }
 
-/** An object below this size costs more in requests than in storage, so tiered topics avoid writing smaller ones. */
+/** The smallest object that tiered topics try to write. A smaller one costs more in requests than in storage. */
 export const smallObjectBytes: number = 512 * 1024;
 
 /**
@@ -159,9 +162,9 @@ export function afterChunk(position: Position, { endOffset, bytes, lastChecksum 
 }
 
 /**
- * Returns whether the series has dropped records that this log still has, for example if it starts at offset 100 and
- * the log starts at 0. That happens if the last upload came from a copy of the cluster that had deleted or compacted
- * those records, or from a leader that failed before its followers had deleted them too.
+ * Returns whether the series lacks records that this log still has. For example, the series starts at offset 100 and
+ * the log at 0. That happens if the last upload came from a copy of the cluster that had deleted or compacted those
+ * records. It also happens if a leader deleted them, and failed before its followers did the same.
  */
 export function lacksRecordsOf(
   { startOffset, baseSeries }: Position,
@@ -203,7 +206,7 @@ export function firstOffsetOf({ remote, startOffset, cutOffset }: Position): num
   return Math.min(wholeLogStart(remote, startOffset), Math.max(startOffset, cutOffset));
 }
 
-/** Returns the range of everything that the store held of a partition when the point of this round was written. */
+/** Returns all the offsets that a position covers. `round` is the round of the position's restore point. */
 export function rangeOf(position: Position, round: number): Range {
   const { topicId, partition, series, endOffset, baseSeries, baseEndOffset, chunkEndOffset, remote } = position;
   const startOffset = firstOffsetOf(position);
@@ -223,8 +226,8 @@ export function rangeOf(position: Position, round: number): Range {
 }
 
 /**
- * Makes a range from an earlier point read a borrowed object from the cluster's own copy, if the newest point has one.
- * The original may have expired since it was copied.
+ * Redirects a range of an earlier point from borrowed objects to this cluster's copies of them, where the newest point
+ * has copies. The borrowed originals may have expired since.
  */
 export function withNewestCopies(range: Range, newest: ReadonlyMap<string, Position>): Range {
   const { remote } = range;

@@ -1,4 +1,4 @@
-/** Collects what is missing from a backup, without duplicates and within a limit. */
+/** Collects the `Problem`s that say which offsets a backup lacks. It drops duplicates, and keeps at most 1,000. */
 
 /** Offsets that cannot be restored. A problem that is not about a partition has an empty topic and no offsets. */
 export type Problem = {

@@ -1,5 +1,6 @@
 /**
- * Rewrites frames from a backup for the log that they are restored into. Offsets, append times and records do not change.
+ * Rewrites a backup's frames (stored record batches) so that a restore can append them to a new log. Offsets, append
+ * times and records do not change.
  *
  * Each frame gets the current leader epoch, so that replication and failover treat it like any other append. Its producer
  * ID is shifted too. Suppose that a restored log had sequence numbers up to 50 from producer 7, and that a running producer
@@ -25,17 +26,27 @@ export interface Restamp {
 
 const producerIdMax = 2n ** 63n - 1n;
 
-/** Returns an ID from 1 to 2^63 - 1, because 0 means that a batch has no producer, and Kafka's protocol allows no more. */
+/**
+ * Returns `producerId + shift + 1`, wrapped into the range 1 to 2^63 - 1. The ID 0 would mean that a batch has no
+ * producer, and Kafka's protocol allows no higher IDs.
+ */
 export function shiftProducerId(producerId: bigint, shift: bigint): bigint {
   return ((producerId + shift) % producerIdMax) + 1n;
 }
 
-/** Returns one shift with the effect of both, for the backup of a restored cluster. Each shift adds 1, so 10 and 20 give 31. */
+/**
+ * Returns one shift with the effect of both, which is needed to restore the backup of a restored cluster.
+ * `shiftProducerId` adds the shift plus 1. Shifts of 10 and then 20 therefore add 11 + 21 = 32, as does a single shift
+ * of 31.
+ */
 export function combineShifts(first: bigint | undefined, second: bigint): bigint {
   return first === undefined ? second : (first + second + 1n) % producerIdMax;
 }
 
-/** The caller must have verified `frames`, because their new checksums would hide any corruption. */
+/**
+ * Returns the rewritten frames. The caller must have verified `frames`, because their new checksums would hide any
+ * corruption.
+ */
 export function restamp(frames: Uint8Array, { leaderEpoch, producerIdShift, checksum }: Restamp): Uint8Array {
   const pieces: Uint8Array[] = [];
   const cursor = new FrameCursor(frames);
@@ -55,7 +66,7 @@ export function restamp(frames: Uint8Array, { leaderEpoch, producerIdShift, chec
   return concatBytes(pieces);
 }
 
-/** Returns frames without records that take up the offsets from `fields.baseOffset` up to, but excluding, `endOffset`. */
+/** Returns empty frames that fill the offsets from `fields.baseOffset` up to, but excluding, `endOffset`. */
 export function gapFrames(fields: LeaderFields, endOffset: number, checksum: Checksum): Uint8Array {
   const frames: Uint8Array[] = [];
   for (let baseOffset = fields.baseOffset; baseOffset < endOffset; baseOffset += gapOffsetsMax) {

@@ -1,10 +1,11 @@
 /**
  * Decides what the backup coordinator does next in one restore (docs/internals/backup.md). The shell calls `step` with
- * an event and the current metadata, performs the action that it returns, and reports the result as the next event.
- * The transcripts in testdata/restores show whole restores.
+ * an event and the current metadata, performs the action that it returns, and reports the result as the next event. The
+ * actions run in cycles, each of which polls the partitions' leaders at most once. The transcripts in testdata/restores
+ * show whole restores.
  *
- * Only the metadata, the plan and the record outlive a coordinator. Its successor builds a new machine from them, and
- * repeats every action that it cannot tell has been performed.
+ * Only the metadata, the plan and the record of finished steps outlive a coordinator. Its successor builds a new
+ * machine from them, and repeats every action unless they show it as done.
  *
  * Invariant: the topics open only after this machine has itself seen every partition reported as done, and has then
  * stored the groups' offsets.
@@ -14,33 +15,33 @@ import { ProblemSet } from './problem-set.ts';
 import type {
   BrokerReport,
   ClusterView,
+  CycleEnd,
   PlanOutline,
   PollAction,
   RestoreAction,
   RestoreEvent,
   RestoreStatus,
-  RoundEnd,
   StepRecord,
 } from './restore-values.ts';
 
-/** The time between two rounds. A round polls the leaders at most once. */
-export const restoreRoundMs = 200;
-/** A failover takes less than this many polls (5 s), so a partition is not reported as leaderless any sooner. */
-const failoverPolls = 5_000 / restoreRoundMs;
+/** The time between two cycles. */
+export const restoreCycleMs = 200;
+/** The number of polls (5 s) after which a partition is reported as leaderless. A normal failover takes less time. */
+const failoverPolls = 5_000 / restoreCycleMs;
 
 export class RestoreMachine {
   readonly #plan: PlanOutline;
   #record: StepRecord;
-  /** The actions that have succeeded in the current round. */
+  /** The actions that have succeeded in the current cycle. */
   readonly #performed = new Set<RestoreAction['kind']>();
-  /** The latest reported offset count of each partition, by key. */
+  /** The number of restored offsets that each partition last reported, by partition key. */
   readonly #restoredOffsets = new Map<string, number>();
   /** The keys of the partitions that a leader has reported as done. Their records are committed, so they stay done. */
   readonly #done = new Set<string>();
   #problems: ProblemSet;
   #retrying = '';
   #leaderlessPolls = 0;
-  /** Whether the operator has started the restore again, and no poll has passed that on to the leaders yet. */
+  /** Whether the next poll must tell the leaders to retry, because the operator has started the restore again. */
   #isRetryWanted = false;
   /** Whether the operator has started the restore again since the latest poll was sent. */
   #isPollOutdated = false;
@@ -52,7 +53,10 @@ export class RestoreMachine {
     this.#problems = new ProblemSet(record.skipped);
   }
 
-  /** Whether the open topics have borrowed objects, and this cluster's backup may not refer to their copies yet. */
+  /**
+   * Whether the restore must still wait for a restore point. The open topics have borrowed (read in place) objects of
+   * the source backup, and this cluster's own backup may not refer to its copies of them yet.
+   */
   get needsBackup(): boolean {
     return this.#needsBackup;
   }
@@ -68,7 +72,7 @@ export class RestoreMachine {
 
   /**
    * Returns the actions for an operator's request to start the restore, or to resume a blocked one. The shell performs
-   * them before it responds, and reports each to `apply`. Once the first topic exists, rounds do the rest.
+   * them before it responds, and reports each to `apply`. Once the first topic exists, cycles do the rest.
    */
   start(partial: boolean, cluster: ClusterView): RestoreAction[] {
     const isRunning = this.#isRunning(cluster);
@@ -89,14 +93,14 @@ export class RestoreMachine {
       { kind: 'save-start', change: { ...change, createdVersion: 0 } },
       { kind: 'create-first-topic' },
     ];
-    // Rounds find a restore by its topics, so one that has only users and ACLs, for example, must finish right away.
+    // Cycles find a restore by its topics, so one that has only users and ACLs, for example, must finish right away.
     if (this.#plan.topicNames.length === 0)
       actions.push({ kind: 'open-topics' }, { kind: 'save-copied', change: { copied: true } });
     return actions;
   }
 
-  /** Applies an event of a round, and returns the round's next action or its end. */
-  step(event: RestoreEvent, cluster: ClusterView): RestoreAction | RoundEnd {
+  /** Applies an event of a cycle, and returns the cycle's next action or its end. */
+  step(event: RestoreEvent, cluster: ClusterView): RestoreAction | CycleEnd {
     this.apply(event, cluster);
     const next = this.#next(cluster);
     const isReady = this.#isFilled(cluster) && this.#performed.has('store-offsets');
@@ -105,7 +109,7 @@ export class RestoreMachine {
   }
 
   apply(event: RestoreEvent, cluster: ClusterView): void {
-    if (event.kind === 'round-started') this.#performed.clear();
+    if (event.kind === 'cycle-started') this.#performed.clear();
     else if (event.kind === 'performed') this.#onPerformed(event.action);
     else if (event.kind === 'polled') this.#onPolled(event.action, event.reports, cluster);
     else this.#retrying = event.reason;
@@ -124,7 +128,7 @@ export class RestoreMachine {
     return { state, topicsOpen, totalOffsets, restoredOffsets, problems, retrying: this.#retrying };
   }
 
-  #next(cluster: ClusterView): RestoreAction | RoundEnd {
+  #next(cluster: ClusterView): RestoreAction | CycleEnd {
     if (cluster.closedPartitions.length > 0) return this.#whileClosed(cluster);
     if (cluster.borrowedOffsets > 0) return this.#whileBorrowing();
     if (this.#needsBackup) return this.#afterBorrowing(cluster);
@@ -132,7 +136,7 @@ export class RestoreMachine {
   }
 
   /** Creates the topics, has the leaders fill them, stores the groups' offsets, and opens the topics. */
-  #whileClosed(cluster: ClusterView): RestoreAction | RoundEnd {
+  #whileClosed(cluster: ClusterView): RestoreAction | CycleEnd {
     const { createdVersion } = this.#record;
     if (createdVersion === 0) {
       if (!this.#performed.has('create-topics')) return { kind: 'create-topics' };
@@ -142,24 +146,30 @@ export class RestoreMachine {
     if (cluster.version < createdVersion) return { kind: 'wait' };
     // The record's `copied` cannot replace the leaders' reports, because it may be left from a cancelled attempt.
     if (!this.#isFilled(cluster)) return this.#pollOnce();
-    // This is saved even if the record has it, because a crash may have kept that revision from the other brokers.
+    // Storing the offsets can fail until the operator cancels the restore. It precedes `copied`, which would make the
+    // cancelled restore look finished.
+    if (!this.#performed.has('store-offsets')) return this.#saveNewSkips() ?? { kind: 'store-offsets' };
+    // `copied` is saved even if the record already has it, because after a crash the other brokers may lack that
+    // revision.
     if (!this.#performed.has('save-copied'))
       return { kind: 'save-copied', change: { copied: true, skipped: this.#skipped().toArray() } };
-    if (!this.#performed.has('store-offsets')) return { kind: 'store-offsets' };
-    // A deposed coordinator's late request may have created another closed topic, which the next round fills.
+    // A deposed coordinator's late request may have created another closed topic, which the next cycle fills.
     if (this.#performed.has('open-topics')) return { kind: 'wait' };
     return { kind: 'open-topics' };
   }
 
-  /** The topics are open, and their leaders copy the borrowed objects unasked. The polls only collect their problems. */
-  #whileBorrowing(): RestoreAction | RoundEnd {
+  /**
+   * Handles open topics that still borrow objects. Their leaders copy the objects automatically, so the polls only
+   * collect problems.
+   */
+  #whileBorrowing(): RestoreAction | CycleEnd {
     this.#needsBackup = true;
     // The brokers that stored `copied` before the topics opened may all be out of service by now.
     if (!this.#record.copied) return { kind: 'save-copied', change: { copied: true } };
     return this.#pollOnce();
   }
 
-  /** Nothing is borrowed any more, either because it has all been copied or because the topics were deleted. */
+  /** Ends a restore that no longer borrows objects, because they have all been copied or the topics were deleted. */
   #afterBorrowing(cluster: ClusterView): RestoreAction {
     this.#problems = this.#skipped();
     // Until its next complete point, this cluster's own backup still refers to the borrowed objects.
@@ -167,14 +177,21 @@ export class RestoreMachine {
     return { kind: 'save-cancelled', change: { copied: false } };
   }
 
-  #pollOnce(): RestoreAction | RoundEnd {
-    // A leader replaces lost borrowed offsets with gaps at the poll after it reported them, so they are recorded first.
-    const skipped = this.#skipped();
-    if (skipped.size > this.#record.skipped.length)
-      return { kind: 'save-skipped', change: { skipped: skipped.toArray() } };
+  #pollOnce(): RestoreAction | CycleEnd {
+    // Skipped offsets are saved before the next poll. If they were borrowed, that poll lets the leader replace them
+    // with gaps.
+    const save = this.#saveNewSkips();
+    if (save !== undefined) return save;
     if (this.#performed.has('poll')) return { kind: 'wait' };
     this.#isPollOutdated = false;
     return { kind: 'poll', partial: this.#record.partial, retry: this.#isRetryWanted };
+  }
+
+  /** Returns the action that saves the skipped ranges, or undefined if the record has them all. */
+  #saveNewSkips(): RestoreAction | undefined {
+    const skipped = this.#skipped();
+    if (skipped.size <= this.#record.skipped.length) return undefined;
+    return { kind: 'save-skipped', change: { skipped: skipped.toArray() } };
   }
 
   #onPerformed(action: Exclude<RestoreAction, PollAction>): void {
@@ -193,7 +210,7 @@ export class RestoreMachine {
   }
 
   #onPolled({ partial }: PollAction, reports: readonly BrokerReport[], cluster: ClusterView): void {
-    assert(!this.#performed.has('poll'), 'a round of a restore polled the leaders twice');
+    assert(!this.#performed.has('poll'), 'a cycle of a restore polled the leaders twice');
     assert(!partial || this.#record.partial, 'the leaders were told to skip offsets in a restore that is not partial');
     this.#performed.add('poll');
     const partitions = reports.flatMap((report) => report.partitions);
@@ -220,7 +237,7 @@ export class RestoreMachine {
     return this.#leaderlessPolls < failoverPolls ? '' : `${name} has no working leader: see "fleetmq cluster health"`;
   }
 
-  /** In a partial restore, every problem is a range that was skipped. Any other restore skips nothing. */
+  /** Returns the skipped ranges, which are all the problems of a partial restore. Any other restore skips nothing. */
   #skipped(): ProblemSet {
     return this.#record.partial ? this.#problems : new ProblemSet();
   }
@@ -233,7 +250,9 @@ export class RestoreMachine {
     return closedPartitions.length > 0 || borrowedOffsets > 0 || this.#needsBackup;
   }
 
-  /** The topics' mark is needed if every broker that has the record's last revision is out of service. */
+  /**
+   * Also checks the topics' `restoredBy` mark, because the brokers with the newest record may all be out of service.
+   */
   #hasFinished({ isMarkedRestored }: ClusterView): boolean {
     return this.#record.copied || isMarkedRestored;
   }

@@ -1,6 +1,6 @@
 /**
- * Derives the progress of a closed partition from its log alone. Nothing else is stored, so a new leader simply
- * continues from its own log end.
+ * Derives the progress of a partition that is being restored from its log alone. Nothing else is stored, so a new
+ * leader simply continues from its own log end.
  */
 
 /** The offsets that the partition must have in the end. */
@@ -25,8 +25,9 @@ export interface FillProgress {
 }
 
 /**
- * For example, a partition that must have the offsets 100 to 200 is written once its log starts at 100, reaches 200 and
- * has a marker for every transaction. If two such markers make it end at 202, it is done when the high watermark is 202.
+ * Compares the log with the wanted offsets. For example, if offsets 100 to 200 are wanted, writing is finished once the
+ * log starts at 100, reaches 200 and has no open transaction. If it took two markers to end the open transactions, the
+ * log ends at 202, and the partition is done when the high watermark reaches 202.
  */
 export function fillProgress(wanted: WantedOffsets, log: FilledLog): FillProgress {
   const restoredOffsets = Math.max(0, Math.min(log.highWatermark, wanted.endOffset) - wanted.startOffset);

@@ -1,11 +1,14 @@
-/** The inputs and outputs of `RestoreMachine`. */
+/**
+ * The inputs and outputs of `RestoreMachine`. A restore creates its topics closed to clients, and opens them once they
+ * are filled.
+ */
 import type { Problem } from './problem-set.ts';
 
 /** The parts of a stored plan that affect the order of a restore's actions. */
 export interface PlanOutline {
   readonly topicNames: readonly string[];
   readonly totalOffsets: number;
-  /** What the planner found to be missing from the backup. */
+  /** The offsets that the planner found missing from the backup. */
   readonly problems: readonly Problem[];
 }
 
@@ -38,17 +41,17 @@ export interface BrokerReport {
   /** The closed partitions that the broker leads. */
   readonly partitions: readonly { readonly key: string; readonly restoredOffsets: number; readonly done: boolean }[];
   readonly problems: readonly Problem[];
-  /** The failure that the broker is retrying, the reason why it did not respond, or an empty string. */
+  /** The error that the broker is retrying, or the reason why it did not respond. It is empty if nothing has failed. */
   readonly retrying: string;
 }
 
-/** Stores a change of the record on the brokers in service. The kind says why. */
+/** Changes the `StepRecord`, and stores it on the brokers in service. `kind` names the reason for the change. */
 export interface SaveAction {
   readonly kind: 'save-start' | 'save-created' | 'save-skipped' | 'save-copied' | 'save-cancelled';
   readonly change: Partial<StepRecord>;
 }
 
-/** Asks every broker in service to fill the partitions that it leads, and to report how far it is. */
+/** Asks every broker in service to fill the partitions that it leads, and to report its progress. */
 export interface PollAction {
   readonly kind: 'poll';
   /** Whether the leaders skip the offsets that the backup has lost. */
@@ -73,16 +76,16 @@ export type RestoreAction =
   | { readonly kind: 'back-up' };
 
 /**
- * Ends a round. After `wait`, a later round continues the restore. `finished` means that this round has completed the
+ * Ends a cycle. After `wait`, a later cycle continues the restore. `finished` means that this cycle has completed the
  * restore, and `idle` means that nothing was left to do, because it was cancelled or had been completed before.
  */
-export type RoundEnd = { readonly kind: 'wait' } | { readonly kind: 'finished' } | { readonly kind: 'idle' };
+export type CycleEnd = { readonly kind: 'wait' } | { readonly kind: 'finished' } | { readonly kind: 'idle' };
 
 export type RestoreEvent =
-  | { readonly kind: 'round-started' }
+  | { readonly kind: 'cycle-started' }
   | { readonly kind: 'performed'; readonly action: Exclude<RestoreAction, PollAction> }
   | { readonly kind: 'polled'; readonly action: PollAction; readonly reports: readonly BrokerReport[] }
-  /** An action has failed, which ends the round. It may or may not have taken effect. */
+  /** An action has failed, which ends the cycle. It may or may not have taken effect. */
   | { readonly kind: 'failed'; readonly reason: string };
 
 export interface RestoreStatus {

@@ -1,6 +1,6 @@
 /**
- * Counts the failed rounds of the backup, and decides when a failure becomes the problem that the status reports and when
- * it is logged. Failures that usually end without help are tolerated for a few rounds, so a failover raises no alarm.
+ * Counts the backup's failed rounds, and decides when to show a failure in the status and when to log it. Failures that
+ * usually end without help are tolerated for a few rounds, so a failover raises no alarm.
  */
 import type { Hold } from './holds.ts';
 import type { Outcome } from './round.ts';
@@ -11,12 +11,15 @@ export interface Interruption extends Hold {
   readonly cause: 'store' | 'peer' | 'hold';
 }
 
-/** Tells the coordinator what to log after a round. It is undefined if there is nothing new to report. */
+/** The change of state that the coordinator logs after a round, or undefined if there is nothing new. */
 export type Change = 'stopped' | 'held' | 'resumed' | undefined;
 
-/** If the store refuses a leader's uploads, two failed rounds are tolerated, and the third reports the problem. */
+/** The number of failed rounds to tolerate when the store refuses a leader's uploads. The next failure is reported. */
 const storeFailuresMax = 2;
-/** An unresponsive broker is tolerated for longer, because the controllers will soon fence it and end the failures. */
+/**
+ * The number of failed rounds to tolerate when a broker does not respond. It is higher, because the controllers will
+ * soon fence that broker (take it out of service), which ends the failures.
+ */
 const peerFailuresMax = 6;
 const reportIntervalMs = 60_000;
 

@@ -4,10 +4,10 @@
  *
  *     started -> read-watermarks -> upload -> write-point -> end
  *
- * Two more actions are inserted where they are needed. `check-store` confirms that no other coordinator has written a
- * restore point. If one has, or if this broker has no term yet, `begin-term` continues from the store's newest point, and
- * the round starts again at `read-watermarks`. A round in which nothing has changed skips `write-point`, and usually does
- * not use the store at all.
+ * Two more actions are inserted where they are needed. A term is one coordinator's time in office. `check-store`
+ * confirms that no other coordinator has written a restore point. If one has, or if this broker has no term yet,
+ * `begin-term` continues from the store's newest point, and the round starts again at `read-watermarks`. A round in
+ * which nothing has changed skips `write-point`, and usually does not use the store at all.
  *
  * Invariants: only one action is in progress at a time, and a round uploads new records or writes a point only after it
  * has checked the store or begun a term.
@@ -16,7 +16,7 @@ import { assert, backoffMs, type Random, unreachable } from '@fleetmq/shared';
 import type { Outcome } from './round.ts';
 import { type Change, type Interruption, RoundFailures } from './round-failures.ts';
 
-/** A caller can demand that a round checks the store, or also writes a point, even if nothing has changed. */
+/** What a caller requires of a round even if nothing has changed: `check` the store, or also `publish` a point. */
 export type Demand = 'check' | 'publish';
 
 export interface RoundLimits {
@@ -24,13 +24,13 @@ export interface RoundLimits {
   readonly retentionMs: number;
 }
 
-/** What a round is going to upload. The shell adds the details, which the machine passes on to the next action. */
+/** What a round is going to upload. The shell extends this type, and the machine passes the value on to `upload`. */
 export interface RoundPlan {
   /** Whether any partition has records that are not in the store yet. */
   readonly hasBacklog: boolean;
 }
 
-/** The restore point that a round could write after its uploads. The shell adds the details here too. */
+/** The restore point that a round could write after its uploads. The shell extends this type too. */
 export interface DraftPoint {
   readonly outcome: Outcome;
   /** Whether the point differs from the last one. */
@@ -48,7 +48,10 @@ export type RoundEvent<Plan, Draft> =
   | { readonly kind: 'point-written'; readonly draft: Draft }
   | { readonly kind: 'interrupted'; readonly interruption: Interruption };
 
-/** `isForced` means that an administrator has said to accept the cluster's data, whatever the store holds. */
+/**
+ * The actions of a round. `isForced` means that an administrator has overridden a hold, so the cluster's data is
+ * accepted whatever the store has.
+ */
 export type RoundAction<Plan, Draft> =
   | { readonly kind: 'check-store' }
   | { readonly kind: 'begin-term'; readonly isForced: boolean }
@@ -67,6 +70,7 @@ const eventAfter = {
   end: 'started',
 } as const;
 
+/** The minimum time since the last complete round before an incomplete point is written. */
 const incompleteMinMs = 30_000;
 const never = Number.NEGATIVE_INFINITY;
 
@@ -86,12 +90,15 @@ export class RoundState<Plan extends RoundPlan = RoundPlan, Draft extends DraftP
   #round = { startedAtMs: never, mustPublish: false, isChecked: false, isBehind: false };
   /** The action that waits for `check-store` to succeed. */
   #afterCheck: RoundAction<Plan, Draft> = { kind: 'read-watermarks' };
-  /** This is undefined while the broker has no term. */
+  /** When the current term began, or undefined if the broker has no term. */
   #termBegunAtMs: number | undefined;
   #checkedAtMs = never;
   #completeAtMs = never;
   #publishedAtMs = never;
-  /** The hold for a log that lacks records of its backup. It is kept, so that deleting the topic does not end the hold. */
+  /**
+   * The hold caused by a log that lacks backed-up records. It is remembered, so that deleting the topic does not end
+   * it.
+   */
   #divergence: Interruption | undefined;
   #isOverrideRequested = false;
   #isForced = false;
@@ -115,7 +122,10 @@ export class RoundState<Plan extends RoundPlan = RoundPlan, Draft extends DraftP
     return action;
   }
 
-  /** Ends a hold. The next round begins a term that accepts the cluster's data, which lasts until a round is complete. */
+  /**
+   * Ends a hold (a refusal to write points). The next round begins a new term, and the cluster's data is accepted
+   * unconditionally until a round is complete.
+   */
   override(): void {
     this.#isOverrideRequested = true;
   }
@@ -136,7 +146,7 @@ export class RoundState<Plan extends RoundPlan = RoundPlan, Draft extends DraftP
     return this.#round.isBehind ? 0 : Math.max(0, this.#round.startedAtMs + intervalMs - nowMs);
   }
 
-  /** Whether idle rounds have left the store alone for so long that it may have failed without the status showing it. */
+  /** Returns whether the store has gone unchecked for two intervals, so that the status might be hiding an outage. */
   isUnchecked(nowMs: number): boolean {
     return this.#failures.count === 0 && nowMs - this.#checkedAtMs >= 2 * this.#limits.intervalMs;
   }
@@ -215,8 +225,9 @@ export class RoundState<Plan extends RoundPlan = RoundPlan, Draft extends DraftP
   #needsPoint({ outcome, hasChanged }: Draft, nowMs: number): boolean {
     const isWanted = hasChanged || this.#isIdlePointDue();
     if (outcome === 'complete') return isWanted || this.#round.mustPublish;
-    // An incomplete point is written only once no round has been complete for a while. For example, if a partition has
-    // no leader for five seconds during a failover, the newest point remains the last complete one.
+    // An incomplete point waits until no round has been complete for a while, unless the term began without a complete
+    // point. For example, if a partition has no leader for five seconds during a failover, the newest point remains the
+    // last complete one.
     return isWanted && nowMs - this.#completeAtMs >= Math.max(3 * this.#limits.intervalMs, incompleteMinMs);
   }
 

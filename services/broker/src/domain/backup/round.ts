@@ -2,13 +2,13 @@
  * Decides what a round of the backup uploads, and whether its restore point is complete.
  *
  * A round reads every leader's high watermark twice, and starts the second reading only after all of the first has
- * ended. Whatever caused a record below the first reading is therefore below the second one, and `cut.ts` relies on
- * that. For example, if the first reading of partition A includes a transaction's commit marker, the second reading of
- * partition B includes that transaction's writes.
+ * ended. If a record is below the first reading, every write that led to it is therefore below the second, and `cut.ts`
+ * relies on that. For example, if the first reading of partition A includes a transaction's commit marker, the second
+ * reading of partition B includes that transaction's writes.
  *
  * A deposed leader still reports a high watermark, which may be far behind its successor's. A reading therefore counts
- * only if every broker in service has responded, and none of them has newer metadata than the coordinator. This rule
- * needs no controller, so the backup continues while the controllers are down.
+ * only if every broker in service (not fenced) has responded, and none of them has newer metadata than the coordinator.
+ * This rule needs no controller, so the backup continues while the controllers are down.
  */
 import type { MetadataSnapshotImage } from '@fleetmq/metadata';
 import { emptyPosition, keyOf, type Position } from './position.ts';
@@ -16,16 +16,14 @@ import { emptyPosition, keyOf, type Position } from './position.ts';
 export interface Watermark {
   readonly leaderEpoch: number;
   readonly highWatermark: number;
-  /** The number of records directly below the high watermark that no restore needs. */
+  /** The number of idle records directly below the high watermark. An idle record is one that no restore needs. */
   readonly idleOffsets: number;
 }
 
 export interface Reading {
-  /** Maps the ID of each broker that responded to its metadata version. */
+  /** Each responding broker's metadata version, by broker ID. */
   readonly versions: ReadonlyMap<number, number>;
-  /**
-   * The watermarks by `keyOf`. If two brokers claim to lead a partition, this has the one with the higher leader epoch.
-   */
+  /** Each partition's watermark, by `keyOf`. If two brokers claim to lead a partition, the higher leader epoch wins. */
   readonly watermarks: ReadonlyMap<string, Watermark>;
 }
 
@@ -38,7 +36,10 @@ export interface Task {
   readonly leaderId: number;
   readonly leaderEpoch: number;
   readonly cutOffset: number;
-  /** This is undefined if the leader's high watermark is unknown, in which case nothing can be uploaded. */
+  /**
+   * The offset to upload up to. It is undefined if the leader's high watermark is unknown, and nothing is uploaded
+   * then.
+   */
   readonly targetOffset: number | undefined;
   /** The reason why this round cannot complete the partition, even if its upload succeeds. */
   readonly problem: string | undefined;
@@ -63,8 +64,8 @@ export interface Settlement {
 }
 
 /**
- * Returns a task for each partition, except those that are known to need no backup yet and those that are being
- * restored.
+ * Returns a task for each partition. It leaves out those that are being restored, and those known to have nothing to
+ * back up yet.
  */
 export function planRound(
   metadata: MetadataSnapshotImage,
@@ -91,8 +92,9 @@ export function planRound(
 
 /**
  * Returns the offset up to which the backup needs a partition. That is the high watermark, unless the backup lacks only
- * idle records. For example, if offsets 7 to 9 are a queue coordinator's proofs of leadership, a backup that ends at 7 or 8
- * is left as it is, and one that ends at 6 is continued up to 10.
+ * idle records. For example, suppose that the high watermark is 10, and offsets 7 to 9 are idle records that a queue
+ * coordinator wrote only to confirm its leadership. A backup that ends at 7 or 8 is left as it is, but one that ends at
+ * 6 is continued up to 10.
  */
 function neededEnd({ highWatermark, idleOffsets }: Watermark, { endOffset }: Position): number {
   return endOffset >= highWatermark - idleOffsets ? Math.min(endOffset, highWatermark) : highWatermark;
@@ -108,8 +110,8 @@ function doubtAbout({ brokers, version }: MetadataSnapshotImage, { versions }: R
 }
 
 /**
- * Returns the position that the point stores after the leader has uploaded up to `uploaded`. A partition that falls
- * behind in this round was last complete in the previous round, so `previousMs` becomes its `behindSinceMs`.
+ * Returns the position to store in the point, given the leader's `uploaded` position. If the partition has just fallen
+ * behind, its `behindSinceMs` becomes `previousMs`, the time of the previous round.
  */
 function settle(task: Task, uploaded: Position, hasFailed: boolean, previousMs: number): Position {
   const { startOffset, endOffset, behindSinceMs } = uploaded;
@@ -121,10 +123,7 @@ function settle(task: Task, uploaded: Position, hasFailed: boolean, previousMs: 
   };
 }
 
-/**
- * Combines the leaders' results into the round's outcome. A task for which no leader returned a result keeps its
- * position.
- */
+/** Combines the leaders' results into the round's outcome. A task without a result keeps its position. */
 export function settleRound(
   tasks: readonly Task[],
   progress: ReadonlyMap<Task, Progress>,
@@ -146,7 +145,7 @@ export function settleRound(
   return { outcome, positions, lagging };
 }
 
-/** Returns the brokers that lead a partition with records that a point with these positions may lack. */
+/** Returns the IDs of the leaders whose records may not all be covered by the `saved` positions. */
 export function unsavedLeaders(tasks: readonly Task[], saved: ReadonlyMap<string, Position> | undefined): Set<number> {
   const isSaved = ({ position, targetOffset }: Task): boolean =>
     targetOffset === (saved?.get(keyOf(position))?.endOffset ?? 0);

@@ -18,14 +18,20 @@ export interface Source {
   readonly windowOffset: number;
   /** The records from this offset on are restored only to complete a transaction. */
   readonly cutOffset: number;
-  /** Whether the upload restarted between the points. The records from `cutOffset` up to the time cannot be restored then. */
+  /**
+   * Whether a new series of uploads began between the points. If so, the records between `cutOffset` and the requested
+   * time cannot be restored.
+   */
   readonly isInterrupted?: boolean;
 }
 
-/** Returns undefined if there is nothing to restore. `isLatest` means that the restore goes up to `after`, not to a time before it. */
+/**
+ * Returns the partition's restorable offsets, or undefined if it has none. `isLatest` means that the restore goes all
+ * the way to `after`, and not to an earlier time.
+ */
 export function sourceOf(before: PositionAt, after: PositionAt, isLatest: boolean): Source | undefined {
   const [earlier, later] = [before.position, after.position];
-  // If the earlier point has only an unfinished first upload, the upload that replaced it has more records.
+  // The earlier point is not used if it has only an unfinished first upload, because the later upload has more records.
   const isWorthUsing = later === undefined ? earlier?.endOffset !== 0 : earlier?.behindSinceMs !== neverComplete;
   // The series ended between the points, for example because the topic was deleted or had an unclean election. Only the
   // earlier point then has the records as they were at the requested time.
@@ -43,8 +49,8 @@ export function sourceOf(before: PositionAt, after: PositionAt, isLatest: boolea
     isLatest || earlier?.series !== later.series
       ? own
       : { ...rangeOf(earlier, before.round), endOffset: own.endOffset, lastRound: own.lastRound };
-  // The first point of a restored partition has no earlier reading, so the window would cover its whole history. The remote
-  // log can be left out of the window, because all of its transactions ended before that round.
+  // A restored partition's first point has no earlier high watermark, so the window would cover the whole log. The
+  // remote log (the tiered records) can be left out, because all of its transactions ended before that round.
   const settledOffset = earlier?.cutOffset || (isLatest ? (later.remote?.endOffset ?? 0) : 0);
   const windowOffset = Math.max(range.startOffset, Math.min(settledOffset, cutOffset));
   return { position: later, range, windowOffset, cutOffset };

@@ -58,14 +58,14 @@ export interface BackupPorts {
   /** The host name, which identifies the backup in listings if it has no `backup.name`. */
   readonly hostName?: string | undefined;
   /**
-   * Returns a string that identifies where the data directory is. It differs for a copy, and usually survives a
-   * restart.
+   * Returns a string that identifies where the data directory is. A copy of the directory gets a different string,
+   * whereas a restart usually keeps it.
    */
   readonly location?: (() => Promise<string>) | undefined;
   readonly onLastUploadFailed?: (() => void) | undefined;
 }
 
-/** These settings are optional, because callers that were written for release 0.3.0 do not pass them. */
+/** The settings added after release 0.3.0. They are optional, because callers written for that release omit them. */
 type LaterSetting = 'restore-on-start' | 'start-empty' | 'lease-ms' | 'shutdown-ms';
 
 export interface BackupOptions extends BackupPorts {
@@ -103,14 +103,15 @@ export interface UploadRequest extends UploadRound {
   readonly archived: readonly (PartitionRef & { readonly offset: number })[];
 }
 
-/** The store is reported as a problem if requests have been in flight for this long without any of them ending. */
+/** How long the store may leave all requests unanswered before the status reports a problem. */
 const silenceMaxMs = 30_000;
 const markTimeoutMs = 3_000;
 /**
- * A round that runs out of time produces no complete point, so the budget is long enough to upload a burst of writes.
+ * How long a leader may upload in one round. It is long enough for a burst of writes, because a round that runs out of
+ * time produces no complete point.
  */
 const uploadBudgetMs = 60_000;
-/** Release 0.3.0 had no `backup.shutdown-ms` setting, and always waited this long for the last upload. */
+/** The time limit of the last upload if `backup.shutdown-ms` is absent. Release 0.3.0 always used this limit. */
 const fallbackShutdownMs = 5_000;
 
 const noTiering: BackupTiering = {
@@ -137,10 +138,12 @@ export class Backup implements AsyncDisposable {
   #lease: Lease | undefined;
   readonly #stopping = new AbortController();
   readonly #restorers = new Map<string, Restorer>();
-  /** The latest time before which this broker knows everything to be in the store, or 0 if it knows of none. */
+  /**
+   * The backup time, as far as this broker knows: everything committed before it is in the store. It is 0 if unknown.
+   */
   #backupTimeMs = 0;
   readonly #createdAtMs: number;
-  /** This is set once the rounds have started, and resolves when the checks that start with them have ended. */
+  /** Resolves when the startup checks have ended. It is undefined until the rounds have started. */
   #started: Promise<unknown> | undefined;
   /** The coordinator that sent the latest upload request, and its term. */
   #coordinated: Pick<UploadRequest, 'brokerId' | 'term'> | undefined;
@@ -303,7 +306,9 @@ export class Backup implements AsyncDisposable {
     return lease;
   }
 
-  /** Throws if a write that is accepted now might never reach the backup from which the next server will start. */
+  /**
+   * Throws if the broker must refuse writes, because they might not reach the backup that the next server will restore.
+   */
   assertWritable(): void {
     const problem = this.#lease?.problem;
     if (problem !== undefined) throw new DomainError('NOT_AVAILABLE', problem, { retryAfterMs: 500 });
@@ -320,7 +325,7 @@ export class Backup implements AsyncDisposable {
   }
 
   /**
-   * Returns the archive for writing an object that will be the only copy of its records, as in tiered storage. The
+   * Returns the archive for writing objects that will be the only copy of their records, as in tiered storage. Such a
    * write fails unless this broker sees the same store as the coordinator.
    */
   writableArchive(): Archive {
@@ -375,7 +380,10 @@ export class Backup implements AsyncDisposable {
     }
   }
 
-  /** Returns `PlannerOptions.localBytesMax`: half of the free disk space while this cluster's backup fails, and otherwise 0. */
+  /**
+   * Returns how many bytes of remote logs a restore may put on the disks (`PlannerOptions.localBytesMax`). That is half
+   * of the free space while this cluster's backup is failing, and otherwise 0.
+   */
   async localHistoryBytesMax(): Promise<number> {
     await this.refresh();
     return this.problem === undefined ? 0 : this.#options.headroom.freeBytes / 2;
@@ -443,8 +451,8 @@ export class Backup implements AsyncDisposable {
   }
 
   /**
-   * Returns an archive that checks, before its first write, that the store shows the coordinator's term. This detects,
-   * for example, a `file:` URL that names a different local directory on each broker.
+   * Returns an archive that checks, before its first write, that the store's `term` object has the coordinator's term
+   * number. This detects, for example, a `file:` URL that names a different local directory on each broker.
    */
   #checked(archive: Archive, { term, brokerId }: Pick<UploadRequest, 'brokerId' | 'term'>): Archive {
     const { localId, storeName } = this.#options;
@@ -473,8 +481,8 @@ export class Backup implements AsyncDisposable {
   }
 
   /**
-   * Records the state of this server's claim. A failure is ignored, because the next server then waits for the lease to
-   * end.
+   * Records the state of this server's claim. A failure is ignored, because it only makes the next server wait for the
+   * lease to end.
    */
   #mark(state: ClaimState): Promise<void> {
     return withDeadline(this.#options.timers, markTimeoutMs, async (late) => this.#lease?.mark(state, late)).catch(
@@ -483,7 +491,8 @@ export class Backup implements AsyncDisposable {
   }
 
   /**
-   * Logs wrong credentials or a missing bucket when the broker starts. The coordinator leaves that to its first round.
+   * Logs wrong credentials or a missing bucket when the broker starts. The coordinator skips this check, because its
+   * first round does the same.
    */
   async #probe(): Promise<void> {
     const { signal } = this.#stopping;

@@ -1,7 +1,7 @@
 /**
- * Finds the objects that a cluster or its restore points have borrowed, which expiry must not delete. A restored tiered
- * topic borrows the remote log that it was restored from: it reads that log's objects where they are, until it has made
- * its own copies. The cluster that owns the objects is called the lender.
+ * Finds the objects that a cluster or its restore points have borrowed, so that expiry does not delete them. A restored
+ * tiered topic borrows the remote log that it was restored from: it reads that log's objects where they are, until it
+ * has made its own copies. The cluster that owns the objects is called the lender.
  */
 import type { RemoteLog } from '@fleetmq/metadata';
 import { DomainError } from '@fleetmq/shared';
@@ -21,7 +21,10 @@ export interface BorrowedLog extends PartitionRef {
 type Log = PartitionRef & { readonly remote?: RemoteLog | undefined };
 
 const readsMax = 4;
-/** Caches what the points of the last call have borrowed, by store, cluster ID and point name. Points never change. */
+/**
+ * The results of the last `borrowedByPoints` call, by store, cluster ID and point name. They stay valid, because points
+ * never change.
+ */
 const known = new WeakMap<ObjectStore, Map<string, ReadonlyMap<string, readonly BorrowedLog[]>>>();
 
 export function borrowedBy(logs: Iterable<Log>): BorrowedLog[] {
@@ -36,8 +39,9 @@ export function borrowedBy(logs: Iterable<Log>): BorrowedLog[] {
 }
 
 /**
- * Returns the logs that any of these points borrows. `points` must be ordered oldest first. Only the first readable
- * point of each edition is read, because a restore starts a new edition, and from then on its topics only borrow less.
+ * Returns the logs that any of these points borrows. `points` must be ordered oldest first. It reads only the first
+ * readable point of each edition (version of the metadata). That is enough, because a restore starts a new edition, and
+ * its topics borrow less and less from then on.
  */
 export async function borrowedByPoints(
   archive: Archive,
@@ -68,7 +72,7 @@ export async function borrowedByPoints(
   return [...byPoint.values()].flat();
 }
 
-/** Returns the first offset that is borrowed from each partition of this cluster, by `keyOf`. */
+/** Returns the first offset that each partition of this cluster has lent, by `keyOf`. */
 export function lentStarts(borrowed: readonly BorrowedLog[], clusterId: string): Map<string, number> {
   const starts = new Map<string, number>();
   for (const log of borrowed.filter((each) => each.clusterId === clusterId))

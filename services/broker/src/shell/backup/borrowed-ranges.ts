@@ -1,6 +1,7 @@
 /**
- * Decides which remote logs a restore can borrow. A borrowed log is read in place, so its topic can open before the
- * objects have been copied. The number of requests to the store does not depend on the length of the log.
+ * Decides which remote logs (the old records of tiered partitions) a restore can borrow. A borrowed log is read in
+ * place, so its topic can open before the objects have been copied. The number of requests to the store does not depend
+ * on the length of the log.
  */
 import { hasRemoteRecords, type RemoteLog } from '@fleetmq/metadata';
 import { attribute, FrameCursor, readBatchHeader } from '@fleetmq/record';
@@ -11,9 +12,9 @@ import { type Missing, type ReaderOptions, readRanges, remoteAbsence, wrongSize 
 import { firstPageSize, remoteSpans } from '../store/remote-objects.ts';
 
 /**
- * Returns the ranges whose remote logs can be used unchanged. That is impossible if the restore ends inside the remote
- * log, or before the marker of a transaction that began in it. For example, if a transaction committed after the
- * restored time, the restore must abort it, but the remote objects record it as committed.
+ * Returns the ranges whose remote logs can be used unchanged. A remote log cannot be used if the restore ends inside
+ * it, or if one of its transactions is still open where the restore ends. For example, if a transaction committed after
+ * the restored time, the restore must abort it, but the remote objects record it as committed.
  */
 export async function borrowableRanges(ranges: readonly Range[], reader: ReaderOptions): Promise<Range[]> {
   const whole = ranges.filter(

@@ -1,9 +1,10 @@
 /**
- * Keeps copies of small files on the disks of all brokers in service, without involving the controllers. These files
- * hold what cannot be kept in the store: the plans of restores, because the store may be full or read-only, and the
- * notes against which the store's contents are checked.
+ * Keeps copies of small files on the disks of all brokers in service (those not fenced), without involving the
+ * controllers. Two kinds of files cannot be kept in the store. The plans of restores cannot, because the store may be
+ * full or read-only. The notes cannot, because they are the evidence against which the store is checked.
  */
 import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
+import { RestoreRecordSchema } from '@fleetmq/gen/broker/archive';
 import { BackupPeerService } from '@fleetmq/gen/broker/backup';
 import { backupHistoryLevel, hasLevel } from '@fleetmq/metadata';
 import {
@@ -21,6 +22,7 @@ import { planMinMs, timeOfRestore } from '../../domain/backup/names.ts';
 import { borrowedOffsets } from '../../domain/tiering/borrowing.ts';
 import { openEnvelope, sealEnvelope } from '../../wire/backup/envelope.ts';
 import type { BrokerCalls } from '../cluster/broker-calls.ts';
+import { withAllSkips } from './record-merge.ts';
 
 export interface BrokerFilesOptions {
   readonly localId: number;
@@ -57,8 +59,8 @@ export class BrokerFiles {
   }
 
   /**
-   * Stores the file on this broker, or rejects, and then has the other brokers copy it. Returns whether all brokers
-   * that were in service at the time of the call have a copy.
+   * Stores the file on this broker, and then has the other brokers in service copy it. It rejects only if the local
+   * write fails. Returns whether every broker that was in service at the time of the call has a copy.
    */
   async write<Schema extends DescMessage>(
     schema: Schema,
@@ -162,8 +164,17 @@ export class BrokerFiles {
       if (disk === undefined) throw new DomainError('INVALID_CONFIG', `the backup has no disk for ${pathOf(name)}`);
       await disk.makeFolder(directory);
       if (name.endsWith('.plan')) await this.#prune(disk, timeOfRestore(restoreIdOf(name)) ?? 0);
-      await disk.writeFileAtomic(pathOf(name), bytes);
+      const merged = name.endsWith('.record') ? await this.#mergeRecord(name, bytes) : bytes;
+      await disk.writeFileAtomic(pathOf(name), merged);
     });
+  }
+
+  /** Adds the skipped offsets from this broker's copy of a restore's record to the copy that is about to replace it. */
+  async #mergeRecord(name: string, bytes: Uint8Array): Promise<Uint8Array> {
+    const [incoming] = this.#open(RestoreRecordSchema, name, bytes);
+    const local = await this.readLocal(RestoreRecordSchema, name);
+    if (incoming === undefined || local === undefined) return bytes;
+    return sealEnvelope(RestoreRecordSchema, withAllSkips(incoming, [local]), this.#options.checksum);
   }
 
   /** Deletes the files of old restores, except those whose topics are still being restored or still borrow objects. */

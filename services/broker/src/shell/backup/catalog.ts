@@ -19,7 +19,7 @@ import type { Archive } from '../store/archive.ts';
 import { ObjectFailure } from '../store/object-store.ts';
 import { offsetCounts } from './term.ts';
 
-/** This cluster's directory in each store that it is configured with. Other clusters' backups are found beside it. */
+/** This cluster's directory in each configured store. Other clusters' backups are in the sibling directories. */
 export interface Stores {
   /** The directory in the store at `backup.url`. */
   readonly own: Archive | undefined;
@@ -57,8 +57,8 @@ export async function listBackups(own: Archive, signal: AbortSignal): Promise<Cl
   for (const { key } of directories) {
     if (!/^[\w-]+\/$/.test(key)) continue;
     const backup = await readBackup(own, key.slice(0, -1), signal).catch((error: unknown) => {
-      // An unreadable directory such as lost+found is skipped. One that is named like a cluster ID is not, because a restore
-      // could otherwise choose an older backup without noticing.
+      // An unreadable directory such as lost+found is skipped. If its name is a cluster ID, the error is thrown
+      // instead, because a restore could otherwise choose an older backup without noticing.
       if (!isDomainError(error) || signal.aborted || isClusterId(key.slice(0, -1))) throw error;
     });
     if (backup !== undefined) backups.push(backup);
@@ -69,7 +69,10 @@ export async function listBackups(own: Archive, signal: AbortSignal): Promise<Cl
   );
 }
 
-/** Adds the servers that each one has replaced. If A, B and C served one name in that order, C replaces B and A. */
+/**
+ * Sets each backup's `replaces` field from the claims in the store. If A, B and C served one name in that order, C
+ * replaces B and A.
+ */
 async function withClaims(
   own: Archive,
   backups: readonly ClusterBackup[],
@@ -119,8 +122,9 @@ export async function readBackup(
 }
 
 /**
- * Lists the backups in both stores, or only those of `cluster` if that is a cluster ID. If `backup.restore-url` has any, a
- * failure of the cluster's own store only adds a note, so that a broken store does not prevent a restore from the other.
+ * Lists the backups in both stores, or only those of `cluster` if that is a cluster ID. If the store at
+ * `backup.restore-url` has backups, a failure of the cluster's own store only adds a remark to `notes`. A broken store
+ * thus does not prevent a restore from the other one.
  */
 export async function listStores(
   { own, source }: Stores,
@@ -238,7 +242,7 @@ function userTopics({ topics }: ArchiveMetadata): TopicState[] {
   return topics.flatMap(({ state }) => (state === undefined || state.internal ? [] : [state]));
 }
 
-/** Use it with `catch`. It returns an error that concerns one object, such as corruption, and rethrows any other. */
+/** A `catch` handler. It returns an error that concerns a single object, such as corruption, and rethrows any other. */
 export function unreadable(error: unknown): DomainError {
   if (error instanceof ObjectFailure) return error;
   if (isDomainError(error) && (error.code === 'BACKUP_CORRUPT' || error.code === 'UNSUPPORTED_VERSION')) return error;

@@ -1,7 +1,7 @@
 /**
- * Pauses expiry while another copy of the cluster may need the remote logs, which are the only copy of their records.
- * For example, if a VM is cloned and someone deletes a tiered topic on the clone, the original must still be able to
- * read it.
+ * Pauses expiry while another copy of the cluster may need the remote logs, which hold the only copy of the old records
+ * of tiered topics. For example, if a VM is cloned and someone deletes a tiered topic on the clone, the original must
+ * still be able to read it.
  *
  * The guard never stops the backup's rounds, and it makes no requests if the cluster does not use tiered storage.
  * docs/internals/tiered-storage.md describes the rules.
@@ -28,7 +28,7 @@ import { Heartbeats, type HeartbeatsOptions } from './heartbeats.ts';
 
 export interface CloneGuardOptions extends HeartbeatsOptions, Pick<Supervision, 'conditions'> {
   readonly watch: MetadataWatch;
-  /** `BackupPorts` describes this function. */
+  /** Identifies where the data directory is (see `BackupPorts`). */
   readonly location?: (() => Promise<string>) | undefined;
   readonly intervalMs: number;
   readonly retentionMs: number;
@@ -37,9 +37,7 @@ export interface CloneGuardOptions extends HeartbeatsOptions, Pick<Supervision, 
 const reclaimAdvice =
   'Once every other copy has been discarded or has a backup.url of its own, run "fleetmq backup resume --reclaim" on the cluster that keeps this store';
 
-/**
- * The coordinator ticks `task` after each of its rounds, even while the backup is held, so only it writes heartbeats.
- */
+/** Only the coordinator writes heartbeats. It ticks `task` after each of its rounds, even while the backup is held. */
 export class CloneGuard {
   readonly task: SupervisedTask;
   readonly #options: CloneGuardOptions;
@@ -48,13 +46,13 @@ export class CloneGuard {
   readonly #periodMs: number;
   #located: Promise<void> | undefined;
   #locationNote: LocationNote | undefined;
-  /** The newest heartbeat of another copy that the last listing showed, if any. */
+  /** The newest heartbeat from another copy of the cluster in the last listing, if any. */
   #rival: Heartbeat | undefined;
   /** Whether the store is known to have had remote logs. They can belong to topics that have since been deleted. */
   #hasRemoteLogs = false;
   /**
-   * The time since which every listing has succeeded and shown another copy. Only the copy's silence after this time
-   * counts, because before it an outage of the store may have kept the copy from writing heartbeats.
+   * When the current unbroken sequence of successful listings first showed another copy. That copy's silence counts
+   * only from then on, because an earlier outage of the store may have kept it from writing heartbeats.
    */
   #watchedSinceMs: number | undefined;
   #dueAtMs = 0;
@@ -80,7 +78,8 @@ export class CloneGuard {
   }
 
   /**
-   * Notes the location of the data directory. Every broker does so at its start, because it may become the coordinator.
+   * Saves the location of the data directory in a note on the disk. Every broker does so at its start, because it may
+   * become the coordinator.
    */
   locate(): Promise<void> {
     this.#located ??= this.#locate();
@@ -92,14 +91,14 @@ export class CloneGuard {
     this.#dueAtMs = 0;
   }
 
-  /** Returns whether any object may expire, which is not the case while the store has another copy's heartbeat. */
+  /** Returns whether expiry may run at all. It may not while the store has another copy's heartbeat. */
   async allowsExpiry(): Promise<boolean> {
     return !this.#isNeeded || (await this.#list()).foreign.length === 0;
   }
 
   /**
-   * Returns whether objects of the remote logs that the caller has just listed may expire. It writes nothing to the
-   * store, which may be full.
+   * Returns whether objects of remote logs may expire. Call it after listing them. It writes nothing to the store,
+   * which may be full.
    */
   async allowsRemoteExpiry(): Promise<boolean> {
     this.#hasRemoteLogs = true;
@@ -154,8 +153,8 @@ export class CloneGuard {
   async #beat(): Promise<void> {
     const { clock } = this.#options;
     if (clock.monotonicMs() < this.#dueAtMs || !this.#isNeeded) return;
-    // Ticks come an interval apart. The heartbeat is due half an interval early, so that it does not slip to a later
-    // tick.
+    // Ticks come one `backup.interval-ms` apart. The heartbeat is due half an interval early, so that it does not slip
+    // to a later tick.
     this.#dueAtMs = clock.monotonicMs() + this.#periodMs - this.#options.intervalMs / 2;
     try {
       await this.#heartbeats.renew(await this.#list(), this.#periodMs);

@@ -1,7 +1,7 @@
 /**
- * Checks whether the cluster may continue the backup that its store holds. It collects the evidence that
- * `domain/backup/holds.ts` judges, and writes the notes on the brokers' disks that serve as evidence later. It compares
- * only metadata, because each leader compares its own records in `uploader.ts`.
+ * Checks whether the cluster may continue the backup that its store holds. It writes notes, which are small files on
+ * the brokers' disks, and later collects them as evidence for `domain/backup/holds.ts`. It compares only metadata,
+ * because each leader compares its own records in `uploader.ts`.
  */
 
 import type { MessageInitShape } from '@bufbuild/protobuf';
@@ -56,7 +56,10 @@ const controllerTimeoutMs = 3_000;
 
 export class Continuity {
   readonly #options: ContinuityOptions;
-  /** Records for each file what was last noted and on which brokers, so that an unchanged note is not written again. */
+  /**
+   * The content and the recipients of the last write of each note, by file name. An unchanged note is not written
+   * again.
+   */
   readonly #noted = new Map<string, string>();
   /** The metadata of the last point that this process has written. */
   #published: ArchiveMetadata | undefined;
@@ -73,7 +76,8 @@ export class Continuity {
     const { files, storeName, signal } = this.#options;
     const notes = await files.readAll(BackupNoteSchema, 'store');
     if (this.#published === undefined && !notes.some(({ store }) => store === storeName)) return;
-    // The note is written after the first point, so only a listing made after reading the note proves that it is lost.
+    // The note is written after the first point, so the points are proven lost only by a listing made after reading the
+    // note.
     if ((await archive?.history(signal))?.newest === undefined) throw new BackupHeld(lostStore(storeName));
     throw new DomainError('NOT_AVAILABLE', 'the previous coordinator has just written its first restore point');
   }
@@ -86,9 +90,9 @@ export class Continuity {
   }
 
   /**
-   * Throws if the store lacks the last object of a remote log. It checks the logs that were written to a different
-   * store, or with `checksAll` all logs. `backup resume` cannot override this error, because the backup would then
-   * claim to have records that it lacks.
+   * Throws if the store lacks the last object of a remote log. With `checksAll`, it checks every remote log, and
+   * otherwise only those that were written to a different store. `backup resume` cannot override this error, because
+   * the backup would then claim to have records that it lacks.
    */
   async assertHasRemoteLogs(archive: Archive, checksAll: boolean, signal: AbortSignal): Promise<void> {
     const {
@@ -125,7 +129,8 @@ export class Continuity {
   }
 
   /**
-   * Throws BackupHeld if the point has newer metadata than this cluster, or records that the cluster is known to lack.
+   * Throws BackupHeld if the point has newer metadata than this cluster, or has records that the cluster is known to
+   * lack.
    */
   async assertContinues({ point, metadata }: Published): Promise<void> {
     const { files, watch, localId } = this.#options;
@@ -146,8 +151,8 @@ export class Continuity {
   }
 
   /**
-   * Notes the point's edition on the brokers' disks, and returns the fields of the point that record which disk has
-   * noted which edition. The method is named after the stored field `witnesses`.
+   * Writes the point's edition (its version of the metadata) to the brokers' notes. Returns the point's fields that
+   * list each disk's edition. The method is named after the stored field `witnesses`.
    */
   async witness(
     name: PointName,
@@ -161,16 +166,16 @@ export class Continuity {
   }
 
   /**
-   * Notes the edition, and returns whether all brokers that were in service at the time of the call have stored the
-   * note.
+   * Writes the edition to the notes. Returns whether every broker that was in service at the time of the call stored
+   * it.
    */
   noteEdition({ term, edition }: PointName): Promise<boolean> {
     return this.#note(`edition-${this.#options.localId}`, { term: BigInt(term), edition: BigInt(edition) });
   }
 
   /**
-   * Notes that the cluster lacks records of this point, so that the hold outlasts a restart and the deletion of the
-   * topic.
+   * Writes a note saying that the cluster lacks records of this point. The hold then survives a restart, and even the
+   * deletion of the topic.
    */
   async noteDivergence(point: PointName, lacking: string): Promise<void> {
     await this.#note('divergence', { point: formatPoint(point), lacking });

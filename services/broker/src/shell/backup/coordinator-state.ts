@@ -21,7 +21,7 @@ export interface CoordinatorStateOptions {
 }
 
 const callTimeoutMs = 30_000;
-/** A queue's state is sent in requests of about this many bytes. */
+/** The approximate size of each request that carries a queue's state. */
 const requestBytes = 1_048_576;
 
 export async function restoreOffsets(
@@ -75,8 +75,8 @@ export async function restoreQueue(
 
 /**
  * Returns a function that finds the coordinator of a group or queue. If the internal topic does not exist yet, it calls
- * `use` to create it. That call may fail afterward because another broker is the coordinator, which does not matter
- * here.
+ * `use` to create it. `use` may create the topic and then fail because another broker is the coordinator. That failure
+ * is ignored.
  */
 async function locator(
   topic: string,

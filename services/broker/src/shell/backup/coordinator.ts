@@ -1,6 +1,7 @@
 /**
- * The backup coordinator runs on the broker in service with the lowest ID. It runs rounds at the times that
- * `domain/backup/round-state.ts` chooses, and serves the callers that wait for a round, such as `backup sync`.
+ * The backup coordinator runs on the broker with the lowest ID among those in service (not fenced). It runs rounds at
+ * the times that `domain/backup/round-state.ts` chooses, and serves the callers that wait for a round, such as
+ * `backup sync`.
  */
 
 import { backupCoordinatorOf } from '@fleetmq/metadata';
@@ -32,7 +33,7 @@ const waitersMax = 1_000;
 const syncAttempts = 3;
 const flushAttempts = 6;
 const flushRetryMs = 500;
-/** A status request waits at most this long for a round, because gateways wait only 2 s for the status. */
+/** How long a status request may wait for a round. Gateways wait only 2 s for the status. */
 const refreshMs = 1_000;
 
 export class BackupCoordinator {
@@ -49,7 +50,8 @@ export class BackupCoordinator {
     this.#options = options;
     this.#rounds = new Rounds(options);
     const { clock, logger, signal } = options;
-    // A failed round does not fail the task, whose backoff would also delay the rounds that callers wait for.
+    // A failed round does not count as a failure of the task. The task's backoff would otherwise delay rounds that
+    // callers are waiting for.
     this.#task = new SupervisedTask({ clock, logger, signal, name: 'the backup' }, () => this.#runRound());
   }
 
@@ -63,9 +65,7 @@ export class BackupCoordinator {
     return this.#rounds.state.failures.problemSinceMs;
   }
 
-  /**
-   * The problem, if it is a hold, which `resume` can override. During a hold, no point is written and nothing expires.
-   */
+  /** The current hold, if any. During a hold, no point is written and nothing expires, unless `resume` overrides it. */
   get hold(): Hold | undefined {
     const { problem } = this.#rounds.state.failures;
     return problem?.cause === 'hold' ? problem : undefined;
@@ -114,8 +114,8 @@ export class BackupCoordinator {
   }
 
   /**
-   * Waits like `sync`, on behalf of a task that retries anyway. It returns the obstacle instead of rejecting, and
-   * requests no extra round while the backup has a problem.
+   * Waits like `sync`, for a caller that retries anyway. On failure it returns the reason instead of rejecting. While
+   * the backup has a problem, it returns at once without requesting a round.
    */
   async trySync(): Promise<string | undefined> {
     const isSynced =

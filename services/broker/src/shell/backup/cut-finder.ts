@@ -1,7 +1,8 @@
 /**
- * Reads the records on which a restore's cut depends, and then finds the cut with `domain/backup/cut.ts`. It reads the
- * transactional frames in each partition's window, the decisions of the transaction coordinators, the groups' offsets
- * and the queues' state. It decodes only the records of the internal topics, and otherwise looks only at frame headers.
+ * Finds a restore's cut, which is the offset at which each log ends, by feeding records to `domain/backup/cut.ts`. It
+ * reads the transactional frames in each partition's window (the offsets between the two restore points), the decisions
+ * of the transaction coordinators, the groups' offsets and the queues' state. It decodes only the records of the
+ * internal topics, and otherwise looks only at frame headers.
  */
 import {
   decodeGroupRecord,
@@ -25,16 +26,16 @@ import type { QueueStates } from './queue-states.ts';
 export interface NamedSource extends Source {
   readonly topic: string;
   /**
-   * The second reading of the point before the requested time. A commit before this offset always counts, whatever its
-   * timestamp. The same transaction's markers in other partitions may come before their windows, where they are not
-   * read but are restored.
+   * The log's end offset in the restore point before the requested time. A commit before this offset always counts,
+   * whatever its timestamp. The reason is that the transaction's markers in other partitions may lie before those
+   * partitions' windows, where they are restored without being read.
    */
   readonly decidedOffset: number;
 }
 
 export interface FoundCut {
   readonly cut: Cut;
-  /** The number of transactions that are completed by restoring records from after the requested time. */
+  /** How many transactions needed records from after the requested time to be complete. */
   readonly completedCount: number;
   /** The state of the groups at the cut, after the offsets of open transactions have been committed or discarded. */
   readonly groups: GroupCoordinator;
@@ -52,7 +53,7 @@ interface Scanner {
 }
 
 /**
- * Finds the cut for a time. It adds to `problems` the logs whose backup was interrupted around that time, and any
+ * Finds the cut for a time. It adds a problem for each log whose backup was interrupted around that time, and for
  * offsets that are missing from the internal topics. It passes the records of the queues' state to `queues`.
  */
 export async function findCut(
@@ -113,8 +114,8 @@ function recordScanner(key: string, cut: Cut, { decidedOffset }: NamedSource): S
       const { attributes, producerId, producerEpoch } = readBatchHeader(bytes, batchStart, end);
       if (attributes === attribute.transactional)
         cut.onWrite(key, transactionId(producerId, producerEpoch), trailer.endOffset);
-      // A commit marker carries the epoch of the producer's next transaction, so its own transaction has the one
-      // before.
+      // A commit marker carries the epoch of the producer's next transaction, so the committed transaction's epoch is
+      // one lower.
       if (attributes === (attribute.transactional | attribute.control)) {
         const endOffset = trailer.endOffset <= decidedOffset ? 0 : trailer.endOffset;
         cut.onCommit(key, transactionId(producerId, producerEpoch - 1), endOffset);
@@ -148,8 +149,9 @@ function decisionScanner(key: string, cut: Cut, { windowOffset, decidedOffset }:
 }
 
 /**
- * Rebuilds the groups at the cut. A staged offset counts as a write of its transaction, and the pair of records that
- * replaces it with a committed offset counts as that transaction's commit.
+ * Rebuilds the groups at the cut. An offset that a transaction has staged (sent but not yet committed) counts as a
+ * write of that transaction. On commit, one record stores the offset and the next deletes the staged one, and that pair
+ * counts as the transaction's commit.
  */
 function groupScanner(key: string, cut: Cut, { decidedOffset }: NamedSource, groups: GroupCoordinator): Scanner {
   const later: { readonly record: GroupRecord; readonly endOffset: number }[] = [];

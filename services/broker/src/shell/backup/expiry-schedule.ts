@@ -1,7 +1,7 @@
 /**
  * Decides when expired objects are deleted, which is once an hour unless the retention is short. This task has no
- * timer: the coordinator ticks it after each round, because only a round can show that the backup is not held. The
- * backup's status reports the task's `problem`.
+ * timer: the coordinator ticks it after each round, because nothing may expire during a hold, and only a round can
+ * detect one. The backup's status reports the task's `problem`.
  */
 
 import { backupRestoreIdOf } from '@fleetmq/metadata/internal';
@@ -15,7 +15,7 @@ import { expire } from './expiry.ts';
 
 export interface ExpiryScheduleOptions {
   readonly archive: () => Archive;
-  /** Deletes the backups of the servers that had already been replaced at this time. */
+  /** Deletes the backups of servers that were replaced before `oldestMs`. */
   readonly expireReplaced: (oldestMs: number) => Promise<void> | undefined;
   readonly clones?: Pick<CloneGuard, 'allowsExpiry' | 'allowsRemoteExpiry'>;
   readonly watch: MetadataWatch;

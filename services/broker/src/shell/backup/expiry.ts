@@ -1,8 +1,8 @@
 /**
  * Deletes the objects that no kept restore point needs. Only the oldest kept point has to be read for that, because
  * every later point builds on that point and on later uploads. For example, if the oldest kept point is from round 50,
- * a chunk from round 40 that this point does not need will never be needed again. This holds no matter who runs the
- * expiry, even a deposed coordinator.
+ * a chunk from round 40 that this point does not need will never be needed again. This is true even if a deposed
+ * coordinator runs the expiry.
  *
  * Expiry never writes, so it works on a full store. It keeps the names of all points in memory, but only one page of
  * any other listing. Invariant: the newest point never expires.
@@ -28,20 +28,19 @@ import { ObjectFailure, type ObjectStore } from '../store/object-store.ts';
 import { allRemoteKeys, expiredRemoteKeys, type RemoteReferences } from './remote-expiry.ts';
 
 /**
- * A store can refuse to delete expired points, which then keep their objects. If more than this many remain, they are
- * not read one by one, and everything from the oldest of them on is kept.
+ * The most undeletable points that are read one by one. If the store refuses to delete an expired point, that point's
+ * objects must stay too. With more such points than this, everything from the oldest of them on is kept.
  */
 const lockedPointsMax = 16;
 /**
- * For each store, this holds the key of the oldest kept point at the last complete expiry. While that point remains the
- * oldest, no further chunk, tail or metadata can have expired, so they are not listed again.
+ * The key of the oldest kept point at the last complete expiry, by store. While that point remains the oldest, no
+ * further chunk, tail or metadata can have expired, so they are not listed again.
  */
 const expiredUpTo = new WeakMap<ObjectStore, string>();
 
 /**
- * Deletes what is not needed to restore any time from `oldestMs` on, and returns the number of deleted objects. If the
- * store refuses to delete some objects, it deletes the others and then rejects. Objects of remote logs expire only if
- * `remote` is given.
+ * Deletes the objects that no restore to `oldestMs` or later needs, and returns their number. If the store refuses to
+ * delete some objects, it deletes the others and then rejects. Objects of remote logs expire only if `remote` is given.
  */
 export async function expire(
   archive: Archive,
@@ -64,8 +63,8 @@ export async function expire(
   const deletion = new Deletion(archive, signal);
   let isComplete = hasExpired;
 
-  // A stray is an object of a deposed coordinator that the history does not include. Only a term's points show which of
-  // its objects are strays, so the strays must be deleted before the term's last point.
+  // A stray is an object that a deposed coordinator wrote outside the history. Only a term's points show which of its
+  // objects are strays, so the strays must be deleted before the term's last point.
   const isStray = (stamp: Stamp): boolean => stamp.round <= oldest.round && history.excludes(stamp);
   if (history.points[0]?.term !== oldest.term) {
     await deletion.sweep('chunks', parseChunk, isStray);
@@ -86,8 +85,8 @@ export async function expire(
     const references = { oldest: await Promise.all(anchors), newest: history.newest as PointName, kept: [...kept] };
     await deleteUnneeded(deletion, history, references.oldest);
     if (remote !== undefined) {
-      // If the remote logs have to wait, the next expiry must try again even with the same oldest point, because a full
-      // store never gets a newer one.
+      // If the remote logs may not expire yet, this expiry counts as incomplete. The next one then tries again with the
+      // same oldest point, which matters because a full store never gets a newer one.
       const isAllowed = async (): Promise<boolean> => {
         isComplete = await remote.isAllowed();
         return isComplete;
@@ -126,7 +125,7 @@ export async function deleteBackup(archive: Archive, signal: AbortSignal): Promi
   await archive.store.delete([archive.termKey, ...directories, `${archive.clusterId}/`], signal);
 }
 
-/** Deletes the objects that were written up to the last of these points, and that none of these points needs. */
+/** Deletes the objects that none of these points needs, except those written after the last of the points. */
 async function deleteUnneeded(deletion: Deletion, history: History, points: readonly Point[]): Promise<void> {
   const needs = points.map((point) => {
     const firstRounds = Array.from(point.positions.values(), (each) => rangeOf(each, point.round).firstRound);

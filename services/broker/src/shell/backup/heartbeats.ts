@@ -26,7 +26,8 @@ interface Listing {
 }
 
 /**
- * The notes remember this many runs, because a late write or a copy of the store can bring back an old run's heartbeat.
+ * The number of runs that a broker's note (its file of written heartbeats) keeps. A run is the heartbeats of one
+ * process. Old runs are kept because a late write or a copy of the store can bring their heartbeats back.
  */
 const runsMax = 1_000;
 
@@ -39,7 +40,8 @@ export class Heartbeats {
   }
 
   /**
-   * Lists the heartbeats. It reads the notes after the listing, so they include every listed heartbeat of this cluster.
+   * Lists the heartbeats. It reads the brokers' notes only after the listing, so that none of this cluster's listed
+   * heartbeats can be missing from them.
    */
   async list(): Promise<Listing> {
     const { archive, signal } = this.#options;
@@ -60,7 +62,8 @@ export class Heartbeats {
    */
   async renew({ own, foreign }: Listing, periodMs: number): Promise<void> {
     const { localId, files, clock, random, logger } = this.#options;
-    // A VM that was cloned with its memory has the same run ID as its original, so a new run begins if that is noticed.
+    // A VM that was cloned with its memory has the same run ID as its original, so a foreign heartbeat with this ID
+    // starts a new run.
     if (this.#runId === undefined || foreign.some(({ runId }) => runId === this.#runId))
       this.#runId = randomId(random, 8);
     const runId = this.#runId;
@@ -80,7 +83,7 @@ export class Heartbeats {
   }
 
   /**
-   * Writes a heartbeat without noting it on any disk, so that every copy of the cluster attributes it to another copy.
+   * Writes a heartbeat that is in no broker's note, so that every copy of the cluster attributes it to another copy.
    */
   writeForeign(): Promise<void> {
     const { localId, clock, random } = this.#options;

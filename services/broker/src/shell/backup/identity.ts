@@ -1,7 +1,7 @@
 /**
- * Maintains what a cluster records about itself in its backup: its name, and its origin, which is the backup that it
- * was restored from. A new cluster without an origin may be the replacement of a lost one, so this file also searches
- * the store for backups that nobody has restored.
+ * Maintains the name and the origin that a cluster stores in its backup. The origin is the backup that the cluster was
+ * restored from. A new cluster without an origin may be the replacement of a lost one, so this file also searches the
+ * store for backups that nobody has restored.
  */
 
 import { create } from '@bufbuild/protobuf';
@@ -34,13 +34,15 @@ export interface IdentityOptions {
 }
 
 /**
- * If another backup has continued for this many intervals after this one began, its cluster is not lost, but merely
- * shares the store.
+ * The number of intervals by which another backup must overlap this one to show that its cluster is not lost, but
+ * merely shares the store.
  */
 const overlapIntervals = 6;
 
 export class Identity {
-  /** Describes the backups from which this cluster should perhaps have been restored. It is empty if there are none. */
+  /**
+   * A description of the backups that this cluster was perhaps meant to restore, or an empty string if there are none.
+   */
   unrestored = '';
   readonly #options: IdentityOptions;
   #origin: ArchiveOrigin | undefined;
@@ -53,8 +55,8 @@ export class Identity {
   }
 
   /**
-   * Reads the origin from the brokers' disks. It names the latest restore of a whole cluster that has copied all
-   * records.
+   * Reads the origin from the brokers' disks. The origin comes from the latest whole-cluster restore that finished
+   * copying its records.
    */
   async loadOrigin(): Promise<ArchiveOrigin | undefined> {
     const copies = await this.#options.files.readAll(ArchiveOriginSchema, 'origin');
@@ -82,8 +84,7 @@ export class Identity {
     if (this.#mayBeStale) await this.loadOrigin();
     // The metadata is consulted too, because all the brokers that have the origin's file may be out of service.
     this.#origin = latestOf([this.#origin, cluster.origin && create(ArchiveOriginSchema, cluster.origin)]);
-    // During a restore, the file is read again in every round, because a deposed coordinator may be the one to write
-    // it.
+    // During a restore, the file is read again in every round, because a deposed coordinator may still write it.
     this.#mayBeStale = topics.some(backupRestoreIdOf);
     return topics.some(({ restoreId }) => restoreId === this.#origin?.restoreId) ? undefined : this.#origin;
   }

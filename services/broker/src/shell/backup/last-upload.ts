@@ -17,7 +17,7 @@ export interface LastUploadOptions {
   readonly signal: AbortSignal;
 }
 
-/** The request is retried, because the coordinator may be stopping too, and another broker then takes over. */
+/** The number of attempts to reach the coordinator. It may be stopping too, and another broker then takes over. */
 const attemptsMax = 10;
 const retryMs = 400;
 const settleCheckMs = 5;
@@ -29,7 +29,8 @@ export async function lastUpload(
 ): Promise<string | undefined> {
   const { brokers, clock, shutdownMs } = options;
   const deadlineMs = clock.monotonicMs() + shutdownMs;
-  // Only a single broker waits for its writes in flight. In a larger cluster, the next leader uploads them.
+  // Only the broker of a single-node cluster waits for its writes in flight. In a larger cluster, the next leader
+  // uploads them.
   const isSettled = brokers.image.brokers().length > 1 || (await settle(deadlineMs - shutdownMs / 2, options));
   const failure = await flush(coordinator, deadlineMs, options);
   return failure ?? (isSettled ? undefined : 'the disk has not finished its last writes');

@@ -1,8 +1,9 @@
 /**
- * Maintains a single-node server's claim on its history (see `domain/backup/claims.ts`). The server accepts writes only
- * within one lease of a listing which showed that its claim is the newest. Its successor waits for that long, so the
- * two never accept writes at the same time. For example, with a lease of 30 s, a server that is cut off from the store
- * refuses writes within 30 s, and its successor starts to serve 31.5 s after writing its own claim at the earliest.
+ * Maintains a single-node server's claim on its history (see `domain/backup/claims.ts`). The server lists the claims
+ * regularly. Each listing that shows its own claim as the newest allows it to accept writes for one more lease. Its
+ * successor waits for that long, so the two never accept writes at the same time. For example, with a lease of 30 s, a
+ * server that is cut off from the store refuses writes within 30 s, and its successor waits 31.5 s (the lease plus 5%)
+ * after writing its own claim.
  */
 import type { MetadataWatch } from '@fleetmq/metadata/link';
 import {
@@ -152,8 +153,8 @@ export class Lease {
   }
 
   /**
-   * Waits, on a server that was replaced, for the fate of its successor. It returns true if the successor released its
-   * claim without having served, so that this server can take over again, and false once a successor has served.
+   * Waits to see what becomes of the server that replaced this one. Returns false once a successor has served. Returns
+   * true if the successor released its claim without serving, so that this server can take over again.
    */
   async isHandedBack(signal: AbortSignal): Promise<boolean> {
     const { timers, leaseMs } = this.#options;
@@ -209,8 +210,8 @@ export class Lease {
   }
 
   /**
-   * Returns the IDs of the clusters whose objects are still borrowed, either by this server or by a point of one of the
-   * given clusters that can be restored to a time from `oldestMs` on.
+   * Returns the IDs of the clusters whose objects are still borrowed. The borrower can be this server, or any restore
+   * point of `clusterIds` that is needed for restores to `oldestMs` or later.
    */
   async #lendersTo(clusterIds: ReadonlySet<string>, oldestMs: number): Promise<Set<string>> {
     const { archive, watch, signal } = this.#options;

@@ -1,4 +1,7 @@
-/** Writes the notes that warn an operator of what a planned restore will lack or do. They never change the plan. */
+/**
+ * Writes the remarks in a plan's `notes` field, which warn an operator of what the restore will lack or do. They never
+ * change what is restored.
+ */
 import { effectiveTopicConfig, isTiered } from '@fleetmq/metadata';
 import type { Range } from '../../domain/backup/position.ts';
 import { type ClusterBackup, formatTime, type Stores } from './catalog.ts';
@@ -38,8 +41,8 @@ export function warnOfLag(
 }
 
 /**
- * Records keep their append times, so retention may delete them as soon as they are restored. This warns if the restored
- * state is older than an hour or than a tenth of a topic's `retention.ms`, such as 6 minutes for a retention of an hour.
+ * Warns that retention may delete records as soon as they are restored, because they keep their append times. The
+ * warning appears if the restored state is older than an hour, or older than a tenth of the topic's `retention.ms`.
  */
 export function warnOfRetention(
   topics: readonly TopicDraft[],

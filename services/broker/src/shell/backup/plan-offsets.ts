@@ -6,8 +6,9 @@ import { loadGroupPrefix } from '@fleetmq/shared';
 import { listed, type TopicDraft } from './plan-request.ts';
 
 /**
- * An offset never points past the restored records. For example, a commit of 120 becomes 100 if the partition is restored
- * up to 100. If a group has no commit for a partition, but would have read it from its start, it gets the start offset.
+ * Returns the offsets to commit. An offset never points past the restored records. For example, a commit of 120 becomes
+ * 100 if the partition is restored up to 100. If a group has no commit for a partition, but would have read it from its
+ * start, it gets the start offset.
  */
 export function offsetsOf(groups: GroupCoordinator, topics: readonly TopicDraft[], notes: string[]): PlannedOffset[] {
   const byName = new Map(

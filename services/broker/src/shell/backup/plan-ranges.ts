@@ -1,4 +1,7 @@
-/** Decides which offsets of each partition a restore reads, which of them it borrows, and which the backup lacks. */
+/**
+ * Decides which offsets of each partition a restore reads, which of them it borrows (reads in place until they are
+ * copied), and which the backup lacks.
+ */
 import {
   effectiveTopicConfig,
   hasLevel,
@@ -21,7 +24,7 @@ import type { Problems } from './problems.ts';
 import type { ChosenPoints } from './restore-points.ts';
 import { type Retention, retainedRanges } from './retained-ranges.ts';
 
-/** Returns what the two restore points have of each of the topic's partitions. */
+/** Returns the restorable offsets of each of the topic's partitions, given the two restore points around the time. */
 export function sourcesOf(
   { topicId, name: topic, partitionCount }: TopicImage,
   { before, after, timeMs }: ChosenPoints,
@@ -53,8 +56,9 @@ export async function withCopies(
 }
 
 /**
- * Leaves out the records that a retention in the request would delete at once. With `retention.ms=86400000`, for example,
- * only about the last day is restored. The topic's own retention does not count, so by default nothing is left out.
+ * If the request sets a retention, leaves out the records that it would delete at once. With `retention.ms=86400000`,
+ * for example, only about the last day is restored. The topic's own retention does not count, so by default nothing is
+ * left out.
  */
 export async function withinRetention(
   topics: readonly TopicDraft[],
@@ -86,7 +90,7 @@ export async function withinRetention(
   return topics.map((topic) => ({ ...topic, ranges: byTopic.get(topic.source.topicId) ?? [] }));
 }
 
-/** Returns the ranges whose remote logs the restored topics read in place, until they have copied them. */
+/** Returns the ranges to borrow. The restored topics read those remote logs in place until they have copied them. */
 export async function chooseBorrowed(
   topics: readonly TopicDraft[],
   { own, image, localBytesMax = 0 }: PlannerOptions,

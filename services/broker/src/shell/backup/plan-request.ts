@@ -11,15 +11,15 @@ export interface RestoreRequest {
   readonly topic: string;
   readonly newName: string;
   readonly timeMs: number | undefined;
-  /** With 0, the planner chooses the replication factor. */
+  /** The replication factor of the restored topics, or 0 to let the planner choose. */
   readonly replicationFactor: number;
   readonly config: ReadonlyMap<string, string>;
 }
 
 export interface PlannerOptions extends Stores {
   /**
-   * If the remote logs have at most this many bytes in total, they are restored to the disks instead of being borrowed.
-   * A cluster whose own store is failing sets it, because that store may never accept the copies. The default is 0.
+   * The total size up to which remote logs are restored to the disks, instead of being borrowed (read in place). A
+   * cluster whose own store is failing sets it, because that store may never accept the copies. The default is 0.
    */
   readonly localBytesMax?: number;
   readonly image: MetadataImage;

@@ -17,7 +17,10 @@ import { DomainError } from '@fleetmq/shared';
 import { activeBrokers, listed, type RestoreRequest, type TopicDraft } from './plan-request.ts';
 import type { ChosenPoints } from './restore-points.ts';
 
-/** The request's settings override the topic's own, which override those that it inherited from its old cluster. */
+/**
+ * Returns a restored topic's settings. The request's settings take precedence, then the topic's own, and then its old
+ * cluster's defaults.
+ */
 export function settingsOf(
   topic: ArchiveTopic,
   request: RestoreRequest,
@@ -31,8 +34,9 @@ export function settingsOf(
   const wasLimited = topic.replicationFactor >= metadata.brokerCount;
   const wanted = wasLimited ? Math.max(3, topic.replicationFactor) : topic.replicationFactor;
   const replicationFactor = request.replicationFactor || Math.max(1, Math.min(wanted, activeBrokers(image)));
-  // If the old cluster's default retention was 30 days and this one's differs, for example, the topic gets 30 days as its own
-  // setting. A restore of the whole cluster needs that only for the defaults that are already set here, and adds the others.
+  // The old cluster's defaults become the topic's own settings where this cluster's differ, so that a default retention
+  // of 30 days, for example, still applies. A restore of the whole cluster does this only for defaults that are already
+  // set here, and restores the others as cluster settings.
   const inherited = Object.entries(metadata.clusterConfig).filter(([setting, value]) => {
     const here = image.cluster.config.get(setting);
     if (setting === 'cleanup.policy' && isTiered(own)) return false;
@@ -56,8 +60,9 @@ export function settingsOf(
 }
 
 /**
- * Returns whether a `compact,delete` topic expired whole segments, and not single records, in its old cluster. Backups by
- * older releases do not record that, but a backup without an identity was written below level 14, where it always did.
+ * Returns whether a `compact,delete` topic expired whole segments, and not single records, in its old cluster. Backups
+ * by older releases do not record that. However, a backup without an identity was written below `metadata.version` 14,
+ * where such topics always expired whole segments.
  */
 function predatesRecordExpiry(
   config: TopicImage['config'],
@@ -78,8 +83,8 @@ export function clusterEntriesOf(
   const { kept = [], security = [] } = Object.groupBy(metadata.security, (entry) =>
     image.security.has(securityKey(securityEntryFromProto(entry))) ? 'kept' : 'security',
   );
-  // The levels are checked now, because rules are restored in several requests. If the controllers refused a later one,
-  // an allow rule could be left without the deny rule that restricts it.
+  // The required `metadata.version` is checked now, because rules are restored in several requests. If the controllers
+  // refused a later one, an allow rule could be left without the deny rule that restricts it.
   if (security.some(({ entry }) => entry.case === 'partitionAcl'))
     requireLevel(image.cluster.features, partitionAclsLevel);
   const rules = security.map(securityEntryFromProto).filter((entry) => entry.kind === 'acl');

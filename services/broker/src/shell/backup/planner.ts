@@ -40,8 +40,8 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
   );
   const problems = new Problems();
   const reader = { ...backup, signal };
-  // Below this level, a broker of an older release may take over the restore. It would ignore a queue's state that the
-  // plan only refers to, so the plan must hold every state itself.
+  // Below this `metadata.version`, a broker of an older release may take over the restore. It would not follow a
+  // reference to a queue's state in the backup, so the plan itself must hold every queue's state.
   const mayStore = hasLevel(image.cluster.features, jobUpdatesLevel);
   const queues = new QueueStates(mayStore ? plannedQueueBytesMax : Number.POSITIVE_INFINITY);
   const { cut, completedCount, groups } = await findCut(sources, points.timeMs, problems, queues, reader);
@@ -55,7 +55,8 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
       const ranges = (byTopic.get(source.topicId) ?? [])
         .map(({ range }) => ({ ...range, endOffset: cut.offsetOf(keyOf(range)) }))
         .filter(({ endOffset }) => endOffset > 0);
-      // A topic that only the later point has is left out of a whole cluster, unless it has records from before the time.
+      // A whole-cluster restore leaves out a topic created between the points, unless it has records from before the
+      // requested time.
       if (source.internal || (points.newTopics.includes(topic) && ranges.length === 0 && isWhole)) return [];
       return [
         { source, ranges, name: request.newName || source.name, ...settingsOf(topic, request, points, image, notes) },

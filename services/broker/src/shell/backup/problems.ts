@@ -1,4 +1,4 @@
-/** Converts what is missing from a backup to the messages of responses. */
+/** Converts `Problem`s, which say which offsets a backup lacks, to the `BackupProblem` messages in RPC responses. */
 import { type BackupProblem, BackupProblemSchema } from '@fleetmq/gen/client/backup';
 import { type Problem, ProblemSet } from '../../domain/backup/problem-set.ts';
 import { fromPlain } from '../../wire/backup/numbers.ts';

@@ -23,7 +23,7 @@ interface FoundQueue {
   isLarge: boolean;
 }
 
-/** A queue's state is stored in the plan itself unless it grows beyond this size. */
+/** The largest queue state that is stored in the plan itself. */
 export const plannedQueueBytesMax = 4 * 1_048_576;
 
 export class QueueStates {
@@ -35,7 +35,10 @@ export class QueueStates {
     this.#bytesMax = bytesMax;
   }
 
-  /** Takes the state records in the order of their log. A queue that has once been large stays large, even if it shrinks. */
+  /**
+   * Applies one record of a queue's state. Records must come in log order. A queue that has once been large stays
+   * large, even if it shrinks.
+   */
   apply(record: QueueRecord, offset: number, range: Range): void {
     const { topicId, slot, value } = record;
     const queue = this.#queues.get(topicId) ?? {

@@ -1,8 +1,8 @@
 /**
- * Finds the objects of remote logs that nothing can read any longer. Such an object may be the only copy of its
- * records, so this relies only on facts that remain true however outdated this broker's metadata is: the start of a
- * remote log never decreases, and a deleted topic never returns. For example, an object that ends at offset 500 expires
- * once the log starts at 500 or later in both the metadata and the oldest kept point.
+ * Finds the expired objects of remote logs, which hold the old records of tiered partitions. Such an object may be the
+ * only copy of its records, so this file relies on just two facts, which are true even if this broker's metadata is
+ * outdated: the start of a remote log never decreases, and a deleted topic never returns. For example, an object that
+ * ends at offset 500 expires once the log starts at 500 or later in both the metadata and the oldest kept point.
  *
  * These facts say nothing about a copy of the cluster that shares the store, so `isAllowed` checks for one.
  */
@@ -17,8 +17,9 @@ import { borrowedBy, borrowedByPoints, lentStarts } from './borrowed-logs.ts';
 export interface RemoteReferences {
   /** The cluster's metadata, which must have been taken before the points were listed. */
   readonly live: Pick<MetadataSnapshotImage, 'version' | 'partitions'>;
-  /** Returns whether remote logs may expire. It is called after they were listed, and only if the store has any. */
+  /** Returns whether remote logs may expire. It is called after listing them, and only if the store has any. */
   readonly isAllowed: () => Promise<boolean>;
+  /** The oldest restore points that remain in the store. */
   readonly oldest: readonly Point[];
   readonly newest: PointName;
   /** The kept points, oldest first. A restored topic in one of them may borrow the objects of another topic. */

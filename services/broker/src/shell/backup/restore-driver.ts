@@ -37,7 +37,7 @@ export interface RestoreDriverOptions extends CoordinatorStateOptions {
   readonly identity: Pick<Identity, 'recordOrigin'>;
   readonly calls: ControllerCalls;
   readonly logger: Logger;
-  /** Resolves once a complete restore point has the cluster's current state, or with the reason why none does. */
+  /** Waits for a complete restore point of the cluster's current state. On failure, it resolves with the reason. */
   readonly backUp?: () => Promise<string | undefined>;
   /** Returns the backup that a plan restores. */
   readonly archiveOf: (plan: RestorePlan) => Archive;
@@ -78,9 +78,9 @@ export class RestoreDriver {
     }
   }
 
-  /** Performs actions until the machine ends the round. Rejects with the error of an action that fails. */
-  async runRound(signal: AbortSignal): Promise<void> {
-    let event: RestoreEvent = { kind: 'round-started' };
+  /** Performs actions until the machine ends the cycle. Rejects with the error of an action that fails. */
+  async runCycle(signal: AbortSignal): Promise<void> {
+    let event: RestoreEvent = { kind: 'cycle-started' };
     for (;;) {
       const next = this.machine.step(event, this.#view());
       if (next.kind === 'finished') this.#logFinished();

@@ -1,8 +1,10 @@
 /**
- * One pass of a leader over its unfinished partitions. It reads their frames from the backup, starting at each log's end,
- * and appends them. A partition whose step fails is left for the next pass, and does not hold up the others.
+ * One pass of a leader over its unfinished partitions. It reads their frames (stored record batches) from the backup,
+ * starting at each log's end, and appends them. A partition whose step fails is left for the next pass, and does not
+ * hold up the others.
  *
- * A pass never skips offsets that the backup has lost, unless the restore is partial.
+ * A pass skips offsets that the backup has lost only if the restore is partial. It fills them with a gap, which is a
+ * frame without records.
  */
 import type { RemoteLog } from '@fleetmq/metadata';
 import { FrameCursor } from '@fleetmq/record';
@@ -23,13 +25,19 @@ export interface PassTiering {
   borrow(replica: Replica, borrowed: RemoteLog): Promise<void>;
 }
 
-/** The offsets to append. If the partition borrows a remote log, that has the earlier offsets. */
+/**
+ * The offsets to append. If the partition borrows a remote log (reads it in place), the earlier offsets are in
+ * `borrowed`.
+ */
 export type PlannedRange = Range & { readonly borrowed?: RemoteLog };
 
 export interface PassOptions extends Omit<FillerOptions, 'onAppended'> {
   readonly archive: Archive;
   readonly producerIdShift: bigint;
-  /** The transactions that the restore commits if they are still open at the end, by their shifted IDs. */
+  /**
+   * The transactions to commit if they are still open at the end. Their keys use the shifted producer IDs (see
+   * `restamp.ts`).
+   */
   readonly committed: ReadonlySet<string>;
   readonly headroom: Pick<DiskHeadroom, 'admit' | 'freeBytes'>;
   readonly tiering: () => PassTiering;
@@ -118,7 +126,10 @@ export class RestorePass {
     }
   }
 
-  /** If the log ends at 0 and the first frame starts at 500, for example, a gap takes the offsets in between. */
+  /**
+   * Appends the frames, after a gap if one is needed. For example, if the log ends at 0 and the first frame starts at
+   * 500, a gap fills offsets 0 to 499.
+   */
   #copy(filler: PartitionFiller, frames: Uint8Array): void {
     const { producerIdShift, checksum } = this.#options;
     const first = new FrameCursor(frames);
@@ -147,13 +158,16 @@ export class RestorePass {
     filler.endTransactions((transaction) => this.#options.committed.has(transaction));
   }
 
-  /** Every log starts at 0, so the offsets before the first record were filled with a gap. This deletes that gap. */
+  /** Deletes the gap before the first restored record. That gap exists because every new log starts at offset 0. */
   async #moveStart({ filler: { replica }, range }: Target): Promise<void> {
     if (replica.state.highWatermark < range.startOffset) return;
     await this.#options.tiering().deleteBefore(replica, range.borrowed?.startOffset ?? range.startOffset);
   }
 
-  /** A tiered topic may be larger than the disks, so it is filled only as fast as its old records move to the store. */
+  /**
+   * Waits for tiered partitions to move their old records to the store. Such a topic may be larger than the disks, so
+   * it must not be filled any faster.
+   */
   async #offload(tiered: readonly Replica[]): Promise<void> {
     const { window, tiering, replicas, headroom } = this.#options;
     this.#grown.clear();
@@ -167,7 +181,8 @@ export class RestorePass {
     };
     await Promise.all(tiered.map((replica) => tiering().catchUp(replica).catch(onFailure)));
     if (failures.length === 0) return;
-    // A full or read-only store stops the restore only once it has used half of the space that was free without it.
+    // A full or read-only store stops the restore only once the restored logs take up more disk space than is still
+    // free.
     const restoredBytes = replicas().reduce((sum, { log }) => sum + (log?.sizeBytes ?? 0), 0);
     if (restoredBytes > headroom.freeBytes) throw failures[0];
   }

@@ -1,6 +1,7 @@
 /**
- * Stores the plan of each restore and the record of its finished steps. They go to the disks of all brokers in service.
- * Below `metadata.version` 14, which introduced those files, they go to the cluster's own backup store instead.
+ * Stores the plan of each restore and the record of its finished steps. They are written to this broker's disk and
+ * copied to the other brokers in service. A failed copy is only logged, so a later coordinator may find an outdated
+ * record. Below `metadata.version` 14, which introduced those files, they go to the cluster's own backup store instead.
  */
 import { create, type DescMessage, type MessageShape } from '@bufbuild/protobuf';
 import {
@@ -14,6 +15,7 @@ import { timeOfRestore } from '../../domain/backup/names.ts';
 import { openEnvelope } from '../../wire/backup/envelope.ts';
 import type { Archive } from '../store/archive.ts';
 import type { BrokerFiles } from './broker-files.ts';
+import { withAllSkips } from './record-merge.ts';
 
 export class RestorePlans {
   readonly #files: BrokerFiles;
@@ -44,15 +46,16 @@ export class RestorePlans {
   }
 
   /**
-   * Returns the plan and the highest revision of the record that a broker in service has. That record is outdated if, for
-   * example, only a broker that is now down stored the last revision. Rejects like `readPlan`.
+   * Returns the plan, and the newest record on any broker in service. That record is outdated if, for example, only a
+   * broker that is now down stored the last revision. Rejects like `readPlan`.
    */
   async read(restoreId: string, signal: AbortSignal): Promise<{ plan: RestorePlan; record: RestoreRecord }> {
     const { plan, isInStore } = await this.readPlan(restoreId, signal);
     const name = `${restoreId}.record`;
-    let [record] = (await this.#files.readAll(RestoreRecordSchema, name)).sort((a, b) => b.revision - a.revision);
+    const copies = await this.#files.readAll(RestoreRecordSchema, name);
+    let [record] = copies.toSorted((a, b) => b.revision - a.revision);
     if (isInStore) record ??= await this.#readStored(RestoreRecordSchema, name, signal);
-    return { plan, record: record ?? create(RestoreRecordSchema) };
+    return { plan, record: withAllSkips(record ?? create(RestoreRecordSchema), copies) };
   }
 
   async #write<Schema extends DescMessage>(

@@ -15,17 +15,23 @@ export interface ChosenPoints {
   readonly after: Point;
   /** The time at which the records are cut off. It is Infinity if the restore takes everything up to `after`. */
   readonly timeMs: number;
-  /** The metadata of the last point at or before that time. */
+  /** The metadata of the last point at or before `timeMs`. */
   readonly metadata: ArchiveMetadata;
-  /** The topics that were created between the two points. One that has records from before the time existed by then. */
+  /**
+   * The topics that were created between the two points. If such a topic has records from before `timeMs`, it already
+   * existed at that time.
+   */
   readonly newTopics: readonly ArchiveTopic[];
-  /** Whether the metadata changed between the points. The backup does not say when, so the restore may lack earlier changes. */
+  /**
+   * Whether the metadata changed between the points. The backup does not say when, so the restore may lack a change
+   * made before `timeMs`.
+   */
   readonly hasLaterChanges: boolean;
 }
 
 /**
- * An empty `topic` means the whole cluster. If the topic had been deleted by the requested time, this chooses the last point
- * that still had it. Remarks for the operator are added to `notes`.
+ * Chooses the points for one topic, or for the whole cluster if `topic` is empty. If the topic had been deleted by the
+ * requested time, this chooses the last point that still had it. Remarks for the operator are added to `notes`.
  */
 export async function choosePoints(
   backup: ClusterBackup,
@@ -78,7 +84,10 @@ async function load(
   wantedMs: number | undefined,
   signal: AbortSignal,
 ): Promise<ChosenPoints> {
-  /** Adds an earlier time to the error for a corrupt object. `usable` says which points do not need that object. */
+  /**
+   * Extends the error for a corrupt object with an earlier time to restore to. `usable` selects the points that do not
+   * need that object.
+   */
   const advise =
     (usable: (point: PointName) => boolean) =>
     (error: unknown): never => {

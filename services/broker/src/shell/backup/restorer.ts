@@ -2,7 +2,8 @@
  * A broker's part in one restore. It answers the coordinator's polls with the progress of the partitions that it leads,
  * and starts a `RestorePass` over those that are unfinished. It stores nothing, because a partition's log is its progress.
  *
- * Passes start only in response to polls, so without a coordinator the current pass ends and no other begins.
+ * A pass starts only in response to a poll. If the coordinator fails, the current pass runs to its end, and no other
+ * begins.
  */
 import type { RestorePlan } from '@fleetmq/gen/broker/archive';
 import type { MetadataImage, RemoteLog } from '@fleetmq/metadata';
@@ -28,7 +29,7 @@ export interface RestoreTiering extends PassTiering {
   readonly copies?: { of(replica: Replica): BorrowedCopy | undefined };
 }
 
-/** The part of `HistoryCopy`, which copies a partition's borrowed objects, that a poll uses. */
+/** The members of `HistoryCopy` that a poll uses. That class copies a partition's borrowed objects. */
 interface BorrowedCopy {
   readonly problem: string | undefined;
   poll(request: PollRequest): readonly Missing[];
@@ -64,17 +65,19 @@ export interface PartitionProgress {
   readonly done: boolean;
 }
 
-/** A closed partition that this broker leads. It has no range if the backup has no records for it. */
+/**
+ * A partition that is being restored and that this broker leads. It has no range if the backup has no records for it.
+ */
 interface LedPartition extends FillProgress {
   readonly replica: Replica;
   readonly range: PlannedRange | undefined;
 }
 
-/** The polls are far enough apart, so the next one may retry a failed pass. */
+/** A backoff of zero. The polls are far enough apart that the next one may retry a failed pass. */
 const noBackoff = { baseMs: 0, maxMs: 0 };
 
 export class Restorer {
-  /** The lost offsets that block this broker's partitions, or that it has skipped in a partial restore. */
+  /** The offsets that the backup has lost. They block their partitions, or in a partial restore have been skipped. */
   problems: Problems = new Problems();
   /** The failure that ended or interrupted the last pass, or an empty string. */
   retrying = '';
@@ -127,7 +130,7 @@ export class Restorer {
     }));
   }
 
-  /** Returns what holds up the copying of borrowed objects, which starts once the topics are open. */
+  /** Returns the problems and errors in copying borrowed objects. That copying starts once the topics are open. */
   pollCopies(request: PollRequest): { readonly problems: Problems; readonly retrying: string } {
     const { plan, tiering } = this.#options;
     const problems = new Problems();
@@ -222,7 +225,10 @@ export class Restorer {
   }
 }
 
-/** The plan names transactions by the producer IDs in the backup, whereas the restored logs have the shifted ones. */
+/**
+ * Returns the plan's committed transactions with shifted producer IDs. The plan has the backup's IDs, whereas the
+ * restored logs have the shifted ones.
+ */
 function committedTransactions({ committed, producerIdShift }: RestorePlan): Set<string> {
   return new Set(
     committed.map((transaction) => {

@@ -10,7 +10,7 @@ import { type GetRestoreResponseSchema, RestoreState } from '@fleetmq/gen/client
 import { backupRestoreIdOf } from '@fleetmq/metadata/internal';
 import { type Clock, type DomainError, isDomainError, silentLogger, type Timers } from '@fleetmq/shared';
 import { SupervisedTask } from '@fleetmq/shared/internal';
-import { restoreRoundMs } from '../../domain/backup/restore-machine.ts';
+import { restoreCycleMs } from '../../domain/backup/restore-machine.ts';
 import { borrowedOffsets } from '../../domain/tiering/borrowing.ts';
 import { problemMessage } from './problems.ts';
 import { RestoreDriver, type RestoreDriverOptions, viewOf } from './restore-driver.ts';
@@ -32,7 +32,10 @@ const states = {
 export class Restores {
   readonly #options: RestoresOptions;
   readonly #tasks = new Map<string, SupervisedTask>();
-  /** The driver of each task that has read its plan. Requests use it too, so that they see and affect its progress. */
+  /**
+   * Each task's driver, by restore ID, once the task has read its plan. Requests use it too, so that they see and
+   * affect its progress.
+   */
   readonly #drivers = new Map<string, RestoreDriver>();
 
   constructor(options: RestoresOptions) {
@@ -49,7 +52,7 @@ export class Restores {
     return (await this.#options.plans.readPlan(restoreId, signal)).plan;
   }
 
-  /** The IDs of the restores that still need the backup that they read. */
+  /** The IDs of the restores that still depend on their source backup. */
   get unfinished(): string[] {
     const borrowing = borrowedOffsets(this.#options.watch.image).keys();
     const backingUp = [...this.#drivers].flatMap(([restoreId, { machine }]) => (machine.needsBackup ? restoreId : []));
@@ -74,12 +77,12 @@ export class Restores {
       if (this.#tasks.has(restoreId)) continue;
       // The task would log every failure as a warning, so `#logFailure` logs them instead.
       const options = { name: `restore ${restoreId}`, clock, logger: silentLogger, backoff, signal };
-      const task: SupervisedTask = new SupervisedTask(options, () => this.#runRound(restoreId, task));
-      this.#tasks.set(restoreId, task.start({ timers, delayMs: restoreRoundMs, firstDelayMs: 0 }));
+      const task: SupervisedTask = new SupervisedTask(options, () => this.#runCycle(restoreId, task));
+      this.#tasks.set(restoreId, task.start({ timers, delayMs: restoreCycleMs, firstDelayMs: 0 }));
     }
   }
 
-  /** Resolves once the tasks that exist now have ended, because their restores have or because the broker is stopping. */
+  /** Waits for the current tasks to end. A task ends when its restore does, or when the broker stops. */
   async idle(): Promise<void> {
     for (const task of [...this.#tasks.values()]) {
       while (!task.isStopped) await task.nextRound();
@@ -110,25 +113,28 @@ export class Restores {
     };
   }
 
-  async #runRound(restoreId: string, task: SupervisedTask): Promise<void> {
+  async #runCycle(restoreId: string, task: SupervisedTask): Promise<void> {
     const { isCoordinator, signal } = this.#options;
     if (!isCoordinator() || !this.unfinished.includes(restoreId)) {
       this.#tasks.delete(restoreId);
       this.#drivers.delete(restoreId);
-      // Stopping waits for this round, so the round must not wait for it.
+      // `stop` waits for this cycle to end, so awaiting it here would deadlock.
       void task.stop();
       return;
     }
     try {
       const driver = await this.#driverOf(restoreId, signal);
-      await driver.runRound(signal);
+      await driver.runCycle(signal);
     } catch (error) {
       if (isDomainError(error) && error.message !== task.problem && !signal.aborted) this.#logFailure(error);
       throw error;
     }
   }
 
-  /** A restore that has no task is read again for every request, because another coordinator may have changed its record. */
+  /**
+   * Returns the restore's driver. Without a running task, the driver is rebuilt for every request, because another
+   * coordinator may have changed the restore's record.
+   */
   async #driverOf(restoreId: string, signal: AbortSignal): Promise<RestoreDriver> {
     const known = this.#drivers.get(restoreId);
     if (known !== undefined) return known;
@@ -139,7 +145,10 @@ export class Restores {
     return driver;
   }
 
-  /** NOT_AVAILABLE is expected, for example for a moment after the restore has created the groups' internal topic. */
+  /**
+   * Logs a failed cycle. NOT_AVAILABLE is only logged as information, because it is expected, for example just after
+   * the restore has created the groups' internal topic.
+   */
   #logFailure({ code, message }: DomainError): void {
     const level = code === 'NOT_AVAILABLE' ? 'info' : 'warn';
     this.#options.logger[level]({ reason: message }, 'a restore step failed and will be retried');

@@ -1,7 +1,7 @@
 /**
- * Removes the oldest objects from a restore, if the retention that was requested for it would delete their records
- * anyway. For example, a restore with a retention of one day does not download last month's chunks. It decides by the
- * objects' names alone, and keeps an object unless all of its records have expired.
+ * Leaves the oldest objects out of a restore if the requested retention would delete their records anyway. For example,
+ * a restore with a retention of one day does not download last month's chunks. It decides by the objects' names alone,
+ * and keeps an object unless all of its records have expired.
  */
 import type { RemoteLog } from '@fleetmq/metadata';
 import { mapConcurrently } from '@fleetmq/shared/internal';
@@ -41,7 +41,8 @@ async function retained(
   { bytes, oldestMs }: Retention,
   reader: ReaderOptions,
 ): Promise<Range> {
-  // A chunk's records were all appended before the next round began, so they have expired if a later round has.
+  // A chunk's records were all appended before the next backup round began. They have therefore expired if any later
+  // round began before `oldestMs`.
   const expiredRound = reader.history.points.findLast(({ timeMs }) => timeMs < oldestMs)?.round ?? 0;
   let laterBytes = 0;
   for (const { chunk, startOffset, endOffset } of spansOf(withoutRemote(range), chunks).toReversed()) {

@@ -34,7 +34,7 @@ interface Round {
 }
 
 const readTimeoutMs = 2_000;
-/** An upload call may take this long in addition to the interval, so that a slow store can accept its last objects. */
+/** The timeout of an upload call, on top of `backup.interval-ms`. It lets a slow store accept the last objects. */
 const uploadTimeoutMs = 300_000;
 
 /**
@@ -121,9 +121,9 @@ export async function uploadAll(
 }
 
 /**
- * Returns for each broker the offsets up to which its replicas may delete and compact records. That is the end of the
- * chunks in the newest point, so replicas only remove what a point in the store covers. A partition is left out, and
- * may remove nothing, while its new series is not in a point yet or a base is being uploaded.
+ * Returns, by broker ID, the offset up to which each replica may delete and compact records. That is the end of the
+ * chunks in the newest point, so replicas only remove what a point in the store covers. A partition is left out while
+ * its new series is in no point yet, or while a base is being uploaded. Its replicas then remove nothing.
  */
 function archivedOffsets({ point, positions }: Term, { partitions }: MetadataSnapshotImage) {
   const byBroker = new Map<number, { topicId: string; partition: number; offset: bigint }[]>();

@@ -35,22 +35,22 @@ export interface RoundsOptions extends RoundCallOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly retentionMs: number;
-  /** Receives the time before which everything that was committed is in the store. */
+  /** Receives the backup time. Everything that was committed before that time is in the store. */
   readonly onBackupTime: (timeMs: number) => void;
 }
 
-/** A round that was interrupted has neither `lagging` nor `unsaved`. */
+/** The result of a round. An interrupted round has neither `lagging` nor `unsaved`. */
 export interface RoundResult {
   readonly outcome: Outcome;
   readonly change: Change;
   /** The partitions that the round did not upload completely. */
   readonly lagging?: readonly Problem[];
-  /** The brokers that lead a partition with records that the newest point may lack. */
+  /** The IDs of the leaders whose records may not all be in the newest point. */
   readonly unsaved?: ReadonlySet<number>;
 }
 
 interface Plan extends RoundPlan {
-  /** The wall-clock time before the first reading, which becomes the time of the point. */
+  /** The wall-clock time just before the watermarks were first read. It becomes the time of the point. */
   readonly timeMs: number;
   readonly snapshot: MetadataSnapshotImage;
   readonly origin: ArchiveOrigin | undefined;
@@ -79,7 +79,10 @@ export class Rounds {
     this.#wall = new BoundedWall(options.clock);
   }
 
-  /** Runs one round for callers with these demands. A failure is part of the result, so only a bug makes it reject. */
+  /**
+   * Runs one round that satisfies the `demands` of the waiting callers. A failure is part of the result, so only a bug
+   * makes it reject.
+   */
   async run(demands: readonly Demand[] = []): Promise<RoundResult> {
     const { clock, watch } = this.#options;
     let event: Event = { kind: 'started', demands, brokerCount: watch.image.brokers().length };
@@ -161,7 +164,10 @@ export class Rounds {
     return { kind: 'watermarks-read', plan: { timeMs, snapshot, origin, tasks, hasBacklog } };
   }
 
-  /** The leaders are called even without a backlog, because the call also tells each replica how much it may delete. */
+  /**
+   * Has the leaders upload. They are called even without a backlog, because the call also tells each replica how much
+   * it may delete.
+   */
   async #upload({ plan, isForced, mayUseStore }: Action<'upload'>): Promise<Event> {
     const { watch, localId, identity, retentionMs } = this.#options;
     const { timeMs, snapshot, origin, tasks } = plan;

@@ -1,7 +1,7 @@
 /**
- * Implements `backup.restore-on-start`. Before a single server opens its port, it takes the lease on its backup name, and
- * restores the backup of the server that last served under that name, unless its own disk is at least as new. Other backups
- * in the store, such as that of a restore drill, are ignored.
+ * Implements `backup.restore-on-start`. Before a single-node server opens its port, it takes the lease on its
+ * `backup.name`. It then restores the backup of the last server that used that name, unless its own disk is at least as
+ * new. It ignores other backups in the store, such as one left by a drill (a test restore).
  *
  * The server refuses to start in three cases: it would start empty without `backup.start-empty`, the backup lacks records,
  * or another server has served since this disk was last used.
@@ -51,7 +51,10 @@ export interface SelfRestoreOptions {
 const pollMs = 100;
 const progressMs = 5_000;
 const stallMs = 10 * 60_000;
-/** Backup rounds fail until the partitions' logs have opened, and this many leave enough time for that. */
+/**
+ * The number of failed backup rounds to tolerate. Rounds fail until the partitions' logs have opened, so this must
+ * leave enough time for that.
+ */
 const failedRoundsMax = 12;
 const byHand = 'start without backup.restore-on-start, run "fleetmq backup restore", and then set it again';
 
@@ -109,7 +112,10 @@ async function findSource(options: SelfRestoreOptions): Promise<ClusterBackup | 
   throw new DomainError('BACKUP_NOT_FOUND', text);
 }
 
-/** No server has claimed the name yet, so this looks for the backup of one that ran without `backup.restore-on-start`. */
+/**
+ * Looks for the backup of a server that ran without `backup.restore-on-start`. It is used while no claim on the name
+ * has reached `serving`.
+ */
 async function findUnclaimed({
   backup,
   name,
@@ -201,7 +207,7 @@ async function waitUntilOpen(
 }
 
 /**
- * Waits for a complete restore point of the disk, and returns false if there is none because a partition stays offline.
+ * Waits until the disk's data is in a complete restore point. Returns false if an offline partition prevents that.
  * Rejects if the store fails, or if it has newer data than the disk.
  */
 async function backUp({ backup, timers, logger, signal }: SelfRestoreOptions): Promise<boolean> {

@@ -32,19 +32,18 @@ export interface TermOptions {
   readonly archive: Archive;
   readonly localId: number;
   readonly metadataVersion: number;
-  /**
-   * The number of this broker's previous term, or 0. Using that number again would also reuse the names of its objects.
-   */
+  /** The number of this broker's previous term, or 0. The new term must not reuse it, or object names would collide. */
   readonly previousTerm: number;
   readonly continuity: Continuity;
-  /** Whether an administrator has said to continue the backup, whatever the store holds. */
+  /** Whether an administrator has overridden a hold, so that the term begins whatever the store has. */
   readonly isForced: boolean;
   readonly logger: Logger;
 }
 
 /**
- * A term's number is a multiple of this prime plus the broker's ID modulo the prime. For example, if brokers 1 and 2
- * begin a term at the same time, they choose 998 and 999, so they never write objects with the same name.
+ * The spacing of term numbers. A term's number is a multiple of this prime, plus the broker's ID modulo the prime. For
+ * example, if brokers 1 and 2 begin a term at the same time, they choose 997 + 1 and 997 + 2, so their objects never
+ * have the same name.
  */
 const termStride = 997;
 
@@ -60,19 +59,24 @@ export class Term {
   readonly startedMs: number | undefined;
   readonly #options: TermOptions;
   readonly #parent: PointName | undefined;
-  /** The newest point that the store is expected to have. It is later than `#published` if it could not be read. */
+  /**
+   * The newest point that the store is expected to have. If that point is unreadable, `#published` is an earlier one.
+   */
   #newest: PointName | undefined;
   /** The last point that this term tried to write. It may be in the store even if the write seemed to fail. */
   #attempted: PointName | undefined;
   #published: Published | undefined;
   #round: number;
   /**
-   * Whether the next point must start a new edition even if the metadata is the same, as it must after a series has
-   * ended.
+   * Whether the next point must start a new edition (write its own metadata object) even if the metadata is unchanged.
+   * That is needed after a series has ended, for example.
    */
   #hasBreak = false;
   #damaged: readonly Range[] = [];
-  /** `repair` sets this and not `#hasBreak`, because it may be called during a `publish`, which clears `#hasBreak`. */
+  /**
+   * Whether `repair` has requested a new edition. It cannot set `#hasBreak` directly, because a concurrent `publish`
+   * would clear that.
+   */
   #needsEdition = false;
 
   private constructor(options: TermOptions, { newest, points }: History, published: Published | undefined) {
@@ -93,7 +97,7 @@ export class Term {
 
   /**
    * Begins a term from the newest point that can be read. It rejects with BackupHeld if the cluster must not continue
-   * it.
+   * from that point.
    */
   static async begin(options: TermOptions, signal: AbortSignal): Promise<Term> {
     const { archive, continuity, isForced, logger } = options;
@@ -139,8 +143,7 @@ export class Term {
   }
 
   /**
-   * Returns the positions from which the next round continues, without those of the series that are known to be
-   * damaged.
+   * Returns the positions from which the next round continues. It leaves out any series that is known to be damaged.
    */
   intactPositions(): ReadonlyMap<string, Position> {
     this.#hasBreak ||= this.#needsEdition;
@@ -177,8 +180,8 @@ export class Term {
       return false;
     }
     this.#newest = listed;
-    // A deposed coordinator's late announcement may have overwritten this term's. The other brokers would then refuse
-    // to upload, and to copy borrowed objects, so the term is announced again while either is unfinished.
+    // A deposed coordinator's late write may have overwritten the `term` object. The other brokers would then refuse to
+    // upload or to copy borrowed objects, so it is written again while any such work remains.
     const isUploading = ({ behindSinceMs, remote }: Position): boolean =>
       behindSinceMs !== 0 || borrowedSpans(remote).length > 0;
     if ([...this.positions.values()].some(isUploading)) await this.#announce(signal);
@@ -204,8 +207,8 @@ export class Term {
   }
 
   /**
-   * Returns the metadata for the next point. It lists a deleted topic until the last point with it is older than
-   * `oldestMs`.
+   * Returns the metadata for the next point. A deleted topic stays listed until the last point that has its records is
+   * older than `oldestMs`.
    */
   nextMetadata(
     snapshot: MetadataSnapshotImage,
@@ -219,8 +222,8 @@ export class Term {
   /** Returns whether the point of the latest round would have the same content as the last point. */
   repeats(metadata: ArchiveMetadata, isComplete: boolean): boolean {
     const last = this.point?.positions;
-    // A point that this broker ID wrote in another term counts too. Otherwise, two idle copies of a cluster would keep
-    // replacing each other's points.
+    // The last point may be from another term, provided that a broker with this ID wrote it. Otherwise, two idle copies
+    // of a cluster would keep replacing each other's points.
     const term = this.point?.coordinatorId === this.#options.localId ? this.point.term : this.term;
     if (this.#sameEdition(metadata, isComplete, term) === undefined || last?.size !== this.positions.size) return false;
     return [...this.positions].every(([key, position]) => equalValues(position, last.get(key)));
@@ -244,7 +247,8 @@ export class Term {
     // relies on editions never decreasing.
     this.#hasBreak ||= !isSame;
     if (!isSame) await archive.write(ArchiveMetadataSchema, archive.metadataKey(name), metadata, signal);
-    // The first point of a forced term drops the earlier disk editions, which belong to the history that it replaces.
+    // After an overridden hold, the first point drops the earlier list of each disk's edition, because that list
+    // belongs to the replaced history.
     const isReplacing = this.#options.isForced && this.point === this.#parent;
     const noted = await continuity.witness(name, isReplacing ? [] : (this.point?.diskEditions ?? []));
     const message = {
@@ -289,7 +293,7 @@ export class Term {
   }
 }
 
-/** Returns the number of offsets that a point would restore of each topic, by topic ID. */
+/** Returns how many offsets of each topic a point would restore, by topic ID. */
 export function offsetCounts({ positions }: Point): Map<string, number> {
   const counts = new Map<string, number>();
   for (const position of positions.values()) {

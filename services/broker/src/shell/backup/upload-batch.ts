@@ -1,7 +1,7 @@
 /**
- * Writes the objects of one broker in one round. Each full chunk is an object of its own, and the remaining frames of
- * all partitions share a tail. The number of requests therefore depends on the bytes, and not on the partitions: if
- * 1,000 partitions have one small record each, the round writes a single tail.
+ * Writes the objects of one broker in one round. Each full chunk is an object of its own, and the remaining frames
+ * (stored record batches) of all partitions share one object, the tail. The number of requests therefore depends on the
+ * bytes, and not on the partitions: if 1,000 partitions have one small record each, the round writes a single tail.
  *
  * A partition's position advances only after the object with its frames has been stored.
  */
@@ -145,7 +145,10 @@ export class UploadBatch {
     if (this.#tailBytes >= this.#options.objectBytes) await this.flushTail();
   }
 
-  /** Writes the runs as one chunk. It writes nothing and returns undefined if all their records have been deleted. */
+  /**
+   * Writes the runs, which are consecutive frames read from the log, as one chunk. It writes nothing and returns
+   * undefined if all their records have been deleted.
+   */
   async #writeChunk(...runs: Run[]): Promise<Uploaded | undefined> {
     const { archive, stamp, signal } = this.#options;
     const parts = runs.flatMap((run) => run.parts);
@@ -161,7 +164,10 @@ export class UploadBatch {
   }
 }
 
-/** Frees the memory of a run that has been uploaded, and returns its summary. The run must not be empty. */
+/**
+ * Frees the memory of an uploaded run of frames, and returns its end offset, size and last checksum. The run must not
+ * be empty.
+ */
 function release({ parts, leases, bytes }: Run): Uploaded {
   const last = parts.at(-1);
   assert(last !== undefined, 'the backup uploaded a run without frames');

@@ -1,6 +1,7 @@
 /**
- * Performs a leader's part in a round of the backup. It uploads committed frames from the position that the coordinator
- * sends, and returns the new position. It keeps no state that would be missed after a restart.
+ * Performs a leader's part in a round of the backup. It uploads committed frames (stored record batches) from the
+ * position that the coordinator sends, and returns the new position. It keeps no state that would be missed after a
+ * restart.
  *
  * It rejects a target above its high watermark, so it uploads only committed frames, and a deposed leader's upload is
  * harmless. It holds at most one chunk per worker and one tail in memory, and producers never wait for it.
@@ -34,9 +35,12 @@ export interface UploaderOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly limits: ChunkLimits;
-  /** The uploader starts no further object after this much time, so a large backlog is spread over several rounds. */
+  /** The time budget of one round. No object is started after it, so a large backlog is spread over several rounds. */
   readonly budgetMs: number;
-  /** The corresponding budget for uploading bases. It is shorter, because a point is complete without them. */
+  /**
+   * The time budget for uploading bases, which are compacted copies of logs. It is shorter, because a point is complete
+   * without them.
+   */
   readonly baseBudgetMs: number;
 }
 
@@ -56,7 +60,8 @@ const workers = 3;
 export class Uploader {
   readonly #options: UploaderOptions;
   /**
-   * For each log, this holds the token of the last upload, so that the log need not be compared again in every round.
+   * The token of each log's last upload (see `tokenOf`). While the token is unchanged, the log need not be compared
+   * with its backup again.
    */
   readonly #verified = new WeakMap<PartitionLog, string>();
   #archived = new WeakMap<Replica, number>();
@@ -121,7 +126,7 @@ export class Uploader {
         leaderEpoch,
         result,
       } = job;
-      // The remote log is read after the upload, so that it reaches at least the local log start that the position has.
+      // The remote log is looked up after the upload, so that it reaches at least to the position's `startOffset`.
       if (remote !== undefined) result.position = { ...result.position, remote };
       // The partition is complete without a new base, so a failure is recorded in a copy of the result and then
       // ignored.
@@ -201,8 +206,8 @@ export class Uploader {
 }
 
 /**
- * Returns a token for an upload. When it changes, as after a lost response, the log is compared with its position
- * again.
+ * Returns a token that identifies an upload's term, leader epoch and series. If the next upload has a different token,
+ * for example after a lost response, the log is compared with its backup again.
  */
 function tokenOf({ term }: Stamp, leaderEpoch: number, { series, nextBaseSeries }: Position): string {
   return `${term} ${leaderEpoch} ${series} ${nextBaseSeries}`;

@@ -36,7 +36,7 @@ export interface VerifyProgress {
 type Listed = Partial<ChunkName> & {
   readonly directory: Directory;
   readonly object: StoredObject;
-  /** The backup that holds an object of a remote log. If the object is borrowed, that may be in another store. */
+  /** For an object of a remote log, the backup that holds it. A borrowed object may be in another store. */
   readonly holder?: Archive;
 };
 
@@ -82,7 +82,10 @@ export async function* verifyBackup(backup: ClusterBackup, signal: AbortSignal):
   yield { ...totals, ...checked, problems: problems.filter((problem) => seen.add(problem)) };
 }
 
-/** Returns the newest point's ranges that cannot be read completely. It returns none if the point itself is unreadable. */
+/**
+ * Returns the newest point's ranges that have missing or corrupt objects. The result is empty if the point itself is
+ * unreadable.
+ */
 export async function damagedRanges(archive: Archive, signal: AbortSignal, checkOnly = false): Promise<Range[]> {
   const history = await archive.history(signal);
   const point = history.newest && (await archive.readPoint(history.newest, signal).catch(unreadable));

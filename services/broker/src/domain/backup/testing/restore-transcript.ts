@@ -5,9 +5,9 @@
  *
  *   plan topics=(a,b) [borrowed=N] [incomplete]   Plans a restore into an empty cluster.
  *   start [partial]                               Sends the operator's request.
- *   round [times=N] [until=ACTION] [fail=ACTION]  Runs a round, and prints its actions. `until` pauses the round once that
+ *   cycle [times=N] [until=ACTION] [fail=ACTION]  Runs a cycle, and prints its actions. `until` pauses the cycle once that
  *                                                 action has taken effect, and before the machine learns of it.
- *   continue                                      Continues a paused round.
+ *   continue                                      Continues a paused cycle, even if its coordinator has been replaced.
  *   replace [revision=N] [lag=N]                  Replaces the coordinator. The new one may find an older record, and may
  *                                                 not see the last N topics yet.
  *   log TOPIC [end=N] [committed=N] [leader=N] [lost=N] [borrowed=N]   Changes a partition. Leader 0 means none.
@@ -131,7 +131,7 @@ export class RestoreTranscript {
   #createCluster!: () => Cluster;
   #cluster!: Cluster;
   #machine!: RestoreMachine;
-  #paused: RestoreEvent | undefined;
+  #paused: { readonly machine: RestoreMachine; readonly event: RestoreEvent } | undefined;
 
   run({ name, args }: Command): string {
     const given = new Map(args.map(({ key, values }) => [key, values]));
@@ -140,11 +140,12 @@ export class RestoreTranscript {
     switch (name) {
       case 'start':
         return this.#start(given.has('partial'));
-      case 'round':
-        for (let count = Number(text('times') ?? 1); count > 1; count--) this.#round({ kind: 'round-started' });
-        return this.#round({ kind: 'round-started' }, text('until'), text('fail'));
+      case 'cycle':
+        for (let count = Number(text('times') ?? 1); count > 1; count--) this.#cycle({ kind: 'cycle-started' });
+        return this.#cycle({ kind: 'cycle-started' }, text('until'), text('fail'));
       case 'continue':
-        return this.#round(this.#paused as RestoreEvent);
+        assert.ok(this.#paused, 'no cycle is paused');
+        return this.#cycle(this.#paused.event, undefined, undefined, this.#paused.machine);
       case 'status':
         return this.#status();
       case 'replace-everywhere':
@@ -199,22 +200,22 @@ export class RestoreTranscript {
     }
   }
 
-  #round(first: RestoreEvent, until?: string, fail?: string): string {
+  #cycle(first: RestoreEvent, until?: string, fail?: string, machine = this.#machine): string {
     const lines: string[] = [];
     for (let event = first; lines.length < 20; ) {
-      const next = this.#machine.step(event, this.#cluster.view);
+      const next = machine.step(event, this.#cluster.view);
       if (next.kind === 'wait' || next.kind === 'finished' || next.kind === 'idle')
         return [...lines, `=> ${next.kind}`].join('\n');
       lines.push(format(next));
       if (next.kind === fail) {
-        this.#machine.apply({ kind: 'failed', reason: `${fail} failed` }, this.#cluster.view);
+        machine.apply({ kind: 'failed', reason: `${fail} failed` }, this.#cluster.view);
         return [...lines, '=> failed'].join('\n');
       }
-      event = this.#cluster.perform(next, this.#machine);
-      this.#paused = event;
+      event = this.#cluster.perform(next, machine);
+      if (next.kind === until) this.#paused = { machine, event };
       if (next.kind === until) return [...lines, '=> paused'].join('\n');
     }
-    assert.fail(`the round does not end: ${lines.join(', ')}`);
+    assert.fail(`the cycle does not end: ${lines.join(', ')}`);
   }
 
   #status(): string {
@@ -256,11 +257,11 @@ export class RestoreTranscript {
       machine.apply(cluster.perform(action, machine), cluster.view);
       kinds.push(action.kind);
     }
-    let event: RestoreEvent = { kind: 'round-started' };
+    let event: RestoreEvent = { kind: 'cycle-started' };
     for (let steps = 0; kinds.length < countMax && steps < 100; steps++) {
       const next = machine.step(event, cluster.view);
       if (next.kind === 'finished' || next.kind === 'idle') break;
-      event = next.kind === 'wait' ? { kind: 'round-started' } : cluster.perform(next, machine);
+      event = next.kind === 'wait' ? { kind: 'cycle-started' } : cluster.perform(next, machine);
       if (next.kind !== 'wait') kinds.push(next.kind);
       if (next.kind !== 'poll') continue;
       for (const topic of cluster.topics.values())
