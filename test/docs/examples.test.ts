@@ -45,6 +45,11 @@ test('the README example runs to its end, and its group resumes on a second run'
   assert.equal(await run(source), '1: one coffee\n');
 });
 
+test("the README's queue runs a job", async () => {
+  const [, { source, output }] = examplesOf('README.md');
+  assert.equal(await run(source), output);
+});
+
 for (const page of pages.filter((path) => path.startsWith('docs/using/'))) {
   for (const [index, { source, output }] of examplesOf(page).entries()) {
     test(`${page}, example ${index + 1}`, async () => {
