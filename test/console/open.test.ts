@@ -254,7 +254,7 @@ describe('the console of an open cluster', needsChromium, () => {
 
     const consumer = client.consumer({ group, topic: 'orders', value: codec.string });
     const running = consumer.run({ eachRecord: () => undefined });
-    await tab.seesRows('Members', columns(3), ['orders 0']);
+    await tab.seesRows('Members', columns(4), ['orders 0']);
     await tab.sees('Caught up');
     await tab.sees('Subscribes to orders');
     await tab.audit();
