@@ -4,10 +4,11 @@ import type { Suite } from '../suite.ts';
 import { fleetOf } from '../targets/fleet.ts';
 import { startSingleNode } from '../targets/single-node.ts';
 import { connections } from './connections.ts';
+import { importRate } from './import.ts';
 import { throughput } from './throughput.ts';
 
 export const kafkaSuite: Suite = {
   name: 'kafka',
   cases: [onCluster(startSingleNode, throughput)],
-  extraCases: [onCluster(fleetOf(1), connections)],
+  extraCases: [onCluster(fleetOf(1), connections), onCluster(startSingleNode, importRate)],
 };

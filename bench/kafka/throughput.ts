@@ -94,7 +94,7 @@ async function consume(tool: Tool, records: number): Promise<number> {
   return column('fetch.nMsg.sec');
 }
 
-async function runTool(name: string, args: readonly string[]): Promise<string> {
+export async function runTool(name: string, args: readonly string[]): Promise<string> {
   const flags = ['-Xmx512m', '-Duser.language=en', '-cp', join(await kafkaJars(), '*')];
   return (await promisify(execFile)('java', [...flags, `org.apache.kafka.tools.${name}`, ...args])).stdout;
 }

@@ -117,13 +117,21 @@ async function install(name: string, why: string): Promise<void> {
 }
 
 /** Returns the directory of Kafka's jars, for the version in pom.xml. */
-export async function kafkaJars(): Promise<string> {
+export function kafkaJars(): Promise<string> {
+  return jarsOf(join(here, 'kafka', 'pom.xml'), `kafka-${kafkaVersion()}`);
+}
+
+/** Returns the directory of MirrorMaker's jars, for the version that the conformance suites test. */
+export function mirrorMakerJars(): Promise<string> {
+  return jarsOf(join(here, '../../test/conformance/java/connect.pom.xml'), 'mirror-maker');
+}
+
+async function jarsOf(pom: string, name: string): Promise<string> {
   const java = await ask('java', ['-version']);
   const javaVersion = Number(/version "(\d+)/.exec(java)?.[1] ?? 0);
   if (javaVersion < 17) throw new NotAvailable(`Kafka needs Java 17, here is ${javaVersion}`);
-  const pom = join(here, 'kafka', 'pom.xml');
   const install = (folder: string): Promise<void> => provide('mvn', copyJarsArguments(pom, folder), folder, {});
-  return await installOnce(join(cache, `kafka-${kafkaVersion()}`), install, readFileSync(pom, 'utf8'));
+  return await installOnce(join(cache, name), install, readFileSync(pom, 'utf8'));
 }
 
 export function kafkaVersion(): string {
