@@ -1,4 +1,4 @@
-/** Follows the migration in "Coming from Kafka", with the page's own mm2.properties and a real Kafka as the source. */
+/** Follows "Coming from Kafka" from a real Kafka to FleetMQ and back, with the page's own mm2.properties. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,6 +10,7 @@ import { startKafka } from '../../../bench/peers/kafka.ts';
 import { jvmWait, smallJvm, startConnect } from '../java/java.ts';
 import type { Suite } from '../suite.ts';
 import { run } from '../tools.ts';
+import { checkWayBack } from '../way-back.ts';
 
 const page = new URL('../../../docs/using/coming-from-kafka.md', import.meta.url);
 const topic = 'orders';
@@ -31,8 +32,9 @@ const recordsOf = (partition: number, from: number, to: number) =>
 
 export const suite: Suite = {
   client: 'MirrorMaker 2 4.3.1',
-  covers: 'A topic, its settings and its group offsets, copied from Kafka 4.4.0',
-  async run({ directory, startCluster, check }) {
+  covers: 'A topic, its settings and its group offsets, copied from Kafka 4.4.0 and back',
+  async run(context) {
+    const { directory, startCluster, check } = context;
     await using stack = new AsyncDisposableStack();
     const { address, fleet } = await startCluster();
     const source = await startKafka(join(directory, 'kafka'), smallJvm, ['log.retention.hours=720']);
@@ -86,7 +88,7 @@ export const suite: Suite = {
     await commit('lagging', 60);
 
     await fleetmq('cluster alter -c retention.ms=30d -c max.message.bytes=3MiB');
-    const [, properties] = /```properties\n(.*?)```/s.exec(readFileSync(page, 'utf8'));
+    const [[, properties], [, wayBack]] = readFileSync(page, 'utf8').matchAll(/```properties\n(.*?)```/gs);
     const local = properties.replace('kafka:9092', source.address).replace('fleetmq:7600', address);
     const mirrorMaker = stack.use(await startConnect(directory, 'mirror.MirrorMaker', local));
 
@@ -166,5 +168,6 @@ export const suite: Suite = {
         String(offsets),
       );
     });
+    await checkWayBack(context, fleet, kafka, local + wayBack);
   },
 };
