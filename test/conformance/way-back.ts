@@ -100,8 +100,8 @@ export async function checkWayBack(
       const [, list] = /^config\.properties\.exclude = (.*)/m.exec(properties.replaceAll(/\\\n/g, ''));
       const excluded = new RegExp(`^(${list.split(/,\s*/).join('|')})$`);
       const described = await Promise.all(['profiles', 'emails'].map((name) => client.admin.describeTopic(name)));
-    const names = described.flatMap(({ config }) => config.map(({ name }) => name));
-    const unknown = names.filter((name) => !(name in settings) && !excluded.test(name));
+      const names = described.flatMap(({ config }) => config.map(({ name }) => name));
+      const unknown = names.filter((name) => !(name in settings) && !excluded.test(name));
       assert.deepEqual(unknown, []);
     },
   );

@@ -64,13 +64,13 @@ export const suite: Suite = {
     const kafka = await startBrokers(directory, stack);
 
     const stop = new AbortController();
-    const writers = runJava(directory, 'Import', ['write', directory, kafka.plain.join()], 'clients', { signal: stop.signal }).then(
-      ({ stderr, failure }) => {
-        writeFileSync(join(directory, 'writers.log'), stderr);
-        stop.abort();
-        return failure && `${failure}\n${stderr.slice(-4_000)}`;
-      },
-    );
+    const writers = runJava(directory, 'Import', ['write', directory, kafka.plain.join()], 'clients', {
+      signal: stop.signal,
+    }).then(({ stderr, failure }) => {
+      writeFileSync(join(directory, 'writers.log'), stderr);
+      stop.abort();
+      return failure && `${failure}\n${stderr.slice(-4_000)}`;
+    });
     stack.adopt(writers, () => {
       stop.abort();
       return writers;
