@@ -71,9 +71,9 @@ export const suite: Suite = {
       stop.abort();
       return failure && `${failure}\n${stderr.slice(-4_000)}`;
     });
-    stack.adopt(writers, () => {
+    stack.defer(async () => {
       stop.abort();
-      return writers;
+      await writers;
     });
     const isReady = () => existsSync(join(directory, 'ready'));
     await waitFor('the backlog', () => isReady() || stop.signal.aborted, { timeoutMs: 300_000, intervalMs: 200 });
