@@ -1,14 +1,15 @@
 /**
- * Generates the charts, and the marked blocks of docs/benchmarks.md and the README, from the JSON results, so that they
+ * Generates the charts, and the marked blocks of docs/benchmarks.md and the two READMEs, from the JSON results, so that they
  * cannot disagree. The rest of each page is left unchanged.
  */
 import { readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { obstaclesIn } from './destination.ts';
-import { cellsOf, formatFigures } from './figures.ts';
+import { formatFigures } from './figures.ts';
+import { formatHeadline } from './headline.ts';
 import { formatCount, formatRows, formatSpread } from './page.ts';
 import { peerCharts } from './plot/peer-charts.ts';
-import { type CaseReport, loadReport, samplesOf } from './results.ts';
+import { type CaseReport, loadReport } from './results.ts';
 import {
   drawSteadyChart,
   formatSteadyFigures,
@@ -48,20 +49,25 @@ export function generatePages(reports: Reports): Record<string, string> {
     });
   const peers = reportsOf('peers') as [CaseReport, CaseReport];
   const steady: SteadyReports = reportsOf('steady') as [CaseReport, CaseReport];
-  const steadyLead = (directory: string): string =>
-    `![Delay of FleetMQ and Kafka against the offered rate](${posix.relative(directory, steadyChartPath)})\n\n${formatSustainedRates(steady)}`;
-  const sections = suites.map(({ name, cases }) => {
-    const own = reportsOf(name);
-    const figures = name === 'steady' ? `${steadyLead('docs')}\n\n${formatSteadyFigures(steady)}` : formatFigures(own);
-    const methods = cases.map(({ name, method }) => `- \`${name}\`: ${method}`).join('\n');
-    return [name, `${figures}\n\n${methods}\n\n${describeRun(own)}`];
+  const queues = reportsOf('queues');
+  const steadyChart = (directory: string): string =>
+    `![Delay of FleetMQ and Kafka against the offered rate](${posix.relative(directory, steadyChartPath)})`;
+  const steadyFigures = [steadyChart('docs'), formatSustainedRates(steady), formatSteadyFigures(steady)].join('\n\n');
+  const results = suites.map(({ name }) => {
+    const figures = name === 'steady' ? steadyFigures : formatFigures(reportsOf(name));
+    return [name, `${figures}\n\n${describeRun(reportsOf(name))}`];
   });
+  const methods = suites.map(({ name, cases }) => [
+    name,
+    cases.map(({ name, method }) => `- \`${name}\`: ${method}`).join('\n'),
+  ]);
   const pages = {
     'README.md': {
-      steady: `${steadyLead('.')}\n\n${formatReadmeNote(steady)}`,
-      headline: `${formatHeadline(...peers)}\n\n${formatReadmeNote(peers)}`,
+      headline: formatHeadline([...peers, ...queues]),
+      steady: `${steadyChart('.')}\n\n${formatReadmeNote([...peers, ...queues, ...steady])}`,
     },
-    'docs/benchmarks.md': { 'warm-up': formatWarmUps(reports), ...Object.fromEntries(sections) },
+    'docs/benchmarks.md': Object.fromEntries(results),
+    'bench/README.md': { 'warm-up': formatWarmUps(reports), ...Object.fromEntries(methods) },
   };
   const texts = Object.entries(pages).map(([path, blocks]) => [
     path,
@@ -80,20 +86,15 @@ export function replaceBlocks(page: string, blocks: Readonly<Record<string, stri
   }, page);
 }
 
-/** The rates and latencies of one node, and the keyed load with three replicas. */
-function formatHeadline(oneNode: CaseReport, threeNodes: CaseReport): string {
-  const rows = [
-    ...samplesOf(oneNode).filter(([{ unit }]) => unit !== 'MB'),
-    ...samplesOf(threeNodes).filter(([{ title }]) => title.startsWith('Keyed')),
-  ].map(cellsOf);
-  const columns = Object.keys(rows[0] ?? {});
-  return formatRows({ columns, rows: rows.map((cells) => columns.map((column) => cells[column] ?? '-')) });
-}
-
+/** Names each commit and machine once. `--suite all` gives all results the same. */
 function formatReadmeNote(reports: readonly CaseReport[]): string {
-  const origin = `${describeCommit(reports)} (${reports[0]?.machine}).`;
-  if (reports.every(({ jvmWarmUp = [] }) => hasLevelledOff(jvmWarmUp))) return origin;
-  return `${origin}\nNot all of Kafka's JVMs had [levelled off](docs/benchmarks.md#warm-up), so its figures may understate it.`;
+  const origins = new Set(reports.map((report) => `${describeCommit([report])} (${report.machine}).`));
+  const lines = [...origins];
+  if (!reports.every(({ jvmWarmUp = [] }) => hasLevelledOff(jvmWarmUp)))
+    lines.push(
+      "Not all of Kafka's JVMs had [levelled off](bench/README.md#warm-up), so its figures may understate it.",
+    );
+  return lines.join('\n');
 }
 
 function describeCommit(reports: readonly CaseReport[]): string {

@@ -1,5 +1,5 @@
 /**
- * `npm run bench` measures the product on this machine, with real processes on a real disk. docs/benchmarks.md describes
+ * `npm run bench` measures the product on this machine, with real processes on a real disk. bench/README.md describes
  * the suites and the options.
  */
 

@@ -61,7 +61,7 @@ function brokenReferences(page, text = readPage(page)) {
 }
 
 test('the check finds missing pages, anchors and paths', () => {
-  const good = '[a](../README.md#quick-start) [b](#method) [c](https://example.com) `scripts/check.ts` `shell/node.ts`';
+  const good = '[a](../README.md#quick-start) [b](#queues) [c](https://example.com) `scripts/check.ts` `shell/node.ts`';
   const bad = '[a](gone.md) [b](../README.md#gone) [c](#gone) `scripts/gone` `shell/gone.ts`';
   assert.deepEqual(brokenReferences('docs/benchmarks.md', `${good} ${bad}`), [
     'gone.md',
