@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
@@ -117,6 +117,21 @@ test('refuses settings that would expose or hide data, with exit code 2', async 
     assert.match(stderr, pattern);
     assert.equal(code, 2);
   }
+});
+
+test("names the broker's directory if it is lost, and starts once it is back", async () => {
+  const [directoryOfBroker, saved] = [join(data, 'broker-1'), join(directory, 'saved')];
+  renameSync(directoryOfBroker, saved);
+  await using failed = server(['--security.mode=open']);
+  const { code, stderr } = await failed.ended;
+  assert.match(stderr, /broker-1 is not the directory that has this server's records: put the original back/);
+  assert.equal(code, 1);
+
+  rmSync(directoryOfBroker, { recursive: true });
+  renameSync(saved, directoryOfBroker);
+  await using running = server(['--security.mode=open']);
+  await using client = await connect({ url: (await running.ready()).url });
+  assert.equal((await valuesOf(client))[0], 'one coffee');
 });
 
 test('prints text on a terminal', {

@@ -127,6 +127,21 @@ test('a broker that starts under older metadata deletes nothing', async () => {
   assert.equal(existsSync(path('broker-1', 'deletion-paused')), false);
 });
 
+test('a new producer under older metadata is not taken for one that the log knows', async () => {
+  await using cluster = await startWithBackup();
+  const { processes, path } = cluster;
+  for (const value of ['c', 'd']) {
+    await processes.kill('broker', 1, 'SIGTERM');
+    await cluster.swap(`before-${value}`);
+    cpSync(path('backup'), path('controller-1'), { recursive: true });
+    await processes.restart('controller', 1);
+    await Promise.all([processes.restart('broker', 1), processes.restart('gateway', 1)]);
+    await using restarted = await connect({ url: cluster.url });
+    await restarted.producer().send('older', value);
+    assert.equal((await cluster.read('older', restarted)).at(-1), value);
+  }
+});
+
 for (const [length, changes, message] of [
   ['longer', { latest: 8, backup: 0 }, /the controllers have a different history than/],
   ['shorter', { latest: 0, backup: 8 }, /the controllers have older metadata/],

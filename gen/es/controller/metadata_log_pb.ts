@@ -919,7 +919,7 @@ export type AllocateProducerIdsCommand = Message<"rustmq.controller.AllocateProd
   brokerEpoch: bigint;
 
   /**
-   * The number of IDs. At most 100,000.
+   * The number of IDs, including any that the proposer skips.
    *
    * @generated from field: uint32 count = 3;
    */

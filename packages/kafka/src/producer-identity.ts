@@ -1,7 +1,7 @@
 /**
  * Converts producer IDs and epochs. FleetMQ's epoch has 32 bits and Kafka's has 15, so the upper 17 travel in the
  * producer ID, and a Kafka client sees a new ID when its epoch wraps, as it does with Kafka. That leaves 46 bits for the
- * ID itself, which is enough because a cluster issues consecutive IDs: the rest follows from the next one to be issued.
+ * ID itself, which is enough because the IDs in use are close together: the rest follows from the next one to be issued.
  */
 
 export interface ProducerIdentity {

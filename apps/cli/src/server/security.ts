@@ -3,6 +3,7 @@
  * certificate for its own role, so the server issues them from a CA in its data directory.
  */
 import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import {
   localSecurityDirectory,
   loopbackHosts,
@@ -36,14 +37,30 @@ export async function securityOf(
     ...listenersOf(config).map(({ host }) => host),
     ...advertised.map(String),
   ].filter((host) => host !== '0.0.0.0' && host !== '::');
+  warnOfNewCredentials(data.folder, logger);
   const issue = () => prepareLocalCertificates(data.folder, { controllers: 1, brokers: 1 }, hosts);
   const { caFile, filesOf } = await issue().catch((error: unknown) => {
     if (!isDomainError(error) || error.code !== 'INVALID_REQUEST') throw error;
     throw new DomainError('INVALID_CONFIG', `security.tls.hosts: ${error.message}`, { cause: error });
   });
-  opened.adopt(keepRenewing(issue, logger), clearInterval);
+  const renew = async (): Promise<void> => {
+    // Without this, a new CA would lock every client out of the running server.
+    if (!existsSync(caFile)) throw new DomainError('INVALID_CONFIG', `${caFile} is missing: put the CA's files back`);
+    await issue();
+  };
+  opened.adopt(keepRenewing(renew, logger), clearInterval);
   const passwordFile = security.bootstrap['password-file'] ?? (await prepareLocalPassword(data.folder));
   return { caFile, filesOf, user: security.bootstrap.user, passwordFile };
+}
+
+/** A server that has lost its credentials looks like one that has only run in open mode, so this cannot refuse to start. */
+function warnOfNewCredentials(folder: string, logger: Logger): void {
+  const directory = localSecurityDirectory(folder);
+  if (existsSync(directory) || !existsSync(join(folder, 'controller-1'))) return;
+  const advice =
+    'if it has run in secured mode before, put that directory back, or else give clients the new ca.crt and ' +
+    "set security.bootstrap.reset, because the administrator's former password still applies";
+  logger.warn({}, `creating a new CA in ${directory} for a server that has data: ${advice}`);
 }
 
 function keepRenewing(issue: () => Promise<unknown>, logger: Logger): NodeJS.Timeout {

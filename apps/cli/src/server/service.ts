@@ -12,7 +12,7 @@ import { pathToFileURL } from 'node:url';
 import { type Broker, brokerService } from '@fleetmq/broker/service';
 import { type Controller, controllerService } from '@fleetmq/controller/service';
 import { gatewayService } from '@fleetmq/gateway/service';
-import { assert, DomainError } from '@fleetmq/shared';
+import { assert, DomainError, isDomainError } from '@fleetmq/shared';
 import { type ConfigSchema, type ServiceContext, type ServiceDefinition, valueAt } from '@fleetmq/shared/node';
 import { checkBrokerCount, checkDataFolder, FleetPlan, type FleetRole } from '@fleetmq/shared/runtime/fleet';
 import { configFor, type ServerConfig, serverSchema } from './config.ts';
@@ -107,7 +107,9 @@ async function startServices(config: ServerConfig, context: ServiceContext): Pro
   }
   const controller = await start(controllerService);
   await elect(controller);
-  broker = await start(brokerService, ...singleReplicaFlags);
+  broker = await start(brokerService, ...singleReplicaFlags).catch((error: unknown) => {
+    throw isDomainError(error) && error.code === 'DUPLICATE_REQUEST' ? lostBrokerDirectory(data.folder, error) : error;
+  });
   const isOpenByDefault = config.security.mode === undefined;
   const lease = restoresItself ? await broker.backup.restoreOnStart(isOpenByDefault, context.stopping) : undefined;
   if (config.security.mode === 'secured') await waitForLogins(controller, context.stopping);
@@ -156,6 +158,13 @@ function checkDirectory(folder: string): void {
   if (!existsSync(path.join(folder, 'meta.json'))) return;
   const text = `${folder} is the data directory of a single service: add --role, or use another data.folder`;
   throw new DomainError('INVALID_CONFIG', text);
+}
+
+/** The controller takes a new directory for a second broker with the same ID, which a single node cannot have. */
+function lostBrokerDirectory(folder: string, cause: DomainError): Error {
+  const problem = `${path.resolve(folder, 'broker-1')} is not the directory that has this server's records`;
+  const advice = 'put the original back, or start with an empty data directory and restore a backup';
+  return new Error(`${problem}: ${advice}`, { cause });
 }
 
 /** The broker checks only its own subdirectory. */

@@ -31,6 +31,7 @@ import type { RemovedReplicas } from '../domain/removed-replicas.ts';
 import type { BrokerSessions } from '../shell/metadata/broker-sessions.ts';
 import type { CapacityGuard } from '../shell/metadata/capacity-guard.ts';
 import type { LostMetadata } from '../shell/metadata/lost-metadata.ts';
+import type { ProducerIdBlocks } from '../shell/metadata/producer-id-blocks.ts';
 import type { ReassignmentAdmin } from '../shell/metadata/reassignment-admin.ts';
 import type { TopicAdmin } from '../shell/metadata/topic-admin.ts';
 import type { ClusterName } from '../shell/quorum/cluster-name.ts';
@@ -53,6 +54,7 @@ import { type WatchMetadataOptions, watchMetadata } from './watch-metadata.ts';
 export interface ClusterRoutesOptions extends WatchMetadataOptions {
   readonly sessions: BrokerSessions;
   readonly proposals: Proposals;
+  readonly producerIds: ProducerIdBlocks;
   readonly lostMetadata: LostMetadata;
   readonly removedReplicas: RemovedReplicas;
   readonly capacity: CapacityGuard;
@@ -127,10 +129,7 @@ export function clusterRoutes(options: ClusterRoutesOptions): ServiceRoutes {
     },
     async allocateProducerIds(request, { signal }) {
       const count = producerIdCount(request.count);
-      const block = await proposals.propose(
-        { kind: 'allocate-producer-ids', ...lifeFromProto(request), count },
-        signal,
-      );
+      const block = await options.producerIds.allocate(lifeFromProto(request), count, signal);
       return create(AllocateProducerIdsResponseSchema, { firstProducerId: block.first, count: block.count });
     },
     ...restoreCalls(options),

@@ -4,6 +4,7 @@ import type { ServiceRoutes } from '@fleetmq/rpc';
 import { gatewayDirectoryRoutes, nodeConditionRoutes, onLane } from '@fleetmq/rpc/internal';
 import { protectInternalRoutes } from '@fleetmq/security/gate';
 import type { ControllerConfig } from '../config.ts';
+import { ProducerIdBlocks } from '../shell/metadata/producer-id-blocks.ts';
 import type { ControllerNode } from '../shell/node.ts';
 import { adminRoutes } from './admin.ts';
 import { clusterRoutes } from './cluster.ts';
@@ -23,6 +24,7 @@ export function controllerRoutes(
       ...node,
       image,
       stopping,
+      producerIds: new ProducerIdBlocks(node.proposals, node.clock),
       removedReplicas: node.stateMachine.removedReplicas,
       heartbeatIntervalMs: config.broker['heartbeat-ms'],
       sessionTimeoutMs: config.broker['session-timeout-ms'],

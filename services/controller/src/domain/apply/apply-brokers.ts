@@ -234,7 +234,7 @@ function checkNewDisk(view: MetadataView, before: BrokerImage): void {
     throw new DomainError(
       'DUPLICATE_REQUEST',
       `broker ${before.brokerId} is already ${before.state} with a different ` +
-        'data directory: give this broker a different ID',
+        'data directory: put that directory back, or give this broker a different ID if it is another one',
     );
   }
   refuseIfLastInSync(view, before.brokerId, 'started with a different data directory');
