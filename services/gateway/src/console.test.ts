@@ -40,6 +40,14 @@ test('serves the page uncached under a strict policy, and its assets as immutabl
       'public, max-age=31536000, immutable',
     ]),
   );
+  for (const [accepted, encoding] of [
+    ['gzip, br', 'br'],
+    ['br;q=0, gzip;q=0.5', 'gzip'],
+  ]) {
+    const encoded = await fetch(bench.url, { headers: { 'accept-encoding': accepted } });
+    assert.equal(encoded.headers.get('content-encoding'), encoding);
+    assert.match(await encoded.text(), /^<!doctype html>/);
+  }
   for (const encoding of ['identity', 'gzip;q=0']) {
     const plain = await fetch(bench.url, { headers: { 'accept-encoding': encoding } });
     assert.deepEqual(

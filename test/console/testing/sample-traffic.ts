@@ -1,4 +1,4 @@
-/** An invented shop's topics and consumers, which give the console something to show. */
+/** An invented shop's topics, consumers and queue, which give the console something to show. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, codec } from '@fleetmq/client/node';
 
@@ -34,7 +34,21 @@ export async function startSampleTraffic(client: Client): Promise<AsyncDisposabl
     stopping.signal.addEventListener('abort', () => consumer.close());
     for await (const _ of consumer.batches()) await sleep(pauseMs);
   };
+  await client.admin.queues.create('receipts', { attempts: 2, keepResultsMs: 600_000 });
+  const receipts = client.queue('receipts', { value: codec.json() });
+  const worker = receipts.work(sendReceipt, { concurrency: 8 });
+  const addJobs = async () => {
+    for (let order = 481_000; !stopping.signal.aborted; order++) {
+      await receipts.add(
+        { order, to: `user-${order % 900}@example.com` },
+        { delayMs: order % 9 === 0 ? 3_600_000 : 0 },
+      );
+      await sleep(40);
+    }
+    await worker.close();
+  };
   const running = Promise.all([
+    addJobs(),
     write(),
     read('billing', 'orders', 0),
     read('fraud-check', 'payments', 0),
@@ -46,4 +60,10 @@ export async function startSampleTraffic(client: Client): Promise<AsyncDisposabl
       await running;
     },
   };
+}
+
+async function sendReceipt({ value: { order, to } }) {
+  await sleep(300);
+  if (order % 103 === 0) throw new Error(`550 the mailbox ${to} does not exist`);
+  return { sent: true };
 }

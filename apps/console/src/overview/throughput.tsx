@@ -5,7 +5,7 @@ import { setParams, useParam } from '../state/route.ts';
 import { TimeChart } from '../ui/chart.tsx';
 import { Segments } from '../ui/form.tsx';
 import { Card } from '../ui/layout.tsx';
-import { Loaded, Notice } from '../ui/states.tsx';
+import { Empty, Loaded, Notice } from '../ui/states.tsx';
 
 const ranges = ['1m', '5m', '15m', '60m'];
 
@@ -17,18 +17,24 @@ export function Throughput() {
   const missing = throughput.value?.missingBrokerIds ?? [];
   const chart = (label: string, produced: keyof Rates, consumed: keyof Rates, format: (value: number) => string) => (
     <Loaded resource={throughput}>
-      {({ samples }) => (
-        <TimeChart
-          label={label}
-          timesMs={samples.map(({ timeMs }) => timeMs)}
-          series={[
-            { label: 'Produced', values: samples.map((sample) => sample[produced]) },
-            { label: 'Consumed', values: samples.map((sample) => sample[consumed]) },
-          ]}
-          format={format}
-          isBinary={produced === 'bytesInPerSecond'}
-        />
-      )}
+      {({ samples }) =>
+        samples.every((sample) => sample[produced] + sample[consumed] === 0) ? (
+          <div class="chart">
+            <Empty title="No traffic in this period" />
+          </div>
+        ) : (
+          <TimeChart
+            label={label}
+            timesMs={samples.map(({ timeMs }) => timeMs)}
+            series={[
+              { label: 'Produced', values: samples.map((sample) => sample[produced]) },
+              { label: 'Consumed', values: samples.map((sample) => sample[consumed]) },
+            ]}
+            format={format}
+            isBinary={produced === 'bytesInPerSecond'}
+          />
+        )
+      }
     </Loaded>
   );
   const rangeChoice = (

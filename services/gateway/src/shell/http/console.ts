@@ -7,7 +7,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { extname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { gzip } from 'node:zlib';
+import { brotliCompress, constants, gzip } from 'node:zlib';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { GatewayConfig } from '../../config.ts';
 
@@ -20,8 +20,16 @@ type Site = 'console' | 'manual';
 
 interface StaticFile {
   readonly plain: Buffer;
-  readonly gzipped: Buffer;
+  /** Each encoding is computed when it is first requested. */
+  readonly encoded: Partial<Record<Encoding, Promise<Buffer>>>;
 }
+
+/** In order of preference. Brotli's default quality would delay the first page by seconds. */
+const encoders = {
+  br: (plain: Buffer) => promisify(brotliCompress)(plain, { params: { [constants.BROTLI_PARAM_QUALITY]: 6 } }),
+  gzip: (plain: Buffer) => promisify(gzip)(plain),
+};
+type Encoding = keyof typeof encoders;
 
 const frontPage = 'index.html';
 
@@ -70,18 +78,32 @@ function fileServer(site: Site, connectOrigins: readonly string[]) {
     if (files === undefined) return reply.code(503).send({ error: `the ${site} is not built: run \`npm run setup\`` });
     const file = files.get(name);
     if (file === undefined) return reply.code(404).send({ error: `the ${site} has no such file` });
-    const isGzipped = /\bgzip\b(?!\s*;\s*q=0(?![.\d]*[1-9]))/i.test(request.headers['accept-encoding'] ?? '');
+    const encoding = chooseEncoding(request.headers['accept-encoding'] ?? '');
+    const body = encoding === undefined ? file.plain : await encode(file, encoding);
     return reply
       .headers({
         ...securityHeaders(name, connectOrigins),
-        ...(isGzipped && { 'content-encoding': 'gzip' }),
+        ...(encoding && { 'content-encoding': encoding }),
         'content-type': contentTypes[extname(name)] ?? 'application/octet-stream',
         // An asset's name contains a hash of its contents. A page names the current assets, so it is always requested.
         'cache-control': name.startsWith('assets/') ? 'public, max-age=31536000, immutable' : 'no-cache',
         vary: 'origin, accept-encoding',
       })
-      .send(isGzipped ? file.gzipped : file.plain);
+      .send(body);
   };
+}
+
+function chooseEncoding(accepted: string): Encoding | undefined {
+  const entries = accepted.toLowerCase().split(',');
+  const names = entries
+    .filter((entry) => !/;\s*q=0(\.0*)?\s*$/.test(entry))
+    .map((entry) => entry.split(';')[0]?.trim());
+  return (Object.keys(encoders) as Encoding[]).find((name) => names.includes(name));
+}
+
+function encode(file: StaticFile, encoding: Encoding): Promise<Buffer> {
+  file.encoded[encoding] ??= encoders[encoding](file.plain);
+  return file.encoded[encoding];
 }
 
 function securityHeaders(name: string, connectOrigins: readonly string[]): Record<string, string> {
@@ -114,7 +136,7 @@ async function loadFiles(site: Site): Promise<ReadonlyMap<string, StaticFile>> {
     if (entry.isDirectory()) continue;
     const path = join(entry.parentPath, entry.name);
     const plain = await readFile(path);
-    files.set(relative(directory, path).replaceAll(sep, '/'), { plain, gzipped: await promisify(gzip)(plain) });
+    files.set(relative(directory, path).replaceAll(sep, '/'), { plain, encoded: {} });
   }
   // The console's first build writes its page last.
   if (!files.has(frontPage)) throw Object.assign(new Error(`${directory} has no ${frontPage}`), { code: 'ENOENT' });
