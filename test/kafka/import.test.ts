@@ -14,7 +14,7 @@ const stack = new AsyncDisposableStack();
 after(() => stack.disposeAsync());
 const settings = { broker: { 'groups.partitions': 1, 'transactions.partitions': 1 } };
 const source = stack.use(await startFleet({ controllers: 1, brokers: 1, settings }));
-const target = stack.use(await startBackedUp(stack.use(storeDirectory()).path, { brokers: 2 }));
+const target = stack.use(await startBackedUp(stack.use(storeDirectory()).path, { brokers: 2, broker: { 'broker.retention-check-ms': '200ms' } }));
 const [from, to] = [stack.use(await connectWire(source.url)), stack.use(await connectWire(target.url))];
 // A gateway closes a connection that never sends anything.
 await Promise.all([from.call(ApiVersions, {}, 0), to.call(ApiVersions, {}, 0)]);
@@ -116,4 +116,23 @@ test('an open transaction keeps the topics closed, and a second command finishes
   const copied = (await recordsOf(to, 'b-paid')).map(({ offset, value }) => `${offset} ${value}`);
   assert.deepEqual(copied, ['0 kept', '4 last']);
   assert.equal((await target.client.admin.describeTopic('b-paid')).topic.partitions.length, 2);
+});
+
+test('a tiered topic is compared and opened although its records have moved to the store', async () => {
+  const config = { 'segment.bytes': '4096' };
+  await source.client.admin.createTopic('c-tiered', { config });
+  for (let index = 0; index < 4; index++) await from.produce('c-tiered', [{ value: 'v'.repeat(70_000), timestampMs: 1e12 }]);
+  const terminal = testTerminal({ url: target.url });
+  const following = run(terminal, importing('-t', 'c-*', '--follow'));
+  await waitFor('it has caught up', () => terminal.err().includes('following Kafka'));
+  terminal.interrupt();
+  await following;
+  const { admin } = target.client;
+  await admin.alterTopicConfig('c-tiered', { set: { 'remote.storage.enable': 'true', 'local.retention.ms': '1' } });
+  await waitFor('all records are in the store', async () => {
+    const [usage] = (await admin.metrics.topics()).topics.filter(({ topic }) => topic === 'c-tiered');
+    return usage?.remoteBytes > 280_000;
+  });
+  await succeed(importing('-t', 'c-*'));
+  assert.deepEqual(await recordsOf(to, 'c-tiered'), await recordsOf(from, 'c-tiered'));
 });

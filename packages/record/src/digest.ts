@@ -3,7 +3,7 @@
  * original. It is the number of records and the sum of their hashes. A hash covers a record's offset and timestamp, and then
  * its fields in this order: key, value, and each header's name and value. It detects accidents, and is not cryptographic.
  */
-import type { Checksum } from '@fleetmq/shared';
+import { type Checksum, viewOf } from '@fleetmq/shared';
 
 export interface Digest {
   readonly recordCount: number;
@@ -11,13 +11,16 @@ export interface Digest {
 }
 
 /** Shorter fields are hashed in JavaScript, which costs less than a view and a native call. */
-const crcFromBytes = 48;
+const crcFromBytes = 1_024;
 
 export class DigestBuilder {
   readonly #crc: Checksum;
   #recordCount = 0;
   #sum = 0;
   #hash = 0;
+  /** The latest array and its view, which are the same for all records of a batch. */
+  #bytes: Uint8Array = new Uint8Array(0);
+  #view = viewOf(this.#bytes);
 
   constructor(crc: Checksum) {
     this.#crc = crc;
@@ -33,9 +36,20 @@ export class DigestBuilder {
 
   /** A length of -1 means null. */
   addField(bytes: Uint8Array, start: number, length: number): void {
+    const end = start + length;
     let hash = mix(this.#hash, length);
-    if (length >= crcFromBytes) hash = mix(hash, this.#crc.crc32(bytes.subarray(start, start + length)));
-    else for (let at = start; at < start + length; at++) hash = mix(hash, bytes[at] as number);
+    if (length >= crcFromBytes) {
+      this.#hash = mix(hash, this.#crc.crc32(bytes.subarray(start, end)));
+      return;
+    }
+    if (bytes !== this.#bytes) {
+      this.#bytes = bytes;
+      this.#view = viewOf(bytes);
+    }
+    const view = this.#view;
+    let at = start;
+    for (; at + 4 <= end; at += 4) hash = mix(hash, view.getInt32(at, true));
+    for (; at < end; at++) hash = mix(hash, view.getUint8(at));
     this.#hash = hash;
   }
 

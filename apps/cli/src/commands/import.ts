@@ -3,9 +3,8 @@ import { listItems } from '../arguments/parse.ts';
 import { type ConfirmOptions, confirm, requireConfirmable } from '../confirm.ts';
 import { UsageError } from '../failure.ts';
 import { readClientConfig } from '../import/client-config.ts';
-import { KafkaConnections, parseAddress } from '../import/kafka-connections.ts';
-import { KafkaSource } from '../import/kafka-source.ts';
-import { type RunOptions, runImport } from '../import/run.ts';
+import { limitHeapGrowth } from '../import/memory.ts';
+import type { RunOptions } from '../import/run.ts';
 import { topicMatcher } from '../import/selection.ts';
 import { ImportTarget } from '../import/target.ts';
 import { listOf } from '../output/words.ts';
@@ -23,11 +22,9 @@ export async function importKafka(terminal: Terminal, options: ImportOptions): P
   const config = readClientConfig(options.commandConfig);
   const servers = options.bootstrapServer ?? (config.bootstrapServers ? listItems(config.bootstrapServers) : []);
   if (servers.length === 0) throw new UsageError('--bootstrap-server is required');
-  using connections = new KafkaConnections(config, options.timeout, terminal.interrupted);
-  const source = new KafkaSource(connections, servers.map(parseAddress));
-  await withClient(terminal, options, ({ admin }) =>
-    runImport(terminal, options, source, new ImportTarget(admin, terminal.interrupted)),
-  );
+  limitHeapGrowth();
+  const { runImport } = await import('../import/run.ts');
+  await runImport(terminal, options, config, servers);
 }
 
 /** It does not contact Kafka, which may be gone. */

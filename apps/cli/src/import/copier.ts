@@ -10,6 +10,7 @@ import { DomainError } from '@fleetmq/shared';
 import { mapConcurrently } from '@fleetmq/shared/internal';
 import { isTransient } from './failures.ts';
 import type { KafkaSource } from './kafka-source.ts';
+import { noteGarbage } from './memory.ts';
 import type { PartitionCopy } from './partition-copy.ts';
 
 export interface PassResult {
@@ -116,6 +117,7 @@ class Pass implements PassResult {
         for await (const range of copy.read(fetched)) {
           if (this.#isOver) return served;
           served.add(copy);
+          noteGarbage(range.plainBytes);
           await window.add(copy, range, () => this.attempt([copy], () => this.#store(copy, range)));
         }
       }

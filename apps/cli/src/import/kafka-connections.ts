@@ -25,6 +25,8 @@ interface Link {
 
 /** Later versions name topics by ID or batch their keys, and every Kafka from 1.0 to 4 serves one of these. */
 const versionsMax: Readonly<Record<string, number>> = { Fetch: 12, FindCoordinator: 3, OffsetFetch: 7, Metadata: 12 };
+/** An earlier version could create the topics that it asks about. */
+const versionsMin: Readonly<Record<string, number>> = { Metadata: 4 };
 const connectTimeoutMs = 10_000;
 
 export function parseAddress(text: string): Address {
@@ -69,7 +71,7 @@ export class KafkaConnections implements Disposable {
       const { connection, versions } = await linking;
       const offered = versions.get(api.key);
       const version = Math.min(offered?.maxVersion ?? -1, versionsMax[api.name] ?? api.maxVersion);
-      if (version < Math.max(api.minVersion, offered?.minVersion ?? 0))
+      if (version < Math.max(versionsMin[api.name] ?? api.minVersion, offered?.minVersion ?? 0))
         throw refusal('UNSUPPORTED_VERSION', `${name} has no usable version of ${api.name}`, 'use Kafka 1.1 or later');
       return await send(connection, api, version, request);
     } catch (error) {
@@ -123,7 +125,7 @@ export class KafkaConnections implements Disposable {
     if (codes.includes('PLT_KFK_AUTHENTICATION') && !isBroken) {
       return new CommandError({
         exitCode: exitCode.denied,
-        code: 'UNAUTHENTICATED',
+        code: 'SASL_AUTHENTICATION_FAILED',
         message: `Kafka at ${name} refused the login with ${this.#config.sasl?.mechanism}: ${reason}`,
         advice: 'check sasl.mechanism and sasl.jaas.config in --command-config',
       });

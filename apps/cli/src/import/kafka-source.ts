@@ -72,7 +72,7 @@ export class KafkaSource {
   /** Tries the broker that last responded, and then every other known one. */
   async callAny<Request, Response>(api: Api<Request, Response>, request: Init<Request>): Promise<Response> {
     const known = [this.#preferred ?? [], this.#bootstrap, [...this.#brokers.values()]].flat();
-    let failure: unknown;
+    const failures: string[] = [];
     for (const address of new Map(known.map((each) => [formatAddress(each), each])).values()) {
       try {
         const response = await this.#connections.call(address, api, request);
@@ -80,10 +80,10 @@ export class KafkaSource {
         return response;
       } catch (error) {
         if (!isTransient(error)) throw error;
-        failure ??= error;
+        failures.push(error.message);
       }
     }
-    throw failure;
+    throw new DomainError('NOT_AVAILABLE', failures.slice(0, 5).join('; '));
   }
 
   async callBroker<Request, Response>(
@@ -106,7 +106,8 @@ export class KafkaSource {
       allowAutoTopicCreation: false,
     });
     this.#brokers = new Map(brokers.map((broker) => [broker.nodeId, broker]));
-    return topics.map((topic) => sourceTopicOf(topic, clusterId ?? ''));
+    // A topic that is still being created has no partitions yet.
+    return topics.filter(({ partitions }) => partitions.length > 0).map((topic) => sourceTopicOf(topic, clusterId ?? ''));
   }
 
   /** Throws if a topic is missing from the list only because the user may not describe it. */

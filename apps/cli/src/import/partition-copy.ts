@@ -58,6 +58,7 @@ export class PartitionCopy {
   #isSynced: boolean;
   #mayLackTombstones = false;
   #isComparingAll = false;
+  #hasComparedAll = false;
   #caughtUpAtMs: number;
   #extentAtMs = 0;
   #maxTimestampMs = 0;
@@ -113,13 +114,14 @@ export class PartitionCopy {
     if (!this.#isSynced) return;
     if (endOffset < this.#storedEnd)
       throw this.#diverged(`it ends at offset ${endOffset}, but ${this.#storedEnd} offsets were copied`);
+    if (this.position >= this.#storedEnd) this.#isComparingAll = false;
     if (this.isCaughtUp) this.#caughtUpAtMs = this.#extentAtMs || this.#caughtUpAtMs;
     if (this.#mayLackTombstones && !this.isBehind) this.#compareAll(atMs);
     this.extent = extent;
     this.#extentAtMs = atMs;
     if (startOffset > this.#storedEnd) {
       const digest = { recordCount: 0, checksum: 0 };
-      await this.store({ fromOffset: this.#storedEnd, toOffset: startOffset, batches: [], digest });
+      await this.store({ fromOffset: this.#storedEnd, toOffset: startOffset, batches: [], digest, plainBytes: 0 });
     }
     if (startOffset > this.#storedStart)
       this.#storedStart = (await this.#context.target.sync(this.source, startOffset)).startOffset;
@@ -144,12 +146,19 @@ export class PartitionCopy {
     };
     try {
       for await (const range of readRanges(fetched, request, ports)) {
+        // The first comparison precedes the append, because a later run would not see the same holes. Further ones wait
+        // until the copy has caught up, or a short `delete.retention.ms` would cause one for every fetch.
+        if (this.#mayLackTombstones && !this.#hasComparedAll) {
+          this.#compareAll(nowMs());
+          this.invalidate();
+          return;
+        }
         this.position = range.toOffset;
         yield range;
       }
     } catch (error) {
       if (!isDomainError(error) && !(error instanceof KafkaError)) throw error;
-      const advice = `leave out the topic with --exclude-topic, or delete these records in Kafka with kafka-delete-records.sh`;
+      const advice = `delete these records in Kafka with kafka-delete-records.sh, or run "fleetmq topic delete ${this.source.topic}" and add --exclude-topic`;
       throw refusal(error.code, `${this.name} cannot be read from offset ${this.position}: ${error.message}`, advice);
     }
   }
@@ -164,7 +173,6 @@ export class PartitionCopy {
     });
     if (isSameDigest(stored, range.digest)) {
       if (!compareOnly) this.copiedRecords += stored.recordCount;
-      if (range.toOffset >= this.#storedEnd) this.#isComparingAll = false;
       this.#storedEnd = Math.max(this.#storedEnd, range.toOffset);
       this.verifiedOffset = Math.max(this.verifiedOffset, range.toOffset);
     } else if (this.#tombstoneMs !== undefined) this.isOutdated = true;
@@ -185,6 +193,7 @@ export class PartitionCopy {
   #compareAll(atMs: number): void {
     this.position = this.#storedStart;
     this.#isComparingAll = true;
+    this.#hasComparedAll = true;
     this.#mayLackTombstones = false;
     this.#caughtUpAtMs = atMs;
   }

@@ -10,16 +10,18 @@ import { say } from '../output/notices.ts';
 import { printOne } from '../output/print.ts';
 import { startProgress } from '../output/progress.ts';
 import { countOf } from '../output/words.ts';
-import { type CommonOptions, sayIfDryRun } from '../session.ts';
+import { type CommonOptions, sayIfDryRun, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
 import { isTransient, refusal } from './failures.ts';
 import { type Finished, finishImport, SourceActive } from './finish.ts';
-import type { KafkaSource } from './kafka-source.ts';
+import type { ClientConfig } from './client-config.ts';
+import { KafkaConnections, parseAddress } from './kafka-connections.ts';
+import { KafkaSource } from './kafka-source.ts';
 import { type Plan, type PlanOptions, planImport } from './plan.ts';
 import { finalReport, formatReport, planReport, progressOf } from './report.ts';
 import { persist, RunningImport } from './running-import.ts';
 import { creationProblems, surveyImport } from './survey.ts';
-import type { ImportTarget } from './target.ts';
+import { ImportTarget } from './target.ts';
 
 export interface RunOptions extends CommonOptions, PlanOptions {
   readonly follow?: boolean;
@@ -36,7 +38,13 @@ const progressLineMs = 10_000;
 const stallTimeouts = 4;
 const resumeAdvice = 'run the same command again to resume the import, or add --abandon';
 
-export async function runImport(
+export async function runImport(terminal: Terminal, options: RunOptions, config: ClientConfig, servers: readonly string[]): Promise<void> {
+  using connections = new KafkaConnections(config, options.timeout, terminal.interrupted);
+  const source = new KafkaSource(connections, servers.map(parseAddress));
+  await withClient(terminal, options, ({ admin }) => copy(terminal, options, source, new ImportTarget(admin, terminal.interrupted)));
+}
+
+async function copy(
   terminal: Terminal,
   options: RunOptions,
   source: KafkaSource,

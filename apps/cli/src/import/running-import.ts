@@ -134,7 +134,6 @@ export class RunningImport {
     const added = [...all.values()].filter(
       (each) =>
         !this.topics.has(each.name) &&
-        each.partitions.length > 0 &&
         isSelected(each.name) &&
         isImportable(each, options),
     );

@@ -21,6 +21,8 @@ export interface CopiedRange {
   readonly batches: readonly ImportedBatch[];
   /** Computed from Kafka's bytes, not from `batches`. */
   readonly digest: Digest;
+  /** About the size of the records without compression. */
+  readonly plainBytes: number;
 }
 
 /** Records share a batch only if they agree in both. */
@@ -34,7 +36,7 @@ const joinedBytes = 64 * 1024;
 const batchBytesMax = mebibyte;
 const batchOffsetsMax = 2 ** 30;
 const rangeBytesMax = 2 * mebibyte;
-const rangePlainBytesMax = 16 * mebibyte;
+const rangePlainBytesMax = 8 * mebibyte;
 /** A batch's own fields in a request. */
 const batchOverheadBytes = 40;
 
@@ -103,7 +105,7 @@ export class RangeBuilder {
   /** Ends the range before `toOffset`, where the next one starts. */
   take(toOffset: number): CopiedRange {
     this.#closeBatch();
-    const range = { fromOffset: this.#fromOffset, toOffset, batches: this.#batches, digest: this.#digest.digest };
+    const range = { fromOffset: this.#fromOffset, toOffset, batches: this.#batches, digest: this.#digest.digest, plainBytes: this.#plainBytes };
     this.#fromOffset = toOffset;
     this.#digest = new DigestBuilder(this.#ports.checksum);
     this.#batches = [];

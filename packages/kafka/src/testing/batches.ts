@@ -6,6 +6,8 @@ export interface TestRecord {
   readonly value: Uint8Array | string | null;
   readonly headers?: readonly (readonly [name: string, value: Uint8Array | null])[];
   readonly timestampMs?: number;
+  /** Defaults to the record's index. Compaction leaves larger ones. */
+  readonly offsetDelta?: number;
 }
 
 export interface ReadRecord {
@@ -17,6 +19,10 @@ export interface ReadRecord {
 }
 
 export interface TestBatchOptions {
+  readonly baseOffset?: number;
+  readonly lastOffsetDelta?: number;
+  /** Further attribute bits. */
+  readonly attributes?: number;
   readonly producerId?: bigint;
   readonly producerEpoch?: number;
   readonly baseSequence?: number;
@@ -41,18 +47,19 @@ export function kafkaBatch(records: readonly TestRecord[], options: TestBatchOpt
   const times = records.map(({ timestampMs = -1 }) => timestampMs);
   const [baseTime = -1] = times;
   const plain = Buffer.concat(
-    records.map(({ key = null, value, headers = [] }, index) => {
-      const deltas = [Buffer.of(0), varint((times[index] as number) - baseTime), varint(index)];
+    records.map(({ key = null, value, headers = [], offsetDelta }, index) => {
+      const deltas = [Buffer.of(0), varint((times[index] as number) - baseTime), varint(offsetDelta ?? index)];
       return sized(
         Buffer.concat([...deltas, sized(key), sized(value), varint(headers.length), ...headers.flat().map(sized)]),
       );
     }),
   );
   const batch = Buffer.concat([Buffer.alloc(61), options.compression?.compress(plain) ?? plain]);
+  batch.writeBigInt64BE(BigInt(options.baseOffset ?? 0), 0);
   batch.writeInt32BE(-1, 12);
   batch.writeInt8(2, 16);
-  batch.writeInt16BE((options.compression?.type ?? 0) | (options.isTransactional ? 16 : 0), 21);
-  batch.writeInt32BE(records.length - 1, 23);
+  batch.writeInt16BE((options.compression?.type ?? 0) | (options.isTransactional ? 16 : 0) | (options.attributes ?? 0), 21);
+  batch.writeInt32BE(options.lastOffsetDelta ?? records.at(-1)?.offsetDelta ?? records.length - 1, 23);
   batch.writeBigInt64BE(BigInt(baseTime), 27);
   batch.writeBigInt64BE(BigInt(times.reduce((a, b) => Math.max(a, b), -1)), 35);
   batch.writeBigInt64BE(options.producerId ?? -1n, 43);
