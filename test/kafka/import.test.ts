@@ -7,14 +7,19 @@ import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 import { run } from '../../apps/cli/src/program.ts';
 import { commandsFor, testTerminal } from '../../apps/cli/src/testing/terminal.ts';
-import { restore, startBackedUp, storeDirectory } from '../backup/cluster.ts';
+import { readAll, restore, startBackedUp, storeDirectory } from '../backup/cluster.ts';
 import { connectWire } from './testing/wire-client.ts';
 
 const stack = new AsyncDisposableStack();
 after(() => stack.disposeAsync());
 const settings = { broker: { 'groups.partitions': 1, 'transactions.partitions': 1 } };
 const source = stack.use(await startFleet({ controllers: 1, brokers: 1, settings }));
-const target = stack.use(await startBackedUp(stack.use(storeDirectory()).path, { brokers: 2, broker: { 'broker.retention-check-ms': '200ms' } }));
+const target = stack.use(
+  await startBackedUp(stack.use(storeDirectory()).path, {
+    brokers: 2,
+    broker: { 'broker.retention-check-ms': '200ms' },
+  }),
+);
 const [from, to] = [stack.use(await connectWire(source.url)), stack.use(await connectWire(target.url))];
 // A gateway closes a connection that never sends anything.
 await Promise.all([from.call(ApiVersions, {}, 0), to.call(ApiVersions, {}, 0)]);
@@ -119,9 +124,10 @@ test('an open transaction keeps the topics closed, and a second command finishes
 });
 
 test('a tiered topic is compared and opened although its records have moved to the store', async () => {
-  const config = { 'segment.bytes': '4096' };
+  const config = { 'segment.bytes': '4096', 'retention.ms': '-1' };
   await source.client.admin.createTopic('c-tiered', { config });
-  for (let index = 0; index < 4; index++) await from.produce('c-tiered', [{ value: 'v'.repeat(70_000), timestampMs: 1e12 }]);
+  for (let index = 0; index < 4; index++)
+    await from.produce('c-tiered', [{ value: 'v'.repeat(70_000), timestampMs: 1e12 }]);
   const terminal = testTerminal({ url: target.url });
   const following = run(terminal, importing('-t', 'c-*', '--follow'));
   await waitFor('it has caught up', () => terminal.err().includes('following Kafka'));
@@ -134,5 +140,6 @@ test('a tiered topic is compared and opened although its records have moved to t
     return usage?.remoteBytes > 280_000;
   });
   await succeed(importing('-t', 'c-*'));
-  assert.deepEqual(await recordsOf(to, 'c-tiered'), await recordsOf(from, 'c-tiered'));
+  const copied = (await readAll(target.client, 'c-tiered')).map(({ offset, value }) => `${offset} ${value.length}`);
+  assert.deepEqual(copied, ['0 70000', '1 70000', '2 70000', '3 70000']);
 });

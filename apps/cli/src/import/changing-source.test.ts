@@ -19,7 +19,17 @@ after(async () => {
 const { admin } = fleet.client;
 const { execute, succeed } = commandsFor(fleet.url);
 const { topics, script } = kafka;
-const args = (topic, ...more) => ['import', 'kafka', '--bootstrap-server', kafka.address, '--settle', '1ms', '-t', topic, ...more];
+const args = (topic, ...more) => [
+  'import',
+  'kafka',
+  '--bootstrap-server',
+  kafka.address,
+  '--settle',
+  '1ms',
+  '-t',
+  topic,
+  ...more,
+];
 const one = (baseOffset, value, key = 'k') => kafkaBatch([{ key, value, timestampMs: 1_000 }], { baseOffset });
 
 async function copyWithoutFinishing(topic) {
@@ -32,7 +42,10 @@ async function copyWithoutFinishing(topic) {
 }
 
 const contentOf = (topic) =>
-  Array.fromAsync(fleet.client.consumer({ topic, from: 'earliest', until: 'end' }), ({ offset, value }) => `${offset} ${Buffer.from(value ?? [])}`);
+  Array.fromAsync(
+    fleet.client.consumer({ topic, from: 'earliest', until: 'end' }),
+    ({ offset, value }) => `${offset} ${Buffer.from(value ?? [])}`,
+  );
 
 test('a resumed import reads only the last stored batch again, and follows retention in Kafka', async () => {
   const topic = { batches: [one(0, 'a'), one(1, 'b'), one(2, 'c')] };
@@ -61,7 +74,10 @@ test('a log that was truncated, rewritten or recreated is never continued, and i
     assert.deepEqual([code, /SOURCE_CHANGED/.test(err), expected.test(err)], [1, true, true], err);
   }
   await succeed(['import', 'kafka', '--abandon', '--yes']);
-  assert.deepEqual((await admin.listTopics()).map(({ name }) => name), ['overtaken', 'resumed']);
+  assert.deepEqual(
+    (await admin.listTopics()).map(({ name }) => name),
+    ['overtaken', 'resumed'],
+  );
 });
 
 test('a key whose tombstone Kafka has removed in the meantime does not come back', async () => {
@@ -76,7 +92,10 @@ test('a key whose tombstone Kafka has removed in the meantime does not come back
 test('it refuses to finish while Kafka is written to, at an oversized record, and without the settings', async () => {
   const batches = [one(0, Buffer.alloc(4_200_000))];
   topics.set('busy', { batches });
-  assert.match((await execute(args('busy'))).err, /UNSTORABLE_RECORD: in busy-0, the record at offset 0 .*--skip-unstorable/s);
+  assert.match(
+    (await execute(args('busy'))).err,
+    /UNSTORABLE_RECORD: in busy-0, the record at offset 0 .*--skip-unstorable/s,
+  );
   script.onRequest = (api) => api === 'Metadata' && batches.push(one(batches.length, 'more'));
   const { code, err } = await execute(args('busy', '--skip-unstorable'));
   script.onRequest = () => undefined;
@@ -88,7 +107,10 @@ test('it refuses to finish while Kafka is written to, at an oversized record, an
 
 test('retention spares closed and newly opened topics, whose limit grows if the copy is larger', async () => {
   const batches = [0, 1, 2, 3].map((offset) => one(offset, 'v'.repeat(5_000)));
-  topics.set('sized', { batches, config: { 'retention.ms': '3600000', 'retention.bytes': '6000', 'segment.bytes': '4096' } });
+  topics.set('sized', {
+    batches,
+    config: { 'retention.ms': '3600000', 'retention.bytes': '6000', 'segment.bytes': '4096' },
+  });
   await copyWithoutFinishing('sized');
   assert.match(await succeed(args('sized')), /retention.bytes was raised/);
   for (const witness of ['first', 'second']) {
@@ -108,7 +130,11 @@ test('the server stores nothing that is invalid, and touches only the closed top
   const record = (...fields) => Uint8Array.of(0x3a, 2 + fields.length, 0x22, 0, ...fields);
   const batch = { baseOffset: 0, endOffset: 2, compressionType: 0, records: record() };
   const append = (range, name = 'guarded') =>
-    target.append({ topic: name, partition: 0 }, { fromOffset: 0, toOffset: 2, batches: [], digest: { recordCount: 0, checksum: 0 }, ...range }, { compareOnly: false, gapTimeMs: 0 });
+    target.append(
+      { topic: name, partition: 0 },
+      { fromOffset: 0, toOffset: 2, batches: [], digest: { recordCount: 0, checksum: 0 }, ...range },
+      { compareOnly: false, gapTimeMs: 0 },
+    );
   const appendBatch = (change) => append({ batches: [{ ...batch, ...change }] });
   const cases = [
     [() => append({}, 'resumed'), 'TOPIC_NOT_FOUND'],

@@ -107,7 +107,9 @@ export class KafkaSource {
     });
     this.#brokers = new Map(brokers.map((broker) => [broker.nodeId, broker]));
     // A topic that is still being created has no partitions yet.
-    return topics.filter(({ partitions }) => partitions.length > 0).map((topic) => sourceTopicOf(topic, clusterId ?? ''));
+    return topics
+      .filter(({ partitions }) => partitions.length > 0)
+      .map((topic) => sourceTopicOf(topic, clusterId ?? ''));
   }
 
   /** Throws if a topic is missing from the list only because the user may not describe it. */

@@ -12,14 +12,26 @@ const sasl = 'security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n';
 test('properties are read as Java reads them, however an editor has saved them', () => {
   const text = '# a \\\n a = 1 \r\n! b\nb:2\\\n   3\nc 4\\\\\nd\\ e=\\u00e9\\t#\nf\na=ü\\';
   const expected = { a: 'ü', b: '23', c: '4\\', 'd e': 'é\t#', f: '' };
-  for (const bytes of [Buffer.from(`\ufeff${text}`), Buffer.from(text, 'latin1'), Buffer.from(`\ufeff${text}`, 'utf16le')])
+  for (const bytes of [
+    Buffer.from(`\ufeff${text}`),
+    Buffer.from(text, 'latin1'),
+    Buffer.from(`\ufeff${text}`, 'utf16le'),
+  ])
     assert.deepEqual(Object.fromEntries(parseProperties(decodeProperties(bytes))), expected);
 });
 
 test('a JAAS entry may quote and escape its values', () => {
-  const cases = [['"a;b=c d"', 'a;b=c d'], [`'a"b'`, 'a"b'], [String.raw`"a\\"b\\\\c"`, 'a"b\\c'], ['plain', 'plain'], ['"a//b" /* c */', 'a//b']];
+  const cases = [
+    ['"a;b=c d"', 'a;b=c d'],
+    [`'a"b'`, 'a"b'],
+    [String.raw`"a\\"b\\\\c"`, 'a"b\\c'],
+    ['plain', 'plain'],
+    ['"a//b" /* c */', 'a//b'],
+  ];
   for (const [written, password] of cases) {
-    const config = configOf(`${sasl}acks=all\nsasl.jaas.config=x.PlainLoginModule required \\\n username="u" password=${written};`);
+    const config = configOf(
+      `${sasl}acks=all\nsasl.jaas.config=x.PlainLoginModule required \\\n username="u" password=${written};`,
+    );
     assert.deepEqual(config.sasl, { mechanism: 'PLAIN', username: 'u', password });
   }
 });
@@ -38,7 +50,11 @@ test('a security setting that cannot be applied is refused, without showing a se
     ['security.protocol="SSL"', /security.protocol is invalid/],
   ];
   for (const [text, expected] of cases)
-    assert.throws(() => configOf(text), ({ message }) => expected.test(message) && !message.includes('secret'), text);
+    assert.throws(
+      () => configOf(text),
+      ({ message }) => expected.test(message) && !message.includes('secret'),
+      text,
+    );
 });
 
 test("a topic gets Kafka's effective settings, or the nearest that FleetMQ has", () => {
@@ -49,12 +65,29 @@ test("a topic gets Kafka's effective settings, or the nearest that FleetMQ has",
     ['retention.ms', longMax, 'topic', { 'retention.ms': '-1' }],
     ['segment.ms', '604800000', 'default', {}],
     ['segment.ms', '100', 'topic', { 'segment.ms': '1000' }, /becomes 1000/],
-    ['message.timestamp.type', 'LogAppendTime', 'broker', { 'message.timestamp.type': 'LogAppendTime' }, /brokers' default/],
+    [
+      'message.timestamp.type',
+      'LogAppendTime',
+      'broker',
+      { 'message.timestamp.type': 'LogAppendTime' },
+      /brokers' default/,
+    ],
     ['max.message.bytes', '9000000', 'broker', { 'max.message.bytes': '3145728' }, /becomes 3145728/],
     ['min.insync.replicas', '3', 'broker', { 'min.insync.replicas': '1' }, /becomes 1/],
     ['min.insync.replicas', '1', 'default', {}],
-    ['cleanup.policy', 'delete,compact', 'topic', { 'cleanup.policy': 'compact,delete', 'retention.granularity': 'segment' }],
-    ['cleanup.policy', '', 'topic', { 'cleanup.policy': 'delete', 'retention.ms': '-1', 'retention.bytes': '-1' }, /left out/],
+    [
+      'cleanup.policy',
+      'delete,compact',
+      'topic',
+      { 'cleanup.policy': 'compact,delete', 'retention.granularity': 'segment' },
+    ],
+    [
+      'cleanup.policy',
+      '',
+      'topic',
+      { 'cleanup.policy': 'delete', 'retention.ms': '-1', 'retention.bytes': '-1' },
+      /left out/,
+    ],
     ['compression.type', 'zstd', 'topic', { 'compression.type': 'zstd' }],
     ['unclean.leader.election.enable', 'true', 'broker', {}, /left out/],
     ['confluent.placement.constraints', '{}', 'topic', {}, /left out/],
@@ -67,7 +100,11 @@ test("a topic gets Kafka's effective settings, or the nearest that FleetMQ has",
 });
 
 test('retention grows only if it would delete what Kafka has', () => {
-  const current = new Map([['cleanup.policy', 'delete'], ['retention.ms', '5'], ['retention.bytes', '100']]);
+  const current = new Map([
+    ['cleanup.policy', 'delete'],
+    ['retention.ms', '5'],
+    ['retention.bytes', '100'],
+  ]);
   const cases = [
     [{ 'retention.ms': '4' }, 99, {}],
     [{}, 100, { 'retention.bytes': '151' }],
@@ -80,17 +117,49 @@ test('retention grows only if it would delete what Kafka has', () => {
 test('selection takes patterns, leaves out internal topics, and continues only one import', () => {
   const selection = { topic: ['a.*', '_*', '__own'], excludeTopic: ['*-tmp'] };
   const names = ['a.b', 'axb', 'a.b-tmp', '_schemas', '__own', '__groups', '__vendor'];
-  const taken = names.filter(topicMatcher(selection)).filter((name) => isImportable({ name, isInternal: false }, selection));
+  const taken = names
+    .filter(topicMatcher(selection))
+    .filter((name) => isImportable({ name, isInternal: false }, selection));
   assert.deepEqual(taken, ['a.b', '_schemas', '__own']);
-  const closed = [{ name: 'a', importId: '1' }, { name: 'b', importId: '2' }];
+  const closed = [
+    { name: 'a', importId: '1' },
+    { name: 'b', importId: '2' },
+  ];
   assert.equal(importToResume(closed, new Set(['b', 'c'])), '2');
   assert.throws(() => importToResume(closed, new Set(['a', 'b'])), /1 has a; 2 has b/);
 });
 
 test("a group's offset past the end is lowered, and what may surprise gets a note", () => {
-  const offsets = [1, 5, 12].map((offset) => ({ topic: 't', partition: 0, offset, metadata: 'm'.repeat(offset * 400) }));
-  const facts = { extents: new Map([['t-0', { startOffset: 2, endOffset: 9 }]]), existing: new Set(['g']), selected: ['g', 'typo'] };
-  const { groups, notes } = planGroups([{ groupId: 'g', hasMembers: true, offsets }, { groupId: '', offsets }], facts);
-  assert.deepEqual(groups.map((group) => group.offsets.map(({ offset, metadata }) => [offset, metadata.length])), [[[1, 400], [5, 2_000], [9, 0]]]);
-  assert.match(notes.join('\n'), /members.*exist here.*below the log's start.*past the log's end.*metadata.*IDs.*typo$/s);
+  const offsets = [1, 5, 12].map((offset) => ({
+    topic: 't',
+    partition: 0,
+    offset,
+    metadata: 'm'.repeat(offset * 400),
+  }));
+  const facts = {
+    extents: new Map([['t-0', { startOffset: 2, endOffset: 9 }]]),
+    existing: new Set(['g']),
+    selected: ['g', 'typo'],
+  };
+  const { groups, notes } = planGroups(
+    [
+      { groupId: 'g', hasMembers: true, offsets },
+      { groupId: '', offsets },
+    ],
+    facts,
+  );
+  assert.deepEqual(
+    groups.map((group) => group.offsets.map(({ offset, metadata }) => [offset, metadata.length])),
+    [
+      [
+        [1, 400],
+        [5, 2_000],
+        [9, 0],
+      ],
+    ],
+  );
+  assert.match(
+    notes.join('\n'),
+    /members.*exist here.*below the log's start.*past the log's end.*metadata.*IDs.*typo$/s,
+  );
 });

@@ -38,18 +38,20 @@ const progressLineMs = 10_000;
 const stallTimeouts = 4;
 const resumeAdvice = 'run the same command again to resume the import, or add --abandon';
 
-export async function runImport(terminal: Terminal, options: RunOptions, config: ClientConfig, servers: readonly string[]): Promise<void> {
-  using connections = new KafkaConnections(config, options.timeout, terminal.interrupted);
-  const source = new KafkaSource(connections, servers.map(parseAddress));
-  await withClient(terminal, options, ({ admin }) => copy(terminal, options, source, new ImportTarget(admin, terminal.interrupted)));
-}
-
-async function copy(
+export async function runImport(
   terminal: Terminal,
   options: RunOptions,
-  source: KafkaSource,
-  target: ImportTarget,
+  config: ClientConfig,
+  servers: readonly string[],
 ): Promise<void> {
+  using connections = new KafkaConnections(config, options.timeout, terminal.interrupted);
+  const source = new KafkaSource(connections, servers.map(parseAddress));
+  await withClient(terminal, options, ({ admin }) =>
+    copy(terminal, options, source, new ImportTarget(admin, terminal.interrupted)),
+  );
+}
+
+async function copy(terminal: Terminal, options: RunOptions, source: KafkaSource, target: ImportTarget): Promise<void> {
   const plan = await prepare(terminal, options, source, target);
   if (options.dryRun) return;
   target.importId = plan.importId;

@@ -132,10 +132,7 @@ export class RunningImport {
     this.#missingSinceMs = undefined;
     const isSelected = topicMatcher(options);
     const added = [...all.values()].filter(
-      (each) =>
-        !this.topics.has(each.name) &&
-        isSelected(each.name) &&
-        isImportable(each, options),
+      (each) => !this.topics.has(each.name) && isSelected(each.name) && isImportable(each, options),
     );
     if (added.length === 0) return;
     const planned = await planTopics(source, target, added, options);

@@ -105,7 +105,13 @@ export class RangeBuilder {
   /** Ends the range before `toOffset`, where the next one starts. */
   take(toOffset: number): CopiedRange {
     this.#closeBatch();
-    const range = { fromOffset: this.#fromOffset, toOffset, batches: this.#batches, digest: this.#digest.digest, plainBytes: this.#plainBytes };
+    const range = {
+      fromOffset: this.#fromOffset,
+      toOffset,
+      batches: this.#batches,
+      digest: this.#digest.digest,
+      plainBytes: this.#plainBytes,
+    };
     this.#fromOffset = toOffset;
     this.#digest = new DigestBuilder(this.#ports.checksum);
     this.#batches = [];

@@ -58,7 +58,10 @@ export function kafkaBatch(records: readonly TestRecord[], options: TestBatchOpt
   batch.writeBigInt64BE(BigInt(options.baseOffset ?? 0), 0);
   batch.writeInt32BE(-1, 12);
   batch.writeInt8(2, 16);
-  batch.writeInt16BE((options.compression?.type ?? 0) | (options.isTransactional ? 16 : 0) | (options.attributes ?? 0), 21);
+  batch.writeInt16BE(
+    (options.compression?.type ?? 0) | (options.isTransactional ? 16 : 0) | (options.attributes ?? 0),
+    21,
+  );
   batch.writeInt32BE(options.lastOffsetDelta ?? records.at(-1)?.offsetDelta ?? records.length - 1, 23);
   batch.writeBigInt64BE(BigInt(baseTime), 27);
   batch.writeBigInt64BE(BigInt(times.reduce((a, b) => Math.max(a, b), -1)), 35);

@@ -25,13 +25,21 @@ export async function startScriptedKafka() {
     ApiVersions: () => ({ apiKeys: Object.values(apis).map((api) => ({ ...api, apiKey: api.key })) }),
     Metadata: () => ({
       brokers: [{ nodeId: 1, host: '127.0.0.1', port }],
-      topics: [...topics].map(([name, { topicId = '1'.repeat(32) }]) => ({ name, topicId, partitions: [{ leaderId: 1, replicaNodes: [1] }] })),
+      topics: [...topics].map(([name, { topicId = '1'.repeat(32) }]) => ({
+        name,
+        topicId,
+        partitions: [{ leaderId: 1, replicaNodes: [1] }],
+      })),
     }),
     DescribeConfigs: ({ resources }) => ({
       results: resources.map(({ resourceName }) => ({
         resourceName,
         errorCode: script.deniesConfigs ? errorCodes.TOPIC_AUTHORIZATION_FAILED : 0,
-        configs: Object.entries(topics.get(resourceName)?.config ?? {}).map(([name, value]) => ({ name, value, configSource: 1 })),
+        configs: Object.entries(topics.get(resourceName)?.config ?? {}).map(([name, value]) => ({
+          name,
+          value,
+          configSource: 1,
+        })),
       })),
     }),
     ListOffsets: (request) => ({
@@ -42,7 +50,8 @@ export async function startScriptedKafka() {
     }),
     Fetch: (request) => ({
       responses: request.topics.map(({ topic, partitions: [{ fetchOffset }] }) => {
-        if (fetchOffset < extentOf(topic).start) return { topic, partitions: [{ errorCode: errorCodes.OFFSET_OUT_OF_RANGE }] };
+        if (fetchOffset < extentOf(topic).start)
+          return { topic, partitions: [{ errorCode: errorCodes.OFFSET_OUT_OF_RANGE }] };
         const records = topics.get(topic).batches.find((batch) => endOf(batch) > fetchOffset);
         if (records) script.fetched.push(Number(fetchOffset));
         return { topic, partitions: [{ records }] };
@@ -57,7 +66,9 @@ export async function startScriptedKafka() {
         const request = decodeRequest(bytes.subarray(4, 4 + bytes.readUInt32BE(0)));
         bytes = bytes.subarray(4 + bytes.readUInt32BE(0));
         script.onRequest(request.api.name);
-        socket.write(Buffer.concat(encodeResponse(request.api, request, handlers[request.api.name]?.(request.body) ?? {})));
+        socket.write(
+          Buffer.concat(encodeResponse(request.api, request, handlers[request.api.name]?.(request.body) ?? {})),
+        );
       }
     }
   };
