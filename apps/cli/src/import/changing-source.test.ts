@@ -122,6 +122,28 @@ test('retention spares closed and newly opened topics, whose limit grows if the 
   assert.equal((await contentOf('sized')).length, 4);
 });
 
+test('the topics open with the settings that Kafka has at the end', async () => {
+  const batches = [one(0, 'a'), one(1, 'b')];
+  const policies = { 'to-compact': ['delete', 'compact'], 'to-delete': ['compact', 'delete'] };
+  for (const [name, [policy]] of Object.entries(policies))
+    topics.set(name, { batches, config: { 'cleanup.policy': policy, 'retention.ms': '3600000' } });
+  await copyWithoutFinishing('to-*');
+  for (const [name, [, policy]] of Object.entries(policies))
+    topics.get(name).config = { 'cleanup.policy': policy, 'retention.ms': '-1', 'max.message.bytes': '3000000' };
+  assert.match(await succeed(args('to-*')), /to-compact: cleanup.policy was changed to compact/);
+  const settingsOf = async (topic) =>
+    Object.fromEntries((await admin.describeTopic(topic)).config.map(({ name, value }) => [name, value]));
+  assert.partialDeepStrictEqual(await settingsOf('to-compact'), { 'cleanup.policy': 'compact' });
+  assert.partialDeepStrictEqual(await settingsOf('to-delete'), topics.get('to-delete').config);
+});
+
+test('a selected group without offsets stops the import before it creates a topic', async () => {
+  topics.set('grouped', { batches: [one(0, 'a')] });
+  const { code, err } = await execute(args('grouped', '--group', 'typo*'));
+  assert.deepEqual([code, /GROUP_NOT_FOUND.*for group typo\*/.test(err)], [1, true], err);
+  await assert.rejects(admin.describeTopic('grouped'), { code: 'TOPIC_NOT_FOUND' });
+});
+
 test('the server stores nothing that is invalid, and touches only the closed topics of the import', async () => {
   const target = new ImportTarget(admin, new AbortController().signal);
   target.importId = 'import-1-00000000';

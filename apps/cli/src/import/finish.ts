@@ -1,5 +1,6 @@
 /**
- * Finishes an import: checks that Kafka has stopped changing, stores the groups' offsets and opens the topics.
+ * Finishes an import: checks that Kafka has stopped changing, stores the latest settings and the groups' offsets, and opens
+ * the topics.
  *
  * Invariant: the topics open only if every partition has been verified up to Kafka's end, and neither those ends nor the
  * groups' offsets have moved for the settling time.
@@ -12,7 +13,7 @@ import { concurrentCalls } from './copier.ts';
 import { type GroupPlan, planGroups } from './group-rules.ts';
 import { readGroups, type SourceGroup } from './kafka-groups.ts';
 import { persist, type RunningImport } from './running-import.ts';
-import { raisedRetention, settingsFor } from './settings.ts';
+import { changedSettings, raisedRetention, settingsFor } from './settings.ts';
 import type { StoredExtent } from './target.ts';
 
 export interface Finished extends GroupPlan {
@@ -52,17 +53,17 @@ export async function finishImport(running: RunningImport, settleMs: number): Pr
   assertGroupsIdle(earlierGroups, groups);
 
   const stored = await persist(context, () => confirmAll(running));
-  const retentionNotes = await persist(context, () => raiseRetention(running, stored));
+  const settingNotes = await persist(context, () => updateSettings(running, stored));
   const existing = new Set((await target.admin.groups.list(target.bounds)).map(({ groupId }) => groupId));
   const extents = new Map(running.partitions.map(({ name, extent }) => [name, extent]));
-  const plan = planGroups(groups, { extents, existing, selected: options.group });
+  const plan = planGroups(groups, { extents, existing });
   await mapConcurrently(plan.groups, concurrentCalls, ({ groupId, offsets }) =>
     persist(context, () => target.setOffsets(groupId, offsets)),
   );
 
   await assertIdle(running, ends);
   await persist(context, () => target.finish([...running.topics.keys()]));
-  return { stored, groups: plan.groups, notes: [...retentionNotes, ...plan.notes] };
+  return { stored, groups: plan.groups, notes: [...settingNotes, ...plan.notes] };
 }
 
 async function assertIdle(running: RunningImport, ends: ReadonlyMap<string, number | undefined>): Promise<void> {
@@ -103,21 +104,28 @@ async function confirmAll(running: RunningImport): Promise<Map<string, StoredExt
   return new Map(entries);
 }
 
-/** Returns a note for each setting that it raises. */
-async function raiseRetention(running: RunningImport, stored: Finished['stored']): Promise<string[]> {
+/** Returns a note for each setting that it changes. */
+async function updateSettings(running: RunningImport, stored: Finished['stored']): Promise<string[]> {
   const { source, target } = running.context;
   const settings = await source.topicSettings([...running.topics.keys()]);
   const notes = await mapConcurrently([...running.topics], concurrentCalls, async ([name, { plan, partitions }]) => {
     const { config } = await target.admin.describeTopic(name, target.bounds);
-    const set = raisedRetention(
-      new Map(config.map(({ name, value }) => [name, value])),
-      settingsFor(settings.get(name) ?? [], plan.replicationFactor, new Map()).config,
-      partitions.flatMap(({ name }) => stored.get(name) ?? []),
-    );
+    const current = new Map(config.map(({ name, value }) => [name, value]));
+    const inKafka = settingsFor(settings.get(name) ?? [], plan.replicationFactor, current).config;
+    const changed = changedSettings(current, inKafka);
+    const extents = partitions.flatMap(({ name }) => stored.get(name) ?? []);
+    const raised = raisedRetention(new Map([...current, ...Object.entries(changed)]), inKafka, extents);
+    const set = { ...changed, ...raised };
     if (Object.keys(set).length > 0) await target.admin.alterTopicConfig(name, { set }, target.bounds);
-    return Object.entries(set).map(
-      ([setting, value]) => `${name}: ${setting} was raised to ${value}, to keep what Kafka has`,
-    );
+    running.topics.set(name, { plan: { ...plan, config: { ...plan.config, ...set } }, partitions });
+    return [
+      ...Object.entries(changed).map(
+        ([setting, value]) => `${name}: ${setting} was changed to ${value}, to follow Kafka`,
+      ),
+      ...Object.entries(raised).map(
+        ([setting, value]) => `${name}: ${setting} was raised to ${value}, to keep what Kafka has`,
+      ),
+    ];
   });
   return notes.flat();
 }

@@ -3,7 +3,6 @@ import { formatTopicPartition } from '@fleetmq/shared';
 import { listOf } from '../output/words.ts';
 import type { GroupOffset, SourceGroup } from './kafka-groups.ts';
 import type { Extent } from './kafka-source.ts';
-import { isPattern } from './selection.ts';
 
 export interface GroupPlan {
   readonly groups: readonly { readonly groupId: string; readonly offsets: readonly GroupOffset[] }[];
@@ -15,13 +14,12 @@ export interface GroupFacts {
   readonly extents: ReadonlyMap<string, Extent | undefined>;
   /** The groups that FleetMQ has. */
   readonly existing: ReadonlySet<string>;
-  readonly selected: readonly string[] | undefined;
 }
 
 const groupIdMax = 249;
 const metadataMax = 4_096;
 
-export function planGroups(all: readonly SourceGroup[], { extents, existing, selected = [] }: GroupFacts): GroupPlan {
+export function planGroups(all: readonly SourceGroup[], { extents, existing }: GroupFacts): GroupPlan {
   const findings: [what: string, subject: string][] = [];
   const offsetFor = (groupId: string, offset: GroupOffset): GroupOffset[] => {
     const partition = formatTopicPartition(offset.topic, offset.partition);
@@ -49,10 +47,6 @@ export function planGroups(all: readonly SourceGroup[], { extents, existing, sel
     if (existing.has(groupId)) findings.push(['groups that exist here keep their offsets in other topics', groupId]);
     return { groupId, offsets: offsets.flatMap((offset) => offsetFor(groupId, offset)) };
   });
-  for (const name of selected) {
-    if (!isPattern(name) && !all.some(({ groupId }) => groupId === name))
-      findings.push(['selected groups have no offsets in these topics', name]);
-  }
   const notes = [...Map.groupBy(findings, ([what]) => what)].map(
     ([what, each]) => `${what}: ${listOf(each.map(([, subject]) => subject))}`,
   );

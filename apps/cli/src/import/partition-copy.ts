@@ -83,6 +83,12 @@ export class PartitionCopy {
     );
   }
 
+  /** The offsets that Kafka has and that are not stored yet, including those in flight. */
+  get lag(): number {
+    const { startOffset = 0, endOffset = 0 } = this.extent ?? {};
+    return Math.max(0, endOffset - Math.max(Math.min(this.position, this.#storedEnd), startOffset));
+  }
+
   /** Whether only the last stored records are left to compare, for which a small fetch is enough. */
   get isComparingTail(): boolean {
     return this.position < this.#storedEnd && !this.#isComparingAll;

@@ -122,9 +122,7 @@ export function formatReport({ topics, groups, acls = [], notes, problems = [] }
 /** `share` is from 0 to 1. */
 export function progressOf(partitions: readonly PartitionCopy[]): { readonly share: number; readonly text: string } {
   const total = sumOf(partitions, ({ extent }) => (extent ? extent.endOffset - extent.startOffset : 0));
-  const left = sumOf(partitions, ({ extent, position }) =>
-    extent ? Math.max(0, extent.endOffset - Math.max(position, extent.startOffset)) : 0,
-  );
+  const left = sumOf(partitions, ({ lag }) => lag);
   const copied = sumOf(partitions, ({ copiedRecords }) => copiedRecords);
   return {
     share: total === 0 ? 0 : 1 - left / total,

@@ -139,7 +139,6 @@ test("a group's offset past the end is lowered, and what may surprise gets a not
   const facts = {
     extents: new Map([['t-0', { startOffset: 2, endOffset: 9 }]]),
     existing: new Set(['g']),
-    selected: ['g', 'typo'],
   };
   const { groups, notes } = planGroups(
     [
@@ -158,8 +157,5 @@ test("a group's offset past the end is lowered, and what may surprise gets a not
       ],
     ],
   );
-  assert.match(
-    notes.join('\n'),
-    /members.*exist here.*below the log's start.*past the log's end.*metadata.*IDs.*typo$/s,
-  );
+  assert.match(notes.join('\n'), /members.*exist here.*below the log's start.*past the log's end.*metadata.*IDs/s);
 });

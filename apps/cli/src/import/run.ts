@@ -12,9 +12,9 @@ import { startProgress } from '../output/progress.ts';
 import { countOf } from '../output/words.ts';
 import { type CommonOptions, sayIfDryRun, withClient } from '../session.ts';
 import type { Terminal } from '../terminal.ts';
+import type { ClientConfig } from './client-config.ts';
 import { isTransient, refusal } from './failures.ts';
 import { type Finished, finishImport, SourceActive } from './finish.ts';
-import type { ClientConfig } from './client-config.ts';
 import { KafkaConnections, parseAddress } from './kafka-connections.ts';
 import { KafkaSource } from './kafka-source.ts';
 import { type Plan, type PlanOptions, planImport } from './plan.ts';
@@ -104,7 +104,8 @@ async function copy(terminal: Terminal, options: RunOptions, source: KafkaSource
   const report = finalReport(running, finished, skipped.size);
   await printOne(terminal, options.output, report, () => formatReport(report));
   const imported = `${countOf(report.topics.length, 'topic')} and ${countOf(report.groups.length, 'group')}`;
-  await say(terminal, options, `imported ${imported}; counts and checksums match, and the topics are open`);
+  const without = skipped.size > 0 ? `, without ${countOf(skipped.size, 'skipped record')}` : '';
+  await say(terminal, options, `imported ${imported}${without}; counts and checksums match, and the topics are open`);
 }
 
 /** Prints the plan, and throws its first problem. */
@@ -126,7 +127,7 @@ async function prepare(
       const plan = await planImport(source, target, await source.topics(), options);
       return [plan, await surveyImport(source, target, plan, options)] as const;
     });
-    const problems = [...plan.problems, ...(await creationProblems(target, plan))];
+    const problems = [...plan.problems, ...survey.problems, ...(await creationProblems(target, plan))];
     if (options.dryRun) {
       const report = {
         ...planReport(plan, survey),

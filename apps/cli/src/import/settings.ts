@@ -88,6 +88,18 @@ function normalValue(name: string, value: string): string | undefined {
 }
 
 /**
+ * Returns the settings that differ from Kafka's, which may have changed since the topic was created. `current` has the copy's
+ * effective values. Retention only grows, and tiering concerns this cluster's own disks, so neither is included.
+ */
+export function changedSettings(
+  current: ReadonlyMap<string, string>,
+  inKafka: TopicSettings['config'],
+): Record<string, string> {
+  const followed = Object.entries(inKafka).filter(([name]) => !/^(retention\.(ms|bytes)$|remote\.|local\.)/.test(name));
+  return Object.fromEntries(followed.filter(([name, value]) => value !== current.get(name)));
+}
+
+/**
  * Returns the retention settings that must grow before a topic opens, because Kafka's have grown since the import began, or
  * because the copy is larger than its original.
  */

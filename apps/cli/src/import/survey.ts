@@ -1,4 +1,5 @@
 /** Describes a planned import before it starts: its sizes, its groups, and what stays behind in Kafka. */
+
 import { DomainError, formatTopicPartition, isDomainError } from '@fleetmq/shared';
 import { mapConcurrently } from '@fleetmq/shared/internal';
 import { CommandError } from '../failure.ts';
@@ -6,9 +7,10 @@ import { countOf, listOf } from '../output/words.ts';
 import { concurrentCalls } from './copier.ts';
 import { isDenial, isTransient, refusal } from './failures.ts';
 import { type GroupPlan, planGroups } from './group-rules.ts';
-import { readGroups } from './kafka-groups.ts';
+import { readGroups, type SourceGroup } from './kafka-groups.ts';
 import type { Extent, KafkaSource, SourceAcl, SourcePartition } from './kafka-source.ts';
 import { type Plan, type PlanOptions, topicNotes } from './plan.ts';
+import { matcher } from './selection.ts';
 import type { ImportTarget } from './target.ts';
 
 export interface Survey extends GroupPlan {
@@ -17,6 +19,7 @@ export interface Survey extends GroupPlan {
   /** By topic name. Undefined if Kafka does not report them to this user. */
   readonly sizes: ReadonlyMap<string, number> | undefined;
   readonly acls: readonly SourceAcl[];
+  readonly problems: readonly CommandError[];
 }
 
 /** Kafka's broker settings that applications notice, and what corresponds to each. */
@@ -46,7 +49,7 @@ export async function surveyImport(
 
   const existing = new Set((await target.admin.groups.list(target.bounds)).map(({ groupId }) => groupId));
   const inKafka = await readGroups(source, options.group, new Set(plan.topics.map(({ name }) => name)));
-  const { groups, notes: groupNotes } = planGroups(inKafka, { extents, existing, selected: options.group });
+  const { groups, notes: groupNotes } = planGroups(inKafka, { extents, existing });
   notes.push(...groupNotes);
 
   const acls = await source.acls().catch((error: unknown) => {
@@ -68,7 +71,16 @@ export async function surveyImport(
     notes.push(`sizes are not listed: ${optionalFailure(error)}`);
     return undefined;
   });
-  return { extents, sizes, groups, acls, notes };
+  return { extents, sizes, groups, acls, notes, problems: missingGroups(options.group ?? [], inKafka) };
+}
+
+/** A misspelled name must not pass, because offsets cannot be imported once the topics are open. */
+function missingGroups(selected: readonly string[], inKafka: readonly SourceGroup[]): CommandError[] {
+  const ids = inKafka.map(({ groupId }) => groupId);
+  const missing = selected.filter((name) => name !== '*' && !ids.some(matcher([name])));
+  if (missing.length === 0) return [];
+  const message = `Kafka has no offsets in these topics for group ${listOf(missing)}`;
+  return [refusal('GROUP_NOT_FOUND', message, 'correct --group, or leave it out to import all groups')];
 }
 
 /** Asks FleetMQ whether it would create each new topic. */

@@ -16,8 +16,8 @@ export class AnswerStatus {
   #inTrailers: Status | undefined;
   #inHeaders: Status | undefined;
   #ofHttp: Status | undefined;
-  /** Describes a response whose body cannot be gRPC, such as a proxy's error page. */
-  #foreignText: string | undefined;
+  /** The error for a response whose body cannot be gRPC, such as a proxy's error page. */
+  #foreignError: DomainError | undefined;
 
   /** Undefined until a status has arrived. */
   get current(): Status | undefined {
@@ -25,20 +25,21 @@ export class AnswerStatus {
   }
 
   /** Throws if the response has HTTP status 200 but is not gRPC. */
-  takeHeaders(headers: IncomingHttpHeaders): void {
+  takeHeaders(headers: IncomingHttpHeaders, isUnary: boolean): void {
     const httpStatus = Number(headers[':status']);
     const type = headers['content-type'] ?? '';
     const isGrpc = type.startsWith('application/grpc');
-    if (httpStatus !== 200 && !isGrpc) this.#foreignText = foreignTextOf(httpStatus, type);
+    // A proxy would refuse the same request again. Its limit counts all of a stream's messages, so a new stream can succeed.
+    if (httpStatus === 413 && isUnary) this.#foreignError = errorOfHttpStatus(httpStatus);
+    else if (httpStatus !== 200 && !isGrpc) this.#foreignError = foreignErrorOf(httpStatus, type);
     if (headers['grpc-status'] !== undefined) this.#inHeaders = { error: errorOfTrailers(headers) };
     else if (httpStatus !== 200) this.#ofHttp = { error: errorOfHttpStatus(httpStatus) };
-    else if (!isGrpc) throw new DomainError('NOT_AVAILABLE', foreignTextOf(httpStatus, type), { outcomeUnknown: true });
+    else if (!isGrpc) throw foreignErrorOf(httpStatus, type);
   }
 
   /** Once a body has begun, a status in the headers no longer counts. Throws if the body is not gRPC. */
   takeData(): void {
-    if (this.#foreignText !== undefined)
-      throw new DomainError('NOT_AVAILABLE', this.#foreignText, { outcomeUnknown: true });
+    if (this.#foreignError !== undefined) throw this.#foreignError;
     this.#inHeaders = undefined;
   }
 
@@ -47,8 +48,9 @@ export class AnswerStatus {
   }
 }
 
-function foreignTextOf(httpStatus: number, type: string): string {
-  return `the server or a proxy returned HTTP ${httpStatus} with content type "${type}", not gRPC`;
+function foreignErrorOf(httpStatus: number, type: string): DomainError {
+  const text = `the server or a proxy returned HTTP ${httpStatus} with content type "${type}", not gRPC`;
+  return new DomainError('NOT_AVAILABLE', text, { outcomeUnknown: true });
 }
 
 /** An unreadable response is the peer's fault, not the caller's, and leaves the call's outcome unknown. */

@@ -251,7 +251,7 @@ export class ClientCall {
   }
 
   #onResponse(headers: IncomingHttpHeaders): void {
-    this.#status.takeHeaders(headers);
+    this.#status.takeHeaders(headers, this.#options.method.methodKind === 'unary');
     this.headers = headers;
     if (this.#status.current !== undefined) this.trailers = headers;
     this.#responded.resolve(headers);

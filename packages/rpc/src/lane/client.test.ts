@@ -35,6 +35,17 @@ test('a peer that speaks no HTTP/2 costs the call and not the process', async ()
   }
 });
 
+test("a proxy's refusal of a large request is not retriable, although it has a page", async () => {
+  await using peer = await startHttp2((stream) => {
+    stream.respond({ ':status': 413, 'content-type': 'text/html' });
+    stream.end('<html>too large</html>');
+  });
+  await using client = createLaneTransport({ baseUrl: peer.url });
+  const expected = { code: 'REQUEST_TOO_LARGE', retriable: false, message: /client_max_body_size/ };
+  await assert.rejects(client.rawUnary(unaryMethod, bytesOf('x')), expected);
+  await assert.rejects(client.rawBidi(bidiMethod).responses.next(), { code: 'NOT_AVAILABLE', outcomeUnknown: true });
+});
+
 test("a proxy's error page is a retriable error that names its HTTP status", async () => {
   for (const status of [502, 404, 200]) {
     await using peer = await startHttp2((stream) => {

@@ -121,7 +121,10 @@ const statusOfHttp: ReadonlyMap<number, number> = new Map([
 
 /** Maps the status of a plain HTTP response: https://github.com/grpc/grpc/blob/master/doc/http-grpc-status-mapping.md */
 export function errorOfHttpStatus(status: number): DomainError {
-  if (status === 413) return new DomainError('REQUEST_TOO_LARGE', 'the server returned HTTP 413');
+  if (status === 413) {
+    const advice = "raise a proxy's limit on request bodies, such as nginx's client_max_body_size, to 5 MB";
+    return new DomainError('REQUEST_TOO_LARGE', `the server returned HTTP 413: ${advice}`);
+  }
   if (status === 431) return headersTooLarge('the server returned HTTP 431');
   const code = errorNameOfStatus(statusOfHttp.get(status) ?? 2);
   return new DomainError(code, `the server returned HTTP ${status}, not gRPC`, { outcomeUnknown: status >= 500 });
