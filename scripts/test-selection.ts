@@ -40,6 +40,7 @@ export const extendedTests: readonly string[] = [
   'apps/cli/src/{dev,program,commands/{admin,bench,queue,rebalance}}',
   'packages/shared/runtime/ops/lifecycle',
   'test/browser',
+  'test/docs/guides/{outbox,queues,records}',
   'test/docs/{examples,manual,operations,other-languages,tutorial}',
   'test/examples/{examples,workers}',
   // Smaller features, and the slower variants of those that have other end-to-end tests.
@@ -98,6 +99,7 @@ export const preReleaseTests: readonly string[] = [
   'test/{backup,security}/cli',
   'test/browser/{live,proxy}',
   'test/console/{backup,open,queues,records,secured}',
+  'test/docs/guides/{authentication,browsers,data,other-languages}',
   'test/docs/security',
   'test/examples/{chat,languages}',
   // The slowest variants of features that have other end-to-end tests.

@@ -1,12 +1,16 @@
 /** A temporary PostgreSQL server on loopback, with logical replication. `pg_config` must be on the PATH. */
+import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts, Server } from '../../bench/targets/server-process.ts';
 import { run } from './tools.ts';
 
+const hasPostgres = spawnSync('sh', ['-c', '"$(pg_config --bindir)/postgres" --version']).status === 0;
+export const needsPostgres = { skip: !hasPostgres && "PostgreSQL's server or pg_config is not installed" };
+
 // PostgreSQL and PgBouncer do not run as root.
-const isRoot = process.getuid() === 0;
+const isRoot = process.getuid?.() === 0;
 const [program, ...asUser] = isRoot ? ['setpriv', '--reuid=65534', '--regid=65534', '--clear-groups'] : ['env'];
 
 async function newDirectory(stack: AsyncDisposableStack) {

@@ -19,17 +19,15 @@ import { freePorts } from '../../bench/targets/server-process.ts';
 import { Relay } from '../../packages/client/src/outbox/relay.ts';
 import { OutboxTable } from '../../packages/client/src/outbox/table.ts';
 import { ambientPorts } from '../../packages/client/src/rpc/ports.ts';
-import { startPgBouncer, startPostgres } from '../conformance/postgres.ts';
+import { needsPostgres, startPgBouncer, startPostgres } from '../conformance/postgres.ts';
 import { startupCaches } from '../deploy/testing/startup-caches.ts';
 import { longWait, startProgram } from './testing/programs.ts';
-
-const hasPostgres = spawnSync('sh', ['-c', '"$(pg_config --bindir)/postgres" --version']).status === 0;
 
 const needsPgBouncer = { skip: spawnSync('pgbouncer', ['--version']).status !== 0 && 'PgBouncer is not installed' };
 const exampleSchema = readFileSync(join(import.meta.dirname, '../../examples/outbox/schema.sql'), 'utf8');
 const outbox = new Outbox();
 
-describe('the PostgreSQL outbox', { skip: !hasPostgres && "PostgreSQL's server or pg_config is not installed" }, () => {
+describe('the PostgreSQL outbox', needsPostgres, () => {
   const stack = new AsyncDisposableStack();
   const { path } = stack.use(mkdtempDisposableSync(join(tmpdir(), 'fleetmq-outbox-')));
   let port: number;

@@ -59,6 +59,13 @@ export function fragmentFunction(fragment: string, names: readonly string[]): st
   return `(async ({ ${names} }, keep) => { { keep((code) => eval(code));\n${body}\n} })`;
 }
 
+/** Waits for the line of JSON with which `fleetmq server` or `fleetmq dev` reports that it is ready. */
+export async function readyLineOf(server: Program) {
+  await waitFor('the server is ready', () => server.stdout.includes('\n') || server.child.stderr.closed);
+  assert.notEqual(server.stdout, '', server.stderr);
+  return JSON.parse(server.stdout.split('\n')[0]);
+}
+
 /** Passes a script's directory, umask, variables and functions on to the next, as one terminal would. */
 const keepShellState = `
 source "$GUIDE_STATE"

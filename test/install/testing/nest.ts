@@ -7,7 +7,8 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
 import { startFleet } from '@fleetmq/testkit';
-import { readPage } from '../../docs/testing/markdown.ts';
+import { needsPostgres, startPostgres } from '../../conformance/postgres.ts';
+import { blocksToRun } from '../../docs/testing/guide.ts';
 import { cache, installCommand, Project } from './user.ts';
 
 const modern = { module: 'nodenext', target: 'ES2023', isolatedModules: true, esModuleInterop: true };
@@ -89,6 +90,43 @@ async function bootstrap() {
 }
 void bootstrap();`;
 
+/** Runs an outbox relay in the hooks that the guide names. `pg` comes from the workspace. */
+const relay = `
+import { Client } from '@fleetmq/client';
+import { Outbox } from '@fleetmq/client/outbox';
+import { Workers } from '@fleetmq/nestjs';
+import { Injectable, Module } from '@nestjs/common';
+import { NestFactory } from '@nestjs/core';
+import { AppModule } from './app.module';
+
+const { Pool } = require(process.env.CLONE + '/test/node_modules/pg');
+const pool = new Pool({ connectionString: process.argv[2] });
+const outbox = new Outbox();
+
+@Injectable()
+class OutboxRelay {
+  private relay?: ReturnType<Outbox['relay']>;
+  constructor(private readonly client: Client) {}
+  onApplicationBootstrap() { this.relay = outbox.relay({ pool, client: this.client }); }
+  async onModuleDestroy() {
+    await this.relay?.close();
+    console.log('rows left:', (await pool.query('SELECT FROM outbox')).rowCount);
+    await pool.end();
+  }
+}
+
+@Module({ imports: [AppModule], providers: [OutboxRelay] })
+class Root {}
+
+async function bootstrap() {
+  await pool.query(outbox.schema);
+  const app = await NestFactory.createApplicationContext(Root, { logger: ['error', 'warn'] });
+  app.enableShutdownHooks();
+  app.get(Workers).get('emails')?.on('completed', () => process.kill(process.pid, 'SIGTERM'));
+  await outbox.add(pool, 'emails', { to: 'eve@example.com' });
+}
+void bootstrap();`;
+
 const realSpec = `
 import { Workers } from '@fleetmq/nestjs';
 import { Test } from '@nestjs/testing';
@@ -109,9 +147,10 @@ export function testNestGuide(version: keyof typeof nestProjects): void {
   const runJest = (file) => project.run(`${jest} node_modules/jest/bin/jest.js --no-cache ${file}`);
 
   function writeGuide(url) {
-    const blocks = [...readPage('docs/using/nestjs.md').matchAll(/```typescript\n\/\/ (\S+)\n(.*?)```/gs)];
-    assert.equal(blocks.length, 3);
-    for (const [, path, source] of blocks) project.write(path, source.replace('http://127.0.0.1:7600', url));
+    for (const { text } of blocksToRun('docs/using/nestjs.md')) {
+      const [, path] = /^\/\/ (src\/\S+)\n/.exec(text) ?? assert.fail(`this block names no file:\n${text}`);
+      project.write(path, text.replace('http://127.0.0.1:7600', url));
+    }
   }
 
   describe(`NestJS ${version}`, () => {
@@ -134,10 +173,11 @@ export function testNestGuide(version: keyof typeof nestProjects): void {
       project.write('jest.config.json', JSON.stringify({ rootDir: 'src', transform: { '^.+\\.(t|j)s$': 'ts-jest' } }));
       mkdirSync(join(project.directory, 'src'));
       project.write('src/main.ts', main);
+      project.write('src/relay.ts', relay);
       project.write('src/real.spec.ts', realSpec);
     });
 
-    test("the guide's application compiles, runs in Node 20 and Jest, and shuts down in order", async () => {
+    test("the guide's application compiles, runs in Node 20 and Jest, and shuts down in order", async (t) => {
       await using fleet = await startFleet({ controllers: 1, brokers: 1 });
       writeGuide(fleet.url);
       await project.run('node node_modules/typescript/bin/tsc');
@@ -153,6 +193,12 @@ export function testNestGuide(version: keyof typeof nestProjects): void {
       ]);
       assert.equal((await fleet.client.admin.queues.describe('spare')).waiting, 3);
       await runJest('real.spec');
+
+      await t.test('an outbox relay starts and stops with the application', needsPostgres, async () => {
+        await using postgres = await startPostgres(join(project.directory, 'postgres.log'));
+        const result = await project.attempt(`exec node dist/relay.js postgresql://postgres@127.0.0.1:${postgres.port}`);
+        assert.partialDeepStrictEqual(result, { stdout: 'welcome, eve@example.com\nrows left: 0\n', stderr: '' });
+      });
 
       // Its test needs no server.
       await fleet[Symbol.asyncDispose]();

@@ -1,0 +1,138 @@
+/** Follows docs/using/browsers.md and the README's browser code. A page's fragments run in Chromium, and the backend's here. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { test } from 'node:test';
+import { codec } from '@fleetmq/client';
+import { waitFor } from '@fleetmq/shared/testing/wait';
+import { startFleet } from '@fleetmq/testkit';
+import { build } from 'esbuild';
+import { launchChromium, needsChromium } from '../../browser/testing/chromium.ts';
+import { blocksToRun, fragmentFunction, Guide, readyLineOf } from '../testing/guide.ts';
+
+const html = `<!doctype html><script type="importmap">{"imports": {"@fleetmq/client/web": "/web.js"}}</script>
+<script>
+  const [shown, hidden, rendered] = [[], [], []];
+  const [show, hide, render] = [shown, hidden, rendered].map((list) => (value) => list.push(value));
+  let inFragment = (code) => eval(code);
+</script><body><p id="banner" hidden></p>`;
+
+/** Opens a page that has the client, and whose backend responds to `/token` with the result of `issueToken`. */
+async function openPage(stack, browser, issueToken) {
+  const stdin = { contents: "export * from '@fleetmq/client/web'", resolveDir: import.meta.dirname };
+  const { outputFiles } = await build({ stdin, bundle: true, format: 'esm', target: 'es2022', write: false });
+  const server = createServer(async ({ url }, response) => {
+    response.setHeader('connection', 'close');
+    if (url === '/token') response.end(await issueToken());
+    else if (url === '/web.js') response.setHeader('content-type', 'text/javascript').end(outputFiles[0].text);
+    else response.setHeader('content-type', 'text/html').end(html);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  stack.defer(() => server.close().closeAllConnections());
+  // The reader accepts the browser's warning about the private CA.
+  const tab = await browser.newPage({ ignoreHTTPSErrors: true });
+  await tab.goto(`http://localhost:${server.address().port}/`);
+  const value = (code) => tab.evaluate(`inFragment(${JSON.stringify(code)})`);
+  const run = (fragment, scope = {}) =>
+    value(`${fragmentFunction(fragment, Object.keys(scope))}(${JSON.stringify(scope)}, (next) => (inFragment = next))`);
+  let failure: Error | undefined;
+  return {
+    tab,
+    value,
+    run,
+    /** Starts a fragment that never ends. Its error fails the next `until`. */
+    start: (fragment, scope) => void run(fragment, scope).catch((error) => (failure = error)),
+    until: (condition) => waitFor(condition, () => (failure ? Promise.reject(failure) : value(condition))),
+  };
+}
+
+const numbers = (from, until) => Array.from({ length: until - from }, (_, index) => from + index);
+
+test('the browser guide works as written', needsChromium, async (t) => {
+  await using guide = new Guide('docs/using/browsers.md');
+  await using stack = new AsyncDisposableStack();
+  const browser = stack.use(await launchChromium());
+  const server = guide.start('fleetmq server --security.mode secured --listen.client.port 0');
+  const address = new URL((await readyLineOf(server)).url).host;
+  guide.replace['127.0.0.1:7600'] = address;
+  await guide.run(guide.take('fleetmq login').replace('fleetmq login', `$& --url ${address}`));
+  await guide.js('const backend');
+  const backend = stack.use(guide.value('backend'));
+  const producer = backend.producer({ value: codec.json() });
+
+  const user = { id: 'ann' };
+  const tokenFrom = async (fragment) => {
+    await guide.runJs(fragment, { codec, user });
+    return guide.value('token');
+  };
+  const createToken = guide.take('createToken');
+  const connect = guide.take("fetch('/token'");
+  const page = await openPage(stack, browser, () => tokenFrom(createToken));
+  await page.run(connect, { userId: user.id });
+
+  // The feed starts with the user's last 50 records, and never has another user's.
+  await producer.send(numbers(0, 120).map((value) => ({ topic: 'inbox', key: value < 60 ? 'ann' : 'bob', value })));
+  page.start(guide.take("topic: 'inbox'"));
+  await page.until('shown.length >= 50');
+  await producer.send('inbox', 120, { key: 'everyone' });
+  await page.until('shown.length > 50');
+  assert.deepEqual(await page.value('shown'), [...numbers(10, 60), 120]);
+
+  // Rooms. The backend's fragment ends by leaving the room.
+  const room = 'lobby';
+  await guide.sh('topic create messages');
+  await guide.js('keysFrom', { room });
+  const scope = guide.value('scope');
+  const chat = await openPage(stack, browser, async () => (await backend.createToken({ subject: 'ann', scope })).token);
+  await chat.run(connect, { room });
+  const loadRoom = guide.take('before: older');
+  await assert.rejects(chat.run(loadRoom), /lobby/);
+  await guide.value('members').set('ann/lobby', {});
+  await producer.send(numbers(0, 120).map((value) => ({ topic: 'messages', key: room, value })));
+  chat.start(loadRoom);
+  await chat.until('(() => { try { return earlier; } catch {} })()?.records.length');
+  assert.deepEqual(await chat.value('[...earlier.records, ...records].map(({ value }) => value)'), numbers(20, 120));
+  const mine = await chat.value("page.producer({ value: codec.json() }).send('messages', 120, { key: room })");
+  const theirs = await producer.send('messages', 121, { key: room });
+  await chat.until('shown.length >= 2');
+  assert.deepEqual(await chat.value('shown'), [120, 121]);
+  const erase = guide.take('admin.erase');
+  for (const { offset } of [theirs, mine]) await guide.runJs(erase, { offset });
+  await chat.until('hidden.length');
+  assert.partialDeepStrictEqual(await chat.value('hidden[0]'), { fromOffset: mine.offset, toOffset: mine.offset + 1 });
+
+  await producer.send('todos', { title: 'private' }, { key: 'bob/1' });
+  await page.run(guide.take("page.table('todos'"));
+  assert.deepEqual(await page.value('[[...todos], rendered.length]'), [[['ann/1', { title: 'buy milk', done: true }]], 2]);
+
+  backend.queue('reports', { value: codec.json() }).work((job) => `/${job.subject}/${job.value.month}.pdf`);
+  await page.run(guide.take('reports.result'));
+  assert.equal(await page.value('url'), '/ann/3.pdf');
+
+  await page.run(guide.take('banner.hidden'));
+  await page.tab.context().setOffline(true);
+  await page.until('!banner.hidden');
+  await producer.send('inbox', 121, { key: 'ann' });
+  await page.tab.context().setOffline(false);
+  await page.until('banner.hidden && shown.length > 51');
+  assert.deepEqual(await page.value('shown.slice(50)'), [120, 121]);
+  guide.end();
+
+  const [tail, privateFeed] = blocksToRun('README.md').filter(({ language }) => language === 'js');
+  await t.test("the README's private feed", async () => {
+    const [inBackend, inPage] = privateFeed.text.split(/^\/\/ In that user's page.*/m);
+    await guide.runJs(inBackend, { user: { id: 'carol' } });
+    const feed = await openPage(stack, browser, () => guide.value('token'));
+    await feed.run(connect);
+    feed.start(inPage, { userId: 'carol' });
+    await feed.until("shown.join() === 'Your order has shipped'");
+  });
+  await t.test("the README's page shows a topic", async () => {
+    await using fleet = await startFleet({ controllers: 1, brokers: 1, topics: { orders: {} } });
+    await fleet.client.producer().send('orders', 'one coffee');
+    const orders = await openPage(stack, browser);
+    orders.start(tail.text.replace('http://127.0.0.1:7600', fleet.url));
+    await orders.until("document.body.textContent === 'one coffee'");
+    await orders.tab.close();
+  });
+});
