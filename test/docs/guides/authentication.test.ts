@@ -19,7 +19,9 @@ test('the authentication guide works as written', needsBash, async () => {
     'security.oidc.ca': provider.caFile,
   };
   const topics = { clicks: {}, 'prices.eur': {} };
-  const fleet = stack.use(await startFleet({ controllers: 1, brokers: 1, secure: true, topics, settings: { gateway } }));
+  const fleet = stack.use(
+    await startFleet({ controllers: 1, brokers: 1, secure: true, topics, settings: { gateway } }),
+  );
   const guide = stack.use(new Guide('docs/using/authentication.md', { env: { FLEETMQ_URL: fleet.url } }));
   const secretFile = join(guide.directory, 'secret');
   Object.assign(guide.replace, {

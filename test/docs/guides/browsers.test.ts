@@ -103,7 +103,10 @@ test('the browser guide works as written', needsChromium, async (t) => {
 
   await producer.send('todos', { title: 'private' }, { key: 'bob/1' });
   await page.run(guide.take("page.table('todos'"));
-  assert.deepEqual(await page.value('[[...todos], rendered.length]'), [[['ann/1', { title: 'buy milk', done: true }]], 2]);
+  assert.deepEqual(await page.value('[[...todos], rendered.length]'), [
+    [['ann/1', { title: 'buy milk', done: true }]],
+    2,
+  ]);
 
   backend.queue('reports', { value: codec.json() }).work((job) => `/${job.subject}/${job.value.month}.pdf`);
   await page.run(guide.take('reports.result'));

@@ -17,7 +17,8 @@ const { client } = fleet;
 const { admin } = client;
 const producer = client.producer({ value: codec.json() });
 const send = (topic, values) => producer.send(values.map((value) => ({ topic, value })));
-const read = (topic) => client.consumer({ topic, from: 'earliest', until: 'end', key: codec.string, value: codec.json() });
+const read = (topic) =>
+  client.consumer({ topic, from: 'earliest', until: 'end', key: codec.string, value: codec.json() });
 const needsDuckDb = { skip: !hasCommand('duckdb', '--version') && 'DuckDB is not installed' };
 
 /** Each page starts without topics, and with these files. */
@@ -80,7 +81,7 @@ test('querying', needsBash, async (t) => {
   const feed = guide.js('client.events', {
     reloadTopics: () => send('logs', ['new']),
     append: (text) => appended.push(text) && admin.createTopic('extra'),
-    update: (kind, detail) => assert.ok(kind !== 'topic', JSON.stringify(detail)),
+    update: (kind, detail) => assert.ok(kind !== 'topic_created', JSON.stringify(detail)),
   });
   await assert.rejects(feed, /extra/);
   assert.deepEqual(appended, ['"new"']);
@@ -105,13 +106,16 @@ test('schemas', needsBash, async () => {
   await assert.rejects(producer.send('readings', { celsius: 'warm' }), { code: 'SCHEMA_VIOLATION' });
 
   // The commands that the text gives for a new version. The third version adds a rule.
-  const withItems = (rule) => buildOrder(`${fields} repeated Item items = 3;`, `message Item { int32 quantity = 1 ${rule}; }`);
+  const withItems = (rule) =>
+    buildOrder(`${fields} repeated Item items = 3;`, `message Item { int32 quantity = 1 ${rule}; }`);
   writeFileSync(join(guide.directory, 'shop.binpb'), withItems('').protobuf);
   await guide.run('fleetmq schema check orders shop.binpb && fleetmq schema set orders shop.binpb');
   await admin.schemas.set('orders', withItems('[(buf.validate.field).int32.gt = 0]'));
 
   // A wider type needs backward mode.
-  const wider = { jsonSchema: { type: 'object', properties: { celsius: { type: ['number', 'null'] } }, required: ['celsius'] } };
+  const wider = {
+    jsonSchema: { type: 'object', properties: { celsius: { type: ['number', 'null'] } }, required: ['celsius'] },
+  };
   await assert.rejects(admin.schemas.set('readings', wider), { code: 'SCHEMA_INCOMPATIBLE' });
   await guide.sh('schema.compatibility=backward');
   await admin.schemas.set('readings', wider);

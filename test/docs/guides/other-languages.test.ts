@@ -46,7 +46,7 @@ test('the examples build and run as the guide says', { skip }, async () => {
     await runUntil(worker, 'alice@example.com');
   }
   const unfinished = 'fleetmq queue jobs emails -o json';
-  await waitFor('the jobs have completed', async () => !(await guide.run(unfinished)).includes('alice'));
+  await waitFor('the jobs have completed', async () => JSON.parse(await guide.run(unfinished)).length === 0);
   assert.deepEqual([programs.length, workers.length], [4, 4]);
 
   for (const call of ['/Work', 'CreateToken', 'CreateTopic', 'GetJob']) guide.take(call);

@@ -32,7 +32,10 @@ test('the outbox guide works as written', needsPostgres, async () => {
   await guide.runJs(start, { pool, client });
   stack.defer(() => guide.runJs(shutDown));
   const [failedRows] = /SELECT [^`]*/.exec(readPage('docs/using/outbox.md'));
-  const [failed] = await waitFor('a failed row', async () => (await rowsOf(failedRows)).length > 0 && rowsOf(failedRows));
+  const [failed] = await waitFor(
+    'a failed row',
+    async () => (await rowsOf(failedRows)).length > 0 && rowsOf(failedRows),
+  );
   assert.equal(failed.queue, 'receipts');
 
   await client.admin.queues.create('receipts');

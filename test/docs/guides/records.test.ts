@@ -70,7 +70,12 @@ test('consuming', needsBash, async () => {
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const consumer = client.consumer({ topic: 'jobs', group: 'callers', ...strings });
-  await guide.js('SIGTERM', { client, consumer, process: signals, webhook: `http://127.0.0.1:${server.address().port}` });
+  await guide.js('SIGTERM', {
+    client,
+    consumer,
+    process: signals,
+    webhook: `http://127.0.0.1:${server.address().port}`,
+  });
   await consumer.close();
   assert.deepEqual([posted, await valuesOf(read('jobs', { group: 'callers' }))], [jobs.slice(0, 1), jobs.slice(1)]);
 

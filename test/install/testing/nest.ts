@@ -196,7 +196,9 @@ export function testNestGuide(version: keyof typeof nestProjects): void {
 
       await t.test('an outbox relay starts and stops with the application', needsPostgres, async () => {
         await using postgres = await startPostgres(join(project.directory, 'postgres.log'));
-        const result = await project.attempt(`exec node dist/relay.js postgresql://postgres@127.0.0.1:${postgres.port}`);
+        const result = await project.attempt(
+          `exec node dist/relay.js postgresql://postgres@127.0.0.1:${postgres.port}`,
+        );
         assert.partialDeepStrictEqual(result, { stdout: 'welcome, eve@example.com\nrows left: 0\n', stderr: '' });
       });
 
