@@ -14,8 +14,8 @@ export const extendedTests: readonly string[] = [
   // Installs and other languages, which download packages.
   'test/foreign',
   'test/install',
-  // Runbooks and upgrades.
-  'test/docs/runbooks',
+  // The operator's guides, and upgrades.
+  'test/docs/guides/{containers,install,monitoring,proxy,runbooks,tiered-storage,tracing}',
   'test/releases',
   // Tests that need root, Helm, PostgreSQL, Prometheus or SeaweedFS.
   'packages/testkit/src/chaos/slot',
@@ -99,8 +99,7 @@ export const preReleaseTests: readonly string[] = [
   'test/{backup,security}/cli',
   'test/browser/{live,proxy}',
   'test/console/{backup,open,queues,records,secured}',
-  'test/docs/guides/{authentication,browsers,data,other-languages}',
-  'test/docs/security',
+  'test/docs/guides/{authentication,backup,browsers,data,deployment,other-languages,security}',
   'test/examples/{chat,languages}',
   // The slowest variants of features that have other end-to-end tests.
   'packages/schema/src/compatibility/{json-modes,json-schema}',

@@ -90,9 +90,19 @@ describe('the manual', () => {
     });
 
     test('has each metric, with its type', async () => {
-      const rows = tableRows(readPage('docs/operating/monitoring.md'), 'Metric');
+      const [, shared, controller, broker, topics, gateway] =
+        readPage('docs/operating/monitoring.md').split(/^(?:## Metrics|### .*)$/m);
+      const rowsOf = (role, section) => tableRows(section, 'Metric').map(([name, type]) => [name, role, type]);
+      const rows = [
+        ...tableRows(shared, 'Metric'),
+        ...rowsOf('controller', controller),
+        ...rowsOf('broker', broker + topics),
+        ...rowsOf('gateway', gateway),
+      ];
       const documented = rows.flatMap(([name = '', of = '', type = '']) =>
-        of.split(', ').flatMap((role) => namesIn(name).map((each) => `${role} ${each} ${type}`)),
+        (of === 'all' ? roles : of.split(', ')).flatMap((role) =>
+          namesIn(name).map((each) => `${role} ${each} ${type}`),
+        ),
       );
       const { ports } = fleet.processes;
       const places = {

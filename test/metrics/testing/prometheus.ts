@@ -17,14 +17,19 @@ export function promtool(args: readonly string[], input = ''): void {
 }
 
 /** Scrapes the targets, given as `host:port`, under the job name `fleetmq`. */
-export async function startPrometheus(targets: readonly string[]) {
+export function startPrometheus(targets: readonly string[]) {
+  const job = { job_name: 'fleetmq', scrape_interval: '1s', static_configs: [{ targets }] };
+  // JSON is valid YAML.
+  return startPrometheusWith({ 'config.yml': JSON.stringify({ scrape_configs: [job] }) });
+}
+
+/** Takes the contents of `config.yml`, and of the files that it names. */
+export async function startPrometheusWith(files: Readonly<Record<string, string>>) {
   await using stack = new AsyncDisposableStack();
   const directory = stack.adopt(mkdtempSync(join(tmpdir(), 'fleetmq-prometheus-')), (path) =>
     rmSync(path, { recursive: true }),
   );
-  const job = { job_name: 'fleetmq', scrape_interval: '1s', static_configs: [{ targets }] };
-  // JSON is valid YAML.
-  writeFileSync(join(directory, 'config.yml'), JSON.stringify({ scrape_configs: [job] }));
+  for (const [name, content] of Object.entries(files)) writeFileSync(join(directory, name), content);
   const flags = ['--config.file=config.yml', '--storage.tsdb.path=data', '--web.listen-address=127.0.0.1:0'];
   const child = spawn('prometheus', flags, { cwd: directory, stdio: ['ignore', 'ignore', 'pipe'] });
   const exited = once(child, 'exit');

@@ -29,11 +29,22 @@ export function seaweedSkip(): string | false {
   return spawnSync('weed', ['version']).status !== 0 && 'SeaweedFS (weed) is not installed';
 }
 
-export async function startSeaweed(): Promise<Seaweed> {
+/** Each of `policies` adds an access key of that name, with the same secret, which that IAM policy alone governs. */
+export async function startSeaweed(policies: Readonly<Record<string, string>> = {}): Promise<Seaweed> {
   const directory = mkdtempSync(join(tmpdir(), 'fleetmq-seaweed-'));
   const credentials = [{ accessKey: s3Environment.AWS_ACCESS_KEY_ID, secretKey: s3Environment.AWS_SECRET_ACCESS_KEY }];
   const identities = [{ name: 'test', credentials, actions: ['Admin', 'Read', 'Write', 'List'] }];
-  writeFileSync(join(directory, 's3.json'), JSON.stringify({ identities }));
+  const restricted = Object.keys(policies).map((name) => ({
+    name,
+    credentials: [{ accessKey: name, secretKey: s3Environment.AWS_SECRET_ACCESS_KEY }],
+    policyNames: [name],
+  }));
+  writeFileSync(join(directory, 's3.json'), JSON.stringify({ identities: [...identities, ...restricted] }));
+  const documents = Object.entries(policies).map(([name, text]) => ({ name, document: JSON.parse(text) }));
+  writeFileSync(
+    join(directory, 'iam.json'),
+    JSON.stringify({ policy: { defaultEffect: 'Deny' }, policies: documents }),
+  );
   const { brokers } = await freePorts({ brokers: 4, controllers: 0 });
   const [, , filer, s3] = brokers.map(({ client }) => client);
   const flags = [
@@ -52,6 +63,7 @@ export async function startSeaweed(): Promise<Seaweed> {
     '-filer.localSocket=filer.sock',
     '-s3',
     '-s3.config=s3.json',
+    ...(documents.length > 0 ? ['-s3.iam.config=iam.json'] : []),
     '-s3.localSocket=s3.sock',
     '-s3.port.iceberg=0',
   ];
