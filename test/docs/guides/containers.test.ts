@@ -1,15 +1,15 @@
 /** Renders the chart with the values of the containers guide. The page's commands need Docker or Kubernetes. */
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import { find } from '../../deploy/testing/pods.ts';
-import { hasCommand } from '../../foreign/toolchains.ts';
 import { Guide } from '../testing/guide.ts';
 import { root } from '../testing/markdown.ts';
 
-const needsHelm = { skip: !hasCommand('helm', 'version') && 'helm is not installed' };
+const needsHelm = { skip: spawnSync('helm', ['version']).status !== 0 && 'helm is not installed' };
 
 test("the containers guide's values reach the pods, and their services accept them", needsHelm, async () => {
   await using guide = new Guide('docs/operating/containers.md');

@@ -1,15 +1,15 @@
 /** Follows the deployment guide from a single node to a cluster, and then restarts that as the upgrade guide says. */
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { connect } from '@fleetmq/client/node';
-import { hasCommand } from '../../foreign/toolchains.ts';
 import { Guide } from '../testing/guide.ts';
 import { readPage, root } from '../testing/markdown.ts';
 import { ids, needsLinux, network, startMachines } from './testing/machines.ts';
 
-const lacksSystemd = !hasCommand('systemd-analyze', '--version') && 'systemd is not installed';
+const lacksSystemd = spawnSync('systemd-analyze', ['--version']).status !== 0 && 'systemd is not installed';
 
 describe('the deployment guide', { skip: needsLinux.skip || lacksSystemd }, () => {
   const stack = new AsyncDisposableStack();
