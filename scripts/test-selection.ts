@@ -80,7 +80,7 @@ export const preReleaseTests: readonly string[] = [
   // The longest fault and load tests.
   'services/broker/src/{catch-up,faults,minimum,named-cases}',
   'services/controller/src/{controller,membership,replacement}',
-  'test/backup/{disaster,faults,histories,idle-clients,parked-jobs,self-restore,status}',
+  'test/backup/{clocks,disaster,faults,histories,idle-clients,parked-jobs,self-restore,status}',
   'test/chaos/{controllers,fleet,gateway-cuts,groups}',
   'test/examples/backlog',
   'test/fleet/{all-brokers,bad-start,controlled-shutdown,group-transactions,hostile,isolation,kill,live-load}',

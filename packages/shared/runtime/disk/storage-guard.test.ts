@@ -52,7 +52,7 @@ async function guarded(t: TestContext, wrap = (disk: Disk) => disk) {
   });
   const at = (path: string) => join(data, path);
   return {
-    ...{ guard, disk, file, data, link, lostFiles, at },
+    ...{ guard, conditions, disk, file, data, link, lostFiles, at },
     read: (path: string) => (fs.existsSync(at(path)) ? fs.readFileSync(at(path), 'utf8') : undefined),
     codes: () => conditions.list().map(({ code }) => code),
     rounds(count: number) {
@@ -93,7 +93,8 @@ for (const [name, lose] of Object.entries(losses)) {
   test(`an idle directory that is ${name} takes no more writes, and its open files can be read`, {
     skip,
   }, async (t) => {
-    const { guard, disk, file, data, link, codes, at } = await guarded(t);
+    const { guard, conditions, disk, file, data, link, codes, at } = await guarded(t);
+    conditions.note({ code: 'TASK_FAILING', message: 'measuring disk usage is failing' });
     lose(data, link);
     await waitFor('the loss', () => guard.lost.aborted);
     assert.deepEqual(codes(), ['DATA_DIRECTORY_LOST']);

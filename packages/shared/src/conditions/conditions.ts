@@ -31,6 +31,7 @@ export class Conditions {
   /** The most recently noted one is last. */
   readonly #events = new Map<string, { readonly finding: Finding; readonly sinceMs: number; untilMs: number }>();
   readonly #counted = new WeakSet<LimitExceeded>();
+  readonly #suppressed = new Set<Finding['code']>();
   #episodes = new Map<string, Episode>();
 
   constructor(node: Subject, { clock, logger }: { readonly clock: Clock; readonly logger: Logger }) {
@@ -56,6 +57,11 @@ export class Conditions {
     if (this.#events.size > eventsMax) this.#events.delete(this.#events.keys().next().value as string);
   }
 
+  /** Stops reporting a code for the rest of the process, because a lasting condition explains it. */
+  suppress(code: Finding['code']): void {
+    this.#suppressed.add(code);
+  }
+
   /** Notes the error if one of this node's limits caused it. `about` is for a limit that does not know its subject. */
   noteRefusal(error: unknown, about?: Subject): void {
     if (!(error instanceof LimitExceeded) || this.#counted.has(error)) return;
@@ -72,6 +78,7 @@ export class Conditions {
     const [nowMs, wallMs] = [this.#clock.monotonicMs(), this.#clock.wallMs()];
     const current = new Map<string, Episode>();
     for (const finding of this.#findings(nowMs)) {
+      if (this.#suppressed.has(finding.code)) continue;
       const { ageMs = 0 } = finding;
       const key = keyOf(finding);
       const known = this.#episodes.get(key) ?? { sinceMs: nowMs - ageMs, startTimeMs: wallMs - ageMs, isLogged: false };

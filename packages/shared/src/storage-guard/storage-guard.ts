@@ -116,6 +116,8 @@ export class StorageGuard implements AsyncDisposable {
     const { timers, conditions } = this.#options;
     await this.#directory.learn();
     conditions.watch(() => this.#findings());
+    // Every task that uses the disk fails after a loss, and none can resume before a restart.
+    this.lost.addEventListener('abort', () => conditions.suppress('TASK_FAILING'));
     // There are two tasks, so that the copying of a large file does not delay the check of the directory.
     const rounds = { 'the data directory check': () => this.#directory.check(), 'the file check': () => this.#round() };
     for (const [name, round] of Object.entries(rounds)) {

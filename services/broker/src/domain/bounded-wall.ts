@@ -21,6 +21,7 @@ export class BoundedWall {
   #wallMs: number;
   #steadyMs: number;
   #jumpedAtMs = Number.NEGATIVE_INFINITY;
+  #setBackAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -44,11 +45,30 @@ export class BoundedWall {
     return this.#jumpedAtMs;
   }
 
+  /**
+   * Returns the time after which a stored time must have come from a clock that was ahead. A clock that was set back is
+   * believed once it has run for `settleMs` without another jump.
+   */
+  horizonMs(settleMs: number): number {
+    const latestMs = this.latestMs();
+    const isSettled = this.#readAtMs - Math.max(this.#jumpedAtMs, this.#setBackAtMs) > settleMs;
+    return isSettled ? Math.floor(this.#wallMs) : latestMs;
+  }
+
+  /** Returns whether the wall clock was set back and then, within the last `withinMs`, forward again. */
+  hasReturned(withinMs: number): boolean {
+    this.#read();
+    const wasSetBack = Number.isFinite(this.#setBackAtMs) && this.#setBackAtMs < this.#jumpedAtMs;
+    return wasSetBack && this.#readAtMs - this.#jumpedAtMs <= withinMs;
+  }
+
   #read(): void {
     const monotonicMs = this.#clock.monotonicMs();
     const wallMs = this.#clock.wallMs();
     const elapsedMs = monotonicMs - this.#readAtMs;
-    if (wallMs - this.#wallMs - elapsedMs > jumpMinMs) this.#jumpedAtMs = monotonicMs;
+    const stepMs = wallMs - this.#wallMs - elapsedMs;
+    if (stepMs > jumpMinMs) this.#jumpedAtMs = monotonicMs;
+    if (stepMs < -jumpMinMs) this.#setBackAtMs = monotonicMs;
     const slewMs = elapsedMs * slewRatio;
     const expectedMs = this.#steadyMs + elapsedMs;
     this.#readAtMs = monotonicMs;

@@ -306,7 +306,7 @@ function createProbes(
 const rebuildCheckMs = 1_000;
 
 function createMaintenance(
-  { config, clock, timers, random, logger, calls, watch, metrics, conditions, journal }: CoreOptions,
+  { config, clock, timers, random, logger, calls, watch, metrics, conditions, journal, guard }: CoreOptions,
   {
     partitions,
     brokerEpoch,
@@ -339,6 +339,7 @@ function createMaintenance(
     random,
     bytesPerSecond: config.broker['scrub-bytes-per-second'],
     roundMs: config.broker['scrub-round-ms'],
+    storageLost: guard.lost,
     onRead: (bytes) => metrics.scrubbedBytes.add(bytes),
     onDamage() {
       metrics.scrubbedDamage.add();

@@ -71,7 +71,7 @@ function timesOf(
   { ledger }: BackupWatch,
   random: Random,
 ): (number | undefined)[] {
-  const [firstMs, lastMs] = [history.points[0]?.timeMs ?? 0, Math.min(newest.timeMs, atMs)];
+  const [firstMs, lastMs] = [history.firstMs, Math.min(newest.timeMs, atMs)];
   const markers = [...ledger.logs.values()]
     .flatMap(({ frames }) => frames)
     .flatMap(({ marker, appendTimeMs }) => (marker === 'commit' ? [appendTimeMs] : []))
@@ -147,11 +147,11 @@ async function expectationOf(
   const { time, problems = [] } = restored.plan.summary ?? {};
   const planMs = time === undefined ? 0 : timestampMs(time);
   const earlier = history.points.filter((point) => point.timeMs < (timeMs ?? Number.POSITIVE_INFINITY));
-  const next = history.points.find(({ round }) => round > (earlier.at(-1)?.round ?? 0)) ?? newest;
+  const next = timeMs === undefined ? newest : history.at(timeMs, 0).point;
   counts.add(
     `restores: ${problems.length > 0 ? 'with problems' : `to ${timeMs === undefined ? 'the end' : 'a time'}`}`,
   );
-  if (problems.length > 0 && next.isComplete && !(timeMs && (await hasBreak(archive, earlier.at(-1), next)))) {
+  if (problems.length > 0 && next.isComplete && !(timeMs && (await hasBreak(archive, history.previous(next), next)))) {
     fail(
       'safety',
       'the plan of a complete point has no problems',

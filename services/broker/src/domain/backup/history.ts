@@ -8,6 +8,7 @@
  * newest point and its ancestors. Round 8 of term 1 is not among them, and its objects are ignored.
  */
 import type { PointName, Stamp } from './names.ts';
+import { lastPointBefore, type PointAt, pointAt } from './point-times.ts';
 
 /**
  * The age up to which every point is kept. Older points are thinned out to one per `sparseMs`, which only makes a
@@ -47,6 +48,12 @@ export class History {
     return this.points.findLast(({ isComplete }) => isComplete);
   }
 
+  /** The earliest time that can be restored. It skips first points that are dated after the newest one. */
+  get firstMs(): number {
+    const newestMs = this.newest?.timeMs ?? 0;
+    return this.points.find(({ timeMs }) => timeMs <= newestMs)?.timeMs ?? 0;
+  }
+
   includes({ term, round }: Stamp): boolean {
     const rounds = this.#terms.get(term);
     if (rounds !== undefined) return round > rounds.after && round <= rounds.last;
@@ -61,6 +68,11 @@ export class History {
     return stamp.term <= (this.newest?.term ?? 0) && !this.includes(stamp);
   }
 
+  /** Finds the point in which a restore to `timeMs` ends. The history must have a point. */
+  at(timeMs: number, nowMs: number): PointAt {
+    return pointAt(this.points, timeMs, nowMs);
+  }
+
   previous(point: PointName): PointName | undefined {
     return this.points[this.points.indexOf(point) - 1];
   }
@@ -69,11 +81,12 @@ export class History {
    * Returns the points to keep, oldest first. Every time from `oldestMs` on must stay restorable, so with points at
    * 9:58 and 10:03 and an `oldestMs` of 10:00, both are kept. If the last complete point is older still, it and its
    * predecessor are kept too. Thinning never removes the point just before or just after a change of edition (a new
-   * version of the metadata).
+   * version of the metadata). A point that is dated after `horizonMs` expires with the first correctly dated one after it.
    */
-  kept(oldestMs: number, nowMs: number): PointName[] {
+  kept(oldestMs: number, nowMs: number, horizonMs?: number): PointName[] {
     const { points } = this;
-    const firstRecent = points.findIndex(({ timeMs }) => timeMs >= oldestMs);
+    const lastOld = lastPointBefore(points, oldestMs, horizonMs);
+    const firstRecent = lastOld === undefined ? 0 : points.indexOf(lastOld) + 1;
     const lastComplete = points.findLastIndex(({ isComplete }) => isComplete);
     const needed = [firstRecent, lastComplete, points.length - 1].filter((index) => index >= 0);
     const first = Math.max(0, Math.min(...needed) - 1);

@@ -142,7 +142,8 @@ export class Backup implements AsyncDisposable {
    * The backup time, as far as this broker knows: everything committed before it is in the store. It is 0 if unknown.
    */
   #backupTimeMs = 0;
-  readonly #createdAtMs: number;
+  /** The monotonic time from which the lag counts, so that a jump of the wall clock does not change it. */
+  #lagSinceMs: number;
   /** Resolves when the startup checks have ended. It is undefined until the rounds have started. */
   #started: Promise<unknown> | undefined;
   /** The coordinator that sent the latest upload request, and its term. */
@@ -158,7 +159,7 @@ export class Backup implements AsyncDisposable {
     } = options;
     this.#options = sharedOptions(options, () => this.archive(), this.#stopping.signal);
     this.#store = meteredStore(options.backupStore, registry, clock);
-    this.#createdAtMs = clock.monotonicMs();
+    this.#lagSinceMs = clock.monotonicMs();
     this.files = new BrokerFiles(this.#options);
     this.plans = new RestorePlans(this.files, () => this.stores().own);
     this.identity = new Identity({ ...this.#options, files: this.files });
@@ -171,9 +172,7 @@ export class Backup implements AsyncDisposable {
       identity: this.identity,
     };
     this.expiry = new ExpirySchedule({ ...shared, expireReplaced: (oldestMs) => this.#lease?.expire(oldestMs) });
-    const onBackupTime = (timeMs: number): void => {
-      this.#backupTimeMs = timeMs;
-    };
+    const onBackupTime = (timeMs: number): void => this.#setBackupTime(timeMs);
     const continuity = new Continuity(shared);
     this.coordinator = new BackupCoordinator({ ...shared, continuity, expiry: this.expiry, onBackupTime });
     this.restores = new Restores({
@@ -207,15 +206,23 @@ export class Backup implements AsyncDisposable {
   }
 
   get lagMs(): number {
+    return this.#options.clock.monotonicMs() - this.#lagSinceMs;
+  }
+
+  /** The lag by which conditions are raised. It is 0 until the backup has had time to make up for a downtime. */
+  get alarmLagMs(): number {
+    return this.coordinator.isCatchingUp ? 0 : this.lagMs;
+  }
+
+  #setBackupTime(timeMs: number): void {
     const { clock } = this.#options;
-    return Math.max(
-      0,
-      this.#backupTimeMs === 0 ? clock.monotonicMs() - this.#createdAtMs : clock.wallMs() - this.#backupTimeMs,
-    );
+    if (timeMs === this.#backupTimeMs) return;
+    this.#backupTimeMs = timeMs;
+    if (timeMs !== 0) this.#lagSinceMs = clock.monotonicMs() - Math.max(0, clock.wallMs() - timeMs);
   }
 
   get isBehind(): boolean {
-    return this.problem !== undefined || isBackupBehind(this.lagMs, this.#options.intervalMs);
+    return this.problem !== undefined || isBackupBehind(this.alarmLagMs, this.#options.intervalMs);
   }
 
   get sharesDisk(): boolean {
@@ -365,7 +372,7 @@ export class Backup implements AsyncDisposable {
     this.#isUploading = true;
     try {
       const isRemote = request.brokerId !== config.node.id;
-      if (isRemote) this.#backupTimeMs = request.backupTimeMs;
+      if (isRemote) this.#setBackupTime(request.backupTimeMs);
       this.uploader.setArchived(request.archived);
       this.#coordinated = { brokerId: request.brokerId, term: request.term };
       this.#options.tiering().tick();

@@ -98,11 +98,10 @@ export async function readBackup(
 ): Promise<ClusterBackup | undefined> {
   const archive = own.of(clusterId);
   const history = await archive.history(signal);
-  const { newest, lastComplete, points } = history;
+  const { newest, lastComplete, firstMs } = history;
   if (newest === undefined) return undefined;
   const metadata = await archive.readMetadata(newest, signal).catch(unreadable);
   const identity = metadata instanceof DomainError ? undefined : metadata.identity;
-  const firstMs = (points[0] as PointName).timeMs;
   return {
     archive,
     history,

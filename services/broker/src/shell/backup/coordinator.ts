@@ -35,6 +35,7 @@ const flushAttempts = 6;
 const flushRetryMs = 500;
 /** How long a status request may wait for a round. Gateways wait only 2 s for the status. */
 const refreshMs = 1_000;
+const catchUpMs = 60_000;
 
 export class BackupCoordinator {
   /** The partitions that the last round did not complete. */
@@ -45,11 +46,14 @@ export class BackupCoordinator {
   readonly #waiters = new Set<Waiter>();
   /** Whether this broker was the coordinator when the task last ran. */
   #wasCoordinator = false;
+  /** The monotonic time at which this broker started, or last began to coordinate. */
+  #sinceMs: number;
 
   constructor(options: CoordinatorOptions) {
     this.#options = options;
     this.#rounds = new Rounds(options);
     const { clock, logger, signal } = options;
+    this.#sinceMs = clock.monotonicMs();
     // A failed round does not count as a failure of the task. The task's backoff would otherwise delay rounds that
     // callers are waiting for.
     this.#task = new SupervisedTask({ clock, logger, signal, name: 'the backup' }, () => this.#runRound());
@@ -78,6 +82,11 @@ export class BackupCoordinator {
   get isCoordinator(): boolean {
     const { watch, localId } = this.#options;
     return backupCoordinatorOf(watch.image.brokers())?.brokerId === localId;
+  }
+
+  /** Whether this broker has only just started or taken over, so that the lag may be nothing but downtime. */
+  get isCatchingUp(): boolean {
+    return this.#options.clock.monotonicMs() - this.#sinceMs < catchUpMs;
   }
 
   /** Starts running rounds whenever this broker is the coordinator. */
@@ -199,6 +208,7 @@ export class BackupCoordinator {
 
   async #runRound(): Promise<void> {
     const waiters = [...this.#waiters];
+    if (!this.#wasCoordinator && this.isCoordinator) this.#sinceMs = this.#options.clock.monotonicMs();
     this.#wasCoordinator = this.isCoordinator;
     const result = this.#wasCoordinator ? await this.#coordinate(waiters) : this.#resign();
     for (const { resolve } of waiters) resolve(result);

@@ -16,12 +16,14 @@ import { groupsTopic, transactionsTopic } from '@fleetmq/metadata';
 import { attribute, FrameCursor, readBatchHeader } from '@fleetmq/record';
 import { queuesTopic } from '@fleetmq/shared';
 import { Cut, transactionId } from '../../domain/backup/cut.ts';
+import { clockToleranceMs } from '../../domain/backup/point-times.ts';
 import { keyOf } from '../../domain/backup/position.ts';
 import type { Source } from '../../domain/backup/window.ts';
 import { type ReaderOptions, readRanges } from '../store/range-reader.ts';
 import { recordsOf } from './internal-records.ts';
 import type { Problems } from './problems.ts';
 import type { QueueStates } from './queue-states.ts';
+import type { ChosenPoints } from './restore-points.ts';
 
 export interface NamedSource extends Source {
   readonly topic: string;
@@ -39,6 +41,8 @@ export interface FoundCut {
   readonly completedCount: number;
   /** The state of the groups at the cut, after the offsets of open transactions have been committed or discarded. */
   readonly groups: GroupCoordinator;
+  /** Whether records near the time are dated later than the point that has them, so that their true time is unknown. */
+  readonly hasMisdated: boolean;
 }
 
 /**
@@ -58,7 +62,7 @@ interface Scanner {
  */
 export async function findCut(
   sources: readonly NamedSource[],
-  timeMs: number,
+  { timeMs, after }: Pick<ChosenPoints, 'timeMs' | 'after'>,
   problems: Problems,
   queues: QueueStates,
   reader: ReaderOptions,
@@ -86,6 +90,7 @@ export async function findCut(
   const ranges = Array.from(logs.values(), ({ source: { range, windowOffset }, isWhole }) => {
     return isWhole ? range : { ...range, startOffset: windowOffset };
   });
+  let hasMisdated = false;
   for await (const event of readRanges(ranges, reader)) {
     const key = keyOf(event.range);
     const { source, isWhole, scanner } = logs.get(key) as NonNullable<ReturnType<typeof logs.get>>;
@@ -97,7 +102,11 @@ export async function findCut(
     while (cursor.next() === 'frame') {
       const { baseOffset, appendTimeMs } = cursor.trailer;
       const start = Math.max(baseOffset, source.range.startOffset);
-      if (appendTimeMs > timeMs && start >= source.windowOffset && start < cut.offsetOf(key)) cut.set(key, start);
+      if (appendTimeMs > timeMs && start >= source.windowOffset && start < source.cutOffset) {
+        // Append times stay ahead after a clock has been set back (P23), so such a frame may well precede the time.
+        if (appendTimeMs > after.timeMs + clockToleranceMs) hasMisdated = true;
+        else if (start < cut.offsetOf(key)) cut.set(key, start);
+      }
       scanner.onFrame(cursor);
     }
   }
@@ -105,7 +114,7 @@ export async function findCut(
   const completedCount = cut.close();
   for (const { scanner } of logs.values()) scanner.onCut?.();
   endTransactions(groups, cut);
-  return { cut, completedCount, groups };
+  return { cut, completedCount, groups, hasMisdated };
 }
 
 function recordScanner(key: string, cut: Cut, { decidedOffset }: NamedSource): Scanner {

@@ -64,7 +64,8 @@ export class ExpirySchedule extends SupervisedTask {
     const { archive, expireReplaced, clones, watch, retentionMs, logger, signal } = this.#options;
     const remote = { live: watch.image.snapshot(), isAllowed: async () => clones?.allowsRemoteExpiry() ?? true };
     if (clones !== undefined && !(await clones.allowsExpiry())) return;
-    const objects = await expire(archive(), nowMs - retentionMs, nowMs, signal, remote);
+    const horizonMs = this.#wall.horizonMs(retentionMs);
+    const objects = await expire(archive(), nowMs - retentionMs, nowMs, signal, remote, horizonMs);
     if (objects > 0) logger.debug({ objects }, 'deleted expired backup objects');
     await expireReplaced(nowMs - retentionMs);
   }

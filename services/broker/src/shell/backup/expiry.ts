@@ -41,6 +41,7 @@ const expiredUpTo = new WeakMap<ObjectStore, string>();
 /**
  * Deletes the objects that no restore to `oldestMs` or later needs, and returns their number. If the store refuses to
  * delete some objects, it deletes the others and then rejects. Objects of remote logs expire only if `remote` is given.
+ * A point that is dated after `horizonMs` is known to be misdated.
  */
 export async function expire(
   archive: Archive,
@@ -48,10 +49,11 @@ export async function expire(
   nowMs: number,
   signal: AbortSignal,
   remote?: Pick<RemoteReferences, 'live' | 'isAllowed'>,
+  horizonMs?: number,
 ): Promise<number> {
   const points = await archive.list('points', parsePoint, signal);
   const history = new History(points);
-  const kept = new Set(history.kept(oldestMs, nowMs));
+  const kept = new Set(history.kept(oldestMs, nowMs, horizonMs));
   const [oldest] = kept;
   if (oldest === undefined) return 0;
   assert(kept.has(history.newest as PointName), 'expiry would delete the newest restore point');

@@ -20,6 +20,14 @@ export function warnOfChanges(points: ChosenPoints, notes: string[]): void {
   }
 }
 
+export function warnOfMisdated({ before, after }: ChosenPoints, notes: string[]): void {
+  if (before === undefined) return;
+  const [from, to] = [formatTime(before.timeMs), formatTime(after.timeMs)];
+  notes.push(
+    `Records written between ${from} and ${to} were dated by a clock that was ahead, so the restore cannot end exactly at the requested time. Those with impossible times are included. A restore to either of these two times is exact.`,
+  );
+}
+
 export function warnOfLag(
   sources: readonly NamedSource[],
   { history }: ClusterBackup,

@@ -13,7 +13,7 @@ import { keyOf, type Range } from '../../domain/backup/position.ts';
 import { rangeToProto } from '../../wire/backup/positions.ts';
 import { chooseBackup, summarizeBackup } from './catalog.ts';
 import { findCut } from './cut-finder.ts';
-import { warnOfChanges, warnOfLag, warnOfRetention, warnOfTiering } from './plan-notes.ts';
+import { warnOfChanges, warnOfLag, warnOfMisdated, warnOfRetention, warnOfTiering } from './plan-notes.ts';
 import { offsetsOf } from './plan-offsets.ts';
 import { addLagging, addMissing, chooseBorrowed, sourcesOf, withCopies, withinRetention } from './plan-ranges.ts';
 import { checkRequest, type PlannerOptions, type RestoreRequest, type TopicDraft } from './plan-request.ts';
@@ -28,7 +28,7 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
   checkRequest(request, image);
   const notes: string[] = [];
   const backup = await chooseBackup(options, { ...request, isOwnWanted: !isWhole }, notes, signal);
-  const points = await choosePoints(backup, request, notes, signal);
+  const points = await choosePoints(backup, { ...request, nowMs }, notes, signal);
   warnOfChanges(points, notes);
   const archived = [...points.metadata.topics, ...points.newTopics].filter(
     ({ state }) => isWhole || state?.internal || state?.name === request.topic,
@@ -44,7 +44,8 @@ export async function planRestore(request: RestoreRequest, options: PlannerOptio
   // reference to a queue's state in the backup, so the plan itself must hold every queue's state.
   const mayStore = hasLevel(image.cluster.features, jobUpdatesLevel);
   const queues = new QueueStates(mayStore ? plannedQueueBytesMax : Number.POSITIVE_INFINITY);
-  const { cut, completedCount, groups } = await findCut(sources, points.timeMs, problems, queues, reader);
+  const { cut, completedCount, groups, hasMisdated } = await findCut(sources, points, problems, queues, reader);
+  if (hasMisdated) warnOfMisdated(points, notes);
   if (completedCount > 0)
     notes.push(`Records from just after that time are included to complete ${completedCount} transactions.`);
 

@@ -6,6 +6,7 @@ import { equals } from '@bufbuild/protobuf';
 import { type ArchiveMetadata, ArchiveMetadataSchema, type ArchiveTopic } from '@fleetmq/gen/broker/archive';
 import { DomainError, isDomainError } from '@fleetmq/shared';
 import type { PointName } from '../../domain/backup/names.ts';
+import { clockToleranceMs, nextSetBack } from '../../domain/backup/point-times.ts';
 import type { Point } from '../store/archive.ts';
 import { type ClusterBackup, formatTime } from './catalog.ts';
 
@@ -35,22 +36,17 @@ export interface ChosenPoints {
  */
 export async function choosePoints(
   backup: ClusterBackup,
-  { topic, timeMs }: { readonly topic: string; readonly timeMs: number | undefined },
+  { topic, timeMs, nowMs }: { readonly topic: string; readonly timeMs: number | undefined; readonly nowMs: number },
   notes: string[],
   signal: AbortSignal,
 ): Promise<ChosenPoints> {
   const { archive, history, newest } = backup;
-  const first = history.points[0] as PointName;
-  if (timeMs !== undefined && timeMs < first.timeMs) {
-    const text = `the backup of cluster ${archive.clusterId} starts at ${formatTime(first.timeMs)}, after ${formatTime(timeMs)}`;
+  if (timeMs !== undefined && timeMs < history.firstMs) {
+    const text = `the backup of cluster ${archive.clusterId} starts at ${formatTime(history.firstMs)}, after ${formatTime(timeMs)}`;
     throw new DomainError('BACKUP_NOT_FOUND', text);
   }
-  if (timeMs !== undefined && timeMs > newest.timeMs)
-    notes.push(`The backup ends at ${formatTime(newest.timeMs)}, before the requested time.`);
-  // The search starts with the newest point, because a clock that jumped forward dates a point too late. If the points are
-  // dated 10:00, 15:00, 10:02 and 10:03, for example, a restore to 10:02:30 must use the last two.
-  const previous = history.points.findLastIndex((point) => point.timeMs < (timeMs ?? Number.POSITIVE_INFINITY));
-  const chosen = await load(backup, history.points[previous + 1] ?? newest, timeMs, signal);
+  const name = timeMs === undefined ? newest : choosePoint(backup, timeMs, nowMs, notes);
+  const chosen = await load(backup, name, timeMs, signal);
   if (topic === '') return chosen;
 
   const { deletions, topics } = await archive.readMetadata(chosen.after, signal);
@@ -76,6 +72,29 @@ export async function choosePoints(
   }
   notes.push(`Topic ${topic} was deleted soon after ${formatTime(last.timeMs)}.`);
   return await load(backup, last, undefined, signal);
+}
+
+/** Returns the point in which a restore to `timeMs` ends, and notes if it cannot end at exactly that time. */
+function choosePoint({ history, newest }: ClusterBackup, timeMs: number, nowMs: number, notes: string[]): PointName {
+  const { point, wasBehind } = history.at(timeMs, nowMs);
+  const setBack = nextSetBack(history.points, point);
+  if (timeMs > point.timeMs) notes.push(`The backup ends at ${formatTime(newest.timeMs)}, before the requested time.`);
+  if (wasBehind) {
+    notes.push(
+      `The backup's clock may have been behind at that time, so records up to ${formatTime(point.timeMs)} may be included.`,
+    );
+  }
+  if (setBack !== undefined) {
+    const [from, to] = [formatTime((history.previous(setBack) as PointName).timeMs), formatTime(setBack.timeMs)];
+    notes.push(
+      `The backup's clock was later set back from ${from} to ${to}. If it was already ahead at the requested time, the restore lacks records from before that time. A restore to ${to} has them all.`,
+    );
+  } else if (point.timeMs > Math.max(timeMs, nowMs + clockToleranceMs)) {
+    notes.push(
+      `The next restore point is dated ${formatTime(point.timeMs)}, which is in the future, so the restore may lack records from before the requested time. A restore without a time has them all.`,
+    );
+  }
+  return point;
 }
 
 async function load(

@@ -3,9 +3,11 @@
  * a restore with a retention of one day does not download last month's chunks. It decides by the objects' names alone,
  * and keeps an object unless all of its records have expired.
  */
+
 import type { RemoteLog } from '@fleetmq/metadata';
 import { mapConcurrently } from '@fleetmq/shared/internal';
 import { spansOf } from '../../domain/backup/coverage.ts';
+import { lastPointBefore } from '../../domain/backup/point-times.ts';
 import { keyOf, type Range, withoutRemote } from '../../domain/backup/position.ts';
 import { trim } from '../../domain/tiering/remote-log.ts';
 import { type ListedChunk, listChunks } from '../store/chunk-listing.ts';
@@ -43,7 +45,7 @@ async function retained(
 ): Promise<Range> {
   // A chunk's records were all appended before the next backup round began. They have therefore expired if any later
   // round began before `oldestMs`.
-  const expiredRound = reader.history.points.findLast(({ timeMs }) => timeMs < oldestMs)?.round ?? 0;
+  const expiredRound = lastPointBefore(reader.history.points, oldestMs)?.round ?? 0;
   let laterBytes = 0;
   for (const { chunk, startOffset, endOffset } of spansOf(withoutRemote(range), chunks).toReversed()) {
     if (chunk === undefined) continue;

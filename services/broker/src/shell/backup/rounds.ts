@@ -7,6 +7,7 @@ import type { ArchiveMetadata, ArchiveOrigin } from '@fleetmq/gen/broker/archive
 import { backupCoordinatorOf, type MetadataSnapshotImage } from '@fleetmq/metadata';
 import { assert, type Clock, isDomainError, type Logger, type TopicId, unreachable } from '@fleetmq/shared';
 import { olderData } from '../../domain/backup/holds.ts';
+import { clockToleranceMs } from '../../domain/backup/point-times.ts';
 import type { Position, Range } from '../../domain/backup/position.ts';
 import { type Outcome, planRound, settleRound, type Task, unsavedLeaders } from '../../domain/backup/round.ts';
 import type { Change, Interruption } from '../../domain/backup/round-failures.ts';
@@ -153,8 +154,8 @@ export class Rounds {
   }
 
   async #readWatermarks(): Promise<Event> {
-    const { watch, identity } = this.#options;
-    const timeMs = this.#wall.latestMs();
+    const { watch, identity, clock } = this.#options;
+    const timeMs = Math.floor(clock.wallMs());
     const first = await readWatermarks(this.#options);
     const second = await readWatermarks(this.#options);
     const snapshot = watch.image.snapshot();
@@ -180,12 +181,15 @@ export class Rounds {
     const isComplete = outcome === 'complete';
     const own = identity.next(term, isComplete ? origin : undefined);
     if (own !== undefined && mayUseStore) await identity.searchStore(own);
-    const metadata = term.nextMetadata(snapshot, own, this.#wall.earliestMs() - retentionMs);
+    // A topic that was deleted while the clock was behind seems older than it is.
+    const oldestMs = this.#wall.hasReturned(retentionMs) ? 0 : this.#wall.earliestMs() - retentionMs;
+    const metadata = term.nextMetadata(snapshot, own, oldestMs, this.#wall.horizonMs(retentionMs));
+    const wasSetBack = timeMs < (term.point?.timeMs ?? 0) - clockToleranceMs;
     const draft = {
       plan,
       metadata,
       outcome,
-      hasChanged: !term.repeats(metadata, isComplete),
+      hasChanged: wasSetBack || !term.repeats(metadata, isComplete),
       storeFailure: [...uploads.values()].find(({ storeFailed }) => storeFailed)?.problem,
       lagging: lagging.map(({ position, endOffset, reason }) => {
         const { partition, endOffset: startOffset } = position;

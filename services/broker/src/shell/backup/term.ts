@@ -20,6 +20,7 @@ import { equalValues, type MetadataSnapshotImage } from '@fleetmq/metadata';
 import { assert, isDomainError, type Logger } from '@fleetmq/shared';
 import type { History } from '../../domain/backup/history.ts';
 import { formatPoint, type PointName, parsePoint } from '../../domain/backup/names.ts';
+import { clockToleranceMs } from '../../domain/backup/point-times.ts';
 import { firstOffsetOf, keyOf, type Position, type Range } from '../../domain/backup/position.ts';
 import { borrowedSpans } from '../../domain/tiering/borrowing.ts';
 import { archiveMetadata } from '../../wire/backup/metadata.ts';
@@ -208,14 +209,17 @@ export class Term {
 
   /**
    * Returns the metadata for the next point. A deleted topic stays listed until the last point that has its records is
-   * older than `oldestMs`.
+   * older than `oldestMs`. A deletion that is dated after `horizonMs` gets that time, so that it expires too.
    */
   nextMetadata(
     snapshot: MetadataSnapshotImage,
     identity: ArchiveIdentity | undefined,
     oldestMs: number,
+    horizonMs: number = Number.POSITIVE_INFINITY,
   ): ArchiveMetadata {
-    const deletions = this.#deletions(snapshot).filter(({ timeMs }) => timeMs >= oldestMs);
+    const deletions = this.#deletions(snapshot)
+      .filter(({ timeMs }) => timeMs >= oldestMs)
+      .map((each) => (each.timeMs > horizonMs + clockToleranceMs ? { ...each, timeMs: BigInt(horizonMs) } : each));
     return { ...archiveMetadata(snapshot, deletions), ...(identity && { identity }) };
   }
 

@@ -90,7 +90,7 @@ export class UploadBatch {
     const { log, limits, result } = job;
     while (hasTime()) {
       const { series, endOffset, chunkEndOffset, tailBytes, tailTimeMs } = result.position;
-      const isOld = tailBytes > 0 && this.#options.clock.wallMs() - tailTimeMs >= limits.ageMs;
+      const isOld = tailBytes > 0 && Math.abs(this.#options.clock.wallMs() - tailTimeMs) >= limits.ageMs;
       if (endOffset >= targetOffset && !isOld) return;
       const room = Math.max(1, limits.bytes - tailBytes);
       // A topic with small segments has a lower chunk limit. A backlog is still read up to the full object size, so

@@ -17,6 +17,8 @@ export interface ScrubberOptions extends Supervision {
   readonly bytesPerSecond: number;
   /** The minimum interval between the starts of two rounds over all logs. */
   readonly roundMs: number;
+  /** Aborts when the data directory is lost, after which a failed read says nothing about the data. */
+  readonly storageLost?: AbortSignal;
   readonly onRead: (bytes: number) => void;
   readonly onDamage: () => void;
 }
@@ -116,7 +118,8 @@ export class Scrubber {
     if (!isDomainError(error)) throw error;
     // The log was truncated or closed during the read.
     if (error.code === 'OFFSET_OUT_OF_RANGE' || error.code === 'SHUTTING_DOWN') return;
-    const { logger, onDamage } = this.#options;
+    const { logger, onDamage, storageLost } = this.#options;
+    if (storageLost?.aborted && error.code === 'STORAGE_FAILED') return;
     logger.error({ partition: replica.name, offset, error }, 'the scrubber found a corrupt log');
     onDamage();
     replica.onReadFailure(error);

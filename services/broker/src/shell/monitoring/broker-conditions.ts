@@ -201,7 +201,8 @@ function* transactionFindings({ transactions, clock }: BrokerParts): Generator<F
 
 /** The coordinator speaks for the whole backup. */
 function coordinatedBackupFindings({ backup }: BrokerParts): Finding[] {
-  return backup.isOn && backup.coordinator.isCoordinator ? backupFindings(backupHealthOf(backup.facts)) : [];
+  if (!backup.isOn || !backup.coordinator.isCoordinator) return [];
+  return backupFindings(backupHealthOf({ ...backup.facts, lagMs: backup.alarmLagMs }));
 }
 
 /** Every broker knows the imports, so only one reports them. */
