@@ -54,7 +54,7 @@ export const extendedTests: readonly string[] = [
   'scripts/test-file',
   'services/controller/src/{moves,shell/metadata/security-maintenance}',
   'services/gateway/src/stalled-member',
-  'test/backup/{erase,queues}',
+  'test/backup/{clocks,erase,queues}',
   'test/console/schemas',
   'test/contract/{error-messages,lag-and-size,versions}',
   'test/end-users/{access,denials,jobs,limits,offline,revocation,rooms,shared-stream,writes}',
@@ -80,7 +80,7 @@ export const preReleaseTests: readonly string[] = [
   // The longest fault and load tests.
   'services/broker/src/{catch-up,faults,minimum,named-cases}',
   'services/controller/src/{controller,membership,replacement}',
-  'test/backup/{clocks,disaster,faults,histories,idle-clients,parked-jobs,self-restore,status}',
+  'test/backup/{disaster,faults,histories,idle-clients,parked-jobs,self-restore,status}',
   'test/chaos/{controllers,fleet,gateway-cuts,groups}',
   'test/examples/backlog',
   'test/fleet/{all-brokers,bad-start,controlled-shutdown,group-transactions,hostile,isolation,kill,live-load}',
