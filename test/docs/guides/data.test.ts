@@ -1,5 +1,6 @@
 /** Follows the guides to loading, querying and schemas. */
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
@@ -8,8 +9,8 @@ import { codec } from '@fleetmq/client';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
 import { buildOrder } from '../../../packages/schema/src/testing/build.ts';
-import { buf, hasCommand } from '../../foreign/toolchains.ts';
 import { Guide, needsBash } from '../testing/guide.ts';
+import { root } from '../testing/markdown.ts';
 
 const fleet = await startFleet({ controllers: 1, brokers: 1 });
 after(() => fleet[Symbol.asyncDispose]());
@@ -19,7 +20,7 @@ const producer = client.producer({ value: codec.json() });
 const send = (topic, values) => producer.send(values.map((value) => ({ topic, value })));
 const read = (topic) =>
   client.consumer({ topic, from: 'earliest', until: 'end', key: codec.string, value: codec.json() });
-const needsDuckDb = { skip: !hasCommand('duckdb', '--version') && 'DuckDB is not installed' };
+const needsDuckDb = { skip: spawnSync('duckdb', ['--version']).status !== 0 && 'DuckDB is not installed' };
 
 /** Each page starts without topics, and with these files. */
 async function open(page, files) {
@@ -97,7 +98,7 @@ test('schemas', needsBash, async () => {
   const fields = 'int64 id = 1; int32 quantity = 2;';
   const proto = `syntax = "proto3"; package shop; message Order { ${fields} }`;
   await using guide = await open('docs/using/schemas.md', { 'shop.proto': proto });
-  symlinkSync(buf, join(guide.bin, 'buf'));
+  symlinkSync(join(root, 'node_modules/.bin/buf'), join(guide.bin, 'buf'));
   const output = await guide.sh('buf build');
   assert.equal(output.match(/"id": ?"9007199254740993", ?"quantity": ?2/g)?.length, 2, output);
 
