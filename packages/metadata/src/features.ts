@@ -118,6 +118,9 @@ export const jobOptionsLevel = { name: 'metadata.version', level: 20 } as const;
 /** The level at which a queue stores updated values, holds and maximum waits, and more jobs than an older broker could load. */
 export const jobUpdatesLevel = { name: 'metadata.version', level: 21 } as const;
 
+/** The level at which restore points follow a corrected clock. That changes when misdated points expire. */
+export const correctedClockLevel = { name: 'metadata.version', level: 21 } as const;
+
 /** The level at which ACLs can name whole certificate subjects and Kafka's other operations. An older node would ignore them. */
 export const kafkaAclsLevel = { name: 'metadata.version', level: 20 } as const;
 

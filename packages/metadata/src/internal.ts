@@ -1,6 +1,7 @@
 /** Internal to FleetMQ's own packages. Any release may change or remove these names. */
 export {
   borrowingLevel,
+  correctedClockLevel,
   endUsersLevel,
   extendLevel,
   formerPasswordsLevel,

@@ -16,6 +16,7 @@ const fileWindowMs = 300_000;
 const lastSeenAtMs = new Map<Shortage, number>();
 /** The furthest position that a write has reached in any file, in the current window and the one before. */
 const fileEnds = { current: 0, previous: 0, sinceMs: 0 };
+let connectionWatchers = 0;
 
 /** If the error shows a shortage, this records it, attaches it to the error for `shortageOf`, and returns it. */
 export function noteShortage(error: unknown): Shortage | undefined {
@@ -47,11 +48,17 @@ export function recentFileShortage(): Shortage | undefined {
 
 /** Records the shortages that outgoing connections meet, without handling their errors. */
 export function watchConnections(): Disposable {
-  const onSocket = (message: unknown): void => {
-    (message as { socket: EventEmitter }).socket.once(errorMonitor, noteShortage);
-  };
-  subscribe('net.client.socket', onSocket);
-  return { [Symbol.dispose]: () => void unsubscribe('net.client.socket', onSocket) };
+  // All nodes of a process share one subscription, or each socket would get a listener per node.
+  if (++connectionWatchers === 1) subscribe('net.client.socket', onSocket);
+  const watching = new DisposableStack();
+  watching.defer(() => {
+    if (--connectionWatchers === 0) unsubscribe('net.client.socket', onSocket);
+  });
+  return watching;
+}
+
+function onSocket(message: unknown): void {
+  (message as { socket: EventEmitter }).socket.once(errorMonitor, noteShortage);
 }
 
 export function noteFileEnd(position: number): void {

@@ -1,7 +1,7 @@
 /**
  * Interprets the times of a history's restore points, which every function here takes oldest first. A point is dated by
  * the coordinator's wall clock, so that the backup follows a correction at once. The order of the points is therefore
- * always right, but a time can be too late or too early, and must never make a point expire early (P23).
+ * always right, but a time can be too late or too early. A wrong time does not make the points before it expire early.
  */
 import type { PointName } from './names.ts';
 

@@ -4,7 +4,8 @@
  */
 
 import type { ArchiveMetadata, ArchiveOrigin } from '@fleetmq/gen/broker/archive';
-import { backupCoordinatorOf, type MetadataSnapshotImage } from '@fleetmq/metadata';
+import { backupCoordinatorOf, hasLevel, type MetadataSnapshotImage } from '@fleetmq/metadata';
+import { correctedClockLevel } from '@fleetmq/metadata/internal';
 import { assert, type Clock, isDomainError, type Logger, type TopicId, unreachable } from '@fleetmq/shared';
 import { olderData } from '../../domain/backup/holds.ts';
 import { clockToleranceMs } from '../../domain/backup/point-times.ts';
@@ -153,9 +154,13 @@ export class Rounds {
     return { kind: 'term-begun', continuesCompletePoint: term.point?.isComplete ?? false };
   }
 
+  get #followsCorrections(): boolean {
+    return hasLevel(this.#options.watch.image.cluster.features, correctedClockLevel);
+  }
+
   async #readWatermarks(): Promise<Event> {
     const { watch, identity, clock } = this.#options;
-    const timeMs = Math.floor(clock.wallMs());
+    const timeMs = this.#followsCorrections ? Math.floor(clock.wallMs()) : this.#wall.latestMs();
     const first = await readWatermarks(this.#options);
     const second = await readWatermarks(this.#options);
     const snapshot = watch.image.snapshot();
@@ -183,7 +188,8 @@ export class Rounds {
     if (own !== undefined && mayUseStore) await identity.searchStore(own);
     // A topic that was deleted while the clock was behind seems older than it is.
     const oldestMs = this.#wall.hasReturned(retentionMs) ? 0 : this.#wall.earliestMs() - retentionMs;
-    const metadata = term.nextMetadata(snapshot, own, oldestMs, this.#wall.horizonMs(retentionMs));
+    const horizonMs = this.#followsCorrections ? this.#wall.horizonMs(retentionMs) : undefined;
+    const metadata = term.nextMetadata(snapshot, own, oldestMs, horizonMs);
     const wasSetBack = timeMs < (term.point?.timeMs ?? 0) - clockToleranceMs;
     const draft = {
       plan,
