@@ -15,7 +15,7 @@ export const extendedTests: readonly string[] = [
   'test/foreign',
   'test/install',
   // The operator's guides, and upgrades.
-  'test/docs/guides/{containers,install,monitoring,proxy,runbooks,tiered-storage,tracing}',
+  'test/docs/guides/{containers,install,monitoring,proxy,tiered-storage,tracing}',
   'test/releases',
   // Tests that need root, Helm, PostgreSQL, Prometheus or SeaweedFS.
   'packages/testkit/src/chaos/slot',
@@ -99,7 +99,7 @@ export const preReleaseTests: readonly string[] = [
   'test/{backup,security}/cli',
   'test/browser/{live,proxy}',
   'test/console/{backup,open,queues,records,secured}',
-  'test/docs/guides/{authentication,backup,browsers,data,deployment,other-languages,security}',
+  'test/docs/guides/{authentication,backup,browsers,data,deployment,kafka,other-languages,runbooks,security}',
   'test/examples/{chat,languages}',
   // The slowest variants of features that have other end-to-end tests.
   'packages/schema/src/compatibility/{json-modes,json-schema}',

@@ -11,8 +11,6 @@ const otherFollowers = {
   'docs/using/coming-from-kafka.md': 'test/conformance/suites/mirror-maker.ts',
   'docs/using/nestjs.md': 'test/install/testing/nest.ts',
 };
-/** The conformance suite runs kcat, but not with this page's commands. */
-const unfollowed = ['docs/using/kafka.md'];
 
 test('a test follows each guide that has blocks to run', () => {
   const guideTests = globSync('test/docs/guides/*.test.ts', { cwd: root }).map(readPage).join('');
@@ -23,6 +21,6 @@ test('a test follows each guide that has blocks to run', () => {
     .filter((page) => /^docs\/(using\/|operating\/|install|tutorial)/.test(page));
   assert.deepEqual(
     guides.filter((page) => blocksToRun(page).length > 0 && !isFollowed(page)),
-    unfollowed,
+    [],
   );
 });

@@ -113,6 +113,9 @@ const questions = {
   'set up Prometheus alerts': 'operating/monitoring',
   'how do I stop duplicate jobs': 'using/queues',
   'how do I install it': 'install',
+  'run a job every night': 'using/queues#schedules',
+  'graceful shutdown of a worker': 'using/queues#running-workers',
+  'why is my consumer slow': 'operating/runbooks#a-group-is-lagging operating/monitoring#consumer-lag',
   kuberntes: 'operating/containers',
   promet: 'operating/monitoring',
 };

@@ -34,7 +34,10 @@ const synonyms = new Map(
   [
     'message event: record',
     'task: job',
-    'cron recurring periodic: schedule',
+    'cron recurring periodic night nightly daily hourly: schedule',
+    'slow: lag',
+    'faster: fastest',
+    'kept: retention',
     'delete remove wipe gdpr: erase',
     'ssl https: tls',
     'cert: certificate',
