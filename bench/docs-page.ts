@@ -53,20 +53,18 @@ export function generatePages(reports: Reports): Record<string, string> {
   const steadyChart = (directory: string): string =>
     `![Delay of FleetMQ and Kafka against the offered rate](${posix.relative(directory, steadyChartPath)})`;
   const steadyFigures = [steadyChart('docs'), formatSustainedRates(steady), formatSteadyFigures(steady)].join('\n\n');
-  const results = suites.map(({ name }) => {
-    const figures = name === 'steady' ? steadyFigures : formatFigures(reportsOf(name));
-    return [name, `${figures}\n\n${describeRun(reportsOf(name))}`];
+  const results = suites.map(({ name }) => [name, name === 'steady' ? steadyFigures : formatFigures(reportsOf(name))]);
+  const methods = suites.map(({ name, cases }) => {
+    const list = cases.map(({ name, method }) => `- \`${name}\`: ${method}`).join('\n');
+    return [name, `${list}\n\n${describeRun(reportsOf(name))}`];
   });
-  const methods = suites.map(({ name, cases }) => [
-    name,
-    cases.map(({ name, method }) => `- \`${name}\`: ${method}`).join('\n'),
-  ]);
+  const all = suites.flatMap(({ name }) => reportsOf(name));
   const pages = {
     'README.md': {
       headline: formatHeadline([...peers, ...queues]),
       steady: `${steadyChart('.')}\n\n${formatReadmeNote([...peers, ...queues, ...steady])}`,
     },
-    'docs/benchmarks.md': Object.fromEntries(results),
+    'docs/benchmarks.md': { origin: formatOrigins(all), ...Object.fromEntries(results) },
     'bench/README.md': { 'warm-up': formatWarmUps(reports), ...Object.fromEntries(methods) },
   };
   const texts = Object.entries(pages).map(([path, blocks]) => [
@@ -87,14 +85,16 @@ export function replaceBlocks(page: string, blocks: Readonly<Record<string, stri
 }
 
 /** Names each commit and machine once. `--suite all` gives all results the same. */
-function formatReadmeNote(reports: readonly CaseReport[]): string {
+function formatOrigins(reports: readonly CaseReport[]): string {
   const origins = new Set(reports.map((report) => `${describeCommit([report])} (${report.machine}).`));
-  const lines = [...origins];
-  if (!reports.every(({ jvmWarmUp = [] }) => hasLevelledOff(jvmWarmUp)))
-    lines.push(
-      "Not all of Kafka's JVMs had [levelled off](bench/README.md#warm-up), so its figures may understate it.",
-    );
-  return lines.join('\n');
+  return [...origins].join('\n');
+}
+
+function formatReadmeNote(reports: readonly CaseReport[]): string {
+  if (reports.every(({ jvmWarmUp = [] }) => hasLevelledOff(jvmWarmUp))) return formatOrigins(reports);
+  const caveat =
+    "Kafka's JVMs had not [levelled off](bench/README.md#warm-up) in every case, so its figures may understate it.";
+  return `${formatOrigins(reports)}\n${caveat}`;
 }
 
 function describeCommit(reports: readonly CaseReport[]): string {
