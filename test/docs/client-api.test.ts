@@ -10,8 +10,8 @@ import { namesIn, readPage, tableRows } from './testing/markdown.ts';
 const page = readPage('docs/reference/client-api.md');
 const sources = 'packages/client/src';
 
-/** Only the client itself calls these. */
-const internal = /^(Consumer\.begin|GroupConsumer\.beginTransaction|TransactedPosition\.\w+)$/;
+/** Only the client itself and the command call these. */
+const internal = /^(Admin\.callIdempotent|Consumer\.begin|GroupConsumer\.beginTransaction|TransactedPosition\.\w+)$/;
 
 /** The names in the first column, where `table.get(key)` stands for `get`. */
 function listedIn(text: string, heading: string): string[] {
