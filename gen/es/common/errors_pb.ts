@@ -299,7 +299,7 @@ export const ErrorCode = {
   WRONG_TARGET: 31,
 
   /**
-   * Status unimplemented, not retriable. See docs/reference/rpcs.md for the calls that each listener serves.
+   * Status unimplemented, not retriable. See /docs/reference/rpcs.md on a gateway for the calls that each listener serves.
    *
    * @generated from enum value: UNIMPLEMENTED = 32;
    */

@@ -233,8 +233,10 @@ test('settings that change while a log is opening apply to it', async () => {
   const wrapDisk = (disk: Disk): Disk => ({
     ...new FaultyDisk().wrap(disk),
     async writeFileAtomic(path, bytes) {
-      if (path.endsWith('/checkpoint')) opening.resolve();
-      await mayOpen.promise;
+      if (path.endsWith('/checkpoint')) {
+        opening.resolve();
+        await mayOpen.promise;
+      }
       await disk.writeFileAtomic(path, bytes);
     },
   });
