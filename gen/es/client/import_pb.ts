@@ -6,7 +6,7 @@
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
-import type { TopicPartition } from "../common/types_pb.ts";
+import type { ApiVersion, TopicPartition } from "../common/types_pb.ts";
 import { file_common_types } from "../common/types_pb.ts";
 import type { Message } from "@bufbuild/protobuf";
 
@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file client/import.proto.
  */
 export const file_client_import: GenFile = /*@__PURE__*/
-  fileDesc("ChNjbGllbnQvaW1wb3J0LnByb3RvEg1ydXN0bXEuY2xpZW50IjgKCUltcG9ydFJlZhIRCglpbXBvcnRfaWQYASABKAkSGAoQbWV0YWRhdGFfdmVyc2lvbhgCIAEoBCInChJMaXN0SW1wb3J0c1JlcXVlc3QSEQoJY2xpZW50X2lkGAEgASgJIloKC0ltcG9ydFRvcGljEgwKBG5hbWUYASABKAkSEQoJaW1wb3J0X2lkGAIgASgJEhEKCXNvdXJjZV9pZBgDIAEoCRIXCg9wYXJ0aXRpb25fY291bnQYBCABKA0iWwoTTGlzdEltcG9ydHNSZXNwb25zZRIqCgZ0b3BpY3MYASADKAsyGi5ydXN0bXEuY2xpZW50LkltcG9ydFRvcGljEhgKEG1ldGFkYXRhX3ZlcnNpb24YAiABKAQiiwIKGENyZWF0ZUltcG9ydFRvcGljUmVxdWVzdBIlCgNyZWYYASABKAsyGC5ydXN0bXEuY2xpZW50LkltcG9ydFJlZhIMCgRuYW1lGAIgASgJEhEKCXNvdXJjZV9pZBgDIAEoCRIXCg9wYXJ0aXRpb25fY291bnQYBCABKA0SGgoScmVwbGljYXRpb25fZmFjdG9yGAUgASgNEkMKBmNvbmZpZxgGIAMoCzIzLnJ1c3RtcS5jbGllbnQuQ3JlYXRlSW1wb3J0VG9waWNSZXF1ZXN0LkNvbmZpZ0VudHJ5Gi0KC0NvbmZpZ0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiNQoZQ3JlYXRlSW1wb3J0VG9waWNSZXNwb25zZRIYChBtZXRhZGF0YV92ZXJzaW9uGAEgASgEIogBChFTeW5jSW1wb3J0UmVxdWVzdBIlCgNyZWYYASABKAsyGC5ydXN0bXEuY2xpZW50LkltcG9ydFJlZhI2Cg90b3BpY19wYXJ0aXRpb24YAiABKAsyHS5ydXN0bXEuY29tbW9uLlRvcGljUGFydGl0aW9uEhQKDHN0YXJ0X29mZnNldBgDIAEoBCJ9ChJTeW5jSW1wb3J0UmVzcG9uc2USFAoMc3RhcnRfb2Zmc2V0GAEgASgEEhIKCmVuZF9vZmZzZXQYAiABKAQSEwoLdGFpbF9vZmZzZXQYAyABKAQSEgoKc2l6ZV9ieXRlcxgEIAEoBBIUCgxleGNlc3NfYnl0ZXMYBSABKAQimQEKC0ltcG9ydEJhdGNoEhMKC2Jhc2Vfb2Zmc2V0GAEgASgEEhIKCmVuZF9vZmZzZXQYAiABKAQSGAoQY29tcHJlc3Npb25fdHlwZRgDIAEoDRIPCgdyZWNvcmRzGAQgASgMEh8KEmxvZ19hcHBlbmRfdGltZV9tcxgFIAEoBEgAiAEBQhUKE19sb2dfYXBwZW5kX3RpbWVfbXMiNwoNUmVjb3Jkc0RpZ2VzdBIUCgxyZWNvcmRfY291bnQYASABKAQSEAoIY2hlY2tzdW0YAiABKAciogIKE0FwcGVuZEltcG9ydFJlcXVlc3QSJQoDcmVmGAEgASgLMhgucnVzdG1xLmNsaWVudC5JbXBvcnRSZWYSNgoPdG9waWNfcGFydGl0aW9uGAIgASgLMh0ucnVzdG1xLmNvbW1vbi5Ub3BpY1BhcnRpdGlvbhITCgtmcm9tX29mZnNldBgDIAEoBBIRCgl0b19vZmZzZXQYBCABKAQSKwoHYmF0Y2hlcxgFIAMoCzIaLnJ1c3RtcS5jbGllbnQuSW1wb3J0QmF0Y2gSLAoGZGlnZXN0GAYgASgLMhwucnVzdG1xLmNsaWVudC5SZWNvcmRzRGlnZXN0EhMKC2dhcF90aW1lX21zGAcgASgEEhQKDGNvbXBhcmVfb25seRgIIAEoCCJEChRBcHBlbmRJbXBvcnRSZXNwb25zZRIsCgZzdG9yZWQYASABKAsyHC5ydXN0bXEuY2xpZW50LlJlY29yZHNEaWdlc3QiVAoOSW1wb3J0ZWRPZmZzZXQSDQoFdG9waWMYASABKAkSEQoJcGFydGl0aW9uGAIgASgNEg4KBm9mZnNldBgDIAEoBBIQCghtZXRhZGF0YRgEIAEoCSJ/ChRJbXBvcnRPZmZzZXRzUmVxdWVzdBIlCgNyZWYYASABKAsyGC5ydXN0bXEuY2xpZW50LkltcG9ydFJlZhIQCghncm91cF9pZBgCIAEoCRIuCgdvZmZzZXRzGAMgAygLMh0ucnVzdG1xLmNsaWVudC5JbXBvcnRlZE9mZnNldCIXChVJbXBvcnRPZmZzZXRzUmVzcG9uc2UiTAoTRmluaXNoSW1wb3J0UmVxdWVzdBIlCgNyZWYYASABKAsyGC5ydXN0bXEuY2xpZW50LkltcG9ydFJlZhIOCgZ0b3BpY3MYAiADKAkiMAoURmluaXNoSW1wb3J0UmVzcG9uc2USGAoQbWV0YWRhdGFfdmVyc2lvbhgBIAEoBDLMBAoNSW1wb3J0U2VydmljZRJZCgtMaXN0SW1wb3J0cxIhLnJ1c3RtcS5jbGllbnQuTGlzdEltcG9ydHNSZXF1ZXN0GiIucnVzdG1xLmNsaWVudC5MaXN0SW1wb3J0c1Jlc3BvbnNlIgOQAgESawoRQ3JlYXRlSW1wb3J0VG9waWMSJy5ydXN0bXEuY2xpZW50LkNyZWF0ZUltcG9ydFRvcGljUmVxdWVzdBooLnJ1c3RtcS5jbGllbnQuQ3JlYXRlSW1wb3J0VG9waWNSZXNwb25zZSIDkAICElYKClN5bmNJbXBvcnQSIC5ydXN0bXEuY2xpZW50LlN5bmNJbXBvcnRSZXF1ZXN0GiEucnVzdG1xLmNsaWVudC5TeW5jSW1wb3J0UmVzcG9uc2UiA5ACAhJcCgxBcHBlbmRJbXBvcnQSIi5ydXN0bXEuY2xpZW50LkFwcGVuZEltcG9ydFJlcXVlc3QaIy5ydXN0bXEuY2xpZW50LkFwcGVuZEltcG9ydFJlc3BvbnNlIgOQAgISXwoNSW1wb3J0T2Zmc2V0cxIjLnJ1c3RtcS5jbGllbnQuSW1wb3J0T2Zmc2V0c1JlcXVlc3QaJC5ydXN0bXEuY2xpZW50LkltcG9ydE9mZnNldHNSZXNwb25zZSIDkAICElwKDEZpbmlzaEltcG9ydBIiLnJ1c3RtcS5jbGllbnQuRmluaXNoSW1wb3J0UmVxdWVzdBojLnJ1c3RtcS5jbGllbnQuRmluaXNoSW1wb3J0UmVzcG9uc2UiA5ACAmIGcHJvdG8z", [file_common_types]);
+  fileDesc("ChNjbGllbnQvaW1wb3J0LnByb3RvEg1ydXN0bXEuY2xpZW50IjgKCUltcG9ydFJlZhIRCglpbXBvcnRfaWQYASABKAkSGAoQbWV0YWRhdGFfdmVyc2lvbhgCIAEoBCJTChJMaXN0SW1wb3J0c1JlcXVlc3QSEQoJY2xpZW50X2lkGAEgASgJEioKB3ZlcnNpb24YAiABKAsyGS5ydXN0bXEuY29tbW9uLkFwaVZlcnNpb24iWgoLSW1wb3J0VG9waWMSDAoEbmFtZRgBIAEoCRIRCglpbXBvcnRfaWQYAiABKAkSEQoJc291cmNlX2lkGAMgASgJEhcKD3BhcnRpdGlvbl9jb3VudBgEIAEoDSJbChNMaXN0SW1wb3J0c1Jlc3BvbnNlEioKBnRvcGljcxgBIAMoCzIaLnJ1c3RtcS5jbGllbnQuSW1wb3J0VG9waWMSGAoQbWV0YWRhdGFfdmVyc2lvbhgCIAEoBCK3AgoYQ3JlYXRlSW1wb3J0VG9waWNSZXF1ZXN0EiUKA3JlZhgBIAEoCzIYLnJ1c3RtcS5jbGllbnQuSW1wb3J0UmVmEgwKBG5hbWUYAiABKAkSEQoJc291cmNlX2lkGAMgASgJEhcKD3BhcnRpdGlvbl9jb3VudBgEIAEoDRIaChJyZXBsaWNhdGlvbl9mYWN0b3IYBSABKA0SQwoGY29uZmlnGAYgAygLMjMucnVzdG1xLmNsaWVudC5DcmVhdGVJbXBvcnRUb3BpY1JlcXVlc3QuQ29uZmlnRW50cnkSKgoHdmVyc2lvbhgHIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbhotCgtDb25maWdFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIjUKGUNyZWF0ZUltcG9ydFRvcGljUmVzcG9uc2USGAoQbWV0YWRhdGFfdmVyc2lvbhgBIAEoBCK0AQoRU3luY0ltcG9ydFJlcXVlc3QSJQoDcmVmGAEgASgLMhgucnVzdG1xLmNsaWVudC5JbXBvcnRSZWYSNgoPdG9waWNfcGFydGl0aW9uGAIgASgLMh0ucnVzdG1xLmNvbW1vbi5Ub3BpY1BhcnRpdGlvbhIUCgxzdGFydF9vZmZzZXQYAyABKAQSKgoHdmVyc2lvbhgEIAEoCzIZLnJ1c3RtcS5jb21tb24uQXBpVmVyc2lvbiJ9ChJTeW5jSW1wb3J0UmVzcG9uc2USFAoMc3RhcnRfb2Zmc2V0GAEgASgEEhIKCmVuZF9vZmZzZXQYAiABKAQSEwoLdGFpbF9vZmZzZXQYAyABKAQSEgoKc2l6ZV9ieXRlcxgEIAEoBBIUCgxleGNlc3NfYnl0ZXMYBSABKAQimQEKC0ltcG9ydEJhdGNoEhMKC2Jhc2Vfb2Zmc2V0GAEgASgEEhIKCmVuZF9vZmZzZXQYAiABKAQSGAoQY29tcHJlc3Npb25fdHlwZRgDIAEoDRIPCgdyZWNvcmRzGAQgASgMEh8KEmxvZ19hcHBlbmRfdGltZV9tcxgFIAEoBEgAiAEBQhUKE19sb2dfYXBwZW5kX3RpbWVfbXMiNwoNUmVjb3Jkc0RpZ2VzdBIUCgxyZWNvcmRfY291bnQYASABKAQSEAoIY2hlY2tzdW0YAiABKAcizgIKE0FwcGVuZEltcG9ydFJlcXVlc3QSJQoDcmVmGAEgASgLMhgucnVzdG1xLmNsaWVudC5JbXBvcnRSZWYSNgoPdG9waWNfcGFydGl0aW9uGAIgASgLMh0ucnVzdG1xLmNvbW1vbi5Ub3BpY1BhcnRpdGlvbhITCgtmcm9tX29mZnNldBgDIAEoBBIRCgl0b19vZmZzZXQYBCABKAQSKwoHYmF0Y2hlcxgFIAMoCzIaLnJ1c3RtcS5jbGllbnQuSW1wb3J0QmF0Y2gSLAoGZGlnZXN0GAYgASgLMhwucnVzdG1xLmNsaWVudC5SZWNvcmRzRGlnZXN0EhMKC2dhcF90aW1lX21zGAcgASgEEhQKDGNvbXBhcmVfb25seRgIIAEoCBIqCgd2ZXJzaW9uGAkgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uIkQKFEFwcGVuZEltcG9ydFJlc3BvbnNlEiwKBnN0b3JlZBgBIAEoCzIcLnJ1c3RtcS5jbGllbnQuUmVjb3Jkc0RpZ2VzdCJUCg5JbXBvcnRlZE9mZnNldBINCgV0b3BpYxgBIAEoCRIRCglwYXJ0aXRpb24YAiABKA0SDgoGb2Zmc2V0GAMgASgEEhAKCG1ldGFkYXRhGAQgASgJIqsBChRJbXBvcnRPZmZzZXRzUmVxdWVzdBIlCgNyZWYYASABKAsyGC5ydXN0bXEuY2xpZW50LkltcG9ydFJlZhIQCghncm91cF9pZBgCIAEoCRIuCgdvZmZzZXRzGAMgAygLMh0ucnVzdG1xLmNsaWVudC5JbXBvcnRlZE9mZnNldBIqCgd2ZXJzaW9uGAQgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uIhcKFUltcG9ydE9mZnNldHNSZXNwb25zZSJ4ChNGaW5pc2hJbXBvcnRSZXF1ZXN0EiUKA3JlZhgBIAEoCzIYLnJ1c3RtcS5jbGllbnQuSW1wb3J0UmVmEg4KBnRvcGljcxgCIAMoCRIqCgd2ZXJzaW9uGAMgASgLMhkucnVzdG1xLmNvbW1vbi5BcGlWZXJzaW9uIjAKFEZpbmlzaEltcG9ydFJlc3BvbnNlEhgKEG1ldGFkYXRhX3ZlcnNpb24YASABKAQyzAQKDUltcG9ydFNlcnZpY2USWQoLTGlzdEltcG9ydHMSIS5ydXN0bXEuY2xpZW50Lkxpc3RJbXBvcnRzUmVxdWVzdBoiLnJ1c3RtcS5jbGllbnQuTGlzdEltcG9ydHNSZXNwb25zZSIDkAIBEmsKEUNyZWF0ZUltcG9ydFRvcGljEicucnVzdG1xLmNsaWVudC5DcmVhdGVJbXBvcnRUb3BpY1JlcXVlc3QaKC5ydXN0bXEuY2xpZW50LkNyZWF0ZUltcG9ydFRvcGljUmVzcG9uc2UiA5ACAhJWCgpTeW5jSW1wb3J0EiAucnVzdG1xLmNsaWVudC5TeW5jSW1wb3J0UmVxdWVzdBohLnJ1c3RtcS5jbGllbnQuU3luY0ltcG9ydFJlc3BvbnNlIgOQAgISXAoMQXBwZW5kSW1wb3J0EiIucnVzdG1xLmNsaWVudC5BcHBlbmRJbXBvcnRSZXF1ZXN0GiMucnVzdG1xLmNsaWVudC5BcHBlbmRJbXBvcnRSZXNwb25zZSIDkAICEl8KDUltcG9ydE9mZnNldHMSIy5ydXN0bXEuY2xpZW50LkltcG9ydE9mZnNldHNSZXF1ZXN0GiQucnVzdG1xLmNsaWVudC5JbXBvcnRPZmZzZXRzUmVzcG9uc2UiA5ACAhJcCgxGaW5pc2hJbXBvcnQSIi5ydXN0bXEuY2xpZW50LkZpbmlzaEltcG9ydFJlcXVlc3QaIy5ydXN0bXEuY2xpZW50LkZpbmlzaEltcG9ydFJlc3BvbnNlIgOQAgJiBnByb3RvMw", [file_common_types]);
 
 /**
  * Identifies an import. A call fails with TOPIC_NOT_FOUND for a topic that this import does not keep closed.
@@ -56,6 +56,13 @@ export type ListImportsRequest = Message<"rustmq.client.ListImportsRequest"> & {
    * @generated from field: string client_id = 1;
    */
   clientId: string;
+
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 2;
+   */
+  version?: ApiVersion | undefined;
 };
 
 /**
@@ -182,6 +189,13 @@ export type CreateImportTopicRequest = Message<"rustmq.client.CreateImportTopicR
    * @generated from field: map<string, string> config = 6;
    */
   config: { [key: string]: string };
+
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 7;
+   */
+  version?: ApiVersion | undefined;
 };
 
 /**
@@ -238,6 +252,13 @@ export type SyncImportRequest = Message<"rustmq.client.SyncImportRequest"> & {
    * @generated from field: uint64 start_offset = 3;
    */
   startOffset: bigint;
+
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 4;
+   */
+  version?: ApiVersion | undefined;
 };
 
 /**
@@ -435,6 +456,13 @@ export type AppendImportRequest = Message<"rustmq.client.AppendImportRequest"> &
    * @generated from field: bool compare_only = 8;
    */
   compareOnly: boolean;
+
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 9;
+   */
+  version?: ApiVersion | undefined;
 };
 
 /**
@@ -533,6 +561,13 @@ export type ImportOffsetsRequest = Message<"rustmq.client.ImportOffsetsRequest">
    * @generated from field: repeated rustmq.client.ImportedOffset offsets = 3;
    */
   offsets: ImportedOffset[];
+
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 4;
+   */
+  version?: ApiVersion | undefined;
 };
 
 /**
@@ -577,6 +612,13 @@ export type FinishImportRequest = Message<"rustmq.client.FinishImportRequest"> &
    * @generated from field: repeated string topics = 2;
    */
   topics: string[];
+
+  /**
+   * The API version that the caller uses. Default: 1.0.0.
+   *
+   * @generated from field: rustmq.common.ApiVersion version = 3;
+   */
+  version?: ApiVersion | undefined;
 };
 
 /**
