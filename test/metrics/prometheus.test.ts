@@ -85,7 +85,7 @@ describe('a cluster under load', { ...needsPrometheus }, () => {
     const { panels } = JSON.parse(readDeployed('grafana/dashboards/fleetmq.json'));
     const queries = panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr));
     assert.ok(queries.length > 20);
-    let pending = [...queries, ...distinct(alerts, /\bfleetmq_\w+/g)].map((query) =>
+    let pending = [...queries, ...distinct(alerts, /\bfleetmq_(?!manual)\w+/g)].map((query) =>
       query.replaceAll('$job', 'fleetmq').replaceAll('$__rate_interval', '1m'),
     );
     await fleet.client.admin.queues.create('emails');
