@@ -53,7 +53,8 @@ const lost = await (async () => {
   await client.admin.backup.sync();
   const [{ clusterId }] = await client.admin.backup.list();
   const { topicId } = (await client.admin.describeTopic(topic)).topic;
-  return { clusterId, topicId, mixed: await readAll(client, 'mixed') };
+  const decisionsId = (await client.admin.describeTopic('__transactions')).topic.topicId;
+  return { clusterId, topicId, decisionsId, mixed: await readAll(client, 'mixed') };
 })();
 
 function copyOfBackup() {
@@ -335,9 +336,12 @@ test('a restore that ends before a commit hides its records in the store too', a
   const { readPoint } = Archive.prototype;
   t.mock.method(Archive.prototype, 'readPoint', async function (...args) {
     const point = await readPoint.apply(this, args);
-    // The commit marker of `mixed` is at offset 17.
-    for (const position of point.positions.values())
+    // The commit marker of `mixed` is at offset 17, and the coordinator's decision at offset 5 of its log.
+    for (const position of point.positions.values()) {
       if (position.remote && position.cutOffset === 18) Object.assign(position, { cutOffset: 17, endOffset: 17 });
+      if (position.topicId === lost.decisionsId && position.cutOffset > 5)
+        Object.assign(position, { cutOffset: 5, endOffset: 5 });
+    }
     return point;
   });
   assert.equal((await restore(fleet.client, { topic: 'mixed' })).state, 'done');
