@@ -9,7 +9,8 @@ let pendingBytes = 0;
 /** Call this before the Kafka client is loaded, which would already make the young generation grow. */
 export function limitHeapGrowth(): void {
   setFlagsFromString('--semi-space-growth-factor=1');
-  setFlagsFromString('--heap-growing-percent=30');
+  // Buffers count towards this limit, so with half as much, full collections would take a fifth of the CPU time.
+  setFlagsFromString('--heap-growing-percent=60');
 }
 
 /**

@@ -1,7 +1,7 @@
 /** The rules for an import's appends: which requests are valid, what a log does with one, and the frames that it gets. */
 import type { MetadataImage, TopicImage } from '@fleetmq/metadata';
 import { importIdOf } from '@fleetmq/metadata/internal';
-import { joinFrame, sealFrame } from '@fleetmq/record';
+import { sealFrame } from '@fleetmq/record';
 import type { CheckedImport, Digest, ImportedBatch } from '@fleetmq/record/internal';
 import { type Checksum, concatBytes, DomainError, type TopicPartitionName } from '@fleetmq/shared';
 import { gapFrames } from './backup/restamp.ts';
@@ -91,15 +91,16 @@ export function importFrames(
   const gapTimeMs = Math.min(range.gapTimeMs || nowMs, nowMs);
   const gap = (baseOffset: number, endOffset: number): Uint8Array =>
     gapFrames({ baseOffset, leaderEpoch, appendTimeMs: gapTimeMs }, endOffset, checksum);
-  const frames: Uint8Array[] = [];
+  const pieces: Uint8Array[] = [];
   let nextOffset = range.fromOffset;
   for (const [index, { baseOffset, endOffset, logAppendTimeMs }] of range.batches.entries()) {
     const fields = { baseOffset, leaderEpoch, appendTimeMs: logAppendTimeMs ?? nowMs };
-    frames.push(gap(nextOffset, baseOffset), joinFrame(sealFrame(checked[index] as CheckedImport, fields, checksum)));
+    const { head, body, trailer } = sealFrame(checked[index] as CheckedImport, fields, checksum);
+    pieces.push(gap(nextOffset, baseOffset), head, body, trailer);
     nextOffset = endOffset;
   }
-  frames.push(gap(nextOffset, range.toOffset));
-  return concatBytes(frames);
+  pieces.push(gap(nextOffset, range.toOffset));
+  return concatBytes(pieces);
 }
 
 function invalid(message: string): DomainError {
