@@ -56,7 +56,7 @@ test('the CLI shows their protocol type, lag and assignments', async () => {
     'orders 0 1 3 2',
     'orders 1 - 0 -',
   ]);
-  assert.match(described.at(-1), /^shop-\S+ shop orders 0,1$/);
+  assert.match(described.at(-1), /^shop-\S+ shop orders 0,1 127\.0\.0\.1$/);
 });
 
 test('the metrics have their lag and members', async () => {
