@@ -8,6 +8,7 @@ import { dirname, extname, join } from 'node:path';
 import { build } from 'esbuild';
 import { browserTargets, licensesOf } from './build-console.ts';
 import { assetPath, escapeHtml, type IndexEntry, ManualPages, type Page, relativeUrl } from './manual-pages.ts';
+import { searchTerms } from './manual-terms.ts';
 import { print, root } from './tools.ts';
 
 const dist = join(root, 'services', 'gateway', 'dist');
@@ -17,7 +18,7 @@ type SharedAssets = Record<string, string>;
 
 export async function buildManual(): Promise<void> {
   const inputs = await writeManual(join(dist, 'manual'));
-  const scripts = ['scripts/build-manual.ts', 'scripts/manual-pages.ts', 'pnpm-lock.yaml'];
+  const scripts = ['scripts/build-manual.ts', 'scripts/manual-pages.ts', 'scripts/manual-terms.ts', 'pnpm-lock.yaml'];
   writeFileSync(join(dist, 'manual-inputs.json'), JSON.stringify([...inputs, ...scripts]));
 }
 
@@ -58,18 +59,37 @@ async function writeManual(target: string): Promise<string[]> {
 }
 
 /** Returns the `SearchEntry` objects of apps/console/src/manual/search.ts. The index page only repeats the others' titles. */
-function searchEntriesOf(pages: readonly Page[], index: readonly IndexEntry[]): object[] {
-  return pages
-    .filter(({ path }) => path !== 'README.html')
-    .flatMap(({ path, title, sections }) =>
-      sections.map(({ anchor, heading, text }) => ({
-        url: anchor === '' ? path : `${path}#${anchor}`,
+function searchEntriesOf(all: readonly Page[], index: readonly IndexEntry[]): object[] {
+  const pages = all.filter(({ path }) => path !== 'README.html');
+  const labels = labelsByTarget(pages);
+  return pages.flatMap(({ path, title, sections }) =>
+    sections.map(({ anchor, heading, text, code }) => {
+      const url = anchor === '' ? path : `${path}#${anchor}`;
+      return {
+        url,
         page: title,
         heading,
+        terms: searchTerms[url.replace('.html', '')] ?? '',
+        labels: [...(labels.get(url) ?? [])].join(', '),
         summary: index.find((entry) => entry.path === path)?.summary ?? '',
         text: text.replace(/\s+/g, ' ').trim(),
-      })),
-    );
+        code: code.replace(/\s+/g, ' ').trim(),
+      };
+    }),
+  );
+}
+
+/** What the links to each page or section call it. */
+function labelsByTarget(pages: readonly Page[]): Map<string, Set<string>> {
+  const base = 'manual:/';
+  const labels = new Map<string, Set<string>>();
+  for (const { path, links } of pages) {
+    for (const { target, label } of links) {
+      const url = new URL(target, base + path).href.replace(base, '');
+      labels.set(url, (labels.get(url) ?? new Set<string>()).add(label));
+    }
+  }
+  return labels;
 }
 
 function layOut(page: Page, index: readonly IndexEntry[], shared: SharedAssets): string {

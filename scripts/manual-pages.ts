@@ -13,7 +13,15 @@ export interface Section {
   readonly anchor: string;
   readonly heading: string;
   readonly depth: number;
+  /** Without the code blocks. */
   text: string;
+  code: string;
+}
+
+export interface Link {
+  /** Relative to the page that has the link, unless it leaves the manual. */
+  readonly target: string;
+  readonly label: string;
 }
 
 export interface Page {
@@ -25,6 +33,7 @@ export interface Page {
   readonly html: string;
   /** Empty unless the source is Markdown. */
   readonly sections: readonly Section[];
+  readonly links: readonly Link[];
 }
 
 export interface IndexEntry {
@@ -74,6 +83,7 @@ export class ManualPages {
   #renderMarkdown(source: string): Page {
     const slugger = new Slugger();
     const anchors = new Map<Token, string>();
+    const links: Link[] = [];
     const resolve = (href: string, isImage: boolean) => this.#resolve(source, href, isImage);
     const renderer: RendererObject = {
       heading(token) {
@@ -85,7 +95,9 @@ export class ManualPages {
       link({ href, tokens }) {
         const target = resolve(href, false);
         const label = this.parser.parseInline(tokens);
-        return target === undefined ? label : `<a href="${escapeHtml(target)}">${label}</a>`;
+        if (target === undefined) return label;
+        links.push({ target, label: tokens.map(textOf).join('') });
+        return `<a href="${escapeHtml(target)}">${label}</a>`;
       },
       image({ href, text }) {
         const target = resolve(href, true);
@@ -113,10 +125,10 @@ export class ManualPages {
       const last = sections.at(-1);
       if (token.type === 'heading') {
         const anchor = last === undefined ? '' : (anchors.get(token) as string);
-        sections.push({ anchor, heading: textOf(token), depth: token['depth'], text: '' });
-      } else if (last !== undefined) last.text += ` ${textOf(token)}`;
+        sections.push({ anchor, heading: textOf(token), depth: token['depth'], text: '', code: '' });
+      } else if (last !== undefined) last[token.type === 'code' ? 'code' : 'text'] += ` ${textOf(token)}`;
     }
-    return { source, path: pathOf(source), title: sections[0]?.heading ?? source, html, sections };
+    return { source, path: pathOf(source), title: sections[0]?.heading ?? source, html, sections, links };
   }
 
   #renderFile(source: string): Page {
@@ -125,7 +137,7 @@ export class ManualPages {
     const download = escapeHtml(relativeUrl(path, this.#addAsset(source, '.txt')));
     const link = `<p><a href="${download}" download="${name}">Download ${name}</a></p>`;
     const html = `<h1>${escapeHtml(source)}</h1>\n${link}\n${codeBlock(this.#read(source).toString())}`;
-    return { source, path, title: source, html, sections: [] };
+    return { source, path, title: source, html, sections: [], links: [] };
   }
 
   /** Returns undefined if the manual cannot hold the target, such as a directory or an image on another host. */

@@ -11,6 +11,7 @@ import { startFleet } from '@fleetmq/testkit';
 import { findGatewayManual, pageUrl } from '../../apps/cli/src/manual.ts';
 import { ManualSearch } from '../../apps/console/src/manual/search.ts';
 import { ManualPages } from '../../scripts/manual-pages.ts';
+import { searchTerms } from '../../scripts/manual-terms.ts';
 import { launchChromium, needsChromium } from '../browser/testing/chromium.ts';
 import { ConsoleTab, phone } from '../console/testing/console-tab.ts';
 import { pages, readPage, root } from './testing/markdown.ts';
@@ -116,12 +117,32 @@ const questions = {
   'run a job every night': 'using/queues#schedules',
   'graceful shutdown of a worker': 'using/queues#running-workers',
   'why is my consumer slow': 'operating/runbooks#a-group-is-lagging operating/monitoring#consumer-lag',
+  'visibility timeout': 'using/queues#running-workers',
+  'add more partitions to a topic': 'using/concepts#how-many-partitions',
+  'rotate API keys': 'using/authentication#rotating-a-password',
   kuberntes: 'operating/containers',
   promet: 'operating/monitoring',
 };
 
+const entries = JSON.parse([...files].find(([path]) => path.endsWith('.json'))[1]);
+const manual = new ManualSearch(entries);
+
+test("a section is also indexed by readers' words and by the labels of links to it", () => {
+  const byUrl = new Map(entries.map((entry) => [entry.url.replace('.html', ''), entry]));
+  assert.deepEqual(
+    Object.keys(searchTerms).filter((url) => !byUrl.get(url)?.terms),
+    [],
+  );
+  assert.match(byUrl.get('using/queues#running-workers').labels, /close workers on SIGTERM/);
+});
+
+test('search finds words in code, but excerpts only prose', () => {
+  const [result] = manual.search('renderInvoice');
+  assert.equal(result.url, 'using/queues.html#failures');
+  assert.doesNotMatch(result.excerpt, /renderInvoice/);
+});
+
 test('search answers everyday questions', () => {
-  const manual = new ManualSearch(JSON.parse([...files].find(([path]) => path.endsWith('.json'))[1]));
   const missed = Object.entries(questions).flatMap(([question, answers]) => {
     const results = manual.search(question).slice(0, 3);
     const found = results.map(({ url }) => url.replace('.html', ''));

@@ -8,9 +8,14 @@ export interface SearchEntry {
   readonly url: string;
   readonly page: string;
   readonly heading: string;
+  /** Readers' own words for the section, from scripts/manual-terms.ts. */
+  readonly terms: string;
+  /** The labels of the links that lead to the section. */
+  readonly labels: string;
   /** The page's line in the index. */
   readonly summary: string;
   readonly text: string;
+  readonly code: string;
 }
 
 export interface SearchResult extends SearchEntry {
@@ -72,16 +77,16 @@ export class ManualSearch {
   constructor(entries: readonly SearchEntry[]) {
     this.#entries = entries;
     this.#index = new MiniSearch({
-      fields: ['page', 'heading', 'summary', 'text'],
+      fields: ['page', 'heading', 'terms', 'labels', 'summary', 'text'],
       tokenize: (text) => this.#termsOf(text),
       searchOptions: {
         // Queries are made of terms, which must not be stemmed twice.
         tokenize: (term) => [term],
-        boost: { heading: 2, summary: 0.5 },
+        boost: { heading: 2, terms: 2, summary: 0.5 },
         boostDocument: (id: number) => weightOf((entries[id] as SearchEntry).url),
       },
     });
-    this.#index.addAll(entries.map((entry, id) => ({ ...entry, id })));
+    this.#index.addAll(entries.map((entry, id) => ({ ...entry, id, text: `${entry.text} ${entry.code}` })));
   }
 
   search(question: string): SearchResult[] {
@@ -112,8 +117,8 @@ export class ManualSearch {
   }
 
   /** The share of the question's neighboring terms that are also neighbors in the section, from 0 to 1. */
-  #phraseShare({ heading, text }: SearchEntry, terms: readonly string[]): number {
-    const section = ` ${this.#termsOf(`${heading} ${text}`).join(' ')} `;
+  #phraseShare(entry: SearchEntry, terms: readonly string[]): number {
+    const section = ` ${this.#termsOf(`${entry.heading} ${entry.terms} ${entry.text}`).join(' ')} `;
     const pairs = terms.slice(1).map((term, index) => ` ${terms[index]} ${term} `);
     return pairs.filter((pair) => section.includes(pair)).length / Math.max(1, pairs.length);
   }
