@@ -63,7 +63,7 @@ function searchEntriesOf(all: readonly Page[], index: readonly IndexEntry[]): ob
   const pages = all.filter(({ path }) => path !== 'README.html');
   const labels = labelsByTarget(pages);
   return pages.flatMap(({ path, title, sections }) =>
-    sections.map(({ anchor, heading, text, code }) => {
+    sections.map(({ anchor, heading, passages, codeBlocks }) => {
       const url = anchor === '' ? path : `${path}#${anchor}`;
       return {
         url,
@@ -72,8 +72,8 @@ function searchEntriesOf(all: readonly Page[], index: readonly IndexEntry[]): ob
         terms: searchTerms[url.replace('.html', '')] ?? '',
         labels: [...(labels.get(url) ?? [])].join(', '),
         summary: index.find((entry) => entry.path === path)?.summary ?? '',
-        text: text.replace(/\s+/g, ' ').trim(),
-        code: code.replace(/\s+/g, ' ').trim(),
+        passages: passages.map((text) => text.replace(/\s+/g, ' ').trim()).filter((text) => text !== ''),
+        codeBlocks,
       };
     }),
   );

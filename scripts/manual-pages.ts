@@ -13,9 +13,9 @@ export interface Section {
   readonly anchor: string;
   readonly heading: string;
   readonly depth: number;
-  /** Without the code blocks. */
-  text: string;
-  code: string;
+  /** Its paragraphs, list items and table rows. */
+  readonly passages: string[];
+  readonly codeBlocks: string[];
 }
 
 export interface Link {
@@ -125,8 +125,9 @@ export class ManualPages {
       const last = sections.at(-1);
       if (token.type === 'heading') {
         const anchor = last === undefined ? '' : (anchors.get(token) as string);
-        sections.push({ anchor, heading: textOf(token), depth: token['depth'], text: '', code: '' });
-      } else if (last !== undefined) last[token.type === 'code' ? 'code' : 'text'] += ` ${textOf(token)}`;
+        sections.push({ anchor, heading: textOf(token), depth: token['depth'], passages: [], codeBlocks: [] });
+      } else if (token.type === 'code') last?.codeBlocks.push(textOf(token));
+      else last?.passages.push(...passagesOf(token));
     }
     return { source, path: pathOf(source), title: sections[0]?.heading ?? source, html, sections, links };
   }
@@ -202,12 +203,17 @@ function codeBlock(code: string): string {
   return `<pre tabindex="0"><code>${escapeHtml(code)}</code></pre>\n`;
 }
 
+function passagesOf(token: Token): string[] {
+  if (token.type === 'list') return token['items'].map(textOf);
+  if (token.type === 'table') return token['rows'].map((cells: Token[]) => cells.map(textOf).join(' · '));
+  return [textOf(token)];
+}
+
 /** The text that a reader sees. */
 function textOf(token: Token): string {
   const join = (tokens: Token[], separator: string): string => tokens.map(textOf).join(separator);
   if (token.type === 'html') return '';
   if (token.type === 'list') return join(token['items'], ' ');
-  if (token.type === 'table') return join([token['header'], ...token['rows']].flat(), ' · ');
   if ('tokens' in token && token.tokens !== undefined) return join(token.tokens, token.type === 'list_item' ? ' ' : '');
   return 'text' in token ? token.text : ' ';
 }

@@ -39,7 +39,8 @@ export const searchTerms: Readonly<Record<string, string>> = {
   'using/consuming#managing-groups': 'reset offsets, reprocess, rewind, delete a group',
   'using/consuming#performance': 'consume in batches, eachBatch',
   'using/queues': 'background jobs, work queue, task queue',
-  'using/queues#adding-jobs': 'enqueue, delay a job, run later or at a specific time, bulk add',
+  'using/queues#adding-jobs':
+    'enqueue, delay a job, run later or at a specific time, send a reminder in hours or days, bulk add',
   'using/queues#duplicates-and-debouncing': 'deduplicate, unique job, idempotency key, throttle',
   'using/queues#priorities': 'urgent jobs first',
   'using/queues#running-workers':
@@ -55,7 +56,7 @@ export const searchTerms: Readonly<Record<string, string>> = {
   'using/queues#metrics-and-autoscaling': 'KEDA, HPA, scale workers, queue depth',
   'using/queues#coming-from-bullmq':
     'migrate from Bull or Redis, flows, parent and child jobs, dependencies, chain, after another job, clean up completed',
-  'using/outbox': 'transactional outbox, database commit, dual write, Prisma',
+  'using/outbox': 'transactional outbox, publish an event atomically with a database commit, dual write, Prisma',
   'using/schemas': 'validate messages, Zod',
   'using/schemas#versions': 'schema evolution, breaking change, add a field',
   'using/schemas#enforcement': 'reject invalid messages, validation',
@@ -66,7 +67,8 @@ export const searchTerms: Readonly<Record<string, string>> = {
   'using/tables#expiry': 'TTL, time to live',
   'using/tables#conditional-append': 'event sourcing, optimistic concurrency, expected version',
   'using/browsers': 'WebSocket, SSE, Socket.IO, real-time push to the frontend, mobile',
-  'using/browsers#giving-a-page-its-token': 'users see only their own messages, authenticate, refresh, ban, log out',
+  'using/browsers#giving-a-page-its-token':
+    'let a user see or subscribe to only their own messages or updates, authenticate, refresh, ban, log out',
   'using/browsers#a-private-feed': 'notifications, send to one user, private channel, inbox',
   'using/browsers#rooms': 'chat, channels, join and leave, load older messages, pagination, history',
   'using/browsers#jobs-and-other-writes': 'publish or send from the browser',
@@ -150,6 +152,7 @@ export const searchTerms: Readonly<Record<string, string>> = {
   'operating/runbooks#replace-a-lost-broker': 'dead node, failed disk',
   'operating/runbooks#rebalance-the-cluster': 'uneven load or disk usage, hot broker',
   'operating/runbooks#reassign-partitions': 'change the replication factor, move a partition',
+  'operating/runbooks#grow-a-single-node-into-a-cluster': 'go from one server to three, add high availability',
   'operating/runbooks#the-administrators-password-is-lost': 'forgot or reset the admin password, locked out',
   'operating/runbooks#disk-problems': 'corruption, checksum or I/O error',
   'operating/runbooks#free-disk-space': 'disk full, no space left, ENOSPC, usage keeps growing, purge a topic',
@@ -170,7 +173,8 @@ export const searchTerms: Readonly<Record<string, string>> = {
   'reference/cli#users-acls-quotas-and-tokens': 'create or delete a user, revoke access',
   'reference/cli#development-cluster': 'run locally, local development',
   'reference/client-api#admin': 'create or delete a topic programmatically',
+  'reference/end-users#ending-a-token': 'revoke a leaked or stolen API token',
   'reference/queues#limits': 'maximum queue size, how many jobs',
-  'reference/topic-settings': 'retention period, keep messages forever, TTL, maximum message size',
+  'reference/topic-settings': 'retention period, keep messages forever, TTL, maximum message size, message too large',
   'reference/topic-settings#erasing': 'delete a single message, GDPR, right to be forgotten',
 };

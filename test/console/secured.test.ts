@@ -188,7 +188,7 @@ describe('the console of a secured cluster', needsChromium, () => {
     await using byPattern = fleet.client.consumer({ group: 'payroll', topics: /^ord/i });
     for (const member of [consumer, byPattern]) void member.run({ eachRecord: () => undefined });
     await tab.go('groups/payroll');
-    await tab.seesRows('Members', (rows) => columns(4)(rows).sort(), ['/^ord/i', 'orders']);
+    await tab.seesRows('Members', (rows) => columns(5)(rows).sort(), ['/^ord/i', 'orders']);
     await using alice = await connectWith(await tab.page.evaluate(() => sessionStorage.getItem('fleetmq.token')));
     assert.deepEqual(await alice.admin.groups.list({ topic: 'salaries' }), []);
     assert.equal((await groups.list({ topic: 'salaries' })).length, 1);

@@ -120,6 +120,8 @@ const questions = {
   'visibility timeout': 'using/queues#running-workers',
   'add more partitions to a topic': 'using/concepts#how-many-partitions',
   'rotate API keys': 'using/authentication#rotating-a-password',
+  'go from one server to three': 'operating/runbooks#grow-a-single-node-into-a-cluster',
+  "only let a user subscribe to their own clinic's updates": 'using/browsers',
   kuberntes: 'operating/containers',
   promet: 'operating/monitoring',
 };
@@ -140,6 +142,11 @@ test('search finds words in code, but excerpts only prose', () => {
   const [result] = manual.search('renderInvoice');
   assert.equal(result.url, 'using/queues.html#failures');
   assert.doesNotMatch(result.excerpt, /renderInvoice/);
+});
+
+test('an excerpt of a table is one row', () => {
+  const result = manual.search('reflection.enabled').find(({ page }) => page === 'Configuration');
+  assert.match(result.excerpt, /^reflection.enabled · gateway · true · [^·]+$/);
 });
 
 test('search answers everyday questions', () => {

@@ -186,6 +186,14 @@ describe('the PostgreSQL outbox', needsPostgres, () => {
     assert.deepEqual(runs, [1, 3]);
   });
 
+  test('a row for a plain topic stays, with the reason', async () => {
+    await fleet.client.admin.createTopic('plain');
+    await insert(database, 'plain', [1]);
+    await using _relay = relayInProcess();
+    await until('the reason', async () => (await count("outbox WHERE error LIKE '%plain is not a queue%'")) === 1);
+    assert.equal(await recordsIn('plain'), 0);
+  });
+
   test('every option of add reaches the job', async () => {
     const { queues } = fleet.client.admin;
     await queues.create('options', { priorityLevels: 2 });

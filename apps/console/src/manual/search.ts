@@ -14,8 +14,8 @@ export interface SearchEntry {
   readonly labels: string;
   /** The page's line in the index. */
   readonly summary: string;
-  readonly text: string;
-  readonly code: string;
+  readonly passages: readonly string[];
+  readonly codeBlocks: readonly string[];
 }
 
 export interface SearchResult extends SearchEntry {
@@ -86,7 +86,9 @@ export class ManualSearch {
         boostDocument: (id: number) => weightOf((entries[id] as SearchEntry).url),
       },
     });
-    this.#index.addAll(entries.map((entry, id) => ({ ...entry, id, text: `${entry.text} ${entry.code}` })));
+    this.#index.addAll(
+      entries.map((entry, id) => ({ ...entry, id, text: [...entry.passages, ...entry.codeBlocks].join(' ') })),
+    );
   }
 
   search(question: string): SearchResult[] {
@@ -102,7 +104,7 @@ export class ManualSearch {
     return candidates
       .filter((candidate) => shown.has(candidate))
       .slice(0, resultsMax)
-      .map(({ entry, matched }) => ({ ...entry, excerpt: this.#excerptOf(entry.text, matched) }));
+      .map(({ entry, matched }) => ({ ...entry, excerpt: this.#excerptOf(entry.passages, matched) }));
   }
 
   #queryOf(term: string): Query {
@@ -118,19 +120,22 @@ export class ManualSearch {
 
   /** The share of the question's neighboring terms that are also neighbors in the section, from 0 to 1. */
   #phraseShare(entry: SearchEntry, terms: readonly string[]): number {
-    const section = ` ${this.#termsOf(`${entry.heading} ${entry.terms} ${entry.text}`).join(' ')} `;
+    const section = ` ${this.#termsOf([entry.heading, entry.terms, ...entry.passages].join(' ')).join(' ')} `;
     const pairs = terms.slice(1).map((term, index) => ` ${terms[index]} ${term} `);
     return pairs.filter((pair) => section.includes(pair)).length / Math.max(1, pairs.length);
   }
 
-  /** Starts at the sentence or table cell that has the most of the terms. */
-  #excerptOf(text: string, terms: readonly string[]): string {
-    const sentences = text.split(/(?<=[.:·]) /);
-    const scores = sentences.map((sentence) => {
+  /** Starts at the sentence that has the most of the terms, and ends with its passage at the latest. */
+  #excerptOf(passages: readonly string[], terms: readonly string[]): string {
+    const starts = passages.flatMap((passage) => {
+      const sentences = passage.split(/(?<=\.) /);
+      return sentences.map((_, index) => sentences.slice(index));
+    });
+    const scores = starts.map(([sentence = '']) => {
       const found = this.#termsOf(sentence);
       return terms.filter((term) => found.includes(term)).length;
     });
-    const rest = sentences.slice(scores.indexOf(Math.max(...scores))).join(' ');
+    const rest = starts[scores.indexOf(Math.max(...scores))]?.join(' ') ?? '';
     return rest.length > excerptLength ? `${rest.slice(0, excerptLength).replace(/ \S*$/, '')}…` : rest;
   }
 
