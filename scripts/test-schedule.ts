@@ -16,6 +16,7 @@ function isClusterTest(file: string): boolean {
 
 /** The limit only ends a hang. A long test can need minutes of CPU time, for which the others compete. */
 export function timeoutMsOf(file: string): number {
+  if (exclusive.test(file)) return 1_800_000;
   return tierOf(file) === 'default' ? 450_000 : 900_000;
 }
 

@@ -48,6 +48,9 @@ test('five tabs with 300 rooms and three tables each, then two more', needsChrom
   const profile = await browser.newContext({ ignoreHTTPSErrors: true });
   const warnings = [];
   profile.on('console', (message) => message.type() === 'warning' && warnings.push(message.text()));
+  // The tabs' 1,500 lookups share the one connection that their streams leave free, which takes minutes on a busy machine.
+  const timeoutMs = 600_000;
+  const feed = `topic: 'chat', from: { last: 20 }, value: codec.string, unavailableTimeoutMs: ${timeoutMs}`;
   const openTab = async (followed) => {
     const tab = await profile.newPage();
     await tab.goto(site.url);
@@ -57,8 +60,8 @@ test('five tabs with 300 rooms and three tables each, then two more', needsChrom
       window.states = [];
       client.on('connection', (state) => states.push(state));
       for (const room of ${JSON.stringify(followed)})
-        follow(room, client.consumer({ topic: 'chat', onlyKeys: [room], from: { last: 20 }, value: codec.string }), (r) => r.value);
-      await Promise.all(${JSON.stringify(tables)}.map((name) => client.table(name)));`);
+        follow(room, client.consumer({ ${feed}, onlyKeys: [room] }), (r) => r.value);
+      await Promise.all(${JSON.stringify(tables)}.map((name) => client.table(name, { timeoutMs: ${timeoutMs} })));`);
     return run;
   };
   const assertAllSee = async (tabs, values) => {

@@ -44,34 +44,6 @@ async function dial(listener, identity, more = {}) {
   return cluster.dial(listener, { certificate: await cluster.fleet.security.issue(identity), ...more }).transport;
 }
 
-for (const listener of Object.keys(served)) {
-  test(`${listener}: there is no connection without a certificate`, async () => {
-    assert.match(await outcomeOf(cluster.dial(listener).transport, Health.method.check), /^NOT_AVAILABLE.*certificate/);
-  });
-
-  test(`${listener}: a client's certificate is denied every call, even with an administrator's token and name`, async () => {
-    const token = await cluster.login(cluster.fleet.security.user, cluster.fleet.security.password);
-    await cluster.grant('CN=mallory', 'ALL cluster', 'ALL topic');
-    const before = await state();
-    const transport = await dial(listener, { client: 'mallory' }, { token, headers: asCaller('User:admin') });
-    for (const method of methodsAt(listener)) {
-      const expected = `UNAUTHORIZED: User:CN=mallory may not call ${method.name} on this listener`;
-      assert.equal(await outcomeOf(transport, method), expected);
-    }
-    assert.deepEqual(await state(), before);
-  });
-
-  test(`${listener}: each role may make exactly the calls that the rules give it`, async () => {
-    for (const role of ['gateway', 'broker', 'controller']) {
-      const transport = await dial(listener, { node: { role } });
-      for (const method of methodsAt(listener)) {
-        const isDenied = (await outcomeOf(transport, method)).startsWith(`UNAUTHORIZED: Node:${role} `);
-        assert.equal(isDenied, rules.get(method).nodes?.includes(role) !== true, `${method.name} as a ${role}`);
-      }
-    }
-  });
-}
-
 test("a gateway's certificate is refused and audited on Raft and replication calls, whoever it forwards", async () => {
   for (const [listener, method] of [
     ['controller', ControllerRaftService.method.requestVote],
@@ -147,6 +119,35 @@ test('the metadata watch, which carries the secrets, is not served to clients', 
     assert.match(await outcomeOf(cluster.dial(listener, { token }).transport, watchMetadata), /^UNIMPLEMENTED/);
   }
 });
+
+// These cause more denials than a node logs for one address, so they follow the tests that read the audit log.
+for (const listener of Object.keys(served)) {
+  test(`${listener}: there is no connection without a certificate`, async () => {
+    assert.match(await outcomeOf(cluster.dial(listener).transport, Health.method.check), /^NOT_AVAILABLE.*certificate/);
+  });
+
+  test(`${listener}: a client's certificate is denied every call, even with an administrator's token and name`, async () => {
+    const token = await cluster.login(cluster.fleet.security.user, cluster.fleet.security.password);
+    await cluster.grant('CN=mallory', 'ALL cluster', 'ALL topic');
+    const before = await state();
+    const transport = await dial(listener, { client: 'mallory' }, { token, headers: asCaller('User:admin') });
+    for (const method of methodsAt(listener)) {
+      const expected = `UNAUTHORIZED: User:CN=mallory may not call ${method.name} on this listener`;
+      assert.equal(await outcomeOf(transport, method), expected);
+    }
+    assert.deepEqual(await state(), before);
+  });
+
+  test(`${listener}: each role may make exactly the calls that the rules give it`, async () => {
+    for (const role of ['gateway', 'broker', 'controller']) {
+      const transport = await dial(listener, { node: { role } });
+      for (const method of methodsAt(listener)) {
+        const isDenied = (await outcomeOf(transport, method)).startsWith(`UNAUTHORIZED: Node:${role} `);
+        assert.equal(isDenied, rules.get(method).nodes?.includes(role) !== true, `${method.name} as a ${role}`);
+      }
+    }
+  });
+}
 
 test('nodes are denied nothing in normal operation, and tokens and ACLs outlast the quorum', async () => {
   await using large = await startAccessCluster({ nodes: 3 });
