@@ -37,6 +37,31 @@ export const excuses: readonly Excuse[] = [
     reason: 'A denial now repeats the key that its caller named, and the test does not know OpenFeeds.',
   },
   {
+    file: 'test/fleet/disk-full.test.ts',
+    name: "after a crash on a full disk, the journal leaves the controller's reserve, so reads work",
+    error: /67108864 are reserved/,
+    reason: "The test's disk is smaller than the reserve, so the release too refuses its topic after the first 2 s.",
+    mayPass: true,
+  },
+  {
+    file: 'test/kafka/monitoring.test.ts',
+    name: 'the CLI shows their protocol type, lag and assignments',
+    error: /shop orders 0,1 127\.0\.0\.1'/,
+    reason: 'The table of members has gained a last column, HOST. The other columns keep their positions.',
+  },
+  {
+    file: 'test/metrics/prometheus.test.ts',
+    name: 'every alert fires in a test and is in the manual',
+    error: /- +'FleetMQNodeCrashing'/,
+    reason: "The release's manual and alert tests lack a newer alert.",
+  },
+  {
+    file: 'test/metrics/prometheus.test.ts',
+    name: 'every query of the dashboard and every metric of the alerts has data',
+    error: /data for:\s+fleetmq_manual\s+at /,
+    reason: 'The test takes the label `fleetmq_manual` in a runbook URL for a metric.',
+  },
+  {
     file: 'test/queues/admin.test.ts',
     name: 'a queue that has filled its memory names the setting',
     error: /must be of type string\. Received type undefined/,
@@ -48,6 +73,13 @@ export const excuses: readonly Excuse[] = [
     name: 'repeated wrong passwords are delayed and audited, while other clients keep working',
     error: /a guess is delayed/,
     reason: 'The test repeats one wrong password, which is still refused, but no longer counts as guessing.',
+  },
+  {
+    file: 'test/security/nodes.test.ts',
+    name: "a node's certificate cannot be used under another node's ID",
+    error: /cluster\.audit\(\{ reason \}\)/,
+    reason: "The file tries every RPC, and with the new ones it can exceed the audit log's limit for one address.",
+    mayPass: true,
   },
   {
     file: 'test/tiering/restore.test.ts',
@@ -75,10 +107,11 @@ export const blackBoxTests: readonly string[] = [
 const leftOut = [
   // These test the repository and its tools.
   'test/{conformance,fence,install,releases}/**',
+  'test/deploy/image.test.ts',
   'test/docs/links.test.ts',
-  // These require a table to list every RPC, setting or metric, so any addition fails them.
+  // These require a table to list every RPC, method, setting or metric, so any addition fails them.
   'test/contract/{method-table,permissions,rpcs}.test.ts',
-  'test/docs/operations.test.ts',
+  'test/docs/{client-api,operations}.test.ts',
   // These only start this checkout's own fault tests.
   'test/chaos/**',
   // No program depends on the console's screens.
