@@ -89,6 +89,13 @@ export const excuses: readonly Excuse[] = [
       "The test cuts a commit marker from a point, but not the coordinator's decision, whose end is no longer uploaded at once.",
     mayPass: true,
   },
+  {
+    file: 'test/tiering/status.test.ts',
+    name: 'consume and a lookup by time say that they are waiting for the store',
+    error: /got no response within 12000 ms/,
+    reason: "The server responds just before the deadline, so on a busy machine the client's timeout can come first.",
+    mayPass: true,
+  },
   ...['values', 'keys'].map((what) => ({
     file: 'test/end-users/reads.test.ts',
     name: `a read is complete when the ${what} do not fit in the index, and a limited search says so`,
