@@ -17,6 +17,11 @@ const turnsAtOnce = 4;
 /** A turn lasts until the first response, and then at least this long. */
 const turnMs = 200;
 const unplannedTurnMs = 2500;
+/**
+ * The first response is often a heartbeat, and a slow gateway looks like an idle one, so short turns alone might never deliver a
+ * record. The long ones are drawn at random, which keeps the tabs from taking them together.
+ */
+const longTurn = { ms: 2500, share: 1 / 25 };
 const announceEveryMs = 20_000;
 /** A hidden tab's timers may fire only once a minute. */
 const forgetAfterMs = 90_000;
@@ -78,7 +83,8 @@ export class TabConnections {
     { signal, onData, offerTurnEnd }: ServerStreamCall,
     open: (signal: AbortSignal) => AsyncIterable<Uint8Array>,
   ): AsyncGenerator<Uint8Array> {
-    const { clock, timers } = this.#ports;
+    const { clock, timers, random } = this.#ports;
+    const lengthMs = random.next() < longTurn.share ? longTurn.ms : turnMs;
     const turn = new AbortController();
     const rested = deferred();
     // A subscription that did not expect turns may get its first response only with a late heartbeat.
@@ -109,7 +115,7 @@ export class TabConnections {
     if (signal.aborted) end();
     try {
       for await (const message of open(turn.signal)) {
-        dueMs = Math.min(dueMs, clock.monotonicMs() + turnMs);
+        dueMs = Math.min(dueMs, clock.monotonicMs() + lengthMs);
         yield message;
       }
     } catch (error) {
