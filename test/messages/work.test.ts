@@ -1,8 +1,10 @@
 /** Work through generated stubs. The simulator's "backends" scenario adds faults and a second gateway. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { nodeChecksum } from '@fleetmq/shared/node';
 import { waitFor } from '@fleetmq/shared/testing/wait';
 import { startFleet } from '@fleetmq/testkit';
+import { decodeWorkCursor } from '../../services/gateway/src/wire/messages/work-cursor.ts';
 import { numbered, settings, stubOf, textsOf } from './testing/calls.ts';
 
 const fleet = await startFleet({ controllers: 1, brokers: 1, settings });
@@ -13,6 +15,7 @@ after(async () => {
 });
 const { queues } = fleet.client.admin;
 const refsOf = (jobs) => jobs.map(({ ref }) => ref);
+const leaseEndOf = ({ cursor }) => decodeWorkCursor(cursor, nodeChecksum).leaseEndMs;
 const lostOf = ({ lost }) => lost.map(({ ref, cancelled }) => `${ref} ${cancelled ? 'cancelled' : 'expired'}`);
 
 /** Creates a queue whose jobs are all ready, and returns its calls. */
@@ -129,11 +132,18 @@ test('a cancelled job stays cancelled after its lease would have ended', async (
   assert.deepEqual(lostOf(left), ['0:0 cancelled', '0:1 expired']);
 });
 
+test('a cursor is checked for lost jobs from before its lease can have ended', async () => {
+  const { work } = await queueOf('early', numbered(1));
+  const earliestEndMs = fleet.clock.wallMs() + 600_000;
+  assert.ok(leaseEndOf(await work()) < earliestEndMs);
+});
+
 test('a late cursor changes nothing, and its worker is told, whatever has become of the jobs', async () => {
   const { work, states } = await queueOf('late', numbered(3), { leaseMs: 1_000 });
   const late = await work({ maxJobs: 3 });
   await queues.configure('late', { leaseMs: 600_000 });
   await waitFor('the leases to end', async () => (await queues.describe('late')).running === 0);
+  await waitFor('the cursor to be overdue', () => fleet.clock.wallMs() >= leaseEndOf(late));
   await work({ cursor: (await work()).cursor });
   const response = await work({ cursor: late.cursor, leave: true, failed: [{ ref: '0:2', permanent: true }] });
   assert.deepEqual(lostOf(response), ['0:0 expired', '0:1 expired', '0:2 expired']);

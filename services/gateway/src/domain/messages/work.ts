@@ -22,7 +22,7 @@ export interface WorkCursor {
   readonly workerId: string;
   /** The PollJobs request that leases the next jobs. The one before it has leased `jobs`. */
   readonly requestId: number;
-  /** When the lease of `jobs` ends, by a gateway's wall clock. It decides only which jobs are listed as lost. */
+  /** From when the lease of `jobs` may have ended, by a gateway's wall clock. It decides only which jobs are listed as lost. */
   readonly leaseEndMs: number;
   /** How often that lease has been extended. */
   readonly extensions: number;

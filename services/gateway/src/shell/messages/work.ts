@@ -223,8 +223,9 @@ export class WorkCall {
     return Math.max(0, Math.ceil(this.#endMs - this.#deps.upstreams.clock.monotonicMs()));
   }
 
+  /** Deliberately early: the lease began before the coordinator's response arrived, and another gateway's clock may be behind. */
   get #leaseEndMs(): number {
-    return Math.floor(this.#deps.upstreams.clock.wallMs() + this.#leaseMs);
+    return Math.floor(this.#deps.upstreams.clock.wallMs() + this.#leaseMs / 2);
   }
 }
 
