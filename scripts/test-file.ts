@@ -3,7 +3,7 @@
  * with everything it started. The result is never guessed: a file without the reporter's totals has failed.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ReportLine } from './test-reporter.ts';
@@ -58,6 +58,8 @@ export async function runTestFile(
   const reportPath = join(directory, 'report.ndjson');
   const started = performance.now();
   try {
+    // The reporter opens this asynchronously, so a test can start, or the process can die, before it has.
+    writeFileSync(reportPath, '');
     const ending = await execute(file, reportPath, timeoutMs, env, cwd);
     return {
       ...judge(file, readReport(reportPath), ending),
@@ -150,13 +152,7 @@ function signalGroup(child: ChildProcess, signal: NodeJS.Signals): void {
 }
 
 function readReport(path: string): readonly ReportLine[] {
-  let text: string;
-  try {
-    text = readFileSync(path, 'utf8');
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
-    throw error;
-  }
+  const text = readFileSync(path, 'utf8');
   const whole = text.slice(0, text.lastIndexOf('\n') + 1);
   return whole
     .split('\n')
