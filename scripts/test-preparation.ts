@@ -27,7 +27,7 @@ export const preparations: readonly Preparation[] = [
   },
   {
     name: 'npm archives',
-    neededBy: /^test\/install\/(archives|client|managers|nestjs(-versions)?|readme|release|vendored)\./,
+    neededBy: /^test\/install\/(archives|client|global|managers|nestjs(-versions)?|readme|release|vendored)\./,
     program: 'test/install/testing/prepare.ts',
   },
   {

@@ -1,12 +1,11 @@
-/** The install commands of the README and the deployment guide, taken from those pages. managers.test.ts has the other tools. */
+/** The README's install command, taken from that page. global.test.ts has the deployment guide's, and managers.test.ts the other tools. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { readPage } from '../docs/testing/markdown.ts';
-import { assertCommandWorks, assertReadmeWorks, installCommand, Project } from './testing/user.ts';
+import { assertReadmeWorks, installCommand, Project } from './testing/user.ts';
 
-const [project, server] = [new Project(), new Project()];
+const project = new Project();
 const readme = installCommand('README.md', 'Use it from Node');
 const deployment = installCommand('docs/operating/deployment.md', 'Installing');
 
@@ -18,17 +17,6 @@ test("the README's install adds two dependencies, and its program works as writt
   assert.deepEqual(Object.keys(dependencies), ['@fleetmq/client', 'fleetmq']);
   assert.deepEqual(readdirSync(join(project.directory, 'node_modules/.bin')), ['fleetmq']);
   await assertReadmeWorks(project, 'node_modules/.bin/fleetmq');
-});
-
-test("the deployment guide's install needs no network and no scripts, and runs server, dev, produce and consume", async () => {
-  const isolated = 'npm_config_offline=true npm_config_cache="$PWD/cache" npm_config_ignore_scripts=true';
-  await server.run(`${isolated} ${deployment} --prefix "$PWD"`);
-  await assertCommandWorks(server, 'bin/fleetmq');
-  const [copyUnits] = /^cp .*\/etc\/systemd\/system$/m.exec(readPage('docs/operating/deployment.md'));
-  await server.run(
-    `export npm_config_prefix="$PWD"; mkdir units && ${copyUnits.replace('/etc/systemd/system', 'units')}`,
-  );
-  assert.deepEqual(readdirSync(join(server.directory, 'units')), ['fleetmq.service', 'fleetmq@.service']);
 });
 
 test('the other pages install the same archives', async () => {

@@ -22,7 +22,7 @@ describe('the deployment guide', { skip: needsLinux.skip || lacksSystemd }, () =
   after(() => stack.disposeAsync());
 
   test('the installation creates the user that the units name', async () => {
-    // test/install/readme.test.ts runs the block's other two lines.
+    // test/install/global.test.ts runs the block's other two lines.
     const [, options] = /^useradd (.*)/m.exec(guide.take('npm install --global'));
     await guide.run(`mkdir etc; touch etc/passwd etc/group; /usr/sbin/useradd --prefix "$PWD" ${options}`);
     const [user] = (await guide.run('cat etc/passwd')).split(':');
